@@ -11,6 +11,7 @@ const OURS: readonly string[] = [
   "logs",
   "machine",
   "network",
+  "network.alone",
   "state",
   ...Object.values(FILES),
 ];

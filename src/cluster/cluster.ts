@@ -103,6 +103,7 @@ export class LocalCluster implements Cluster {
       // The peer that does not agree may be the one that shall vote no longer.
       tracker: (above = 0) => this.#until(presentTracker, { above }),
       staysDown: (id) => this.#lives.staysDown(id),
+      met: network?.met === true,
       quorumOf: (voters) => quorumOf(this.#options, { voters }),
       epoch: () => Math.max(...this.view().map(({ epoch }) => epoch)),
     });
@@ -164,7 +165,7 @@ export class LocalCluster implements Cluster {
     this.#backend.claim();
     // A cluster that joins others has to hear from them first who votes.
     const joins = this.#network?.joins === true;
-    if (!joins) await this.#specs.provision();
+    const lost = joins ? [] : await this.#specs.provision(this.#network?.met === true);
     const specs = [
       ...(joins ? [] : this.peers.map((id) => this.#specs.of(id))),
       ...(this.#steward === undefined ? [] : [this.#steward.spec]),
@@ -179,24 +180,30 @@ export class LocalCluster implements Cluster {
       seed: this.#options.seed,
       onEvent: (event) => this.#receive(event),
     });
-    if (this.#network !== undefined) await this.#connect(this.#network);
+    if (this.#network !== undefined) await this.#connect(this.#network, lost);
   }
 
-  async #connect(network: ClusterNetwork): Promise<void> {
+  /** @param lost the peers of a founder whose records are gone */
+  async #connect(network: ClusterNetwork, lost: readonly string[]): Promise<void> {
     await network.open(this.registry);
     // Events from before there was a gateway.
     network.tellAll(this.view());
-    if (network.joins) {
-      await this.#joining.join(network, this.peers.slice(0, this.#options.voters));
-    }
+    const voters = this.peers.slice(0, this.#options.voters);
+    if (network.joins) await this.#joining.join(network, voters);
+    else if (network.met) this.#joining.return(voters.filter((id) => lost.includes(id)));
     network.remember();
   }
 
   /** Before a peer starts that joins others: who votes there. */
   async #begin(electorate: Config): Promise<void> {
     this.#specs.joined = { electorate, machine: this.place?.key ?? "" };
-    await this.#specs.provision();
+    await this.#specs.provision(this.#network?.met === true);
     await Promise.all(this.peers.map((id) => this.#startChild(id)));
+  }
+
+  /** The voters that the peers of a machine which joined others are started with. */
+  protected get joinedVoters(): readonly string[] | undefined {
+    return this.#specs.joined?.electorate.voters;
   }
 
   #pause(): Promise<void> {
@@ -226,6 +233,7 @@ export class LocalCluster implements Cluster {
 
   #receive(event: SystemEvent): void {
     const { kind, data, node } = event;
+    if (kind === "machine.up") this.#network?.meet();
     // It was told by another machine, which sees to its peers itself.
     if (data["machine"] !== undefined) return this.#events.publish(event);
     this.#network?.tell(event);

@@ -27,6 +27,8 @@ interface Survey {
   readonly seats: readonly Seat[];
   readonly whole: readonly Seat[];
   readonly unseen: readonly Seat[];
+  /** Who votes was lost with this machine's records, and no other machine has told it. */
+  readonly unknown: boolean;
 }
 
 /**
@@ -38,10 +40,11 @@ interface Survey {
  * vote can be given under the old electorate any more; a peer that holds it learns of the new one, whose epoch is higher, with the first message.
  * Where two are forced on machines that do not hear of each other, each elects in epochs of its own, and the later one holds when they do.
  *
- * @throws QuorumLeftError; ElsewhereError
+ * @throws QuorumLeftError; VotersUnknownError; ElsewhereError
  */
 export async function forceElectorate(cluster: VotingCluster): Promise<readonly string[]> {
-  const { needed, seats, whole, unseen } = await survey(cluster);
+  const { needed, seats, whole, unseen, unknown } = await survey(cluster);
+  if (unknown) throw new VotersUnknownError();
   if (whole.length + unseen.length >= needed) {
     const here = [...cluster.peers, ...cluster.elsewhere()];
     throw new QuorumLeftError({
@@ -68,9 +71,10 @@ export async function forceElectorate(cluster: VotingCluster): Promise<readonly 
   return voters;
 }
 
-/** Why there will never be a tracker; undefined if there may be one. */
-export async function lackOfQuorum(cluster: VotingCluster): Promise<NoQuorumError | undefined> {
-  const { needed, seats, whole, unseen } = await survey(cluster);
+/** Why there will be no tracker unless somebody does something; undefined if there may be one. */
+export async function lackOfQuorum(cluster: VotingCluster): Promise<Refusal | undefined> {
+  const { needed, seats, whole, unseen, unknown } = await survey(cluster);
+  if (unknown) return new VotersUnknownError();
   if (whole.length + unseen.length >= needed) return undefined;
   const missing = seats.filter((seat) => !whole.includes(seat)).map((seat) => ({
     peer: seat.peer,
@@ -93,10 +97,13 @@ async function survey(cluster: VotingCluster): Promise<Survey> {
     const peer = peerOf(voter);
     return { voter, peer, standing: peers.get(peer) };
   });
+  const whole = seats.filter(({ voter, standing }) => standing?.voter === voter && !standing.lost);
+  const isTold = (newest?.epoch ?? 0) > 0 || cluster.elsewhere().some((peer) => peers.has(peer));
   return {
     needed: cluster.quorumOf(voters),
     seats,
-    whole: seats.filter(({ voter, standing }) => standing?.voter === voter && !standing.lost),
+    whole,
+    unknown: cluster.met && whole.length === 0 && !isTold,
     unseen: seats.filter(({ standing }) => standing === undefined),
   };
 }
@@ -136,6 +143,18 @@ class QuorumLeftError extends Refusal {
   }
 }
 
+/** The other machines may be many, and have a tracker. */
+class VotersUnknownError extends Refusal {
+  readonly code = "voters_unknown";
+
+  constructor() {
+    super(
+      "This machine lost its votes, and with them who else votes: it waits for another machine of its network; " +
+        '"troupe up --new" founds a new one',
+    );
+  }
+}
+
 /** Only a peer's own machine can change whom it lets vote. */
 class ElsewhereError extends Refusal {
   readonly code = "voters_elsewhere";
@@ -145,4 +164,4 @@ class ElsewhereError extends Refusal {
   }
 }
 
-reviveError(NoQuorumError, QuorumLeftError, ElsewhereError);
+reviveError(NoQuorumError, QuorumLeftError, VotersUnknownError, ElsewhereError);

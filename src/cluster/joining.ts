@@ -33,6 +33,8 @@ export class Joining {
   /** Settles when no more of them are made voters. */
   #becoming = Promise.resolve();
   #leaves = false;
+  /** The peers of a founder that came back without their records. */
+  #lost: readonly string[] = [];
   /** Those of this machine's peers that the others have still to take out of the voters. */
   readonly #leaving = new Set<string>();
 
@@ -44,6 +46,12 @@ export class Joining {
   async join(network: ClusterNetwork, voters: readonly string[]): Promise<void> {
     await this.#cluster.begin(await this.#electorate(network));
     if (network.votes) this.#becoming = this.#becomeVoters(voters);
+  }
+
+  /** A founder is back without the records of `lost`: they vote again, under new ids, once the others have a tracker. */
+  return(lost: readonly string[]): void {
+    this.#lost = lost;
+    this.#becoming = this.#becomeVoters(lost);
   }
 
   /** Peers that are being started again answer a little later. */
@@ -116,6 +124,8 @@ export class Joining {
 
   /** Whether nobody else counts on a vote of this machine, where nobody can change who votes. Tells of each vote that stays. */
   async #isFree(network: ClusterNetwork): Promise<boolean> {
+    // Who else votes was lost with the records.
+    if (this.#lost.some((id) => !this.#added.has(id))) return false;
     const view = this.#cluster.view();
     const isUp = (id: string): boolean => view.some((peer) => peer.id === id && peer.up);
     const own = view.filter(({ machine }) => machine === undefined).map(({ id }) => id);

@@ -1,5 +1,4 @@
-import { existsSync, readFileSync, rmSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import type { ActorDefinition, NameRef, Registry, SystemEvent } from "../actor/mod.ts";
 import { fromModule, Refusal } from "../actor/mod.ts";
 import type { Config } from "../election/mod.ts";
@@ -21,7 +20,7 @@ import { moduleUrl } from "../runtime/mod.ts";
 import { child } from "../supervision/mod.ts";
 import type { NetworkOptions, PeerView } from "./api.ts";
 import { Identity } from "./identity.ts";
-import { writePrivateLine } from "./private_folder.ts";
+import { NetworkNote } from "./network_note.ts";
 import { changeRefusals, refusalsOf } from "./refusals.ts";
 import type { Household } from "./steward.ts";
 import { Steward } from "./steward.ts";
@@ -42,8 +41,8 @@ export interface NetworkSetup {
   readonly learner: boolean;
   /** Whether other machines may break this one's peers; default false. */
   readonly allowsFaults?: boolean;
-  /** Says, as long as others count on the votes in the cluster's folder, which network they are of; there is none in simulations. */
-  readonly file?: string;
+  /** Which network the votes in the cluster's folder are of. */
+  readonly note: NetworkNote;
   /** Kept in the cluster's folder; there is none in simulations. */
   readonly identity?: Identity;
   /** That of the cluster; there is none in simulations. */
@@ -57,7 +56,7 @@ export function overTcp(
   elections: Pick<GatewayArgs, "terms" | "patience">,
   folder: string,
 ): NetworkSetup {
-  const file = join(folder, "network");
+  const note = new NetworkNote(join(folder, "network"));
   const identity = new Identity(folder);
   const { key, port } = identity;
   const { passphrase, listen, join: others = [], learner = false, net } = options;
@@ -71,7 +70,7 @@ export function overTcp(
         listen,
         join: others,
         terms: elections.terms,
-        network: networkIn(file),
+        network: note.network,
         net,
       }),
       ...elections,
@@ -81,7 +80,7 @@ export function overTcp(
     },
     learner,
     allowsFaults,
-    file,
+    note,
     identity,
     folder,
   };
@@ -92,23 +91,24 @@ function portOf(place: Place | undefined): number | undefined {
   return port === undefined ? undefined : Number(port);
 }
 
-/** Undefined also where nothing is left of what was written, as after a power cut. */
-function networkIn(file: string): string | undefined {
-  return existsSync(file) ? readFileSync(file, "utf8").trim() || undefined : undefined;
-}
-
 /** The other machines, as a cluster sees them. */
 export class ClusterNetwork {
   /** Whether it is joined, and not founded here. */
   readonly joins: boolean;
+  /** Whether other machines have known this one before this start, and may count on votes that it gave. */
+  readonly met: boolean;
   readonly #setup: NetworkSetup;
   #gateway: NameRef<GatewayProtocol> | undefined;
   #place: Place | undefined;
   #joined = false;
+  /** Whether it was founded here, and no other machine has come yet. */
+  #alone: boolean;
 
   constructor(setup: NetworkSetup) {
     this.#setup = setup;
     this.joins = setup.args.join.length > 0 || setup.args.network === undefined;
+    this.met = setup.note.met;
+    this.#alone = !this.joins && !this.met;
   }
 
   /** Whether the peers that join shall vote. */
@@ -179,9 +179,9 @@ export class ClusterNetwork {
     this.#gateway = registry.via<GatewayProtocol>(GATEWAY);
     this.#place = await this.#gateway.with({ timeout: Infinity }).ask.opened();
     const { network, addresses: [listen] } = this.#place;
-    const { args, file } = this.#setup;
-    if (file !== undefined && (networkIn(file) ?? network) !== network) {
-      const why = `The votes in ${dirname(file)} are those of another network: use another folder`;
+    const { args, note } = this.#setup;
+    if ((note.network ?? network) !== network) {
+      const why = `The votes in ${note.folder} are those of another network: use another folder`;
       throw new NetworkError("other_network", why);
     }
     // Its supervisor starts it with this very object: the others find its next life where they knew it.
@@ -194,15 +194,20 @@ export class ClusterNetwork {
   /** This machine's peers are part of it: should they end without a word, they are to come back with their votes. */
   remember(): void {
     this.#joined = true;
-    const { file, args, identity } = this.#setup;
-    if (file !== undefined) writePrivateLine(file, `${args.network}`);
+    const { note, args, identity } = this.#setup;
+    note.keep(`${args.network}`, this.#alone);
     identity?.keep(portOf(this.#place));
+  }
+
+  /** Another machine is there: from now on it may count on this one's votes. */
+  meet(): void {
+    this.#alone = false;
+    this.#setup.note.meet();
   }
 
   /** Nobody counts on the votes in the cluster's folder any more, and the others need not wait for this machine. */
   async leave(): Promise<void> {
-    const { file } = this.#setup;
-    if (file !== undefined) rmSync(file, { force: true });
+    this.#setup.note.drop();
     // One that has crashed has no connections, either.
     await this.#gateway?.ask.leave().catch(() => {});
   }

@@ -36,11 +36,12 @@ export class PeerSpecs {
     this.#backend = backend;
   }
 
-  /** Writes everybody's first record. Done once: one that is missing later was lost. */
-  provision(): Promise<void> {
+  /** Writes everybody's first record, once; gives the peers whose records were lost. @param met whether other machines have known this one */
+  provision(met: boolean): Promise<readonly string[]> {
     return provision(
       this.#peers.map((id) => ({ disk: this.#backend.furnish(id), ...this.#args(id) })),
       this.joined,
+      met,
     );
   }
 

@@ -15,15 +15,17 @@ export interface ProvisionedPeer extends Pick<PeerArgs, "id" | "electorate" | "s
  * is missing later was lost, and its peer may not vote any more.
  *
  * Peers that join a cluster which ran before take over its electorate: with two of the same version, two trackers could be elected in one
- * epoch. A peer that is listed there and has no record has lost its votes, and gets no new one.
+ * epoch. A peer that is listed there and has no record has lost its votes, and gets no new one. Gives the peers that are left without.
  *
  * @param joined the electorate of a cluster on other machines that these peers join, and what tells this machine from any other: there may be a
  * peer of the same name that they have not heard of, and one vote must not be given twice
+ * @param met whether other machines have known this one (R9): any peer without a record may have voted then, whatever the others' records list
  */
 export async function provision(
   peers: readonly ProvisionedPeer[],
   joined?: { readonly electorate: Config; readonly machine: string },
-): Promise<void> {
+  met: boolean = false,
+): Promise<readonly string[]> {
   let known = joined?.electorate;
   let ran = joined !== undefined;
   const news: { readonly file: StateFile; readonly peer: ProvisionedPeer }[] = [];
@@ -36,14 +38,17 @@ export async function provision(
     ran ||= incarnation > 0;
     if (!known || compareConfig(config.epoch, config.version, known) > 0) known = config;
   }
+  const isListed = (id: string): boolean => known?.voters.map(peerOf).includes(id) === true;
+  const lost = news.map(({ peer }) => peer.id).filter((id) => met || (ran && isListed(id)));
   // Together: a disk makes many files safe in the time of one.
   const written = await Promise.allSettled(news.map(async ({ file, peer }) => {
-    if (ran && known?.voters.some((voter) => peerOf(voter) === peer.id)) return;
+    if (lost.includes(peer.id)) return;
     const first = firstRecord(peer.electorate);
     const voter = joined === undefined ? peer.id : voterOf(peer.id, joined.machine);
     await file.create({ ...first, config: known ?? first.config }, voter);
   }));
   for (const result of written) if (result.status === "rejected") throw result.reason;
+  return lost;
 }
 
 /** Leaves the last vote in the state `folder` of a peer that is down half written. Gives whether there was one. */

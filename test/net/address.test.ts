@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { Registry } from "../../src/actor/mod.ts";
 import { actor } from "../../src/actor/mod.ts";
 import { ClusterNetwork } from "../../src/cluster/network.ts";
+import { NetworkNote } from "../../src/cluster/network_note.ts";
 import { parseAddress } from "../../src/net/address.ts";
 
 test("addresses are read as people and networks write them; what is none is the fault of whoever typed it", () => {
@@ -37,6 +38,7 @@ test("a gateway that starts again listens where it was told to, at the port that
     const network = new ClusterNetwork({
       gateway: actor(() => ({})) as never,
       args,
+      note: new NetworkNote("nowhere/network"),
       learner: false,
     });
     const place = { key: "k", network: "one", addresses: [had, "198.51.100.7:4711"] };

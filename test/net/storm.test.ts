@@ -16,3 +16,9 @@ test("a storm is the same each time, event by event", async () => {
   assert.ok(one.events.length > 0);
   assert.deepEqual(other.events, one.events);
 });
+
+test("storms find a founder that takes itself for new", async () => {
+  const storm = stormOf(3, { machines: 3, mutant: "founder-begins-again" });
+  const { broken } = await runStorm(3, storm);
+  assert.match(broken[0]?.message ?? "", /^m1-1 had epoch \d+ on disk, and then 0$/);
+});

@@ -106,6 +106,8 @@ export const CODES: Readonly<Record<string, string>> = {
   unresponsive: "A thread gave no sign of life for so long that it is taken for stuck.",
   usage: "The command line is wrong; the message names the value and what was expected.",
   voters_elsewhere: "Only a peer's own machine can change whom it lets vote.",
+  voters_unknown:
+    "A founder lost its votes, and with them who else votes. It waits for another machine of its network; troupe up --new founds a new one.",
   votes_needed:
     "The others could elect no tracker without the votes of that machine; start the peers that the message names first.",
   watcher_too_slow: "A watcher did not keep up with the changes of names, so its watch ended.",

@@ -58,8 +58,10 @@ async function runsLeft(options: UpOptions, cwd: string): Promise<readonly LeftR
     const network = join(folder, "network");
     const left = await stat(network).catch(() => undefined);
     if (left === undefined) continue;
-    const states = await entriesOf(join(folder, "state"));
-    const peers = states.filter((peer) => machineCalled(peer.name) === machine).length;
+    // Logs tell of peers whose state is lost with its folder.
+    const traces = await Promise.all(["state", "logs"].map((sub) => entriesOf(join(folder, sub))));
+    const ids = new Set(traces.flat().map(({ name }) => name.replace(/\.log$/, "")));
+    const peers = [...ids].filter((id) => machineCalled(id) === machine).length;
     if (peers > 0) found.push({ folder, network, peers, at: left.mtimeMs });
   }
   return found.sort((a, b) => b.at - a.at);

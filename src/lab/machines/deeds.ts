@@ -1,5 +1,6 @@
 import type { Random } from "../../actor/mod.ts";
 import { keyedRandom } from "../../actor/mod.ts";
+import { peerIds } from "../../cluster/targets.ts";
 
 /** Two machines, by name. */
 export type Pair = readonly [one: string, other: string];
@@ -13,6 +14,14 @@ export type Deed =
     | { readonly does: "crash gateway"; readonly machine: string }
     | { readonly does: "crash peer"; readonly machine: string; readonly peer: string }
     | { readonly does: "join"; readonly machine: string }
+    | { readonly does: "lose disk"; readonly machine: string; readonly peer: string }
+    /** The machine is killed, and started again by the same line; meanwhile the records of the peers `lost` are lost. */
+    | {
+      readonly does: "restart";
+      readonly machine: string;
+      readonly for: number;
+      readonly lost: readonly string[];
+    }
     /** `by` has the peers of two machines not hear each other, or hear each other badly, though the machines do. */
     | {
       readonly does: "part" | "disturb";
@@ -53,6 +62,10 @@ const CUT = { short: 2_000, long: 15_000, seldom: 0.1 } as const;
 const LATE = 0.5;
 /** How many times machines disturb the links of each other's peers, at most. */
 const DISTURBED = 3;
+/** How many times machines are restarted, and disks lost under peers that run, at most. */
+const OUTAGES = { restarts: 2, disks: 1 } as const;
+/** The part of the restarts at which a peer's record is gone. */
+const LOST = 0.3;
 /** Ms that bytes take: in most seeds little, in some as much as elections of that timing bear. */
 const LATENCY = { usual: 2, slow: 10, seldom: 0.2 } as const;
 
@@ -70,8 +83,11 @@ export function stormOf(seed: string | number, plan: StormPlan): Storm {
     names.map((name) => [name, plan.peers ?? 1 + size.below(2)]),
   );
   const latency = of("latency").next() < LATENCY.seldom ? LATENCY.slow : LATENCY.usual;
-  const deeds = [...deedsOf(of("deeds"), names, machines), ...disturbances(of("links"), names)]
-    .sort((a, b) => a.at - b.at);
+  const deeds = [
+    ...deedsOf(of("deeds"), names, machines),
+    ...disturbances(of("links"), names),
+    ...outages(of("outages"), machines),
+  ].sort((a, b) => a.at - b.at);
   return { machines, latency, deeds, ...(plan.mutant !== undefined && { mutant: plan.mutant }) };
 }
 
@@ -121,6 +137,31 @@ function disturbances(random: Random, names: readonly string[]): Deed[] {
   });
 }
 
+function outages(random: Random, machines: Readonly<Record<string, number>>): Deed[] {
+  const names = Object.keys(machines);
+  const some = (most: number, deed: (machine: string, peers: string[]) => Deed): Deed[] =>
+    Array.from({ length: random.below(most + 1) }, () => {
+      // The founder as often as all others: it alone starts without asking anybody.
+      const machine = random.next() < 0.5 ? names[0]! : names[1 + random.below(names.length - 1)]!;
+      return deed(machine, peerIds({ machine, peers: machines[machine]! }));
+    });
+  return [
+    ...some(OUTAGES.restarts, (machine, peers) => ({
+      at: random.below(LASTS),
+      does: "restart",
+      machine,
+      for: 1 + random.below(CUT.short),
+      lost: peers.filter(() => random.next() < LOST),
+    })),
+    ...some(OUTAGES.disks, (machine, peers) => ({
+      at: random.below(LASTS),
+      does: "lose disk",
+      machine,
+      peer: peers[random.below(peers.length)]!,
+    })),
+  ];
+}
+
 /** A deed in words. */
 export function deedText(deed: Deed): string {
   switch (deed.does) {
@@ -134,6 +175,14 @@ export function deedText(deed: Deed): string {
       return `${deed.peer} crashes`;
     case "join":
       return `${deed.machine} joins`;
+    case "lose disk":
+      return `${deed.peer} loses its disk`;
+    case "restart": {
+      const without = deed.lost.length === 0
+        ? ""
+        : `, without the votes of ${deed.lost.join(" and ")}`;
+      return `${deed.machine} is killed, and started again after ${deed.for} ms${without}`;
+    }
     case "part":
       return `${deed.by} parts the peers of ${deed.between.join(" and ")} for ${deed.for} ms`;
     case "disturb":

@@ -1,10 +1,12 @@
 import type { SystemEvent } from "../../actor/mod.ts";
-import { toError } from "../../actor/mod.ts";
+import { Refusal, toError } from "../../actor/mod.ts";
 import type { Agreement } from "../../cluster/mod.ts";
 import { agreement } from "../../cluster/view.ts";
+import { peerName } from "../../peer/directory.ts";
 import { INVARIANT_NAMES } from "../checks/elections.ts";
 import { mutantPeer } from "../mutants/mod.ts";
 import type { Deed, Storm } from "./deeds.ts";
+import type { MachineOptions, Remains } from "./machines.ts";
 import { Machines, packingOfMachines } from "./machines.ts";
 
 /** A rule that was broken. */
@@ -27,26 +29,32 @@ export interface StormResult {
   readonly ms: number;
 }
 
-const GATEWAY = "troupe.gateway";
 /** Ms in which all must agree on a tracker when all is well again: far above what chance needs. */
 const AGREED = 30_000;
+/** Ms after which somebody looks whether voters have to be forced. */
+const MENDED = 5_000;
 /** The faults of links that a machine disturbs. */
 const ROUGH = { delay: 30, jitter: 60, loss: 0.2, duplication: 0.2, reordering: 0.3 } as const;
+/** Ms between two tries to start a machine that finds nobody. */
+const AGAIN = 1_000;
 /** Ms between two looks. */
 const LOOK = 500;
 
 /**
- * Has several machines elect while their connections are cut and broken in the middle of messages, their peers and gateways crash, and they disturb
- * the links of each other's peers; then all is well again, and all must agree on one tracker. The same storm and seed give the same result, event by event.
+ * Has several machines elect while their connections are cut and broken in the middle of messages, their peers and gateways crash, they are killed
+ * and lose disks, and they disturb the links of each other's peers; then all is well again, and all must agree on one tracker. The same storm and seed give the same result, event by event.
  *
  * @throws NetworkError if packages are missing
  */
 export async function runStorm(seed: string | number, storm: Storm): Promise<StormResult> {
   // Missing packages are found here, and not taken for a fault in the storm.
   await packingOfMachines();
-  using machines = new Machines(seed);
+  let end: (broken: Broken[]) => void = () => {};
+  const violated = new Promise<Broken[]>((resolve) => end = resolve);
+  // Peers whose rules are broken may flood each other with messages for ever.
+  using machines = new Machines(seed, () => end([]));
   const weather = new Weather(machines, storm);
-  const broken = await weather.run().catch((error): Broken[] => [
+  const broken = await Promise.race([weather.run(), violated]).catch((error): Broken[] => [
     { check: "error", message: toError(error).message },
   ]);
   const violations = machines.violations.map(({ invariant, message, evidence }) => ({
@@ -67,7 +75,10 @@ class Weather {
   readonly #machines: Machines;
   readonly #storm: Storm;
   readonly #names: readonly string[];
-  readonly #there: string[] = [];
+  /** The machines that run. */
+  readonly #there = new Set<string>();
+  /** Why one did not start that came late, or again. */
+  #failure: unknown;
 
   constructor(machines: Machines, storm: Storm) {
     this.#machines = machines;
@@ -78,44 +89,55 @@ class Weather {
 
   /** Since the first machine began. */
   get ms(): number {
-    const [first] = this.#there;
-    return first === undefined ? 0 : this.#machines.get(first).backend.world.controls.now;
+    return this.#machines.world.controls.now;
   }
 
   async run(): Promise<Broken[]> {
     const { deeds } = this.#storm;
     const late = deeds.flatMap((deed) => deed.does === "join" ? [deed.machine] : []);
-    for (const name of this.#names) if (!late.includes(name)) await this.#join(name);
+    for (const name of this.#names) if (!late.includes(name)) await this.#start(name);
     const begun = this.ms;
     for (const deed of deeds) {
       await this.#machines.advance(Math.max(0, begun + deed.at - this.ms));
+      // What is for a machine that does not run is left out.
+      if ("machine" in deed && deed.does !== "join" && !this.#there.has(deed.machine)) continue;
       this.done.push({ ...deed, at: this.ms });
       await this.#do(deed);
     }
     const back = deeds.map((deed) => "for" in deed ? begun + deed.at + deed.for : 0);
     await this.#machines.advance(Math.max(0, ...back.map((at) => at - this.ms)));
+    const { controls } = this.#machines.world;
+    await controls.until("the start of all", () => this.#areThere(), { within: 2 * AGREED });
+    await this.#mend();
     return await this.#agreed();
   }
 
   async #do(deed: Deed): Promise<void> {
-    const { network } = this.#machines;
+    const { network, world } = this.#machines;
     switch (deed.does) {
       case "cut": {
         const [one, other] = deed.between;
         network.cut(one, other);
-        const { world } = this.#machines.get(one).backend;
         world.after(deed.for, () => network.cut(one, other, false));
         return;
       }
       case "break":
         return network.reset(...deed.between);
       case "crash gateway":
-        network.crash(deed.machine);
-        return this.#crash(deed.machine, GATEWAY);
+        return this.#machines.crashGateway(deed.machine);
       case "crash peer":
-        return this.#crash(deed.machine, `p2p.peer.${deed.peer}`);
+        return this.#machines.get(deed.machine).crashThread(peerName(deed.peer));
+      case "lose disk":
+        // Its machine may be killed before the peer is up again.
+        return void this.#machines.get(deed.machine).faults.wipe(deed.peer).catch(() => {});
       case "join":
-        return await this.#join(deed.machine);
+        return this.#startAfter(0, deed.machine);
+      case "restart": {
+        this.#there.delete(deed.machine);
+        const left = await this.#machines.kill(deed.machine);
+        for (const peer of deed.lost) left.records.delete(peer);
+        return this.#startAfter(deed.for, deed.machine, left);
+      }
       case "part":
       case "disturb":
         return this.#disturb(deed);
@@ -124,7 +146,7 @@ class Weather {
 
   /** Nothing, if the machine is not there yet, or has not met the others. */
   #disturb({ does, by, between, for: lasts }: Deed & { readonly does: "part" | "disturb" }): void {
-    if (!this.#there.includes(by)) return;
+    if (!this.#there.has(by)) return;
     const doer = this.#machines.get(by);
     const [one = [], other = []] = between.map((name) =>
       doer.view().filter(({ machine = by }) => machine === name).map(({ id }) => id)
@@ -135,35 +157,55 @@ class Weather {
     fault.after(lasts);
   }
 
-  /** Nothing, if it has crashed and is not back yet. */
-  #crash(machine: string, place: string): void {
-    const { controls } = this.#machines.get(machine).backend.world;
-    if (controls.places().includes(place)) controls.crash(place);
+  /** The storm goes on meanwhile. */
+  #startAfter(ms: number, name: string, left?: Remains): void {
+    this.#pause(ms).then(() => this.#start(name, left)).catch((error) => this.#failure ??= error);
   }
 
-  async #join(name: string): Promise<void> {
-    const { network } = this.#machines;
+  /** Whether all machines run. @throws why one did not start */
+  #areThere(): boolean {
+    if (this.#failure !== undefined) throw this.#failure;
+    return this.#there.size === this.#names.length;
+  }
+
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => this.#machines.world.after(ms, resolve));
+  }
+
+  /** A machine that finds nobody is started again and again, as by its service manager. */
+  async #start(name: string, left?: Remains): Promise<void> {
     const { machines, mutant } = this.#storm;
-    const join = [...this.#there];
-    const [first] = join;
-    if (first !== undefined) {
-      const { controls } = this.#machines.get(first).backend.world;
-      // A machine that joins while no other answers would have to try again.
-      await controls.until("a gateway", () => join.some((other) => network.answers(other)));
-    }
-    await this.#machines.start(name, {
+    const options: MachineOptions = {
       peers: machines[name]!,
-      join,
+      join: name === this.#names[0] ? [] : this.#names.filter((other) => other !== name),
+      key: new TextEncoder().encode(name),
       allowsFaults: true,
       ...(mutant !== undefined && { peer: mutantPeer(mutant) }),
-    });
-    this.#there.push(name);
+    };
+    for (const until = this.ms + AGREED;; await this.#pause(AGAIN)) {
+      try {
+        await this.#machines.start(name, options, left);
+        return void this.#there.add(name);
+      } catch (error) {
+        if (!(error instanceof Refusal) || this.ms > until) throw error;
+      }
+    }
+  }
+
+  /** Does what people do where so many disks were lost that nobody can be elected; it is refused wherever somebody can. */
+  async #mend(): Promise<void> {
+    if (!this.done.some((deed) => deed.does === "lose disk" || "lost" in deed)) return;
+    if ((await this.#agreed(MENDED)).length === 0) return;
+    for (const name of this.#names) {
+      const forced = this.#machines.get(name).forceVoters({ unsafe: true });
+      if (await forced.then(() => true, () => false)) return;
+    }
   }
 
   /** Lets time pass until all see all peers, and one tracker. */
-  async #agreed(): Promise<Broken[]> {
+  async #agreed(within: number = AGREED): Promise<Broken[]> {
     const peers = Object.values(this.#storm.machines).reduce((sum, count) => sum + count, 0);
-    for (let waited = 0; waited < AGREED; waited += LOOK) {
+    for (let waited = 0; waited < within; waited += LOOK) {
       await this.#machines.advance(LOOK);
       const views = this.#names.map((name) => this.#machines.get(name).view());
       const whole = views.every((view) => view.length === peers && view.every(({ up }) => up));
@@ -173,7 +215,7 @@ class Weather {
     const views = this.#names.map((name) => `${name} sees ${this.#seenBy(name)}`);
     return [{
       check: "agreed",
-      message: `${AGREED / 1_000} s after the end no tracker is agreed on: ${views.join("; ")}`,
+      message: `${within / 1_000} s after the end no tracker is agreed on: ${views.join("; ")}`,
     }];
   }
 

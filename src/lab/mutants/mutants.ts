@@ -13,6 +13,7 @@ import type { Mutant } from "./mutant.ts";
 import {
   cedeFromAnyRole,
   cedeWithoutWithdrawing,
+  founderBeginsAgain,
   voteClearedOnFollow,
   voteClearedOnStepDown,
   voteNotPersisted,
@@ -31,6 +32,7 @@ export const MUTANTS: readonly Mutant[] = [
   noCheckQuorum,
   nameOfALoser,
   leaseOfTheLost,
+  founderBeginsAgain,
 ];
 
 /** @throws InvalidOptionError naming the mutants that there are */

@@ -1,3 +1,4 @@
+import { firstRecord } from "../../election/mod.ts";
 import { precedes } from "../../election/mod.ts";
 import type { Effect, Event, State } from "../../election/mod.ts";
 import { afterwards, beforehand, effectsOf } from "./mutant.ts";
@@ -74,3 +75,16 @@ function asksInEpoch(state: State, event: Event): boolean {
   const { uri, peerId } = state.settings;
   return message.epoch === state.epoch && precedes(message.uri, from, uri, peerId);
 }
+
+/** A founder whose record is lost takes itself for one that never ran (against R9). */
+export const founderBeginsAgain: Mutant = {
+  name: "founder-begins-again",
+  says: "a founder that lost its record takes itself for new, and votes again under its old id",
+  mutate: (step) => (state, event, now, rnd) => {
+    const { electorate, peerId } = state.settings;
+    const isLost = event.kind === "boot" && event.disk.kind === "missing";
+    if (!isLost || !electorate.includes(peerId)) return step(state, event, now, rnd);
+    const disk = { kind: "ok", record: firstRecord(electorate) } as const;
+    return step(state, { ...event, disk }, now, rnd);
+  },
+};

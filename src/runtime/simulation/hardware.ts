@@ -27,6 +27,8 @@ export interface HardwareOptions {
   readonly exempt: readonly Place[];
   /** Whether what actors do is kept, to be told when a test fails. */
   readonly told: boolean;
+  /** Whether its time is that of another world, and goes on when its system ends. */
+  readonly beside: boolean;
   /** Folders that all actors see alike. */
   readonly sharedFolders: readonly string[];
 }
@@ -228,6 +230,6 @@ export class Hardware {
   }
 
   close(): void {
-    this.world.close();
+    if (!this.#options.beside) this.world.close();
   }
 }

@@ -159,6 +159,7 @@ export class SimulatedWorld {
         disk: { ...DISK, ...disk },
         exempt: ["main", REGISTRY_NAME],
         told,
+        beside: beside !== undefined,
         sharedFolders,
       },
       modules,
