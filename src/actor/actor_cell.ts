@@ -17,7 +17,6 @@ import type { CellHost } from "./cell_host.ts";
 import { LateSignal } from "./late_signal.ts";
 import type { MailboxOptions } from "./options.ts";
 import type { Protocol } from "./protocol.ts";
-import { isPartOf } from "./part_of.ts";
 import { Request } from "./request.ts";
 import { StopSignal } from "./stop_signal.ts";
 import { NEXT } from "./remote_stream.ts";
@@ -46,6 +45,8 @@ export class ActorCell {
   readonly ended: Promise<ExitReason>;
   /** Settles when others can have the names that it had; undefined where it had none, or has not ended. */
   freed: Promise<void> | undefined;
+  /** How far its start came; `name`: it waits for that, which may be another one's. */
+  reached: "name" | "init" | "up" = "name";
   trap: ((exit: Down) => void | Promise<void>) | undefined;
   readonly terminators: ((reason: ExitReason) => void | Promise<void>)[] = [];
 
@@ -140,22 +141,6 @@ export class ActorCell {
     return this.#work.busy;
   }
 
-  /** Whether its code runs now, up to the first pause of a method or callback. */
-  get calling(): boolean {
-    return this.#work.calling;
-  }
-
-  /** Whether a message that holds the mailbox, or what `onTerminate` was given, waits for something. */
-  get paused(): boolean {
-    return this.#work.pause !== undefined;
-  }
-
-  /** Whether the code that runs now belongs to the message that holds the mailbox, or to what `onTerminate` was given. */
-  get working(): boolean {
-    const { calling, pause } = this.#work;
-    return calling || pause !== undefined && isPartOf(pause);
-  }
-
   get handled(): number {
     return this.#work.handled;
   }
@@ -173,6 +158,16 @@ export class ActorCell {
     return this.inbox.state;
   }
 
+  /** Calls `fn` when none of its streams is being read any more. */
+  whenRead(fn: () => void): void {
+    this.#work.streams.whenRead(fn);
+  }
+
+  /** From now on what a method or a stream throws only answers the caller. */
+  harden(): void {
+    this.#work.sturdy = true;
+  }
+
   /** Runs `init`. Rejects with what it threw. */
   async start(
     definition: ActorDefinition<never, Protocol>,
@@ -180,6 +175,7 @@ export class ActorCell {
     ctx: ActorContext,
   ): Promise<"up" | "ignored" | "killed"> {
     if (this.#state !== "starting") return "killed";
+    this.reached = "init";
     this.#work.began("init", this.#node.host.clock.now());
     let result: unknown;
     try {
@@ -193,6 +189,7 @@ export class ActorCell {
     if (result === ignore) return "ignored";
     this.#work.install(result as Protocol);
     this.#state = "running";
+    this.reached = "up";
     this.#work.holding = false;
     this.#node.turns.ready(this);
     return "up";
@@ -230,15 +227,18 @@ export class ActorCell {
       return this.#work.serve(message, now);
     }
     if (typeof message === "function") return this.#work.call(message, now);
-    if (message.last) this.#work.whenDone(() => this.requestEnd(message.end));
-    else this.end(message.end);
+    if (!message.last) return this.end(message.end);
+    const end = (): void => this.requestEnd(message.end);
+    this.#work.whenDone(this.#draining === "all" ? () => this.whenRead(end) : end);
   }
 
   // ------------------------------------------------------------ what waits for it
 
   /** Takes a request, or answers at once why not. */
   offer(request: Request): void {
-    if (this.gone || this.#draining !== undefined) return this.#refuse(request);
+    const drained = this.#draining !== undefined &&
+      !(this.#draining === "all" && request.method === NEXT);
+    if (this.gone || drained) return this.#refuse(request);
     if (request.chain.includes(this.id)) {
       const error = new DeadlockError(this.label, request.method, request.chain);
       return this.#node.out.reply(request, { error });
@@ -265,6 +265,12 @@ export class ActorCell {
 
   #full({ method }: Request): MailboxFullError {
     return new MailboxFullError(this.label, method, this.inbox.capacity);
+  }
+
+  /** `fn` as a callback of this actor, which runs in the async context of the code that gives it now. */
+  bound<A extends unknown[], R>(fn: (...args: A) => R): (...args: A) => R {
+    const context = this.#node.base.contexts.current();
+    return (...args) => this.#work.within(context, () => fn(...args));
   }
 
   /** Queues `callback` behind the messages that are here, whatever the mailbox's bound. */
@@ -322,7 +328,7 @@ export class ActorCell {
     this.#state = "stopping";
     this.#work.holding = true;
     if (this.terminators.length === 0) return this.#finish(reason);
-    this.#work.pause = this.#terminate(reason).then((final) => this.kill(final));
+    void this.#terminate(reason).then((final) => this.kill(final));
   }
 
   async #terminate(reason: ExitReason): Promise<ExitReason> {
@@ -330,7 +336,7 @@ export class ActorCell {
     for (const fn of this.terminators) {
       const awaited = new Promise<void>((resolve) => void (this.#goOn = resolve));
       try {
-        await this.#work.terminate(() => fn(reason), awaited);
+        await Promise.race([fn(reason), awaited]);
       } catch (thrown) {
         final = thrown instanceof StopSignal ? thrown.reason : errorReason(thrown);
       }

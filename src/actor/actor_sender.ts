@@ -92,6 +92,6 @@ export class ActorSender implements Sender {
   }
 
   post(callback: () => void): void {
-    this.#cell.post(callback);
+    this.#cell.post(this.#cell.bound(callback));
   }
 }

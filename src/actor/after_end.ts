@@ -1,9 +1,17 @@
 /** Errors that only the end of an actor has brought upon its code. */
 const late = new WeakSet<object>();
 
+let onMarked: (() => void) | undefined;
+
+/** Has `fn` called whenever an error is marked in this thread, in the place of the function that was given before. */
+export function whenMarked(fn: () => void): void {
+  onMarked = fn;
+}
+
 /** `error`, marked as one that code of an actor gets since that actor ends. */
 export function sinceEnd<E extends Error>(error: E): E {
   late.add(error);
+  onMarked?.();
   return error;
 }
 

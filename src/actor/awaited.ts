@@ -1,18 +1,19 @@
 /**
- * `work` as a promise that calls `awaited` when somebody waits for it: by `await`, or by handing it on as an answer. That happens after the
- * code that got it has come to its first pause; a callback that is given to `then` before is no waiting.
+ * `work` as a promise that calls `awaited` when somebody waits for it, or for what `then` makes of it. `await`, `Promise.all`, the `return` of a
+ * method and what compilers make of these all ask for its `then` in a later microtask; a callback that is given to `then` at once is no waiting.
  */
 export function whenAwaited<T>(work: Promise<T>, awaited: () => void): Promise<T> {
-  const result = work.then((value) => value);
-  const then = result.then.bind(result);
-  return Object.defineProperties(result, {
-    // `await` takes a plain promise without a look at its `then`.
-    constructor: { value: undefined },
-    then: {
-      value: (...callbacks: Parameters<typeof then>) => {
-        awaited();
-        return then(...callbacks);
-      },
+  let later = false;
+  queueMicrotask(() => (later = true));
+  const derived = <R>(next: Promise<R>): Promise<R> => whenAwaited(next, awaited);
+  // No instance of `Promise`, which `await` would take without a look at its `then`.
+  return {
+    then(fulfilled, rejected) {
+      if (later) awaited();
+      return derived(work.then(fulfilled, rejected));
     },
-  });
+    catch: (rejected) => derived(work.catch(rejected)),
+    finally: (settled) => derived(work.finally(settled)),
+    [Symbol.toStringTag]: "Promise",
+  };
 }

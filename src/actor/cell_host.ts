@@ -1,4 +1,5 @@
 import type { ActorCell } from "./actor_cell.ts";
+import type { AsyncContexts, Marks } from "./async_context.ts";
 import type { Down, Monitor } from "./context.ts";
 import type { Encoded, Sealed } from "./encode.ts";
 import type { Envelope } from "./envelope.ts";
@@ -9,6 +10,7 @@ import type { CallOptions } from "./options.ts";
 import type { AnyRef } from "./ref.ts";
 import type { Sender } from "./make_ref.ts";
 import type { Request } from "./request.ts";
+import type { Work } from "./request_runner.ts";
 
 /** The outcome of a method: a value that is encoded already, or an error. */
 export type Outcome =
@@ -30,6 +32,8 @@ export interface CellHost {
   readonly base: {
     /** Sends for those who are no actors. */
     readonly outside: Sender;
+    readonly contexts: AsyncContexts;
+    readonly marks: Marks<Work> | undefined;
     post(to: NodeId, envelope: Envelope): void;
     event(
       kind: string,
@@ -59,6 +63,8 @@ export interface CellHost {
     room(by: ActorCell, to: ActorId, options: CallOptions, spent?: number): Promise<void>;
     giveUp(to: ActorId, ask: number): void;
     reply(request: Request, outcome: Outcome): void;
+    /** Gives whether `value` could be sent as the answer without a copy. */
+    replyUncopied(request: Request, value: unknown): boolean;
     /** Makes the reply now; the function that it gives sends it. */
     replying(request: Request, outcome: Outcome): () => void;
   };
@@ -66,7 +72,6 @@ export interface CellHost {
   readonly turns: {
     ready(cell: ActorCell): void;
     settled(begun: number): void;
-    runAs<T>(cell: ActorCell, fn: () => T): T;
   };
   readonly monitoring: {
     monitor(cell: ActorCell, ref: AnyRef, on: (down: Down) => void | Promise<void>): Monitor;

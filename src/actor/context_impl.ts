@@ -167,17 +167,17 @@ export function makeContext(cell: ActorCell, node: ActorNode): ActorContext {
       inside.fence();
       checkRef(ref, cell.sender);
       checkFunction(on, "on");
-      return node.monitoring.monitor(cell, ref, on);
+      return node.monitoring.monitor(cell, ref, cell.bound(on));
     },
     trapExits(on: (exit: Down) => void | Promise<void>): void {
       checkFunction(on, "on");
-      cell.trap = on;
+      cell.trap = cell.bound(on);
     },
     after(ms: number, fn: () => void | Promise<void>): Disposable {
       inside.fence();
       checkFunction(fn, "fn");
       checkMs(ms);
-      return cell.timers.after(ms, fn);
+      return cell.timers.after(ms, cell.bound(fn));
     },
     sleep(ms: number): Promise<void> {
       inside.fence();
@@ -186,11 +186,11 @@ export function makeContext(cell: ActorCell, node: ActorNode): ActorContext {
     },
     post(fn: () => void | Promise<void>): void {
       checkFunction(fn, "fn");
-      cell.post(fn);
+      cell.post(cell.bound(fn));
     },
     onTerminate(fn: (reason: ExitReason) => void | Promise<void>): void {
       checkFunction(fn, "fn");
-      cell.terminators.push(fn);
+      cell.terminators.push(cell.bound(fn));
     },
     stop(reason: ExitReason = NORMAL): never {
       checkReason(reason);

@@ -5,7 +5,7 @@ import type { HeapLimits, WorkerOptions } from "./options.ts";
 import type { Methods, Protocol } from "./protocol.ts";
 
 /** The answer of `init` that says: there is nothing to run (OTP's `ignore`). */
-export const ignore: unique symbol = Symbol("troupe.ignore");
+export const ignore: unique symbol = Symbol.for("troupe.ignore");
 export type Ignore = typeof ignore;
 
 /** A promise of `T`, or `T` at once. */

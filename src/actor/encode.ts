@@ -1,5 +1,6 @@
 import type { Shown } from "./buffers.ts";
 import { GONE, isGone, lengthOf, move, viewOf } from "./buffers.ts";
+import { sameInCopies } from "./copies.ts";
 import { isDefinition } from "./definition.ts";
 import { encodeError } from "./error_codec.ts";
 import { isForeign } from "./check_ref.ts";
@@ -31,6 +32,8 @@ export class Sealed {
     this.encoded = encoded;
   }
 }
+
+sameInCopies(Sealed, "sealed");
 
 /** Copies `args` of `sender` as they are now. @throws NotCloneableError, ForeignRefError */
 export function seal(args: unknown[], sender: Sender): Sealed {
@@ -84,6 +87,32 @@ export function encodeArgs(
   const plain = transfer.length === 0 ? plainBytes(args) : undefined;
   if (plain === undefined) return encode(args, "args", sender, transfer);
   return { value: args, coded: false, transfer: NO_BUFFERS, bytes: plain };
+}
+
+/** Objects and items of lists from which on a value is worth a message of its own, and up to which it is looked at: what is shared counts each time. */
+const [MANY, TOO_MANY] = [1_000, 20_000_000];
+
+/** Levels up to which a value is looked at: a cycle has more. */
+const SHALLOW = 64;
+
+/** Whether `value` is many plain objects, lists and dates, which structured clone carries as they are: a port may be given it without a copy. */
+export function isBulk(value: unknown): boolean {
+  let objects = 0;
+  const isPlain = (part: unknown, depth: number): boolean => {
+    if (!isObject(part)) return typeof part !== "function" && typeof part !== "symbol";
+    if (depth > SHALLOW || ++objects > TOO_MANY) return false;
+    const prototype = Object.getPrototypeOf(part);
+    if (prototype === Array.prototype) {
+      objects += (part as unknown[]).length;
+      for (const item of Object.values(part)) if (!isPlain(item, depth + 1)) return false;
+      return true;
+    }
+    if (prototype !== Object.prototype && prototype !== null) return prototype === Date.prototype;
+    const fields = part as Readonly<Record<string, unknown>>;
+    for (const key in fields) if (!isPlain(fields[key], depth + 1)) return false;
+    return true;
+  };
+  return isObject(value) && isPlain(value, 0) && objects >= MANY;
 }
 
 /** First without moving anything, since all of it must be known to cross before a buffer is emptied. */

@@ -1,4 +1,5 @@
 import * as actorErrors from "./errors.ts";
+import { shared } from "./copies.ts";
 import { DiskError } from "./disk.ts";
 
 type ErrorClass =
@@ -7,6 +8,8 @@ type ErrorClass =
   & (abstract new (...args: any[]) => Error);
 
 const classes = new Map<string, ErrorClass>();
+/** With those that were named to another copy of troupe. */
+const allClasses = shared("errors", () => new Map<string, ErrorClass>());
 
 /**
  * Names error classes to the codec: an error of such a class that comes from another thread is an instance of it
@@ -15,7 +18,10 @@ const classes = new Map<string, ErrorClass>();
  * Call it where the class is defined, so that every thread that uses the class has done it.
  */
 export function reviveError(...types: readonly ErrorClass[]): void {
-  for (const type of types) classes.set(type.name, type);
+  for (const type of types) {
+    classes.set(type.name, type);
+    allClasses.set(type.name, type);
+  }
 }
 
 reviveError(Error, TypeError, RangeError, SyntaxError, ReferenceError, EvalError, URIError);
@@ -75,7 +81,9 @@ export function decodeError(
   part: (inner: unknown) => unknown,
 ): Error {
   const error = keep(new Error(tagged["message"] as string));
-  const line = (tagged["classes"] as readonly string[]).map((name) => classes.get(name));
+  const line = (tagged["classes"] as readonly string[]).map((name) =>
+    classes.get(name) ?? allClasses.get(name)
+  );
   const type = line.find((known) => known !== undefined);
   if (type !== undefined) Object.setPrototypeOf(error, type.prototype);
   define(error, "stack", tagged["stack"], false);

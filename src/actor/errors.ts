@@ -1,3 +1,4 @@
+import { familyInCopies } from "./copies.ts";
 import type { ExitReason } from "./exit_reason.ts";
 import { describeReason } from "./exit_reason.ts";
 import { shownMs } from "./shown_ms.ts";
@@ -15,6 +16,8 @@ export abstract class TroupeError extends Error {
     this.name = new.target.name;
   }
 }
+
+familyInCopies(TroupeError, "error");
 
 /**
  * An answer that is an error. Thrown by a method, it reaches the caller and the actor lives on; any other
@@ -104,8 +107,9 @@ export class AskTimeoutError extends ActorError {
     message: string = delivered === "no"
       ? `${target} had no room for "${method}" within ${shownMs(timeout)}`
       : `${target} sent no reply to "${method}" within ${shownMs(timeout)}`,
+    options?: ErrorOptions,
   ) {
-    super(message, delivered);
+    super(message, delivered, options);
   }
 }
 
@@ -126,8 +130,14 @@ export class AskAbortedError extends ActorError {
 export class MailboxFullError extends ActorError {
   readonly code = "mailbox_full";
 
-  constructor(target: string, method: string, capacity: number) {
-    super(`The mailbox of ${target} holds ${capacity} messages: "${method}" was refused`, "no");
+  /** @param cause why nothing is taken out of it, where that is known */
+  constructor(target: string, method: string, capacity: number, cause?: Error) {
+    const why = cause === undefined ? "" : `; none is taken: ${cause.message}`;
+    super(
+      `The mailbox of ${target} holds ${capacity} messages: "${method}" was refused${why}`,
+      "no",
+      cause && { cause },
+    );
   }
 }
 

@@ -58,6 +58,8 @@ export interface Host {
   disk(id: ActorId, name: string | undefined): Disk;
   /** Carries `envelope` to another node, in order per pair of nodes, or loses it if that node ends. */
   send(to: NodeId, envelope: Envelope, transfer: readonly ArrayBuffer[]): void;
+  /** Has `envelope` copied and leave now, behind what was sent before. Gives false, and sends nothing, where that cannot be. */
+  sendNow?(to: NodeId, envelope: Envelope): boolean;
   /** Has what was sent leave now, not at the end of the turn. Absent where everything leaves at once. */
   flush?(): void;
   /** Makes the way to `node`, so that the first message needs not wait for it. Absent where every way is there. */

@@ -1,6 +1,7 @@
 import type { Remote } from "comlink";
 import { checkCallOptions } from "./validate.ts";
 import type { Clock } from "./clock.ts";
+import { sameInCopies } from "./copies.ts";
 import type { Sealed } from "./encode.ts";
 import type { ActorId, NodeId } from "./ids.ts";
 import { labelOf, nodeOf } from "./ids.ts";
@@ -57,7 +58,7 @@ export interface NamedCallOptions extends CallOptions {
 }
 
 /** The key under which refs have the system that they lead into. */
-export const SYSTEM: unique symbol = Symbol("troupe.system");
+export const SYSTEM: unique symbol = Symbol.for("troupe.system");
 
 export const NO_OPTIONS: CallOptions = Object.freeze({});
 
@@ -154,6 +155,8 @@ class Ref<P extends Methods<P>> implements ActorRef<P> {
     return labelOf(this.id, this.name);
   }
 }
+
+sameInCopies(Ref, "ref");
 
 /** Whether `value` is a ref of one incarnation. */
 export function isRef(value: unknown): value is AnyRef {

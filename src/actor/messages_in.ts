@@ -83,15 +83,17 @@ export class MessagesIn {
 
   #request(envelope: RequestEnvelope, from: NodeId): void {
     const cell = this.#base.cells.get(envelope.to);
+    // Within a node a message is here before the call that sends it returns.
+    const context = from === this.#base.id ? this.#base.contexts.current() : undefined;
     if (envelope.kind === "tell") {
       if (cell === undefined) {
         return this.#base.deadLetter(envelope.to, envelope.method, "noproc");
       }
-      return cell.offer(new Request(envelope, from, Infinity));
+      return cell.offer(new Request(envelope, from, Infinity, context));
     }
     const { left } = envelope;
     const deadline = left === Infinity ? Infinity : this.#base.host.clock.now() + left;
-    const request = new Request(envelope, from, deadline);
+    const request = new Request(envelope, from, deadline, context);
     if (cell !== undefined) return cell.offer(request);
     const error = new NoProcError(envelope.to, envelope.method, NOPROC, "no");
     this.#out.reply(request, { error });

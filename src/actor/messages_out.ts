@@ -4,7 +4,7 @@ import { Asks } from "./asks.ts";
 import type { ActorCell } from "./actor_cell.ts";
 import type { Outcome, Teller } from "./cell_host.ts";
 import type { Encoded } from "./encode.ts";
-import { encode, encodeArgs, Sealed } from "./encode.ts";
+import { encode, encodeArgs, isBulk, Sealed } from "./encode.ts";
 import { costOf } from "./credit.ts";
 import type { Envelope, ReplyEnvelope, RequestEnvelope } from "./envelope.ts";
 import { markSeen } from "./error_codec.ts";
@@ -232,6 +232,14 @@ export class MessagesOut {
     if (encoded !== undefined) this.#answer(request, encoded, outcome);
   }
 
+  /** Has a large answer to another thread leave at once, so that the port's copy is the only one. Gives whether it did. */
+  replyUncopied({ replyTo, ask, cancelledAt }: Request, value: unknown): boolean {
+    const { id, host } = this.#base;
+    if (replyTo === undefined || replyTo === id || cancelledAt !== undefined) return false;
+    if (host.sendNow === undefined || !isBulk(value)) return false;
+    return host.sendNow(replyTo, { kind: "reply", id: ask, value, coded: false, failed: false });
+  }
+
   /** Makes the reply now; the function that it gives sends it, whatever becomes of `request` meanwhile. */
   replying(request: Request, outcome: Outcome): () => void {
     const encoded = this.#encoded(request, outcome);
@@ -319,7 +327,7 @@ function replyEnvelope(id: number, { value, coded }: Encoded, failed: boolean): 
 }
 
 /** Its own, and that of the request that it is made for. */
-function metaOf(
+export function metaOf(
   by: Teller | undefined,
   { meta, background }: CallOptions,
 ): Readonly<Record<string, string>> | undefined {

@@ -1,5 +1,6 @@
 import { unheard } from "./after_end.ts";
 import { checkCallOptions } from "./validate.ts";
+import { sameInCopies } from "./copies.ts";
 import type { Sealed } from "./encode.ts";
 import { ActorError, NoProcError } from "./errors.ts";
 import type { WaitOptions } from "./host.ts";
@@ -135,6 +136,8 @@ class ByName<P extends Methods<P>> implements NameRef<P> {
     return transfersWith(args, this.#options.transfer);
   }
 }
+
+sameInCopies(ByName, "via");
 
 /** The address of nobody, which says in errors and events what name was meant. */
 function nobody(name: string): ActorId {

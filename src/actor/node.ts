@@ -1,4 +1,6 @@
 import type { OpenAsk } from "./asks.ts";
+import type { AsyncContexts, Marks } from "./async_context.ts";
+import { NO_CONTEXTS } from "./async_context.ts";
 import { whenAwaited } from "./awaited.ts";
 import { Spawning } from "./spawning.ts";
 import type { ActorCell } from "./actor_cell.ts";
@@ -18,6 +20,7 @@ import { MessagesOut } from "./messages_out.ts";
 import { Monitoring } from "./monitoring.ts";
 import { NodeBase } from "./node_base.ts";
 import type { Sender } from "./make_ref.ts";
+import type { Work } from "./request_runner.ts";
 import { Scheduler } from "./scheduler.ts";
 
 /**
@@ -44,7 +47,14 @@ export class ActorNode {
   /** Aborted when this node is closed, which ends what those outside of actors wait for. */
   readonly #closing = new LateSignal();
 
-  constructor(id: NodeId, host: Host, names: Names) {
+  /** @param marks where actors can get hold of their system, and so await their own end */
+  constructor(
+    id: NodeId,
+    host: Host,
+    names: Names,
+    contexts: AsyncContexts = NO_CONTEXTS,
+    marks?: Marks<Work>,
+  ) {
     this.id = id;
     this.host = host;
     this.names = names;
@@ -70,6 +80,8 @@ export class ActorNode {
       names,
       this.outside,
       (envelope, from) => this.#in.receive(envelope, from),
+      contexts,
+      marks,
     );
     this.out = new MessagesOut(this.base);
     this.turns = new Scheduler(host);
@@ -148,28 +160,14 @@ export class ActorNode {
    * finish a message that waits for this actor.
    */
   endSeenFromHere<T>(end: Promise<T>, ended?: ActorId): Promise<T> {
-    const { running } = this.turns;
-    const caller = running?.calling ? running : this.#wentOn(ended);
-    if (caller === undefined) return end;
-    const { current } = caller;
-    const chain = current?.chainTo(caller.id) ?? [caller.id];
-    // What a method does with the promise before it pauses is no waiting, also where it went on after another pause.
-    let wentOn = !caller.calling;
-    queueMicrotask(() => (wentOn = false));
+    const work = this.base.marks?.current();
+    if (work === undefined || work.over) return end;
     return whenAwaited(end, () => {
-      if (wentOn || caller.calling || caller.current !== current) return;
-      for (const id of chain) {
+      if (work.over) return;
+      for (const id of work.chain) {
         if (ended === undefined || ended === id) this.cell(id)?.awaitEnd();
       }
     });
-  }
-
-  /** The actor whose code runs now after a pause, if `ended` (or anybody at all) may wait for that: who is in the middle of nothing does not. */
-  #wentOn(ended: ActorId | undefined): ActorCell | undefined {
-    if (ended !== undefined && !this.cell(ended)?.paused) return undefined;
-    const concerns = ({ id, current }: ActorCell): boolean =>
-      ended === undefined || id === ended || current?.chain.includes(ended) === true;
-    return this.cells.find((cell) => cell.paused && concerns(cell) && cell.working);
   }
 
   /** Ends every actor, and those that are born while others end. */

@@ -1,4 +1,5 @@
 import type { ActorCell } from "./actor_cell.ts";
+import type { AsyncContexts, Marks } from "./async_context.ts";
 import type { Envelope } from "./envelope.ts";
 import type { ExitReason } from "./exit_reason.ts";
 import { NOPROC } from "./exit_reason.ts";
@@ -7,6 +8,7 @@ import type { ActorId, NodeId } from "./ids.ts";
 import { nodeOf, NOWHERE } from "./ids.ts";
 import { RecentExits } from "./recent_exits.ts";
 import type { Sender } from "./make_ref.ts";
+import type { Work } from "./request_runner.ts";
 
 const NO_BUFFERS: readonly ArrayBuffer[] = Object.freeze([]);
 
@@ -17,6 +19,9 @@ export class NodeBase {
   readonly names: Names;
   /** Sends for those who are no actors. */
   readonly outside: Sender;
+  readonly contexts: AsyncContexts;
+  /** Tells which work of an actor the code that runs belongs to; undefined where nobody asks that. */
+  readonly marks: Marks<Work> | undefined;
   /** The actors that live here, or are ending. */
   readonly cells: Map<ActorId, ActorCell> = new Map();
   /** Actors of living nodes that are known to have ended: nothing need be sent to find out. */
@@ -32,7 +37,11 @@ export class NodeBase {
     names: Names,
     outside: Sender,
     receive: (envelope: Envelope, from: NodeId) => void,
+    contexts: AsyncContexts,
+    marks: Marks<Work> | undefined,
   ) {
+    this.contexts = contexts;
+    this.marks = marks;
     this.id = id;
     this.host = host;
     this.names = names;

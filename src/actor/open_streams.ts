@@ -13,13 +13,21 @@ export interface OpenStream {
   readonly reader: Disposable;
   /** Settles when the last item that was asked for is on its way: the generator must not go on before, and change it. */
   sent: Promise<void> | undefined;
+  /** Whether its reader has asked for an item. */
+  begun: boolean;
 }
+
+/** Milliseconds that the end of an actor waits where only streams are left that nobody has begun to read. */
+const UNREAD = 1_000;
 
 /** The streams that one actor has given and that are not over. */
 export class OpenStreams {
   readonly #node: CellHost;
   readonly #cell: ActorCell;
   readonly #open = new Map<string, OpenStream>();
+  /** The waits of {@linkcode OpenStreams.whenRead}. */
+  readonly #onRead: (() => void)[] = [];
+  #patience: Disposable | undefined;
 
   constructor(node: CellHost, cell: ActorCell) {
     this.#node = node;
@@ -34,6 +42,7 @@ export class OpenStreams {
     this.#open.set(keyOf(replyTo, ask), {
       request,
       sent: undefined,
+      begun: false,
       items: items[Symbol.asyncIterator](),
       reader: this.#node.monitoring.monitor(
         this.#cell,
@@ -52,6 +61,23 @@ export class OpenStreams {
   delete({ request, reader }: OpenStream): void {
     this.#open.delete(keyOf(request.replyTo as NodeId, request.ask));
     reader[Symbol.dispose]();
+    if (this.#onRead.length > 0) this.#look();
+  }
+
+  /** Calls `fn` when no stream is being read any more. */
+  whenRead(fn: () => void): void {
+    this.#onRead.push(fn);
+    this.#look();
+  }
+
+  #look(): void {
+    const tell = (): void => {
+      for (const { begun } of this.#open.values()) if (begun) return;
+      for (const fn of this.#onRead.splice(0)) fn();
+    };
+    this.#patience?.[Symbol.dispose]();
+    if (this.#open.size === 0) tell();
+    else this.#patience = this.#node.host.clock.setTimeout(tell, UNREAD);
   }
 
   /** Its reader has enough. */
@@ -61,7 +87,7 @@ export class OpenStreams {
     this.delete(stream);
     stream.request.cancel(why, this.#node.host.clock.now());
     // An error that it still throws concerns nobody.
-    stream.items.return?.()?.catch(() => {});
+    stream.request.context?.runInAsyncScope(() => stream.items.return?.()?.catch(() => {}));
   }
 
   /** The actor has ended. */

@@ -22,7 +22,7 @@ export type Placement = "local" | "thread" | { readonly pool: string };
 
 /**
  * Limits of a thread's heap, whole MiB. Buffers lie outside the heap and do not count. The thread that reaches one ends
- * with an `OutOfMemoryError`.
+ * with an `OutOfMemoryError`; but on Node one allocation far beyond the limit ends the whole process, as with any worker.
  */
 export interface HeapLimits {
   /** For what lives long; from 16: with less the engine does not come up, and takes the whole process along. */
@@ -37,7 +37,7 @@ export interface WorkerOptions {
   readonly name?: string;
   /** Its `process.env`; default a copy of the one that its starter has. */
   readonly env?: Readonly<Record<string, string>>;
-  /** Options of Node's command line, as `["--import", "tsx"]`. Deno shows them in `process.execArgv`, and does nothing with them. */
+  /** Options of Node's command line, as `["--enable-source-maps"]`. Deno shows them in `process.execArgv`, and does nothing with them. */
   readonly execArgv?: readonly string[];
 }
 
@@ -106,7 +106,7 @@ export interface StopOptions {
   readonly reason?: ExitReason;
   /** Milliseconds after which it is killed; default 5 000. */
   readonly timeout?: number;
-  /** Whether it first finishes what waits in its mailbox, and takes nothing more; default false. Give it a `timeout` that suits its queue. */
+  /** Whether it first finishes what waits in its mailbox and the streams that are being read, and takes nothing more; default false. Give it a `timeout` that suits its queue. */
   readonly drain?: boolean;
 }
 

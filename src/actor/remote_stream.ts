@@ -1,3 +1,4 @@
+import { sameInCopies } from "./copies.ts";
 import { AskAbortedError } from "./errors.ts";
 import type { ActorId } from "./ids.ts";
 import { offAbort, onAbort } from "./lifetime.ts";
@@ -16,7 +17,7 @@ const DONE: IteratorResult<never, void> = Object.freeze({ done: true, value: und
  * for them, so that items need not come one at a time.
  */
 export class RemoteStream implements AsyncGenerator<unknown, void, void> {
-  readonly #sender: Sender;
+  #sender: Sender;
   readonly #actor: ActorId;
   /** The number of the ask that it answers. */
   readonly #ask: number;
@@ -36,6 +37,8 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
     void this.return();
   };
 
+  #onEnd: (() => void) | undefined;
+
   /** By this a stream is refused as an argument: its items come to who asked for it. */
   readonly [Symbol.toStringTag] = "stream";
 
@@ -43,6 +46,13 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
     this.#sender = sender;
     this.#actor = actor;
     this.#ask = ask;
+  }
+
+  /** It was asked for on behalf of `reader`, who is in the same thread. `onEnd` is called when no more items are asked for. */
+  handTo(reader: Sender, onEnd: () => void): void {
+    this.#sender = reader;
+    this.#onEnd = onEnd;
+    if (this.#over) onEnd();
   }
 
   /** Ends it when `signal` is aborted. */
@@ -97,6 +107,7 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
   #end(): void {
     this.#over = true;
     offAbort(this.#signal, this.#abort);
+    this.#onEnd?.();
   }
 
   /** Reads no more. The generator at the other end is told, and runs its `finally`. */
@@ -123,3 +134,5 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
     await this.return();
   }
 }
+
+sameInCopies(RemoteStream, "stream");

@@ -1,3 +1,4 @@
+import type { AsyncContext } from "./async_context.ts";
 import type { RequestInfo } from "./context.ts";
 import type { RequestEnvelope } from "./envelope.ts";
 import type { ActorId, NodeId } from "./ids.ts";
@@ -23,6 +24,8 @@ export class Request implements RequestInfo {
   /** The ask's number on `replyTo`. */
   readonly ask: number;
   readonly deadline: number;
+  /** Its sender's, where that is in this thread; else one of its own, from when it is served. */
+  context: AsyncContext | undefined;
   #cancelledAt: number | undefined;
   #why: unknown;
   #life: LateSignal | undefined;
@@ -34,7 +37,8 @@ export class Request implements RequestInfo {
   source: Source | undefined;
 
   /** @param deadline when the asker gives up; Infinity for a tell */
-  constructor(envelope: RequestEnvelope, origin: NodeId, deadline: number) {
+  constructor(envelope: RequestEnvelope, origin: NodeId, deadline: number, context?: AsyncContext) {
+    this.context = context;
     this.method = envelope.method;
     this.args = envelope.args;
     this.coded = envelope.coded;

@@ -1,5 +1,6 @@
 import { unheard } from "./after_end.ts";
 import type { ActorCell } from "./actor_cell.ts";
+import type { AsyncContext } from "./async_context.ts";
 import { decode } from "./decode.ts";
 import { encode, encodeStream } from "./encode.ts";
 import { InvalidOptionError, NoProcError, NoSuchMethodError, Refusal } from "./errors.ts";
@@ -14,6 +15,13 @@ import { StopSignal } from "./stop_signal.ts";
 import { isStream, OpenStreams } from "./open_streams.ts";
 import { transfer, transfersOf } from "./transfer.ts";
 
+/** A message or a callback that holds the mailbox of an actor. */
+export interface Work {
+  /** The actors that wait for it, its own last. */
+  readonly chain: readonly ActorId[];
+  over: boolean;
+}
+
 /** Runs the methods of an actor: the request or callback that holds it, and those that overlap. */
 export class RequestRunner {
   /** Requests begun. */
@@ -24,8 +32,8 @@ export class RequestRunner {
   holding = true;
   /** The message that holds the mailbox waits for the end of the actor itself. */
   awaitsEnd = false;
-  /** Settles when the message that holds the mailbox is done with; undefined where that has made no pause. */
-  pause: Promise<void> | undefined;
+  /** It answers with errors and lives on, as a kernel does: its node cannot do without it. */
+  sturdy: boolean;
   readonly streams: OpenStreams;
   readonly #node: CellHost;
   readonly #cell: ActorCell;
@@ -33,8 +41,6 @@ export class RequestRunner {
   /** The object that they are methods of. */
   #object: Protocol | undefined;
   readonly #interleaving: ReadonlySet<string>;
-  /** A kernel answers with errors and lives on: its node cannot do without it. */
-  readonly #sturdy: boolean;
   /** The call chain of asks that are made while no request is served. */
   readonly #alone: readonly ActorId[];
   /** Requests that were begun and have not replied. */
@@ -44,6 +50,7 @@ export class RequestRunner {
   /** The request whose synchronous part runs, or that holds the mailbox. */
   #current: Request | undefined;
   #currentSince = 0;
+  #work: Work | undefined;
   #overlapping = 0;
   #onDone: (() => void) | undefined;
 
@@ -52,17 +59,12 @@ export class RequestRunner {
     this.#cell = cell;
     this.streams = new OpenStreams(node, cell);
     this.#interleaving = new Set(interleaving);
-    this.#sturdy = sturdy;
+    this.sturdy = sturdy;
     this.#alone = [cell.id];
   }
 
   get current(): Request | undefined {
     return this.#current;
-  }
-
-  /** Whether the actor's code runs now, up to its first pause. */
-  get calling(): boolean {
-    return this.#calling;
   }
 
   get currentSince(): number {
@@ -134,7 +136,9 @@ export class RequestRunner {
       const args = decode({ value, coded }, this.#cell.sender) as unknown[];
       this.holding = !overlaps;
       this.#calling = true;
-      result = method.apply(this.#object, args);
+      const context = request.context ??= base.contexts.empty();
+      const call = (): unknown => method.apply(this.#object, args);
+      result = overlaps ? context.runInAsyncScope(call) : this.within(context, call);
       pending = pendingOf(result);
     } catch (thrown) {
       this.#calling = false;
@@ -165,14 +169,13 @@ export class RequestRunner {
       else this.#letGo();
       return true;
     };
-    const done = pending.then(
+    pending.then(
       (value) => release() && this.#succeed(request, value),
       (thrown) => release() && this.#fail(request, thrown),
     ).then(() => {
-      if (this.#begun.size === 0) this.#onDone?.();
+      this.#lookIfDone();
       turns.ready(this.#cell);
     });
-    if (!overlaps) this.pause = done;
   }
 
   /** Serves `next`, the request for one more item of a stream. While it comes the actor takes other messages. */
@@ -182,6 +185,7 @@ export class RequestRunner {
     const stream = this.streams.get(next.origin, ask);
     if (stream === undefined) return out.reply(next, { encoded: encode([], "items", undefined) });
     const { request, items } = stream;
+    stream.begun = true;
     // The generator asks on behalf of the request that it was called for, and sees that one as its own.
     this.#current = request;
     this.#begun.add(next);
@@ -189,7 +193,10 @@ export class RequestRunner {
       this.#begun.delete(next);
       return this.#cell.state !== "dead";
     };
-    const item = stream.sent?.then(() => items.next()) ?? items.next();
+    const context = request.context as AsyncContext;
+    const step = (): Promise<IteratorResult<unknown>> =>
+      context.runInAsyncScope(() => items.next());
+    const item = stream.sent?.then(step) ?? step();
     const sent = stream.sent = item.then(
       ({ done, value }) => {
         if (done) this.streams.delete(stream);
@@ -201,13 +208,15 @@ export class RequestRunner {
       },
     ).then(() => {
       if (stream.sent === sent) stream.sent = undefined;
-      if (this.#begun.size === 0) this.#onDone?.();
+      this.#lookIfDone();
       turns.ready(this.#cell);
     });
   }
 
   call(callback: Callback, now: number): void {
     let pending: Promise<unknown> | undefined;
+    // It is no part of the request whose stream gave an item last.
+    this.#current = undefined;
     this.began("callback", now);
     try {
       this.holding = true;
@@ -223,33 +232,46 @@ export class RequestRunner {
       this.#node.turns.settled(now);
       if (this.#cell.state !== "dead") this.#letGo();
     };
-    this.pause = pending.then(release, (thrown) => {
+    pending.then(release, (thrown) => {
       release();
       this.#crash(thrown);
     }).then(() => this.#node.turns.ready(this.#cell));
   }
 
-  /** Calls what `onTerminate` was given; settles when that has run, or `awaited` does. */
-  async terminate(fn: () => unknown, awaited: Promise<void>): Promise<void> {
-    this.#calling = true;
-    let pending: unknown;
-    try {
-      pending = this.#node.turns.runAs(this.#cell, fn);
-    } finally {
-      this.#calling = false;
-    }
-    await Promise.race([pending, awaited]);
+  /** Calls `fn`, the code that holds the mailbox from now on, in `context`. */
+  within<T>(context: AsyncContext, fn: () => T): T {
+    const { marks } = this.#node.base;
+    // A supervisor runs nobody's code that could await the end of the system.
+    if (marks === undefined || this.#cell.kind === "supervisor") return context.runInAsyncScope(fn);
+    this.#endWork();
+    const chain = this.#current?.chainTo(this.#cell.id) ?? this.#alone;
+    const work = this.#work = { chain, over: false };
+    return context.runInAsyncScope(() => marks.run(work, fn));
+  }
+
+  #endWork(): void {
+    if (this.#work === undefined) return;
+    this.#work.over = true;
+    this.#work = undefined;
+    this.#node.base.marks?.release();
   }
 
   /** Calls `fn` when no request is under way. */
   whenDone(fn: () => void): void {
-    if (this.#begun.size === 0) fn();
-    else this.#onDone = fn;
+    this.#onDone = fn;
+    this.#lookIfDone();
+  }
+
+  #lookIfDone(): void {
+    const fn = this.#onDone;
+    if (fn === undefined || this.#begun.size > 0) return;
+    this.#onDone = undefined;
+    fn();
   }
 
   #letGo(): void {
     this.#current = undefined;
-    this.pause = undefined;
+    this.#endWork();
     this.awaitsEnd = false;
     this.#node.host.rested?.();
     if (this.#cell.state === "running") this.holding = false;
@@ -263,8 +285,10 @@ export class RequestRunner {
         this.streams.add(request, value);
         return out.reply(request, { encoded: encodeStream(this.#cell.id, request.ask) });
       }
+      const buffers = transfersOf(value);
+      if (buffers.length === 0 && out.replyUncopied(request, value)) return;
       const where = `the answer of ${request.method}`;
-      out.reply(request, { encoded: encode(value, where, this.#cell.sender, transfersOf(value)) });
+      out.reply(request, { encoded: encode(value, where, this.#cell.sender, buffers) });
     } catch (error) {
       this.failed++;
       out.reply(request, { error: toError(error), begun: true });
@@ -285,7 +309,7 @@ export class RequestRunner {
     }
     const error = toError(thrown);
     const answer = out.replying(request, { error, begun: true });
-    if (!(thrown instanceof Refusal) && !this.#sturdy) {
+    if (!(thrown instanceof Refusal) && !this.sturdy) {
       termination.tell(cell, answer);
       return cell.end(errorReason(error));
     }
@@ -307,6 +331,7 @@ export class RequestRunner {
 
   /** Nobody is replied to any more. Gives the requests that were begun. */
   abandon(): Request[] {
+    this.#endWork();
     const begun = [...this.#begun];
     this.#begun.clear();
     return begun;

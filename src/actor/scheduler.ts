@@ -27,7 +27,6 @@ export class Scheduler {
   readonly #queued = new Set<ActorCell>();
   #scheduled = false;
   #draining = false;
-  #running: ActorCell | undefined;
   /** Messages that may still be handled before timers and ports get their turn. */
   #left = NODE_BUDGET;
   /** Milliseconds of work since they had it. */
@@ -60,22 +59,6 @@ export class Scheduler {
    */
   settled(begun: number): void {
     if (this.#longest !== Infinity) this.#spent += this.#host.clock.now() - begun;
-  }
-
-  /** The actor that handles its messages now. */
-  get running(): ActorCell | undefined {
-    return this.#running;
-  }
-
-  /** Calls `fn`, a part of `cell`, out of turn. */
-  runAs<T>(cell: ActorCell, fn: () => T): T {
-    const before = this.#running;
-    this.#running = cell;
-    try {
-      return fn();
-    } finally {
-      this.#running = before;
-    }
   }
 
   /** Calls `fn` now, or at the end of a pause, which must not let it overtake the messages that came before. */
@@ -113,9 +96,7 @@ export class Scheduler {
       while (done < turn.length && now < until) {
         const cell = turn[done++] as ActorCell;
         this.#queued.delete(cell);
-        this.#running = cell;
         this.#left -= cell.run(CELL_BUDGET, now, until);
-        this.#running = undefined;
         now = clock.now();
         this.ready(cell);
       }

@@ -10,7 +10,7 @@
  * ```
  */
 export class SharedGetters<Inside, Fields> {
-  readonly #inside = Symbol("inside");
+  readonly #inside = Symbol.for("troupe.inside");
   readonly #descriptors: PropertyDescriptorMap = {};
 
   /** @param read what each getter gives, of what is behind its object */

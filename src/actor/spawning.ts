@@ -238,7 +238,7 @@ type Lateness = readonly [state: string, hint: string];
 const STARTING: Lateness = ["it was not ready", ""];
 const LOADING: Lateness = [
   "its module was not loaded",
-  "; a module that awaits the start of its own actor at its top level waits for itself",
+  "; a module that awaits the start of its own actor at its top level waits for itself, or the machine was too busy",
 ];
 
 /** The time that a start may take, in all its steps together, and the signal that ends it. */

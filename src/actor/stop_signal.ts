@@ -1,3 +1,4 @@
+import { sameInCopies } from "./copies.ts";
 import type { ExitReason } from "./exit_reason.ts";
 
 /** Thrown by `ctx.stop` to leave the running method. */
@@ -8,3 +9,5 @@ export class StopSignal {
     this.reason = reason;
   }
 }
+
+sameInCopies(StopSignal, "stop");

@@ -97,7 +97,12 @@ export class Termination {
     cells.delete(cell.id);
     this.#monitoring.tellWatchers(cell.id, reason);
     this.#linking.tellLinked(cell, reason);
-    this.#base.event("actor.exited", cell, { reason });
+    // The end of one that never got its name would be taken for that of the one that has it.
+    if (cell.reached !== "name") {
+      const starting = cell.reached === "init" && reason.kind === "error";
+      const data = starting ? { reason, starting } : { reason };
+      this.#base.event("actor.exited", cell, data);
+    }
     host.ended(cell.id, reason);
   }
 

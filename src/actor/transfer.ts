@@ -1,9 +1,12 @@
+import { shared } from "./copies.ts";
 import { InvalidOptionError } from "./errors.ts";
 
-const transfers = new WeakMap<object, readonly ArrayBuffer[]>();
 const NO_BUFFERS: readonly ArrayBuffer[] = Object.freeze([]);
-/** Whether anything was ever marked on this thread: most programs move nothing, and need not look. */
-let marked = false;
+/** What was marked in this thread; no map until something was, since most programs move nothing and need not look. */
+const marked = shared<{ buffers?: WeakMap<object, readonly ArrayBuffer[]> }>(
+  "transfers",
+  () => ({}),
+);
 
 /**
  * Marks a buffer, or a view of one, so that it is moved, not copied, as the result of a method or an argument of a call. It is empty here afterwards.
@@ -37,8 +40,7 @@ export function transfer<T extends object>(
     throw new InvalidOptionError("value", value, "an object that holds the buffers");
   }
   checkBuffers(buffers, "buffers");
-  transfers.set(value, buffers);
-  marked = true;
+  (marked.buffers ??= new WeakMap()).set(value, buffers);
   return value;
 }
 
@@ -50,8 +52,8 @@ function ownBuffer(value: unknown): readonly ArrayBuffer[] | undefined {
 
 /** The buffers to move with `value`, none unless it was marked. */
 export function transfersOf(value: unknown): readonly ArrayBuffer[] {
-  if (!marked || typeof value !== "object" || value === null) return NO_BUFFERS;
-  return transfers.get(value) ?? NO_BUFFERS;
+  if (typeof value !== "object" || value === null) return NO_BUFFERS;
+  return marked.buffers?.get(value) ?? NO_BUFFERS;
 }
 
 /** The buffers to move with the arguments of a call: those `named` in its options, and those marked in an argument. */
@@ -59,7 +61,7 @@ export function transfersWith(
   args: readonly unknown[],
   named: readonly ArrayBuffer[] = NO_BUFFERS,
 ): readonly ArrayBuffer[] {
-  if (!marked) return named;
+  if (marked.buffers === undefined) return named;
   const found = args.flatMap(transfersOf).filter((buffer) => !named.includes(buffer));
   return found.length === 0 ? named : [...named, ...found];
 }

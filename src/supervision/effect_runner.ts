@@ -8,7 +8,7 @@ import type { Call, Event } from "./events.ts";
 import type { PersistentQueue } from "./persistent.ts";
 import { emptyQueue, queueAdd, queueTake } from "./persistent.ts";
 import type { State } from "./state.ts";
-import { runningChild } from "./child_table.ts";
+import { getChild, runningChild } from "./child_table.ts";
 
 /** A caller that waits for an answer. */
 interface Waiting {
@@ -115,7 +115,10 @@ export class EffectRunner {
         return this.#reply(effect.request, effect.answer);
       case "report": {
         const { kind, ...data } = effect.report;
-        return this.#ctx.emit(`supervisor.${kind}`, data);
+        // The ids of dynamic children are only numbered.
+        const { template, table } = this.#state;
+        const name = template && getChild(table, data.id)?.spec.options.name;
+        return this.#ctx.emit(`supervisor.${kind}`, name === undefined ? data : { ...data, name });
       }
       case "up":
         return this.#up.resolve(undefined);
@@ -128,7 +131,10 @@ export class EffectRunner {
     let spawned: { readonly ref: AnyRef; readonly ended: Promise<ExitReason> };
     try {
       const options = { ...spec.options, link: true };
-      spawned = await this.#ctx.spawnMonitored(spec.start, spec.args, options);
+      // A child outlives the request that it is started for, and its turn may come during another one.
+      spawned = await insideOf(this.#ctx).node.base.contexts.empty().runInAsyncScope(() =>
+        this.#ctx.spawnMonitored(spec.start, spec.args, options)
+      );
     } catch (thrown) {
       if (thrown instanceof StartIgnoredError) {
         return this.#deliver({ kind: "start_ignored", token });

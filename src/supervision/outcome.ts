@@ -80,7 +80,11 @@ function endOperation(draft: Draft, request: number, answer: Answer): void {
 
 function refused(draft: Draft, child: Child, error: Error): Answer {
   if (error instanceof AlreadyRegisteredError) {
-    return { ok: false, error: new ChildAlreadyStartedError(child.spec.id, error.owner) };
+    const { id, options: { name = id } } = child.spec;
+    return {
+      ok: false,
+      error: new ChildAlreadyStartedError(isDynamic(draft) ? name : id, error.owner),
+    };
   }
   return { ok: false, error: startError(draft, child, error) };
 }

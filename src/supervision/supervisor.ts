@@ -41,7 +41,7 @@ type CommonProtocol = {
 
 /**
  * The methods of a supervisor. Requests are served one after the other: while a child starts or stops, others
- * wait (U12). An ask gives up after 5 s unless told otherwise; the supervisor goes on all the same.
+ * wait. An ask gives up after 5 s unless told otherwise; the supervisor goes on all the same.
  */
 export type SupervisorProtocol = CommonProtocol & {
   /**

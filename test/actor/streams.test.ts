@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ActorRef } from "../../src/actor.ts";
-import { actor, fromModule, refuse } from "../../src/actor.ts";
+import { actor, createSystem, fromModule, refuse } from "../../src/actor.ts";
 import { simulate } from "../../src/testing.ts";
 import { eventually } from "../support/eventually.ts";
 import type readerActor from "../runtime/fixtures/reader.ts";
@@ -115,4 +115,24 @@ test("what a generator throws reaches its reader: a refusal alone, another error
   assert.equal(await ref.ask.works(), true);
   await assert.rejects(async () => await all(await ref.ask.broken()), /it broke/);
   await assert.rejects(ref.ask.works(), { code: "noproc" });
+});
+
+test("an actor that is drained lets its streams be read to their ends, and waits a second for one that nobody reads", async () => {
+  await using system = await createSystem({ seed: 1, runtime: "simulation" });
+  const ref = await system.spawn(
+    actor((ctx) => ({
+      async *pages() {
+        for (let page = 0; page < 50; page++) yield await ctx.sleep(100).then(() => page);
+      },
+    })),
+    undefined,
+    { placement: "thread" },
+  );
+  await ref.ask.pages();
+  const asked = ref.ask.pages();
+  const stopped = system.stop(ref, { drain: true, timeout: 60_000 });
+  let read = 0;
+  for await (const _page of await asked) read++;
+  assert.deepEqual([read, await stopped], [50, { kind: "shutdown" }]);
+  assert.ok(system.now() < 7_000);
 });

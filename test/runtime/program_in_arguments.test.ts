@@ -5,13 +5,16 @@ import { test } from "node:test";
 import { promisify } from "node:util";
 import { moduleUrl, RUNTIME } from "../../src/actor.ts";
 
-test("a program that is given in the arguments has threads", async () => {
+test("a program that is given in the arguments has threads, whatever flags stand before it", async () => {
   const url = moduleUrl("../../src/actor.ts", import.meta.url);
   const program = `import { createSystem } from ${JSON.stringify(url)};
 const system = await createSystem();
+await system.registry.list();
 await system.shutdown();
 console.log("up");`;
-  const flags = RUNTIME === "deno" ? ["eval"] : ["--input-type=module", "-e"];
+  const flags = RUNTIME === "deno"
+    ? ["eval"]
+    : ["--max-old-space-size=500", "--title=mine", "--input-type=module", "-e"];
   const { stdout } = await promisify(execFile)(process.execPath, [...flags, program]);
   assert.equal(stdout, "up\n");
 });

@@ -1,4 +1,4 @@
-import { threadFlags } from "../../runtime/threads/platform.ts";
+import { workerEntry } from "../../runtime/threads/platform.ts";
 import { Worker } from "node:worker_threads";
 
 /** The methods of a thread of a pool. */
@@ -62,7 +62,7 @@ export class JobPool<T, A> implements AsyncDisposable {
   }
 
   #start(): Worker {
-    const worker = new Worker(this.#module, threadFlags());
+    const worker = new Worker(workerEntry(this.#module));
     this.#all.add(worker);
     worker.on("message", (reply: Reply<A>) => {
       const job = this.#working.get(worker);

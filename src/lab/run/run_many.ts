@@ -1,6 +1,6 @@
 import { Worker } from "node:worker_threads";
 import { moduleUrl } from "../../runtime/mod.ts";
-import { threadFlags } from "../../runtime/threads/platform.ts";
+import { workerEntry } from "../../runtime/threads/platform.ts";
 import type { Schedule } from "../scenario/schedule.ts";
 import type { RunOptions } from "./run_schedule.ts";
 import { runSchedule } from "./run_schedule.ts";
@@ -96,8 +96,7 @@ function runInJob(
 ): Promise<void> {
   if (signal?.aborted) return Promise.resolve();
   return new Promise((resolve, reject) => {
-    const worker = new Worker(moduleUrl("./job.ts", import.meta.url), {
-      ...threadFlags(),
+    const worker = new Worker(workerEntry(moduleUrl("./job.ts", import.meta.url)), {
       workerData: work,
     });
     const end = (): void => void worker.terminate();

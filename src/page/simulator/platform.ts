@@ -30,6 +30,14 @@ export function inPassing(fn: () => void): void {
   setTimeout(fn);
 }
 
+/** A browser has none. */
+export { NO_CONTEXTS as ASYNC_CONTEXTS } from "../../actor/async_context.ts";
+
+/** No actor of a page ends its system. */
+export function asyncMarks(): undefined {
+  return undefined;
+}
+
 /** An error that nobody catches ends no page. */
 export function excuse(): void {}
 
@@ -53,8 +61,8 @@ export function tracesWanted(): boolean {
   return false;
 }
 
-export function complaintsOf(): Promise<string> {
-  return Promise.resolve("");
+export function checkSyntax(): Promise<{ readonly text: string; readonly complaints: string }> {
+  return Promise.resolve({ text: "", complaints: "" });
 }
 
 /** In one call: SubtleCrypto would answer later, and change the order of events. */

@@ -10,7 +10,10 @@ export const ROOT_CHILD = "root";
 /** Crashes that are remembered, for what comes of them. */
 const REMEMBERED = 256;
 
-/** Tells people what went wrong, a text at a time: who crashed and why, then what the supervisor does about it. */
+/** Milliseconds after its last occurrence for which a cause counts as told. */
+const QUIET = 60_000;
+
+/** Tells people what went wrong, a text at a time: who crashed and why, then what the supervisor does about it. The stack of one cause is told once. */
 export class CrashReports {
   readonly #write: (report: string) => void;
   readonly #top: () => ActorId | undefined;
@@ -24,6 +27,10 @@ export class CrashReports {
   readonly #overrunning = new Set<ActorId>();
   readonly #later: (fn: () => void) => Disposable;
   #waiting: Disposable | undefined;
+  /** When each cause occurred last, the oldest first. */
+  readonly #heard = new Map<string, number>();
+  /** The time of the last event. */
+  #now = 0;
 
   /**
    * @param top the supervisor above all others, once it is there
@@ -39,12 +46,13 @@ export class CrashReports {
     this.#later = later;
   }
 
-  hear({ kind, actor, name, data }: SystemEvent): void {
+  hear({ kind, at, actor, name, data }: SystemEvent): void {
+    this.#now = at;
     switch (kind) {
       case "actor.exited": {
         const reason = data["reason"] as ExitReason;
-        if (reason.kind === "error") this.#crashed(labelOf(actor, name), reason.error);
-        return;
+        if (reason.kind !== "error") return;
+        return this.#crashed(labelOf(actor, name), reason.error, data["starting"] === true);
       }
       case "deadletter":
         if (data["why"] === "overrun") this.#overrun(data["to"] as ActorId, data["method"]);
@@ -52,7 +60,7 @@ export class CrashReports {
       case "supervisor.start_failed":
         return void this.#failed.set(`${actor} ${data["id"]}`, data["error"]);
       case "supervisor.restart": {
-        this.#startFailure(actor, data["id"]);
+        if (this.#startFailure(actor, data) === "as before") return;
         const crash = crashOf(data["reason"] as ExitReason | undefined);
         if (actor === this.#top() && data["id"] === ROOT_CHILD) {
           return this.#answer(
@@ -62,14 +70,14 @@ export class CrashReports {
         }
         return this.#answer(
           crash,
-          `The supervisor starts ${show(data["id"])} again${after(data["delay"])}${
+          `The supervisor starts ${childOf(data)} again${after(data["delay"])}${
             crash === undefined ? since(data["reason"] as ExitReason | undefined) : ""
           }`,
         );
       }
       case "supervisor.gave_up": {
-        const { id, intensity, periodMs } = data;
-        this.#startFailure(actor, id);
+        const { intensity, periodMs } = data;
+        this.#startFailure(actor, data);
         const limit = data["why"] === "max_restarts"
           ? "its maxRestarts are used up"
           : `more than ${counted(Number(intensity), "restart")} within ${
@@ -78,7 +86,7 @@ export class CrashReports {
         const who = labelOf(actor, name);
         return this.#answer(
           undefined,
-          `The supervisor ${who} gives up because of ${show(id)}: ${limit}`,
+          `The supervisor ${who} gives up because of ${childOf(data)}: ${limit}`,
         );
       }
     }
@@ -92,8 +100,9 @@ export class CrashReports {
   ): void {
     this.#remember(node);
     const who = [...actors].map(([id, { name }]) => labelOf(id, name)).join(", ");
-    if (cause !== undefined) this.#crashed(`Thread ${node}${who && ` with ${who}`}`, cause);
-    else this.#answerAll();
+    if (cause !== undefined) {
+      this.#crashed(`Thread ${node}${who && ` with ${who}`}`, cause, who === "");
+    } else this.#answerAll();
   }
 
   /** Tells what still waits for the report of a crash. */
@@ -144,24 +153,67 @@ export class CrashReports {
     return place >= 0;
   }
 
-  #crashed(who: string, error: unknown): void {
+  /** @param starting it did not come up, which its starter is told: that is worth a report only for a cause that is new */
+  #crashed(who: string, error: unknown, starting: boolean): void {
+    const isNews = this.#isNews(causeOf(error));
     // A system that does not come up says so to whoever made it, with all causes.
     const isTold = this.#top() === undefined &&
       (error as { code?: unknown }).code === "start_failed";
-    this.#write(`${who} crashed: ${isTold ? plain(String(error)) : textOf(error)}`);
+    if (isNews || !starting) {
+      this.#write(`${who} crashed: ${isNews && !isTold ? textOf(error) : plain(String(error))}`);
+    }
     this.#remember(crashOf({ kind: "error", error: error as Error }) as string);
     this.#answerAll();
   }
 
-  #startFailure(supervisor: ActorId | undefined, id: unknown): void {
-    const key = `${supervisor} ${id}`;
-    if (!this.#failed.has(key)) return;
-    this.#answer(
-      undefined,
-      `${show(id)} did not start again: ${textOf(this.#failed.get(key))}`,
-    );
+  /** Tells why the child that `data` names did not start, if it did not, and unless it failed so the time before. */
+  #startFailure(
+    supervisor: ActorId | undefined,
+    data: SystemEvent["data"],
+  ): "as before" | undefined {
+    const key = `${supervisor} ${data["id"]}`;
+    if (!this.#failed.has(key)) return undefined;
+    const error = this.#failed.get(key);
     this.#failed.delete(key);
+    const cause = causeOf(error);
+    const isNews = this.#isNews(cause);
+    if (!this.#isNews(`${key} ${cause}`)) return "as before";
+    const why = isNews ? textOf(error) : plain(String(error));
+    this.#answer(undefined, `${childOf(data)} did not start again: ${why}`);
+    return undefined;
   }
+
+  /** Whether nothing was heard of `what` for {@linkcode QUIET}. */
+  #isNews(what: string): boolean {
+    const last = this.#heard.get(what) ?? -Infinity;
+    this.#heard.delete(what);
+    this.#heard.set(what, this.#now);
+    if (this.#heard.size > REMEMBERED) {
+      this.#heard.delete(this.#heard.keys().next().value as string);
+    }
+    return this.#now - last > QUIET;
+  }
+}
+
+/** What tells one cause from others: the stack of the error that led to `error`. */
+function causeOf(error: unknown): string {
+  const chain = new Set([error]);
+  try {
+    for (const link of chain) {
+      const { cause } = link as Error;
+      if (cause instanceof Error) chain.add(cause);
+    }
+    const first = [...chain].at(-1) as Error;
+    return `${first} ${first.stack}`;
+  } catch {
+    // A cause without a text, or a getter that throws.
+    return String(error);
+  }
+}
+
+/** The child that an event of a supervisor is about. */
+function childOf(data: SystemEvent["data"]): string {
+  return show(data["name"] ?? data["id"]);
 }
 
 /** The key of a crash, the same in its report and in the supervisor's answer: the thread that ended, or the error. Undefined for other ends. */

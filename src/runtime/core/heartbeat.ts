@@ -8,7 +8,8 @@ const METHOD = 2;
 const ACTOR = 3;
 const CONDEMNED = 4;
 const TID = 5;
-const WORDS = 6;
+const DOZE = 6;
+const WORDS = 8;
 // Numbers of 64 bits, behind the words.
 const BEAT_AT = 0;
 const SINCE = 1;
@@ -38,6 +39,8 @@ export interface Heartbeat {
   readonly beatAt: number;
   /** Methods, inits and callbacks begun so far; wraps. */
   readonly begun: number;
+  /** Milliseconds by which its next beat comes later, since it has nothing to do; absent for a thread that never dozes. */
+  readonly dozeMs?: number;
   /** Bytes of the thread's heap in use at its last beat. */
   readonly heapUsed: number;
   /** The method that was begun last and has not finished. */
@@ -59,6 +62,8 @@ export class HeartbeatWriter {
   readonly #slots = new Map<string, number>();
   #lastActor: ActorId | undefined;
   #lastMethod: string | undefined;
+  /** Ends the doze, while there is one. */
+  #wake: (() => void) | undefined;
 
   constructor(memory: SharedArrayBuffer) {
     this.#words = new Int32Array(memory, 0, WORDS);
@@ -78,6 +83,17 @@ export class HeartbeatWriter {
     Atomics.add(this.#words, BEATS, 1);
   }
 
+  /** Methods, inits and callbacks begun so far; wraps. */
+  get begun(): number {
+    return this.#words[BEGUN] as number;
+  }
+
+  /** Says that beats come `ms` milliseconds later until something is begun, which calls `wake`. */
+  doze(ms: number, wake: () => void): void {
+    this.#wake = wake;
+    Atomics.store(this.#words, DOZE, ms);
+  }
+
   began(actor: ActorId, method: string, at: number): void {
     const words = this.#words;
     if (actor !== this.#lastActor) {
@@ -90,6 +106,11 @@ export class HeartbeatWriter {
     }
     this.#numbers[SINCE] = at;
     words[BEGUN] = (words[BEGUN] as number) + 1;
+    if (this.#wake === undefined) return;
+    // After the sign of life: who sees that the doze is over must see that, too.
+    Atomics.store(words, DOZE, 0);
+    this.#wake();
+    this.#wake = undefined;
   }
 
   rested(): void {
@@ -145,6 +166,11 @@ export class HeartbeatReader implements Heartbeat {
   /** Methods, inits and callbacks begun so far; wraps. */
   get begun(): number {
     return this.#words[BEGUN] as number;
+  }
+
+  /** See {@linkcode HeartbeatWriter.doze}. */
+  get dozeMs(): number {
+    return Atomics.load(this.#words, DOZE);
   }
 
   /** Bytes of the thread's heap in use at its last beat. */

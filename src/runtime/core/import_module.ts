@@ -1,4 +1,4 @@
-import { complaintsOf, RUNTIME } from "./platform.ts";
+import { checkSyntax, RUNTIME } from "./platform.ts";
 
 /** All that a module exports, by name. */
 export type Exports = Readonly<Record<string, unknown>>;
@@ -23,12 +23,12 @@ async function loadFailure(url: string, error: unknown): Promise<unknown> {
   if (typed || code === "ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX") {
     return new TypeError(
       `${error.message}. This Node does not load it as it is: compile it and give the URL of the ` +
-        `.js file (moduleUrl() does), or run Node with a loader for TypeScript`,
+        `.js file (moduleUrl() does). Loaders such as tsx do not reach the threads of Node 20`,
       { cause: error },
     );
   }
   if (!(error instanceof SyntaxError) || !isOfLoader(error)) return error;
-  const place = await placeOfMistake(url);
+  const place = placeIn(error.stack ?? "") ?? await placeOfMistake(url, error);
   if (place === undefined) return error;
   return new SyntaxError(`${error.message} at ${place}`, { cause: error });
 }
@@ -39,13 +39,27 @@ function isOfLoader({ stack = "" }: Error): boolean {
   return first === undefined || first.includes("node:internal/");
 }
 
-/**
- * `file:line` and the text there. Node keeps that to itself until an error ends a process, so one is had that does: nothing in it runs,
- * since a module whose text is wrong is found before any code.
- */
-async function placeOfMistake(url: string): Promise<string | undefined> {
-  const args = ["--input-type=module", "-e", `import ${JSON.stringify(url)}`];
-  const said = await complaintsOf(args, PATIENCE);
-  const [, place, text] = /^(\S+:\d+)\n(.*)\n/m.exec(said) ?? [];
+/** `file:line` and the text there, where Node has put these in front of an error. */
+function placeIn(told: string): string | undefined {
+  const [, place, text] = /^(.+:\d+)\r?\n(.*)/.exec(told) ?? [];
   return place && `${place}: ${text?.trim()}`;
+}
+
+/** The paths by which a module imports others of its project. */
+const IMPORTED = /\b(?:from|import)[\s(]*["'](\.\.?\/[^"']+)["']/g;
+
+/** Node does not tell who imports a module where its text is wrong: so that is checked, then those that it imports by a path, and so on. */
+async function placeOfMistake(url: string, { message }: Error): Promise<string | undefined> {
+  const end = performance.now() + PATIENCE;
+  const modules = new Set([url]);
+  for (const module of modules) {
+    const left = Math.ceil(end - performance.now());
+    if (left <= 0) break;
+    // A file that is not there, or a process that may start no other, leaves the place unknown.
+    const { text = "", complaints = "" } = await checkSyntax(module, left).catch(() => undefined) ??
+      {};
+    if (complaints.includes(message)) return placeIn(complaints);
+    for (const [, path = ""] of text.matchAll(IMPORTED)) modules.add(new URL(path, module).href);
+  }
+  return undefined;
 }

@@ -7,6 +7,14 @@ import type { CurrentWork, Heartbeat } from "./heartbeat.ts";
 /** Looks per beat. More make suspicion more punctual: it comes up to two looks late. */
 const LOOKS_PER_BEAT = 4;
 
+/** Beats without a message after which a thread dozes: each wake-up takes a processor a quarter of a millisecond. */
+export const IDLE_BEATS = 4;
+
+/** Milliseconds by which the beats of a thread that dozes come later. With the slower looks, a hang is seen at most 2 s later so. */
+export function dozeOf(intervalMs: number): number {
+  return Math.round(Math.min(5 * intervalMs, 1_250));
+}
+
 /** Why a thread is thought to hang. */
 export interface Suspicion {
   readonly phi: number;
@@ -29,9 +37,10 @@ interface Watched {
   beats: number;
   beatAt: number;
   begun: number;
+  dozeMs: number;
   /** When the last sign of life was seen, in time that the watcher was awake. */
   seen: number;
-  /** The watcher itself slept since the last beat, so that the time until the next one says nothing of the thread. */
+  /** The watcher itself slept since the last beat, or the thread dozed, so that the time until the next one says nothing of the thread. */
   blurred: boolean;
   suspicion: Suspicion | undefined;
 }
@@ -41,7 +50,7 @@ interface Watched {
  * with much work may keep its timers waiting. Time in which the watcher itself did not run does not count, since what
  * stopped it (a long turn, a debugger, a sleeping laptop) most likely stopped the others as well.
  *
- * Knows no timers: somebody calls {@linkcode look} every {@linkcode lookMs}.
+ * Knows no timers: somebody calls {@linkcode look} every {@linkcode lookMs}, or after the time that it gives.
  */
 export class Liveness {
   readonly lookMs: number;
@@ -51,6 +60,8 @@ export class Liveness {
   /** Milliseconds in which the watcher was awake. */
   #awake = 0;
   #lookedAt: number | undefined;
+  /** Milliseconds by which this look was allowed to come later. */
+  #dozed = 0;
 
   constructor(options: Required<LivenessOptions>, events: LivenessEvents) {
     this.#options = options;
@@ -65,6 +76,7 @@ export class Liveness {
       beats: 0,
       beatAt: 0,
       begun: 0,
+      dozeMs: 0,
       seen: this.#awake,
       blurred: false,
       suspicion: undefined,
@@ -88,16 +100,27 @@ export class Liveness {
     return { phi: this.#phi(watched, silentMs), silentMs };
   }
 
-  /** @param now milliseconds on a monotonic clock */
-  look(now: number): void {
+  /**
+   * Gives the milliseconds that may pass until the next look: more while all threads doze.
+   *
+   * @param now milliseconds on a monotonic clock
+   */
+  look(now: number): number {
     const passed = now - (this.#lookedAt ?? now);
     this.#lookedAt = now;
-    const slept = passed > 2 * this.lookMs;
+    const slept = passed > 2 * (this.lookMs + this.#dozed);
     this.#awake += slept ? this.lookMs : passed;
+    let allDoze = true;
     for (const [node, watched] of this.#watched) {
       watched.blurred ||= slept;
+      // Before the signs of life, of which the thread gives one before it ends its doze.
+      watched.dozeMs = watched.heartbeat.dozeMs ?? 0;
       this.#lookAt(node, watched);
+      if (watched.dozeMs > 0) watched.blurred = true;
+      else allDoze = false;
     }
+    this.#dozed = allDoze ? Math.floor(dozeOf(this.#options.intervalMs) / 3) : 0;
+    return this.lookMs + this.#dozed;
   }
 
   #lookAt(node: NodeId, watched: Watched): void {
@@ -134,6 +157,6 @@ export class Liveness {
   }
 
   #phi(watched: Watched, silentMs: number): number {
-    return phi(watched.history, silentMs, this.#options.acceptablePauseMs);
+    return phi(watched.history, silentMs, this.#options.acceptablePauseMs + watched.dozeMs);
   }
 }

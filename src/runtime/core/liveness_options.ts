@@ -2,7 +2,7 @@ import { InvalidOptionError } from "../../actor/mod.ts";
 
 /** How threads are watched. A silent one is suspected by phi accrual. */
 export interface LivenessOptions {
-  /** Milliseconds from 10 between two beats of a thread; default 250. */
+  /** Milliseconds from 10 between two beats of a thread; default 250. One that gets no messages beats up to 1 250 ms later. */
   readonly intervalMs?: number;
   /** Suspicion begins at this phi, above 0; default 8. */
   readonly threshold?: number;

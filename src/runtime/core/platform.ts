@@ -1,3 +1,4 @@
+import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import type { Hash } from "node:crypto";
 import { channel } from "node:diagnostics_channel";
 import type { Channel } from "node:diagnostics_channel";
@@ -6,6 +7,7 @@ import process from "node:process";
 import { setImmediate, setTimeout } from "node:timers";
 import { inspect } from "node:util";
 import { getHeapStatistics } from "node:v8";
+import type { AsyncContexts, Marks } from "../../actor/async_context.ts";
 import type { Hasher, Hashing } from "../../actor/mod.ts";
 
 /**
@@ -44,29 +46,70 @@ export function inPassing(fn: () => void): void {
   setTimeout(fn, 1).unref();
 }
 
+/** The context in which this module was loaded, before any request. */
+const ROOT = new AsyncResource("troupe");
+
+/** The async contexts of this thread. */
+export const ASYNC_CONTEXTS: AsyncContexts = {
+  current: () => new AsyncResource("troupe"),
+  empty: () => ROOT.runInAsyncScope(ASYNC_CONTEXTS.current),
+};
+
+/** Whether every promise of a thread costs more while any `AsyncLocalStorage` is enabled there. */
+const STORAGE_SLOWS = RUNTIME === "node" && parseInt(RUNTIME_VERSION) < 24;
+
+/** Milliseconds without a mark after which its storage is disabled, where that slows others. */
+const UNUSED = 100;
+
+/** Marks in an `AsyncLocalStorage` of their own. */
+export function asyncMarks<M>(): Marks<M> {
+  const storage = new AsyncLocalStorage<M>();
+  let marks = 0;
+  let timer: ReturnType<typeof setTimeout> | undefined;
+  const rest = (): void => {
+    timer = undefined;
+    if (marks === 0) storage.disable();
+  };
+  return {
+    run(mark, fn) {
+      marks++;
+      return storage.run(mark, fn);
+    },
+    release() {
+      if (--marks === 0 && STORAGE_SLOWS) timer ??= setTimeout(rest, UNUSED).unref();
+    },
+    current: () => storage.getStore(),
+  };
+}
+
 /** What Deno tells of an error that nobody catches. */
 interface StrayEvent extends Event {
   readonly reason?: unknown;
   readonly error?: unknown;
 }
 
-let excusing = false;
+/** What {@linkcode excuse} has put in the place of `process.emit` last. */
+let filter: unknown;
 
 /**
  * Errors that are `excused` end this thread no more where nobody catches them, and nobody who listens for such errors hears of them. All others do as
  * ever: a listener of ours would keep the platform from doing with them what the program's flags say.
+ *
+ * To be called for each such error, since other packages replace `process.emit` as well.
  */
 export function excuse(excused: (error: unknown) => boolean): void {
-  if (excusing) return;
-  excusing = true;
+  if (process.emit === filter) return;
+  if (RUNTIME === "deno" && filter === undefined) excuseEvents(excused);
   const emit = process.emit as (kind: string, ...told: unknown[]) => boolean;
   const emitOthers = (kind: string, ...told: unknown[]): boolean => {
     const [error, origin] = told;
     const stray = kind === "unhandledRejection" || kind === origin && kind === "uncaughtException";
     return stray && excused(error) || emit.call(process, kind, ...told);
   };
-  process.emit = emitOthers as typeof process.emit;
-  if (RUNTIME === "node") return;
+  filter = process.emit = emitOthers as typeof process.emit;
+}
+
+function excuseEvents(excused: (error: unknown) => boolean): void {
   const global = globalThis as unknown as EventTarget;
   for (const kind of ["unhandledrejection", "error"]) {
     global.addEventListener(kind, (event) => {
@@ -104,12 +147,24 @@ export function tracesWanted(): boolean {
   return Boolean(process.env["DEBUG"]);
 }
 
-/** The text that this runtime writes to stderr when it is started with `args`, in `timeout` milliseconds at most. */
-export async function complaintsOf(args: readonly string[], timeout: number): Promise<string> {
-  // Hardly a thread needs that.
-  const { execFile } = await import("node:child_process");
+/** The text of the module at the file URL `url`, and what `node --check`, which runs none of it, says against it within `timeout` milliseconds. */
+export async function checkSyntax(
+  url: string,
+  timeout: number,
+): Promise<{ readonly text: string; readonly complaints: string }> {
+  // Hardly a thread needs these.
+  const { execFile } = process.getBuiltinModule("node:child_process");
+  const path = process.getBuiltinModule("node:url").fileURLToPath(url);
+  const text = await process.getBuiltinModule("node:fs/promises").readFile(path, "utf8");
+  // What these options preload would run.
+  const env = { ...process.env, NODE_OPTIONS: "" };
   return await new Promise((resolve) => {
-    execFile(process.execPath, args, { timeout }, (_error, _out, said) => resolve(said));
+    execFile(
+      process.execPath,
+      ["--check", path],
+      { timeout, env },
+      (_error, _out, complaints) => resolve({ text, complaints }),
+    );
   });
 }
 

@@ -24,7 +24,7 @@ import {
 import { checkRef } from "../../actor/check_ref.ts";
 import type { SystemEvent } from "../../actor/host.ts";
 import { offAbort, onAbort } from "../../actor/lifetime.ts";
-import { isSinceEnd } from "../../actor/after_end.ts";
+import { isSinceEnd, whenMarked } from "../../actor/after_end.ts";
 import { ActorNode } from "../../actor/node.ts";
 import { RegistryClient } from "../../registry/mod.ts";
 import { nameLost } from "../../registry/client.ts";
@@ -45,7 +45,7 @@ import { poolSizes, ROOT_NAME } from "./system_api.ts";
 import { trace } from "./trace.ts";
 import { ThreadManager } from "./thread_manager.ts";
 import { UnresponsiveError } from "./errors.ts";
-import { excuse, randomSeed } from "./platform.ts";
+import { ASYNC_CONTEXTS, asyncMarks, excuse, randomSeed } from "./platform.ts";
 import type { MainKernelProtocol } from "./wire.ts";
 
 /** Milliseconds that {@linkcode ActorSystem.shutdown} waits for the tree to stop in order. */
@@ -68,11 +68,13 @@ export class HostedSystem implements ActorSystem {
   readonly #reports: CrashReports | undefined;
   #root: AnyRef | undefined;
   #ending: Promise<void> | undefined;
+  /** Settles when the top supervisor has ended, and the system with it. */
+  #ended: Promise<void> = Promise.resolve();
   readonly #calls: RegistryClient["calls"];
   readonly #registryControls: RegistryControls;
 
   constructor(options: SystemOptions, base: SystemBackend) {
-    excuse(isSinceEnd);
+    whenMarked(excuseLate);
     this.#base = base;
     const liveness = checkLiveness(options.liveness);
     const maxZombies = checkMaxZombies(options.maxZombies);
@@ -108,7 +110,7 @@ export class HostedSystem implements ActorSystem {
       want: () => this.#registryControls.want(),
       lost: (record) => nameLost(this.#node, record),
     });
-    this.#node = new ActorNode(id, this.#host, names);
+    this.#node = new ActorNode(id, this.#host, names, ASYNC_CONTEXTS, asyncMarks());
     this.#host.attach(this.#node);
     const backend = base.threads(this.seed, this.#host, liveness, () => this.#manager);
     this.#manager = new ThreadManager(this.#node, this.#host, backend, {
@@ -162,7 +164,7 @@ export class HostedSystem implements ActorSystem {
       () => this.#node.spawning.spawn(undefined, top, undefined, { startTimeout: Infinity }),
     );
     // Nobody is left then who would restart anything, the registry included: an application that OTP calls permanent ends alike.
-    void this.#node.monitoring.down(this.#root.id).then(() => this.shutdown());
+    this.#ended = this.#node.monitoring.down(this.#root.id).then(() => this.shutdown());
   }
 
   get root(): AnyRef {
@@ -295,11 +297,15 @@ export class HostedSystem implements ActorSystem {
 
   #emit(event: SystemEvent): void {
     const { kind, actor } = event;
-    if (kind === "supervisor.gave_up" && actor === this.#root?.id) this.#base.gaveUp?.();
+    if (kind === "supervisor.gave_up" && actor === this.#root?.id) this.#base.gaveUp?.(this.#ended);
     if (kind === "actor.exited") this.#spawned.delete(actor as ActorId);
     trace(event);
     this.#listeners.tell(event);
   }
+}
+
+function excuseLate(): void {
+  excuse(isSinceEnd);
 }
 
 /** Why `thread` ended, if that is news: it crashed while actors lived there, or was ended since it hung. */

@@ -35,6 +35,17 @@ export interface SystemOptions {
    * on the way to, since it does not keep up. Default: they are written to stderr; false: nobody is told. The same stands in the events.
    */
   readonly onCrash?: ((report: string) => void) | false;
+  /**
+   * What happens when the system has ended since its top supervisor gave up. `"exit"` ends the process with code 1, so that whatever runs a service
+   * starts it again; a function is called. Default: `process.exitCode` becomes 1, and a process that listens goes on without its actors.
+   *
+   * @example
+   * ```ts
+   * import { createSystem, supervisor } from "troupe/actor";
+   * await using system = await createSystem({ root: supervisor({}, []), onGiveUp: "exit" });
+   * ```
+   */
+  readonly onGiveUp?: "exit" | (() => void);
   /** Determines `ctx.random` of every actor; drawn unless told. */
   readonly seed?: string | number;
   /** How threads are watched. */

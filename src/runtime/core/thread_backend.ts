@@ -64,8 +64,8 @@ export interface ThreadBackend {
   close?(): void;
   /** Gives two threads a link to each other. */
   connect(from: NodeId, to: NodeId): void;
-  /** Calls `look` every `ms` milliseconds, as far as there can be anything to see. */
-  looking(ms: number, look: () => void): Disposable;
+  /** Calls `look` every `ms` milliseconds, or after as many as it gives, as far as there can be anything to see. */
+  looking(ms: number, look: () => number): Disposable;
 }
 
 /** The host of the main thread. */
@@ -110,8 +110,8 @@ export interface SystemBackend {
     liveness: Required<LivenessOptions>,
     manager: () => ThreadOwner,
   ): ThreadBackend;
-  /** The top supervisor ended because it could not keep its children alive. */
-  gaveUp?(): void;
+  /** The top supervisor ends because it could not keep its children alive. @param ended settles when the system has ended */
+  gaveUp?(ended: Promise<void>): void;
   /** A spawn as it travels to another thread. @throws InvalidOptionError */
   request(spawn: RemoteSpawn): SpawnRequest;
 }

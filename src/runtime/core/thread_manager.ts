@@ -201,7 +201,10 @@ export class ThreadManager {
     const { pools } = this.#options;
     const size = pools.get(name);
     if (size === undefined) {
-      throw new InvalidOptionError("placement.pool", name, `one of ${[...pools.keys()]}`);
+      const known = pools.size > 0
+        ? `one of ${[...pools.keys()]}`
+        : `one that the system has, as by createSystem({ threads: { ${name}: { size: 2 } } })`;
+      throw new InvalidOptionError("placement.pool", name, known);
     }
     const nodes = (this.#pooled.get(name) ?? []).filter((node) => this.#threads.has(node));
     this.#pooled.set(name, nodes);
@@ -288,12 +291,14 @@ export class ThreadManager {
     if (node !== undefined) this.terminate(node);
   }
 
-  #look(now: number): void {
-    this.#liveness.look(now);
+  /** Gives the milliseconds until the next look. */
+  #look(now: number): number {
+    const next = this.#liveness.look(now);
     for (const node of this.#kills.late(now, (of) => this.#threads.get(of)?.heartbeat.beats)) {
       const suspicion = this.#liveness.suspicion(node);
       if (suspicion !== undefined) this.#endHanging(this.#threads.get(node)!, suspicion);
     }
+    return next;
   }
 
   #unresponsive(node: NodeId, suspicion: Suspicion): void {

@@ -49,6 +49,7 @@ export const WORLD_OPTIONS: readonly string[] = Object.keys(
     onEvent: 1,
     liveness: 1,
     onCrash: 1,
+    onGiveUp: 1,
     reserve: 1,
     maxZombies: 1,
     faults: 1,

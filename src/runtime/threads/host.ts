@@ -121,6 +121,12 @@ export class ThreadHost implements MainHost {
     this.#role.connect(to);
   }
 
+  sendNow(to: NodeId, envelope: Envelope): boolean {
+    if (this.#heartbeat?.condemned) return false;
+    this.#role.sending?.(to);
+    return this.#links.get(to)?.sendNow(envelope) === true;
+  }
+
   /** News of a method's progress is of use while it makes some: it need not wait for the end of a long turn. */
   #speakUp(): void {
     const now = this.clock.now();

@@ -61,6 +61,8 @@ export class Link {
   #answer: ((batch: Packed) => void) | undefined;
   /** Answers that comlink is about to post. */
   #answering: Parcel | undefined;
+  /** What {@linkcode Link.sendNow} posts, unless that has failed. */
+  #tried: Packed | undefined;
   /** Messages that comlink is about to hand over: a call takes it less time than an answer, and must not overtake it. */
   readonly #coming = new Line<Packed>();
 
@@ -142,6 +144,18 @@ export class Link {
     this.#hasten();
   }
 
+  /** Posts `envelope` now, behind what is queued. Gives false where a fault may hold it back, or it does not cross as it is. */
+  sendNow(envelope: Envelope): boolean {
+    if (this.#closed || this.#way?.clear === false) return false;
+    this.flush();
+    this.#outbox.add(envelope);
+    const batch = this.#tried = this.#outbox.take();
+    this.#call({ batch, transfer: [] });
+    const crossed = this.#tried === batch;
+    this.#tried = undefined;
+    return crossed;
+  }
+
   #sendQueued(): void {
     this.#flushing = false;
     if (this.#outbox.empty || this.#closed) return;
@@ -208,6 +222,7 @@ export class Link {
 
   /** One envelope in the batch does not cross: finds it, and lets the others go. */
   #failed(batch: Packed, transfer: readonly TransferListItem[], error: Error): void {
+    if (batch === this.#tried) return void (this.#tried = undefined);
     const envelopes = unpack(batch);
     const [first] = envelopes;
     if (envelopes.length === 1) return this.#events.undeliverable(first as Envelope, error);

@@ -1,12 +1,10 @@
 import type { ActorDefinition, ModuleSource, Protocol } from "../../actor/mod.ts";
+import { shared } from "../../actor/copies.ts";
 import { loadDefinition } from "../core/load_definition.ts";
 
-/** Where a thread keeps what it loads: a module may import another copy of this library than the thread runs. */
-const LOADING = Symbol.for("troupe.loading");
-
-/** The URLs of the modules that this thread loads for actors of others. */
+/** The URLs of the modules that this thread loads for actors of others: a module may import another copy of this library than the thread runs. */
 function loading(): Set<string> {
-  return (globalThis as { [LOADING]?: Set<string> })[LOADING] ??= new Set();
+  return shared("loading", () => new Set());
 }
 
 /** Loads the definition of an actor that somebody else has started in this thread. */

@@ -50,24 +50,17 @@ export function moduleUrl(path: string, base: string): URL {
   return url;
 }
 
-/** The argument of `new Worker` for `url`: Deno's accepts no `https:` module directly, but a `data:` one that imports it. */
+/** Whether the program stands in Node's arguments or came by stdin. Threads take over the flag that says so, and refuse a file with it. */
+const IS_TYPED_IN: boolean = RUNTIME === "node" &&
+  [...process.execArgv, process.env["NODE_OPTIONS"] ?? ""].some((flag) =>
+    flag.includes("--input-type")
+  );
+
+/** The argument of `new Worker` for `url`. Where that is refused, as `https:` modules are by Deno, a `data:` module that imports it is not. */
 export function workerEntry(url: URL): URL {
-  if (url.protocol === "file:" || url.protocol === "data:") return url;
+  if (url.protocol === "file:" && !IS_TYPED_IN || url.protocol === "data:") return url;
   const code = `import ${JSON.stringify(url.href)};`;
   return new URL(`data:text/javascript,${encodeURIComponent(code)}`);
-}
-
-/** Flags that Node has for a program in its arguments (`-e`), with the word that follows some, and refuses to threads, which take them over. */
-const OF_ARGUMENTS = /^(--input-type(=|$)|-[ep]+$|--eval$|--print$)/;
-
-/** The options of `new Worker` that follow from how this process was started. */
-export function threadFlags(): { readonly execArgv?: string[] } {
-  const flags = process.execArgv;
-  if (!flags.some((flag) => flag.startsWith("--input-type"))) return {};
-  const ofArguments = (flag = ""): boolean => OF_ARGUMENTS.test(flag) && !flag.includes("=");
-  return {
-    execArgv: flags.filter((flag, i) => !OF_ARGUMENTS.test(flag) && !ofArguments(flags[i - 1])),
-  };
 }
 
 /** Whether threads have priorities of their own. Deno would ask for permissions that nothing else needs. */
@@ -177,11 +170,22 @@ function byEvents(): typeof hear {
   };
 }
 
-/** Calls `fn` every `ms` milliseconds until it is disposed of. Keeps no thread alive. */
-export function every(ms: number, fn: () => void): Disposable {
-  const timer = setInterval(fn, ms);
-  timer.unref();
-  return { [Symbol.dispose]: () => clearInterval(timer) };
+/** Calls `fn` after `ms` milliseconds, then after as many as it gives each time, until it is disposed of. Keeps no thread alive. */
+export function every(ms: number, fn: () => number): Disposable {
+  let pace = ms;
+  const tick = (): void => {
+    const next = fn();
+    if (next === pace || timer === undefined) return;
+    clearInterval(timer);
+    timer = setInterval(tick, pace = next).unref();
+  };
+  let timer: ReturnType<typeof setInterval> | undefined = setInterval(tick, ms).unref();
+  return {
+    [Symbol.dispose]() {
+      clearInterval(timer);
+      timer = undefined;
+    },
+  };
 }
 
 /**

@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Worker } from "node:worker_threads";
 import type { ThreadNeeds } from "../../actor/definition.ts";
 import { RUNTIME } from "../core/platform.ts";
-import { CORES, moduleUrl, threadFlags, workerEntry } from "./platform.ts";
+import { CORES, moduleUrl, workerEntry } from "./platform.ts";
 import type { ThreadStart } from "./thread_script.ts";
 import { keepCompiled, scriptOf } from "./thread_script.ts";
 
@@ -146,8 +146,7 @@ function start(needs: ThreadNeeds): Worker {
   const entry = ENTRIES.get(module) ?? ENTRY;
   const script = SCRIPTS && entry !== ENTRY ? scriptOf(entry) : undefined;
   const given: ThreadStart = { ...(module && { module }), ...(script && { script }) };
-  const worker = new Worker(script ? RUN_SCRIPT : workerEntry(entry), {
-    ...threadFlags(),
+  const worker = new Worker(workerEntry(script ? RUN_SCRIPT : entry), {
     workerData: given,
     ...(name !== undefined && { name }),
     ...(env !== undefined && { env }),
@@ -175,7 +174,7 @@ function alike(a: ThreadNeeds, b: ThreadNeeds): boolean {
 export function startError(error: Error): Error {
   if (ENTRY.protocol !== "file:" || existsSync(fileURLToPath(ENTRY))) return error;
   return new Error(
-    "troupe starts threads from files of its own, which a bundled application does not have: keep troupe external (esbuild: --external:troupe)",
+    "troupe starts threads from files of its own, which a bundled application does not have: keep troupe external (esbuild: --external:troupe; vite: ssr.external)",
     { cause: error },
   );
 }

@@ -2,7 +2,7 @@ import process from "node:process";
 import { MessageChannel } from "node:worker_threads";
 import type { ThreadNeeds } from "../../actor/definition.ts";
 import type { NodeId } from "../../actor/mod.ts";
-import { fromModule, keyedRandom } from "../../actor/mod.ts";
+import { fromModule, InvalidOptionError, keyedRandom } from "../../actor/mod.ts";
 import { checkOptions, checkSpelling } from "../../actor/validate.ts";
 import type { registry } from "../../registry/mod.ts";
 import { clockStart, startNow, threadClock } from "./clock.ts";
@@ -27,8 +27,11 @@ import { readyToTrace } from "../core/trace.ts";
 
 /** Real threads, for a system that begins now. */
 export function workerBackend(
-  { faults, reserve = true }: Pick<SystemOptions, "faults" | "reserve"> = {},
+  { faults, reserve = true, onGiveUp }: Pick<SystemOptions, "faults" | "reserve" | "onGiveUp"> = {},
 ): SystemBackend {
+  if (onGiveUp !== undefined && onGiveUp !== "exit" && typeof onGiveUp !== "function") {
+    throw new InvalidOptionError("onGiveUp", onGiveUp, '"exit" or a function');
+  }
   const start = clockStart();
   return {
     registryOnDemand: true,
@@ -42,8 +45,11 @@ export function workerBackend(
       checkEndless(spawn.definition.source?.url);
       return spawnRequest(spawn);
     },
-    // The starter of this process must see that it did not do its work.
-    gaveUp: () => void (process.exitCode ??= 1),
+    gaveUp(ended) {
+      // The starter of this process must see that it did not do its work.
+      process.exitCode ??= 1;
+      void ended.then(() => onGiveUp === "exit" ? process.exit(1) : onGiveUp?.());
+    },
   };
 }
 
@@ -123,7 +129,7 @@ class WorkerBackend implements ThreadBackend {
     }
   }
 
-  looking(ms: number, look: () => void): Disposable {
+  looking(ms: number, look: () => number): Disposable {
     return every(ms, look);
   }
 }
@@ -134,6 +140,7 @@ const SYSTEM_OPTIONS: readonly (keyof SystemOptions)[] = [
   "threads",
   "onEvent",
   "onCrash",
+  "onGiveUp",
   "seed",
   "liveness",
   "maxZombies",

@@ -14,7 +14,9 @@ import { kernelMethods } from "../core/kernel.ts";
 import { OutOfMemoryError } from "../core/errors.ts";
 import { haveDefinition, loadDefinition } from "../core/load_definition.ts";
 import { every, heapWatch, ownTid } from "./platform.ts";
+import { ASYNC_CONTEXTS } from "../core/platform.ts";
 import { PlaceFaults } from "../core/place_faults.ts";
+import { dozeOf, IDLE_BEATS } from "../core/liveness.ts";
 import { HeartbeatWriter } from "../core/heartbeat.ts";
 import { warmUpNodeLoss } from "./jit_warmup.ts";
 import { sleepWhenTold } from "./sleep_before_end.ts";
@@ -77,7 +79,7 @@ function becomeNode(data: ThreadData): void {
     want: async () => await main.ask.wantRegistry(),
     lost: (record) => nameLost(node, record),
   });
-  const node: ActorNode = new ActorNode(id, host, names);
+  const node: ActorNode = new ActorNode(id, host, names, ASYNC_CONTEXTS);
   // Outlives slow starts elsewhere: the actor's own start timeout decides.
   const main = makeRef<MainKernelProtocol>(node.outside, kernelId(MAIN), "main")
     .with({ timeout: Infinity });
@@ -108,8 +110,7 @@ function becomeNode(data: ThreadData): void {
   process.on("exit", (code) => {
     if (!ends) host.farewell(new Error(`its thread exited with code ${code}`));
   });
-  beat();
-  every(beatMs, beat);
+  pulse(heartbeat, beatMs, beat);
   if (data.faults !== undefined) sleepWhenTold(() => host.abandon());
   const stray = (error: unknown): void => {
     if (!isSinceEnd(error)) crash(error);
@@ -117,4 +118,22 @@ function becomeNode(data: ThreadData): void {
   process.on("uncaughtException", stray);
   process.on("unhandledRejection", stray);
   main.tell.ready(id);
+}
+
+/** Calls `beat` now and every `ms` milliseconds, and less often while no message comes. */
+function pulse(heartbeat: HeartbeatWriter, ms: number, beat: () => void): void {
+  let [begun, idle] = [0, 0];
+  const next = (): number => {
+    idle = heartbeat.begun === begun ? idle + 1 : 0;
+    begun = heartbeat.begun;
+    if (idle === IDLE_BEATS) heartbeat.doze(dozeOf(ms), wake);
+    beat();
+    return idle < IDLE_BEATS ? ms : ms + dozeOf(ms);
+  };
+  const wake = (): void => {
+    beating[Symbol.dispose]();
+    beating = every(ms, next);
+  };
+  let beating = every(ms, next);
+  beat();
 }

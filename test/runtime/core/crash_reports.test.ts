@@ -1,11 +1,19 @@
 import assert from "node:assert/strict";
-import { writeFile } from "node:fs/promises";
+import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
-import type { ActorError, NodeId } from "../../../src/actor.ts";
-import { actor, child, createSystem, fromModule, RUNTIME, supervisor } from "../../../src/actor.ts";
+import type { ActorError, NodeId, SimulatedSystem } from "../../../src/actor.ts";
+import {
+  actor,
+  child,
+  createSystem,
+  dynamicSupervisor,
+  fromModule,
+  RUNTIME,
+  supervisor,
+} from "../../../src/actor.ts";
 import { CrashReports } from "../../../src/runtime/core/crash_reports.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { runProgram } from "../run_program.ts";
@@ -18,6 +26,95 @@ test("a system that cannot keep its server alive says so, and fails", async () =
   assert.match(output, /The supervisor starts "server" again/);
   assert.match(output, /gives up because of "server": more than 1 restart within 5 s/);
   assert.match(output, /The system starts its root again/);
+});
+
+test("a program that would go on without its system is ended, or told, where it asks for that", async () => {
+  const [exits, told] = await Promise.all(
+    ["exit", "call"].map((how) => runProgram("gives_up.ts", [how])),
+  );
+  assert.equal(exits?.code, 1);
+  assert.match(exits.output, /gives up because of "root"/);
+  assert.equal(told?.code, 1);
+  assert.match(told.output, /^closed\n/);
+  await assert.rejects(createSystem({ onGiveUp: "quit" as never }), /onGiveUp is "quit"/);
+});
+
+test("the end of an actor with a loop ends no program, whoever else replaces process.emit", async () => {
+  const { code, output } = await runProgram("beside_exit_hooks.ts");
+  assert.deepEqual([output, code], ["untouched\nlives\n", 0]);
+});
+
+/** A simulated system, and what is reported of it. */
+async function reported(): Promise<{ system: SimulatedSystem; told: string[] }> {
+  const system = await createSystem({ seed: 1, runtime: "simulation" });
+  const told: string[] = [];
+  const reports = new CrashReports((report) => told.push(report), () => system.root.id);
+  system.on("*", (event) => reports.hear(event));
+  return { system, told };
+}
+
+const hasStack = (report: string): boolean => /\n +at /.test(report);
+
+test("who comes second for a name hears so, and nobody hears of an end", async (t) => {
+  const { system, told } = await reported();
+  t.after(() => system.shutdown());
+  const ends: unknown[] = [];
+  system.on("actor.exited", ({ name }) => ends.push(name));
+  const table = actor(() => ({}));
+  const tables = await system.spawn(dynamicSupervisor({}, { start: table }), undefined);
+  await system.spawn(table, undefined, { name: "table" });
+  for (const placement of ["local", "thread"] as const) {
+    const second = system.spawn(table, undefined, { name: "table", placement });
+    await assert.rejects(second, { code: "already_registered" });
+  }
+  await assert.rejects(
+    tables.ask.startChild(undefined, { name: "table" }),
+    /^\w+: Child "table" was/,
+  );
+  await system.world.advance(1_000);
+  assert.deepEqual([told, ends], [[], []]);
+});
+
+test("a start that fails is reported once, however many supervisors it takes along", async (t) => {
+  const { system, told } = await reported();
+  t.after(() => system.shutdown());
+  const broken = actor((): never => {
+    throw new Error("no licence");
+  });
+  const inner = supervisor({}, [child({ id: "broken", name: "broken", start: broken })]);
+  const outer = supervisor({}, [child({ id: "inner", start: inner })]);
+  await assert.rejects(system.spawn(outer, undefined), /no licence/);
+  assert.equal(told.length, 1, told.join("\n"));
+  assert.match(told[0]!, /^broken \(main\/\d+\) crashed: Error: no licence\n +at /);
+});
+
+test("an outage is reported once, however often a child is tried meanwhile, and the next one anew", async (t) => {
+  const { system, told } = await reported();
+  t.after(() => system.shutdown());
+  let away = false;
+  const client = actor(async (ctx) => {
+    await ctx.sleep(1);
+    if (away) throw new Error("no database");
+    return { quit: () => ctx.stop() };
+  });
+  const options = { intensity: 1_000, backoff: { min: 100, max: 1_000 } };
+  const clients = await system.spawn(dynamicSupervisor(options, { start: client }), undefined);
+  await clients.ask.startChild(undefined, { name: "billing" });
+  for (let outage = 0; outage < 2; outage++) {
+    away = true;
+    system.registry.via<{ quit(): void }>("billing").tell.quit();
+    await system.world.advance(120_000);
+    away = false;
+    await system.world.advance(120_000);
+    const lines = told.map((report) => report.split("\n")[0]!.replace(/\d+/g, "N"));
+    assert.deepEqual(lines, [
+      'The supervisor starts "billing" again after N ms, since it ended: normal',
+      "billing (main/N) crashed: Error: no database",
+      '"billing" did not start again: Error: no database',
+      'The supervisor starts "billing" again after N ms',
+    ]);
+    assert.equal(told.splice(0).filter(hasStack).length, 1);
+  }
 });
 
 test("each crash is told once, with its cause and what comes of it, and steers no terminal", async () => {
@@ -214,6 +311,14 @@ test("a module that cannot be loaded says where it is wrong, or what to do", asy
   };
   await writeFile(join(dir.path, "part.mjs"), "const a = 1;\nconst b = ;\n");
   assert.match(await start("whole.mjs", 'import "./part.mjs";'), /part\.mjs:2/);
+  const ran = join(dir.path, "ran");
+  const plugin = `import { appendFileSync } from "node:fs";
+    appendFileSync(${JSON.stringify(ran)}, "once");
+    await import("./part.mjs");`;
+  assert.match(await start("host.mjs", plugin), /part\.mjs:2/);
+  assert.equal(await readFile(ran, "utf8"), "once");
+  await writeFile(join(dir.path, "empty.mjs"), "");
+  assert.match(await start("needy.mjs", '\nimport { a } from "./empty.mjs";'), /export named 'a'/);
   if (RUNTIME === "deno" || Number(process.versions.node.split(".")[0]) > 20) return;
   assert.match(await start("typed.ts", "export default 1 as number;"), /compile it/);
 });

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { NodeId } from "../../../src/actor.ts";
 import { actorId, createSystem } from "../../../src/actor.ts";
-import { Liveness } from "../../../src/runtime/core/liveness.ts";
+import { dozeOf, Liveness } from "../../../src/runtime/core/liveness.ts";
 import { checkLiveness } from "../../../src/runtime/core/liveness_options.ts";
 import { firstHistory, suspectAfter } from "../../../src/runtime/core/phi.ts";
 import type { CurrentWork } from "../../../src/runtime/core/heartbeat.ts";
@@ -161,5 +161,35 @@ test("wrong options of liveness are refused with name and value, and nothing is 
       assert.match(error.message, message);
       return true;
     });
+  }
+});
+
+test("a thread without work is looked at seldom and never suspected, and its hang is seen at most 2 s later", () => {
+  const options = checkLiveness();
+  const doze = dozeOf(options.intervalMs);
+  /** Milliseconds from the hang until it is seen, and looks a second before it. */
+  const hang = (dozes: boolean, at: number, inMessage: boolean): [number, number] => {
+    let [now, beat, looks, seen] = [0, 0, 0, NaN];
+    const liveness = new Liveness(options, { unresponsive: () => (seen = now), responsive() {} });
+    const memory = newHeartbeat();
+    const thread = new HeartbeatWriter(memory);
+    liveness.add(NODE, new HeartbeatReader(NODE, memory));
+    if (dozes) thread.doze(doze, () => {});
+    for (let hangs = false; Number.isNaN(seen) && now < 2 * at; now += liveness.look(now)) {
+      for (; beat <= Math.min(now, at); beat += options.intervalMs + (dozes ? doze : 0)) {
+        thread.beat(beat, 1e6);
+      }
+      if (now < at) looks++;
+      else if (!hangs && inMessage) thread.began(SPINNER, "spin", at);
+      hangs = now >= at;
+    }
+    return [seen - at, looks / at * 1_000];
+  };
+  for (let at = 30_000; at < 31_500; at += 100) {
+    const [awake] = hang(false, at, false);
+    const [[inTimer, looks], [inMessage]] = [hang(true, at, false), hang(true, at, true)];
+    assert.ok(inTimer > 1_000 && inTimer <= awake + 2_000, `${inTimer} ms, awake ${awake}`);
+    assert.ok(inMessage > 1_000 && inMessage <= awake + 1_200, `${inMessage} ms, awake ${awake}`);
+    assert.ok(looks < 2.5, `${looks} looks a second`);
   }
 });

@@ -146,3 +146,60 @@ test("an actor that awaits the end of its system does not hold it up on threads,
   await system.shutdown();
   assert.ok(system.now() - begun < 9_000, `it took ${system.now() - begun} ms`);
 });
+
+/** An `await` as compilers write it for engines without one: TypeScript's takes a promise as it is, others resolve it first. */
+const COMPILED: Record<string, (value: PromiseLike<void>) => Promise<void>> = {
+  TypeScript: (value) =>
+    value instanceof Promise ? value : new Promise((resolve) => resolve(value)),
+  esbuild: (value) => Promise.resolve(value),
+};
+
+const WAYS: Record<string, (end: () => Promise<void>) => Promise<unknown>> = {
+  "with catch": async (end) => await end().catch(() => {}),
+  "with finally": async (end) => await end().finally(() => {}),
+  "in a race": async (end) => await Promise.race([end(), new Promise(() => {})]),
+  ...Object.fromEntries(
+    Object.entries(COMPILED).map(([name, adopt]) => [
+      `compiled by ${name}`,
+      (end) => new Promise((done, fail) => void adopt(end()).then(done, fail)),
+    ]),
+  ),
+};
+
+for (const [name, way] of Object.entries(WAYS)) {
+  test(`an actor that awaits the end of its system after a callback does not hold it up: ${name}`, async () => {
+    const system = await createSystem({ seed: 1, runtime: "simulation" });
+    const ref = await system.spawn(
+      actor((ctx) => ({
+        close: () =>
+          new Promise((done, fail) => {
+            ctx.sleep(1).then(() => void way(() => system.shutdown()).then(done, fail));
+          }),
+      })),
+      undefined,
+    );
+    const begun = system.now();
+    await assert.rejects(ref.ask.close(), { code: "noproc" });
+    await system.shutdown();
+    assert.ok(system.now() - begun < 1_000, `it took ${system.now() - begun} ms`);
+  });
+}
+
+test("a system ends, after the message under way, though promises of the program wait for each other", async () => {
+  const system = await createSystem({ seed: 1, runtime: "simulation" });
+  const writer = actor((ctx) => ({ write: () => ctx.sleep(4_000).then(() => "written") }));
+  const written = (await system.spawn(writer, undefined)).ask.write();
+  await new Promise<void>((resolve) => {
+    const waits = async (): Promise<void> => {
+      await null;
+      await all;
+    };
+    const ends = async (): Promise<void> => {
+      await system.world.advance(1);
+      await system.shutdown();
+      resolve();
+    };
+    const all: Promise<void> = (async () => void await Promise.all([waits(), ends()]))();
+  });
+  assert.equal(await written, "written");
+});

@@ -1,0 +1,88 @@
+import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { test } from "node:test";
+import type { AnyRef } from "../../src/actor.ts";
+import { actor, dynamicSupervisor, fromModule } from "../../src/actor.ts";
+import type tenantActor from "../runtime/fixtures/tenant.ts";
+import { fixture, sharedSystem } from "../runtime/support.ts";
+
+const system = await sharedSystem();
+const tenant = new AsyncLocalStorage<string>();
+const TENANTS = ["north", "east", "south"];
+
+/** What `work` gives for each tenant, all at once. */
+function forEach<T>(work: (name: string) => Promise<T>): Promise<T[]> {
+  return Promise.all(TENANTS.map((name) => tenant.run(name, () => work(name))));
+}
+
+test("each message is handled in the context of who sent it, whoever came first", async () => {
+  const told: unknown[] = [];
+  const desk = actor((ctx) => ({
+    now: () => tenant.getStore(),
+    note: () => void told.push(tenant.getStore()),
+    later: () => ctx.sleep(1).then(() => tenant.getStore()),
+    beside: () => ctx.sleep(1).then(() => tenant.getStore()),
+  }), { interleaving: ["beside"] });
+  const ref = await system.spawn(desk, undefined, { name: "desk" });
+  for (const target of [ref, system.registry.via<typeof ref.ask>("desk")]) {
+    for (const method of ["now", "later", "beside"] as const) {
+      assert.deepEqual(await forEach(() => target.ask[method]()), TENANTS, method);
+    }
+  }
+  for (const name of TENANTS) tenant.run(name, () => ref.tell.note());
+  assert.equal(await ref.ask.now(), undefined);
+  assert.deepEqual(told, TENANTS);
+});
+
+test("a stream goes on in the context of its request, whoever reads it", async () => {
+  const ref = await system.spawn(
+    actor(() => ({
+      async *twice() {
+        yield tenant.getStore();
+        yield tenant.getStore();
+      },
+    })),
+    undefined,
+  );
+  const seen = [];
+  for (const stream of await forEach(() => ref.ask.twice())) {
+    for await (const name of stream) seen.push(name);
+  }
+  assert.deepEqual(seen, TENANTS.flatMap((name) => [name, name]));
+});
+
+test("a timer and a monitor run in the context in which they were set", async () => {
+  const ref = await system.spawn(
+    actor((ctx) => ({
+      timer: () => new Promise((tell) => ctx.after(1, () => tell(tenant.getStore()))),
+      watch: (other: AnyRef) =>
+        new Promise((tell) => ctx.monitor(other, () => tell(tenant.getStore()))),
+    }), { interleaving: ["timer", "watch"] }),
+    undefined,
+  );
+  const other = await system.spawn(actor(() => ({})), undefined);
+  const watching = forEach(() => ref.ask.watch(other));
+  assert.deepEqual(await forEach(() => ref.ask.timer()), TENANTS);
+  await tenant.run("west", () => system.stop(other));
+  assert.deepEqual(await watching, TENANTS);
+});
+
+test("the children of a supervisor start in the context of no request", async () => {
+  const session = actor(() => {
+    const born = tenant.getStore();
+    return { born: () => born };
+  });
+  const sessions = await system.spawn(dynamicSupervisor({}, { start: session }), undefined);
+  const born = await forEach(async () => (await sessions.ask.startChild(undefined))!.ask.born());
+  assert.deepEqual(born, [undefined, undefined, undefined]);
+});
+
+test("what a message from another thread enters is gone for the next", async () => {
+  const module = fromModule<typeof tenantActor>(fixture("tenant.ts"));
+  const ref = await system.spawn(module, undefined, { placement: "thread" });
+  assert.deepEqual(await Promise.all([ref.ask.enter("north"), ref.ask.who()]), [
+    "north",
+    undefined,
+  ]);
+  assert.equal(await ref.ask.who(), undefined);
+});
