@@ -7,5 +7,7 @@ export * from "./threads/mod.ts";
 export { createSystem } from "./create_system.ts";
 export type * from "./simulation/mod.ts";
 export type { TaskOptions } from "./tasks/dispatcher.ts";
-export type { Pool, PoolOptions, PoolOwner, Tasks } from "./tasks/pool.ts";
+export type { PoolState } from "./tasks/health.ts";
+export type { MapOptions, Tasks } from "./tasks/tasks.ts";
+export type { Pool, PoolOptions, PoolOwner } from "./tasks/pool.ts";
 export { createPool } from "./tasks/pool.ts";

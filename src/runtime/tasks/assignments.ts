@@ -35,6 +35,8 @@ export interface Thread {
   actor: ActorId | undefined;
   /** The tasks that it was sent and has not answered, in order. */
   tasks: Task[];
+  /** Streams that it has answered with and that are not over. */
+  readonly streams: Set<object>;
   /** It still works on what nobody waits for. */
   late: boolean;
   /** When it answered last, or got something to do. */
@@ -72,6 +74,7 @@ export class Assignments {
       offers: new Offers(),
       actor: undefined,
       tasks: [],
+      streams: new Set(),
       late: false,
       heard: 0,
       slow: false,

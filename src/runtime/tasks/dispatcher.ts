@@ -10,14 +10,16 @@ import type { Encoded } from "../../actor/encode.ts";
 import { encodeArgs, Sealed } from "../../actor/encode.ts";
 import type { Inside } from "../../actor/context_impl.ts";
 import { offAbort, onAbort } from "../../actor/lifetime.ts";
+import type { Sender } from "../../actor/make_ref.ts";
+import { RemoteStream } from "../../actor/remote_stream.ts";
 import { shownMs } from "../../actor/shown_ms.ts";
 import { transfersWith } from "../../actor/transfer.ts";
 import type { Task, Thread } from "./assignments.ts";
 import { Assignments, isMoving, remove } from "./assignments.ts";
-import { IDLE, TaskFailure } from "./task_thread.ts";
+import { IDLE, READ, TaskFailure } from "./task_thread.ts";
 
 /** How one task is done. */
-export interface TaskOptions extends Omit<CallOptions, "background"> {
+export interface TaskOptions extends CallOptions {
   /** Tasks that wait with a higher one go first; default 0. */
   readonly priority?: number;
 }
@@ -33,7 +35,11 @@ export interface Limits {
 
 /** Does tasks with the threads of a pool: sends each to the thread that {@linkcode Assignments} finds for it, and gives its answer to the caller. */
 export class Dispatcher {
+  /** Why no thread is well, while none is. */
+  outage: Error | undefined;
   readonly #inside: Inside;
+  /** Who reads the streams. */
+  readonly #owner: Sender;
   readonly #limits: Limits;
   readonly #assignments: Assignments;
   #last = 0;
@@ -42,7 +48,8 @@ export class Dispatcher {
   /** The waits until there is nothing to do. */
   readonly #onIdle: (() => void)[] = [];
 
-  constructor(inside: Inside, size: number, limits: Limits) {
+  constructor(inside: Inside, owner: Sender, size: number, limits: Limits) {
+    this.#owner = owner;
     this.#inside = inside;
     this.#limits = limits;
     this.#assignments = new Assignments(size, inside.node.host.clock, {
@@ -61,9 +68,14 @@ export class Dispatcher {
     return this.#assignments.notBegun;
   }
 
-  /** Threads that have something to do. */
+  /** Threads that have something to do, be it a stream. */
   get running(): number {
-    return this.threads.filter(({ tasks }) => tasks.length > 0).length;
+    return this.threads.filter(({ tasks, streams }) => tasks.length + streams.size > 0).length;
+  }
+
+  /** The actors of the threads that have a task. */
+  get busy(): ActorId[] {
+    return this.threads.flatMap(({ actor, tasks }) => tasks.length > 0 && actor || []);
   }
 
   // ------------------------------------------------------------ tasks
@@ -78,7 +90,7 @@ export class Dispatcher {
     if (
       maxQueue < Infinity && this.#assignments.free(true) === undefined && this.waiting >= maxQueue
     ) {
-      return Promise.reject(new MailboxFullError(label, method, maxQueue));
+      return Promise.reject(new MailboxFullError(label, method, maxQueue, this.outage));
     }
     let encoded: Encoded;
     try {
@@ -124,7 +136,7 @@ export class Dispatcher {
     };
     const abort = (): void => giveUp(new AskAbortedError(label, task.method, signal?.reason, "no"));
     const timer = timeout === Infinity ? undefined : clock.setTimeout(
-      () => giveUp(noThread(label, task.method, timeout)),
+      () => giveUp(noThread(label, task.method, timeout, this.outage)),
       Math.max(0, task.deadline - clock.now()),
     );
     onAbort(signal, abort);
@@ -168,6 +180,10 @@ export class Dispatcher {
     node.out.ask(cell, actor, task.method, new Sealed(task.args), options).then(
       (value) => {
         if (task.id !== id) return;
+        if (value instanceof RemoteStream) {
+          thread.streams.add(value);
+          value.handTo(this.#owner, () => thread.streams.delete(value));
+        }
         this.#done(thread, task);
         task.settled = true;
         task.resolve(value);
@@ -251,17 +267,33 @@ export class Dispatcher {
     this.#dispatch();
   }
 
-  /** Takes no more tasks. Settles when those that are here are done. */
+  /** The thread at `place` that came as `id` has ended. */
+  went(place: number, id: ActorId): void {
+    const thread = this.threads[place] as Thread;
+    if (thread.actor === id) thread.actor = undefined;
+    if (thread.actor === undefined) thread.streams.clear();
+  }
+
+  /** Takes no more tasks. Settles when those that are here are done, and their streams are read. */
   async drain(): Promise<void> {
     this.#closed ??= new Error(`${this.#limits.label} takes no more tasks`);
     await new Promise<void>((resolve) => {
       this.#onIdle.push(resolve);
       this.#rest();
     });
+    const { cell, node } = this.#inside;
+    const options = { background: true, timeout: Infinity };
+    // The streams of a thread that ends meanwhile are over, too.
+    await Promise.allSettled(
+      this.threads.map(({ actor, streams }) =>
+        streams.size > 0 && actor && node.out.ask(cell, actor, READ, [], options)
+      ),
+    );
   }
 
   #rest(): void {
-    if (this.#assignments.waiting.size === 0 && this.running === 0) this.#idle();
+    if (this.#onIdle.length === 0 || this.#assignments.waiting.size > 0) return;
+    if (this.threads.every(({ tasks }) => tasks.length === 0)) this.#idle();
   }
 
   #idle(): void {
@@ -287,6 +319,7 @@ export class Dispatcher {
         this.#reject(task, new AskAbortedError(label, task.method, why, delivered));
       }
       thread.tasks = [];
+      thread.streams.clear();
     }
     this.#idle();
   }
@@ -298,7 +331,10 @@ function seen(error: Error): Error {
 }
 
 /** The time of a task was up before any thread began it. */
-function noThread(label: string, method: string, timeout: number): AskTimeoutError {
-  const message = `No thread of ${label} was free for "${method}" within ${shownMs(timeout)}`;
-  return new AskTimeoutError(label, method, timeout, "no", message);
+function noThread(label: string, method: string, timeout: number, cause?: Error): AskTimeoutError {
+  const within = `for "${method}" within ${shownMs(timeout)}`;
+  const message = cause === undefined
+    ? `No thread of ${label} was free ${within}`
+    : `No thread of ${label} was up ${within}: ${cause.message}`;
+  return new AskTimeoutError(label, method, timeout, "no", message, cause && { cause });
 }

@@ -1,24 +1,29 @@
 import type {
   ActorContext,
   ActorDefinition,
-  Ask,
+  ExitReason,
   HeapLimits,
   Methods,
   Protocol,
   StopOptions,
   WorkerOptions,
 } from "../../actor/mod.ts";
-import { actor, fromModule, InvalidOptionError } from "../../actor/mod.ts";
-import { checkCallOptions, checkOptions, checkSpelling, checkStop } from "../../actor/validate.ts";
+import { actor, describeReason, fromModule, InvalidOptionError } from "../../actor/mod.ts";
+import { checkFunction, checkOptions, checkSpelling, checkStop } from "../../actor/validate.ts";
+import type { Inside } from "../../actor/context_impl.ts";
 import { insideOf } from "../../actor/context_impl.ts";
+import { onAbort } from "../../actor/lifetime.ts";
+import { metaOf } from "../../actor/messages_out.ts";
 import { SharedGetters } from "../../actor/shared_getters.ts";
-import { methods } from "../../actor/make_ref.ts";
 import { child, supervisor } from "../../supervision/mod.ts";
 import { CORES, moduleUrl } from "../threads/platform.ts";
 import type { ActorSystem } from "../threads/mod.ts";
-import type { TaskOptions } from "./dispatcher.ts";
 import { Dispatcher } from "./dispatcher.ts";
+import type { PoolState } from "./health.ts";
+import { Health } from "./health.ts";
 import type { HallProtocol, TaskThreadArgs } from "./task_thread.ts";
+import type { Tasks, TaskTaker } from "./tasks.ts";
+import { tasksOf } from "./tasks.ts";
 
 /** Options of {@linkcode createPool}. */
 export interface PoolOptions {
@@ -39,14 +44,8 @@ export interface PoolOptions {
   readonly worker?: WorkerOptions;
   /** Milliseconds for each thread and its `init` together; default 15 000. */
   readonly startTimeout?: number;
-}
-
-/** Where tasks can be sent. */
-export interface Tasks<P extends Methods<P>> {
-  /** Has a thread do it, as soon as one is free. Always settles: with the answer, with what the task threw, or with an `ActorError`. */
-  readonly ask: Ask<P>;
-  /** The same pool with options for its tasks. A task waits without end unless it has a `timeout`. */
-  with(options: TaskOptions): Tasks<P>;
+  /** Is told each change of {@linkcode Pool.state} after the start; in its owner's turn, where that is an actor. */
+  readonly onState?: (state: PoolState) => void;
 }
 
 /** Threads that do tasks. */
@@ -55,25 +54,34 @@ export interface Pool<P extends Methods<P>> extends Tasks<P>, AsyncDisposable {
   readonly size: number;
   /** Tasks that wait for a thread. */
   readonly waiting: number;
-  /** Threads that are at work. */
+  /** Threads that are at work on a task, or on a stream that is not read to its end. */
   readonly running: number;
-  /** Ends the threads. With `drain` the tasks that are here are done first, otherwise they fail with the code `aborted`. */
-  stop(options?: Pick<StopOptions, "drain">): Promise<void>;
+  /** How it is doing now; `onState` of its options hears of each change. */
+  readonly state: PoolState;
+  /**
+   * Ends the threads. With `drain` the tasks that are here are done first, and their streams read; otherwise they fail with the code `aborted`.
+   * After `timeout` milliseconds (default Infinity) so does what is left, and threads that still work are killed.
+   *
+   * @throws InvalidOptionError naming the option
+   */
+  stop(options?: Pick<StopOptions, "drain" | "timeout">): Promise<void>;
 }
 
 /** The owner of a pool, with which it ends: an actor, or a system. */
 export type PoolOwner = Pick<ActorSystem, "spawn"> | Pick<ActorContext, "spawn">;
 
-const GETTERS = new SharedGetters<
-  Dispatcher,
-  { readonly waiting: number; readonly running: number }
->({
-  waiting: (dispatcher) => dispatcher.waiting,
-  running: (dispatcher) => dispatcher.running,
-});
+/** The actor in the owner's thread that a pool is. */
+interface Hall {
+  readonly inside: Inside;
+  readonly dispatcher: Dispatcher;
+  readonly health: Health;
+}
 
-/** Starts of threads in a row that may fail before the pool gives up. */
-const FAILURES = 5;
+const GETTERS = new SharedGetters<Hall, Pick<Pool<Protocol>, "waiting" | "running" | "state">>({
+  waiting: ({ dispatcher }) => dispatcher.waiting,
+  running: ({ dispatcher }) => dispatcher.running,
+  state: ({ health }) => health.state,
+});
 
 /** A thread that a task ended is back at once; one that does not come up is tried less and less often. */
 const BACKOFF = { min: 10, max: 2_000, resetAfter: 1_000 };
@@ -81,11 +89,12 @@ const BACKOFF = { min: 10, max: 2_000, resetAfter: 1_000 };
 /**
  * Starts threads that do tasks: the methods of the actor that a module defines, one of them at a time in each thread. The next task goes
  * to whichever thread is free. A task that throws rejects its caller's ask, and nothing else. One that ends its thread, as by
- * `process.exit` or a full heap, is reported and not repeated; the others are done by other threads.
+ * `process.exit` or a full heap, is reported and not repeated; the others are done by other threads. Once a first thread is up, one that ends or does not
+ * start is tried again for as long as the pool lives.
  *
  * @param owner the system, or the context of an actor
  * @param definition made by `fromModule`
- * @throws InvalidOptionError naming the option; StartFailedError with what `init` threw
+ * @throws InvalidOptionError naming the option; StartFailedError with what `init` threw in the first thread
  *
  * @example
  * ```ts
@@ -104,27 +113,41 @@ export async function createPool<A, P extends Methods<P>>(
   args: A,
   options: PoolOptions = {},
 ): Promise<Pool<P>> {
-  const { size = CORES, maxQueue = Infinity, grace = 5_000, name, heap, worker, startTimeout } =
+  const { size = CORES, maxQueue = Infinity, grace = 5_000, name, onState, ...rest } =
     checkPoolOptions(options);
+  const { heap, worker, startTimeout } = rest;
   const { source } = Object(definition) as typeof definition;
   if (source === undefined) {
     throw new InvalidOptionError("definition", definition, "what fromModule() gave");
   }
+  const label = name ?? "the pool";
+  const by = "self" in owner ? insideOf(owner as ActorContext).cell : undefined;
   const url = moduleUrl("../../../workers/tasks.ts", import.meta.url);
   const start = fromModule<ActorDefinition<TaskThreadArgs, Protocol>>(url);
-  let hall!: { readonly ctx: ActorContext; readonly dispatcher: Dispatcher };
+  let hall!: Hall;
   const definitionOfHall = actor(async (ctx: ActorContext): Promise<HallProtocol> => {
-    const limits = { label: name ?? "the pool", maxQueue, grace };
-    const dispatcher = new Dispatcher(insideOf(ctx), size, limits);
-    hall = { ctx, dispatcher };
+    const inside = insideOf(ctx);
+    const sender = by?.sender ?? inside.node.outside;
+    const dispatcher = new Dispatcher(inside, sender, size, { label, maxQueue, grace });
+    let isOpen = false;
+    const health = new Health(size, (state) => {
+      dispatcher.outage = state.kind === "down" ? state.cause : undefined;
+      if (!isOpen || onState === undefined) return;
+      // What it throws is its owner's error, and none of the pool.
+      if (by === undefined) queueMicrotask(() => onState(state));
+      else by.post(by.bound(() => void onState(state)));
+    });
+    onAbort(ctx.signal, () => health.ended());
+    hall = { inside, dispatcher, health };
     const pool = ctx.selfAs<HallProtocol>();
+    const opened = new Int32Array(new SharedArrayBuffer(4));
     const threads = supervisor(
       { intensity: 1_000_000, periodMs: 1_000, backoff: BACKOFF },
       dispatcher.threads.map(({ offers }, place) =>
         child({
           id: `${name ?? "pool"}/${place}`,
           start,
-          args: { place, offers: offers.memory, pool, source, args },
+          args: { place, offers: offers.memory, opened, pool, source, args },
           placement: "thread",
           ...(heap && { heap }),
           ...(worker && { worker }),
@@ -133,16 +156,19 @@ export async function createPool<A, P extends Methods<P>>(
       ),
     );
     const crew = await ctx.spawn(threads, undefined, { link: true, startTimeout: Infinity });
+    Atomics.store(opened, 0, 1);
     ctx.onTerminate(async () => void await ctx.stopActor(crew, { timeout: Infinity }));
-    let failures = 0;
     return {
       came(place, ref) {
-        failures = 0;
+        ctx.monitor(ref, ({ reason }) => {
+          dispatcher.went(place, ref.id);
+          health.went(ref.id, errorOf(reason));
+        });
+        health.came(ref.id);
         dispatcher.came(place, ref);
       },
-      failed(error) {
-        if (++failures === FAILURES) ctx.stop({ kind: "error", error });
-      },
+      failed: (error) => health.failed(error),
+      open: () => void (isOpen = true),
     };
   });
   const threads = Array.from({ length: size }, () => ({ heap, worker, module: url.href }));
@@ -151,56 +177,56 @@ export async function createPool<A, P extends Methods<P>>(
     startTimeout: Infinity,
     ...(name !== undefined && { name }),
   } as object);
-  const { ctx, dispatcher } = hall;
-  const { node } = insideOf(ctx);
-  const isActor = "self" in owner;
-  const wait: Wait = (what, work) =>
-    isActor || node.host.wait === undefined ? work : node.host.wait(what, work);
-  const end = async (drain: boolean): Promise<void> => {
-    if (drain) await dispatcher.drain();
-    await node.termination.stop(ref.id, { timeout: Infinity });
+  await ref.with({ timeout: Infinity }).ask.open();
+  const { dispatcher, inside: { node: { host } } } = hall;
+  // A simulated world runs while somebody who is no actor waits.
+  const wait = by === undefined ? host.wait?.bind(host) : undefined;
+  const submit: TaskTaker["submit"] = (method, args, given) => {
+    const meta = metaOf(by, given);
+    const answer = dispatcher.submit(
+      method,
+      args,
+      meta === given.meta ? given : { ...given, meta: meta! },
+    );
+    return wait?.(`the task "${method}"`, answer) ?? answer;
   };
-  const stop = async ({ drain = false }: Pick<StopOptions, "drain"> = {}): Promise<void> => {
-    checkStop({ drain });
-    await wait(`the end of ${name ?? "the pool"}`, end(drain));
+  const stop: Pool<P>["stop"] = async (options = {}) => {
+    checkStop(options);
+    const ended = end(hall, options);
+    await (wait?.(`the end of ${label}`, ended) ?? ended);
   };
   const own = {
-    ...tasksOf<P>(dispatcher, {}, wait),
+    ...tasksOf<P>({ label, concurrency: size + Math.min(size, maxQueue), submit }, {}),
     size,
     stop,
     [Symbol.asyncDispose]: () => stop(),
   };
-  return GETTERS.addTo(own, dispatcher);
+  return GETTERS.addTo(own, hall);
 }
 
-/** Waits for `work` on behalf of the pool's owner. */
-type Wait = <T>(what: string, work: Promise<T>) => Promise<T>;
-
-function tasksOf<P extends Methods<P>>(
-  dispatcher: Dispatcher,
-  options: TaskOptions,
-  wait: Wait,
-): Tasks<P> {
-  return {
-    ask: methods((method) => (...args) =>
-      wait(`the task "${method}"`, dispatcher.submit(method, args, options))
-    ) as Ask<P>,
-    with(more) {
-      checkTaskOptions(more);
-      return tasksOf<P>(dispatcher, { ...options, ...more }, wait);
-    },
-  };
+/** See {@linkcode Pool.stop}. */
+async function end(
+  { inside: { cell, node }, dispatcher }: Hall,
+  { drain = false, timeout = Infinity }: StopOptions,
+): Promise<void> {
+  let expire!: () => void;
+  const late = new Promise<void>((resolve) => (expire = resolve));
+  using _timer = timeout === Infinity ? undefined : node.host.clock.setTimeout(expire, timeout);
+  if (drain) await Promise.race([dispatcher.drain(), late]);
+  const { busy } = dispatcher;
+  const ended = node.termination.stop(cell.id, { timeout: Infinity });
+  void late.then(() => busy.forEach((thread) => void node.termination.kill(thread)));
+  await ended;
 }
 
-function checkTaskOptions(options: TaskOptions): void {
-  checkCallOptions(options);
-  const { priority = 0, timeout = Infinity } = options;
-  if (!(typeof timeout === "number" && timeout > 0)) {
-    throw new InvalidOptionError("timeout", timeout, "milliseconds above 0, or Infinity");
-  }
-  if (typeof priority !== "number" || Number.isNaN(priority)) {
-    throw new InvalidOptionError("priority", priority, "a number");
-  }
+/** Why a thread ended, as an error. */
+function errorOf(reason: ExitReason): Error {
+  const error = reason.kind === "error"
+    ? reason.error
+    : reason.kind === "nodedown"
+    ? reason.cause
+    : undefined;
+  return error ?? new Error(`a thread ended: ${describeReason(reason)}`);
 }
 
 /** The options of a pool. A record, since the type checker misses no name in it. */
@@ -212,11 +238,13 @@ const POOL_OPTIONS: Readonly<Record<keyof PoolOptions, true>> = {
   heap: true,
   worker: true,
   startTimeout: true,
+  onState: true,
 };
 
 function checkPoolOptions(options: PoolOptions): PoolOptions {
   checkOptions(options);
   checkSpelling(options, Object.keys(POOL_OPTIONS));
+  if (options.onState !== undefined) checkFunction(options.onState, "onState");
   const { size = 1, maxQueue = 0, grace = 0 } = options;
   if (!Number.isSafeInteger(size) || size < 1) {
     throw new InvalidOptionError("size", size, "a whole number from 1");

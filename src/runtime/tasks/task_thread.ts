@@ -11,12 +11,16 @@ export type HallProtocol = {
   came(place: number, ref: AnyRef): void;
   /** It could not start what it is there for. */
   failed(error: Error): void;
+  /** Answers when all that the threads said as they started first is known. */
+  open(): void;
 };
 
 /** The arguments of one thread of a pool. */
 export interface TaskThreadArgs {
   readonly place: number;
   readonly offers: SharedArrayBuffer;
+  /** Its one word is 0 until all threads have been started once. */
+  readonly opened: Int32Array;
   readonly pool: ActorRef<HallProtocol>;
   /** The actor whose methods are the tasks. */
   readonly source: ModuleSource;
@@ -26,10 +30,13 @@ export interface TaskThreadArgs {
 /** The method that answers when nothing is under way. */
 export const IDLE = "troupe.idle";
 
+/** The method that answers when no stream is being read. */
+export const READ = "troupe.read";
+
 /** Runs the methods of somebody's actor as tasks: each once it is taken, and none ends the thread by an error. */
 export const taskThread: ActorDefinition<TaskThreadArgs, Protocol> = actor(
-  async (ctx, { place, offers: memory, pool, source, args }: TaskThreadArgs) => {
-    const { host } = insideOf(ctx).node;
+  async (ctx, { place, offers: memory, opened, pool, source, args }: TaskThreadArgs) => {
+    const { cell, node: { host } } = insideOf(ctx);
     const offers = new Offers(memory);
     const begin = (id: number): boolean => {
       if (!offers.take(id)) return false;
@@ -37,7 +44,10 @@ export const taskThread: ActorDefinition<TaskThreadArgs, Protocol> = actor(
       host.flush?.();
       return true;
     };
-    const tasks: Record<string, (...args: never[]) => unknown> = { [IDLE]: () => {} };
+    const tasks: Record<string, (...args: never[]) => unknown> = {
+      [IDLE]: () => {},
+      [READ]: () => new Promise<void>((resolve) => cell.whenRead(resolve)),
+    };
     try {
       const definition = await host.load(source);
       const methods = await definition.init(ctx, args as never);
@@ -49,11 +59,16 @@ export const taskThread: ActorDefinition<TaskThreadArgs, Protocol> = actor(
       }
     } catch (thrown) {
       pool.tell.failed(toError(thrown));
-      throw thrown;
+      if (place === 0 || Atomics.load(opened, 0) === 1) throw thrown;
+      // The first thread is up. A supervisor does not start without all of its children, but it tries again with one that crashed.
+      ctx.post(() => ctx.stop({ kind: "error", error: toError(thrown) }));
+      return tasks;
     }
+    cell.harden();
     pool.tell.came(place, ctx.self);
     return tasks;
   },
+  { interleaving: [READ] },
 );
 
 function task(

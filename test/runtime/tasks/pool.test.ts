@@ -181,6 +181,26 @@ test("a pool in a simulated world does its tasks in virtual time, and comes to i
   await assert.rejects(pool.ask.greet(), { code: "aborted" });
 });
 
+test("a large answer comes as a small one does: as it was when it was given, whatever is in it", async (t) => {
+  const { pool } = await crew(t, { size: 1 });
+  const extras = {
+    date: new Date(7),
+    error: Object.assign(new RangeError("no"), { code: 7 }),
+    proxy: { a: 1 },
+    tag: { $troupe: "ref" },
+  };
+  for (const count of [2, 5_000]) {
+    for (const [name, extra] of Object.entries(extras)) {
+      const rows = await pool.ask.rows(count, name as keyof typeof extras);
+      assert.deepEqual([rows.length, rows[0], rows.at(-1)], [count, { n: 0 }, {
+        n: count - 1,
+        extra,
+      }]);
+    }
+    await assert.rejects(pool.ask.rows(count, "function"), /rows\[\d+\]\.extra is a function/);
+  }
+});
+
 test("buffers are moved to the task and back", async (t) => {
   const { pool } = await crew(t, { size: 2 });
   const buffers = Array.from({ length: 5 }, (_, i) => new ArrayBuffer(i + 1));

@@ -1,0 +1,209 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { PoolOptions, PoolState } from "../../../src/actor.ts";
+import { actor, createPool, fromModule } from "../../../src/actor.ts";
+import { simulate } from "../../../src/testing.ts";
+import type archivistActor from "../fixtures/archivist.ts";
+import { BEGUN, CANCELLED, CONNECTIONS } from "../fixtures/archivist.ts";
+import { fixture } from "../support.ts";
+
+const module = fromModule<typeof archivistActor>(fixture("archivist.ts"));
+const HOUR = 3_600_000;
+
+/** A pool of two threads in a world of its own, and the states that its owner was told. */
+async function archive(
+  t: { after(fn: () => Promise<void>): void },
+  options: PoolOptions = {},
+  connections = 2,
+) {
+  const world = await simulate({ seed: 1 });
+  t.after(() => world.close());
+  const cues = new Int32Array(new SharedArrayBuffer(12));
+  cues[CONNECTIONS] = connections;
+  const states: string[] = [];
+  const onState = ({ kind, ready, cause }: PoolState): void =>
+    void states.push(`${kind} ${ready}${cause ? `: ${cause.message}` : ""}`);
+  const pool = await createPool(world.system, module, cues, { size: 2, onState, ...options });
+  return { world, pool, cues, states };
+}
+
+async function all<T>(items: AsyncIterable<T>): Promise<T[]> {
+  const read = [];
+  for await (const item of items) read.push(item);
+  return read;
+}
+
+test("a pool outlives an outage with the threads that are well, and its owner hears how it is", async (t) => {
+  const { world, pool, cues, states } = await archive(t);
+  assert.deepEqual(pool.state, { kind: "up", ready: 2, cause: undefined });
+  await assert.rejects(pool.ask.quit(), { code: "noproc" });
+  assert.equal(await pool.ask.fetch(60_000), 60_000);
+  cues[CONNECTIONS] = 1;
+  await world.advance(3_000);
+  await pool.stop();
+  assert.deepEqual(states, [
+    "degraded 1: connection lost",
+    "degraded 1: connection refused",
+    "up 2",
+    "ended 0",
+  ]);
+});
+
+test("while no thread is well tasks wait, and those that cannot are told why", async (t) => {
+  const { world, pool, cues } = await archive(t, { size: 1, maxQueue: 2 }, 1);
+  await assert.rejects(pool.ask.quit());
+  await world.advance(10_000);
+  assert.equal(pool.state.kind, "down");
+  const [patient, hasty] = [pool.ask.fetch(1), pool.with({ timeout: 500 }).ask.fetch(2)];
+  const cause = new Error("connection refused");
+  await Promise.all([
+    assert.rejects(pool.ask.fetch(3), {
+      code: "mailbox_full",
+      message: /connection refused/,
+      cause,
+    }),
+    assert.rejects(hasty, {
+      code: "timeout",
+      delivered: "no",
+      message: /connection refused/,
+      cause,
+    }),
+  ]);
+  cues[CONNECTIONS] = 1;
+  assert.equal(await patient, 1);
+});
+
+test("a pool is there once its first thread is, and not without that", async (t) => {
+  await assert.rejects(archive(t, {}, 0), { code: "start_failed", message: /connection refused/ });
+  const { world, pool, cues } = await archive(t, {}, 1);
+  assert.deepEqual([pool.state.kind, pool.state.cause?.message], [
+    "degraded",
+    "connection refused",
+  ]);
+  cues[CONNECTIONS] = 1;
+  await world.advance(3_000);
+  assert.equal(pool.state.kind, "up");
+});
+
+test("an actor hears of the pool that it owns, whose tasks take on the meta of its request", async () => {
+  await using world = await simulate({ seed: 1 });
+  const cues = new Int32Array(new SharedArrayBuffer(12)).fill(9);
+  const owner = await world.system.spawn(
+    actor(async (ctx) => {
+      const kinds: string[] = [];
+      const pool = await createPool(ctx, module, cues, {
+        size: 1,
+        onState: ({ kind }) => kinds.push(kind),
+      });
+      return {
+        meta: () => pool.ask.meta(),
+        quit: () => pool.ask.quit().catch(() => {}),
+        kinds: () => kinds,
+      };
+    }),
+    undefined,
+  );
+  await owner.ask.quit();
+  assert.deepEqual(await owner.with({ meta: { trace: "7" } }).ask.meta(), { trace: "7" });
+  assert.deepEqual(await owner.ask.kinds(), ["down", "up"]);
+});
+
+test("a pool that is drained lets streams be read to their ends, and not for ever wait for one that nobody reads", async (t) => {
+  const { pool } = await archive(t, { size: 1 });
+  await pool.ask.rows(3);
+  const rows = await pool.ask.rows(100);
+  await rows.next();
+  assert.equal(await pool.ask.fetch(1), 1, "its thread takes tasks between two items");
+  assert.equal(pool.running, 1);
+  const [read] = await Promise.all([all(rows), pool.stop({ drain: true })]);
+  assert.deepEqual([read.length, pool.running], [99, 0]);
+});
+
+test("a stream that throws rejects its reader's next item and nothing else", async (t) => {
+  const { pool, world, states } = await archive(t);
+  await assert.rejects(all(await pool.ask.rows(2, true)), new RangeError("a torn page"));
+  await world.advance(1_000);
+  assert.deepEqual([states, pool.running], [[], 0]);
+});
+
+test("a drain ends after its timeout, whatever is left", async (t) => {
+  const { world, pool } = await archive(t, { size: 1 });
+  const endless = all(await pool.ask.rows(Infinity));
+  const stuck = pool.with({ priority: 1 }).ask.fetch(HOUR);
+  const begun = world.now;
+  await Promise.all([
+    pool.stop({ drain: true, timeout: 2_000 }),
+    assert.rejects(stuck, { code: "aborted", delivered: "yes" }),
+    assert.rejects(endless, { name: /NoProcError|AskAbortedError/ }),
+  ]);
+  assert.ok(world.now - begun >= 2_000 && world.now - begun < 2_100, `${world.now - begun} ms`);
+  await assert.rejects(pool.stop({ timeout: -1 }), /timeout is -1/);
+});
+
+test("a map gives results in the order of its items, from threads that work at once", async (t) => {
+  const { world, pool } = await archive(t);
+  const times = [900, 100, 200, 300, 100];
+  const begun = world.now;
+  assert.deepEqual(await all(pool.map(times, "fetch", { concurrency: 5 })), times);
+  assert.ok(world.now - begun < 1_300, `${world.now - begun} ms`);
+  assert.deepEqual(await all(pool.map(new Set([2, 1]), pool.ask.fetch)), [2, 1]);
+  assert.deepEqual(await all(pool.map(await pool.ask.rows(3), (n, { ask }) => ask.fetch(2 * n))), [
+    0,
+    2,
+    4,
+  ]);
+  assert.deepEqual(await all(pool.map([], "fetch")), []);
+});
+
+test("a map takes items only as its results are read, and who leaves it ends its tasks and its source", async (t) => {
+  const { world, pool, cues } = await archive(t);
+  let [taken, closed] = [0, false];
+  function* endless(): Generator<number> {
+    try {
+      for (;;) yield taken++ < 2 ? 1 : HOUR;
+    } finally {
+      closed = true;
+    }
+  }
+  for await (const _ of pool.map(endless(), "fetch", { concurrency: 5 })) {
+    await world.advance(1_000);
+    assert.equal(taken, 6);
+    break;
+  }
+  await world.advance(1_000);
+  assert.deepEqual([taken, closed, cues[BEGUN], cues[CANCELLED], pool.running], [6, true, 4, 2, 0]);
+});
+
+test("a map throws an error of a task, or of its source, after the results before it", async (t) => {
+  const { pool } = await archive(t);
+  function* torn(): Generator<number> {
+    yield 50;
+    throw new RangeError("no such time");
+  }
+  for (const items of [[50, -1, HOUR], torn()]) {
+    const results = pool.map(items, "fetch");
+    assert.equal((await results.next()).value, 50);
+    await assert.rejects(results.next(), new RangeError("no such time"));
+  }
+  assert.throws(() => pool.map([1], "fetch", { concurrency: 0 }), /concurrency is 0/);
+  assert.throws(() => pool.map(1 as never, "fetch"), /items is 1/);
+});
+
+test("a map whose source is silent gives what it has, and ends with its signal", async (t) => {
+  const { pool } = await archive(t, { maxQueue: 0 });
+  async function* silent(): AsyncGenerator<number> {
+    yield* [1, 2, 3];
+    await new Promise(() => {});
+  }
+  for (const given of ["map", "with"]) {
+    const enough = new AbortController();
+    const { signal } = enough;
+    const results = given === "map"
+      ? pool.map(silent(), "fetch", { signal })
+      : pool.with({ signal }).map(silent(), "fetch");
+    for (const n of [1, 2, 3]) assert.equal((await results.next()).value, n);
+    const next = results.next();
+    enough.abort(new Error("enough"));
+    await assert.rejects(next, { code: "aborted", message: /enough/ });
+  }
+});
