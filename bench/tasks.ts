@@ -1,5 +1,7 @@
+import process from "node:process";
+import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { createPool, createSystem, fromModule, moduleUrl } from "../src/actor.ts";
+import { createPool, createSystem, fromModule, moduleUrl, transfer } from "../src/actor.ts";
 import { compare, rounds } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
 import type workActor from "./tasks/actor.ts";
@@ -8,61 +10,70 @@ const ROUNDS = 9;
 const THREADS = 2;
 /** Milliseconds that one pool is measured in one round. */
 const SLICE = 200;
-/** Tasks that are asked for at one time. */
-const SMALL_AT_ONCE = 100;
-const LARGE_AT_ONCE = 8;
+const IDLE_THREADS = 8;
+/** Milliseconds in which the engine still collects what the start has left, and those that are measured after them. */
+const [SETTLED, IDLE] = [10_000, 6_000];
 const MIB = 2 ** 20;
 
 /** One pool, whatever it is. */
-interface Contestant {
-  small(n: number): Promise<number>;
+interface Contestant extends AsyncDisposable {
+  small(n: number): Promise<unknown>;
+  objects(count: number): Promise<unknown>;
   /** Gives the buffer back. */
   large(bytes: ArrayBuffer): Promise<ArrayBuffer>;
 }
+
+/** What is measured, and the aim against piscina. */
+const LOADS:
+  readonly (readonly [name: string, load: (pool: Contestant) => Promise<number>, aim: number])[] = [
+    ["small tasks, 100 at a time", (pool) => smallTasks(pool, 100), 2],
+    ["one small task at a time", (pool) => smallTasks(pool, 1), 0.8],
+    ["1 MiB moved there and back, 8 at a time", (pool) => largeTasks(pool, 8), 0.8],
+    ["the same, one at a time", (pool) => largeTasks(pool, 1), 0.8],
+    ["100,000 objects as the answer", (pool) => perSecond(1, () => pool.objects(100_000)), 1],
+  ];
 
 /** Tasks in two threads, against the pools that people use. */
 export const tasks: Section = {
   name: "tasks",
   title: `tasks in a pool of ${THREADS} threads`,
   async run() {
-    await using system = await createSystem();
-    const module = fromModule<typeof workActor>(moduleUrl("./tasks/actor.ts", import.meta.url));
-    await using own = await createPool(system, module, undefined, { size: THREADS });
-    const troupe: Contestant = {
-      small: (n) => own.ask.small(n),
-      large: async (bytes) => (await own.with({ transfer: [bytes] }).ask.large(bytes)).bytes,
-    };
-    const [piscina, tinypool] = await Promise.all([openPiscina(), openTinypool()]);
-    const pools = { troupe, piscina, tinypool };
+    // First, while no thread has garbage to collect.
+    const [value, other] = [await idle(openTroupe), await idle(openPiscina)];
+    await using troupe = await openTroupe(THREADS);
+    await using piscina = await openPiscina(THREADS);
+    await using tinypool = await openTinypool(THREADS);
     const rows: Row[] = [];
-    for (
-      const [name, load] of [
-        ["small tasks", smallTasks],
-        ["1 MiB moved there and back", largeTasks],
-      ] as const
-    ) {
+    for (const [name, load, aim] of LOADS) {
       const results = await rounds(ROUNDS, {
-        troupe: () => load(pools.troupe),
-        piscina: () => load(pools.piscina),
-        tinypool: () => load(pools.tinypool),
+        troupe: () => load(troupe),
+        piscina: () => load(piscina),
+        tinypool: () => load(tinypool),
       }, 3);
       rows.push(
-        { name, unit: "/s", ...compare(results, "troupe", "piscina", "piscina"), aim: ">= 1" },
+        { name, unit: "/s", ...compare(results, "troupe", "piscina", "piscina"), aim: `>= ${aim}` },
         { name: "", unit: "/s", ...compare(results, "troupe", "tinypool", "tinypool") },
       );
     }
-    await Promise.all([piscina.close(), tinypool.close()]);
-    return {
-      rows,
-      notes: [
-        `${SMALL_AT_ONCE} small tasks, or ${LARGE_AT_ONCE} large ones, are under way or wait at any time; a large one writes to each page of its buffer.`,
-      ],
-    };
+    const name = `${IDLE_THREADS} idle threads, processor time a second`;
+    rows.push({ name, unit: "ms", value, reference: { name: "piscina", value: other } });
+    return { rows, notes: ["A task that is moved 1 MiB writes to each page of it."] };
   },
 };
 
+/** Milliseconds of a processor that a pool takes in a second without tasks. */
+async function idle(open: (size: number) => Promise<Contestant>): Promise<number> {
+  await using pool = await open(IDLE_THREADS);
+  await pool.small(1);
+  await setTimeout(SETTLED);
+  const [before, begun] = [process.cpuUsage(), performance.now()];
+  await setTimeout(IDLE);
+  const { user, system } = process.cpuUsage(before);
+  return (user + system) / (performance.now() - begun);
+}
+
 /** Tasks a second, where each that is done is followed by the next. */
-async function perSecond(atOnce: number, next: () => Promise<void>): Promise<number> {
+async function perSecond(atOnce: number, next: () => Promise<unknown>): Promise<number> {
   const begun = performance.now();
   let done = 0;
   const lane = async (): Promise<void> => {
@@ -72,37 +83,51 @@ async function perSecond(atOnce: number, next: () => Promise<void>): Promise<num
   return done / (performance.now() - begun) * 1e3;
 }
 
-function smallTasks(pool: Contestant): Promise<number> {
-  return perSecond(SMALL_AT_ONCE, async () => void await pool.small(1));
+function smallTasks(pool: Contestant, atOnce: number): Promise<number> {
+  return perSecond(atOnce, () => pool.small(1));
 }
 
-function largeTasks(pool: Contestant): Promise<number> {
-  const free = Array.from({ length: LARGE_AT_ONCE }, () => new ArrayBuffer(MIB));
-  return perSecond(LARGE_AT_ONCE, async () => {
-    free.push(await pool.large(free.pop() as ArrayBuffer));
-  });
+function largeTasks(pool: Contestant, atOnce: number): Promise<number> {
+  const free = Array.from({ length: atOnce }, () => new ArrayBuffer(MIB));
+  return perSecond(atOnce, async () => free.push(await pool.large(free.pop() as ArrayBuffer)));
 }
 
-type Closing = Contestant & { close(): Promise<void> };
-
-async function openPiscina(): Promise<Closing> {
-  const { Piscina } = await import("piscina");
-  const filename = fileURLToPath(moduleUrl("./tasks/piscina.ts", import.meta.url));
-  const pool = new Piscina({ filename, minThreads: THREADS, maxThreads: THREADS });
+async function openTroupe(size: number): Promise<Contestant> {
+  const system = await createSystem();
+  const module = fromModule<typeof workActor>(moduleUrl("./tasks/actor.ts", import.meta.url));
+  const pool = await createPool(system, module, undefined, { size });
   return {
-    small: (n) => pool.run(n, { name: "small" }),
-    large: (bytes) => pool.run(bytes, { name: "large", transferList: [bytes] }),
-    close: () => pool.destroy(),
+    small: (n) => pool.ask.small(n),
+    large: async (bytes) => (await pool.ask.large(transfer(bytes))).bytes,
+    objects: (count) => pool.ask.objects(count),
+    [Symbol.asyncDispose]: () => system.shutdown(),
   };
 }
 
-async function openTinypool(): Promise<Closing> {
+async function openPiscina(size: number): Promise<Contestant> {
+  const { Piscina } = await import("piscina");
+  const filename = fileURLToPath(moduleUrl("./tasks/piscina.ts", import.meta.url));
+  return contestant(new Piscina({ filename, minThreads: size, maxThreads: size }));
+}
+
+async function openTinypool(size: number): Promise<Contestant> {
   const { Tinypool } = await import("tinypool");
   const filename = moduleUrl("./tasks/tinypool.ts", import.meta.url).href;
-  const pool = new Tinypool({ filename, minThreads: THREADS, maxThreads: THREADS });
+  return contestant(new Tinypool({ filename, minThreads: size, maxThreads: size }));
+}
+
+/** What piscina and tinypool have in common. */
+interface Runner {
+  run(task: unknown, options: { name: string; transferList?: ArrayBuffer[] }): Promise<unknown>;
+  destroy(): Promise<void>;
+}
+
+function contestant(pool: Runner): Contestant {
   return {
     small: (n) => pool.run(n, { name: "small" }),
-    large: (bytes) => pool.run(bytes, { name: "large", transferList: [bytes] }),
-    close: () => pool.destroy(),
+    large: (bytes) =>
+      pool.run(bytes, { name: "large", transferList: [bytes] }) as Promise<ArrayBuffer>,
+    objects: (count) => pool.run(count, { name: "objects" }),
+    [Symbol.asyncDispose]: () => pool.destroy(),
   };
 }

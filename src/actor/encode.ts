@@ -107,7 +107,7 @@ export function isBulk(value: unknown): boolean {
       for (const item of Object.values(part)) if (!isPlain(item, depth + 1)) return false;
       return true;
     }
-    if (prototype !== Object.prototype && prototype !== null) return prototype === Date.prototype;
+    if (prototype !== Object.prototype && prototype !== null) return part instanceof Date;
     const fields = part as Readonly<Record<string, unknown>>;
     for (const key in fields) if (!isPlain(fields[key], depth + 1)) return false;
     return true;
