@@ -1,8 +1,10 @@
 import { build } from "esbuild";
 import { readFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
+import process from "node:process";
 import { filesUnder, root } from "../files.mjs";
-import { addLicences } from "./licences.mjs";
+import { addLicences, packageOf } from "./licences.mjs";
 import { put } from "./put.mjs";
 
 /** What a page has in place of what asks the platform, or is for threads. */
@@ -24,11 +26,31 @@ const standIns = {
 };
 
 /**
+ * Deno keeps packages in a folder of its own, where esbuild does not look: Deno says where each is, and esbuild which of its files is for browsers.
+ *
+ * @type {import("esbuild").Plugin}
+ */
+const packagesOfDeno = {
+  name: "packages of Deno",
+  setup(build) {
+    build.onResolve({ filter: /^[@a-z]/ }, ({ path, importer, kind, pluginData }) => {
+      if (kind === "entry-point" || pluginData === FOUND) return undefined;
+      const { folder, exports } = packageOf(createRequire(importer).resolve(path));
+      // A package finds itself by its name only if it lists what it exports.
+      const inside = exports === undefined ? path.replace(/^(@[^/]+\/)?[^/]+/, ".") : path;
+      return build.resolve(inside, { kind, resolveDir: folder, pluginData: FOUND });
+    });
+  },
+};
+const FOUND = Symbol("found");
+
+/**
  * Bundles what a page is made of: its script and style, and the simulator for its workers. Gives the files that were written.
  *
  * @param {string} [outdir]
  */
 export async function page(outdir = "dist/lib/page") {
+  const plugins = "deno" in process.versions ? [packagesOfDeno] : [];
   const options = /** @type {const} */ ({
     absWorkingDir: root,
     outdir,
@@ -52,13 +74,14 @@ export async function page(outdir = "dist/lib/page") {
       ],
       jsx: "automatic",
       jsxImportSource: "preact",
+      plugins,
     }),
     build({
       ...options,
       entryPoints: [{ in: "src/page/simulator/main.ts", out: "simulator" }],
       // Errors tell the name of their class.
       keepNames: true,
-      plugins: [standIns],
+      plugins: [standIns, ...plugins],
     }),
   ]);
   for (const { metafile } of made) addLicences(metafile);

@@ -1,30 +1,65 @@
+// The scripts and styles of pages: a build has them, and sources that run as they are make them when they are wanted.
+import { execFile } from "node:child_process";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { readFile } from "node:fs/promises";
+import { join } from "node:path";
+import process from "node:process";
+import { fileURLToPath } from "node:url";
+import { promisify } from "node:util";
 import { TroupeError } from "../actor/mod.ts";
+import { RUNTIME } from "../runtime/core/platform.ts";
 
-/** The scripts and styles of pages, which the build puts there. */
-const PARTS = new URL(
-  import.meta.url.endsWith(".ts") ? "../../dist/lib/page/" : "../../lib/page/",
-  import.meta.url,
-);
+const FROM_SOURCES = import.meta.url.endsWith(".ts");
+const ROOT = new URL("../../", import.meta.url);
+const PARTS = new URL(FROM_SOURCES ? "dist/lib/page/" : "lib/page/", ROOT);
+/** The part that is written last. */
+const LAST = "experiments.json";
+/** Milliseconds in which the parts are made, with the download of the bundler. */
+const MADE_WITHIN = 180_000;
 
-/** Sources that were never built have no pages. */
+/** The parts are not there, and could not be made. */
 class NoPageError extends TroupeError {
   readonly code = "usage";
-  readonly hint = "npm ci && npm run build, once";
+  readonly hint = `${
+    RUNTIME === "deno" ? "deno task pages" : "npm ci && npm run build"
+  }, once, in a clone of troupe`;
 }
 
+/** Settles with why they could not be made, if that is so. */
+let made: Promise<unknown> | undefined;
+
 /**
- * The files `names` of those that the build makes for pages.
+ * The files `names` of those that pages are made of.
  *
- * @throws NoPageError where nothing was built, as in a clone that only Deno ran
+ * @throws NoPageError where they are missing and cannot be made, as without the permission to run a program
  */
 export async function pageParts<const N extends readonly string[]>(
   ...names: N
 ): Promise<{ readonly [name in keyof N]: string }> {
+  const failure = FROM_SOURCES ? await (made ??= makeIfOld().catch((error) => error)) : undefined;
   try {
     const texts = names.map((name) => readFile(new URL(name, PARTS), "utf8"));
     return await Promise.all(texts) as { readonly [name in keyof N]: string };
   } catch (error) {
-    throw new NoPageError("The scripts of pages are not built", { cause: error });
+    throw new NoPageError("The scripts of pages are not built", { cause: failure ?? error });
   }
+}
+
+async function makeIfOld(): Promise<void> {
+  const root = fileURLToPath(ROOT);
+  const script = join(root, "scripts", "pages.mjs");
+  if (!existsSync(script)) return;
+  const since = statSync(new URL(LAST, PARTS), { throwIfNoEntry: false })?.mtimeMs ?? 0;
+  const sources = [join(root, "src"), join(root, "examples", "experiments")];
+  if (!sources.some((folder) => hasNewer(folder, since))) return;
+  const args = RUNTIME === "deno" ? ["run", "-A", script] : [script];
+  await promisify(execFile)(process.execPath, args, { cwd: root, timeout: MADE_WITHIN });
+}
+
+/** @param since ms since 1970 */
+function hasNewer(folder: string, since: number): boolean {
+  return readdirSync(folder, { withFileTypes: true }).some((entry) => {
+    const path = join(folder, entry.name);
+    return entry.isDirectory() ? hasNewer(path, since) : statSync(path).mtimeMs > since;
+  });
 }
