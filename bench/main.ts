@@ -11,6 +11,7 @@ import { memory } from "./memory.ts";
 import { messages } from "./messages.ts";
 import { page } from "./page.ts";
 import { restarts } from "./restarts.ts";
+import { service } from "./service.ts";
 import { simulation } from "./simulation.ts";
 import { start } from "./start.ts";
 import { tasks } from "./tasks.ts";
@@ -21,6 +22,7 @@ import { growthSection, indexSection, smallFilesSection, transfer } from "./tran
 const SECTIONS: readonly Section[] = [
   messages,
   tasks,
+  service,
   transfer,
   smallFilesSection,
   indexSection,
@@ -38,10 +40,15 @@ const SECTIONS: readonly Section[] = [
 
 await main(namesOf(process.argv.slice(2)));
 
-/** The sections that are named; `--size MIB` is for those that move files, `--rounds N` for `start`. */
+/** The sections that are named; `--size MIB` is for those that move files, `--rounds N` for `start`, `--minutes N` for `service`. */
 function namesOf(args: readonly string[]): string[] {
   const names = [...args];
-  for (const [flag, variable] of [["--size", "BENCH_MIB"], ["--rounds", "BENCH_ROUNDS"]] as const) {
+  for (
+    const [flag, variable] of [["--size", "BENCH_MIB"], ["--rounds", "BENCH_ROUNDS"], [
+      "--minutes",
+      "BENCH_MINUTES",
+    ]] as const
+  ) {
     const at = names.indexOf(flag);
     if (at >= 0) process.env[variable] = names.splice(at, 2)[1] ?? "";
   }

@@ -22,7 +22,7 @@ const pool = supervisor(
   names.map((name) => child({ id: name, start: module, name, placement: "thread" })),
 );
 
-await using system = await createSystem({ root: pool });
+await using system = await createSystem({ root: pool, onGiveUp: "exit" });
 const restarted = new Promise<void>((resolve) =>
   void system.on("supervisor.restart", ({ data }) => {
     console.log(`${data["id"]} crashed and is started again`);

@@ -16,7 +16,12 @@ export function addLicences({ outputs }) {
       return `${name}\n\n${text.trim()}`;
     });
     if (texts.length === 0) continue;
-    put(path, `${readFileSync(join(root, path), "utf8")}\n/*\n${texts.join("\n\n").replaceAll("*/", "* /")}\n*/\n`);
+    put(
+      path,
+      `${readFileSync(join(root, path), "utf8")}\n/*\n${
+        texts.join("\n\n").replaceAll("*/", "* /")
+      }\n*/\n`,
+    );
   }
 }
 

@@ -58,6 +58,17 @@ test("pictures are processed in threads, and what nobody wants any more is given
   assert.match(output, /was aborted: it is good enough\nNever begun: 6\n$/);
 });
 
+test("each of two requests has one trace, over HTTP, an actor, a pool and a stream", async () => {
+  const traces = ["ann", "ben"].flatMap((name) => [
+    `client: ${name}`,
+    `  server: GET /${name}`,
+    `    actor: account of ${name}`,
+    `      pool: count for ${name}`,
+    `    stream: orders of ${name}`,
+  ]);
+  assert.deepEqual((await example("tracing.ts")).trimEnd().split("\n"), traces);
+});
+
 test("a chat room tells who came, left, crashed and was cut off", async () => {
   const output = await example("chat_room.ts");
   assert.deepEqual(output.trimEnd().split("\n"), [

@@ -1,0 +1,59 @@
+import process from "node:process";
+import { setTimeout } from "node:timers/promises";
+import type { Row, Section } from "./section.ts";
+import { load, startService } from "./service/running.ts";
+import { median } from "./statistics.ts";
+
+/** Requests a second. */
+const RATE = 1_000;
+
+/** The service of the examples under load, while its threads end. `--minutes 10` shows whether its memory grows. */
+export const service: Section = {
+  name: "service",
+  title: "the service of the examples, with two threads of which one is ended every second",
+  async run(tell) {
+    const minutes = Number(process.env["BENCH_MINUTES"] ?? 0.25);
+    if (!(minutes > 0 && minutes <= 1_440)) {
+      throw new RangeError("--minutes is above 0, a day at most");
+    }
+    await using running = await startService({ THREADS: 2, PER_SECOND: 10 * RATE });
+    const begun = performance.now();
+    /** Bytes of the process, a few times in each minute. */
+    const memory: number[][] = [];
+    let [crashes, over] = [0, false];
+    const loading = load(running, Math.ceil(minutes * 60) * RATE, RATE).finally(() => over = true);
+    for (let second = 1; !over; second++) {
+      await setTimeout(Math.max(0, begun + 1_000 * second - performance.now()));
+      if (await running.crash()) crashes++;
+      if (second % 5 !== 0 || second > minutes * 60) continue;
+      const bytes = await running.metric("process_resident_memory_bytes") ?? NaN;
+      (memory[Math.ceil(second / 60) - 1] ??= []).push(bytes);
+      if (second % 60 === 0) tell(`minute ${second / 60}: ${Math.round(bytes / 2 ** 20)} MiB`);
+    }
+    const { right, others, lost, seconds, p99 } = await loading;
+    const rows: Row[] = [
+      { name: "right answers", unit: "/s", value: right / seconds },
+      { name: "99 of 100 within", unit: "ms", value: p99 },
+      { name: "threads ended", unit: "", value: crashes },
+      { name: "requests without an answer", unit: "", value: lost },
+      ...Object.entries(others).map(([status, value]): Row => ({
+        name: `other answers: ${status}`,
+        unit: "",
+        value,
+      })),
+    ];
+    if (memory.length > 3) {
+      const [third, last] = [median(memory[2]!), median(memory.at(-1)!)];
+      const reference = { name: "the third", value: third };
+      rows.push({
+        name: "memory in the last minute",
+        unit: "B",
+        value: last,
+        reference,
+        ratios: [last / third],
+        aim: "<= 1.1",
+      });
+    }
+    return { rows };
+  },
+};

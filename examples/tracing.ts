@@ -1,0 +1,72 @@
+/**
+ * One trace of OpenTelemetry for each request, over HTTP, an actor, a pool and a stream. Within a thread a message is handled in the async
+ * context of its sender, so there is nothing to do; to another thread the trace goes in `meta`.
+ */
+import { context, propagation } from "@opentelemetry/api";
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { pipeline } from "node:stream/promises";
+import { actor, createPool, createSystem, fromModule, moduleUrl } from "../src/actor.ts";
+import type ledger from "./tracing/ledger.ts";
+import type { Collector, Finished } from "./tracing/otel.ts";
+import { startTracing, traced } from "./tracing/otel.ts";
+
+await using system = await createSystem({ onGiveUp: "exit" });
+const collector = await system.spawn(
+  actor((): Collector => {
+    const spans: Finished[] = [];
+    return { add: (span) => void spans.push(span), all: () => spans };
+  }),
+  undefined,
+);
+const tracer = startTracing(collector);
+
+/** Does `work` in a span below the one that is active. */
+function inSpan<T>(name: string, work: () => Promise<T>): Promise<T> {
+  return tracer.startActiveSpan(name, (span) => work().finally(() => span.end()));
+}
+
+const module = fromModule<typeof ledger>(moduleUrl("./tracing/ledger.ts", import.meta.url));
+await using pool = await createPool(system, module, collector, { size: 1 });
+const accounts = await system.spawn(
+  actor(() => ({
+    open: (customer: string) =>
+      inSpan(`actor: account of ${customer}`, () => pool.with(traced()).ask.count(customer)),
+  })),
+  undefined,
+);
+
+const served: Promise<void>[] = [];
+const server = createServer((request, response) => {
+  const customer = (request.url ?? "").slice(1);
+  const serve = async (): Promise<void> => {
+    const count = await accounts.ask.open(customer);
+    await pipeline(await pool.with(traced()).ask.orders(customer, count), response);
+  };
+  const clients = propagation.extract(context.active(), request.headers);
+  served.push(context.with(clients, () => inSpan(`server: GET /${customer}`, serve)));
+});
+await once(server.listen(0, "127.0.0.1"), "listening");
+
+// Two requests at once, which meet in the mailbox of one actor and in one thread.
+const { port } = server.address() as AddressInfo;
+await Promise.all(["ann", "ben"].map((customer) =>
+  inSpan(`client: ${customer}`, async () => {
+    const response = await fetch(`http://127.0.0.1:${port}/${customer}`, {
+      headers: traced().meta,
+    });
+    await response.text();
+  })
+));
+await Promise.all(served);
+server.close();
+
+const spans = (await collector.ask.all()).sort((a, b) => a.name.localeCompare(b.name));
+function print(parent: string | undefined, indent: string): void {
+  for (const { name, id } of spans.filter((span) => span.parent === parent)) {
+    console.log(indent + name);
+    print(id, `${indent}  `);
+  }
+}
+print(undefined, "");

@@ -1,0 +1,33 @@
+/** What the threads of the pool do, each in a span below that of its caller. */
+import type { ActorDefinition, ActorRef } from "../../src/actor.ts";
+import { actor } from "../../src/actor.ts";
+import type { Collector } from "./otel.ts";
+import { callersTrace, startTracing } from "./otel.ts";
+
+export type Ledger = {
+  count(customer: string): number;
+  orders(customer: string, count: number): AsyncGenerator<string>;
+};
+
+const ledger: ActorDefinition<ActorRef<Collector>, Ledger> = actor(
+  (ctx, collector: ActorRef<Collector>): Ledger => {
+    const tracer = startTracing(collector);
+    return {
+      count(customer) {
+        const span = tracer.startSpan(`pool: count for ${customer}`, {}, callersTrace(ctx));
+        span.end();
+        return customer.length;
+      },
+      async *orders(customer, count) {
+        const span = tracer.startSpan(`stream: orders of ${customer}`, {}, callersTrace(ctx));
+        try {
+          for (let n = 1; n <= count; n++) yield `order ${n}\n`;
+        } finally {
+          span.end();
+        }
+      },
+    };
+  },
+);
+
+export default ledger;
