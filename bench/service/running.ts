@@ -50,7 +50,8 @@ export async function startService(settings: Readonly<Record<string, number>>): 
     exhaust: () => void child.stdin.write("exhaust\n"),
     terminate() {
       child.stdin.end();
-      child.kill("SIGTERM");
+      // After `child.kill` Deno tells the signal in the place of the exit code.
+      process.kill(child.pid!, "SIGTERM");
     },
     async metric(series) {
       const all = (await (await fetch(`${url}/metrics`)).text()).split("\n");
