@@ -43,7 +43,7 @@ test("an actor that was written with another copy refuses, moves buffers and is 
     })),
     undefined,
   );
-  await assert.rejects(shop.ask.no(), own.RefusedError);
+  await assert.rejects(shop.ask.no(), (error) => error instanceof own.RefusedError);
   await assert.rejects(
     shop.ask.buy(),
     (error) =>
@@ -55,7 +55,7 @@ test("an actor that was written with another copy refuses, moves buffers and is 
     code: "ignored",
   });
   await system.stop(shop);
-  await assert.rejects(shop.ask.give(), other.NoProcError);
+  await assert.rejects(shop.ask.give(), (error) => error instanceof other.NoProcError);
 });
 
 test("a supervisor and a pool of another copy work in a system of this one", async () => {

@@ -39,7 +39,9 @@ export function asyncMarks(): undefined {
 }
 
 /** An error that nobody catches ends no page. */
-export function excuse(): void {}
+export function excuse(): () => void {
+  return () => {};
+}
 
 export function heapState(): { readonly used: number; readonly limit: number } {
   return { used: 0, limit: Infinity };

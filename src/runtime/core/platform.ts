@@ -88,25 +88,30 @@ interface StrayEvent extends Event {
   readonly error?: unknown;
 }
 
-/** What {@linkcode excuse} has put in the place of `process.emit` last. */
-let filter: unknown;
+/** What {@linkcode excuse} gave. */
+let renew: (() => void) | undefined;
 
 /**
  * Errors that are `excused` end this thread no more where nobody catches them, and nobody who listens for such errors hears of them. All others do as
  * ever: a listener of ours would keep the platform from doing with them what the program's flags say.
  *
- * To be called for each such error, since other packages replace `process.emit` as well.
+ * Gives what must be called for each such error: it puts a filter in front of `process.emit` unless that is there, since other packages replace it, too.
  */
-export function excuse(excused: (error: unknown) => boolean): void {
-  if (process.emit === filter) return;
-  if (RUNTIME === "deno" && filter === undefined) excuseEvents(excused);
-  const emit = process.emit as (kind: string, ...told: unknown[]) => boolean;
-  const emitOthers = (kind: string, ...told: unknown[]): boolean => {
-    const [error, origin] = told;
-    const stray = kind === "unhandledRejection" || kind === origin && kind === "uncaughtException";
-    return stray && excused(error) || emit.call(process, kind, ...told);
+export function excuse(excused: (error: unknown) => boolean): () => void {
+  if (renew !== undefined) return renew;
+  if (RUNTIME === "deno") excuseEvents(excused);
+  let filter: unknown;
+  return renew = () => {
+    if (process.emit === filter) return;
+    const emit = process.emit as (kind: string, ...told: unknown[]) => boolean;
+    const emitOthers = (kind: string, ...told: unknown[]): boolean => {
+      const [error, origin] = told;
+      const stray = kind === "unhandledRejection" ||
+        kind === origin && kind === "uncaughtException";
+      return stray && excused(error) || emit.call(process, kind, ...told);
+    };
+    filter = process.emit = emitOthers as typeof process.emit;
   };
-  filter = process.emit = emitOthers as typeof process.emit;
 }
 
 function excuseEvents(excused: (error: unknown) => boolean): void {

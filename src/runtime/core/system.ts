@@ -74,7 +74,7 @@ export class HostedSystem implements ActorSystem {
   readonly #registryControls: RegistryControls;
 
   constructor(options: SystemOptions, base: SystemBackend) {
-    whenMarked(excuseLate);
+    whenMarked(excuse(isSinceEnd));
     this.#base = base;
     const liveness = checkLiveness(options.liveness);
     const maxZombies = checkMaxZombies(options.maxZombies);
@@ -302,10 +302,6 @@ export class HostedSystem implements ActorSystem {
     trace(event);
     this.#listeners.tell(event);
   }
-}
-
-function excuseLate(): void {
-  excuse(isSinceEnd);
 }
 
 /** Why `thread` ended, if that is news: it crashed while actors lived there, or was ended since it hung. */
