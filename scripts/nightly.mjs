@@ -1,6 +1,6 @@
 // `npm run nightly`, `deno task nightly`: what takes too long for every commit. Random elections by the hundred thousand, and the model
 // checker in wider bounds, each stopped after so many states where it has no end in sight; and every test that searches, with its full
-// budget. Fails if one finds something.
+// budget. On Node also the tests that a runtime can change, on Node 24, which `.ci/run` leaves out. Fails if one finds something.
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { testFiles } from "./test_files.mjs";
@@ -47,5 +47,14 @@ const failed = STEPS.filter((step) => {
   console.log(`-- ${((performance.now() - began) / 1000).toFixed(0)} s`);
   return status !== 0 && !(status === INCONCLUSIVE && step.includes("--max-states"));
 });
+if (!DENO) {
+  const step = ["npx", "--yes", "--package", "node@24", "node", "scripts/test.mjs", "--platform"];
+  console.log(`\n== ${step.join(" ")}`);
+  // npx is a script of the shell on Windows.
+  const cwd = fileURLToPath(new URL("..", import.meta.url));
+  if (spawnSync(step.join(" "), { stdio: "inherit", shell: true, cwd }).status !== 0) {
+    failed.push(step);
+  }
+}
 for (const step of failed) console.log(`FAILED: ${step.join(" ")}`);
 process.exitCode = failed.length === 0 ? 0 : 1;

@@ -107,6 +107,15 @@ test("an address shows others the same moment", options, async () => {
   assert.equal(await other.page.locator("h1").textContent(), "sent");
   assert.equal(await other.page.locator(".moment").textContent(), moment);
   assert.deepEqual([...one.wrong, ...other.wrong], []);
+
+  const told: string[] = [];
+  other.page.on("dialog", (dialog) => {
+    told.push(dialog.message());
+    void dialog.dismiss();
+  });
+  await other.page.goto(other.page.url().slice(0, -20));
+  await other.page.reload();
+  await eventually("a word about a link that was cut", () => /cut off/.test(`${told}`), PATIENT);
 });
 
 test(

@@ -1,8 +1,9 @@
-import { chmodSync, lstatSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, lstatSync, renameSync, rmSync, utimes, writeFileSync } from "node:fs";
 import type { Server } from "node:net";
 import { createServer } from "node:net";
 import { basename } from "node:path";
 import process from "node:process";
+import { clearInterval, setInterval } from "node:timers";
 import { codeOf, UsageError } from "../errors.ts";
 import type { Call, Service } from "./connection.ts";
 import { Connection, NoMethod } from "./connection.ts";
@@ -13,6 +14,9 @@ import type { EventFeed } from "./event_wire.ts";
 import type { Params } from "./messages.ts";
 import type { Subject } from "./methods.ts";
 import { answer, optionalNumber, text, texts } from "./methods.ts";
+
+/** Milliseconds after which a socket gets the time of day: macOS removes temporary files that nobody has used for three days. */
+const TOUCH = 3_600_000;
 
 /** A socket at which a cluster is looked at and broken from other terminals. */
 export interface ControlServer extends AsyncDisposable {
@@ -51,12 +55,15 @@ export async function listen(path: string, host: Host): Promise<ControlServer> {
     if (lstatSync(path, { throwIfNoEntry: false })?.ino === ino) rmSync(path, { force: true });
   };
   process.on("exit", remove);
+  // Where that fails the socket is gone already.
+  const touch = setInterval(() => utimes(path, new Date(), new Date(), () => {}), TOUCH).unref();
   // The cluster's threads keep the process alive; who might look at them does not.
   server.unref();
   return {
     path,
     async [Symbol.asyncDispose]() {
       process.off("exit", remove);
+      clearInterval(touch);
       // Before those who wait for the end learn of it: they may look whether it is still there.
       const over = closed(server, path, ino);
       await Promise.all([...connections].map((connection) => connection.close()));

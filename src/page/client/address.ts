@@ -7,7 +7,7 @@ export interface Place {
   readonly t: number;
 }
 
-/** Signs that every browser and nearly every messenger leaves whole. */
+/** Signs that every browser leaves whole; some messengers cut a message after 4,096. */
 export const LONGEST = 8_000;
 
 /** `place` as the part of an address behind the #. */
@@ -19,6 +19,11 @@ export async function addressOf({ score, t }: Place): Promise<string> {
   const text = btoa(Array.from(packed, (byte) => String.fromCharCode(byte)).join(""))
     .replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
   return `#${encodeURIComponent(score.seed)}/${Math.round(t * 1_000) / 1_000}/${text}`;
+}
+
+/** Whether `hash` begins as those of {@linkcode addressOf} do. */
+export function namesPlace(hash: string): boolean {
+  return /^#[^/]+\/[\d.]+\//.test(hash);
 }
 
 /** The run and moment that an address names behind its #; undefined if there is none, or a broken one. */

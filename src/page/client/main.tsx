@@ -1,7 +1,7 @@
 import { render } from "preact";
 import { readJson, readPacked } from "../../lab/report/client/islands.ts";
 import type { Start } from "../write_page.ts";
-import { placeIn } from "./address.ts";
+import { namesPlace, placeIn } from "./address.ts";
 import { App } from "./app.tsx";
 import { wakeFigures } from "./figures.ts";
 import { KeptSource } from "./kept_source.ts";
@@ -27,6 +27,11 @@ render(
   document.getElementById("app")!,
 );
 wakeFigures();
+if (place === undefined && namesPlace(location.hash)) {
+  alert(
+    "This link was cut off on its way, so the page shows its own run. Ask for the scenario as a file.",
+  );
+}
 addEventListener("hashchange", () => {
   void placeIn(location.hash).then((place) => place && stage.open(place));
 });

@@ -4,5 +4,6 @@ export function save(name: string, text: string): void {
   link.href = URL.createObjectURL(new Blob([text], { type: "text/plain" }));
   link.download = name;
   link.click();
-  URL.revokeObjectURL(link.href);
+  // Safari fetches it some time after the click.
+  setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
 }
