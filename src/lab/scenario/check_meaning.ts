@@ -112,7 +112,14 @@ function checksOf({ expect, fails }: ScenarioFile): Mistake[] {
     const path = ["expect", "stats", stat];
     if (!isStatistic(stat)) {
       const known = METRICS.map(({ name }) => name);
-      const near = meant(stat.replace(/\.(p[\d.]+|mean|min|max|sum|n)$/, ""), known);
+      const metric = stat.replace(/\.(p[\d.]+|mean|min|max|sum|n)$/, "");
+      const before = stat.slice(0, stat.lastIndexOf("."));
+      const parts = known.filter((name) => name.startsWith(`${before}.`));
+      const near = metric === stat && known.includes(before)
+        ? `, expected ${before}.mean, or min, max, sum, n, p99 in its place${
+          parts.length === 0 ? "" : `; there are also ${parts.join(", ")}`
+        }`
+        : meant(metric, known);
       faults.push({
         path,
         key: true,

@@ -29,6 +29,12 @@ interface Node {
   readonly anyOf?: readonly Node[];
   readonly const?: unknown;
   readonly description?: string;
+  readonly type?: string;
+  readonly pattern?: string;
+  readonly minimum?: number;
+  readonly exclusiveMinimum?: number;
+  readonly maximum?: number;
+  readonly examples?: readonly unknown[];
 }
 
 /** The mistakes by the schema, in the words of the person who wrote the file. */
@@ -45,6 +51,8 @@ export function explainIssue(issue: Issue, data: unknown, schema: object): Mista
         key: true,
         message: /^\/[/*]/.test(key)
           ? COMMENT
+          : isDecimalComma(value, key)
+          ? `${where}: a comma ends a value, so "${key}" is left over; expected a point, as in 1.5s`
           : `${where}: unknown key "${key}"${meant(key, known)}`,
       }));
     }
@@ -62,9 +70,14 @@ export function explainIssue(issue: Issue, data: unknown, schema: object): Mista
       message: `${pathText(path.slice(0, -1)) || "the file"}: "${path.at(-1)}" is missing`,
     }];
   }
-  const expected = node?.description ?? limits(issue);
+  const expected = (node && formOf(node)) ?? limits(issue);
   const found = value === null ? "empty" : show(value);
   return [{ path, message: `${where} is ${found}, expected ${expected}` }];
+}
+
+/** Whether `key` is what stood behind the comma of `at: 1,5s`. */
+function isDecimalComma(entry: unknown, key: string): boolean {
+  return /^\d/.test(key) && (entry as Record<string, unknown>)[key] === null;
 }
 
 function choice(path: Path, value: unknown, options: readonly unknown[]): Mistake {
@@ -86,6 +99,37 @@ export function meant(word: string, known: readonly string[]): string {
   return near !== undefined
     ? ` - did you mean "${near}"?`
     : `, expected one of ${known.join(", ")}`;
+}
+
+/** What may stand there. The description of a plain type tells its purpose, which is no help with a wrong value; that of any other, its form. */
+function formOf(node: Node): string | undefined {
+  const { type, pattern, properties, examples, description } = node;
+  const such = examples === undefined ? "" : `, such as ${examples.map(inLine).join(" or ")}`;
+  if (type === "boolean") return "true or false";
+  if (type === "number" || type === "integer") return numberForm(node);
+  if (type === "string" && pattern === undefined) return `a text${such}`;
+  if (type === "array") return `a list${such}`;
+  if (type !== "object") return description;
+  const keys = properties === undefined ? "" : `: ${Object.keys(properties).join(", ")}`;
+  return `keys with their values${such || keys}`;
+}
+
+/** A value as files write it within a line. */
+function inLine(value: unknown): string {
+  return JSON.stringify(value).replace(/"([\w.-]+)"/g, "$1").replace(/[,:{]/g, "$& ").replaceAll(
+    "}",
+    " }",
+  );
+}
+
+function numberForm({ type, minimum, exclusiveMinimum, maximum = Infinity }: Node): string {
+  const from = exclusiveMinimum !== undefined
+    ? ` above ${exclusiveMinimum}`
+    : minimum === undefined
+    ? ""
+    : ` from ${minimum}`;
+  const to = maximum < Number.MAX_SAFE_INTEGER ? ` to ${maximum}` : "";
+  return `${type === "integer" ? "a whole number" : "a number"}${from}${to}`;
 }
 
 function limits({ expected, minimum, maximum, message }: Issue): string {

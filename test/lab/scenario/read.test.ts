@@ -182,7 +182,7 @@ const MISTAKES: readonly (readonly [what: string, from: string, to: string, mess
     "an empty section",
     "work:\n  - { at: 2s, do: download, who: all, files: 2 }\n",
     "work:\n",
-    "x.yaml:8:6  work is empty, expected array",
+    "x.yaml:8:6  work is empty, expected a list",
   ],
   [
     "a second scenario in the file",
