@@ -1,5 +1,6 @@
 import type { SystemEvent } from "../actor/mod.ts";
 import { longestRoundTrip, PROFILES } from "../election/mod.ts";
+import { troubleIn, troubleText } from "../cluster/record_troubles.ts";
 import { groupsText } from "./breaking/verbs.ts";
 import type { Style } from "./style.ts";
 import { formatBytes, formatDuration } from "./text/units.ts";
@@ -17,6 +18,11 @@ export interface Narration {
 
 /** `event` as one line; undefined if a person has no use for it. */
 export function narrate(event: SystemEvent): Narration | undefined {
+  const trouble = troubleIn(event);
+  if (trouble !== undefined) {
+    const text = printable(troubleText(trouble));
+    return { text, level: "headline", tone: "bad", peer: printable(trouble.peer) };
+  }
   const tell = TELLERS[event.kind];
   if (tell === undefined) return undefined;
   const facts = factsOf(event);
@@ -98,6 +104,17 @@ const TELLERS: Readonly<Record<string, (facts: Facts) => Told | undefined>> = {
   "election.learner": ({ peer, text }) => ({
     text: `${peer} may not vote${because(words(text("why")))}`,
     tone: "bad",
+  }),
+  "election.disk": ({ peer }) => ({
+    text: `${peer} writes its votes as it should again`,
+    tone: "good",
+  }),
+  "election.slept": ({ peer, number }) => ({
+    text:
+      `${peer} finds the time of day ${
+        formatDuration(number("ms") ?? 0)
+      } ahead, as after a sleep: ` +
+      "it serves again once a quorum answers",
   }),
   "election.voters_missing": ({ peer, list, number }) => {
     const missing = list("missing") ?? [];

@@ -66,8 +66,8 @@ export interface FaultBackend {
   link(from: string, to: string, rule: LinkRule): void;
   /** Sets the faults of a peer's disk, whether the peer is up or not. */
   disk(peer: string, rule: DiskRule): void;
-  /** Stops a peer that is up, or lets it go on. */
-  pause(peer: string, paused: boolean): void;
+  /** Stops a peer that is up, or lets it go on. `asleep`: its clock stands, too, where faults of clocks are not refused. */
+  pause(peer: string, paused: boolean, asleep: boolean): void;
   /** Milliseconds of its thread's time that everything takes at a peer that is up. */
   slow(peer: string, ms: number): void;
   /** How the clock of a peer that is up goes, and by how many milliseconds its wall clock is ahead. */

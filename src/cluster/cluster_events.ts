@@ -1,7 +1,10 @@
 import type { NodeId, SystemEvent } from "../actor/mod.ts";
+import { byNumber } from "../actor/by_number.ts";
 import { peerName } from "../peer/directory.ts";
 import { TRACED } from "../peer/message_trace.ts";
 import { Listeners } from "../runtime/core/listeners.ts";
+import type { RecordTrouble } from "./record_troubles.ts";
+import { noteTrouble } from "./record_troubles.ts";
 import type { ClusterView } from "./view.ts";
 import { apply, emptyView } from "./view.ts";
 
@@ -9,6 +12,7 @@ import { apply, emptyView } from "./view.ts";
 export class ClusterEvents {
   readonly #listeners: Listeners;
   readonly #log: (peer: string, event: SystemEvent) => void;
+  readonly #troubles = new Map<string, RecordTrouble>();
   #view: ClusterView;
 
   /**
@@ -29,7 +33,13 @@ export class ClusterEvents {
     return this.#view;
   }
 
+  /** What is wrong with the records of this machine's peers. */
+  get troubles(): readonly RecordTrouble[] {
+    return [...this.#troubles.values()].sort((a, b) => byNumber(a.peer, b.peer));
+  }
+
   publish(event: SystemEvent): void {
+    noteTrouble(this.#troubles, event);
     this.#view = apply(this.#view, event);
     for (const peer of concernedBy(event)) this.#log(peer, event);
     this.#listeners.tell(event);

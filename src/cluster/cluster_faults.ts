@@ -98,8 +98,15 @@ export class ClusterFaults implements Faults {
     return this.#lasting.begin({ verb, change }, peersOf(fault), told, by);
   }
 
-  pause(peer: Target): Undo {
-    return this.#lasting.begin({ verb: "pause" }, [this.#up(peer)], {});
+  pause(peer: Target, options: { readonly asleep?: boolean } = {}): Undo {
+    const { asleep = false } = options;
+    const why = asleep ? this.refusal("clock") : undefined;
+    if (why !== undefined) throw new InvalidOptionError("asleep", asleep, `false: ${why}`);
+    return this.#lasting.begin(
+      { verb: "pause", asleep },
+      [this.#up(peer)],
+      asleep ? { asleep } : {},
+    );
   }
 
   slow(peer: Target, ms: number): Undo {

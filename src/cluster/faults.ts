@@ -113,8 +113,10 @@ export interface Faults {
   /**
    * The peer hears, does and says nothing until this is undone; then it goes on as if nothing had been. It is not killed, however long
    * that lasts; ends it all the same (a crash, a restart), the pause is over.
+   *
+   * With `asleep` its clock stands meanwhile and the time of day goes on, as on a laptop that is suspended; only in simulation.
    */
-  pause(peer: Target): Undo;
+  pause(peer: Target, options?: { readonly asleep?: boolean }): Undo;
   /** Everything that the peer handles takes `ms` milliseconds of its thread's time. */
   slow(peer: Target, ms: number): Undo;
   disk(peer: Target, fault: DiskFault): Undo;

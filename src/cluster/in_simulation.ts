@@ -145,6 +145,9 @@ export class InSimulation implements ClusterBackend {
   close(): void {}
 }
 
+/** The rate of a clock that stands: none may have 0. */
+const STANDS = 1e-9;
+
 /** The operations at which a peer may stand still. */
 type Hold = "pause" | "hang";
 
@@ -155,6 +158,10 @@ class SimulatedFaults implements FaultBackend {
   readonly #holds = new Map<string, Set<Hold>>();
   /** Milliseconds by which wall clocks are ahead now. */
   readonly #skews = new Map<string, number>();
+  /** How fast clocks go while their peers are awake. */
+  readonly #rates = new Map<string, number>();
+  /** Since when peers sleep. */
+  readonly #asleep = new Map<string, number>();
 
   constructor(world: WorldControls) {
     this.#world = world;
@@ -172,9 +179,23 @@ class SimulatedFaults implements FaultBackend {
     this.#world.disk(peerName(peer)).disturb(rule);
   }
 
-  pause(peer: string, paused: boolean): void {
+  pause(peer: string, paused: boolean, asleep: boolean): void {
+    this.#sleep(peer, asleep);
     if (paused) this.hold(peer, "pause");
     else this.letGo(peer, "pause");
+  }
+
+  #sleep(peer: string, asleep: boolean): void {
+    const since = this.#asleep.get(peer);
+    if (asleep === (since !== undefined) || !this.#lives(peer)) return;
+    const { now } = this.#world;
+    if (asleep) this.#asleep.set(peer, now);
+    else this.#asleep.delete(peer);
+    this.#world.clock(peerName(peer), { rate: this.#rateOf(peer), wall: now - (since ?? now) });
+  }
+
+  #rateOf(peer: string): number {
+    return this.#asleep.has(peer) ? STANDS : this.#rates.get(peer) ?? 1;
   }
 
   /** A thread may have ended without the cluster knowing yet; nothing can be done to it then. */
@@ -203,7 +224,8 @@ class SimulatedFaults implements FaultBackend {
     if (!this.#lives(peer)) return;
     const before = this.#skews.get(peer) ?? 0;
     this.#skews.set(peer, skew);
-    this.#world.clock(peerName(peer), { rate, wall: skew - before });
+    this.#rates.set(peer, rate);
+    this.#world.clock(peerName(peer), { rate: this.#rateOf(peer), wall: skew - before });
   }
 
   jump(peer: string, ms: number): void {
@@ -213,5 +235,7 @@ class SimulatedFaults implements FaultBackend {
   gone(peer: string): void {
     this.#holds.delete(peer);
     this.#skews.delete(peer);
+    this.#rates.delete(peer);
+    this.#asleep.delete(peer);
   }
 }

@@ -117,7 +117,10 @@ export class LastingFaults {
         for (const peer of fault.peers) effects.disk(peer, diskOf(active, peer));
         return;
       case "pause":
-        return this.#eachUp(fault, (peer) => effects.pause(peer, isPaused(active, peer)));
+        return this.#eachUp(fault, (peer) => {
+          const pauses = pausesOf(active, peer);
+          effects.pause(peer, pauses.length > 0, pauses.includes(true));
+        });
       case "slow":
         return this.#eachUp(fault, (peer) => effects.slow(peer, slowness(active, peer)));
       case "clock":
@@ -191,7 +194,8 @@ export class LastingFaults {
 /** The effect of a fault that lasts. */
 type Lasting =
   | { readonly verb: "link" | "partition"; readonly change: LinkChange }
-  | { readonly verb: "pause" | "registry" }
+  | { readonly verb: "registry" }
+  | { readonly verb: "pause"; readonly asleep: boolean }
   | { readonly verb: "disk"; readonly fault: DiskFault }
   | { readonly verb: "slow"; readonly ms: number }
   | { readonly verb: "clock"; readonly fault: ClockFault };
@@ -206,9 +210,11 @@ function linkChanges(active: Iterable<Active>): LinkChange[] {
   return changes;
 }
 
-/** Whether some fault of `active` stops `peer`. */
-function isPaused(active: Iterable<Active>, peer: string): boolean {
-  return [...active].some(({ verb, peers }) => verb === "pause" && peers.includes(peer));
+/** Of each fault of `active` that stops `peer`: whether it stops its clock, too. */
+function pausesOf(active: readonly Active[], peer: string): boolean[] {
+  return active.flatMap((fault) =>
+    fault.verb === "pause" && fault.peers.includes(peer) ? [fault.asleep] : []
+  );
 }
 
 /** Milliseconds that everything takes at `peer`: those of all faults together. */

@@ -12,6 +12,8 @@ export interface AgreeingCluster {
   after(ms: number, fn: () => void): Disposable;
   /** Peers that the cluster had before and has not now: their votes may be missed. */
   former(): readonly string[];
+  /** What else is known to stand in the way, a sentence each. */
+  reasons?(): Promise<readonly string[]>;
   /** Is over when the cluster is closed, which nobody agrees in any more. */
   readonly closing: Lifetime;
 }
@@ -43,13 +45,7 @@ export function untilAgreed(
     };
     const timer = cluster.after(
       timeout,
-      () => {
-        const former = cluster.former();
-        const why = former.length === 0
-          ? ""
-          : `; ${former.join(", ")} used its folder before, and their votes may be missed`;
-        finish(() => reject(new Error(`No tracker was agreed on within ${timeout} ms${why}`)));
-      },
+      () => finish(() => void inVain(cluster, timeout).then(reject, reject)),
     );
     const events = cluster.on(look);
     closing.add(abort);
@@ -57,4 +53,11 @@ export function untilAgreed(
     if (closing.over || signal?.aborted) abort();
     else look();
   });
+}
+
+async function inVain(cluster: AgreeingCluster, timeout: number): Promise<Error> {
+  const former = cluster.former();
+  const missed = `${former.join(", ")} used its folder before, and their votes may be missed`;
+  const why = [...(former.length === 0 ? [] : [missed]), ...await cluster.reasons?.() ?? []];
+  return new Error([`No tracker was agreed on within ${timeout} ms`, ...why].join("; "));
 }

@@ -1,10 +1,12 @@
 import { majority } from "../election/mod.ts";
 import { peerOf } from "../peer/voter_id.ts";
 import type { PeerStatus, PeerView } from "./api.ts";
+import type { RecordTrouble } from "./record_troubles.ts";
+import { diskTrouble, reasonOf } from "./record_troubles.ts";
 import { machineCalled } from "./targets.ts";
 
-/** Why a voter elects nobody now: its thread is down, it lost the record of its votes, or it answers nothing. */
-export type Absence = "down" | "lost" | "silent";
+/** Why a voter elects nobody now: its thread is down, it lost the record of its votes or cannot write it, or it answers nothing. */
+export type Absence = "down" | "lost" | "unwritten" | "silent";
 
 /** A voter that elects nobody now. */
 export interface MissingVoter {
@@ -12,6 +14,8 @@ export interface MissingVoter {
   /** The peer behind it. */
   readonly peer: string;
   readonly why: Absence;
+  /** Why it cannot write. */
+  readonly detail?: string;
   /** The machine that it is on, if that is another one. */
   readonly machine?: string;
   /** That machine is not connected; of this one, the cluster was made without the peer. */
@@ -26,12 +30,19 @@ export interface VoterOutlook {
   readonly missing: readonly MissingVoter[];
   /** How many more voters may be lost until no tracker can be elected; below 0 if none can be now. */
   readonly spare: number;
+  /** The voters whose disks are slow, if there are any. */
+  readonly slow?: readonly RecordTrouble[];
+  /** This machine's voters have all lost their votes, and no other machine is there to tell who else votes. */
+  readonly unknown?: true;
 }
 
 /** A peer as a look at the cluster finds it; `status` is undefined if it did not answer. */
 export interface SeenPeer extends Pick<PeerView, "id" | "up" | "machine"> {
   readonly status:
-    | Pick<PeerStatus, "role" | "epoch" | "voter" | "voters" | "lost" | "quorum" | "missing">
+    | Pick<
+      PeerStatus,
+      "role" | "epoch" | "voter" | "voters" | "lost" | "quorum" | "missing" | "disk"
+    >
     | undefined;
 }
 
@@ -60,15 +71,20 @@ export function voterOutlook(
     if (why === undefined) return [];
     const machine = seen === undefined ? strangersMachine(peer, peers) : seen.machine;
     const away = machine === undefined ? seen === undefined : !connected.includes(machine);
+    const detail = why === "unwritten" ? seen?.status?.disk?.error : undefined;
     return [{
       voter,
       peer,
       why,
+      ...(detail !== undefined && { detail }),
       ...(machine !== undefined && { machine }),
       ...(away && { away }),
     }];
   });
-  return { voters, needed: quorum, missing, spare: voters.length - missing.length - quorum };
+  const slow = peers.flatMap(({ id, status }) => diskTrouble(id, status?.disk) ?? [])
+    .filter(({ why }) => why === "slow");
+  const spare = voters.length - missing.length - quorum;
+  return { voters, needed: quorum, missing, spare, ...(slow.length > 0 && { slow }) };
 }
 
 /** The machine of a peer that nobody has seen; undefined if it is this one. */
@@ -81,16 +97,16 @@ function strangersMachine(peer: string, peers: readonly SeenPeer[]): string | un
 }
 
 /** `peer-2 lost its votes and peer-3 is down` */
-export function missingText(missing: readonly Pick<MissingVoter, "peer" | "why">[]): string {
-  const parts = missing.map(({ peer, why }) => `${peer} ${WORDS[why]}`);
+export function missingText(
+  missing: readonly Pick<MissingVoter, "peer" | "why" | "detail">[],
+): string {
+  const parts = missing.map(({ why, ...one }) =>
+    `${one.peer} ${why === "down" || why === "silent" ? WORDS[why] : reasonOf({ ...one, why })}`
+  );
   return parts.length < 2 ? parts.join() : `${parts.slice(0, -1).join(", ")} and ${parts.at(-1)}`;
 }
 
-const WORDS: Readonly<Record<Absence, string>> = {
-  down: "is down",
-  lost: "lost its votes",
-  silent: "does not answer",
-};
+const WORDS = { down: "is down", silent: "does not answer" } as const;
 
 /** The tracker of the highest epoch; without one, who was in the highest epoch and has its record. */
 function knowing(peers: readonly SeenPeer[]): SeenPeer["status"] {
@@ -108,5 +124,6 @@ function absenceOf(
   if (peer === undefined || !peer.up) return "down";
   if (peer.status === undefined) return "silent";
   if (peer.status.lost || peer.status.voter !== voter) return "lost";
+  if (peer.status.disk?.error !== undefined) return "unwritten";
   return missing.includes(voter) ? "silent" : undefined;
 }

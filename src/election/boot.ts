@@ -26,7 +26,7 @@ export function onBoot(draft: Draft, disk: RecordRead): void {
   if (!sameElectorate(config.voters, electorate)) {
     emit(draft, { kind: "config_kept", kept: config.voters, asked: electorate });
   }
-  s.configWrite = persist(draft);
+  s.epochWrite = s.configWrite = persist(draft);
   const first = incarnation === 0;
   // A learner that restarts waits, too: it may be a voter that has not heard of it yet, with an answer that a tracker counts on.
   s.lastHeard = first ? NEVER : now;

@@ -1,6 +1,7 @@
 import type { PeerId } from "./identity.ts";
 import { vote } from "./messages.ts";
 import { addGrant, hasQuorum, quorumOf } from "./quorum.ts";
+import { noteLate, waitForVotes } from "./slow_votes.ts";
 import { roundDelay } from "./timers.ts";
 import { becomeTracker } from "./tracker.ts";
 import { broadcast, type Draft, emit, persist, setDeadline } from "./draft.ts";
@@ -16,8 +17,9 @@ export function startCandidacy(draft: Draft): void {
   s.epoch++;
   s.votedFor = s.settings.peerId;
   s.tally = [];
-  setDeadline(draft, now + roundDelay(s, rnd));
-  s.voteWrite = persist(draft);
+  setDeadline(draft, now + roundDelay(s, rnd) + waitForVotes(s));
+  s.epochWrite = s.voteWrite = persist(draft);
+  s.votedAt = now;
   emit(draft, { kind: "candidate", epoch: s.epoch, write: s.voteWrite });
   broadcast(draft, vote(s));
 }
@@ -31,7 +33,10 @@ export function countOwnVote(draft: Draft): void {
 /** Row 16, after row 17 has had its say: a grant counts only for a live candidate of that very epoch (R6). */
 export function onVoteReply(draft: Draft, from: PeerId, message: VoteReply): void {
   const { s } = draft;
-  if (s.role === "candidate" && message.granted && message.epoch === s.epoch) count(draft, from);
+  if (!message.granted || message.epoch !== s.epoch) return;
+  if (s.role === "candidate") return count(draft, from);
+  // It alone knows how long to wait, and that the slow voter is free again: so it asks before the others do.
+  if (noteLate(draft)) setDeadline(draft, draft.now);
 }
 
 /** Counts a vote, and wins with it if it completes the quorum: one step (R7). */

@@ -42,6 +42,8 @@ export type Event =
   | { readonly kind: "force"; readonly epoch: number; readonly voters: readonly PeerId[] }
   /** The host's event loop lags by `ms`: a follower waits that much longer (after Lifeguard). 0 takes it back. */
   | { readonly kind: "lag"; readonly ms: number }
+  /** The peer's clock may have stood for `ms`, as while its machine was suspended; to be fed before anything else that happens then (R10). */
+  | { readonly kind: "slept"; readonly ms: number }
   /** The console's `election`: a follower starts a pre-vote at once, a tracker resigns. */
   | { readonly kind: "campaign" }
   /** A tracker resigns (row 25); others do nothing. */

@@ -5,7 +5,8 @@ import { heartbeatReply } from "./messages.ts";
 import { startPreVote } from "./prevote.ts";
 import { quorumOf } from "./quorum.ts";
 import { adopt, followerDeadline, forgetTracker, stepDown } from "./roles.ts";
-import type { State } from "./state.ts";
+import { awaitsDisk } from "./slow_votes.ts";
+import { isWriting, type State } from "./state.ts";
 import { loseTracker } from "./succession.ts";
 import { arrivalDelay, campaignDelay, isCrowd, lagBonus, roundDelay } from "./timers.ts";
 import { armBy, type Draft, emit, persist, send, sendDurable, setDeadline } from "./draft.ts";
@@ -54,6 +55,7 @@ export function follow(draft: Draft, from: PeerId, message: Heartbeat): void {
   s.tracker = from;
   s.trackerUri = message.uri;
   s.lastHeard = now;
+  s.slowest = 0;
   s.fails = 0;
   s.deferrals = 0;
   if (s.tally.length > 0) s.tally = [];
@@ -61,11 +63,18 @@ export function follow(draft: Draft, from: PeerId, message: Heartbeat): void {
   armBy(draft, doubtsAt(s));
 }
 
-/** An answer is a promise made in an epoch: it waits until that epoch is on disk (R2). */
+/**
+ * An answer is a promise made in an epoch: it waits until that epoch is on disk (R2). It also says which electorate is there: while a new one is
+ * written for longer than a heartbeat, answers say none, or a slow disk would cost the tracker its lease at every change.
+ */
 function answer(draft: Draft, tracker: PeerId, seq: number): void {
   const { s } = draft;
-  const sent = sendDurable(draft, tracker, heartbeatReply(s, s.epoch, seq));
-  s.owed = sent ? 0 : seq;
+  const reply = heartbeatReply(s, s.epoch, seq);
+  const isOverdue = s.owed !== 0 && s.owed !== seq;
+  if (isOverdue && isWriting(s) && s.durable >= s.epochWrite) {
+    send(draft, tracker, { ...reply, configEpoch: 0, configVersion: 0 });
+  }
+  s.owed = sendDurable(draft, tracker, reply) ? 0 : seq;
 }
 
 /** Sends the answer that waited for the disk, if its tracker is still followed. */
@@ -87,7 +96,8 @@ export function onPeerDown(draft: Draft, peer: PeerId): void {
 
 /** The timeout of a follower, a pre-candidate or a candidate (row 3). */
 export function onElectionTimeout(draft: Draft): void {
-  const { s } = draft;
+  const { s, now, rnd } = draft;
+  if (awaitsDisk(s, now)) return setDeadline(draft, now + roundDelay(s, rnd));
   if (s.role !== "follower") s.fails++;
   if (s.role === "candidate") stepDown(draft, "timeout");
   if (canReachQuorum(s)) startPreVote(draft, "timeout");

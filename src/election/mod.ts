@@ -22,7 +22,8 @@ export {
 } from "./options.ts";
 export type { Effect, Event } from "./events.ts";
 export { type PeerId, precedes } from "./identity.ts";
-export { isServing, leaseUntil } from "./lease.ts";
+export { awaitsDisk } from "./slow_votes.ts";
+export { isServing, leaseUntil, sentAt } from "./lease.ts";
 export { isAgreed, refuseChange } from "./membership.ts";
 export * from "./names.ts";
 export { majority, quorumOf } from "./quorum.ts";

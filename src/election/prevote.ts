@@ -5,6 +5,7 @@ import { doubtsAt, inLease, isPromised } from "./lease.ts";
 import { preVote, preVoteReply } from "./messages.ts";
 import { addGrant, hasQuorum } from "./quorum.ts";
 import { forgetTracker } from "./roles.ts";
+import { awaitsDisk } from "./slow_votes.ts";
 import type { State } from "./state.ts";
 import { roundDelay } from "./timers.ts";
 import type { ForgetReason } from "./trace.ts";
@@ -49,7 +50,7 @@ function denyPreVote(
   if (refused !== undefined) return refused;
   if (message.epoch <= state.epoch) return "stale_epoch";
   if (inLease(state, now)) return "lease";
-  return undefined;
+  return awaitsDisk(state, now) ? "writing" : undefined;
 }
 
 /** Whether a pre-candidate leaves the field to the one it granted (row 5): the tie-break's first phase. */

@@ -46,6 +46,7 @@ export function adopt(draft: Draft, epoch: number, why: AdoptReason): void {
   stepDown(draft, "higher_epoch");
   emit(draft, { kind: "adopt", epoch, before: s.epoch, why });
   s.epoch = epoch;
+  s.epochWrite = s.writes + 1;
   s.votedFor = undefined;
   s.tally = [];
   s.tracker = undefined;

@@ -29,8 +29,14 @@ export interface State {
   readonly durable: number;
   /** The last write known to have failed. */
   readonly failed: number;
-  /** The write that holds the candidate's vote for itself. */
+  /** The first write that holds `epoch`. */
+  readonly epochWrite: number;
+  /** The write that holds its last vote, for itself or another. */
   readonly voteWrite: number;
+  /** When it gave that vote. */
+  readonly votedAt: number;
+  /** The longest that a slow vote, its own or one for it, took since it last knew a tracker, ms; see `slow_votes.ts`. */
+  readonly slowest: number;
   /** The write that holds `config`. */
   readonly configWrite: number;
 
@@ -107,7 +113,10 @@ export function initialState(settings: Settings): State {
     writes: 0,
     durable: 0,
     failed: 0,
+    epochWrite: 0,
     voteWrite: 0,
+    votedAt: NEVER,
+    slowest: 0,
     configWrite: 0,
     tracker: undefined,
     trackerUri: "",

@@ -17,13 +17,14 @@ import { doubtsAt } from "./lease.ts";
 import { compareNotes, noteOwnConfig, onConfigNews, onForce, onReconfigure } from "./membership.ts";
 import { onPreVote, onPreVoteReply } from "./prevote.ts";
 import { adopt } from "./roles.ts";
+import { noteWritten } from "./slow_votes.ts";
 import type { State } from "./state.ts";
 import { countsForVoter } from "./standing.ts";
 import { halt, nameLearners, type Step, take } from "./stepping.ts";
 import { doubtTracker } from "./succession.ts";
 import { FOREVER } from "./time.ts";
 import type { Rnd } from "./timers.ts";
-import { onHeartbeatReply, onHeartbeatTick, onRegistryEpoch, resign } from "./tracker.ts";
+import { onHeartbeatReply, onHeartbeatTick, onRegistryEpoch, onSlept, resign } from "./tracker.ts";
 import { arm, type Draft, emit, persist } from "./draft.ts";
 import { onVote } from "./votes.ts";
 import type { Message } from "./wire.ts";
@@ -71,6 +72,8 @@ function handle(draft: Draft, event: Event): void {
       return onForce(draft, event.epoch, event.voters);
     case "lag":
       return onLag(draft, event.ms);
+    case "slept":
+      return onSlept(draft, event.ms);
     case "campaign":
       return draft.s.role === "tracker" ? resign(draft) : onCampaign(draft);
     case "resign":
@@ -138,6 +141,7 @@ function onEarlyTimer(draft: Draft): void {
 /** Row 8, and what else waited for the disk. */
 function onPersisted(draft: Draft, write: number): void {
   const { s } = draft;
+  if (s.durable < s.voteWrite && write >= s.voteWrite) noteWritten(draft);
   s.durable = Math.max(s.durable, write);
   emit(draft, { kind: "persisted", write });
   countOwnVote(draft);

@@ -176,6 +176,8 @@ export type TraceEvent =
   /** A quorum answered: the tracker may serve until `until`, ms on its own clock. */
   | { readonly kind: "lease_gained"; readonly epoch: number; readonly until: number }
   | { readonly kind: "lease_lost"; readonly epoch: number; readonly until: number }
+  /** A tracker's clock may have stood for `ms`: it has no lease until a quorum answers. */
+  | { readonly kind: "slept"; readonly epoch: number; readonly ms: number }
   | { readonly kind: "resign"; readonly epoch: number }
   /** A state was seen that the rules exclude; `invariant` is `I1` to `I10`: see src/lab/invariants/. */
   | {

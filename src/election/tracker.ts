@@ -18,6 +18,7 @@ export function becomeTracker(draft: Draft): void {
   emit(draft, { kind: "win", epoch: s.epoch, tally: s.tally, quorum });
   s.role = "tracker";
   s.tally = [];
+  s.slowest = 0;
   s.fails = 0;
   s.deferrals = 0;
   s.tracker = s.settings.peerId;
@@ -70,6 +71,20 @@ export function onHeartbeatReply(draft: Draft, from: PeerId, message: HeartbeatR
 function tellServing(draft: Draft): void {
   const { s } = draft;
   emit(draft, { kind: "lease_gained", epoch: s.epoch, until: leaseUntil(s) });
+}
+
+/**
+ * R10: promises ran out while the clock stood, so no answer to a heartbeat from before counts. The office stays for one round of answers, since a
+ * time of day that was set looks the same.
+ */
+export function onSlept(draft: Draft, ms: number): void {
+  const { s, now } = draft;
+  if (s.role !== "tracker") return;
+  emit(draft, { kind: "slept", epoch: s.epoch, ms });
+  Object.assign(s, noAcks(s.settings, s.config));
+  s.newcomerAck = NEVER;
+  s.graceUntil = now + s.settings.lease + lagBonus(s.settings, s.lag);
+  beat(draft);
 }
 
 /** Row 25: the lease ends with the role, and only then do the others hear of it. */

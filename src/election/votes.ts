@@ -96,6 +96,8 @@ function grant(draft: Draft, from: PeerId): void {
   s.votedFor = from;
   setDeadline(draft, followerDeadline(draft));
   const write = persist(draft, [{ to: from, message: voteReply(s, s.epoch) }]);
+  s.voteWrite = write;
+  s.votedAt = draft.now;
   emit(draft, { kind: "grant", epoch: s.epoch, candidate: from, write, again: false });
 }
 

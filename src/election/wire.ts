@@ -10,6 +10,8 @@ export type DenyReason =
   | "stale_epoch"
   /** It promised a tracker to vote for nobody else yet, or is a tracker with a valid lease (row 9). */
   | "lease"
+  /** Of a pre-vote: its last vote is still on its way to a slow disk (row 29). */
+  | "writing"
   /** It is the tracker of that epoch (row 15). */
   | "is_tracker"
   /** It follows a tracker of that epoch (R3). */

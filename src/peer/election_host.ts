@@ -1,5 +1,5 @@
 import type { ActorContext, Random } from "../actor/mod.ts";
-import { InvalidOptionError } from "../actor/mod.ts";
+import { DiskError, InvalidOptionError } from "../actor/mod.ts";
 import type {
   Change,
   Config,
@@ -13,10 +13,13 @@ import type {
   TraceEvent,
 } from "../election/mod.ts";
 import {
+  awaitsDisk,
   countsForVoter,
   firstRecord,
+  FOREVER,
   initialState,
   isServing,
+  leaseUntil,
   readMessage,
   resolveOptions,
   stepOf,
@@ -33,7 +36,9 @@ import { ElectorateChanges } from "./electorate_changes.ts";
 import { NotLostError } from "./errors.ts";
 import type { Following } from "./tracker_discovery.ts";
 import type { Standing } from "./protocol.ts";
+import type { VoteDisk } from "./reports.ts";
 import { ServedTime } from "./served_time.ts";
+import { SleepWatch } from "./sleep_watch.ts";
 import type { StateFile } from "./state_file.ts";
 import { TrackerNames } from "./tracker_names.ts";
 import { VoteWrites } from "./state_file.ts";
@@ -76,6 +81,8 @@ export class ElectionHost {
   #renewal: Promise<string> | undefined;
   #state: State;
   readonly #served = new ServedTime();
+  readonly #sleep: SleepWatch;
+  #disk: VoteDisk | undefined;
 
   /**
    * Reads the disk; the election itself begins with {@linkcode start}.
@@ -108,6 +115,7 @@ export class ElectionHost {
     this.#file = file;
     this.#writes = new VoteWrites(file);
     this.#ports = ports;
+    this.#sleep = new SleepWatch(ctx.clock);
     this.#early = new EarlyPreVotes(ctx.clock);
     this.#timer = new ElectionTimer(ctx, {
       lag: (ms) => this.#handle({ kind: "lag", ms }),
@@ -151,7 +159,16 @@ export class ElectionHost {
 
   /** Whether this peer may answer as tracker now: its lease holds. */
   get serving(): boolean {
-    return isServing(this.#state, this.#ctx.clock.now());
+    if (this.#state.role !== "tracker") return false;
+    if (this.#sleep.look() === 0) return isServing(this.#state, this.#ctx.clock.now());
+    // This may be asked in the middle of a step.
+    this.#ctx.post(() => this.#wake());
+    return leaseUntil(this.#state) === FOREVER;
+  }
+
+  /** What is wrong with the disk of its votes, if anything. */
+  get disk(): VoteDisk | undefined {
+    return this.#disk;
   }
 
   /** Milliseconds in which a tracker that lives is heard of. */
@@ -317,7 +334,13 @@ export class ElectionHost {
     await this.#writes.close();
   }
 
+  #wake(): void {
+    const ms = this.#sleep.take();
+    if (ms > 0) this.#advance({ kind: "slept", ms });
+  }
+
   #handle(event: Event, cause?: string): void {
+    this.#wake();
     this.#cause = cause;
     this.#advance(event);
     this.#cause = undefined;
@@ -337,7 +360,7 @@ export class ElectionHost {
       this.#timing = undefined;
       this.#backSuccessors(this.#successor);
     }
-    const until = this.#served.step(before, state, event, now);
+    const until = this.#served.step(before, state, event, now, this.#sleep.awake);
     if (until !== undefined) {
       this.#tell("election.served", { epoch: before.epoch, until, lapsed: now - until });
     }
@@ -370,7 +393,24 @@ export class ElectionHost {
 
   #due(generation: number): void {
     const cause = this.#args.traceMessages === true ? "timer" : undefined;
+    if (awaitsDisk(this.#state, this.#ctx.clock.now())) {
+      this.#noteDisk(this.#slowVote() ?? this.#disk);
+    }
     this.#handle({ kind: "timer", generation }, cause);
+  }
+
+  /** How long the last vote has taken by now, if that is above the shortest timeout. */
+  #slowVote(): VoteDisk | undefined {
+    const ms = Math.round(this.#ctx.clock.now() - this.#state.votedAt);
+    return ms > this.patience ? { ms } : undefined;
+  }
+
+  /** Tells when the kind of trouble changes: a disk that fails does so some times a second. */
+  #noteDisk(disk: VoteDisk | undefined): void {
+    const before = this.#disk;
+    this.#disk = disk;
+    const kindOf = (trouble: VoteDisk = {}): string => Object.keys(trouble).join();
+    if (kindOf(disk) !== kindOf(before)) this.#tell("election.disk", { ...disk });
   }
 
   #persist({ write, record, then }: Effect & { kind: "persist" }): void {
@@ -380,8 +420,11 @@ export class ElectionHost {
       this.#ctx.post(() => {
         if (error !== undefined) {
           const why = error.message;
+          this.#noteDisk({ error: error instanceof DiskError ? error.code : why });
           return this.#handle({ kind: "persist_failed", write, incarnation, why }, cause);
         }
+        if (write === this.#state.voteWrite) this.#noteDisk(this.#slowVote());
+        else if (this.#disk?.error !== undefined) this.#noteDisk(undefined);
         this.#cause = cause;
         this.#tell("election.stored", { epoch: record.epoch, votedFor: record.votedFor });
         for (const { to, message } of then) this.#send(to, message);

@@ -221,6 +221,7 @@ export class PeerParts {
   status(): PeerStatus {
     const { role, epoch, tracker, voter, voters, quorum, missing, lost, votes, candidacy } =
       this.election.view;
+    const { disk } = this.election;
     const { service } = this.office;
     return {
       id: this.#args.id,
@@ -233,6 +234,7 @@ export class PeerParts {
       quorum,
       ...(role === "tracker" && { missing }),
       lost,
+      ...(disk !== undefined && { disk }),
       votes,
       candidacy,
       files: this.files.holder.size,

@@ -13,6 +13,8 @@ export interface PeerStatus {
   readonly missing?: readonly string[];
   /** Whether it lost the record of its votes, so that it may not vote under that id again. */
   readonly lost: boolean;
+  /** Only where something is wrong with the disk that its votes are on. */
+  readonly disk?: VoteDisk;
   readonly epoch: number;
   /** The tracker it follows, itself if it is the one; undefined while it knows none. */
   readonly tracker: string | undefined;
@@ -29,6 +31,14 @@ export interface PeerStatus {
   readonly transfers: readonly TransferStatus[];
   /** How often its supervisor has started it anew, kept on its disk. */
   readonly incarnation: number;
+}
+
+/** What is wrong with the disk that a peer's votes are on: one of the two. */
+export interface VoteDisk {
+  /** Why its last write failed, as `ENOSPC`. */
+  readonly error?: string;
+  /** How long its last vote took to write, or has taken so far, where that is above the shortest timeout. */
+  readonly ms?: number;
 }
 
 /** A file that a peer shares. */

@@ -180,6 +180,7 @@ test("when a crowd is there, the first of the electorate asks before all others"
 test("a candidate that reaches no quorum any more gives its round up", () => {
   const peer = bootedPeer("a", ABC);
   makeCandidate(peer, ["b"]);
+  written(peer);
   feed(peer, { kind: "reach", voters: 0 });
   timeOut(peer);
   assert.deepEqual([peer.state.role, peer.state.votedFor, sent(peer)], ["follower", "a", []]);

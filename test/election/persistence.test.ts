@@ -65,9 +65,12 @@ test("21: a crash before, during or after any write leads to no second vote", ()
 
 test("22: the completion of an old write counts for no later candidacy", () => {
   const peer = bootedPeer("a", ABC);
-  makeCandidate(peer, ["b"]);
+  // The write of a vote is waited for; that of an epoch which it hears of is not.
+  const common = { uri: "peer://b", incarnation: 1, configEpoch: 0, configVersion: 1 };
+  const news = { ...common, kind: "PREVOTE_R", epoch: 1, granted: false, myEpoch: 1 } as const;
+  feed(peer, { kind: "message", from: "b", message: news });
   const old = peer.state.writes;
-  timeOut(peer);
+  assert.ok(old > peer.state.durable);
   makeCandidate(peer, ["b"]);
   assert.equal(peer.state.epoch, 2);
   feed(peer, { kind: "persisted", write: old, incarnation: peer.state.incarnation });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { NEVER, step, type StepFunction } from "../../src/election/mod.ts";
 import { verify } from "../../src/lab/model/mod.ts";
+import { stepWith } from "../../src/lab/mutants/mod.ts";
 import { budget } from "../support/budget.ts";
 
 /** A peer that starts again forgets that it answered a heartbeat. */
@@ -47,6 +48,29 @@ describe("the model checker, where time passes and voters change", () => {
   ) {
     it(`refuses ${JSON.stringify(options)}`, () => {
       assert.throws(() => verify(options), { code: "invalid_option", message: says });
+    });
+  }
+});
+
+describe("the model checker, on real machines", () => {
+  for (
+    const [mutant, invariant, line, bounds] of [
+      ["lease-outlasts-sleep", "I6", /^A sleeps, and its clock stands/, { sleeps: 1 }],
+      ["founder-begins-again", "I1", /^A loses its disk/, {
+        peers: 1,
+        newcomers: 2,
+        changes: 2,
+        wipes: 1,
+        invariants: ["I1"],
+      }],
+    ] as const
+  ) {
+    it(`finds nothing wrong with ${JSON.stringify(bounds)}, but with ${mutant}`, () => {
+      assert.equal(verify(bounds).verdict, "holds");
+      const { violation } = verify({ ...bounds, step: stepWith(mutant) });
+      assert.equal(violation?.invariant, invariant);
+      const told = violation!.story.map(({ peer, does }) => `${peer} ${does}`);
+      assert.ok(told.some((step) => line.test(step)), told.join("\n"));
     });
   }
 });

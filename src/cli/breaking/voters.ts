@@ -1,4 +1,7 @@
 import type { Cluster, PeerStatus, PeerView } from "../../cluster/api.ts";
+import { remedyOf, troubleText } from "../../cluster/record_troubles.ts";
+import { printable } from "../../actor/printable.ts";
+import { counted } from "../../actor/counted.ts";
 import type { MissingVoter, VoterOutlook } from "../../cluster/voter_outlook.ts";
 import { missingText, voterOutlook } from "../../cluster/voter_outlook.ts";
 import { peerOf as behind } from "../../peer/voter_id.ts";
@@ -38,8 +41,12 @@ export async function outlookOn(
   peers: Awaited<ReturnType<typeof lookAround>>,
 ): Promise<VoterOutlook | undefined> {
   const outlook = voterOutlook(peers);
-  if (!outlook?.missing.some(({ machine }) => machine !== undefined)) return outlook;
-  const { connected } = await cluster.machines.list();
+  if (outlook === undefined) return undefined;
+  const isBlank =
+    outlook.missing.filter(({ why }) => why === "lost").length === outlook.voters.length;
+  if (!isBlank && !outlook.missing.some(({ machine }) => machine !== undefined)) return outlook;
+  const { self, connected } = await cluster.machines.list();
+  if (isBlank && self !== undefined && connected.length === 0) return { ...outlook, unknown: true };
   return voterOutlook(peers, connected.map(({ name }) => name));
 }
 
@@ -70,9 +77,12 @@ export async function changeVoters(
   const present = async () => await outlookOn(cluster, await lookAround(cluster));
   if (who !== undefined) {
     // One that nobody here has seen can only be done without.
-    const isSeen = verb === "add" || cluster.view().some(({ id }) => id === who);
-    const unseen = !isSeen && (await present())?.missing.some(({ peer }) => peer === who);
-    const peer = unseen ? who : peerOf(who, cluster.view());
+    const isMeant = (id: string): boolean => id === who || id === `peer-${who}`;
+    const isSeen = verb === "add" || cluster.view().some(({ id }) => isMeant(id));
+    const unseen = isSeen
+      ? undefined
+      : (await present())?.missing.find(({ peer }) => isMeant(peer));
+    const peer = unseen?.peer ?? peerOf(who, cluster.view());
     await (verb === "add" ? cluster.addVoter(peer) : cluster.removeVoter(peer));
   }
   if (verb === "force") await forced(cluster, unsafe);
@@ -96,16 +106,27 @@ export function votersText(outlook: VoterOutlook | undefined): string {
   return [head, ...warningOf(outlook)].join("\n");
 }
 
-/** The warning for a cluster that has no voter to spare, and what helps; nothing where all is well. */
+/** The warnings for a cluster that has no voter to spare, or trouble with its disks, and what helps; nothing where all is well. */
 export function warningOf(outlook: VoterOutlook | undefined): string[] {
-  if (outlook === undefined || outlook.missing.length === 0 || outlook.spare > 0) return [];
-  const { missing, spare, needed, voters } = outlook;
-  const asleep = missing.filter(({ why }) => why !== "lost");
-  const able = voters.length - missing.length + asleep.length;
-  const what = spare === 0
-    ? "one more voter lost, and no tracker can be elected"
-    : "no tracker can be elected";
-  const advice = able < needed
+  if (outlook === undefined) return [];
+  const slow = (outlook.slow ?? []).map((trouble) => `NOTE  ${troubleText(trouble)}`);
+  return [...missingLines(outlook), ...slow].map(printable);
+}
+
+function missingLines({ missing: all, spare, needed, voters, unknown }: VoterOutlook): string[] {
+  // Who is down or cut off comes back; a disk does not mend itself.
+  const missing = spare > 0 ? all.filter(({ why }) => why === "lost" || why === "unwritten") : all;
+  if (missing.length === 0) return [];
+  const asleep = all.filter(({ why }) => why !== "lost");
+  const able = voters.length - all.length + asleep.length;
+  const what = spare < 0
+    ? "no tracker can be elected"
+    : `${
+      spare === 0 ? "one more voter" : counted(spare + 1, "more voter")
+    } lost, and no tracker can be elected`;
+  const advice = unknown
+    ? "it waits for another machine of its network; troupe up --new founds a new one"
+    : able < needed
     ? "troupe voters force makes those that are left the voters"
     : spare < 0
     // Only a tracker can change who votes.
@@ -117,12 +138,13 @@ export function warningOf(outlook: VoterOutlook | undefined): string[] {
 function adviceOf(missing: MissingVoter): string {
   const { peer, why, machine } = missing;
   return why === "lost"
-    ? `${at(machine)}troupe voters add ${peer} lets it vote again`
+    ? `${at(machine)}${remedyOf({ peer, why })}`
     : `${wakes(missing)}; troupe voters remove ${peer} does without it`;
 }
 
 /** What has a voter answer that has its votes. */
 function wakes({ peer, why, machine, away }: MissingVoter): string {
+  if (why === "unwritten") return remedyOf({ peer, why });
   if (away) {
     return machine === undefined
       ? `troupe up --peers ${peer.split("-").at(-1)} brings it back`

@@ -1,9 +1,10 @@
 import type { Command } from "commander";
 import { Option } from "commander";
-import type { CrashKind } from "../../cluster/api.ts";
+import type { CrashKind, PeerView } from "../../cluster/api.ts";
 import { CRASH_KINDS } from "../breaking/breaking.ts";
 import type { Done } from "../breaking/verbs.ts";
 import { crashPeer, crashRegistry } from "../breaking/verbs.ts";
+import { lookAround, outlookOn, warningOf } from "../breaking/voters.ts";
 import { crashOf, isNameServer, peerOf } from "../breaking/words.ts";
 import type { RemoteCluster } from "../control/remote_cluster.ts";
 import { UsageError } from "../errors.ts";
@@ -73,7 +74,7 @@ export const crash: CliCommand = {
 /** Milliseconds that the next tracker is waited for, whose name whoever crashed one wants to know. */
 const NEXT_WITHIN = 5_000;
 
-/** The report of a crash, and who took over from the tracker of `epoch`. */
+/** The report of a crash or a restart, and who took over from the tracker of `epoch`. */
 async function withNext(
   cluster: RemoteCluster,
   { text, fields }: Done,
@@ -83,25 +84,45 @@ async function withNext(
   const next = await cluster.tracker({ above: epoch, timeout: NEXT_WITHIN }).catch(() => undefined);
   const took = formatDuration(performance.now() - from);
   const told = next === undefined
-    ? "there is no new tracker yet; troupe status says why"
+    ? ["there is no new tracker yet", ...await reasons(cluster)].join("\n")
     : `tracker is ${next.tracker}, epoch ${next.epoch}, all agree after ${took}`;
   return { text: `${text}\n${told}`, fields: { ...fields, next } };
+}
+
+/** Why there is no tracker, as far as the peers know. */
+async function reasons(cluster: RemoteCluster): Promise<string[]> {
+  const warning = warningOf(await outlookOn(cluster, await lookAround(cluster)));
+  return warning.length > 0 ? warning : ["voters enough are up; troupe logs tells what they do"];
 }
 
 /** `troupe restart`: starts peers again. */
 export const restart: CliCommand = {
   examples: [
     ["troupe restart 3", "settles when it is up"],
-    ["troupe restart all", "every peer, one after the other"],
+    ["troupe restart all", "every peer, one after the other; the tracker last, so one election"],
   ],
   completes: ["peer"],
   configure(command: Command): void {
     addClusterOption(command.argument("<[cluster/]peer|all>", "peer-3, 3, tracker, random or all"));
   },
   run: changingPeer(async (cluster, peer) => {
+    const view = cluster.view();
     const all = peer.toLowerCase() === "all";
-    const ids = all ? cluster.peers : [peerOf(peer, cluster.view())];
-    for (const id of ids) await cluster.restart(id);
-    return { text: `restarted ${ids.join(", ")}`, fields: { restarted: ids } };
+    const ids = all ? inTurn(cluster.peers, view) : [peerOf(peer, view)];
+    for (const id of ids.slice(0, -1)) await cluster.restart(id);
+    const last = cluster.view().find(({ id }) => id === ids.at(-1));
+    const from = performance.now();
+    await cluster.restart(ids.at(-1)!);
+    const done = { text: `restarted ${ids.join(", ")}`, fields: { restarted: ids } };
+    return all && last?.role === "tracker" ? await withNext(cluster, done, last.epoch, from) : done;
   }),
 };
+
+/** Who is down first, as its vote may be needed; the tracker last, or each would be deposed that has just taken over. */
+function inTurn(peers: readonly string[], view: readonly PeerView[]): readonly string[] {
+  const turn = (id: string): number => {
+    const role = view.find((peer) => peer.id === id)?.role;
+    return role === "down" ? 0 : role === "tracker" ? 2 : 1;
+  };
+  return peers.toSorted((a, b) => turn(a) - turn(b));
+}

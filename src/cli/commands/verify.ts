@@ -23,6 +23,10 @@ export const verify: CliCommand = {
       "troupe verify --changes 1 --wipes 1",
       "voters change while disks are lost and leases run out",
     ],
+    [
+      "troupe verify --peers 1 --newcomers 2 --changes 2 --wipes 1",
+      "others join a founder, and it may lose its record",
+    ],
   ],
   configure(command: Command): void {
     command
@@ -39,7 +43,11 @@ export const verify: CliCommand = {
       )
       .option("--changes <n>", "changes of the voters in one run", wholeNumber(0, 255), 0)
       .option("--newcomers <n>", "peers that do not vote at first", wholeNumber(0, 4), 0)
-      .option("--leases", "time passes, and leases are checked, too; so it is where voters change")
+      .option("--sleeps <n>", "times in one run that a peer's clock stands", wholeNumber(0, 255), 0)
+      .option(
+        "--leases",
+        "time passes, and leases are checked, too; so it is where voters change or peers sleep",
+      )
       .addOption(
         new Option("--protocol <name>", "rules of voting").choices(["troupe", "seed-literal"])
           .default("troupe"),
@@ -113,9 +121,12 @@ function resultLines(
   const { verdict, states, steps, depth, locals, messages, seen, violation } = report;
   const { options } = verification;
   const { protocol, peers, epochs, restarts, wipes, diskFaults } = options;
-  const { leases, changes, newcomers } = options;
+  const { leases, changes, newcomers, sleeps } = options;
+  const slept = sleeps === 0 ? "" : `${counted(sleeps, "sleep")}, `;
   const more = leases
-    ? `${counted(changes, "change")} of voters, ${counted(newcomers, "newcomer")}, with leases`
+    ? `${counted(changes, "change")} of voters, ${
+      counted(newcomers, "newcomer")
+    }, ${slept}with leases`
     : counted(diskFaults, "disk fault");
   const bounds =
     `${protocol}: ${counted(peers, "peer")}, epochs up to ${epochs}, ${

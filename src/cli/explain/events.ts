@@ -221,6 +221,11 @@ export const EVENTS: Readonly<Record<string, EventHelp>> = {
     "when":
       "no quorum answered the tracker in time, so it steps down: others may have elected another by now. Voters are down or cut off, or the machine is too busy for the timers (troupe doctor measures that)",
   },
+  "election.slept": {
+    "data": "epoch, ms",
+    "when":
+      "a tracker finds the time of day ms ahead of its own clock, as after its machine slept: it has no lease until a quorum answers",
+  },
   "election.lag": {
     "data": "ms, deadline",
     "when":
@@ -246,6 +251,11 @@ export const EVENTS: Readonly<Record<string, EventHelp>> = {
   },
   "election.persisted": { "data": "write", "when": "that write is done" },
   "election.persist_failed": { "data": "write, why", "when": "that write failed" },
+  "election.disk": {
+    "data": "error or ms",
+    "when":
+      "its record cannot be written, or a vote takes longer than the shortest timeout to write; without either, the disk is well again",
+  },
   "election.stored": {
     "data": "epoch, votedFor",
     "when": "its record is safe on disk; what depends on it is sent next",
@@ -325,7 +335,7 @@ export const EVENTS: Readonly<Record<string, EventHelp>> = {
     "when": "cluster.faults.link",
   },
   "fault.pause": {
-    "data": "",
+    "data": "asleep",
     "when": "cluster.faults.pause; on threads node.unresponsive follows after a second or more",
   },
   "fault.slow": { "data": "ms", "when": "cluster.faults.slow" },

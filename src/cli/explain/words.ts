@@ -325,7 +325,11 @@ const ROWS: readonly (readonly [names: string, text: string, page: string])[] = 
     "What peers are asked to do while faults happen: downloads, searches, new files.",
     "scenarios",
   ],
-  ["spurious", "A change of tracker that no fault called for.", "scenarios"],
+  [
+    "spurious",
+    "A change of tracker that no fault called for, as when links lose heartbeats by chance.",
+    "scenarios",
+  ],
   [
     "simulation, sim, virtual time",
     "The same actors in one thread, whose time is a number: minutes take milliseconds, and one seed gives one run.",

@@ -131,8 +131,12 @@ export class Controls implements AsyncDisposable {
     return this.fault("wipe", { who });
   }
 
-  pause(who: Who, options: Lasting = {}): Promise<FaultHandle> {
-    return this.fault("pause", { who, ...options });
+  /** `asleep`: their clocks stand meanwhile, as on a laptop that is suspended; only in simulation. */
+  pause(
+    who: Who,
+    { asleep, ...options }: Lasting & { readonly asleep?: boolean } = {},
+  ): Promise<FaultHandle> {
+    return this.fault("pause", { who, ...options, ...(asleep && { with: { asleep } }) });
   }
 
   slow(who: Who, by: Duration, options: Lasting = {}): Promise<FaultHandle> {

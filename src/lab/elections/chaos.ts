@@ -189,7 +189,8 @@ function strike(world: ElectionWorld, fault: Fault, downDetector: boolean): void
       voter.diskFull = true;
       return later(() => voter.diskFull = false);
     case "pause":
-      voter.pause();
+      if (strength < 0.5) voter.pause();
+      else voter.sleep();
       return later(() => voter.resume());
     case "split": {
       const side = (peer: number): boolean => (Math.floor(strength * 1024) >>> peer & 1) === 1;

@@ -8,7 +8,7 @@ import type {
   State,
   StepFunction,
 } from "../../election/mod.ts";
-import { firstRecord, initialState, leaseUntil } from "../../election/mod.ts";
+import { firstRecord, initialState, isServing, leaseUntil } from "../../election/mod.ts";
 import { Draws } from "../../runtime/simulation/draws.ts";
 import type { Observed } from "../invariants/mod.ts";
 
@@ -40,7 +40,7 @@ export interface Surroundings {
 export class Voter {
   settings: Settings;
   readonly index: number;
-  readonly clock: ClockFault;
+  clock: ClockFault;
   state: State;
   up = false;
   /** Counts starts and ends, so that what belongs to an earlier life is known. */
@@ -60,6 +60,8 @@ export class Voter {
   #writing: Write[] = [];
   /** Events that wait while it is paused; undefined while it runs. */
   #inbox: Event[] | undefined;
+  /** Since when its clock stands, true ms. */
+  #asleep: number | undefined;
 
   constructor(
     index: number,
@@ -105,7 +107,7 @@ export class Voter {
     if (this.up) return;
     this.up = true;
     this.life++;
-    this.#inbox = undefined;
+    this.#inbox = this.#asleep = undefined;
     this.#draws = new Draws(`${this.#key}/${this.life}`);
     this.#drawn = 0;
     this.state = initialState(this.settings);
@@ -121,7 +123,7 @@ export class Voter {
     this.up = false;
     this.life++;
     this.#writing = [];
-    this.#inbox = undefined;
+    this.#inbox = this.#asleep = undefined;
     this.#around.saw(this, { kind: "down" });
   }
 
@@ -145,9 +147,30 @@ export class Voter {
     if (this.up) this.#inbox ??= [];
   }
 
+  /** A pause in which its clock stands. */
+  sleep(): void {
+    if (!this.up || this.#asleep !== undefined) return;
+    this.#leaveOffice(this.state, undefined);
+    this.pause();
+    this.#asleep = this.#around.now;
+  }
+
+  #wake(): void {
+    if (this.#asleep === undefined) return;
+    const ms = this.#around.now - this.#asleep;
+    const { rate, offset } = this.clock;
+    this.clock = { rate, offset: offset - ms * rate };
+    this.#asleep = undefined;
+    this.feed({ kind: "slept", ms });
+    const { state } = this;
+    if (!isServing(state, this.time)) return;
+    this.#around.saw(this, { kind: "lease_gained", epoch: state.epoch, until: leaseUntil(state) });
+  }
+
   resume(): void {
     const inbox = this.#inbox ?? [];
     this.#inbox = undefined;
+    this.#wake();
     for (const event of inbox) this.feed(event);
   }
 

@@ -21,6 +21,9 @@ export interface FaultKind {
   readonly draw: (context: DrawContext) => Drawn;
 }
 
+/** Ms; no machine sleeps for less, and peers take so little for the grain of their clocks. */
+const SHORTEST_SLEEP = 20;
+
 /** Words that are drawn for whom; the tracker more often, since most bugs are about it. */
 const WHOM: readonly Who[] = ["tracker", "tracker", "candidate", "follower", "one", "one", "one"];
 
@@ -61,7 +64,11 @@ export const ELECTION_KINDS: readonly FaultKind[] = [
   },
   {
     name: "pause",
-    draw: (context) => ({ verb: "pause", who: who(context), for: lasting(context) }),
+    draw: (context) => {
+      const pause = { verb: "pause", who: who(context), for: lasting(context) } as const;
+      const sleeps = pause.for > SHORTEST_SLEEP && context.random.stream("asleep").next() < 0.5;
+      return sleeps ? { ...pause, with: { asleep: true } } : pause;
+    },
   },
   {
     name: "partition",

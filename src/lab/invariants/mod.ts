@@ -3,7 +3,7 @@
  *
  * @module
  */
-export { ClockJumps, SystemEventFeed, watchCluster } from "./system_events.ts";
+export { PeerClocks, SystemEventFeed, watchCluster } from "./system_events.ts";
 export { INVARIANTS, TraceChecker } from "./checker.ts";
 export type { Invariant, Setup } from "./invariant.ts";
 export type { HostEvent, Observed, Occurrence } from "./observed.ts";

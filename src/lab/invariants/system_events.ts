@@ -19,7 +19,7 @@ import type { Violation } from "./violation.ts";
 export class SystemEventFeed {
   readonly #checker: TraceChecker;
   readonly #voters = new Map<string, PeerId>();
-  readonly #clocks = new ClockJumps();
+  readonly #clocks = new PeerClocks();
 
   constructor(checker: TraceChecker) {
     this.#checker = checker;
@@ -27,7 +27,7 @@ export class SystemEventFeed {
 
   /** Gives what it showed to the checker; undefined for what invariants do not look at. */
   see({ kind, at, data }: SystemEvent): Observed | undefined {
-    if (kind === "fault.clock") this.#clocks.see(at, data);
+    this.#clocks.see(kind, at, data);
     const { peer, voter, ...facts } = data;
     const observed = observedKind(kind);
     if (typeof peer !== "string" || observed === undefined) return undefined;
@@ -56,35 +56,55 @@ function observedKind(kind: string): string | undefined {
   return kind.startsWith(ELECTION) ? kind.slice(ELECTION.length) : undefined;
 }
 
-interface Jump {
+/** At `at`, in true ms, a clock jumped ahead by `jump` ms; until then it went at `before` ms per true one. */
+interface ClockChange {
   readonly at: number;
-  readonly ms: number;
+  readonly jump: number;
+  readonly before: number;
 }
 
-/** The jumps of peers' clocks: a peer tells how long ago something was by its own clock, and part of that may never have passed. */
-export class ClockJumps {
-  /** Of each peer, the latest first. */
-  readonly #jumps = new Map<string, Jump[]>();
+/** What faults do to peers' clocks: a peer tells how long ago something was by its own, which may have jumped, run wrong or stood since. */
+export class PeerClocks {
+  /** Of each peer, the latest last. */
+  readonly #changes = new Map<string, ClockChange[]>();
+  /** The faults that change how fast clocks go, by id. */
+  readonly #rates = new Map<
+    unknown,
+    { readonly peers: readonly string[]; readonly rate: number }
+  >();
 
-  /** Notes the event `fault.clock`; `at` in true ms. */
-  see(at: number, { jump, peers }: Readonly<Record<string, unknown>>): void {
-    if (typeof jump !== "number" || !(jump > 0)) return;
-    for (const peer of peers as readonly string[]) {
-      this.#jumps.set(peer, [{ at, ms: jump }, ...this.#jumps.get(peer) ?? []]);
+  /** Notes an event, if it is the beginning or the end of such a fault; `at` in true ms. */
+  see(kind: string, at: number, data: Readonly<Record<string, unknown>>): void {
+    const sleeps = kind === "fault.pause" && data["asleep"] === true;
+    const ends = kind === "fault.undone" && this.#rates.has(data["id"]);
+    if (kind !== "fault.clock" && !sleeps && !ends) return;
+    const peers = data["peers"] as readonly string[];
+    for (const peer of peers) {
+      const changes = this.#changes.get(peer) ?? [];
+      changes.push({ at, jump: Number(data["jump"] ?? 0), before: this.#rateOf(peer) });
+      this.#changes.set(peer, changes);
     }
+    if (ends) this.#rates.delete(data["id"]);
+    else this.#rates.set(data["id"], { peers, rate: sleeps ? 0 : Number(data["rate"] ?? 1) });
+  }
+
+  #rateOf(peer: string): number {
+    let all = 1;
+    for (const { peers, rate } of this.#rates.values()) if (peers.includes(peer)) all *= rate;
+    return all;
   }
 
   /** The true time that was `ago` ms before `at` on the clock of `peer`; of a time that its clock jumped over, the jump. */
   timeOf(peer: string, at: number, ago: number): number {
-    let time = at;
-    let left = ago;
-    for (const jump of this.#jumps.get(peer) ?? []) {
-      if (time - jump.at >= left) break;
-      left -= time - jump.at + jump.ms;
-      time = jump.at;
-      if (left <= 0) return time;
+    let [time, left, rate] = [at, ago, this.#rateOf(peer)];
+    const changes = this.#changes.get(peer) ?? [];
+    for (let i = changes.length - 1; i >= 0 && left > 0; i--) {
+      const change = changes[i]!;
+      const passed = (time - change.at) * rate;
+      if (passed >= left) break;
+      [time, left, rate] = [change.at, left - passed - change.jump, change.before];
     }
-    return time - left;
+    return left > 0 ? time - left / rate : time;
   }
 }
 

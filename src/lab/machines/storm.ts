@@ -1,5 +1,5 @@
 import type { SystemEvent } from "../../actor/mod.ts";
-import { Refusal, toError } from "../../actor/mod.ts";
+import { toError } from "../../actor/mod.ts";
 import type { Agreement } from "../../cluster/mod.ts";
 import { agreement } from "../../cluster/view.ts";
 import { peerName } from "../../peer/directory.ts";
@@ -187,7 +187,7 @@ class Weather {
         await this.#machines.start(name, options, left);
         return void this.#there.add(name);
       } catch (error) {
-        if (!(error instanceof Refusal) || this.ms > until) throw error;
+        if (this.ms > until) throw error;
       }
     }
   }

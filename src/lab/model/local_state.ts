@@ -57,6 +57,7 @@ export function timeless({ state, disk, writing, doomed }: Local): Local {
     failed,
     voteWrite,
     configWrite,
+    ...(state.epochWrite <= durable ? [] : [state.epochWrite]),
     ...writing.map(({ write }) => write),
   ]);
   return {
@@ -65,6 +66,10 @@ export function timeless({ state, disk, writing, doomed }: Local): Local {
       fails: 0,
       deferrals: 0,
       lag: 0,
+      votedAt: READINGS.early,
+      slowest: 0,
+      // Only whether the epoch is on disk is ever asked.
+      epochWrite: state.epochWrite <= durable ? 0 : rank(state.epochWrite),
       lastHeard: READINGS.early,
       deadline: instant(state.deadline),
       armed: instant(state.armed),

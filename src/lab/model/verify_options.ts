@@ -27,11 +27,13 @@ export interface VerifyOptions {
    */
   readonly writes?: number;
   /**
-   * Whether time passes: then leases are checked as well (I6), and every write is on disk at once. Default: where voters change.
+   * Whether time passes: then leases are checked as well (I6), and every write is on disk at once. Default: where voters change or peers sleep.
    */
   readonly leases?: boolean;
   /** Changes of the electorate in one run, each one voter more or one less: 0 to 255; default 0. */
   readonly changes?: number;
+  /** Times in one run that a peer sleeps, and its clock stands while time passes for the others: 0 to 255; default 0. */
+  readonly sleeps?: number;
   /** Peers that do not vote at the start, as who lost its disk and has a new voter id: 0 to 4, 7 peers in all; default 0. */
   readonly newcomers?: number;
   /** Ids of the invariants that count. Default: all; for `seed-literal`, which breaks most, `I1` alone. */
@@ -53,6 +55,7 @@ export interface Verify {
   readonly writes: number;
   readonly leases: boolean;
   readonly changes: number;
+  readonly sleeps: number;
   readonly newcomers: number;
   readonly invariants: readonly string[] | undefined;
   readonly step: StepFunction | undefined;
@@ -81,7 +84,8 @@ export function checkVerifyOptions(options: VerifyOptions): Verify {
   const peers = whole("peers", options.peers, 1, MOST_PEERS, 3);
   const changes = whole("changes", options.changes, 0, MOST_FAULTS, 0);
   const newcomers = whole("newcomers", options.newcomers, 0, MOST_PEERS - peers, 0);
-  const { leases = changes + newcomers > 0 } = options;
+  const sleeps = whole("sleeps", options.sleeps, 0, MOST_FAULTS, 0);
+  const { leases = changes + newcomers + sleeps > 0 } = options;
   const { invariants = protocol === "troupe" ? undefined : ["I1"] } = options;
   const known = invariantsOf(leases);
   for (const id of invariants ?? []) {
@@ -92,7 +96,7 @@ export function checkVerifyOptions(options: VerifyOptions): Verify {
   if (leases) refuseWithLeases(options);
   else if (changes + newcomers > 0) {
     throw new InvalidOptionError("leases", leases, "true where voters change");
-  }
+  } else if (sleeps > 0) throw new InvalidOptionError("leases", leases, "true where peers sleep");
   return {
     protocol,
     invariants,
@@ -101,6 +105,7 @@ export function checkVerifyOptions(options: VerifyOptions): Verify {
     peers,
     leases,
     changes,
+    sleeps,
     newcomers,
     epochs: whole("epochs", options.epochs, 1, 9, 2),
     restarts: whole("restarts", options.restarts, 0, MOST_FAULTS, 0),

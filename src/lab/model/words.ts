@@ -20,6 +20,8 @@ function happened(event: Event, before: State): string {
       return "has it on disk";
     case "persist_failed":
       return "cannot write";
+    case "slept":
+      return "wakes";
     case "campaign":
       return "is told to hold an election";
     case "registry_epoch":

@@ -81,3 +81,12 @@ export const nameOfALoser: Mutant = {
     )
   ),
 };
+
+/** A tracker trusts its clock, though that stood (against R10). */
+export const leaseOutlastsSleep: Mutant = {
+  name: "lease-outlasts-sleep",
+  says: "a tracker whose machine has slept goes on with the lease that it had before",
+  mutate: (step) => (state, event, now, rnd) =>
+    event.kind === "slept" ? { state, effects: [] } : step(state, event, now, rnd),
+  model: { sleeps: 1 },
+};

@@ -4,6 +4,7 @@ import { stepOf } from "../../election/mod.ts";
 import {
   leaseFromReceiveTime,
   leaseOfTheLost,
+  leaseOutlastsSleep,
   nameOfALoser,
   noBootStickiness,
   noCheckQuorum,
@@ -33,6 +34,7 @@ export const MUTANTS: readonly Mutant[] = [
   nameOfALoser,
   leaseOfTheLost,
   founderBeginsAgain,
+  leaseOutlastsSleep,
 ];
 
 /** @throws InvalidOptionError naming the mutants that there are */

@@ -87,4 +87,5 @@ export const founderBeginsAgain: Mutant = {
     const disk = { kind: "ok", record: firstRecord(electorate) } as const;
     return step(state, { ...event, disk }, now, rnd);
   },
+  model: { peers: 1, newcomers: 1, changes: 1, wipes: 1 },
 };

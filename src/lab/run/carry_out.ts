@@ -65,8 +65,10 @@ export async function carryOut(
         upOf(cluster, peers),
       );
       return undefined;
-    case "pause":
-      return undos(upOf(cluster, peers).map((peer) => cluster.faults.pause(peer)));
+    case "pause": {
+      const asleep = details["asleep"] === true;
+      return undos(upOf(cluster, peers).map((peer) => cluster.faults.pause(peer, { asleep })));
+    }
     case "slow":
       return undos(peers.map((peer) => cluster.faults.slow(peer, Number(details["ms"]))));
     case "disk":

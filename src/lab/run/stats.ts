@@ -1,5 +1,5 @@
 import type { SeenDownload } from "../results/observations.ts";
-import { ClockJumps } from "../invariants/mod.ts";
+import { PeerClocks } from "../invariants/mod.ts";
 import type { ClusterPlan } from "../scenario/schedule.ts";
 import { failoversOf } from "./failovers.ts";
 import { inOrder } from "../results/run_result.ts";
@@ -61,7 +61,7 @@ function served(journal: readonly TraceLine[], end: number): [from: number, unti
   /** Trackers that stand still, and would serve if they did not. */
   const paused = new Set<string>();
   const spans: [from: number, until: number][] = [];
-  const clocks = new ClockJumps();
+  const clocks = new PeerClocks();
   const leave = (peer: string, until: number): void => {
     const from = serving.get(peer);
     if (from !== undefined) spans.push([from, until]);
@@ -69,15 +69,16 @@ function served(journal: readonly TraceLine[], end: number): [from: number, unti
     paused.delete(peer);
   };
   for (const { kind, peer = "", t, data = {} } of inOrder(journal)) {
+    clocks.see(kind, t, data);
     if (kind === "election.lease_gained") serving.set(peer, serving.get(peer) ?? t);
     else if (kind === "peer.down") leave(peer, t);
     else if (kind === "election.lease_lost") leave(peer, t);
     else if (kind === "election.served") {
       leave(peer, clocks.timeOf(peer, t, Number(data["lapsed"])));
-    } else if (kind === "fault.clock") clocks.see(t, data);
-    // On threads its end is told later than it strikes, that of one that hangs by two seconds.
-    else if (kind === "fault.crash") leave(peer, t);
-    else if (kind === "fault.pause") {
+    } else if (kind === "fault.crash") {
+      // On threads its end is told later than it strikes, that of one that hangs by two seconds.
+      leave(peer, t);
+    } else if (kind === "fault.pause") {
       for (const one of (data["peers"] as readonly string[]).filter((one) => serving.has(one))) {
         leave(one, t);
         paused.add(one);

@@ -100,16 +100,25 @@ const details = {
   },
   restart: {},
   wipe: {},
-  pause: { ...lasting },
+  pause: {
+    asleep: z.boolean().optional().meta({
+      description: "its clock stands meanwhile, as on a laptop that is suspended; in simulation",
+    }),
+    ...lasting,
+  },
   slow: { ...detailed("slow"), ...lasting },
   partition: {
     shape: z.enum([...SHAPES, "cuts"]).optional(),
-    groups: z.array(who).optional().meta({ description: "who still reaches whom" }),
+    groups: z.array(who).optional().meta({
+      description: "who still reaches whom",
+      examples: [[[1, 2], [3, 4, 5]]],
+    }),
     "one-way": z.boolean().optional().meta({
       description: "messages still pass from earlier groups to later ones",
     }),
     cuts: z.array(z.tuple([z.string(), z.array(z.string())])).optional().meta({
-      description: "who does not reach whom: [from, [to, ...]]",
+      description: "who does not reach whom",
+      examples: [[["peer-1", ["peer-2", "peer-3"]]]],
     }),
     ...lasting,
   },
@@ -159,7 +168,7 @@ const faults = z.discriminatedUnion("do", [
     do: z.literal("undo"),
     ...planned,
     faults: z.union([z.string(), z.array(z.string())]).optional().meta({
-      description: "ids; all that lasts unless told",
+      description: "the id of a fault, or a list of them; all that lasts unless told",
     }),
   })),
 ]);
@@ -242,21 +251,26 @@ export const scenarioFile: z.ZodType = z.strictObject({
   }),
   expect: z.strictObject({
     always: z.array(z.string()).optional().meta({
-      description: "a list of checks that hold throughout, as [one-winner]",
+      description: "checks that hold throughout",
+      examples: [["one-winner-per-epoch"]],
     }),
     eventually: z.record(z.string(), duration).optional().meta({
       description: "checks that hold so long after the last fault",
+      examples: [{ agreed: "2s" }],
     }),
-    stats: z.record(z.string(), z.string()).optional().meta({
-      description: 'thresholds: { failover.all.p99: "< 500ms" }',
-    }),
+    stats: z.record(z.string(), z.string().meta({ examples: ["== 0", "< 500ms"] })).optional().meta(
+      {
+        description: "thresholds of statistics",
+        examples: [{ "failover.all.p99": "< 500ms" }],
+      },
+    ),
   }).optional(),
   fails: z.string().optional().meta({
     description: "a check that fails in some run: the scenario is there to show it",
   }),
   runs: z.strictObject({
     seeds: z.union([z.int().nonnegative(), z.string().regex(/^\d+(\.\.\d+)?$/)]).optional().meta({
-      description: "from the first to the last: 1..20",
+      description: "a seed, or the first and the last: 1..20",
     }),
     seed: z.int().nonnegative().optional().meta({ description: "of one run" }),
     mode: z.enum(["sim", "live"]).optional(),

@@ -64,10 +64,10 @@ describe("bare elections in virtual time", () => {
 
 /** On Node 20, Node 24 and Deno alike. A change of the protocol or of the draws changes them, and nothing else may. */
 const PINNED: readonly string[] = [
-  "3dcfe5216f26eef7",
+  "29ea14b7a7cc8a8c",
   "86749e0876e0bf68",
   "bd49ff2e8c33eb6f",
   "f75ca8f6ef5db250",
   "385eaa6a3b3c9c9f",
-  "80716d2fbccdcb99",
+  "98e8a4fa5049209c",
 ];

@@ -7,16 +7,25 @@ import type {
   State,
   StepFunction,
 } from "../../../election/mod.ts";
-import { firstRecord, initialState, isServing, resolveOptions } from "../../../election/mod.ts";
+import {
+  firstRecord,
+  initialState,
+  isServing,
+  NEVER,
+  resolveOptions,
+  sentAt,
+} from "../../../election/mod.ts";
 import type { Broken } from "../protocol.ts";
 import { describeLocal, labelOf } from "../words.ts";
 import type { Cause } from "./causes.ts";
 import { Causes } from "./causes.ts";
-import { later, NOW, settled, TIMERS } from "./clock.ts";
+import { FRESH, later, NOW, settled, TIMERS } from "./clock.ts";
 import { EventRunner } from "./events.ts";
 import { isKept, laterMail, type Letter, letterOf, sorted } from "./mail.ts";
 import type { Offer } from "./offers.ts";
 import { Offers, uriOf } from "./offers.ts";
+
+const SLEPT: Event = { kind: "slept", ms: TIMERS.timeoutMin };
 
 /** All of one peer: what it knows, what its disk holds, what may reach it. */
 interface Local {
@@ -66,7 +75,9 @@ export interface LeaseModel {
  * - Pre-votes are granted whenever somebody asks for them, which allows more than what can happen.
  * - A heartbeat, a question for a vote and news of an epoch are heard as long as they are true; later they could only forbid something.
  *   Answers to them and news of an electorate stay on their way for ever, arrive in any order, again or never.
- * - A peer that is down or paused is one that nothing happens to.
+ * - A peer that is down or paused is one that nothing happens to; for one that sleeps no time passes, either.
+ * - Those that vote at the start have founded the network, and know no other voters without their records. Where there are newcomers, they
+ *   know that somebody came (R9).
  */
 export class LeasedPeers {
   readonly names: readonly PeerId[];
@@ -76,6 +87,7 @@ export class LeasedPeers {
   readonly #serving: boolean[] = [];
   readonly #knownOffers: Offer[] = [];
   readonly #later: number[] = [];
+  readonly #woken: number[] = [];
   readonly #outcomes: (Outcome | undefined)[][] = [];
   readonly #deliveries: number[][] = [];
   readonly #causes = new Causes();
@@ -140,6 +152,17 @@ export class LeasedPeers {
     if (known !== undefined) return known;
     const { state, disk, mail } = this.#locals[local]!;
     return this.#later[local] = this.#numberOf(later(state), disk, laterMail(mail));
+  }
+
+  /** The same peer when its clock has stood meanwhile, and it has been told so. */
+  woken(local: number): number {
+    const known = this.#woken[local];
+    if (known !== undefined) return known;
+    const before = this.#locals[local]!;
+    const { state, disk } = this.#runner.run(before.state, before.disk, [SLEPT]);
+    // Answers that are on their way count as long as it remembers what they answer.
+    const mail = sentAt(state, FRESH) === NEVER ? laterMail(before.mail) : before.mail;
+    return this.#woken[local] = this.#numberOf(state, disk, mail);
   }
 
   /** The same peer with another message on its way to it. */

@@ -15,6 +15,7 @@ export interface LeaseBounds {
   readonly restarts: number;
   readonly wipes: number;
   readonly changes: number;
+  readonly sleeps: number;
   /** Only these count; all unless given. */
   readonly invariants: readonly string[] | undefined;
 }
@@ -23,11 +24,12 @@ export interface LeaseBounds {
 type Step =
   | { readonly peer: number; readonly cause: Cause }
   | { readonly peer: number; readonly wipe: boolean }
-  | { readonly peer: undefined };
+  | { readonly peer: undefined; readonly asleep?: number };
 
 const RESTART = 1;
 const WIPE = 1 << 8;
 const CHANGE = 1 << 16;
+const SLEEP = 1 << 24;
 /** Bits that hold a peer's number, from 1, in the word of winners. */
 const WINNER_BITS = 3;
 
@@ -50,14 +52,14 @@ export class LeaseSearch {
   #onStep: (step: Step, broken: Broken | undefined) => void;
 
   constructor(peers: LeasedPeers, bounds: LeaseBounds) {
-    const { restarts, wipes, changes } = bounds;
+    const { restarts, wipes, changes, sleeps } = bounds;
     this.#peers = peers;
     this.#bounds = bounds;
     this.#count = peers.names.length;
     this.#now = new Uint32Array(this.#count + 2);
     this.#then = new Uint32Array(this.#now.length);
     peers.names.forEach((_, peer) => this.#now[peer] = peers.start(peer));
-    this.#now[this.#count] = restarts * RESTART + wipes * WIPE + changes * CHANGE;
+    this.#now[this.#count] = restarts * RESTART + wipes * WIPE + changes * CHANGE + sleeps * SLEEP;
     this.states = new BreadthFirst(this.#now);
     this.#onStep = this.#note;
   }
@@ -94,6 +96,11 @@ export class LeaseSearch {
 
   #tell(row: Uint32Array, step: Step): StoryStep {
     const peers = this.#peers;
+    if (step.peer === undefined && step.asleep !== undefined) {
+      const does = ["sleeps, and its clock stands, while a timeout passes for the others"];
+      const believes = peers.describe(peers.woken(row[step.asleep]!));
+      return { peer: peers.names[step.asleep]!, does, believes };
+    }
     if (step.peer === undefined) {
       return { peer: "-", does: ["a timeout passes: promises and leases are over"], believes: "" };
     }
@@ -135,17 +142,26 @@ export class LeaseSearch {
         const gone = heard.peer === tracker && !(heard.leads && heard.epoch === epoch);
         if (gone) this.#try(peer, farewell, budget);
       }
-      if (budget >= CHANGE) {
+      if ((budget & 0xff0000) !== 0) {
         for (const cause of changes) this.#try(peer, cause, budget - CHANGE);
       }
       if ((budget & 0xff00) !== 0) this.#restart(peer, true, budget - WIPE);
       if ((budget & 0xff) !== 0) this.#restart(peer, false, budget - RESTART);
+      if (budget >= SLEEP) this.#pass(budget - SLEEP, peer);
     }
+    this.#pass(budget);
+  }
+
+  /** The shortest timeout passes, for all but the peer that is `asleep`. */
+  #pass(budget: number, asleep?: number): void {
+    const now = this.#now;
     this.#then.set(now);
+    this.#then[this.#count] = budget;
     for (let peer = 0; peer < this.#count; peer++) {
-      this.#then[peer] = this.#peers.later(now[peer]!);
+      const local = now[peer]!;
+      this.#then[peer] = peer === asleep ? this.#peers.woken(local) : this.#peers.later(local);
     }
-    this.#onStep({ peer: undefined }, undefined);
+    this.#onStep({ peer: undefined, ...(asleep !== undefined && { asleep }) }, undefined);
   }
 
   #restart(peer: number, wipe: boolean, budget: number): void {
