@@ -72,10 +72,10 @@ export class TraceChecker {
     const comesBefore = (a: PeerId, b: PeerId): boolean => precedes(uriOf(a), a, uriOf(b), b);
     const chosen = INVARIANTS.filter(({ id }) => only?.includes(id) ?? true);
     for (const invariant of chosen) {
-      const broken: WatchContext["broken"] = (message, epoch, about) => {
+      const broken: WatchContext["broken"] = (message, epoch, about, key) => {
         this.#violations++;
         const evidence = this.#journal.evidence(epoch, about);
-        report({ invariant: invariant.id, message, evidence });
+        report({ invariant: invariant.id, message, evidence, ...(key !== undefined && { key }) });
       };
       const watch = invariant.watch({
         setup,

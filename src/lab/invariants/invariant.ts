@@ -18,6 +18,8 @@ export interface Setup {
    * @default false
    */
   readonly complete?: boolean;
+  /** The time of events from which messages count theirs, ms; default 0. */
+  readonly origin?: () => number;
   /** Ids of those to check; default: all. */
   readonly only?: readonly string[];
 }
@@ -30,7 +32,7 @@ export interface WatchContext {
   quorumOf(peer: PeerId): number;
   votersOf(peer: PeerId): readonly PeerId[];
   precedes(a: PeerId, b: PeerId): boolean;
-  broken(message: string, epoch: number, about: readonly PeerId[]): void;
+  broken(message: string, epoch: number, about: readonly PeerId[], key?: string): void;
 }
 
 /** Looks at an event, and tells the context what is broken. */

@@ -62,7 +62,8 @@ export const oneServer: Invariant = {
   id: "I6",
   says: "no two peers serve at the same time",
   on: ["lease_gained", "served", "boot", "down"],
-  watch({ broken }) {
+  watch({ broken, setup }) {
+    const told = (at: number): string => (at - (setup.origin?.() ?? 0)).toFixed(3);
     const servers = new Map<PeerId, Server>();
     const serverOf = (peer: PeerId): Server => {
       let server = servers.get(peer);
@@ -72,18 +73,23 @@ export const oneServer: Invariant = {
     const served = (peer: PeerId, office: Office): void => {
       for (const [other, { past, now }] of servers) {
         if (other === peer) continue;
-        // A rival that still serves did so at least when it began.
-        const rivals: Office[] = now === undefined ? past : [...past, { ...now, until: now.from }];
+        // A rival that still serves may yet tell of an earlier end, which is reported then.
+        const rivals: Office[] = now === undefined ? past : [...past, { ...now, until: Infinity }];
         for (const rival of rivals) {
-          const apart = rival.until < office.from || office.until <= rival.from;
-          if (apart) continue;
-          broken(
-            `${other} of epoch ${rival.epoch} and ${peer} of epoch ${office.epoch} served together from ${
-              Math.max(rival.from, office.from).toFixed(3)
-            } to ${Math.min(rival.until, office.until).toFixed(3)} ms`,
-            office.epoch,
-            [peer, other],
-          );
+          const [from, until] = [
+            Math.max(rival.from, office.from),
+            Math.min(rival.until, office.until),
+          ];
+          // Of one that began before, it is not known that it went on.
+          if (from >= until || (rival.until === Infinity && rival.from < office.from)) continue;
+          const [first, second] = [{ ...rival, peer: other }, { ...office, peer }]
+            .sort((a, b) => a.epoch - b.epoch).map(({ peer, epoch }) =>
+              `${peer} of epoch ${epoch}`
+            );
+          const message = `${first} and ${second} served together from ${told(from)} to ${
+            told(until)
+          } ms`;
+          broken(message, office.epoch, [peer, other], `${first} ${second} ${from}`);
         }
       }
       const server = serverOf(peer);

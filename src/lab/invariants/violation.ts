@@ -5,6 +5,8 @@ export interface Violation {
   /** `I1` to `I10`: see src/lab/invariants/. */
   readonly invariant: string;
   readonly message: string;
+  /** Two with the same are one violation, and the later one knows more of it. */
+  readonly key?: string;
   /** In the order they were seen. */
   readonly evidence: readonly Occurrence[];
 }

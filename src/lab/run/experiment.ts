@@ -79,6 +79,7 @@ export class Experiment implements AsyncDisposable {
       const begun = new Promise<void>((resolve) => void cluster.time.at(start, resolve));
       await cluster.time.wait("the start of the run", begun);
       recorder.startAt(start);
+      violations.startAt(start);
       return new Experiment(options, stage, recorder, violations, files, start);
     } catch (error) {
       await stage[Symbol.asyncDispose]();

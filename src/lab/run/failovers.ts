@@ -1,12 +1,12 @@
 import type { ClusterPlan } from "../scenario/schedule.ts";
 import { inOrder } from "../results/run_result.ts";
-import { QuorumWatch } from "./quorum_watch.ts";
+import { isCut, QuorumWatch } from "./quorum_watch.ts";
 import type { Failover, TraceLine } from "../results/run_result.ts";
 import { timersOf } from "../scenario/timers.ts";
 
 /** Ms after the end of a fault within which a tracker that is given up is still lost by it. */
 const AFTERMATH = 1_000;
-/** Faults that no tracker stays in office with. */
+/** Faults that no tracker stays in office with. Others take it soon after they begin, or it lives with them. */
 const TAKING: ReadonlySet<unknown> = new Set([
   "crash",
   "restart",
@@ -15,13 +15,11 @@ const TAKING: ReadonlySet<unknown> = new Set([
   "pause",
   "resign",
 ]);
-/** Faults that last, and that a tracker may live with for long, or be elected under. */
-const BEARABLE: ReadonlySet<unknown> = new Set(["partition", "link", "slow", "disk", "clock"]);
 
 /** The changes of trackers in a journal. */
 export interface Failovers {
   readonly failovers: readonly Failover[];
-  /** Changes of a tracker that no fault had struck. */
+  /** Changes of a tracker that was up, and could have stayed: nothing had struck it, or links lost heartbeats by chance. */
   readonly spurious: number;
 }
 
@@ -55,7 +53,7 @@ export function failoversOf(
   lines: readonly TraceLine[],
   cluster: ClusterPlan = {},
 ): Failovers {
-  const finder = new Finder(timersOf(cluster).timeoutMax + AFTERMATH, new QuorumWatch(cluster));
+  const finder = new Finder(cluster);
   for (const line of inOrder(lines)) finder.see(line);
   return { failovers: finder.failovers, spurious: finder.spurious };
 }
@@ -72,17 +70,24 @@ class Finder {
   readonly #wins = new Set<number>();
   #tracker: Tracker | undefined;
   #open: Open | undefined;
-  /** When the present tracker was given up first. */
-  #doubted: number | undefined;
+  /** When peers gave up the present tracker, or asked in spite of it: one that is cut off does so all the time. */
+  #doubts: number[] = [];
+  /** From when on these count, since it was struck or left its office. */
+  #left: number | undefined;
   /** When the present tracker gave up its office, since too few answered; and when faults had taken those. */
   #forsaken: { readonly at: number; readonly noticed: number } | undefined;
   /** Ms within which a tracker that a fault took is given up. */
   readonly #patience: number;
   readonly #quorum: QuorumWatch;
 
-  constructor(patience: number, quorum: QuorumWatch) {
-    this.#patience = patience;
-    this.#quorum = quorum;
+  /** Ms between the end of a lease and the step down, at most. */
+  readonly #heartbeat: number;
+
+  constructor(cluster: ClusterPlan) {
+    const { timeoutMax, heartbeat } = timersOf(cluster);
+    this.#heartbeat = heartbeat;
+    this.#patience = timeoutMax + AFTERMATH;
+    this.#quorum = new QuorumWatch(cluster, this.#patience);
   }
 
   see(line: TraceLine): void {
@@ -91,6 +96,7 @@ class Finder {
     switch (kind) {
       case "lab.fault":
         this.#faults.set(String(data["id"]), { line, until: Infinity });
+        if (TAKING.has(data["verb"]) && strikes(line, this.#tracker?.peer ?? "")) this.#left ??= t;
         return;
       case "lab.undone": {
         const fault = this.#faults.get(String(data["id"]));
@@ -100,20 +106,22 @@ class Finder {
       case "lab.failed":
         return void this.#faults.delete(String(data["id"]));
       case "election.forget":
-        if (data["tracker"] === this.#tracker?.peer) this.#doubted ??= t;
+        if (data["tracker"] === this.#tracker?.peer) this.#doubt(t);
         return;
       case "election.prevote":
-        if (peer !== this.#tracker?.peer) this.#doubted ??= t;
+        if (peer !== this.#tracker?.peer) this.#doubt(t);
         return;
       case "election.follow":
         // One that gave its tracker up and found it again was hasty.
-        if (this.#tracker !== undefined && epoch === this.#tracker.epoch) this.#doubted = undefined;
+        if (epoch === this.#tracker?.epoch) [this.#doubts, this.#left] = [[], undefined];
         return;
       case "election.candidate":
-        this.#doubted ??= t;
+        this.#doubt(t);
         return void this.#stood.set(`${epoch} ${peer}`, t);
       case "election.stepdown": {
-        if (peer !== this.#tracker?.peer || data["why"] !== "lease_lost") return;
+        if (peer !== this.#tracker?.peer) return;
+        this.#left ??= t - this.#heartbeat;
+        if (data["why"] !== "lease_lost") return;
         const at = this.#quorum.lostAt(peer, t);
         this.#forsaken = at === undefined ? undefined : { at, noticed: t };
         return;
@@ -127,6 +135,7 @@ class Finder {
         this.#follows.set(peer, undefined);
         return;
       case "peer.down":
+        if (peer === this.#tracker?.peer) this.#left ??= t;
         this.#follows.delete(peer);
         return this.#look(t);
       case "peer.role": {
@@ -140,6 +149,13 @@ class Finder {
     }
   }
 
+  #doubt(t: number): void {
+    if (this.#left === undefined) {
+      this.#doubts = this.#doubts.filter((at) => at >= t - this.#patience);
+    }
+    this.#doubts.push(t);
+  }
+
   #won(t: number, office: Office): void {
     this.#wins.add(office.epoch);
     const before = this.#tracker;
@@ -151,17 +167,15 @@ class Finder {
   /** Forgets what cannot concern who won `epoch` at `t`, or anybody later: a long run has many faults and candidacies. */
   #tidy(t: number, epoch: number): void {
     for (const key of this.#stood.keys()) if (epochOf(key) <= epoch) this.#stood.delete(key);
-    for (const [id, { line, until }] of this.#faults) {
-      const lasts = BEARABLE.has(line.data?.["verb"]) && until >= t - AFTERMATH;
-      if (line.t < t && !lasts) this.#faults.delete(id);
-    }
+    for (const [id, { line }] of this.#faults) if (line.t < t) this.#faults.delete(id);
   }
 
   #replaced(t: number, office: Office, before: Tracker | undefined): void {
     this.#tracker = { ...office, since: t };
     const forsaken = this.#forsaken;
-    let doubted = this.#doubted;
-    this.#doubted = this.#forsaken = undefined;
+    let doubted = this.#doubts.find((at) => at >= (this.#left ?? -Infinity));
+    this.#doubts = [];
+    this.#left = this.#forsaken = undefined;
     if (before === undefined) return;
     const stood = this.#stood.get(`${office.epoch} ${office.peer}`) ?? t;
     if (this.#open === undefined) {
@@ -172,7 +186,7 @@ class Finder {
       }
       lostAt ??= this.#quorum.lostAt(before.peer, doubted ?? t);
       if (lostAt === undefined) return void this.spurious++;
-      this.#open = { at: lostAt, lost: before, split: false };
+      this.#open = { at: Math.max(lostAt, before.since), lost: before, split: false };
     }
     if (this.#open.won !== undefined) return;
     this.#open.detected = Math.max(this.#open.at, Math.min(doubted ?? stood, stood));
@@ -183,18 +197,14 @@ class Finder {
     });
   }
 
-  /**
-   * When a tracker was lost that was given up at `doubted`: as the fault struck it, or, where it had lived with that fault until then, as it was
-   * given up. Undefined if no fault took it.
-   */
+  /** When the fault struck that took a tracker which was given up at `doubted`; undefined if none did. */
   #lossOf({ peer, since }: Tracker, doubted: number): number | undefined {
     let at: number | undefined;
     for (const { line, until } of this.#faults.values()) {
       if (line.t > doubted || until < doubted - AFTERMATH || !strikes(line, peer)) continue;
-      const verb = line.data?.["verb"];
-      const isRecent = TAKING.has(verb) || doubted - line.t <= this.#patience;
-      if (line.t >= since && isRecent) at = line.t;
-      else if (BEARABLE.has(verb)) at = doubted;
+      const isTaking = TAKING.has(line.data?.["verb"]);
+      if (line.t < since || isByChance(line)) continue;
+      if (isTaking || doubted - line.t <= this.#patience) at = line.t;
     }
     return at;
   }
@@ -227,6 +237,13 @@ class Finder {
       split,
     });
   }
+}
+
+/** Whether a fault is of links that go on carrying messages in time, but for some that chance picks. */
+function isByChance({ data = {} }: TraceLine): boolean {
+  if (data["verb"] !== "link") return false;
+  const details = data["with"] as Readonly<Record<string, unknown>> | undefined ?? {};
+  return !isCut(details) && !details["delay"];
 }
 
 /** The epoch of a candidacy. */

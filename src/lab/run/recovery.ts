@@ -26,6 +26,8 @@ export interface RecoveryOptions {
   pause(ms: number): Promise<void>;
 }
 
+/** Ms between two looks at the catalogue, at most, while work is under way that may change it yet. */
+const WHILE_BUSY = 1_000;
 /** Ms that the last look at the catalogue may take. */
 const LAST_LOOK = 1_000;
 
@@ -41,10 +43,16 @@ export async function recover(options: RecoveryOptions): Promise<Recovery> {
   };
   let agreedOn = "";
   let looking: Promise<void> | undefined;
+  let lookedAt = healedAt;
+  /** Whether the catalogue was right when no work was under way. */
+  let isFinal = false;
   const look = async (): Promise<void> => {
+    const isCalm = !busy();
     Object.assign(seen, await lookAtCatalogue(cluster));
-    if (sameFiles(seen.network, seen.shared)) seen.catalogueAt = now();
-    looking = undefined;
+    const isRight = sameFiles(seen.network, seen.shared);
+    if (isRight) seen.catalogueAt ??= now();
+    else delete seen.catalogueAt;
+    [isFinal, lookedAt, looking] = [isRight && isCalm, now(), undefined];
   };
   for (;;) {
     signal.throwIfAborted();
@@ -52,19 +60,20 @@ export async function recover(options: RecoveryOptions): Promise<Recovery> {
     if (on === undefined) delete seen.agreedAt;
     else if (on !== agreedOn || seen.agreedAt === undefined) seen.agreedAt = now();
     agreedOn = on ?? "";
-    if (files && on !== undefined && seen.catalogueAt === undefined && !busy()) {
+    const isDue = !busy() || now() - lookedAt >= Math.min(lookedAt - healedAt, WHILE_BUSY);
+    if (files && on !== undefined && !isFinal && isDue) {
       looking ??= look();
       // A peer may never answer.
       await Promise.race([looking, pause(EVERY)]);
     }
     const isSure = dead.size === 0 || now() - healedAt >= patience;
     const well = seen.agreedAt !== undefined && isSure && !busy() &&
-      (!files || seen.catalogueAt !== undefined);
+      (!files || isFinal);
     if (well || now() - healedAt >= within) break;
     await pause(EVERY);
   }
-  // While something was asked for all the time nobody has looked yet.
-  if (files && agreedOn !== "" && looking === undefined && seen.network === undefined) {
+  // While something was asked for all the time, the last look may be long ago.
+  if (files && agreedOn !== "" && looking === undefined && (busy() || seen.network === undefined)) {
     await Promise.race([look(), pause(LAST_LOOK)]);
   }
   const view = cluster.view();

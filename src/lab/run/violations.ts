@@ -13,6 +13,7 @@ export class ViolationWatch {
   readonly #feed: SystemEventFeed;
   readonly #seqs = new WeakMap<object, number>();
   readonly #found: Violation[] = [];
+  #origin = 0;
 
   /** @param only the ids of those to watch for */
   constructor(plan: ClusterPlan, only: readonly string[]) {
@@ -23,8 +24,20 @@ export class ViolationWatch {
       ...(quorum !== undefined && { quorum }),
       ...(unsafe !== undefined && { unsafe }),
       only,
-    }, (violation) => this.#found.length < MOST && this.#found.push(violation));
+      origin: () => this.#origin,
+    }, (violation) => this.#keep(violation));
     this.#feed = new SystemEventFeed(checker);
+  }
+
+  /** The run begins at `time`, ms since the cluster was made: messages count from there, as its trace does. */
+  startAt(time: number): void {
+    this.#origin = time;
+  }
+
+  #keep(violation: Violation): void {
+    const same = this.#found.findIndex(({ key }) => key !== undefined && key === violation.key);
+    if (same >= 0) this.#found[same] = { ...this.#found[same]!, message: violation.message };
+    else if (this.#found.length < MOST) this.#found.push(violation);
   }
 
   see(event: SystemEvent, seq: number): void {

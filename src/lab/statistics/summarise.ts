@@ -279,7 +279,7 @@ function notesOn(
       `${counted(cut.length, "fault")} ended with the run, before ${
         cut.length === 1 ? "its" : "their"
       } time: ${id} (${verb}) lasted ${writeDuration(Math.round(undoneAt - at))} of ${
-        writeDuration(planned ?? 0)
+        writeDuration(Math.round(planned ?? 0))
       }.`,
     );
   }

@@ -79,16 +79,44 @@ test("a peer stays down until the last crash that holds it is over, and is no hi
   assert.deepEqual(ups.map((t) => Math.floor(t / 500)), [2, 11]);
 });
 
-test("a tracker that lives with bad links for long is lost when it is given up, not when they went bad", async () => {
+test("trackers that lossy links get replaced are no failovers; one that crashes meanwhile is", async () => {
+  const faults = [
+    { id: "f1", when: { at: 500 }, verb: "link", who: "all", with: { loss: 0.5 } },
+  ] as const;
+  let wins = 0;
+  const { stats } = await runSchedule(scheduleOf({ faults }), {
+    seed: 1,
+    mode: "sim",
+    onLine: ({ kind, t }) => void (kind === "election.win" && t > 0 && wins++),
+  });
+  assert.ok(wins > 2, `${wins} wins`);
+  assert.deepEqual([stats.failovers, stats.spurious], [[], wins]);
+  const crash = { id: "f2", when: { at: 501 }, verb: "crash", who: "tracker" } as const;
+  const both = await runSchedule(scheduleOf({ faults: [...faults, crash] }), {
+    seed: 1,
+    mode: "sim",
+  });
+  assert.deepEqual(both.stats.failovers.map(({ at }) => at), [501]);
+});
+
+test("a tracker that has lived with a cut is lost by the fault that takes the rest of its quorum", async () => {
   const schedule = scheduleOf({
-    faults: [{ id: "f1", when: { at: 500 }, verb: "link", who: "all", with: { loss: 0.5 } }],
+    cluster: { peers: 3 },
+    faults: [
+      {
+        id: "f1",
+        when: { at: 100 },
+        verb: "partition",
+        who: "follower",
+        for: 3_500,
+        with: { shape: "isolate" },
+      },
+      { id: "f2", when: { at: 3_000 }, verb: "pause", who: "followers", for: 600 },
+    ],
+    until: 4_000,
   });
   const { stats } = await runSchedule(schedule, { seed: 1, mode: "sim" });
-  assert.ok(stats.failovers.length > 2, `${stats.failovers.length} failovers`);
-  stats.failovers.reduce((before, next) => {
-    assert.ok(next.at >= before.at + before.win, `lost at ${next.at} ms, before it had won`);
-    return next;
-  });
+  assert.deepEqual([stats.failovers.map(({ at }) => at), stats.spurious], [[3_000], 0]);
 });
 
 test("a tracker that changes long after a fault which was over at once changed for nothing", () => {

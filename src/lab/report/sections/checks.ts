@@ -18,7 +18,8 @@ export function checksSection(
       checks.filter((one) => one.check === check).map((one) => ({ ...one, seed }))
     );
     const broken = outcomes.filter(({ verdict }) => verdict === "fail");
-    const told = broken[0] ?? outcomes.find(({ verdict }) => verdict !== "pass") ?? outcomes[0];
+    const [slowest] = outcomes.toSorted((a, b) => (b.measured ?? 0) - (a.measured ?? 0));
+    const told = broken[0] ?? outcomes.find(({ verdict }) => verdict !== "pass") ?? slowest;
     return [
       badge(outcomes),
       check,

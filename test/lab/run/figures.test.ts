@@ -1,0 +1,86 @@
+// What verdicts and statistics say, worked out once more from the events of odd runs.
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { TraceLine } from "../../../src/lab.ts";
+import { fuzzSchedule, parseScenario, runSchedule } from "../../../src/lab.ts";
+import type { Schedule } from "../../../src/lab.ts";
+import { budget } from "../../support/budget.ts";
+
+async function run(schedule: Schedule, seed: number) {
+  const lines: TraceLine[] = [];
+  const result = await runSchedule(schedule, {
+    seed,
+    mode: "sim",
+    onLine: (line) => lines.push(line),
+  });
+  const check = (name: string) => result.checks.find(({ check }) => check === name)!;
+  return { ...result, check, lines: lines.sort((a, b) => a.t - b.t) };
+}
+
+test("each failover ends with a win that there was, and begins with a fault; none is needless as well", async () => {
+  for (let seed = 1; seed <= budget(6, 150); seed++) {
+    const { stats: { failovers, spurious }, lines } = await run(fuzzSchedule(seed), seed);
+    const wins = lines.filter(({ kind }) => kind === "election.win");
+    const struck = lines.filter(({ kind }) => /^(lab\.fault|peer\.down|election\.win)$/.test(kind));
+    for (const { at, win, all, epoch, next, detect, prevote, vote } of failovers) {
+      const won = wins.find((line) => line.epoch === epoch);
+      const told = `seed ${seed}, epoch ${epoch}`;
+      assert.equal(won?.peer, next, told);
+      assert.ok(Math.abs(won!.t - at - win) < 1e-6 && all >= win, told);
+      assert.ok(Math.min(detect, prevote, vote) >= 0, told);
+      assert.ok(struck.some(({ t }) => t === at), told);
+    }
+    assert.ok(failovers.length + spurious <= wins.length - 1, `seed ${seed}`);
+  }
+});
+
+test("two that served together are told with both ends, as the trace counts them, and once", async () => {
+  const { schedule } = await parseScenario(`
+scenario: a vote against a tracker that is heard
+cluster: { peers: 3, mutant: no-stickiness }
+faults:
+  - { at: 500ms, do: link, who: peer-1, to: peer-2, both: true, block: true }
+  - { at: 500ms, do: link, who: peer-1, to: peer-3, both: true, delay: 30ms }
+expect: { always: [single-server] }
+until: 1500ms
+`);
+  let seen = 0;
+  for (let seed = 1; seed <= budget(8, 100); seed++) {
+    const { check, lines } = await run(schedule, seed);
+    const { verdict, message } = check("single-server");
+    if (verdict !== "fail") continue;
+    seen++;
+    const [, ...numbers] = /epoch (\d+) and .* epoch (\d+) served together from (\S+) to (\S+) ms/
+      .exec(message)!;
+    const [one, other, from, to] = numbers.map(Number);
+    const offices = [one, other].map((epoch) => {
+      const of = (kind: string) => lines.find((line) => line.kind === kind && line.epoch === epoch);
+      const left = of("election.served");
+      return [
+        of("election.lease_gained")!.t,
+        left ? left.t - Number(left.data!["lapsed"]) : Infinity,
+      ];
+    });
+    assert.ok(Math.abs(Math.max(...offices.map(([begun]) => begun!)) - from!) < 0.01, message);
+    assert.ok(Math.abs(Math.min(...offices.map(([, ended]) => ended!)) - to!) < 2, message);
+  }
+  assert.ok(seen > 0);
+});
+
+test("the catalogue is not blamed for a download that takes long", async () => {
+  const { schedule } = await parseScenario(`
+scenario: a peer dies for good while it downloads
+cluster: { peers: 3, files: { per-peer: 1, size: 256KiB } }
+faults:
+  - { at: 400ms, do: slow, who: peer-3, by: 20ms }
+  - { at: 510ms, do: crash, who: peer-3, stay: true }
+work:
+  - { at: 500ms, do: download, who: peer-3 }
+expect: { always: [catalogue-truth] }
+until: 1s
+`);
+  const { check, lines } = await run(schedule, 1);
+  const { verdict, measured = Infinity, message } = check("catalogue-truth");
+  assert.equal(verdict, "pass", message);
+  assert.ok(measured < 500 && lines.length > 0, message);
+});
