@@ -40,7 +40,7 @@ const SECTIONS: readonly Section[] = [
 
 await main(namesOf(process.argv.slice(2)));
 
-/** The sections that are named; `--size MIB` is for those that move files, `--rounds N` for `start`, `--minutes N` for `service`. */
+/** The sections that are named; `--size MIB` is for those that move files, `--rounds N` for `start` and `tasks`, `--minutes N` for `service`. */
 function namesOf(args: readonly string[]): string[] {
   const names = [...args];
   for (

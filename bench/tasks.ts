@@ -6,7 +6,6 @@ import { compare, rounds } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
 import type workActor from "./tasks/actor.ts";
 
-const ROUNDS = 9;
 const THREADS = 2;
 /** Milliseconds that one pool is measured in one round. */
 const SLICE = 200;
@@ -45,7 +44,7 @@ export const tasks: Section = {
     await using tinypool = await openTinypool(THREADS);
     const rows: Row[] = [];
     for (const [name, load, aim] of LOADS) {
-      const results = await rounds(ROUNDS, {
+      const results = await rounds(Number(process.env["BENCH_ROUNDS"] ?? 9), {
         troupe: () => load(troupe),
         piscina: () => load(piscina),
         tinypool: () => load(tinypool),

@@ -122,6 +122,8 @@ function encodeMoving(
   sender: Sender | undefined,
   transfer: readonly ArrayBuffer[],
 ): Encoded {
+  const alone = transfer.length === 1 ? moveAlone(value, transfer[0] as ArrayBuffer) : undefined;
+  if (alone !== undefined) return alone;
   const trial = new Encoder(where, sender, new Map(transfer.map((item) => [item, item])));
   const copy = trial.copy(value);
   // Ports cannot be moved twice; the link moves them.
@@ -147,6 +149,32 @@ function encodeMoving(
     // A buffer that was moved has no size any more.
     bytes: trial.bytes,
   };
+}
+
+/**
+ * The usual message that moves something: a list or an object of it and of numbers, texts and the like. All of that is known to
+ * cross at one look. Undefined for any other, and where `buffer` stays.
+ */
+function moveAlone(value: unknown, buffer: ArrayBuffer): Encoded | undefined {
+  let bytes = buffer.byteLength;
+  if (!(bytes > 0) || !isObject(value)) return undefined;
+  const isList = Array.isArray(value) && isDense(value);
+  const isRecord = Object.getPrototypeOf(value) === Object.prototype && !Object.hasOwn(value, TAG);
+  if (!isList && !isRecord) return undefined;
+  const copy = isList ? [] : {};
+  let place: string | undefined;
+  for (const [key, part] of Object.entries(value)) {
+    set(copy, key, part);
+    if (part === buffer && place === undefined) place = key;
+    else if (typeof part === "string") bytes += part.length;
+    else if (isObject(part) || typeof part === "function" || typeof part === "symbol") {
+      return undefined;
+    }
+  }
+  const moved = place === undefined ? undefined : move(buffer);
+  if (moved === undefined) return undefined;
+  set(copy, place as string, moved);
+  return { value: copy, coded: false, transfer: [moved], bytes };
 }
 
 /** The answer that is a stream: who gives it, and the number of the ask. */

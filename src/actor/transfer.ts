@@ -62,8 +62,13 @@ export function transfersWith(
   named: readonly ArrayBuffer[] = NO_BUFFERS,
 ): readonly ArrayBuffer[] {
   if (marked.buffers === undefined) return named;
-  const found = args.flatMap(transfersOf).filter((buffer) => !named.includes(buffer));
-  return found.length === 0 ? named : [...named, ...found];
+  let all = named;
+  for (const arg of args) {
+    const found = transfersOf(arg);
+    if (found.length === 0) continue;
+    all = all.length === 0 ? found : [...all, ...found.filter((buffer) => !named.includes(buffer))];
+  }
+  return all;
 }
 
 /** @throws InvalidOptionError naming the first of `buffers` that cannot be moved */

@@ -132,3 +132,23 @@ test("what cannot be moved is refused by name when it is marked", () => {
     message: /buffers\[0\].*the `buffer` of this view/,
   });
 });
+
+test("a flat message moves its one buffer, and none where something else in it does not cross", () => {
+  const forms = [
+    (bytes: ArrayBuffer) => [1, bytes, "a"],
+    (bytes: ArrayBuffer) => ({ name: "a", bytes, none: undefined }),
+    (bytes: ArrayBuffer) => ({ bytes, again: bytes }),
+  ];
+  for (const form of forms) {
+    const { buffer } = Uint8Array.of(1, 2);
+    const { value, transfer } = encode(form(buffer), "args", undefined, [buffer]);
+    assert.deepEqual([value, buffer.byteLength], [form(Uint8Array.of(1, 2).buffer), 0]);
+    assert.ok(Object.values(value as object).includes(transfer[0]));
+  }
+  const bytes = new ArrayBuffer(2);
+  assert.throws(
+    () => encode({ bytes, then() {} }, "args", undefined, [bytes]),
+    /then is a function/,
+  );
+  assert.equal(bytes.byteLength, 2);
+});

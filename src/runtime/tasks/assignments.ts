@@ -17,8 +17,7 @@ export interface Task {
   readonly method: string;
   readonly priority: number;
   readonly options: TaskOptions;
-  /** Its number and the arguments. */
-  args: Encoded;
+  readonly args: Encoded;
   /** When its caller gives up. */
   readonly deadline: number;
   settled: boolean;
@@ -86,8 +85,17 @@ export class Assignments {
     return this.waiting.size + this.threads.reduce((sum, { tasks }) => sum + ahead(tasks), 0);
   }
 
+  /** Takes a new task. One that has nobody before it goes straight to a thread that is idle. */
+  submit(task: Task): void {
+    const idle = this.waiting.size === 0 ? this.free(true) : undefined;
+    if (idle !== undefined) return this.#events.send(idle, task);
+    this.waiting.add(task);
+    this.assign();
+  }
+
   /** Gives out what waits, as far as there is room. */
   assign(): void {
+    if (this.waiting.size === 0 && !this.threads.some(hasAhead)) return;
     const next = this.waiting.first;
     if (next !== undefined && next.priority > this.#lowest) this.#takeBackBelow(next.priority);
     this.#fill();
@@ -189,10 +197,15 @@ function isOpen({ actor, late }: Thread): boolean {
   return actor !== undefined && !late;
 }
 
+function hasAhead({ tasks }: Thread): boolean {
+  return tasks.length > 1;
+}
+
 /** Takes `task` from what `thread` has to do. */
 export function remove(thread: Thread, task: Task): void {
   const at = thread.tasks.indexOf(task);
-  if (at >= 0) thread.tasks.splice(at, 1);
+  if (at === 0) thread.tasks.shift();
+  else if (at > 0) thread.tasks.splice(at, 1);
 }
 
 /** How many of these, which one thread has, are sure to wait. */

@@ -94,12 +94,7 @@ export class Dispatcher {
     }
     let encoded: Encoded;
     try {
-      const own = encodeArgs(
-        args,
-        this.#inside.cell.sender,
-        transfersWith(args, options.transfer),
-      );
-      encoded = { ...own, value: [0, ...own.value as unknown[]] };
+      encoded = encodeArgs(args, this.#inside.cell.sender, transfersWith(args, options.transfer));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -117,8 +112,7 @@ export class Dispatcher {
         reject,
         cleanUp: undefined,
       };
-      this.#assignments.waiting.add(task);
-      this.#dispatch();
+      this.#assignments.submit(task);
       if (task.id === 0) this.#guard(task);
     });
   }
@@ -164,20 +158,15 @@ export class Dispatcher {
     task.cleanUp?.();
     task.cleanUp = undefined;
     const id = task.id = this.#last = this.#last % 0x7fffffff + 1;
-    // The arguments that were sent before may still be on their way.
-    task.args = { ...task.args, value: (task.args.value as unknown[]).with(0, id) };
+    const { value, coded, transfer, bytes } = task.args;
+    const sealed = new Sealed({ value: [id, ...value as unknown[]], coded, transfer, bytes });
     this.#assignments.add(thread, task);
     const { signal, meta } = task.options;
     const left = task.deadline === Infinity
       ? Infinity
       : Math.max(1, task.deadline - node.host.clock.now());
-    const options: CallOptions = {
-      background: true,
-      timeout: left,
-      ...(signal && { signal }),
-      ...(meta && { meta }),
-    };
-    node.out.ask(cell, actor, task.method, new Sealed(task.args), options).then(
+    const options = { background: true, timeout: left, signal, meta } as CallOptions;
+    node.out.ask(cell, actor, task.method, sealed, options).then(
       (value) => {
         if (task.id !== id) return;
         if (value instanceof RemoteStream) {
