@@ -221,7 +221,8 @@ export class Dispatcher {
     if (thread.actor === actor) thread.actor = undefined;
     if (begun || isMoving(task)) {
       remove(thread, task);
-      this.#reject(task, new NoProcError(label, method, error.reason, begun ? "yes" : "no"));
+      const delivered = begun ? "yes" : "no";
+      this.#reject(task, new NoProcError(`A thread of ${label}`, method, error.reason, delivered));
     } else this.#assignments.giveBack(thread, task);
     this.#dispatch();
   }

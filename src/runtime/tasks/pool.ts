@@ -113,15 +113,15 @@ export async function createPool<A, P extends Methods<P>>(
   args: A,
   options: PoolOptions = {},
 ): Promise<Pool<P>> {
-  const { size = CORES, maxQueue = Infinity, grace = 5_000, name, onState, ...rest } =
-    checkPoolOptions(options);
-  const { heap, worker, startTimeout } = rest;
+  checkPoolOptions(options);
+  const { size = CORES, maxQueue = Infinity, grace = 5_000 } = options;
+  const { name, heap, worker, startTimeout, onState } = options;
   const { source } = Object(definition) as typeof definition;
   if (source === undefined) {
     throw new InvalidOptionError("definition", definition, "what fromModule() gave");
   }
   const label = name ?? "the pool";
-  const by = "self" in owner ? insideOf(owner as ActorContext).cell : undefined;
+  const by = (insideOf(owner as ActorContext) as Inside | undefined)?.cell;
   const url = moduleUrl("../../../workers/tasks.ts", import.meta.url);
   const start = fromModule<ActorDefinition<TaskThreadArgs, Protocol>>(url);
   let hall!: Hall;
@@ -241,7 +241,7 @@ const POOL_OPTIONS: Readonly<Record<keyof PoolOptions, true>> = {
   onState: true,
 };
 
-function checkPoolOptions(options: PoolOptions): PoolOptions {
+function checkPoolOptions(options: PoolOptions): void {
   checkOptions(options);
   checkSpelling(options, Object.keys(POOL_OPTIONS));
   if (options.onState !== undefined) checkFunction(options.onState, "onState");
@@ -255,5 +255,4 @@ function checkPoolOptions(options: PoolOptions): PoolOptions {
   if (!(typeof grace === "number" && grace >= 0)) {
     throw new InvalidOptionError("grace", grace, "milliseconds from 0, or Infinity");
   }
-  return options;
 }

@@ -127,6 +127,7 @@ test("a task that ends its thread is reported, and the others are done", async (
   await before;
   await assert.rejects(fatal[0]!, (error: Error & { code?: string; delivered?: string }) => {
     assert.deepEqual([error.code, error.delivered], ["noproc", "yes"]);
+    assert.match(error.message, /^A thread of the pool is gone/);
     assert.match(String(error.cause), /exited with code 3/);
     return true;
   });
