@@ -1,4 +1,6 @@
+import { printable } from "../actor/printable.ts";
 import type { MachineList, PeerView } from "../cluster/api.ts";
+import type { ConnectedMachine } from "../net/mod.ts";
 import type { Done } from "./breaking/verbs.ts";
 import type { ShownCluster } from "./control/shown_cluster.ts";
 import { UsageError } from "./errors.ts";
@@ -8,10 +10,8 @@ import { formatTable } from "./text/format_table.ts";
 export const NET_VERBS = ["forget", "admit"] as const;
 
 /** What a person should know who forgets a machine. */
-const FORGOTTEN = [
-  "The other machines do not refuse it: type the same there.",
-  "Who knows the passphrase can come back under another name: only a new one keeps somebody out.",
-];
+const FORGOTTEN =
+  "Who knows the passphrase can come back under another name: only a new one keeps somebody out.";
 
 /**
  * Does what `words` say, as `forget laptop`, and tells it; without words it tells which machines there are.
@@ -35,27 +35,40 @@ export async function changeMachines(
   }
   await cluster.machines.forget(machine);
   const text = [
-    `${machine} is refused from now on, and its peers do not vote; troupe net admit ${machine} takes it back`,
-    ...FORGOTTEN,
+    `${machine} is refused by all machines from now on, and its peers do not vote; troupe net admit ${machine} takes it back`,
+    FORGOTTEN,
   ];
   return { text: text.join("\n"), fields: { forgotten: machine } };
 }
 
-function listed({ self, connected, refused }: MachineList, view: readonly PeerView[]): Done {
+/** What stands behind a machine that is not connected directly: `, by way of desk`. */
+export function wayOf({ through }: Pick<ConnectedMachine, "through">): string {
+  return through === undefined ? "" : `, by way of ${through}`;
+}
+
+function listed(
+  { self, connected, absent = [], refused }: MachineList,
+  view: readonly PeerView[],
+): Done {
   const peersOf = (name?: string): number =>
     view.filter(({ up, machine }) => up && machine === name).length;
   const machines = connected.map((machine) => ({ ...machine, peers: peersOf(machine.name) }));
-  const fields = { self: self && { ...self, peers: peersOf() }, machines, refused };
+  const fields = { self: self && { ...self, peers: peersOf() }, absent, machines, refused };
   if (self === undefined) {
     return { text: "alone: troupe up --listen lets other machines join", fields };
   }
   const rows = [{ ...self, name: `${self.name} (this one)`, peers: peersOf() }, ...machines];
   const table = formatTable(
     ["machine", { title: "peers", align: "right" }, "address", "key"],
-    rows.map(({ name, peers, address, key }) => [name, String(peers), address, key]),
+    rows.map((
+      row,
+    ) => [row.name, String(row.peers), `${printable(row.address)}${wayOf(row)}`, row.key]),
+  );
+  const missed = absent.map(({ name, why }) =>
+    `not reached from here: ${name}${why === undefined ? "" : `; ${printable(why)}`}`
   );
   const back = refused.map(({ name }) =>
     `${name} is refused: troupe net admit ${name} takes it back`
   );
-  return { text: [table, ...back].join("\n"), fields };
+  return { text: [table, ...missed, ...back].join("\n"), fields };
 }

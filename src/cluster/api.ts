@@ -3,7 +3,7 @@ import type { PeerArgs, PeerProtocol } from "../peer/mod.ts";
 import type { DiskControls, SimulationOptions, SystemInfo, WorldControls } from "../runtime/mod.ts";
 import type { Faults } from "./faults.ts";
 import type { TransferLimits } from "../peer/limits.ts";
-import type { ConnectedMachine, Place, RefusedMachine } from "../net/place.ts";
+import type { AbsentMachine, ConnectedMachine, Place, RefusedMachine } from "../net/place.ts";
 import type {
   Downloaded,
   FolderDownloaded,
@@ -80,8 +80,21 @@ export interface ClusterSettings {
 export interface NetworkOptions {
   /** At least 8 characters. Who knows it may join. */
   readonly passphrase: string;
-  /** Where this machine is reached, as `192.0.2.7:4711`; port 0 for any. Default, for who joins: the address that the others see. */
-  readonly listen?: string;
+  /** The passphrase of before, which holds beside the new one for a time: so machines are given a new one, one after the other. */
+  readonly oldPassphrase?: string;
+  /** Milliseconds from the start for which that holds, from 0 on; default a day. Connections that were made with it end then. */
+  readonly oldPassphraseFor?: number;
+  /**
+   * Where this machine listens, as `192.0.2.7:4711`, or several such; port 0 for any, `[::]` for all addresses of both families. Default: the
+   * addresses from which it calls others.
+   */
+  readonly listen?: string | readonly string[];
+  /** Where others reach it besides, as `example.org:4711` where that port is forwarded here; or several such. */
+  readonly announce?: string | readonly string[];
+  /** Where no machine answers yet, the start waits for one until this is aborted, and rejects with its reason then. Without, it fails at once. */
+  readonly wait?: AbortSignal;
+  /** Whether it comes as a new machine: with a new key, and without those that it remembers. Default false. */
+  readonly anew?: boolean;
   /** Where one or more machines of the network are. */
   readonly join?: readonly string[];
   /**
@@ -214,6 +227,8 @@ export interface MachineList {
   readonly self: ConnectedMachine | undefined;
   /** Those that it is connected with, by name. */
   readonly connected: readonly ConnectedMachine[];
+  /** Those that have not left and are not connected, by name: whether they are down is not known. A cluster of an older version does not tell. */
+  readonly absent?: readonly AbsentMachine[];
   readonly refused: readonly RefusedMachine[];
 }
 
@@ -222,13 +237,13 @@ export interface Machines {
   list(): Promise<MachineList>;
   /**
    * Lets the peers of a machine vote no longer, ends the connection with it and refuses it from now on, by its name and its key, also after a restart.
-   * Others do not refuse it. Who knows the passphrase may come back with another name and another key: only a new passphrase keeps somebody out.
+   * All others do so as soon as they hear of it. Who knows the passphrase may come back with another name and another key: only a new passphrase keeps somebody out.
    *
    * @throws InvalidOptionError if there is no such machine
    * @throws VotesNeededError if no tracker could be elected without its votes; nothing changes then
    */
   forget(machine: string): Promise<void>;
-  /** Lets a machine join again. @throws InvalidOptionError if it is not refused */
+  /** Lets a machine join again, at all machines. @throws InvalidOptionError if it is not refused */
   admit(machine: string): Promise<void>;
 }
 

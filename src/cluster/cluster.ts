@@ -6,10 +6,11 @@ import { checkSpelling } from "../actor/validate.ts";
 import type { Config } from "../election/mod.ts";
 import { quorumOf } from "../election/mod.ts";
 import type { SupervisorProtocol } from "../supervision/mod.ts";
-import { supervisor } from "../supervision/mod.ts";
+import { ChildNotFoundError, supervisor } from "../supervision/mod.ts";
 import type { PeerProtocol } from "../peer/mod.ts";
 import { peerName } from "../peer/directory.ts";
-import type { Place } from "../net/mod.ts";
+import type { Place, Sight } from "../net/place.ts";
+import type { Known } from "../net/roster.ts";
 import type { ActorSystem, SystemInfo } from "../runtime/mod.ts";
 import { ROOT_NAME } from "../runtime/core/system_api.ts";
 import type {
@@ -37,6 +38,7 @@ import type { ClusterNetwork } from "./network.ts";
 import type { Steward } from "./steward.ts";
 import { peersOf } from "./link_table.ts";
 import { machineCalled, peerIds, resolveTarget } from "./targets.ts";
+import { TrackerSeat } from "./tracker_seat.ts";
 import { untilAgreed } from "./until_agreed.ts";
 import type { ClusterView } from "./view.ts";
 import { agreement, machinesOf, presentTracker } from "./view.ts";
@@ -70,6 +72,7 @@ export class LocalCluster implements Cluster {
   readonly #lives: PeerLifecycle;
   readonly #electorate: Electorate;
   readonly #joining: Joining;
+  readonly #seat: TrackerSeat;
   #system: ActorSystem | undefined;
   #transfers = 0;
   readonly #closing = new AbortController();
@@ -110,13 +113,23 @@ export class LocalCluster implements Cluster {
     this.#joining = new Joining({
       registry: () => this.registry,
       view: () => this.view(),
+      voters: this.peers.slice(0, options.voters),
       begin: (electorate) => this.#begin(electorate),
+      end: () => this.#end(),
+      supervisor: () => this.#supervisor,
+      failed: (why) => this.#announce("network.apart", { why: why.message }),
       addVoter: (id) => this.addVoter(id),
       removeVoter: (id) => this.removeVoter(id),
       pause: () => this.#pause(),
       closed: () => this.#closed !== undefined,
       tracker: () => this.#until(presentTracker, { timeout: ELECTED_WITHIN }),
       needed: (peer, why) => this.#announce("machine.needed", { peer, error: toError(why) }),
+    });
+    this.#seat = new TrackerSeat({
+      view: () => this.view(),
+      voters: async () => (await network?.electorate(this.registry))?.voters ?? [],
+      stand: async (id) => void (this.peers.includes(id) && await this.#ref(id).ask.campaign()),
+      after: (ms, fn) => backend.after(ms, fn),
     });
     this.#lives = new PeerLifecycle({
       backend,
@@ -164,10 +177,10 @@ export class LocalCluster implements Cluster {
   async start(): Promise<void> {
     this.#backend.claim();
     // A cluster that joins others has to hear from them first who votes.
-    const joins = this.#network?.joins === true;
-    const lost = joins ? [] : await this.#specs.provision(this.#network?.met === true);
+    const asks = this.#network?.beginsAlone === false;
+    const lost = asks ? undefined : await this.#specs.provision(this.#network?.met === true);
     const specs = [
-      ...(joins ? [] : this.peers.map((id) => this.#specs.of(id))),
+      ...(asks ? [] : this.peers.map((id) => this.#specs.of(id))),
       ...(this.#steward === undefined ? [] : [this.#steward.spec]),
       ...(this.#network === undefined ? [] : [this.#network.spec]),
     ];
@@ -180,25 +193,28 @@ export class LocalCluster implements Cluster {
       seed: this.#options.seed,
       onEvent: (event) => this.#receive(event),
     });
-    if (this.#network !== undefined) await this.#connect(this.#network, lost);
+    if (this.#network !== undefined) await this.#joining.enter(this.#network, lost);
   }
 
-  /** @param lost the peers of a founder whose records are gone */
-  async #connect(network: ClusterNetwork, lost: readonly string[]): Promise<void> {
-    await network.open(this.registry);
-    // Events from before there was a gateway.
-    network.tellAll(this.view());
-    const voters = this.peers.slice(0, this.#options.voters);
-    if (network.joins) await this.#joining.join(network, voters);
-    else if (network.met) this.#joining.return(voters.filter((id) => lost.includes(id)));
-    network.remember();
-  }
-
-  /** Before a peer starts that joins others: who votes there. */
-  async #begin(electorate: Config): Promise<void> {
-    this.#specs.joined = { electorate, machine: this.place?.key ?? "" };
-    await this.#specs.provision(this.#network?.met === true);
+  /** Starts this machine's peers once the others were asked. Gives those whose records are lost. @param electorate who votes there */
+  async #begin(electorate: Config | undefined): Promise<readonly string[]> {
+    const network = this.#network!;
+    if (network.hasMoved) await this.#specs.dropRecords();
+    this.#specs.joined = electorate && { electorate, machine: network.stay };
+    const lost = await this.#specs.provision(network.met);
     await Promise.all(this.peers.map((id) => this.#startChild(id)));
+    return lost;
+  }
+
+  /** Ends this machine's peers, and their votes with them. */
+  async #end(): Promise<void> {
+    for (const id of this.peers) {
+      // Its supervisor may have forgotten it already.
+      await this.#lives.stop(id).then(() => this.#supervisor.ask.deleteChild(id)).catch((error) => {
+        if (!(error instanceof ChildNotFoundError)) throw error;
+      });
+    }
+    await this.#specs.dropRecords();
   }
 
   /** The voters that the peers of a machine which joined others are started with. */
@@ -233,7 +249,7 @@ export class LocalCluster implements Cluster {
 
   #receive(event: SystemEvent): void {
     const { kind, data, node } = event;
-    if (kind === "machine.up") this.#network?.meet();
+    if (this.#network !== undefined && this.#isOwnAffair(this.#network, event)) return;
     // It was told by another machine, which sees to its peers itself.
     if (data["machine"] !== undefined) return this.#events.publish(event);
     this.#network?.tell(event);
@@ -257,6 +273,24 @@ export class LocalCluster implements Cluster {
       const dropped = messageDropped(event, (from) => this.#lives.peerAt(from));
       if (dropped !== undefined) this.#events.publish(dropped);
     }
+  }
+
+  /** Acts on what the gateway tells; gives whether that is for nobody else. */
+  #isOwnAffair(network: ClusterNetwork, { kind, data }: SystemEvent): boolean {
+    if (kind === "machine.up") network.meet();
+    if (kind === "network.yields") {
+      // It ends with the cluster.
+      this.#joining.giveWay(network, data["join"] as string[]).catch(() => {});
+    }
+    if (kind === "peer.role") this.#seat.changed();
+    if (kind === "network.sight") this.#seat.changed(data["sight"] as Sight);
+    if (kind !== "network.known") return kind === "network.sight";
+    try {
+      network.heard(data["known"] as Known, data["port"] as number | undefined);
+    } catch (error) {
+      this.#announce("network.unsaved", { error: toError(error) });
+    }
+    return true;
   }
 
   #nodeDown(event: SystemEvent): void {
@@ -467,6 +501,7 @@ export class LocalCluster implements Cluster {
     }
     this.#closing.abort(new SystemClosedError("The cluster was closed"));
     this.#lives.close();
+    this.#seat[Symbol.dispose]();
     if (this.#system !== undefined) await this.faults.close();
     await this.#system?.shutdown();
     this.#backend.close();

@@ -1,6 +1,8 @@
-import type { Registry } from "../actor/mod.ts";
+import type { NameRef, Registry } from "../actor/mod.ts";
+import { toError } from "../actor/mod.ts";
 import type { Config } from "../election/mod.ts";
 import { peerOf } from "../peer/voter_id.ts";
+import type { SupervisorProtocol } from "../supervision/mod.ts";
 import type { PeerView } from "./api.ts";
 import type { ClusterNetwork } from "./network.ts";
 import { missingText } from "./voter_outlook.ts";
@@ -12,8 +14,15 @@ const TRIES = 10;
 export interface JoiningCluster {
   registry(): Registry;
   view(): readonly PeerView[];
-  /** Starts this machine's peers, none of which votes yet. */
-  begin(electorate: Config): Promise<void>;
+  /** Those of this machine's peers that are to vote. */
+  readonly voters: readonly string[];
+  /** Starts this machine's peers, with the electorate of others where they join some. Gives those whose records are lost. */
+  begin(electorate: Config | undefined): Promise<readonly string[]>;
+  /** Ends them, and takes their records away. */
+  end(): Promise<void>;
+  supervisor(): NameRef<SupervisorProtocol>;
+  /** The network that this machine has given way to does not let it in. */
+  failed(why: Error): void;
   addVoter(peer: string): Promise<unknown>;
   removeVoter(peer: string): Promise<unknown>;
   /** Settles after a moment: what failed because of others may work then. */
@@ -42,16 +51,48 @@ export class Joining {
     this.#cluster = cluster;
   }
 
-  /** Settles when this machine's peers are part of the network; `voters` become voters afterwards. @throws NetworkError */
-  async join(network: ClusterNetwork, voters: readonly string[]): Promise<void> {
-    await this.#cluster.begin(await this.#electorate(network));
-    if (network.votes) this.#becoming = this.#becomeVoters(voters);
+  /**
+   * Settles when this machine's peers are part of the network; those that are to vote become voters afterwards.
+   *
+   * @param begun where its peers run already, those whose records are lost
+   * @throws NetworkError
+   */
+  async enter(network: ClusterNetwork, begun?: readonly string[]): Promise<void> {
+    const cluster = this.#cluster;
+    await network.open(cluster.registry());
+    // Events from before there was a gateway.
+    network.tellAll(cluster.view());
+    const lost = begun ?? await cluster.begin(await this.#othersElectorate(network));
+    // A founder that is back without records votes again, under new ids, once the others have a tracker.
+    this.#lost = network.met ? cluster.voters.filter((id) => lost.includes(id)) : [];
+    const coming = network.joins ? network.votes ? cluster.voters : [] : this.#lost;
+    // Its pauses end with the cluster.
+    this.#becoming = this.#becomeVoters(coming).catch(() => {});
+    network.remember();
   }
 
-  /** A founder is back without the records of `lost`: they vote again, under new ids, once the others have a tracker. */
-  return(lost: readonly string[]): void {
-    this.#lost = lost;
-    this.#becoming = this.#becomeVoters(lost);
+  /** Undefined for a founder; one that has votes goes by its records where nobody answers. */
+  async #othersElectorate(network: ClusterNetwork): Promise<Config | undefined> {
+    if (!network.joins) return undefined;
+    if (!network.hasVotes) return await this.#electorate(network);
+    return await network.electorate(this.#cluster.registry()).catch(() => undefined);
+  }
+
+  /** Gives up a network in which this machine is alone, and joins that of the machines at `others`, however long it takes. */
+  async giveWay(network: ClusterNetwork, others: readonly string[]): Promise<void> {
+    const cluster = this.#cluster;
+    for (let told; !this.#leaves && !cluster.closed(); await cluster.pause()) {
+      try {
+        await cluster.end();
+        this.#added.clear();
+        network.giveWay(others);
+        await network.reopen(cluster.supervisor());
+        return await this.enter(network);
+      } catch (error) {
+        if (cluster.closed()) return;
+        if (told !== (told = toError(error).message)) cluster.failed(toError(error));
+      }
+    }
   }
 
   /** Peers that are being started again answer a little later. */

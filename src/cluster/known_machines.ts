@@ -26,20 +26,20 @@ export class KnownMachines implements Machines {
 
   async list(): Promise<MachineList> {
     const network = this.#network;
-    if (network === undefined) return { self: undefined, connected: [], refused: [] };
-    const connected = [...await network.connected()].sort((a, b) => a.name < b.name ? -1 : 1);
-    return { self: network.self, connected, refused: network.refused };
+    if (network === undefined) return { self: undefined, connected: [], absent: [], refused: [] };
+    const [connected, absent] = [byName(await network.connected()), byName(await network.absent())];
+    return { self: network.self, connected, absent, refused: network.refused };
   }
 
   async forget(machine: string): Promise<void> {
-    const { self, connected, refused } = await this.list();
+    const { self, connected, absent = [], refused } = await this.list();
     const voters = await this.#voters();
     // Also one that is away, perhaps since before this one started.
     const away = [
       ...this.#cluster.view().flatMap((peer) => peer.machine ?? []),
       ...voters.map(machineCalled).filter((name) => name !== self?.name),
     ];
-    const known = [...connected, ...refused].map(({ name }) => name);
+    const known = [...connected, ...absent, ...refused].map(({ name }) => name);
     check(machine, "another one of the network", [...known, ...away]);
     await this.#dismiss(machine, voters.filter((peer) => machineCalled(peer) === machine));
     const before = refused.find(({ name }) => name === machine);
@@ -71,6 +71,10 @@ export class KnownMachines implements Machines {
     check(machine, "one that is refused", refused.map(({ name }) => name));
     await this.#network?.refuse((all) => without(machine, all));
   }
+}
+
+function byName<M extends { readonly name: string }>(all: readonly M[]): M[] {
+  return [...all].sort((a, b) => a.name < b.name ? -1 : 1);
 }
 
 function without<M extends { readonly name: string }>(name: string, all: readonly M[]): M[] {

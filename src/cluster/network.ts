@@ -1,24 +1,30 @@
+import { randomUUID } from "node:crypto";
 import { join } from "node:path";
 import type { ActorDefinition, NameRef, Registry, SystemEvent } from "../actor/mod.ts";
-import { fromModule, Refusal } from "../actor/mod.ts";
+import { fromModule, InvalidOptionError, Refusal } from "../actor/mod.ts";
 import type { Config } from "../election/mod.ts";
 import { compareConfig } from "../election/mod.ts";
 import type {
+  AbsentMachine,
   ConnectedMachine,
   GatewayArgs,
   GatewayProtocol,
   Place,
   RefusedMachine,
 } from "../net/mod.ts";
-import { NetworkError } from "../net/errors.ts";
 import { networkArgs } from "../net/network_args.ts";
+import type { Known } from "../net/roster.ts";
+import { refusedBy } from "../net/roster.ts";
+import { secretOf } from "../net/secret.ts";
 import type { gateway } from "../net/threads_gateway.ts";
 import type { PeerProtocol } from "../peer/mod.ts";
 import { PEER_PREFIX, peerName } from "../peer/directory.ts";
 import type { LinkRule } from "../runtime/mod.ts";
 import { moduleUrl } from "../runtime/mod.ts";
+import type { SupervisorProtocol } from "../supervision/mod.ts";
 import { child } from "../supervision/mod.ts";
 import type { NetworkOptions, PeerView } from "./api.ts";
+import type { Memory, Remembering } from "./identity.ts";
 import { Identity } from "./identity.ts";
 import { NetworkNote } from "./network_note.ts";
 import { changeRefusals, refusalsOf } from "./refusals.ts";
@@ -33,9 +39,13 @@ const PATIENCE = 5_000;
 /** The events of this machine's peers that other machines are told: who is up, who follows whom, and who was elected, so that each sees a second tracker. */
 const TOLD: readonly string[] = ["peer.up", "peer.down", "peer.role", "election.win"];
 
+/** Milliseconds for which the passphrase of before holds, unless told. */
+const OLD_HOLDS = 86_400_000;
+
 /** How a cluster reaches other machines. */
 export interface NetworkSetup {
   readonly gateway: ActorDefinition<GatewayArgs, GatewayProtocol>;
+  /** As people have said them; what the machine remembers is added here. */
   readonly args: GatewayArgs;
   /** Whether the peers of a machine that joins stay learners. */
   readonly learner: boolean;
@@ -43,72 +53,126 @@ export interface NetworkSetup {
   readonly allowsFaults?: boolean;
   /** Which network the votes in the cluster's folder are of. */
   readonly note: NetworkNote;
-  /** Kept in the cluster's folder; there is none in simulations. */
-  readonly identity?: Identity;
+  readonly identity: Remembering;
+  /** The network that it founds if it has founded one before, whatever `args` say. */
+  readonly foundsAgain?: string;
+  /** Ends the wait for others. */
+  readonly wait?: AbortSignal | undefined;
   /** That of the cluster; there is none in simulations. */
   readonly folder?: string;
 }
 
-/** Other machines over TCP. @throws InvalidOptionError if the passphrase is too short */
+/** Other machines over TCP. @throws InvalidOptionError if the passphrase is too short, or an address is none */
 export function overTcp(
   options: NetworkOptions,
   machine: string,
   elections: Pick<GatewayArgs, "terms" | "patience">,
   folder: string,
 ): NetworkSetup {
-  const note = new NetworkNote(join(folder, "network"));
-  const identity = new Identity(folder);
-  const { key, port } = identity;
-  const { passphrase, listen, join: others = [], learner = false, net } = options;
-  const { allowFaults: allowsFaults = false } = options;
+  const { learner = false, allowFaults: allowsFaults = false, anew = false, wait } = options;
+  const { oldPassphrase, oldPassphraseFor = OLD_HOLDS } = options;
+  if (!(oldPassphraseFor >= 0)) {
+    throw new InvalidOptionError("oldPassphraseFor", oldPassphraseFor, "milliseconds, from 0 on");
+  }
+  const args = networkArgs({ ...options, machine, terms: elections.terms });
+  const identity = new Identity(folder, machine, anew);
   return {
     gateway: fromModule<typeof gateway>(moduleUrl("../../workers/gateway.ts", import.meta.url)),
     args: {
-      ...networkArgs({
-        machine,
-        passphrase,
-        listen,
-        join: others,
-        terms: elections.terms,
-        network: note.network,
-        net,
-      }),
+      ...args,
       ...elections,
-      key,
-      ...(port !== undefined && { port }),
+      key: identity.key,
       refused: refusalsOf(folder),
+      stays: anew,
+      ...(oldPassphrase !== undefined &&
+        { old: { secret: secretOf(oldPassphrase), until: Date.now() + oldPassphraseFor } }),
     },
     learner,
     allowsFaults,
-    note,
+    note: new NetworkNote(join(folder, "network")),
     identity,
+    foundsAgain: randomUUID(),
+    wait,
     folder,
   };
 }
 
-function portOf(place: Place | undefined): number | undefined {
-  const port = place?.addresses[0]?.split(":").at(-1);
-  return port === undefined ? undefined : Number(port);
+/** Whether a machine that is told `args` is meant to go back to those that it remembers: it is not sent elsewhere. */
+function goesBack({ join, net }: GatewayArgs, memory: Memory): boolean {
+  const places = [...memory.join ?? [], ...memory.known?.cards.flatMap((c) => c.addresses) ?? []];
+  if (join.length > 0) return join.some((address) => places.includes(address));
+  return net === undefined || net === memory.net;
 }
 
 /** The other machines, as a cluster sees them. */
 export class ClusterNetwork {
-  /** Whether it is joined, and not founded here. */
-  readonly joins: boolean;
-  /** Whether other machines have known this one before this start, and may count on votes that it gave. */
-  readonly met: boolean;
+  /** Whether this machine's peers begin without a word from others: it neither joins nor remembers any. */
+  readonly beginsAlone: boolean;
   readonly #setup: NetworkSetup;
+  #memory: Memory;
   #gateway: NameRef<GatewayProtocol> | undefined;
   #place: Place | undefined;
   #joined = false;
-  /** Whether it was founded here, and no other machine has come yet. */
-  #alone: boolean;
+  #met: boolean;
+  /** Whether no other machine has come since this one started. */
+  #alone = true;
+  /** The network that it was in before this start. */
+  readonly #former: string | undefined;
+  /** How often it has given way to another network. */
+  #moves = 0;
 
   constructor(setup: NetworkSetup) {
     this.#setup = setup;
-    this.joins = setup.args.join.length > 0 || setup.args.network === undefined;
-    this.met = setup.note.met;
-    this.#alone = !this.joins && !this.met;
+    const { args, note: { network, met }, identity: { memory }, wait } = setup;
+    const { port, known, founder } = goesBack(args, memory)
+      ? memory
+      : { port: memory.port } as Memory;
+    const own = memory.known?.cards.find(({ name }) => name === args.machine);
+    // One that has made the passphrase at its question was not told where to listen.
+    const again = args.join.length === 0 && founder ? setup.foundsAgain : undefined;
+    const founds = args.founds ?? again;
+    this.#change({ network, founds, known, port, waits: wait !== undefined });
+    this.#met = met;
+    this.#former = own?.network;
+    this.beginsAlone = founds !== undefined && !known?.cards.some((card) => card !== own);
+    const joined = !this.beginsAlone && (memory.joined ?? founds === undefined);
+    this.#memory = { port, known, join: args.join, net: args.net, founder, joined };
+  }
+
+  /** Its supervisor starts the gateway with this very object, each time. */
+  #change(args: Partial<GatewayArgs>): void {
+    Object.assign(this.#setup.args, args);
+  }
+
+  /** The network that this machine's peers are in, while they run. */
+  get network(): string | undefined {
+    return this.#setup.args.network ?? this.#setup.args.founds;
+  }
+
+  /** Whether it is joined, and not founded here. */
+  get joins(): boolean {
+    return this.#memory.joined === true;
+  }
+
+  /** Whether other machines have known this one before this start, and may count on votes that it gave. */
+  get met(): boolean {
+    return this.#met;
+  }
+
+  /** Whether records in the cluster's folder are of a network that this machine has left for another. */
+  get hasMoved(): boolean {
+    const { note } = this.#setup;
+    return note.network === undefined && (this.#former ?? this.network) !== this.network;
+  }
+
+  /** Whether the votes in the cluster's folder are counted on in this network. */
+  get hasVotes(): boolean {
+    return this.#setup.note.network !== undefined;
+  }
+
+  /** What tells this stay in a network from any other, of this machine or another one. */
+  get stay(): string {
+    return `${this.#place?.key} ${this.#setup.args.life} ${this.#moves}`;
   }
 
   /** Whether the peers that join shall vote. */
@@ -140,15 +204,40 @@ export class ClusterNetwork {
     return this.#setup.args.refused ?? [];
   }
 
-  /** Changes who may not join, also for the next start. */
+  async absent(): Promise<readonly AbsentMachine[]> {
+    return await this.#gateway?.ask.absent() ?? [];
+  }
+
+  /** Changes who may not join, on all machines and also for the next start. */
   async refuse(
     change: (before: readonly RefusedMachine[]) => readonly RefusedMachine[],
   ): Promise<void> {
-    const { args, folder } = this.#setup;
-    const refused = folder === undefined ? change(this.refused) : changeRefusals(folder, change);
-    // Its supervisor starts the gateway with this very object.
-    Object.assign(args, { refused });
-    await this.#gateway?.ask.refuse(refused);
+    this.#noteRefused(change(this.refused));
+    await this.#gateway?.ask.refuse(this.refused);
+  }
+
+  #noteRefused(refused: readonly RefusedMachine[]): void {
+    const { folder } = this.#setup;
+    const changed = [...refused, ...this.refused].map(({ name }) => name)
+      .filter((name) => has(refused, name) !== has(this.refused, name));
+    this.#change({ refused });
+    if (folder === undefined || changed.length === 0) return;
+    // Other machines that were started in the same place keep theirs in that file, too.
+    changeRefusals(folder, (all) => [
+      ...all.filter(({ name }) => !changed.includes(name)),
+      ...refused.filter(({ name }) => changed.includes(name)),
+    ]);
+  }
+
+  /** The gateway has told its roster, and the port at which it listens. @throws the error of the disk */
+  heard(known: Known, port: number | undefined): void {
+    const { args: { machine }, identity } = this.#setup;
+    this.#memory = { ...this.#memory, known, port };
+    this.#change({ known, port });
+    const addresses = known.cards.find(({ name }) => name === machine)?.addresses;
+    if (this.#place !== undefined && addresses) this.#place = { ...this.#place, addresses };
+    this.#noteRefused(refusedBy(known.bans).filter(({ name }) => name !== machine));
+    if (this.#joined) identity.keep(this.#memory);
   }
 
   get spec(): ReturnType<typeof child> {
@@ -163,6 +252,13 @@ export class ClusterNetwork {
     });
   }
 
+  /** Ends the gateway, and starts another. */
+  async reopen(supervisor: NameRef<SupervisorProtocol>): Promise<void> {
+    const { ask } = supervisor.with({ timeout: Infinity });
+    await ask.terminateChild(GATEWAY);
+    await ask.restartChild(GATEWAY);
+  }
+
   /** Whom the other machines ask when they want something of this one. */
   steward(household: Omit<Household, "machine" | "allowsFaults">): Steward {
     const { args: { machine }, allowsFaults = false } = this.#setup;
@@ -174,29 +270,36 @@ export class ClusterNetwork {
     this.#gateway?.tell.link(peerName(from), peerName(to), rule);
   }
 
-  /** Settles when the others are found. @throws NetworkError, also if the votes in the cluster's folder are those of another network */
+  /** Settles when the others are found, or this machine goes on without them. @throws NetworkError; the reason of a wait that was ended */
   async open(registry: Registry): Promise<void> {
+    const { args, wait } = this.#setup;
+    const signal = this.#moves === 0 ? wait : undefined;
     this.#gateway = registry.via<GatewayProtocol>(GATEWAY);
-    this.#place = await this.#gateway.with({ timeout: Infinity }).ask.opened();
-    const { network, addresses: [listen] } = this.#place;
-    const { args, note } = this.#setup;
-    if ((note.network ?? network) !== network) {
-      const why = `The votes in ${note.folder} are those of another network: use another folder`;
-      throw new NetworkError("other_network", why);
-    }
-    // Its supervisor starts it with this very object: the others find its next life where they knew it.
-    const port = portOf(this.#place);
-    // At all addresses that it was told, as 0.0.0.0.
-    const same = args.listen?.replace(/\d+$/, String(port ?? "")) ?? listen;
-    Object.assign(args, { network, ...(same !== undefined && { listen: same }) });
+    const { ask } = this.#gateway.with({ timeout: Infinity, ...(signal && { signal }) });
+    this.#place = await ask.opened();
+    const { network } = this.#place;
+    const founded = network === args.founds;
+    if (!this.hasVotes) this.#memory = { ...this.#memory, joined: !founded };
+    if (founded) this.#memory = { ...this.#memory, founder: true };
+    this.#change({ network, settled: true });
   }
 
   /** This machine's peers are part of it: should they end without a word, they are to come back with their votes. */
   remember(): void {
     this.#joined = true;
-    const { note, args, identity } = this.#setup;
-    note.keep(`${args.network}`, this.#alone);
-    identity?.keep(portOf(this.#place));
+    const { note, identity } = this.#setup;
+    identity.keep(this.#memory);
+    note.keep(`${this.network}`, this.#alone && !this.joins && !this.#met);
+  }
+
+  /** Gives up a network in which it is alone, and has no votes any more: the next gateway waits for the machines at `others`. */
+  giveWay(others: readonly string[]): void {
+    const { args, note } = this.#setup;
+    note.drop();
+    [this.#joined, this.#met] = [false, false];
+    this.#moves++;
+    const join = [...new Set([...others, ...args.join])];
+    this.#change({ network: undefined, founds: undefined, settled: false, waits: true, join });
   }
 
   /** Another machine is there: from now on it may count on this one's votes. */
@@ -245,6 +348,10 @@ export class ClusterNetwork {
     if (newest !== undefined) return newest;
     throw new NoPeersError("The machines of the network have no peers that answer");
   }
+}
+
+function has(machines: readonly RefusedMachine[], name: string): boolean {
+  return machines.some((machine) => machine.name === name);
 }
 
 /** Nobody is there who knows who votes. */

@@ -1,6 +1,7 @@
 import type { Config } from "../election/mod.ts";
 import type { peer as peerActor, PeerArgs } from "../peer/mod.ts";
 import { peerName } from "../peer/directory.ts";
+import { statePath } from "../peer/state_file.ts";
 import { provision } from "../peer/state_folder.ts";
 import { child } from "../supervision/mod.ts";
 import type { ClusterSettings, TransferLimits } from "./api.ts";
@@ -22,7 +23,7 @@ const YOUNG_MB = 12;
  * peer's next lives, too.
  */
 export class PeerSpecs {
-  /** The voters of the network that was joined, and the key of this machine; those of this machine found one without. */
+  /** The voters of the network that was joined, and what tells this stay there from any other; those of this machine found one without. */
   joined: { readonly electorate: Config; readonly machine: string } | undefined;
   readonly #peers: readonly string[];
   readonly #options: ClusterSettings;
@@ -43,6 +44,16 @@ export class PeerSpecs {
       this.joined,
       met,
     );
+  }
+
+  /** Takes everybody's record away, while nobody runs: they are of a network in which nobody counts on them. */
+  async dropRecords(): Promise<void> {
+    for (const id of this.#peers) {
+      const disk = this.#backend.furnish(id);
+      const { state } = this.#backend.paths(id);
+      await disk.remove(statePath(state));
+      await disk.syncDirectory(state);
+    }
   }
 
   /** A peer as a supervisor's child. */

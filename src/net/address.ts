@@ -1,6 +1,5 @@
 import { lookup } from "node:dns/promises";
-import type { AddressInfo } from "node:net";
-import { connect, createServer, isIP } from "node:net";
+import { createServer, isIP } from "node:net";
 import { InvalidOptionError } from "../actor/mod.ts";
 import { NetworkError } from "./errors.ts";
 
@@ -9,9 +8,6 @@ export interface Address {
   readonly host: string;
   readonly port: number;
 }
-
-/** Milliseconds that a machine has to answer. */
-const PATIENCE = 5_000;
 
 /** `host:port`, `[::1]:port` or `/ip4/host/tcp/port`. @throws InvalidOptionError */
 export function parseAddress(text: string): Address {
@@ -27,14 +23,24 @@ export function addressText({ host, port }: Address): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** The same with the number that a name stands for. @throws NetworkError */
-export async function numbered({ host, port }: Address): Promise<Address> {
-  if (isIP(host) !== 0) return { host, port };
-  try {
-    return { host: (await lookup(host)).address, port };
-  } catch (cause) {
-    throw new NetworkError("address", `No machine is called ${host}`, { cause });
+/** Whether `host` stands for all addresses of a machine. */
+export function isWildcard(host: string): boolean {
+  return host === "0.0.0.0" || host === "::";
+}
+
+/** The same with each number that a name stands for, in the order of the system. @throws NetworkError */
+export async function numbered({ host, port }: Address): Promise<Address[]> {
+  if (host.includes("%")) {
+    const why = "the part from % on names an interface of one machine, and nothing on the others";
+    throw new NetworkError("address", `${host} cannot be used: ${why}; take another address`);
   }
+  const found = isIP(host) !== 0 ? [{ address: host }] : await lookup(host, { all: true }).catch(
+    (cause) => {
+      throw new NetworkError("address", `No machine is called ${host}`, { cause });
+    },
+  );
+  const hosts = found.map(({ address }) => address.replace(/^::ffff:(?=[\d.]+$)/i, ""));
+  return [...new Set(hosts)].map((each) => ({ host: each, port }));
 }
 
 /** Makes sure that one can listen there, and says why where one cannot. @throws NetworkError */
@@ -43,7 +49,7 @@ export async function checkFree(address: Address): Promise<void> {
   try {
     await new Promise<void>((resolve, reject) => {
       server.once("error", reject);
-      server.listen({ ...address, exclusive: true }, resolve);
+      server.listen({ ...address, exclusive: true, ipv6Only: true }, resolve);
     });
   } catch (cause) {
     const text = addressText(address);
@@ -68,27 +74,13 @@ export async function preferring(address: Address, port: number | undefined): Pr
   return await checkFree(wanted).then(() => wanted, () => address);
 }
 
-/** The address of this machine that one at `address` sees. @throws NetworkError if nobody answers there */
-export async function seenFrom(address: Address): Promise<string> {
-  const socket = connect({ ...address, timeout: PATIENCE });
-  try {
-    return await new Promise((resolve, reject) => {
-      socket.once("connect", () => resolve((socket.address() as AddressInfo).address));
-      socket.once("timeout", () => reject(new Error("no answer")));
-      socket.once("error", reject);
-    });
-  } catch (cause) {
-    throw unreachable(address, cause);
-  } finally {
-    socket.destroy();
-  }
-}
-
 /** Why nobody was reached, in words that help. */
 export function unreachable(address: Address, cause: unknown): NetworkError {
   const { code } = cause as { readonly code?: string };
   const why = code === "ECONNREFUSED"
     ? "nothing listens there; is troupe up, with --listen?"
+    : code === "ENETUNREACH"
+    ? "this machine has no route there"
     : "no answer: is the address right, and does a firewall let it through?";
   return new NetworkError("unreachable", `${addressText(address)} is not reached: ${why}`, {
     cause,

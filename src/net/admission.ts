@@ -1,37 +1,38 @@
+// Who is let in, which of two connections stays, and which of two networks. Pure: both ends come to the same verdict.
 import type { Link } from "./engine.ts";
 import { NetworkError } from "./errors.ts";
 import type { Introduction } from "./messages.ts";
 import type { RefusedMachine } from "./place.ts";
 
-/** The facts by which a machine decides which others may join. */
-export interface Conditions {
-  readonly machine: string;
-  /** The settings that all machines must have in common, in words. */
-  readonly terms: string;
-  /** Undefined where it has yet to learn it. */
-  readonly network: string | undefined;
-  readonly refused: readonly RefusedMachine[];
+/** Why the machine that introduced itself as `theirs` may not join the one of `own`, whichever others are there; undefined if it may. */
+export function objectionTo(
+  theirs: Introduction,
+  { other }: Pick<Link, "other">,
+  own: Introduction,
+  refused: readonly RefusedMachine[],
+): NetworkError | undefined {
+  const { name } = theirs;
+  const ban = refused.find((each) => each.name === name || each.key === other);
+  if (ban !== undefined) return banned(own.name, ban.name);
+  if (name === own.name) return nameTaken(name);
+  // A follower that is true to its tracker for a shorter time than that counts on would let a second one serve beside it.
+  if (theirs.terms !== own.terms) {
+    const why = `${name} elects with ${theirs.terms}, ${own.name} with ${own.terms}: ` +
+      "start both with the same --profile, --heartbeat and --timeout";
+    return new NetworkError("terms", why);
+  }
+  if (own.network === undefined && theirs.network === undefined) {
+    return new NetworkError("unreachable", `${name} is still looking for the network itself`);
+  }
+  if (givesWay(own, theirs) || givesWay(theirs, own)) {
+    return new NetworkError("unreachable", `${name} and ${own.name} are becoming one network`);
+  }
+  return apartFrom(theirs, own);
 }
 
-/** Why the machine at the other end of `link` may not join, whichever others are there; undefined if it may. */
-export function objectionTo(
-  introduction: Introduction,
-  { other }: Pick<Link, "other">,
-  { machine, terms, network, refused }: Conditions,
-): NetworkError | undefined {
-  const { name } = introduction;
-  if (refused.some((each) => each.name === name || each.key === other)) {
-    const way = `there, "troupe net admit ${name}" takes it back`;
-    return new NetworkError("refused", `${machine} refuses the machine ${name}: ${way}`);
-  }
-  if (name === machine) return nameTaken(name);
-  const apart = apartFrom(introduction, network);
-  if (apart !== undefined) return apart;
-  // A follower that is true to its tracker for a shorter time than that counts on would let a second one serve beside it.
-  if (introduction.terms === terms) return undefined;
-  const why = `${name} elects with ${introduction.terms}, ${machine} with ${terms}: ` +
-    "start both with the same --profile, --heartbeat and --timeout";
-  return new NetworkError("terms", why);
+export function banned(by: string, name: string): NetworkError {
+  const way = `there, "troupe net admit ${name}" takes it back`;
+  return new NetworkError("refused", `${by} refuses the machine ${name}: ${way}`);
 }
 
 export function nameTaken(name: string): NetworkError {
@@ -39,12 +40,43 @@ export function nameTaken(name: string): NetworkError {
   return new NetworkError("name_taken", why);
 }
 
-/** The objection to a machine of another network than `network`. */
-export function apartFrom(
-  { name, network: theirs }: Introduction,
-  network: string | undefined,
-): NetworkError | undefined {
-  if (theirs === undefined || network === undefined || theirs === network) return undefined;
-  const why = `${name} is in another network with the same passphrase, founded separately`;
+export function copied(name: string): NetworkError {
+  const why = `${name} runs twice, from copies of one folder .troupe, and the second is refused: ` +
+    `start that one with --new --name ${name.slice(0, 61)}-2`;
+  return new NetworkError("copy", why);
+}
+
+type InNetwork = Pick<Introduction, "name" | "network">;
+
+function areApart(one: InNetwork, other: InNetwork): boolean {
+  return one.network !== undefined && other.network !== undefined && one.network !== other.network;
+}
+
+/** The objection to a machine of another network. */
+export function apartFrom(theirs: InNetwork, own: InNetwork): NetworkError | undefined {
+  if (!areApart(theirs, own)) return undefined;
+  const why = `${theirs.name} is in another network than ${own.name}, founded separately with ` +
+    "the same passphrase: start the machines of one of the two with --new, and --join the other";
   return new NetworkError("other_network", why);
+}
+
+/** Whether `one` gives up its network for that of `other`: it is alone there, and the two have been together before. Of two such the network with the shorter past goes. */
+export function givesWay(one: Introduction, other: Introduction): boolean {
+  if (!areApart(one, other) || !one.yields || one.terms !== other.terms) return false;
+  if (!one.knows.includes(other.name) && !other.knows.includes(one.name)) return false;
+  if (!other.yields) return true;
+  return one.had === other.had ? `${one.network}` < `${other.network}` : one.had < other.had;
+}
+
+/** Of two machines with one key that both run: whether the one that comes now is the original. */
+export function isOriginal(comes: Introduction, there: Introduction): boolean {
+  return comes.settled && `${comes.life}` < `${there.life}`;
+}
+
+/** Whether the link `next` replaces `known`, to the same machine: a direct one stays, and of two that were made at once both keep the same. */
+export function replaces(next: Link, known: Link): boolean {
+  const isDirect = ({ through }: Link): boolean => through === undefined;
+  if (isDirect(next) !== isDirect(known)) return isDirect(next);
+  const dialer = ({ dialed, self, other }: Link): string => dialed ? self : other;
+  return dialer(next) <= dialer(known);
 }

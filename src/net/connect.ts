@@ -15,8 +15,10 @@ export interface ConnectOptions {
   readonly passphrase: string;
   /** Which actors others may call, and which of their methods; the same on all. */
   readonly share: Shared;
-  /** Where this machine is reached, as `192.0.2.7:4711`; port 0 for any. Default, for who joins: the address that the others see. */
-  readonly listen?: string;
+  /** Where this machine listens, as `192.0.2.7:4711`, or several such; port 0 for any. Default: the addresses from which it calls others. */
+  readonly listen?: string | readonly string[];
+  /** Where others reach it besides, as a port that is forwarded here. */
+  readonly announce?: string | readonly string[];
   /** Where one or more of the others are; nothing for the first machine. */
   readonly join?: readonly string[];
 }
@@ -47,11 +49,11 @@ export interface Connected extends AsyncDisposable {
  */
 export async function connectMachines(
   system: ActorSystem,
-  { machine, passphrase, share, listen, join = [] }: ConnectOptions,
+  { machine, passphrase, share, listen, announce, join }: ConnectOptions,
 ): Promise<Connected> {
   // Those who run one machine load none of it.
   const { networkArgs } = await import("./network_args.ts");
-  const args = networkArgs({ machine, passphrase, listen, join, terms: "shared actors" });
+  const args = networkArgs({ machine, passphrase, listen, announce, join, terms: "shared actors" });
   const definition = fromModule<typeof gateway>(
     moduleUrl("../../workers/gateway.ts", import.meta.url),
   );

@@ -37,9 +37,11 @@ export interface Listener {
 /** Messages with one other machine, from the greeting to the end. */
 export class Conversation {
   readonly link: Link;
+  /** Of the passphrase that both ends have shown. */
+  proved: Prove | undefined;
   readonly #clock: Clock;
   readonly #packing: Packing;
-  readonly #prove: Prove;
+  readonly #proves: readonly Prove[];
   readonly #listener: Listener;
   readonly #readers: Readonly<Record<Lane, FrameReader>>;
   #greeting: Uint8Array = NO_BYTES;
@@ -48,12 +50,21 @@ export class Conversation {
   #timer: Disposable;
   #heardAt: number;
   #saidAt: number;
+  /** Those who wait for a sign of life. */
+  readonly #probes = new Set<(alive: boolean) => void>();
 
-  constructor(link: Link, clock: Clock, packing: Packing, prove: Prove, listener: Listener) {
+  /** @param proves one for each passphrase that holds; who has dialed shows one, and has no other */
+  constructor(
+    link: Link,
+    clock: Clock,
+    packing: Packing,
+    proves: readonly Prove[],
+    listener: Listener,
+  ) {
     this.link = link;
     this.#clock = clock;
     this.#packing = packing;
-    this.#prove = prove;
+    this.#proves = proves;
     this.#listener = listener;
     const take = (head: Uint8Array, bytes: number): Taken => this.#take(head, bytes);
     this.#readers = { messages: new FrameReader(take), chunks: new FrameReader(take) };
@@ -64,12 +75,27 @@ export class Conversation {
     );
     link.receive((lane, bytes) => this.#receive(lane, bytes));
     void link.closed.then(() => this.#closed());
-    if (link.dialed) link.send("messages", [greeting(this.#proofOf("dialer"))]);
+    if (link.dialed) link.send("messages", [greeting(this.#proofs("dialer")[0]!)]);
   }
 
-  #proofOf(role: "dialer" | "listener"): Uint8Array {
+  #proofs(role: "dialer" | "listener"): Uint8Array[] {
     const { self, other, dialed } = this.link;
-    return this.#prove(claimOf(role, dialed ? self : other, dialed ? other : self));
+    const claim = claimOf(role, dialed ? self : other, dialed ? other : self);
+    return this.#proves.map((prove) => prove(claim));
+  }
+
+  /** Whether the other end still runs: it says so within `ms` milliseconds. */
+  answers(ms: number): Promise<boolean> {
+    return new Promise((resolve) => {
+      const told = (alive: boolean): void => {
+        timer[Symbol.dispose]();
+        this.#probes.delete(told);
+        resolve(alive);
+      };
+      const timer = this.#clock.setTimeout(() => told(false), this.#over ? 0 : ms);
+      this.#probes.add(told);
+      this.send({ k: "ping" });
+    });
   }
 
   /** Sends `message`, and `body` as it is. Nothing happens once it is over. @throws if `message` does not cross, or is too large */
@@ -103,6 +129,7 @@ export class Conversation {
     this.#timer[Symbol.dispose]();
     this.link.close();
     this.#listener.ended(why);
+    for (const told of this.#probes) told(false);
   }
 
   #closed(): void {
@@ -136,13 +163,15 @@ export class Conversation {
     all.set(bytes.subarray(0, missing), this.#greeting.length);
     this.#greeting = all;
     if (all.length < GREETING_BYTES) return NO_BYTES;
+    let which: number;
     try {
-      checkGreeting(all, this.#proofOf(link.dialed ? "listener" : "dialer"), link.address);
+      which = checkGreeting(all, this.#proofs(link.dialed ? "listener" : "dialer"), link.address);
     } catch (error) {
       if (!link.dialed) link.send("messages", [refusal()]);
       throw error;
     }
-    if (!link.dialed) link.send("messages", [greeting(this.#proofOf("listener"))]);
+    if (!link.dialed) link.send("messages", [greeting(this.#proofs("listener")[which]!)]);
+    this.proved = this.#proves[which];
     this.#begun = true;
     this.#timer[Symbol.dispose]();
     this.#stayAlive();
@@ -164,6 +193,13 @@ export class Conversation {
   #take(head: Uint8Array, bytes: number): Taken {
     const message = this.#packing.unpack(head);
     const body = bytes === 0 ? NO_BYTES : this.#listener.place(message, bytes);
-    return { body, done: () => this.#listener.hear(message) };
+    return { body, done: () => this.#hear(message) };
+  }
+
+  #hear(message: Message): void {
+    if (this.#over || message.k === "alive") return;
+    if (message.k === "ping") return this.send({ k: "pong" });
+    if (message.k !== "pong") return this.#listener.hear(message);
+    for (const told of this.#probes) told(true);
   }
 }

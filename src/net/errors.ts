@@ -8,6 +8,7 @@ export type NetworkProblem =
   | "version"
   | "passphrase"
   | "name_taken"
+  | "copy"
   | "refused"
   | "other_network"
   | "terms"
@@ -23,6 +24,14 @@ export class NetworkError extends Refusal {
     super(message, options);
     this.problem = problem;
   }
+}
+
+/** Problems that may pass by themselves. */
+const PASSING: readonly NetworkProblem[] = ["address", "unreachable", "silent"];
+
+/** Whether `error` says that a machine was reached, and that the two do not get together until somebody changes something. */
+export function isRefusal(error: unknown): error is NetworkError {
+  return error instanceof NetworkError && !PASSING.includes(error.problem);
 }
 
 /** An actor on another machine answered with an error that is no refusal: the asker gets it, and the actor's stand-in lives on. */

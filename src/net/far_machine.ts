@@ -92,6 +92,7 @@ export class FarMachine {
       own,
       conversation,
       async (from) => from === undefined ? undefined : await this.#named.get(from)?.up,
+      (method, error) => ctx.emit("machine.dropped", { machine: name, method, error }),
     );
   }
 
@@ -163,10 +164,10 @@ export class FarMachine {
     return ended;
   }
 
-  /** The connection is lost, and all actors of that machine with it. */
-  async lost(): Promise<void> {
+  /** The connection is lost, and all actors of that machine with it. @param left whether they are known to end, and are not merely out of reach */
+  async lost(left: boolean): Promise<void> {
     this.calls.lost();
-    for (const id of [...this.#stands.keys()]) void this.gone(id, LOST);
+    for (const id of [...this.#stands.keys()]) void this.gone(id, left ? undefined : LOST);
     await Promise.all(this.#ending.values());
   }
 

@@ -1,145 +1,240 @@
 import type { ActorContext } from "../actor/mod.ts";
+import { toError } from "../actor/mod.ts";
 import { sleep } from "../actor/sleep.ts";
 import type { Engine, Link } from "./engine.ts";
-import { NetworkError } from "./errors.ts";
+import { isRefusal, NetworkError } from "./errors.ts";
+import type { Card, Roster } from "./roster.ts";
+import type { Search } from "./starting.ts";
 
 /** Milliseconds between two tries to reach a machine: twice as long after each that fails. */
 const RETRY = { min: 100, max: 5_000 };
-/** Milliseconds after which a machine that others have told of, and that is not reached, is looked for but seldom, and between two tries then. */
+/** Milliseconds by which the first address that a person names is ahead of the others. */
+const HEAD_START = 250;
+/** Milliseconds for which a newcomer that others tell of is left to call by itself. */
+const NEWCOMER = 1_000;
+/** Milliseconds after which a machine that nobody reaches is looked for but seldom, and between two tries then. */
 const LOST = { after: 3_600_000, retry: 300_000 };
-/** Milliseconds in which a machine of the local network is found. */
-const LOOK_AROUND = 15_000;
-
-/** Where to look. */
-interface Places {
-  /** Where machines of the network are, as `host:port`. */
-  readonly join: readonly string[];
-  /** The network's name on the local network. */
-  readonly net?: string;
-}
+/** Milliseconds that a direct connection is given before one is made by way of a third machine; the one with the later name waits twice as long. */
+const DETOUR = 3_000;
+/** Addresses from the local network that are tried at a time: anybody there may name any number. */
+const MOST_AROUND = 32;
 
 /** The machines that were met. */
-interface Meetings {
-  /** Whether one was met that is in the network, or this one founded it. */
-  knowsNetwork(): boolean;
-  /** Settles when both machines know each other. @throws NetworkError */
-  meet(link: Link): Promise<void>;
-  /** The connection to the machine that is at `address`, or has `key`. */
-  linkTo(address: string, key: string | undefined): Link | undefined;
-  /** Whether there is to be no connection to the machine that has `key`. */
-  refuses(key: string): boolean;
+export interface Meetings {
+  /** Meets who is at the other end of what `connect` makes; settles when both know each other. @throws NetworkError */
+  call(connect: () => Promise<Link>): Promise<void>;
+  /** The connection to the machine that has `key`. */
+  linkTo(key: string | undefined): Link | undefined;
+  /** The direct connections to the machines that have one to the machine `name`. */
+  between(name: string): readonly Link[];
 }
 
-/** Finds the other machines of a network, and connects with them again when a connection is lost. */
+/** An address that a person has named, or a machine of the roster. */
+interface Sought {
+  /** Undefined when it is sought no longer. */
+  where(): { readonly key: string | undefined; readonly addresses: readonly string[] } | undefined;
+  /** Whether it is tried often however long it is away. */
+  isExpected(): boolean;
+  /** Milliseconds until the next try. */
+  wait: number;
+  /** Since when it is missed. */
+  since: number;
+  /** Ends that wait. */
+  readonly sleepers: Set<() => void>;
+  why?: NetworkError | undefined;
+}
+
+/** Finds the other machines of a network, and connects with them again when a connection is lost: directly, or else by way of a third. */
 export class Finder {
   readonly #ctx: ActorContext;
-  readonly #places: Places;
+  readonly #self: string;
+  readonly #engine: Engine;
+  readonly #roster: Roster;
   readonly #meetings: Meetings;
-  /** Addresses that are tried whenever nobody there is connected. */
-  readonly #wanted = new Set<string>();
-  /** Whose key was shown at an address: one by name, or of a machine with several, is not among those that a machine says it has. */
-  readonly #keys = new Map<string, string>();
-  #engine: Engine | undefined;
+  readonly #tried: () => void;
+  readonly #named: Sought[] = [];
+  /** By name. */
+  readonly #known = new Map<string, Sought>();
+  readonly #detours = new Set<string>();
+  /** Addresses from the local network that are being tried, or just were. */
+  readonly #around = new Set<string>();
+  #refusedAround: NetworkError | undefined;
+  readonly #over = new AbortController();
 
-  constructor(ctx: ActorContext, places: Places, meetings: Meetings) {
+  /** @param tried is told of each try that has ended */
+  constructor(
+    ctx: ActorContext,
+    self: string,
+    { engine, roster }: { readonly engine: Engine; readonly roster: Roster },
+    meetings: Meetings,
+    tried: () => void,
+  ) {
     this.#ctx = ctx;
-    this.#places = places;
-    this.#meetings = meetings;
-  }
-
-  /** Settles when a machine of the network was met, unless this one knows it. @throws NetworkError */
-  async start(engine: Engine): Promise<void> {
+    this.#self = self;
     this.#engine = engine;
-    const { join, net } = this.#places;
-    if (net !== undefined) engine.found?.((address) => void this.reach(address));
-    // A machine that was in the network before need not wait for it.
-    if (!this.#meetings.knowsNetwork()) {
-      await (join.length > 0 ? this.#join(engine, join) : this.#beFound());
+    this.#roster = roster;
+    this.#meetings = meetings;
+    this.#tried = tried;
+  }
+
+  /** Looks for those at `join` and those of the roster, from now on. */
+  start(join: readonly string[]): void {
+    for (const address of new Set(join)) {
+      if (this.#engine.addresses.includes(address)) continue;
+      // One by name, or of a machine with several, is not among those that a machine says it has.
+      let shown: string | undefined;
+      const where = () => ({ key: shown ?? this.#keyAt(address), addresses: [address] });
+      // Where a person has said that one is, one will be again.
+      const sought = this.#sought(where, () => true, this.#named.length === 0 ? 0 : HEAD_START);
+      this.#named.push(sought);
+      void this.#seek(sought, (key) => shown = key);
     }
-    for (const address of join) void this.reach(address);
+    for (const { name } of this.#roster.others) this.#begin(name, 0);
   }
 
-  /** Settles when a machine of the local network was met. @throws NetworkError if there is none */
-  async #beFound(): Promise<void> {
-    const { clock, signal } = this.#ctx;
-    for (let looked = 0; looked < LOOK_AROUND && !signal.aborted; looked += RETRY.min) {
-      // A machine that is still looking for the network itself does not count.
-      if (this.#meetings.knowsNetwork()) return;
-      await sleep(clock, RETRY.min, signal);
-    }
-    throw new NetworkError(
-      "unreachable",
-      `No machine of "${this.#places.net}" was found on the local network: one founds it with ` +
-        "--net and --listen; where there is no multicast, --join takes its address",
-    );
+  stop(): void {
+    this.#over.abort();
   }
 
-  /** Meets the first that answers. @throws NetworkError of one that was reached, or else of the last */
-  async #join(engine: Engine, addresses: readonly string[]): Promise<void> {
-    let reason: unknown;
-    for (const address of addresses) {
-      try {
-        await this.#dial(engine, address);
-        if (this.#meetings.knowsNetwork()) return;
-        throw new NetworkError("unreachable", `${address} is still looking for the network itself`);
-      } catch (error) {
-        if (await this.#isMet(address)) return;
-        if (reason === undefined || isUnreachable(reason)) reason = error;
-      }
-    }
-    throw reason;
+  /** What has come of the tries. */
+  get results(): Pick<Search, "named" | "remembered" | "around"> {
+    const whys = (all: Iterable<Sought>) => [...all].map(({ why }) => why);
+    const remembered = whys(this.#known.values());
+    return { named: whys(this.#named), remembered, around: this.#refusedAround };
   }
 
-  /** Whether the machine at `address`, which may have been the first to make a connection, lets this one in by that. */
-  async #isMet(address: string): Promise<boolean> {
-    const { clock, signal } = this.#ctx;
-    while (!signal.aborted && this.#linkAt(address) !== undefined) {
-      if (this.#meetings.knowsNetwork()) return true;
-      await sleep(clock, RETRY.min, signal);
-    }
-    return false;
+  /** Why the machine `name` was not reached, the last time. */
+  whyNot(name: string): NetworkError | undefined {
+    return this.#known.get(name)?.why;
   }
 
-  /** Meets who is at `address`. @throws NetworkError */
-  async #dial(engine: Engine, address: string): Promise<void> {
-    const link = await engine.connect(address, this.#ctx.signal);
-    this.#keys.set(address, link.other);
-    await this.#meetings.meet(link);
+  /** The roster has new `cards`. @param comes whether this machine is the newcomer */
+  heardOf(cards: readonly Card[], comes: boolean): void {
+    for (const { name } of cards) this.#begin(name, comes ? RETRY.min : NEWCOMER);
   }
 
-  #linkAt(address: string): Link | undefined {
-    return this.#meetings.linkTo(address, this.#keys.get(address));
+  /** Somebody on the local network says that a machine is at `address`. */
+  async found(address: string): Promise<void> {
+    const isThere = this.#direct(this.#keyAt(address)) !== undefined;
+    if (isThere || this.#engine.addresses.includes(address)) return;
+    if (this.#around.has(address) || this.#around.size >= MOST_AROUND) return;
+    this.#around.add(address);
+    const why = await this.#dial(address, () => {});
+    if (isRefusal(why)) this.#refusedAround = why;
+    this.#tried();
+    await sleep(this.#ctx.clock, isRefusal(why) ? RETRY.max : NEWCOMER, this.#over.signal);
+    this.#around.delete(address);
   }
 
-  /** Keeps up a connection to the machine at `address`, as long as the gateway lives. */
-  async reach(address: string): Promise<void> {
-    const engine = this.#engine;
-    if (engine === undefined || engine.addresses.includes(address)) return;
-    if (this.#wanted.has(address)) return;
-    this.#wanted.add(address);
-    const { clock, random, signal } = this.#ctx;
-    let wait = RETRY.min;
-    let since = clock.now();
-    // Where a person has said that one is, one will be again.
-    const patience = this.#places.join.includes(address) ? Infinity : LOST.after;
+  /** Connects with the machine `name` by way of one that sees it, as long as there is such a one and no connection. */
+  async detour(name: string): Promise<void> {
+    if (this.#detours.has(name) || this.#ways(name).length === 0) return;
+    this.#detours.add(name);
+    const { clock, random } = this.#ctx;
+    const { signal } = this.#over;
     while (!signal.aborted) {
-      const link = this.#linkAt(address);
+      await sleep(clock, this.#self < name ? DETOUR : 2 * DETOUR, signal);
+      const ways = this.#ways(name);
+      if (ways.length === 0) break;
+      const [between, { key }] = [ways[random.below(ways.length)]!, this.#roster.card(name)!];
+      await this.#call(() => this.#engine.connectThrough(between, key, signal));
+    }
+    this.#detours.delete(name);
+  }
+
+  /** Nothing where no detour is needed. */
+  #ways(name: string): readonly Link[] {
+    const card = this.#other(name);
+    if (card === undefined || this.#meetings.linkTo(card.key) !== undefined) return [];
+    return this.#meetings.between(name);
+  }
+
+  #other(name: string): Card | undefined {
+    const card = name === this.#self ? undefined : this.#roster.card(name);
+    return card === undefined || this.#roster.refuses(card) ? undefined : card;
+  }
+
+  #keyAt(address: string): string | undefined {
+    return this.#roster.others.find(({ addresses }) => addresses.includes(address))?.key;
+  }
+
+  #direct(key: string | undefined): Link | undefined {
+    const link = this.#meetings.linkTo(key);
+    return link?.through === undefined ? link : undefined;
+  }
+
+  #sought(where: Sought["where"], isExpected: Sought["isExpected"], wait: number): Sought {
+    return { where, isExpected, wait, since: this.#ctx.clock.now(), sleepers: new Set() };
+  }
+
+  /** Looks for the machine `name`, first in `wait` milliseconds. */
+  #begin(name: string, wait: number): void {
+    const known = this.#known.get(name);
+    if (known !== undefined) {
+      [known.wait, known.since] = [wait, this.#ctx.clock.now()];
+      for (const wake of known.sleepers) wake();
+    } else if (this.#other(name) !== undefined) {
+      const isSeen = (): boolean => this.#meetings.between(name).length > 0;
+      const sought = this.#sought(() => this.#other(name), isSeen, wait);
+      this.#known.set(name, sought);
+      void this.#seek(sought, () => {}).then(() => this.#known.delete(name));
+    }
+    void this.detour(name);
+  }
+
+  /** Keeps up a direct connection. @param shown is told the key of who answers */
+  async #seek(sought: Sought, shown: (key: string) => void): Promise<void> {
+    const { clock, random } = this.#ctx;
+    const { signal } = this.#over;
+    for (let where = sought.where(); where && !signal.aborted; where = sought.where()) {
+      const link = this.#direct(where.key);
       if (link !== undefined) {
         await link.closed;
-        [wait, since] = [RETRY.min, clock.now()];
+        [sought.wait, sought.since] = [RETRY.min, clock.now()];
         continue;
       }
-      await sleep(clock, wait * (0.5 + random.next()), signal);
-      wait = clock.now() < since + patience ? Math.min(2 * wait, RETRY.max) : LOST.retry;
-      // It may have been the first to find this one.
-      if (signal.aborted || this.#linkAt(address) !== undefined) continue;
-      const key = this.#keys.get(address);
-      if (key !== undefined && this.#meetings.refuses(key)) continue;
-      await this.#dial(engine, address).catch(() => {});
+      const due = clock.now() + sought.wait * (0.5 + random.next());
+      if (sought.wait > 0) await sleep(clock, due - clock.now(), signal, sought.sleepers);
+      // It has a new card, or was the first to find this one.
+      if (clock.now() < due - 1 || this.#direct(sought.where()?.key) !== undefined) continue;
+      const often = sought.isExpected() || clock.now() < sought.since + LOST.after;
+      sought.wait = often ? Math.min(Math.max(2 * sought.wait, RETRY.min), RETRY.max) : LOST.retry;
+      await this.#try(sought, shown);
+    }
+  }
+
+  async #try(sought: Sought, shown: (key: string) => void): Promise<void> {
+    const { key, addresses = [] } = sought.where() ?? {};
+    const whys = await Promise.all(addresses.map(async (address) => {
+      let other: string | undefined;
+      const why = await this.#dial(address, (key) => shown(other = key));
+      // What a stranger says who has that address by now is not the machine's answer.
+      const isStranger = other !== undefined && other !== key && !this.#named.includes(sought);
+      return isStranger ? unreached(`another machine is at ${address}`) : why;
+    }));
+    sought.why = whys.find(isRefusal) ??
+      (whys.includes(undefined) ? undefined : whys[0] ?? unreached("it listens nowhere"));
+    this.#tried();
+  }
+
+  /** Gives why nobody was met at `address`. */
+  #dial(address: string, shown: (key: string) => void): Promise<NetworkError | undefined> {
+    return this.#call(async () => {
+      const link = await this.#engine.connect(address, this.#over.signal);
+      shown(link.other);
+      return link;
+    });
+  }
+
+  async #call(connect: () => Promise<Link>): Promise<NetworkError | undefined> {
+    try {
+      if (!this.#over.signal.aborted) await this.#meetings.call(connect);
+    } catch (error) {
+      return error instanceof NetworkError ? error : unreached(toError(error).message);
     }
   }
 }
 
-function isUnreachable(error: unknown): boolean {
-  return error instanceof NetworkError && error.problem === "unreachable";
+function unreached(why: string): NetworkError {
+  return new NetworkError("unreachable", why);
 }

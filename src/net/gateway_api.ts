@@ -1,13 +1,24 @@
 import type { LinkRule } from "../runtime/mod.ts";
-import type { ConnectedMachine, Place, RefusedMachine } from "./place.ts";
+import type { AbsentMachine, ConnectedMachine, Place, RefusedMachine } from "./place.ts";
+import type { Known } from "./roster.ts";
 import type { Shared } from "./shared.ts";
 
 /** The arguments of a gateway. */
 export interface GatewayArgs {
   /** The machine's name: small letters, digits and dashes. */
   readonly machine: string;
-  /** Drawn when the network was founded; absent for who joins one. */
-  readonly network?: string;
+  /** The network that the machine is in, whether anybody answers or not; absent for who has yet to find one. */
+  readonly network?: string | undefined;
+  /** The network that it founds where it has none, and nobody answers. */
+  readonly founds?: string | undefined;
+  /** Whether it waits for others where it founds none, instead of failing. */
+  readonly waits?: boolean;
+  /** Whether it keeps a network in which it is alone, when it meets machines that it has been with. */
+  readonly stays?: boolean;
+  /** Whether an earlier gateway of this run was open: nobody is waited for then. */
+  readonly settled?: boolean;
+  /** The machines that it knows from before. */
+  readonly known?: Known | undefined;
   /** The settings that all machines of a network must have in common, in words: how elections are timed. */
   readonly terms: string;
   /** Milliseconds that an answer from another machine may take; nobody looks unless told. */
@@ -16,18 +27,22 @@ export interface GatewayArgs {
   readonly share?: Shared;
   /** Derived from the passphrase; it never leaves the machine. */
   readonly secret: Uint8Array;
-  /** `host:port`, 0 for any port; nothing listens without. */
-  readonly listen?: string;
+  /** That of the passphrase before, which holds as well `until` so many milliseconds since 1970. */
+  readonly old?: { readonly secret: Uint8Array; readonly until: number };
+  /** `host:port`, 0 for any port; without, it listens at the addresses from which it calls others. */
+  readonly listen?: readonly string[];
+  /** Where others reach it besides, as `host:port`. */
+  readonly announce?: readonly string[];
   /** The network's name, by which machines on one local network find each other. */
   readonly net?: string;
   /** Where machines of the network are, as `host:port`; one that answers is enough. */
   readonly join: readonly string[];
   /** Its private key (Ed25519, 32 bytes), by which the others know it; a new one at each start unless told. */
   readonly key?: Uint8Array;
-  /** Another text at each start of the machine, by which the others know that an earlier connection is dead. */
+  /** Another text at each start of the machine, by which the others tell it from an earlier one, and from a copy. */
   readonly life?: string;
   /** The port where any would do, if it is free: where the others knew the machine. */
-  readonly port?: number;
+  readonly port?: number | undefined;
   /** Machines that may not join, whatever they know. */
   readonly refused?: readonly RefusedMachine[];
 }
@@ -41,7 +56,8 @@ export type GatewayProtocol = {
    */
   opened(): Promise<Place>;
   machines(): readonly ConnectedMachine[];
-  /** Lets those machines join no more, and all others; ends the connections with them. */
+  absent(): readonly AbsentMachine[];
+  /** Lets those machines join no more, here and at all others, and all the rest; ends the connections with them. */
   refuse(machines: readonly RefusedMachine[]): void;
   /** Ends all connections: nobody needs to wait for this machine's actors any more. */
   leave(): Promise<void>;

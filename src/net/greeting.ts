@@ -1,7 +1,7 @@
 import { NetworkError } from "./errors.ts";
 
 /** Counts up with every change that machines of two versions would not understand each other with. */
-export const PROTOCOL = 5;
+export const PROTOCOL = 6;
 
 const MAGIC = new TextEncoder().encode("troupe");
 const PROOF_BYTES = 32;
@@ -34,10 +34,15 @@ export function claimOf(role: "dialer" | "listener", dialer: string, listener: s
 /**
  * Checks the other end's greeting.
  *
- * @param expected the proof of one who knows the passphrase
+ * @param expected the proof of one who knows the passphrase, for each that holds
+ * @returns which of them it shows
  * @throws NetworkError
  */
-export function checkGreeting(bytes: Uint8Array, expected: Uint8Array, address: string): void {
+export function checkGreeting(
+  bytes: Uint8Array,
+  expected: readonly Uint8Array[],
+  address: string,
+): number {
   if (!MAGIC.every((byte, i) => bytes[i] === byte)) {
     throw new NetworkError("protocol", `What answers at ${address} is not troupe`);
   }
@@ -49,11 +54,12 @@ export function checkGreeting(bytes: Uint8Array, expected: Uint8Array, address: 
       `The troupe at ${address} speaks protocol ${version}, this one ${PROTOCOL}: update troupe ${older}`,
     );
   }
-  let wrong = 0;
+  const shown = bytes.subarray(MAGIC.length + 2);
   // All of it, however early it differs: the time that it takes must not tell where.
-  for (let i = 0; i < PROOF_BYTES; i++) {
-    wrong |= (bytes[MAGIC.length + 2 + i] as number) ^ (expected[i] as number);
-  }
-  if (wrong === 0) return;
+  const which = expected.map((proof) =>
+    proof.reduce((wrong, byte, i) => wrong | byte ^ shown[i]!, 0)
+  )
+    .indexOf(0);
+  if (which >= 0) return which;
   throw new NetworkError("passphrase", `The passphrase is not that of the network at ${address}`);
 }

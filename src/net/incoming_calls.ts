@@ -10,6 +10,23 @@ import type { OwnActors } from "./own_actors.ts";
 /** Questions of one machine that may be open here at a time. */
 const MAX_OPEN = 100_000;
 
+/** Bytes of buffers that wait to be lent again. */
+const MOST_KEPT = 2 ** 24;
+
+/** Buffers that have been sent serve again: to make one and collect it costs as much as to encrypt it. Only what is filled anew ever leaves. */
+const buffers = {
+  free: [] as ArrayBuffer[],
+  take(bytes: number): ArrayBuffer {
+    const at = this.free.findLastIndex(({ byteLength }) => byteLength === bytes);
+    return at < 0 ? new ArrayBuffer(bytes) : this.free.splice(at, 1)[0]!;
+  },
+  give(buffer: ArrayBuffer): void {
+    let kept = this.free.reduce((sum, { byteLength }) => sum + byteLength, buffer.byteLength);
+    this.free.push(buffer);
+    while (kept > MOST_KEPT || this.free.length > 64) kept -= this.free.shift()!.byteLength;
+  },
+};
+
 /** The actors of this machine, as those of another see them. */
 export type Callable = Pick<OwnActors, "get" | "nameOf" | "ways">;
 
@@ -34,15 +51,21 @@ export class IncomingCalls {
   readonly #spare: AbortController[] = [];
   /** Actors of this machine that were asked for room, and have none yet. */
   readonly #crowded = new Set<string>();
+  readonly #dropped: (method: string, error: Error) => void;
 
-  /** @param asker gives who stands here for the actor of that name, if anybody does */
+  /**
+   * @param asker gives who stands here for the actor of that name, if anybody does
+   * @param dropped is told of a tell that is refused, which has nobody to answer to
+   */
   constructor(
     machine: string,
     offer: Offer,
     own: Callable,
     conversation: Conversation,
     asker: (name: string | undefined) => Promise<Asker | undefined>,
+    dropped: (method: string, error: Error) => void,
   ) {
+    this.#dropped = dropped;
     this.#machine = machine;
     this.#offer = offer;
     this.#own = own;
@@ -72,21 +95,32 @@ export class IncomingCalls {
     ref.ready().then(answer, () => this.#crowded.delete(id));
   }
 
-  /** Has an actor of this machine do what one of that machine wants. @throws NetworkError for what it may not */
+  /** Has an actor of this machine do what one of that machine wants. What it may not ends that call alone. */
   called(call: Call): void {
+    try {
+      this.#begin(call);
+    } catch (error) {
+      if (!(error instanceof FarError)) throw error;
+      if (call.k === "ask") this.#conversation.send({ k: "failed", n: call.n, error });
+      else this.#dropped(call.method, error);
+    }
+  }
+
+  /** @throws FarError */
+  #begin(call: Call): void {
     const rule = methodOf(this.#offer, call.method);
     const args = rule.args.safeParse(call.args);
     if (!args.success) {
       const [issue] = args.error.issues;
       const where = `${call.method}(${issue?.path.join(".") ?? ""})`;
-      throw new NetworkError("protocol", `A call makes no sense: ${where}: ${issue?.message}`);
+      throw new FarError("bad_call", `A call makes no sense: ${where}: ${issue?.message}`);
     }
     for (const speaker of [call.from, rule.speaker?.(args.data)]) {
       if (speaker === undefined || this.#offer.owns(this.#machine, speaker)) continue;
-      throw new NetworkError("protocol", `The machine ${this.#machine} spoke for ${speaker}`);
+      throw new FarError("bad_call", `The machine ${this.#machine} spoke for ${speaker}`);
     }
     if (rule.told !== "either" && (call.k === "tell") !== (rule.told === true)) {
-      throw new NetworkError("protocol", `${call.method} came as a ${call.k}`);
+      throw new FarError("bad_call", `${call.method} came as a ${call.k}`);
     }
     if (call.k === "tell") {
       const ref = this.#own.get(call.to)?.as<Protocol>();
@@ -94,7 +128,7 @@ export class IncomingCalls {
       return;
     }
     if (this.#serving.size >= MAX_OPEN) {
-      throw new NetworkError("protocol", `${this.#machine} has ${MAX_OPEN} open questions`);
+      throw new FarError("too_many", `${this.#machine} has ${MAX_OPEN} open questions`);
     }
     const ended = this.#spare.pop() ?? new AbortController();
     this.#serving.set(call.n, ended);
@@ -126,7 +160,7 @@ export class IncomingCalls {
       // It has ended, and the asker has not heard of that.
       if (target === undefined) return this.#conversation.send({ k: "gone", id: to });
       if (asker !== undefined) args[asker] = by?.ref;
-      const buffer = lent === undefined ? undefined : new ArrayBuffer(args[lent] as number);
+      const buffer = lent === undefined ? undefined : buffers.take(args[lent] as number);
       if (lent !== undefined) args[lent] = buffer;
       const { ask } = target.with({
         timeout: Infinity,
@@ -140,14 +174,21 @@ export class IncomingCalls {
       if (signal.aborted) return;
       if (filled === undefined) return reply({ k: "answer", n, value });
       const { buffer: back, ...rest } = value as { readonly buffer: ArrayBuffer };
-      reply({ k: "answer", n, value: rest }, new Uint8Array(back, 0, filled(value)));
+      const body = new Uint8Array(back, 0, filled(value));
+      // A fault of a link may send it twice.
+      if (this.#own.ways.clear) this.#conversation.link.whenSent?.(body, () => buffers.give(back));
+      reply({ k: "answer", n, value: rest }, body);
     } catch (error) {
       // That it has ended is told to all who wait for it.
       if (signal.aborted || error instanceof NoProcError) return;
       const told = error instanceof ActorError
         ? new FarError(error.code, error.message)
         : toError(error);
-      reply({ k: "failed", n, error: told });
+      try {
+        reply({ k: "failed", n, error: told });
+      } catch (why) {
+        reply({ k: "failed", n, error: toError(why) });
+      }
     }
   }
 

@@ -1,38 +1,33 @@
-import type {
-  Connection,
-  ConnectionEncrypter,
-  MessageStream,
-  PeerDiscovery,
-  PrivateKey,
-  Stream,
-} from "@libp2p/interface";
-import type { MulticastDNSComponents } from "@libp2p/mdns";
+import type { Connection, PrivateKey, Stream, Upgrader } from "@libp2p/interface";
+import type { Multiaddr } from "@multiformats/multiaddr";
 import type { Libp2p } from "libp2p";
+import { offAbort, onAbort } from "../actor/lifetime.ts";
 import { RUNTIME } from "../runtime/mod.ts";
 import type { Address } from "./address.ts";
-import {
-  addressText,
-  checkFree,
-  numbered,
-  parseAddress,
-  seenFrom,
-  unreachable,
-} from "./address.ts";
+import { numbered, parseAddress, unreachable } from "./address.ts";
 import type { Engine, Lane, Link } from "./engine.ts";
 import { NetworkError } from "./errors.ts";
-import { concat } from "./frames.ts";
-import { FIRST_GRANT, grantMeasured, grantSeldom } from "./grants.ts";
+import { FIRST_GRANT } from "./grants.ts";
+import { Libp2pLink } from "./libp2p_link.ts";
+import type { Listening } from "./listeners.ts";
+import { Listeners } from "./listeners.ts";
+import type { Multicast } from "./local_network.ts";
+import { LocalNetwork } from "./local_network.ts";
+import { Passages } from "./passages.ts";
+import { tlsEncrypter } from "./tls.ts";
 
 /** Optional packages, with the versions that were tried. */
 const PACKAGES = {
   libp2p: 3,
   "@libp2p/crypto": 5,
+  "@libp2p/peer-id": 6,
   "@libp2p/tcp": 11,
-  "@libp2p/mdns": 12,
+  "@libp2p/utils": 7,
   "@chainsafe/libp2p-noise": 17,
   "@chainsafe/libp2p-yamux": 8,
   "@multiformats/multiaddr": 13,
   cborg: 6,
+  "multicast-dns": 7,
 } as const;
 
 /** The streams of a connection; their names do not change with the protocol, so that another version can say which one it is. */
@@ -40,16 +35,12 @@ const STREAMS: Readonly<Record<Lane, string>> = {
   messages: "/troupe/messages",
   chunks: "/troupe/chunks",
 };
-/** Milliseconds between two looks around on the local network. */
-const LOOK_EVERY = 2_000;
 /** Milliseconds to make a connection. */
 const PATIENCE = 20_000;
-/** Bytes of small messages that may be under way. */
-const MESSAGES = { bytes: 2 ** 23 };
-/** Bytes from which on a part is sent by itself: smaller ones are sent as one, since each costs the engine the same. */
-const LARGE = 2 ** 14;
-/** Connections that others may have here. */
+/** Connections that others may have here, and as many that are being made. */
 const MANY = 1_000;
+/** Connections that one host may begin in a second: too few to take all room before the first have run out of time. */
+const EACH_SECOND = 40;
 
 /**
  * Loads an optional package, or a `part` of it.
@@ -71,6 +62,16 @@ export async function optional<M>(name: keyof typeof PACKAGES, part: string = ""
   }
 }
 
+/** Node 20 has no `Promise.withResolvers`, which these packages use. */
+export function haveResolvers(): void {
+  const promise = Promise as unknown as { withResolvers?: () => unknown };
+  promise.withResolvers ??= () => {
+    let resolve, reject;
+    const made = new Promise((yes, no) => [resolve, reject] = [yes, no]);
+    return { promise: made, resolve, reject };
+  };
+}
+
 /** The data by which others find and know the machine. */
 interface Recognised {
   /** The network's name in multicast DNS, by which machines on one local network find each other; undefined: they do not. */
@@ -79,18 +80,26 @@ interface Recognised {
   readonly key?: Uint8Array | undefined;
 }
 
+/** The components of js-libp2p that are used directly: its own book of addresses hides public ones, and its queue of dials gives up too soon. */
+interface Components {
+  readonly upgrader: Upgrader;
+  readonly transportManager: {
+    listen(addresses: Multiaddr[]): Promise<void>;
+    getAddrs(): Multiaddr[];
+    dial(address: Multiaddr, options: { readonly signal: AbortSignal }): Promise<Connection>;
+  };
+}
+
 /**
- * Starts js-libp2p over TCP, encrypted by Noise: no relays, no server of anybody.
+ * Starts js-libp2p over TCP, encrypted by TLS: no server of anybody.
  *
- * @param listen where to listen; nowhere if undefined
  * @throws NetworkError
  */
 export async function libp2pEngine(
-  listen: Address | undefined,
+  listening: Listening = {},
   { net, key }: Recognised = {},
 ): Promise<Engine> {
   haveResolvers();
-  if (listen !== undefined) await checkFree(listen);
   const { createLibp2p } = await optional<typeof import("libp2p")>("libp2p");
   const { tcp } = await optional<typeof import("@libp2p/tcp")>("@libp2p/tcp");
   const { noise } = await optional<typeof import("@chainsafe/libp2p-noise")>(
@@ -102,115 +111,87 @@ export async function libp2pEngine(
   const { multiaddr } = await optional<typeof import("@multiformats/multiaddr")>(
     "@multiformats/multiaddr",
   );
-  const surroundings: Surroundings = { seen: () => {} };
-  const finders = net === undefined ? [] : [await lookAround(net, surroundings)];
+  const utils = await optional<typeof import("@libp2p/utils")>("@libp2p/utils");
+  const keys = await optional<typeof import("@libp2p/crypto/keys")>("@libp2p/crypto", "/keys");
+  const ids = await optional<typeof import("@libp2p/peer-id")>("@libp2p/peer-id");
+  const multicast = net === undefined ? undefined : await optional<Multicast>("multicast-dns");
+  const privateKey: PrivateKey = key === undefined
+    ? await keys.generateKeyPair("Ed25519")
+    : await keys.generateKeyPairFromSeed("Ed25519", key);
+  const ownHosts = new Map<string, string>();
+  const tls = tlsEncrypter({
+    utils,
+    seed: privateKey.raw.subarray(0, 32),
+    peerOf: (raw) => ids.peerIdFromPublicKey(keys.publicKeyFromRaw(raw)),
+    called: (other, from) => ownHosts.set(other, from),
+  });
   const node = await createLibp2p({
-    ...(key && { privateKey: await privateKeyOf(key) }),
-    peerDiscovery: finders,
-    addresses: { listen: listen === undefined ? [] : [longForm(listen)] },
+    privateKey,
     transports: [tcp()],
-    connectionEncrypters: [inWholePackets(noise())],
+    // Older versions know Noise alone, and are to hear which side needs an update.
+    connectionEncrypters: [(parts) => tls(noise()(parts)), noise()],
     streamMuxers: [yamux({ streamOptions: { initialStreamWindowSize: FIRST_GRANT } })],
     connectionMonitor: { enabled: false },
     connectionManager: {
-      inboundConnectionThreshold: MANY,
+      inboundUpgradeTimeout: PATIENCE,
+      inboundConnectionThreshold: EACH_SECOND,
       maxIncomingPendingConnections: MANY,
       maxConnections: MANY,
     },
+    // In functions: js-libp2p would start and stop a second time what it finds here.
+    services: { reach: (components: Components) => ({ components: () => components }) },
   });
-  return new Libp2pEngine(node, multiaddr, surroundings);
-}
-
-/** The local network. */
-interface Surroundings {
-  /** Is told where a machine is, each time that it says so. */
-  seen(addresses: readonly { toString(): string }[]): void;
-}
-
-/** Looks for the machines of `net`. The engine itself tells of each key once, and neither where that one is later nor what it heard before anybody listened. */
-async function lookAround(
-  net: string,
-  surroundings: Surroundings,
-): Promise<(components: MulticastDNSComponents) => PeerDiscovery> {
-  const { mdns } = await optional<typeof import("@libp2p/mdns")>("@libp2p/mdns");
-  const make = mdns({ serviceTag: `_troupe-${net}._udp.local`, interval: LOOK_EVERY });
-  return (components) => {
-    const finder = make(components);
-    finder.addEventListener("peer", ({ detail }) => surroundings.seen(detail.multiaddrs));
-    return finder;
-  };
-}
-
-async function privateKeyOf(bytes: Uint8Array): Promise<PrivateKey> {
-  const name = "@libp2p/crypto";
-  const keys = await optional<typeof import("@libp2p/crypto/keys")>(name, "/keys");
-  return await keys.generateKeyPairFromSeed("Ed25519", bytes);
-}
-
-/** The address of this machine at which one of `join` can reach it, at any port. @throws NetworkError of the last one if none answers */
-export async function listeningFor(join: readonly string[]): Promise<Address> {
-  let last: unknown;
-  for (const text of join) {
-    try {
-      return { host: await seenFrom(await numbered(parseAddress(text))), port: 0 };
-    } catch (error) {
-      last = error;
-    }
+  const { upgrader, transportManager: transports } = node.services.reach.components();
+  const listeners = new Listeners(listening, {
+    listen: (address) => transports.listen([multiaddr(longForm(address))]),
+    addresses: () => transports.getAddrs().map((address) => parseAddress(`${address}`)),
+  });
+  try {
+    await listeners.open();
+  } catch (error) {
+    await node.stop();
+    throw error;
   }
-  throw last;
-}
-
-/** Node 20 has no `Promise.withResolvers`, which these packages use. */
-export function haveResolvers(): void {
-  const promise = Promise as unknown as { withResolvers?: () => unknown };
-  promise.withResolvers ??= () => {
-    let resolve, reject;
-    const made = new Promise((yes, no) => [resolve, reject] = [yes, no]);
-    return { promise: made, resolve, reject };
-  };
-}
-
-/** Has each piece of what `encrypt` makes sent by one write. It gives them in two, length and content, which are two packets and wake the other end twice. */
-function inWholePackets<C>(
-  encrypt: (components: C) => ConnectionEncrypter,
-): (components: C) => ConnectionEncrypter {
-  const whole = (connection: MessageStream): MessageStream => {
-    const send = connection.send.bind(connection);
-    return Object.assign(connection, {
-      send: (data: Parameters<typeof send>[0]) => send(data.subarray()),
-    });
-  };
-  return (components) => {
-    const made = encrypt(components);
-    return {
-      protocol: made.protocol,
-      secureInbound: (connection, options) => made.secureInbound(whole(connection), options),
-      secureOutbound: (connection, options) => made.secureOutbound(whole(connection), options),
-    };
-  };
+  return new Libp2pEngine(node, {
+    listeners,
+    passages: new Passages(node, upgrader, { utils, multiaddr }, PATIENCE),
+    around: multicast && new LocalNetwork(multicast, `${net}`, `${node.peerId}`, listeners),
+    async dial(address, signal) {
+      const connection = await transports.dial(multiaddr(longForm(address)), { signal });
+      const other = `${connection.remotePeer}`;
+      const from = ownHosts.get(other);
+      ownHosts.delete(other);
+      if (from !== undefined) await listeners.calledFrom(from);
+      return connection;
+    },
+  });
 }
 
 function longForm({ host, port }: Address): string {
   return `/${host.includes(":") ? "ip6" : "ip4"}/${host}/tcp/${port}`;
 }
 
-type Multiaddr = typeof import("@multiformats/multiaddr")["multiaddr"];
+/** What an engine works with, beside js-libp2p. */
+interface Parts {
+  readonly listeners: Listeners;
+  readonly passages: Passages;
+  readonly around: LocalNetwork | undefined;
+  dial(address: Address, signal: AbortSignal): Promise<Connection>;
+}
 
 class Libp2pEngine implements Engine {
   readonly key: string;
   readonly #node: Libp2p;
-  readonly #multiaddr: Multiaddr;
-  readonly #surroundings: Surroundings;
+  readonly #parts: Parts;
   /** Connections that others made, as long as one of their streams is missing. */
   readonly #halves = new Map<string, Partial<Record<Lane, Stream>>>();
   /** Connections that have both of their streams. */
   readonly #linked = new WeakSet<Connection>();
   #accept: (link: Link) => void = () => {};
 
-  constructor(node: Libp2p, multiaddr: Multiaddr, surroundings: Surroundings) {
+  constructor(node: Libp2p, parts: Parts) {
     this.#node = node;
-    this.#multiaddr = multiaddr;
-    this.#surroundings = surroundings;
+    this.#parts = parts;
     this.key = node.peerId.toString();
     // A machine that connects and then says nothing is not kept.
     node.addEventListener("connection:open", ({ detail: connection }) => {
@@ -222,18 +203,18 @@ class Libp2pEngine implements Engine {
   }
 
   get addresses(): readonly string[] {
-    return reachable(this.#node.getMultiaddrs());
+    return this.#parts.listeners.addresses;
   }
 
-  found(on: (address: string) => void): void {
-    this.#surroundings.seen = (addresses) => {
-      // Anybody there may say anything.
-      const known = addresses.filter((each) => /^\/ip[46]\/[^/]+\/tcp\/\d+$/.test(`${each}`));
-      for (const address of reachable(known)) on(address);
-    };
+  get port(): number | undefined {
+    return this.#parts.listeners.own[0]?.port;
   }
 
-  accept(on: (link: Link) => void): void {
+  found(on: (address: string) => void, answers: () => boolean): void {
+    this.#parts.around?.start(on, answers);
+  }
+
+  accept(on: (link: Link) => void, direct?: (key: string) => Link | undefined): void {
     this.#accept = on;
     for (const lane of ["messages", "chunks"] as const) {
       void this.#node.handle(
@@ -242,6 +223,7 @@ class Libp2pEngine implements Engine {
         { maxInboundStreams: 1 },
       );
     }
+    this.#parts.passages.serve((key) => (direct?.(key) as Libp2pLink | undefined)?.connection);
   }
 
   #accepted(lane: Lane, stream: Stream, connection: Connection): void {
@@ -258,125 +240,59 @@ class Libp2pEngine implements Engine {
   }
 
   async connect(text: string, signal: AbortSignal): Promise<Link> {
-    const address = await numbered(parseAddress(text));
-    const limit = AbortSignal.any([signal, AbortSignal.timeout(PATIENCE)]);
-    let connection: Connection;
-    try {
-      // One that there is already may be half dead.
-      connection = await this.#node.dial(this.#multiaddr(longForm(address)), {
-        signal: limit,
-        force: true,
-      });
-    } catch (error) {
-      // Why the connection was not made says more than why that was not possible.
-      throw unreachable(address, (error as AggregateError).errors?.[0] ?? error);
+    const address = parseAddress(text);
+    const dials = (await numbered(address))
+      .map((each) => inTime(signal, (limit) => this.#parts.dial(each, limit)));
+    const first = await Promise.any(dials).catch(({ errors }: AggregateError) => {
+      // That nothing listens says more than that another address of the name has no route.
+      throw unreachable(address, errors.find(({ code }) => code === "ECONNREFUSED") ?? errors[0]);
+    });
+    for (const dial of dials) {
+      dial.then((other) => other === first ? undefined : other.close()).catch(() => {});
     }
+    return await inTime(signal, (limit) => this.#link(first, limit, text));
+  }
+
+  connectThrough(between: Link, key: string, signal: AbortSignal): Promise<Link> {
+    return inTime(signal, async (limit) => {
+      const made = await this.#parts.passages.open((between as Libp2pLink).connection, key, limit);
+      return await this.#link(made, limit, between.address);
+    });
+  }
+
+  async #link(connection: Connection, signal: AbortSignal, where: string): Promise<Link> {
     try {
-      const messages = await connection.newStream(STREAMS.messages, { signal: limit });
-      const chunks = await connection.newStream(STREAMS.chunks, { signal: limit });
+      const messages = await connection.newStream(STREAMS.messages, { signal });
+      const chunks = await connection.newStream(STREAMS.chunks, { signal });
       this.#linked.add(connection);
       return new Libp2pLink(this.key, connection, { messages, chunks });
     } catch (cause) {
       connection.abort(cause as Error);
-      const why = `What answers at ${text} is not troupe`;
-      throw new NetworkError("protocol", why, { cause });
+      // It may be starting, or ending.
+      throw new NetworkError("silent", `What answers at ${where} is not troupe`, { cause });
     }
   }
 
   async close(): Promise<void> {
+    this.#parts.around?.close();
     await this.#node.stop();
   }
 }
 
-/** The part of a connection that has the other end answer. */
-interface Answering {
-  readonly muxer: { ping(): Promise<number> };
-}
-
-class Libp2pLink implements Link {
-  readonly self: string;
-  readonly other: string;
-  readonly dialed: boolean;
-  readonly address: string;
-  readonly closed: Promise<void>;
-  readonly #connection: Connection;
-  readonly #streams: Readonly<Record<Lane, Stream>>;
-  /** Bytes that leave at the end of this turn. */
-  readonly #waiting: Readonly<Record<Lane, Uint8Array[]>> = { messages: [], chunks: [] };
-
-  constructor(self: string, connection: Connection, streams: Readonly<Record<Lane, Stream>>) {
-    this.self = self;
-    this.other = connection.remotePeer.toString();
-    this.dialed = connection.direction === "outbound";
-    this.address = addressText(parseAddress(connection.remoteAddr.toString()));
-    this.#connection = connection;
-    this.#streams = streams;
-    this.closed = new Promise((resolve) => {
-      const over = (): void => {
-        resolve();
-        this.close();
-      };
-      connection.addEventListener("close", over, { once: true });
-      for (const stream of Object.values(streams)) {
-        stream.addEventListener("close", over, { once: true });
-        stream.addEventListener("remoteCloseWrite", over, { once: true });
-      }
-    });
+/** Gives `work` a signal that is aborted with `signal`, or when the time to make a connection is over. */
+async function inTime<T>(
+  signal: AbortSignal,
+  work: (limit: AbortSignal) => Promise<T>,
+): Promise<T> {
+  // Not AbortSignal.any: Node 20 keeps each of those as long as `signal` lives.
+  const limit = new AbortController();
+  const abort = (): void => limit.abort();
+  const timer = setTimeout(abort, PATIENCE);
+  onAbort(signal, abort);
+  try {
+    return await work(limit.signal);
+  } finally {
+    clearTimeout(timer);
+    offAbort(signal, abort);
   }
-
-  send(lane: Lane, parts: readonly Uint8Array[]): void {
-    const waiting = this.#waiting[lane];
-    if (waiting.length === 0) queueMicrotask(() => this.#flush(lane));
-    waiting.push(...parts);
-  }
-
-  #flush(lane: Lane): void {
-    const stream = this.#streams[lane];
-    const waiting = this.#waiting[lane].splice(0);
-    try {
-      for (const part of joined(waiting)) stream.send(part);
-    } catch {
-      // It is closed, or about to be, which is told.
-    }
-  }
-
-  receive(on: (lane: Lane, bytes: Uint8Array) => void): void {
-    const { muxer } = this.#connection as unknown as Answering;
-    grantSeldom(this.#streams.messages, MESSAGES);
-    grantMeasured(this.#streams.chunks, async () => await muxer.ping());
-    for (const lane of ["messages", "chunks"] as const) {
-      this.#streams[lane].addEventListener("message", ({ data }) => {
-        if (data instanceof Uint8Array) on(lane, data);
-        else for (const piece of data) on(lane, piece);
-      });
-    }
-  }
-
-  close(): void {
-    for (const lane of ["messages", "chunks"] as const) this.#flush(lane);
-    // The last messages get their chance to arrive.
-    void this.#connection.close().catch((error) => this.#connection.abort(error));
-  }
-}
-
-/** Addresses as people write them; those that lead no further than the machine itself only if there are no others. */
-function reachable(addresses: readonly { toString(): string }[]): string[] {
-  const all = addresses.map((address) => addressText(parseAddress(address.toString())));
-  const others = all.filter((address) => !/^(127\.|\[::1\])/.test(address));
-  return others.length > 0 ? others : all;
-}
-
-/** The same bytes in fewer parts. */
-function* joined(parts: readonly Uint8Array[]): Generator<Uint8Array> {
-  let small: Uint8Array[] = [];
-  for (const part of parts) {
-    if (part.length < LARGE) {
-      small.push(part);
-      continue;
-    }
-    if (small.length > 0) yield concat(small);
-    small = [];
-    yield part;
-  }
-  if (small.length > 0) yield concat(small);
 }

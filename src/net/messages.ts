@@ -1,5 +1,7 @@
 import * as z from "zod";
 import { NetworkError } from "./errors.ts";
+import type { Known } from "./roster.ts";
+import { MOST_MACHINES } from "./roster.ts";
 
 /** An actor that a machine lets others call: the id of this life of it, and its name. */
 export interface Offered {
@@ -20,12 +22,20 @@ export interface Introduction {
   readonly name: string;
   /** Drawn when the network was founded; absent where a machine has yet to learn it. */
   readonly network?: string | undefined;
-  /** Another text at each start of it. */
+  /** Another text at each start of it; a later start has one that sorts later. */
   readonly life?: string | undefined;
   /** The settings that it must have in common with all others, in words. */
   readonly terms: string;
   /** Where it can be reached, as `host:port`. */
   readonly addresses: readonly string[];
+  /** Whether another machine has let it in since it was started. */
+  readonly settled: boolean;
+  /** Whether it would give up its network for another. */
+  readonly yields: boolean;
+  /** The machines that it has been with. */
+  readonly knows: readonly string[];
+  /** How many machines its network has ever had. */
+  readonly had: number;
   readonly offers: readonly Offered[];
   /** The last news of its actors. */
   readonly news: readonly News[];
@@ -57,13 +67,25 @@ export type Message =
   | { readonly k: "answer"; readonly n: number; readonly value?: unknown }
   | { readonly k: "failed"; readonly n: number; readonly error: Error }
   | { readonly k: "cancel"; readonly n: number }
+  /** Signs of life: one that nobody has asked for, the question, and its answer. */
   | { readonly k: "alive" }
-  /** The other one may join, as far as this one is concerned. `others`: where those are that it is connected with, as `host:port`. */
-  | { readonly k: "welcome"; readonly others: readonly string[] }
+  | { readonly k: "ping" }
+  | { readonly k: "pong" }
+  /** The other one may join, as far as this one is concerned; with all of the roster. */
+  | { readonly k: "welcome"; readonly known: Known }
+  /** What has changed in the roster. */
+  | { readonly k: "known"; readonly known: Known }
+  /** The machines that the sender has a direct connection to. */
+  | { readonly k: "sees"; readonly names: readonly string[] }
+  /** Another connection takes the place of this one. */
+  | { readonly k: "replaced" }
   /** The machine ends; `done`: nobody needs to wait for it. */
   | { readonly k: "bye"; readonly done: boolean };
 
-const text = z.string().min(1).max(512);
+/** Characters of a name or an id that crosses. */
+export const LONGEST_NAME = 512;
+
+const text = z.string().min(1).max(LONGEST_NAME);
 const count = z.number().int().nonnegative();
 const offered = { id: text, name: text };
 const epoch = count.max(2 ** 32);
@@ -91,18 +113,36 @@ const call = {
   n: count,
   to: text,
   from: text.optional(),
-  method: text,
-  args: z.array(z.unknown()).max(16),
+  // What is wrong with these ends the call, not the connection.
+  method: z.string(),
+  args: z.array(z.unknown()),
 };
+const name = z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/);
+const names = z.array(name).max(MOST_MACHINES);
+const addresses = z.array(text).max(16);
+const version = count.max(2 ** 48);
+
+/** The form of a roster, as it travels and as it is kept. */
+export const KNOWN: z.ZodType<Known> = z.object({
+  cards: z.array(
+    z.object({ name, key: text, network: text, addresses, version, left: z.boolean() }),
+  )
+    .max(MOST_MACHINES),
+  bans: z.array(z.object({ name, key: text.optional(), version })).max(2 * MOST_MACHINES),
+});
 
 const MESSAGE: z.ZodType<Message> = z.discriminatedUnion("k", [
   z.strictObject({
     k: z.literal("machine"),
-    name: z.string().regex(/^[a-z0-9][a-z0-9-]{0,62}$/),
+    name,
     network: text.optional(),
     life: text.optional(),
     terms: text,
-    addresses: z.array(text).max(16),
+    addresses,
+    settled: z.boolean(),
+    yields: z.boolean(),
+    knows: names,
+    had: count,
     offers: z.array(z.strictObject(offered)).max(10_000),
     news: z.array(newsWith({})).max(100_000),
   }),
@@ -118,12 +158,17 @@ const MESSAGE: z.ZodType<Message> = z.discriminatedUnion("k", [
   z.strictObject({ k: z.literal("cancel"), n: count }),
   newsWith({ k: z.literal("news") }),
   z.strictObject({ k: z.literal("alive") }),
-  z.strictObject({ k: z.literal("welcome"), others: z.array(text).max(10_000) }),
+  z.strictObject({ k: z.literal("ping") }),
+  z.strictObject({ k: z.literal("pong") }),
+  z.strictObject({ k: z.literal("welcome"), known: KNOWN }),
+  z.strictObject({ k: z.literal("known"), known: KNOWN }),
+  z.strictObject({ k: z.literal("sees"), names }),
+  z.strictObject({ k: z.literal("replaced") }),
   z.strictObject({ k: z.literal("bye"), done: z.boolean() }),
 ]);
 
 const isText = (value: unknown): boolean =>
-  typeof value === "string" && value.length > 0 && value.length <= 512;
+  typeof value === "string" && value.length > 0 && value.length <= LONGEST_NAME;
 
 /**
  * Whether `value` is one of those that most messages are: calls and answers. Takes a tenth of the time of {@linkcode MESSAGE}, which decides
@@ -139,7 +184,7 @@ function isFrequent(value: unknown): value is Message {
   if (k as string === "answer") return keys === 3 && Object.hasOwn(value, "value");
   return (k === "ask" || k === "tell") && keys === (from === undefined ? 5 : 6) &&
     isText(to) && isText(method) && (from === undefined || isText(from)) &&
-    Array.isArray(args) && args.length <= 16;
+    Array.isArray(args);
 }
 
 /** @throws NetworkError if `value` is no message */

@@ -5,5 +5,5 @@
  */
 export * from "./errors.ts";
 export type { GatewayArgs, GatewayProtocol } from "./gateway_api.ts";
-export type { ConnectedMachine, Place, RefusedMachine } from "./place.ts";
-export { newPassphrase, secretOf } from "./secret.ts";
+export type { AbsentMachine, ConnectedMachine, Place, RefusedMachine } from "./place.ts";
+export { secretOf } from "./secret.ts";

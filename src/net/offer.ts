@@ -1,5 +1,5 @@
 import * as z from "zod";
-import { NetworkError } from "./errors.ts";
+import { FarError } from "./errors.ts";
 import type { Shared } from "./shared.ts";
 
 /** How a method is called from another machine. */
@@ -30,11 +30,11 @@ export interface Offer {
   readonly peers?: string;
 }
 
-/** How `method` is called. @throws NetworkError if other machines may not */
+/** How `method` is called. @throws FarError if other machines may not */
 export function methodOf({ methods }: Offer, method: string): FarMethod {
   const rule = Object.hasOwn(methods, method) ? methods[method] : undefined;
   if (rule !== undefined) return rule;
-  throw new NetworkError("protocol", `${method} is nothing that other machines may ask for`);
+  throw new FarError("no_such_method", `${method} is not shared by the machine that was asked`);
 }
 
 /** The offer of a program's own actors: the form of their messages is not known here, so any is taken. */

@@ -1,5 +1,6 @@
 import type { ActorContext, AnyRef, RegistryEvent } from "../actor/mod.ts";
 import type { Message, News, Offered } from "./messages.ts";
+import { LONGEST_NAME } from "./messages.ts";
 import type { Offer } from "./offer.ts";
 import { Ways } from "./ways.ts";
 
@@ -70,7 +71,7 @@ export class OwnActors {
     const { name, ref } = event.entry;
     // Stand-ins live on this very thread, and are offered by their own machines.
     if (ref.node === this.#node) return;
-    if (!this.#offer.owns(this.#machine, name)) return;
+    if (!this.#offer.owns(this.#machine, name) || name.length > LONGEST_NAME) return;
     const { id } = ref;
     const names = this.#names.get(id);
     if (event.type === "registered") {

@@ -9,17 +9,24 @@ import { readMessage } from "./messages.ts";
 /** The part that is used of the library for CBOR (RFC 8949), which is loaded only where machines are connected. */
 export type Cbor = Pick<typeof import("cborg"), "encode" | "decode" | "Token" | "Type">;
 
-/** Its part for dates, maps and sets. */
+/** Its part for patterns, maps and sets. */
 export type CborTags = Pick<
   typeof import("cborg/taglib"),
-  "dateEncoder" | "dateDecoder" | "mapEncoder" | "mapDecoder" | "setEncoder" | "setDecoder"
+  "regExpEncoder" | "regExpDecoder" | "mapEncoder" | "mapDecoder" | "setEncoder" | "setDecoder"
 >;
 
 /** Numbers of their tags, as registered. */
-const [DATE_TAG, SET_TAG, MAP_TAG] = [1, 258, 259];
+const [SET_TAG, MAP_TAG, REGEXP_TAG] = [258, 259, 21_066];
 
 /** Of our own, from those that nobody has registered. */
-const [ERROR_TAG, BIGINT_TAG] = [7_411, 7_412];
+const [ERROR_TAG, BIGINT_TAG, DATE_TAG, BUFFER_TAG] = [7_411, 7_412, 7_413, 7_414];
+
+/** Digits of a bigint: to read one takes the square of their number. */
+const MOST_DIGITS = 10_000;
+/** Levels of values in values: the other machine must have the stack to read what this one could write. */
+const DEEPEST = 200;
+/** Half of a pair of UTF-16, which UTF-8 has no bytes for. */
+const HALF_SIGN = /\p{Surrogate}/u;
 
 /** Views of numbers, which would arrive as bytes. */
 const NUMBERS: readonly string[] = [
@@ -27,10 +34,31 @@ const NUMBERS: readonly string[] = [
   ...["Float32Array", "Float64Array", "BigInt64Array", "BigUint64Array", "DataView"],
 ];
 
-/** Refs and streams would arrive as plain objects that lead nowhere. @throws TypeError */
-function refuseAddress(value: unknown): null {
+/** The values that one lies in, as the library keeps them. */
+interface Around {
+  readonly parent: Around | undefined;
+}
+
+/** Lets the library go on with a value that holds others. @throws TypeError */
+function checkDepth(_value: unknown, _type: string, _options: unknown, around?: Around): null {
+  for (let depth = 1; around !== undefined; around = around.parent) {
+    if (++depth > DEEPEST) throw new TypeError(`it is nested more than ${DEEPEST} levels deep`);
+  }
+  return null;
+}
+
+/** Refuses what would arrive as a plain object, and be none between threads. @throws TypeError */
+function checkObject(value: object, type: string, options: unknown, around?: Around): null {
   if (isRef(value) || isNameRef(value)) throw new TypeError("a ref stays on its machine");
   if (value instanceof RemoteStream) throw new TypeError("a stream stays on its machine");
+  const kind = Object.prototype.toString.call(value).slice(8, -1);
+  if (kind !== "Object") throw new TypeError(`a ${kind} stays on its machine`);
+  return checkDepth(value, type, options, around);
+}
+
+/** @throws TypeError */
+function checkText(text: string): null {
+  if (HALF_SIGN.test(text)) throw new TypeError("a text has half of a surrogate pair");
   return null;
 }
 
@@ -43,30 +71,42 @@ export class Packing {
   constructor(cbor: Cbor, tags: CborTags) {
     this.#cbor = cbor;
     const { Token, Type } = cbor;
+    const tagged = <T>(tag: number, content: T) => [new Token(Type.tag, tag), content];
     this.#encodings = {
+      // The library would sort the entries of maps and objects.
+      mapSorter: undefined as never,
       typeEncoders: {
-        Object: refuseAddress,
+        Object: checkObject,
+        Array: checkDepth,
+        string: checkText,
         ...Object.fromEntries(NUMBERS.map((kind) => [kind, () => {
           throw new TypeError(`a ${kind} stays on its machine: send a list, or a Uint8Array`);
         }])),
+        number: (value: number) => Object.is(value, -0) ? new Token(Type.float, value) : null,
         // As text: a small one would come back as a number.
-        bigint: (value: bigint) => [
-          new Token(Type.tag, BIGINT_TAG),
-          new Token(Type.string, String(value)),
-        ],
-        Date: tags.dateEncoder,
-        Map: tags.mapEncoder,
-        Set: tags.setEncoder,
-        Error: (error: Error) => [
-          new Token(Type.tag, ERROR_TAG),
-          new Token(Type.bytes, this.#error(error)),
-        ],
+        bigint: (value: bigint) => {
+          const digits = String(value);
+          if (digits.length <= MOST_DIGITS) {
+            return tagged(BIGINT_TAG, new Token(Type.string, digits));
+          }
+          throw new TypeError(`a bigint has more than ${MOST_DIGITS} digits`);
+        },
+        // In milliseconds: the registered tag has seconds, by which some dates come back a millisecond early.
+        Date: (date: Date) => tagged(DATE_TAG, new Token(Type.float, date.getTime())),
+        ArrayBuffer: (buffer: ArrayBuffer) =>
+          tagged(BUFFER_TAG, new Token(Type.bytes, new Uint8Array(buffer))),
+        RegExp: (pattern: RegExp) => checkText(pattern.source) ?? tags.regExpEncoder(pattern),
+        Map: (...all) => checkDepth(...all) ?? tags.mapEncoder(...all),
+        Set: (...all) => checkDepth(...all) ?? tags.setEncoder(...all),
+        Error: (error: Error) => tagged(ERROR_TAG, new Token(Type.bytes, this.#error(error))),
       },
     };
     this.#decodings = {
       rejectDuplicateMapKeys: true,
       tags: {
-        [DATE_TAG]: tags.dateDecoder,
+        [DATE_TAG]: (content) => new Date(Number(content())),
+        [BUFFER_TAG]: (content) => this.#readBuffer(content()),
+        [REGEXP_TAG]: tags.regExpDecoder,
         [MAP_TAG]: tags.mapDecoder,
         [SET_TAG]: tags.setDecoder,
         [BIGINT_TAG]: (content) => this.#readBigInt(content()),
@@ -108,8 +148,13 @@ export class Packing {
   }
 
   #readBigInt(content: unknown): bigint {
-    if (typeof content === "string" && /^-?\d{1,10000}$/.test(content)) return BigInt(content);
+    if (typeof content === "string" && content.length <= MOST_DIGITS) return BigInt(content);
     throw new NetworkError("protocol", "A number came that is none");
+  }
+
+  #readBuffer(content: unknown): ArrayBuffer {
+    if (content instanceof Uint8Array) return new Uint8Array(content).buffer;
+    throw new NetworkError("protocol", "A buffer came that is none");
   }
 
   #readError(content: unknown): Error {

@@ -1,11 +1,9 @@
-import { createHmac, randomBytes, scryptSync } from "node:crypto";
+import { createHmac, scryptSync } from "node:crypto";
 import { InvalidOptionError } from "../actor/mod.ts";
 import type { Prove } from "./greeting.ts";
 
 /** Characters of the shortest passphrase: shorter ones are found by trying. */
 export const SHORTEST_PASSPHRASE = 8;
-/** The signs of passphrases: none that looks like another one. */
-const LETTERS = "abcdefghjkmnpqrstuvwxyz23456789";
 
 /**
  * The secret that is derived from a passphrase. That takes a moment on purpose: an attacker who tries many needs it for each.
@@ -31,16 +29,4 @@ export function secretOf(passphrase: string): Uint8Array {
 /** Shows that one knows `secret` without telling it (HMAC-SHA-256). */
 export function proverOf(secret: Uint8Array): Prove {
   return (text) => new Uint8Array(createHmac("sha256", secret).update(text).digest());
-}
-
-/** A passphrase that nobody guesses: 20 characters, some 99 bits. */
-export function newPassphrase(): string {
-  // 248 is the largest multiple of 31 that a byte holds: what is above would favour the first letters.
-  let text = "";
-  while (text.length < 20) {
-    for (const byte of randomBytes(32)) {
-      if (byte < 248 && text.length < 20) text += LETTERS[byte % LETTERS.length];
-    }
-  }
-  return text.replace(/(.{5})(?!$)/g, "$1-");
 }

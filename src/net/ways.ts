@@ -25,6 +25,11 @@ export class Ways {
     this.#host = host;
   }
 
+  /** Whether there never was a fault on any. */
+  get clear(): boolean {
+    return this.#ways.size === 0;
+  }
+
   /** From now on `rule` holds from one actor to another, by their names. */
   change(from: string, to: string, rule: LinkRule): void {
     const name = nameOf(from, to);
@@ -47,7 +52,7 @@ export class Ways {
     message: Message,
     body?: Uint8Array,
   ): void {
-    const way = this.#ways.size === 0 || from === undefined || to === undefined
+    const way = this.clear || from === undefined || to === undefined
       ? undefined
       : this.#ways.get(nameOf(from, to));
     if (way === undefined) conversation.send(message, body);

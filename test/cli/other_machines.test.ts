@@ -28,7 +28,10 @@ test("a voter that is down is started where it is, or its machine is", () => {
     warningOf({ ...outlook, missing: [{ ...missing, ...more }] }).at(-1);
   assert.match(`${advice({})}`, /^ *troupe restart bob-1 starts it/);
   assert.match(`${advice({ machine: "bob" })}`, /^ *on bob, troupe restart bob-1 starts it/);
-  assert.match(`${advice({ machine: "bob", away: true })}`, /^ *troupe up on bob brings it back/);
+  assert.match(
+    `${advice({ machine: "bob", away: true })}`,
+    /^ *bob is not reached from here: if it is down, troupe up there brings it back/,
+  );
   assert.match(`${advice({ away: true })}`, /^ *troupe up --peers 1 brings it back/);
 });
 
@@ -73,7 +76,7 @@ test("what is advised for the voters of another machine works", async () => {
   await machines.advance(1_000);
   assert.match(
     await voters(eve),
-    /\n {2}troupe up on bob brings it back; troupe voters remove bob-1 does without it$/,
+    /\n {2}bob is not reached from here: .* brings it back; if it is gone for good, troupe voters remove bob-1 does without it$/,
   );
   assert.match(await voters(eve, "remove", "bob-1"), /^2 vote, [^\n]*$/);
   await assert.rejects(eve.removeVoter("carl-1"), { message: /expected one of eve-1, / });

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Registry } from "../../src/actor/mod.ts";
 import { actor } from "../../src/actor/mod.ts";
 import { ClusterNetwork } from "../../src/cluster/network.ts";
 import { NetworkNote } from "../../src/cluster/network_note.ts";
 import { parseAddress } from "../../src/net/address.ts";
+import type { GatewayArgs } from "../../src/net/mod.ts";
+import { NOBODY } from "../../src/net/roster.ts";
 
 test("addresses are read as people and networks write them; what is none is the fault of whoever typed it", () => {
   for (
@@ -21,29 +22,16 @@ test("addresses are read as people and networks write them; what is none is the 
   }
 });
 
-test("a gateway that starts again listens where it was told to, at the port that it had", async () => {
-  for (
-    const [told, had, again] of [
-      ["0.0.0.0:0", "192.0.2.7:4711", "0.0.0.0:4711"],
-      [undefined, "192.0.2.7:4711", "192.0.2.7:4711"],
-    ] as const
-  ) {
-    const args = {
-      machine: "north",
-      terms: "-",
-      secret: new Uint8Array(1),
-      join: [],
-      ...(told && { listen: told }),
-    };
-    const network = new ClusterNetwork({
-      gateway: actor(() => ({})) as never,
-      args,
-      note: new NetworkNote("nowhere/network"),
-      learner: false,
-    });
-    const place = { key: "k", network: "one", addresses: [had, "198.51.100.7:4711"] };
-    const gateway = { ask: { opened: () => Promise.resolve(place) } };
-    await network.open({ via: () => ({ with: () => gateway }) } as unknown as Registry);
-    assert.deepEqual((network.spec.args as typeof args & { listen: string }).listen, again);
-  }
+test("a gateway that starts again listens where it was told to, at the port that it had", () => {
+  const args = { machine: "north", terms: "-", secret: new Uint8Array(1), join: [] };
+  const network = new ClusterNetwork({
+    gateway: actor(() => ({})) as never,
+    args: { ...args, listen: ["0.0.0.0:0"] },
+    learner: false,
+    note: new NetworkNote("no such file"),
+    identity: { memory: {}, keep: () => {} },
+  });
+  network.heard(NOBODY, 4711);
+  const { listen, port } = network.spec.args as GatewayArgs;
+  assert.deepEqual([listen, port], [["0.0.0.0:0"], 4711]);
 });

@@ -114,6 +114,31 @@ test("any actor on another machine is asked and told by its name, with dates, ma
   assert.deepEqual((await far.ask.heard()).length, 2);
 });
 
+test("a call that the other machine does not know fails alone, and one may have many arguments", async () => {
+  using systems = new Systems();
+  const [north, south] = [await systems.create("north"), await systems.create("south")];
+  await north.spawn(chat, undefined, { name: "chat.north" });
+  await (await systems.connect("north", north, { network: "one" })).opened;
+  const newer = { ...share, methods: [...share.methods, "secret"] };
+  await (await systems.connect("south", south, { join: ["north:1"], share: newer })).opened;
+  const far = await south.registry.waitFor<Chat>("chat.north");
+  far.tell.secret();
+  await assert.rejects(far.ask.secret(), {
+    code: "no_such_method",
+    message: /secret is not shared/,
+  });
+  await far.ask.say(...Array(20).keys());
+  assert.equal(await far.ask.count(), 20);
+});
+
+test("the first of the connected systems, started again, is among the others as before", async () => {
+  using machines = await connected();
+  const { systems, north, south } = machines;
+  await (await systems.connect("north", north, { network: "two" })).opened;
+  await systems.advance(10_000);
+  assert.equal(await south.registry.via<Chat>("chat.north").ask.count(), 0);
+});
+
 test("what one sends to an actor on another machine arrives in that order, asked or told", async () => {
   using machines = await connected();
   const far = machines.south.registry.via<Chat>("chat.north");
@@ -196,7 +221,7 @@ test("actors that come and go while two machines meet are known rightly on both"
   assert.deepEqual(there.sort(), names.slice(0, 12).sort());
 });
 
-test("two machines that missed each other for long meet again, though a third saw both all the time", async () => {
+test("two machines that missed each other for long meet again, by way of a third or without one", async () => {
   using systems = new Systems();
   const south = await systems.create("south");
   for (const machine of ["north", "south", "west"] as const) {
@@ -212,9 +237,11 @@ test("two machines that missed each other for long meet again, though a third sa
   const all = ["chat.north", "chat.south", "chat.west"];
   assert.deepEqual(await seen(0.1), all);
   systems.network.cut("south", "west");
-  assert.deepEqual(await seen(70), ["chat.north", "chat.south"]);
+  assert.deepEqual(await seen(0.5), all);
+  systems.network.crash("north");
+  assert.deepEqual(await seen(70), ["chat.south"]);
   systems.network.cut("south", "west", false);
-  assert.deepEqual(await seen(10), all);
+  assert.deepEqual(await seen(10), ["chat.south", "chat.west"]);
 });
 
 test("an actor with two names is there until it has given up both", async () => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { ActorContext, RequestInfo } from "../../src/actor/mod.ts";
 import type { Conversation } from "../../src/net/conversation.ts";
+import type { FarError } from "../../src/net/errors.ts";
 import { FarMachine } from "../../src/net/far_machine.ts";
 import type { Message } from "../../src/net/messages.ts";
 import { PEER_OFFER } from "../../src/net/peer_offer.ts";
@@ -10,9 +11,10 @@ import { Ways } from "../../src/net/ways.ts";
 /** The machine `south` as `north` sees it, with what `north` sends, and what a peer there asks of `south-1`. */
 async function south() {
   const sent: Message[] = [];
+  const dropped: string[] = [];
   let ask!: (method: string, ...args: unknown[]) => unknown;
   const ctx = {
-    emit: () => {},
+    emit: (_kind: string, { method }: { method: string }) => dropped.push(method),
     spawn(
       definition: { init(ctx: unknown): Readonly<Record<string, (...args: unknown[]) => unknown>> },
     ) {
@@ -29,11 +31,11 @@ async function south() {
   } as unknown as Conversation;
   const far = new FarMachine("south", ctx, PEER_OFFER, own, conversation);
   await far.here("t1/1", "p2p.peer.south-1");
-  return { far, sent, ask: (...args: Parameters<typeof ask>) => ask(...args) };
+  return { far, sent, dropped, ask: (...args: Parameters<typeof ask>) => ask(...args) };
 }
 
 test("a machine calls only what peers offer, and speaks for its own peers alone", async () => {
-  const { far } = await south();
+  const { far, sent, dropped } = await south();
   const call = (k: "ask" | "tell", method: string, args: readonly unknown[], from?: string) => () =>
     far.calls.called({ k, n: 1, to: "t2/1", method, args, ...(from && { from }) });
   const refused = { code: "network", problem: "protocol" };
@@ -50,11 +52,16 @@ test("a machine calls only what peers offer, and speaks for its own peers alone"
       call("tell", "resign", [1]),
       call("ask", "crash", ["west", "north-1", "terminate", true]),
     ]
-  ) assert.throws(wrong, refused);
+  ) wrong();
+  // Each ends that call, and none the connection.
+  const codes = sent.map((message) => message.k === "failed" && (message.error as FarError).code);
+  assert.deepEqual(codes, [...Array(3).fill("no_such_method"), ...Array(5).fill("bad_call")]);
+  assert.deepEqual(dropped, ["elect", "resign"]);
   await assert.rejects(far.here("t3/1", "p2p.peer.north-2"), refused);
   await assert.rejects(far.here("t3/1", "troupe.root"), refused);
   await assert.rejects(far.here("t3/1", "p2p.else.south-2"), refused);
-  assert.doesNotThrow(call("tell", "elect", ["south-1#new", {}]));
+  call("tell", "elect", ["south-1#new", {}])();
+  assert.equal(dropped.length, 2);
 });
 
 test("bytes are taken only into a buffer that was lent, and an answer that is none is refused", async () => {

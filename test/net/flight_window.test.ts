@@ -42,8 +42,7 @@ test("a file uses all of a way that has become a longer one, too", () => {
 });
 
 test("a small message overtakes the chunks that were sent before it", async () => {
-  const listen = { host: "127.0.0.1", port: 0 };
-  const [north, south] = [await libp2pEngine(listen), await libp2pEngine(undefined)];
+  const [north, south] = [await libp2pEngine({ listen: ["127.0.0.1:0"] }), await libp2pEngine()];
   try {
     const accepted = new Promise<Link>((resolve) => north.accept(resolve));
     const [address = ""] = north.addresses;

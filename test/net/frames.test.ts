@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { inspect } from "node:util";
 import * as cborg from "cborg";
 import * as taglib from "cborg/taglib";
 import fc from "fast-check";
@@ -9,7 +10,7 @@ import { frame, FrameReader, MAX_HEAD } from "../../src/net/frames.ts";
 import { checkGreeting, greeting, PROTOCOL } from "../../src/net/greeting.ts";
 import { readBySchema, readMessage } from "../../src/net/messages.ts";
 import { Packing } from "../../src/net/packing.ts";
-import { newPassphrase, proverOf, secretOf } from "../../src/net/secret.ts";
+import { proverOf, secretOf } from "../../src/net/secret.ts";
 
 const bytes = (list: readonly Uint8Array[]) => new Uint8Array(list.flatMap((part) => [...part]));
 
@@ -66,6 +67,40 @@ test("messages cross with undefined, bytes and errors; whatever else comes is re
   }));
 });
 
+test("what crosses is what it would be between threads, in the same order, or is refused", () => {
+  const packing = new Packing(cborg, taglib);
+  const across = (value: unknown) =>
+    (packing.unpack(packing.pack({ k: "answer", n: 1, value })) as { value: unknown }).value;
+  const shown = (value: unknown) => inspect(value, { depth: Infinity });
+  const odd = [
+    -0,
+    NaN,
+    new Date(1_089_000_000_123),
+    new Date(NaN),
+    /a+/giu,
+    new ArrayBuffer(3),
+    "\ufeffa",
+  ];
+  const ranking = new Map([["walter", 30], ["ann", 20], ["bo", 10]]);
+  const same = (value: unknown) =>
+    assert.equal(shown(across(value)), shown(structuredClone(value)));
+  for (const value of [...odd, ranking, Object.fromEntries(ranking), new Map([[{}, 1], [{}, 2]])]) {
+    same(value);
+  }
+  const kinds = {
+    withBigInt: true,
+    withDate: true,
+    withMap: true,
+    withSet: true,
+    withNullPrototype: true,
+  };
+  fc.assert(fc.property(fc.anything({ ...kinds, stringUnit: "binary" }), same));
+  const deep = Array.from({ length: 300 }).reduce((inner) => [inner], []);
+  for (const value of [deep, "\ud800", 10n ** 10_001n, new Number(1), new WeakRef({})]) {
+    assert.throws(() => across(value), TypeError);
+  }
+});
+
 test("the quick look at frequent messages comes to the schema's verdict", () => {
   const wrong = fc.constantFrom(undefined, null, "", "x".repeat(513), -1, 0.5, 2 ** 60, [], {});
   const field = (right: unknown) =>
@@ -115,12 +150,12 @@ test("news of peers are known in kind and size, and nothing else comes with them
 test("a greeting shows the passphrase without telling it, and another version says which it is", () => {
   const right = proverOf(secretOf("correct horse battery"))("between us");
   const wrong = proverOf(secretOf("wrong horse battery"))("between us");
-  assert.doesNotThrow(() => checkGreeting(greeting(right), right, "there"));
-  assert.throws(() => checkGreeting(greeting(wrong), right, "there"), { problem: "passphrase" });
+  assert.doesNotThrow(() => checkGreeting(greeting(right), [right], "there"));
+  assert.throws(() => checkGreeting(greeting(wrong), [right], "there"), { problem: "passphrase" });
   const newer = greeting(wrong);
   newer[7] = PROTOCOL + 1;
   assert.throws(
-    () => checkGreeting(newer, right, "there"),
+    () => checkGreeting(newer, [right], "there"),
     {
       problem: "version",
       message: new RegExp(
@@ -128,7 +163,6 @@ test("a greeting shows the passphrase without telling it, and another version sa
       ),
     },
   );
-  assert.throws(() => checkGreeting(new Uint8Array(40), right, "there"), { problem: "protocol" });
+  assert.throws(() => checkGreeting(new Uint8Array(40), [right], "there"), { problem: "protocol" });
   assert.throws(() => secretOf("short"), { code: "invalid_option" });
-  assert.match(newPassphrase(), /^([a-z2-9]{5}-){3}[a-z2-9]{5}$/);
 });

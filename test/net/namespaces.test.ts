@@ -9,6 +9,7 @@ import { cable, move, namespace, noNamespaces } from "./namespaces.ts";
 import type { MachineProcess } from "./processes.ts";
 import { machineProcess } from "./processes.ts";
 
+// Addresses are public ones, and there is no router: they exist in these namespaces alone.
 const WITHIN = { timeoutMs: 60_000 };
 const CLASSROOM = ["--peers=1", "--net=classroom", "--profile=lan"];
 
@@ -35,15 +36,15 @@ test(
     await using dir = await tempDir();
     await using desk = await namespace();
     await using table = await namespace();
-    await cable([desk, "10.77.0.1"], [table, "10.77.0.2"]);
+    await cable([desk, "130.77.0.1"], [table, "130.77.0.2"]);
     await using north = await machineProcess(
       dir.path,
-      ["--name=north", "--listen=10.77.0.1:0", ...CLASSROOM],
+      ["--name=north", "--listen=130.77.0.1:0", ...CLASSROOM],
       desk.within,
     );
     const options = ["--name=south", "--learner", ...CLASSROOM];
     await using south = await joining(dir.path, options, table.within);
-    assert.match(`${south.listens}`, /^10\.77\.0\.2:\d+$/);
+    assert.match(`${south.listens}`, /^130\.77\.0\.2:\d+$/);
     {
       await using cluster = await RemoteCluster.connect(south.socket);
       const peer = cluster.peer("south-1");
@@ -61,9 +62,9 @@ test(
       async () => `${await others(north.socket)}` !== "south-1 true",
       WITHIN,
     );
-    await move(table, "10.77.0.9");
+    await move(table, "130.77.0.9");
     await using again = await joining(dir.path, options, table.within);
-    assert.match(`${again.listens}`, /^10\.77\.0\.9:\d+$/);
+    assert.match(`${again.listens}`, /^130\.77\.0\.9:\d+$/);
     await eventually(
       "its return",
       async () => `${await others(north.socket)}` === "south-1 true",
@@ -78,8 +79,8 @@ test("a cable that is pulled is noticed, and machines are one cluster again when
   await using dir = await tempDir();
   await using desk = await namespace();
   await using table = await namespace();
-  await cable([desk, "10.77.0.1"], [table, "10.77.0.2"]);
-  const founds = ["--name=north", "--peers=2", "--profile=lan", "--listen=10.77.0.1:0"];
+  await cable([desk, "130.77.0.1"], [table, "130.77.0.2"]);
+  const founds = ["--name=north", "--peers=2", "--profile=lan", "--listen=130.77.0.1:0"];
   await using north = await machineProcess(dir.path, founds, desk.within);
   const joins = ["--name=south", "--peers=1", "--profile=lan", "--join", ...north.listens];
   await using south = await machineProcess(dir.path, joins, table.within);
@@ -101,15 +102,15 @@ test("a machine that lost its power has its name back at once, though nobody not
   await using dir = await tempDir();
   await using desk = await namespace();
   await using table = await namespace();
-  await cable([desk, "10.77.0.1"], [table, "10.77.0.2"]);
-  const founds = ["--name=north", "--peers=2", "--profile=lan", "--listen=10.77.0.1:0"];
+  await cable([desk, "130.77.0.1"], [table, "130.77.0.2"]);
+  const founds = ["--name=north", "--peers=2", "--profile=lan", "--listen=130.77.0.1:0"];
   await using north = await machineProcess(dir.path, founds, desk.within);
   const joins = ["--name=south", "--peers=1", "--profile=lan", "--join", ...north.listens];
   const south = await machineProcess(dir.path, joins, table.within);
   // Not one packet tells of its end.
-  await table.run("ip", "rule", "add", "from", "10.77.0.2", "blackhole");
+  await table.run("ip", "rule", "add", "from", "130.77.0.2", "blackhole");
   await south.kill();
-  await move(table, "10.77.0.9");
+  await move(table, "130.77.0.9");
   await using _south = await machineProcess(dir.path, joins, table.within);
   await eventually(
     "its return",

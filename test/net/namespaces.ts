@@ -67,5 +67,4 @@ export async function cable(
 export async function move({ run }: Pick<Namespace, "run">, address: string): Promise<void> {
   await run("ip", "address", "flush", "dev", "eth0");
   await run("ip", "address", "add", `${address}/24`, "dev", "eth0");
-  await run("ip", "route", "replace", "224.0.0.0/4", "dev", "eth0");
 }

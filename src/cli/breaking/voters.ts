@@ -136,10 +136,12 @@ function missingLines({ missing: all, spare, needed, voters, unknown }: VoterOut
 }
 
 function adviceOf(missing: MissingVoter): string {
-  const { peer, why, machine } = missing;
+  const { peer, why, machine, away } = missing;
+  // A machine that is out of reach may be up, and even have the tracker.
+  const unsure = away && machine !== undefined ? "if it is gone for good, " : "";
   return why === "lost"
     ? `${at(machine)}${remedyOf({ peer, why })}`
-    : `${wakes(missing)}; troupe voters remove ${peer} does without it`;
+    : `${wakes(missing)}; ${unsure}troupe voters remove ${peer} does without it`;
 }
 
 /** What has a voter answer that has its votes. */
@@ -148,7 +150,7 @@ function wakes({ peer, why, machine, away }: MissingVoter): string {
   if (away) {
     return machine === undefined
       ? `troupe up --peers ${peer.split("-").at(-1)} brings it back`
-      : `troupe up on ${machine} brings it back`;
+      : `${machine} is not reached from here: if it is down, troupe up there brings it back`;
   }
   return why === "down"
     ? `${at(machine)}troupe restart ${peer} starts it`

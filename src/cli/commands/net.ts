@@ -9,7 +9,7 @@ export const net: CliCommand = {
     ["troupe net", "their names, peers, addresses and keys"],
     [
       "troupe net forget laptop",
-      "it votes no longer, its connection ends, and this machine refuses it",
+      "it votes no longer, its connection ends, and all machines refuse it",
     ],
     ["troupe net admit laptop", "it may join again"],
   ],

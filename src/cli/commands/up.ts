@@ -3,7 +3,7 @@ import { rm } from "node:fs/promises";
 import type { SystemEvent } from "../../actor/mod.ts";
 import type { Cluster, ClusterOptions } from "../../cluster/api.ts";
 import { LocalBreaking } from "../breaking/local.ts";
-import type { NetworkError } from "../../net/mod.ts";
+import { NetworkError } from "../../net/errors.ts";
 import type { PageServer } from "../../live/mod.ts";
 import { type Violation, violationLines, watchCluster } from "../../lab/invariants/mod.ts";
 import type { ClusterPlan } from "../../lab/scenario/mod.ts";
@@ -11,6 +11,7 @@ import type { ConsolePlace } from "../console/open.ts";
 import { consoleAtTerminal, consoleOnPipe, withoutConsole } from "../console/open.ts";
 import { notice } from "../console/notices.ts";
 import { narrate } from "../narrate.ts";
+import { networkNews } from "../network_news.ts";
 import { RemoteCluster } from "../control/remote_cluster.ts";
 import type { Control } from "../control/open.ts";
 import { checkName, openControl } from "../control/open.ts";
@@ -26,7 +27,8 @@ import { jsonLine } from "../text/json.ts";
 import type { Detached } from "../up/detach.ts";
 import { detach } from "../up/detach.ts";
 import { header } from "../up/header.ts";
-import { joinsOthers, networkOf, placeLines } from "../up/network.ts";
+import { invitation } from "../up/invitation.ts";
+import { joinCommand, joinsOthers, networkOf } from "../up/network.ts";
 import { planOf } from "../up/plan.ts";
 import { describeShared } from "../up/shared.ts";
 import { Starting } from "../up/starting.ts";
@@ -59,10 +61,9 @@ async function runUp(
   const { io, signal } = context;
   if (options.detach || options.tmux) return await inBackground(options, context);
   const left = await votesLeft(options, io.cwd);
-  const settings = {
-    ...await clusterOptions(options, io.cwd, left),
-    ...await networkOf(options, io),
-  };
+  const own = await clusterOptions(options, io.cwd, left);
+  const { made, ...among } = await networkOf(options, io);
+  const settings = { ...own, ...among };
   const { share } = options;
   if (options.name !== undefined) await checkName(io.env, options.name);
   const terminal = options.console && isTerminal(io.stdin, io.env) && isTerminal(io.stdout, io.env);
@@ -82,9 +83,13 @@ async function runUp(
   let early: SystemEvent[] | undefined = [];
   const onEvent = (event: SystemEvent): void => {
     if (event.kind.startsWith("files.")) early?.push(event);
+    // What keeps the start from going on is told at once, and also with --quiet.
+    const news = early && networkNews(event);
+    if (news !== undefined && (news.tone === "bad" || !context.quiet)) region.log(news.text);
     watched(event);
   };
   const cluster = await start({ ...settings, onEvent }, options, { region, context }, left);
+  if (cluster === undefined) return EXIT.ok;
   using over = timeUp(options.for);
   const down = new AbortController();
   let control: Control | undefined;
@@ -101,9 +106,12 @@ async function runUp(
     page = options.page === undefined ? undefined : await pageOf(control, options.page);
     if (context.json && !options.console) io.stdout.write(readyLine(cluster, control, page));
     const style = terminal ? context.out : context.err;
+    const join = joinCommand(cluster, options, io.called);
     if (!context.quiet) {
       region.log(header(cluster, control?.name, options, context, { terminal, style }));
-      for (const line of placeLines(cluster, io.called)) region.log(line);
+      if (join !== undefined) {
+        region.log(`listens ${cluster.place?.addresses.join(", ")}        join  ${join}`);
+      }
       if (cluster.folder === left) {
         region.log(
           "votes   those of the last run, which did not leave its network; --new begins anew",
@@ -115,6 +123,9 @@ async function runUp(
         const line = notice(event, { peer: "", noticeLevel: "headline" }, style);
         if (line !== undefined) region.log(line);
       }
+    }
+    if (made !== undefined && join !== undefined) {
+      region.log((await invitation(made, join, out)).join("\n"));
     }
     if (page !== undefined) {
       // Asked for, so told also with --quiet.
@@ -153,7 +164,7 @@ async function detachedOf(options: UpOptions, context: CommandContext): Promise<
   const columns = (): number => columnsOf(stderr, env);
   using region = new LiveRegion({ out: stderr, live: isLive(stderr, env) && !quiet, columns });
   using _starting = new Starting(region, options.peers, context.signal);
-  return await detach(options, context);
+  return await detach(options, context, (line) => region.log(line));
 }
 
 /** Gives the person or the script its console until it is left, or waits. */
@@ -241,15 +252,22 @@ function tellDetached(detached: Detached, { io, out, json }: CommandContext): vo
   );
 }
 
-/** Removes the folders that were made for a cluster which does not start. @param left that of an earlier run, which stays */
+/**
+ * Removes the folders that were made for a cluster which does not start. Undefined where the person has ended the wait for other machines.
+ *
+ * @param left the folder of an earlier run, which stays
+ */
 async function start(
   settings: ClusterOptions,
   options: UpOptions,
   place: Pick<ConsolePlace, "region" | "context">,
   left: string | undefined,
-): Promise<Cluster> {
+): Promise<Cluster | undefined> {
   const { region, context: { io, quiet, signal } } = place;
   const { share } = options;
+  using over = timeUp(options.for);
+  const wait = AbortSignal.any([signal, over.signal]);
+  const network = settings.network && { network: { ...settings.network, wait } };
   using starting = quiet ? undefined : new Starting(region, settings.peers ?? 0, signal);
   const onEvent = (event: SystemEvent): void => {
     starting?.see(event);
@@ -262,16 +280,21 @@ async function start(
     } else if (share === undefined) {
       makeFolder(settings.shared ?? "");
     }
-    return await io.createCluster({ ...settings, onEvent });
+    return await io.createCluster({ ...settings, ...network, onEvent });
   } catch (error) {
-    if (left !== undefined) {
-      if ((error as Partial<NetworkError>).problem !== "other_network") throw error;
+    if (left !== undefined && (error as Partial<NetworkError>).problem === "other_network") {
       // It is a new one to these machines.
       const anew = await clusterOptions(options, io.cwd);
       const { folder: _left, ...others } = settings;
       return await start({ ...others, ...anew }, options, place, undefined);
     }
-    if (share === undefined) await rm(settings.folder ?? "", { recursive: true, force: true });
+    if (share === undefined && left === undefined) {
+      await rm(settings.folder ?? "", { recursive: true, force: true });
+    }
+    if (network && signal.aborted) return undefined;
+    if (network && over.signal.aborted) {
+      throw new NetworkError("unreachable", "No machine has answered in the time of --for");
+    }
     // That another cluster has the folder shows only now.
     if (codeOf(error) !== "invalid_option" || !/^downloads is/.test(errorText(error))) throw error;
     throw new UsageError(`--${errorText(error)}`, { cause: error });

@@ -1,5 +1,6 @@
 import type { SystemEvent } from "../../actor/mod.ts";
 import { disturbanceIn, inTone, narrate } from "../narrate.ts";
+import { networkNews } from "../network_news.ts";
 import type { Style } from "../style.ts";
 import type { PeerView } from "../../cluster/api.ts";
 import { clockTime, timeOf } from "../../cluster/time_of_day.ts";
@@ -28,7 +29,7 @@ export function notice(
   const time = style.dim(clockTime(timeOf(event)));
   const disturbed = disturbanceIn(event);
   if (disturbed !== undefined) return acting ? undefined : `${time} ${disturbed}`;
-  const told = narrate(event);
+  const told = narrate(event) ?? networkNews(event);
   // A console tells its own downloads' ends itself.
   if (told === undefined || event.kind.startsWith("download.")) return undefined;
   const wanted = told.level === "headline" || noticeLevel === "detail" || told.peer === peer;

@@ -6,6 +6,7 @@ export const CODES: Readonly<Record<string, string>> = {
   already_started: "A supervisor has a running child of that id already.",
   ambiguous:
     "The name stands for several files with different content; give the file's id, or its number in a search.",
+  bad_call: "Another machine has refused a call: its arguments are not those of that method.",
   bad_chunk:
     "A holder sent bytes that are not those of the manifest; they were thrown away, and another holder is asked.",
   bad_manifest: "A holder sent a manifest that does not belong to the file's id.",

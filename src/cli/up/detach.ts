@@ -12,6 +12,9 @@ import { freeSession } from "./tmux.ts";
 import type { UpOptions } from "./options.ts";
 import { backgroundArguments } from "./options.ts";
 
+/** Milliseconds between two looks into the log of a cluster that starts. */
+const LOOK_EVERY = 1_000;
+
 /** A cluster in the background. */
 export interface Detached {
   readonly name: string;
@@ -25,10 +28,11 @@ export interface Detached {
   readonly page?: string | undefined;
 }
 
-/** Starts a cluster that outlives this process; settles when its peers are up. */
+/** Starts a cluster that outlives this process; settles when its peers are up. @param waits is told that it waits for other machines */
 export async function detach(
   options: UpOptions,
   { io, signal }: CommandContext,
+  waits: (line: string) => void = () => {},
 ): Promise<Detached> {
   const { env } = io;
   const folder = controlFolder(env);
@@ -38,7 +42,14 @@ export async function detach(
   await checkName(env, name);
   if (options.tmux) await freeSession(io, name);
   const log = join(folder, `${name}.log`);
-  const started = await io.launch(backgroundArguments({ ...options, seed, name }), log, signal);
+  const looking = setInterval(async () => {
+    const [line] = /^waits for .*$/m.exec(await readFile(log, "utf8").catch(() => "")) ?? [];
+    if (line === undefined) return;
+    clearInterval(looking);
+    waits(line);
+  }, LOOK_EVERY);
+  const started = await io.launch(backgroundArguments({ ...options, seed, name }), log, signal)
+    .finally(() => clearInterval(looking));
   if (started.firstLine === undefined) throw await whyNot(log, started.exitCode);
   const { pid, folder: run, peers, page } = JSON.parse(started.firstLine) as Detached;
   return { name, pid, seed, folder: run, peers, log, page };

@@ -158,9 +158,12 @@ export function backgroundArguments(options: UpOptions): string[] {
     ["--for", options.for && `${options.for}ms`],
     ["--name", options.name],
     ["--page", options.page],
-    ["--listen", options.listen],
+    ...[options.listen ?? []].flat().map((text) => ["--listen", text] as const),
+    ...(options.announce ?? []).map((text) => ["--announce", text] as const),
     ["--net", options.net],
     ["--passphrase-file", options.passphraseFile],
+    ["--old-passphrase-file", options.oldPassphraseFile],
+    ["--old-passphrase-for", options.oldPassphraseFor && `${options.oldPassphraseFor}ms`],
   ];
   return [
     "up",

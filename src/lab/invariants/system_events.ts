@@ -126,12 +126,19 @@ export function watchCluster(
     ClusterOptions,
   report: (violation: Violation) => void,
 ): (event: SystemEvent) => void {
-  const checker = new TraceChecker({
-    voters: Array.from({ length: voters }, (_, i) => `${machine}-${i + 1}`),
-    ...(quorum !== undefined && { quorum }),
-    ...(unsafe !== undefined && { unsafe }),
-    ...((protocol === "seed-literal" || network !== undefined) && { only: ["I1"] }),
-  }, report);
-  const feed = new SystemEventFeed(checker);
-  return (event) => feed.see(event);
+  const newFeed = (): SystemEventFeed =>
+    new SystemEventFeed(
+      new TraceChecker({
+        voters: Array.from({ length: voters }, (_, i) => `${machine}-${i + 1}`),
+        ...(quorum !== undefined && { quorum }),
+        ...(unsafe !== undefined && { unsafe }),
+        ...((protocol === "seed-literal" || network !== undefined) && { only: ["I1"] }),
+      }, report),
+    );
+  let feed = newFeed();
+  return (event) => {
+    // Each network counts its own epochs.
+    if (event.kind === "network.yields") feed = newFeed();
+    feed.see(event);
+  };
 }

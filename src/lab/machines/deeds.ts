@@ -22,6 +22,17 @@ export type Deed =
       readonly for: number;
       readonly lost: readonly string[];
     }
+    /** The machine is started again by the same line, after it was stopped in order, or was killed and has lost all of its folder. */
+    | {
+      readonly does: "restart in order" | "lose folder";
+      readonly machine: string;
+      readonly for: number;
+    }
+    /** For good: nobody can call the machine, it has another address, or two do not see each other. */
+    | { readonly does: "firewall" | "move"; readonly machine: string }
+    | { readonly does: "isolate"; readonly between: Pair }
+    /** A copy of the machine is started, once all is well again: nothing keeps one from voting that meets nobody who sees the original. */
+    | { readonly does: "copy"; readonly machine: string }
     /** `by` has the peers of two machines not hear each other, or hear each other badly, though the machines do. */
     | {
       readonly does: "part" | "disturb";
@@ -64,6 +75,8 @@ const LATE = 0.5;
 const DISTURBED = 3;
 /** How many times machines are restarted, and disks lost under peers that run, at most. */
 const OUTAGES = { restarts: 2, disks: 1 } as const;
+/** How many changes of machines and of their surroundings there are, at most. */
+const CHANGES = 4;
 /** The part of the restarts at which a peer's record is gone. */
 const LOST = 0.3;
 /** Ms that bytes take: in most seeds little, in some as much as elections of that timing bear. */
@@ -87,6 +100,7 @@ export function stormOf(seed: string | number, plan: StormPlan): Storm {
     ...deedsOf(of("deeds"), names, machines),
     ...disturbances(of("links"), names),
     ...outages(of("outages"), machines),
+    ...changes(of("changes"), names),
   ].sort((a, b) => a.at - b.at);
   return { machines, latency, deeds, ...(plan.mutant !== undefined && { mutant: plan.mutant }) };
 }
@@ -162,6 +176,26 @@ function outages(random: Random, machines: Readonly<Record<string, number>>): De
   ];
 }
 
+/** One machine stays where it is, and open to all: without such a one there need be no way between the others. */
+function changes(random: Random, names: readonly string[]): Deed[] {
+  const pick = <T>(items: readonly T[]): T => items[random.below(items.length)]!;
+  // The last may join late.
+  const open = pick(names.slice(0, -1));
+  const others = names.filter((name) => name !== open);
+  const kinds = ["restart in order", "lose folder", "firewall", "move", "isolate", "copy"] as const;
+  return Array.from({ length: random.below(CHANGES + 1) }).flatMap((): Deed[] => {
+    const [does, machine, at] = [pick(kinds), pick(others), random.below(LASTS)];
+    if (does === "restart in order" || does === "lose folder") {
+      // A founder that knows nobody is found only where it was.
+      const may = does === "lose folder" && open !== names[0] ? names.slice(1) : names;
+      return [{ at, does, machine: pick(may), for: 1 + random.below(CUT.short) }];
+    }
+    if (does !== "isolate") return [{ at: does === "copy" ? 2 * LASTS : at, does, machine }];
+    const rest = others.filter((name) => name !== machine);
+    return rest.length === 0 ? [] : [{ at, does, between: [machine, pick(rest)] }];
+  });
+}
+
 /** A deed in words. */
 export function deedText(deed: Deed): string {
   switch (deed.does) {
@@ -183,6 +217,18 @@ export function deedText(deed: Deed): string {
         : `, without the votes of ${deed.lost.join(" and ")}`;
       return `${deed.machine} is killed, and started again after ${deed.for} ms${without}`;
     }
+    case "restart in order":
+      return `${deed.machine} is stopped in order, and started again after ${deed.for} ms`;
+    case "lose folder":
+      return `${deed.machine} is killed, and started without its folder after ${deed.for} ms`;
+    case "firewall":
+      return `${deed.machine} gets a firewall that lets nobody in`;
+    case "move":
+      return `${deed.machine} gets another address`;
+    case "isolate":
+      return `${deed.between.join(" and ")} see each other no longer`;
+    case "copy":
+      return `a copy of ${deed.machine} is started`;
     case "part":
       return `${deed.by} parts the peers of ${deed.between.join(" and ")} for ${deed.for} ms`;
     case "disturb":

@@ -3,11 +3,13 @@ import type { SimulatedClusterOptions } from "../../cluster/api.ts";
 import { LocalCluster } from "../../cluster/cluster.ts";
 import { InSimulation } from "../../cluster/in_simulation.ts";
 import { patienceOf, termsOf } from "../../cluster/options.ts";
+import type { Memory } from "../../cluster/identity.ts";
 import { ClusterNetwork } from "../../cluster/network.ts";
 import type { NoteFiles } from "../../cluster/network_note.ts";
 import { NetworkNote } from "../../cluster/network_note.ts";
 import { started } from "../../cluster/started.ts";
 import { gatewayWith } from "../../net/gateway.ts";
+import type { GatewayArgs } from "../../net/gateway_api.ts";
 import { optional } from "../../net/libp2p_engine.ts";
 import { MemoryNetwork } from "../../net/memory_engine.ts";
 import type { Cbor, CborTags } from "../../net/packing.ts";
@@ -16,6 +18,7 @@ import { PEER_OFFER } from "../../net/peer_offer.ts";
 import { proverOf } from "../../net/secret.ts";
 import { peerName } from "../../peer/directory.ts";
 import { statePath } from "../../peer/state_file.ts";
+import { EPOCH } from "../../runtime/simulation/local_clock.ts";
 import { SimulatedWorld } from "../../runtime/simulation/system.ts";
 import type { Violation } from "../invariants/mod.ts";
 import { SystemEventFeed, TraceChecker } from "../invariants/mod.ts";
@@ -34,6 +37,12 @@ export interface MachineOptions
   /** Looks around for others instead. */
   readonly net?: string;
   readonly passphrase?: string;
+  /** The passphrase of before, and for how many ms it holds. */
+  readonly old?: { readonly passphrase: string; readonly for: number };
+  /** Whether it waits for the others, as `troupe up` does. */
+  readonly waits?: boolean;
+  /** Whether it keeps a network that it founds, as with `--new`. */
+  readonly stays?: boolean;
   /** Where it is reached; as it is called unless told. */
   readonly host?: string;
   /** The key by which the others know it again; a new one unless told. */
@@ -42,9 +51,13 @@ export interface MachineOptions
   readonly file?: string;
 }
 
-/** What stays of a machine that was killed, and is there at its next start. */
+/** What stays of a machine that has ended, and is there at its next start. */
 export interface Remains {
   readonly note: NetworkNote;
+  /** What it knew of its network. */
+  readonly memory: Memory;
+  /** The host on which its key was made. */
+  readonly original: string;
   /** The file with the votes of each peer; who takes one away has it lost. */
   readonly records: Map<string, Uint8Array>;
 }
@@ -87,6 +100,11 @@ export class SimulatedMachine extends LocalCluster {
     this.#killed = true;
     for (const place of [GATEWAY, ...this.peers.map(peerName)]) this.crashThread(place);
     await this.close();
+    return this.records;
+  }
+
+  /** The records that are on its disks. */
+  get records(): Remains["records"] {
     return new Map(this.peers.flatMap((id) => {
       const record = this.backend.disk(id).read(statePath(this.backend.paths(id).state));
       return record === undefined ? [] : [[id, record]];
@@ -102,12 +120,16 @@ export class Machines implements Disposable {
   readonly #seed: string | number;
   readonly #all = new Map<string, SimulatedMachine>();
   readonly #violated: () => void;
-  readonly #notes = new Map<string, NetworkNote>();
+  /** What each has in its folder, but for its records. */
+  readonly #folders = new Map<string, () => Omit<Remains, "records">>();
   /** The time of all, which outlives each of them. */
   readonly world: SimulatedWorld;
   #packing: Promise<Packing> | undefined;
   #starts = 0;
-  #feed: SystemEventFeed | undefined;
+  /** By network: each counts its own epochs. */
+  readonly #feeds = new Map<string | undefined, SystemEventFeed>();
+  /** The names of those that have founded one. */
+  readonly #founders = new Set<string>();
 
   /** @param violated is called when an invariant is broken */
   constructor(seed: string | number, violated: () => void = () => {}) {
@@ -128,34 +150,37 @@ export class Machines implements Disposable {
     options: MachineOptions = {},
     left?: Remains,
   ): Promise<SimulatedMachine> {
-    const {
-      peers = 1,
-      files,
-      profile,
-      peer,
-      join = [],
-      learner = false,
-      passphrase = "a passphrase",
-    } = options;
-    const { host = name, net, file, key, allowsFaults = false } = options;
+    const machine = await this.#make(name, options, left);
+    await started(machine.cluster);
+    this.#all.set(name, machine.cluster);
+    this.#folders.set(name, machine.folder);
+    return machine.cluster;
+  }
+
+  /** Starts a second machine from a copy of the folder that `name` has now; it is none of these. @throws NetworkError, as `troupe up` */
+  async copy(name: string, options: MachineOptions): Promise<SimulatedMachine> {
+    const { note: { network, met }, ...folder } = this.#folders.get(name)!();
+    const note = new NetworkNote(name, inMemory());
+    if (network !== undefined) note.keep(network, !met);
+    const left = { ...folder, note, records: this.get(name).records };
+    return await started((await this.#make(name, options, left)).cluster);
+  }
+
+  async #make(name: string, options: MachineOptions, left: Remains | undefined) {
+    const { peers = 1, files, profile, peer, learner = false, allowsFaults = false } = options;
+    const { host = name, file } = options;
+    const original = left?.original ?? host;
     const note = left?.note ??
       (file === undefined ? new NetworkNote(name, inMemory()) : new NetworkNote(file));
+    let memory = left?.memory ?? {};
     // A founder that nobody joined, and of which nothing is left, counts its epochs anew.
-    if (left?.records.size === 0 && !note.met) this.#feed = undefined;
-    this.#feed ??= new SystemEventFeed(
-      new TraceChecker({
-        voters: Array.from({ length: peers }, (_, i) => `${name}-${i + 1}`),
-        uriOf: (peer) => `troupe:${peer}`,
-      }, (violation) => {
-        this.violations.push(violation);
-        this.#violated();
-      }),
-    );
+    if (left?.records.size === 0 && !note.met) this.#feeds.delete(note.network);
+    const again = left !== undefined || this.#founders.has(name);
     const settings: SimulatedClusterOptions = {
       runtime: "simulation",
       machine: name,
       peers,
-      seed: `${this.#seed} ${name}${left === undefined ? "" : ` ${this.#starts}`}`,
+      seed: `${this.#seed} ${name}${again ? ` ${this.#starts}` : ""}`,
       ...(files && { files }),
       ...(profile && { profile }),
       ...(peer && { peer }),
@@ -163,10 +188,12 @@ export class Machines implements Disposable {
         // Each machine's own events are enough: news of others would be seen twice.
         if (event.data["machine"] !== undefined) return;
         this.events.push(event);
-        this.#feed?.see(event);
-        const kept = event.kind === "election.boot" && machine.joinedVoters;
+        if (event.data["peer"] === undefined && !event.kind.startsWith("fault.")) return;
+        const feed = this.#feedOf(network.network, cluster.peers);
+        feed.see(event);
+        const kept = event.kind === "election.boot" && cluster.joinedVoters;
         // A peer tells its voters only where they are not those that it was started with.
-        if (kept) this.#feed?.see({ ...event, kind: KEPT, data: { ...event.data, kept } });
+        if (kept) feed.see({ ...event, kind: KEPT, data: { ...event.data, kept } });
       },
     };
     // Before time begins for this machine: nothing of the platform is waited for in it.
@@ -180,38 +207,57 @@ export class Machines implements Disposable {
       offer: PEER_OFFER,
       prove: proverOf,
       open: ({ key }, ctx) =>
-        Promise.resolve({
-          engine: this.network.engine(host, ctx, key),
-          packing,
-        }),
+        Promise.resolve({ engine: this.network.engine(host, ctx, key, original), packing }),
     });
-    const machine: SimulatedMachine = new SimulatedMachine(
-      settings,
-      backend,
-      new ClusterNetwork({
-        gateway: backend.world.named(
-          definition as ActorDefinition<never, Protocol>,
-        ) as typeof definition,
-        args: {
-          machine: name,
-          terms: termsOf(settings),
-          patience: patienceOf(settings),
-          secret: new TextEncoder().encode(passphrase),
-          life: `${++this.#starts}`,
-          ...(key && { key }),
-          join: join.map((other) => `${other}:1`),
-          ...(net !== undefined && { net }),
-          ...(join.length === 0 && net === undefined && { network: `founded by ${name}` }),
-        },
-        learner,
-        allowsFaults,
-        note,
-      }),
-    );
-    await started(machine);
-    this.#all.set(name, machine);
-    this.#notes.set(name, note);
-    return machine;
+    const network: ClusterNetwork = new ClusterNetwork({
+      gateway: backend.world.named(
+        definition as ActorDefinition<never, Protocol>,
+      ) as typeof definition,
+      args: {
+        ...this.#args(name, options),
+        terms: termsOf(settings),
+        patience: patienceOf(settings),
+      },
+      learner,
+      allowsFaults,
+      note,
+      identity: { memory, keep: (kept) => void (memory = kept) },
+      ...(options.waits && { wait: new AbortController().signal }),
+    });
+    const cluster: SimulatedMachine = new SimulatedMachine(settings, backend, network);
+    return { cluster, folder: () => ({ note, memory, original }) };
+  }
+
+  #args(name: string, options: MachineOptions): Omit<GatewayArgs, "terms"> {
+    const { join = [], net, key, passphrase = "a passphrase", old, stays = false } = options;
+    const life = `${++this.#starts}`.padStart(6, "0");
+    const secretOf = (text: string): Uint8Array => new TextEncoder().encode(text);
+    const founds = `founded by ${name}${this.#founders.has(name) ? ` at start ${life}` : ""}`;
+    const mayFound = join.length === 0 && net === undefined;
+    if (mayFound) this.#founders.add(name);
+    const until = (old?.for ?? 0) + EPOCH + this.world.controls.now;
+    return {
+      machine: name,
+      secret: secretOf(passphrase),
+      ...(old && { old: { secret: secretOf(old.passphrase), until } }),
+      life,
+      stays,
+      ...(key && { key }),
+      join: join.map((other) => `${other}:1`),
+      ...(net !== undefined && { net }),
+      ...(mayFound && { founds }),
+    };
+  }
+
+  /** @param voters those of the founder, whose events are the first of a network */
+  #feedOf(network: string | undefined, voters: readonly string[]): SystemEventFeed {
+    const known = this.#feeds.get(network);
+    if (known !== undefined) return known;
+    const checker = new TraceChecker({ voters, uriOf: (peer) => `troupe:${peer}` }, (violation) => {
+      this.violations.push(violation);
+      this.#violated();
+    });
+    return this.#feeds.set(network, new SystemEventFeed(checker)).get(network)!;
   }
 
   /** The gateway of a machine crashes, and its system closes the connections. */
@@ -225,7 +271,16 @@ export class Machines implements Disposable {
     const machine = this.get(name);
     this.#all.delete(name);
     this.network.crash(name);
-    return { records: await machine.kill(), note: this.#notes.get(name)! };
+    return { records: await machine.kill(), ...this.#folders.get(name)!() };
+  }
+
+  /** Ends a machine in order, as `troupe down` does. Gives what a next start finds: votes only if others still count on them. */
+  async stop(name: string): Promise<Remains> {
+    const machine = this.get(name);
+    this.#all.delete(name);
+    await machine.close();
+    const folder = this.#folders.get(name)!();
+    return { records: folder.note.network === undefined ? new Map() : machine.records, ...folder };
   }
 
   [Symbol.dispose](): void {

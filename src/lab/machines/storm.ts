@@ -2,6 +2,7 @@ import type { SystemEvent } from "../../actor/mod.ts";
 import { toError } from "../../actor/mod.ts";
 import type { Agreement } from "../../cluster/mod.ts";
 import { agreement } from "../../cluster/view.ts";
+import type { NetworkError } from "../../net/mod.ts";
 import { peerName } from "../../peer/directory.ts";
 import { INVARIANT_NAMES } from "../checks/elections.ts";
 import { mutantPeer } from "../mutants/mod.ts";
@@ -35,14 +36,15 @@ const AGREED = 30_000;
 const MENDED = 5_000;
 /** The faults of links that a machine disturbs. */
 const ROUGH = { delay: 30, jitter: 60, loss: 0.2, duplication: 0.2, reordering: 0.3 } as const;
-/** Ms between two tries to start a machine that finds nobody. */
+/** Ms between two tries to start a machine that is refused. */
 const AGAIN = 1_000;
 /** Ms between two looks. */
 const LOOK = 500;
 
 /**
  * Has several machines elect while their connections are cut and broken in the middle of messages, their peers and gateways crash, they are killed
- * and lose disks, and they disturb the links of each other's peers; then all is well again, and all must agree on one tracker. The same storm and seed give the same result, event by event.
+ * or stopped, lose disks and folders, move, get firewalls, and disturb the links of each other's peers; then all is well again, and all must agree on
+ * one tracker, or be two networks that say why; a copy of a machine must be refused. The same storm and seed give the same result, event by event.
  *
  * @throws NetworkError if packages are missing
  */
@@ -77,6 +79,8 @@ class Weather {
   readonly #names: readonly string[];
   /** The machines that run. */
   readonly #there = new Set<string>();
+  /** Of those that have lost their first. */
+  readonly #keys = new Map<string, string>();
   /** Why one did not start that came late, or again. */
   #failure: unknown;
 
@@ -97,7 +101,7 @@ class Weather {
     const late = deeds.flatMap((deed) => deed.does === "join" ? [deed.machine] : []);
     for (const name of this.#names) if (!late.includes(name)) await this.#start(name);
     const begun = this.ms;
-    for (const deed of deeds) {
+    for (const deed of deeds.filter(({ does }) => does !== "copy")) {
       await this.#machines.advance(Math.max(0, begun + deed.at - this.ms));
       // What is for a machine that does not run is left out.
       if ("machine" in deed && deed.does !== "join" && !this.#there.has(deed.machine)) continue;
@@ -109,7 +113,40 @@ class Weather {
     const { controls } = this.#machines.world;
     await controls.until("the start of all", () => this.#areThere(), { within: 2 * AGREED });
     await this.#mend();
-    return await this.#agreed();
+    const broken = await this.#agreed();
+    if (this.#networks().length > 1) return this.#apart();
+    for (const deed of deeds) {
+      if (deed.does === "copy" && broken.length === 0) broken.push(...await this.#copy(deed));
+    }
+    return broken;
+  }
+
+  /** The machines of each network. */
+  #networks(): string[][] {
+    const of = (name: string) => this.#machines.get(name).place?.network;
+    const all = new Set(this.#names.map(of));
+    return [...all].map((network) => this.#names.filter((name) => of(name) === network));
+  }
+
+  /** Networks may stay apart where the later one has more than its founder, if they say why. */
+  #apart(): Broken[] {
+    const networks = this.#networks();
+    const [founder] = this.#names;
+    const isAlone = networks.some((names) => `${names}` === founder);
+    const said = this.#machines.events.some(({ data }) => data["problem"] === "other_network");
+    if (said && !isAlone) return [];
+    const how = said ? `though ${founder} is alone in its own` : "and nobody says why";
+    return [{ check: "one-network", message: `${networks.join(" and ")} stay apart, ${how}` }];
+  }
+
+  /** The copy is refused, and its original stays. */
+  async #copy(deed: Deed & { readonly does: "copy" }): Promise<Broken[]> {
+    const { machine } = deed;
+    this.done.push({ ...deed, at: this.ms });
+    const options = { ...this.#optionsOf(machine), host: `a copy of ${machine}` };
+    const why = await this.#machines.copy(machine, options).then(() => "it runs", toError);
+    if ((why as Partial<NetworkError>).problem === "copy") return await this.#agreed();
+    return [{ check: "copy-refused", message: `The copy of ${machine} is not refused: ${why}` }];
   }
 
   async #do(deed: Deed): Promise<void> {
@@ -138,6 +175,25 @@ class Weather {
         for (const peer of deed.lost) left.records.delete(peer);
         return this.#startAfter(deed.for, deed.machine, left);
       }
+      case "restart in order":
+        this.#there.delete(deed.machine);
+        return void this.#machines.stop(deed.machine).then(
+          (left) => this.#startAfter(deed.for, deed.machine, left),
+          (error) => this.#failure ??= error,
+        );
+      case "lose folder":
+        this.#there.delete(deed.machine);
+        await this.#machines.kill(deed.machine);
+        this.#keys.set(deed.machine, `${deed.machine} ${deed.at}`);
+        return this.#startAfter(deed.for, deed.machine);
+      case "firewall":
+        return network.shield(deed.machine);
+      case "move":
+        return network.move(deed.machine, `${deed.machine} at ${deed.at}`);
+      case "isolate":
+        return network.cut(...deed.between);
+      case "copy":
+        return;
       case "part":
       case "disturb":
         return this.#disturb(deed);
@@ -172,16 +228,21 @@ class Weather {
     return new Promise((resolve) => this.#machines.world.after(ms, resolve));
   }
 
-  /** A machine that finds nobody is started again and again, as by its service manager. */
-  async #start(name: string, left?: Remains): Promise<void> {
+  #optionsOf(name: string): MachineOptions {
     const { machines, mutant } = this.#storm;
-    const options: MachineOptions = {
+    return {
       peers: machines[name]!,
       join: name === this.#names[0] ? [] : this.#names.filter((other) => other !== name),
-      key: new TextEncoder().encode(name),
+      key: new TextEncoder().encode(this.#keys.get(name) ?? name),
+      waits: true,
       allowsFaults: true,
       ...(mutant !== undefined && { peer: mutantPeer(mutant) }),
     };
+  }
+
+  /** A machine that is refused is started again and again, as by its service manager. */
+  async #start(name: string, left?: Remains): Promise<void> {
+    const options = this.#optionsOf(name);
     for (const until = this.ms + AGREED;; await this.#pause(AGAIN)) {
       try {
         await this.#machines.start(name, options, left);
@@ -194,7 +255,7 @@ class Weather {
 
   /** Does what people do where so many disks were lost that nobody can be elected; it is refused wherever somebody can. */
   async #mend(): Promise<void> {
-    if (!this.done.some((deed) => deed.does === "lose disk" || "lost" in deed)) return;
+    if (!this.done.some((deed) => deed.does.startsWith("lose ") || "lost" in deed)) return;
     if ((await this.#agreed(MENDED)).length === 0) return;
     for (const name of this.#names) {
       const forced = this.#machines.get(name).forceVoters({ unsafe: true });

@@ -5,7 +5,8 @@ import { join } from "node:path";
 import { PassThrough } from "node:stream";
 import { test } from "node:test";
 import type { Io } from "../../../src/cli/io.ts";
-import { networkOf } from "../../../src/cli/up/network.ts";
+import { invitation } from "../../../src/cli/up/invitation.ts";
+import { joinCommand, networkOf } from "../../../src/cli/up/network.ts";
 import { capture, run } from "../fake_io.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 
@@ -37,13 +38,46 @@ test("the passphrase is the first line of a file as editors save it, else in the
   });
   assert.equal(await given({ ...io, env }), "of the environment");
   assert.equal(await given(io), "typed by hand");
-  assert.equal(shown(), "passphrase of the network: \n");
+  assert.equal(shown(), "passphrase of the network (Enter makes a new one): \n");
 
   await assert.rejects(given(io, { passphraseFile: "nowhere" }), { message: /nowhere.*ENOENT/ });
   await assert.rejects(given(terminal(dir.path, "x\r").io, { detach: true }), {
     message: /TROUPE_PASSPHRASE is not set/,
   });
   await assert.rejects(given(terminal(dir.path, "\x03").io), { message: /is not set/ });
+});
+
+test("Enter at the question makes five words, founds the network, and shows what the others type", async () => {
+  const { made = "", network } = await networkOf({ net: "classroom" }, terminal("/", "\r").io);
+  assert.match(made, /^[a-z]{3,8}( [a-z]{3,8}){4}$/);
+  assert.deepEqual(network, { passphrase: made, net: "classroom", listen: "[::]:0" });
+  const joins = networkOf({ join: ["127.0.0.1:9"] }, terminal("/", "\r").io);
+  await assert.rejects(joins, { message: /is not set/ });
+
+  const place = { key: "k", addresses: ["[::1]:9"], network: "one" };
+  assert.equal(
+    joinCommand({ place }, { profile: "default" }, "troupe"),
+    "troupe up --join '[::1]:9'",
+  );
+  const command = `${joinCommand({ place }, { net: "classroom", profile: "lan" }, "troupe")}`;
+  const small = await invitation(made, command, { isTTY: true, columns: 80, rows: 24 });
+  assert.equal(
+    small.at(-1),
+    `  TROUPE_PASSPHRASE='${made}' troupe up --net classroom --profile lan`,
+  );
+  const large = await invitation(made, command, { isTTY: true, columns: 80, rows: 50 });
+  assert.match(large.slice(small.length).join("\n"), /^([█▀▄ ]{37,}\n?){19,}$/);
+});
+
+test("the passphrase of before is read as the present one is", async () => {
+  const env = { TROUPE_PASSPHRASE: "the new one", TROUPE_OLD_PASSPHRASE: "the old one" };
+  const { network } = await networkOf(
+    { ...options, oldPassphraseFor: 5 },
+    terminal("/", "", env).io,
+  );
+  assert.deepEqual([network?.oldPassphrase, network?.oldPassphraseFor], ["the old one", 5]);
+  const short = terminal("/", "", { ...env, TROUPE_OLD_PASSPHRASE: "old" }).io;
+  await assert.rejects(networkOf(options, short), { message: /^The old passphrase is too short/ });
 });
 
 test("a file in the home folder is found, whether the shell or troupe reads the ~", async () => {

@@ -6,6 +6,7 @@ import { counted } from "../../../actor/counted.ts";
 import { printable } from "../../../actor/printable.ts";
 import { formatTable } from "../../text/format_table.ts";
 import { nameOf, percent, shareOf } from "../../text/progress.ts";
+import { wayOf } from "../../machines.ts";
 import { unlessAborted } from "../../waiting.ts";
 import type { ConsoleCommand } from "../command.ts";
 import { NOTICE_LEVELS } from "../notices.ts";
@@ -37,10 +38,17 @@ export const peers: ConsoleCommand = {
   usage: "",
   summary: "every peer with its role, epoch and tracker",
   words: [0, 0],
-  run(session) {
-    session.found({ peers: session.cluster.view() });
+  async run(session, _args, signal) {
     const view = session.cluster.view();
     const several = view.some(({ machine }) => machine !== undefined);
+    // A gateway that is being started again knows no ways.
+    const list = several ? session.cluster.machines.list().catch(() => undefined) : undefined;
+    const { connected = [] } = list && await unlessAborted(list, signal) || {};
+    const peers = view.map((peer) => {
+      const through = connected.find(({ name }) => name === peer.machine)?.through;
+      return { ...peer, ...(through !== undefined && { through }) };
+    });
+    session.found({ peers });
     session.print(formatTable(
       [
         "peer",
@@ -49,15 +57,14 @@ export const peers: ConsoleCommand = {
         "tracker",
         ...(several ? ["machine"] : []),
       ],
-      view.map(({ id, up, role, epoch, tracker, machine }) => [
+      peers.map(({ id, up, role, epoch, tracker, machine, ...way }) => [
         id === session.peer ? `${id} (here)` : id,
         !up ? "DOWN" : role === "tracker" ? "TRACKER" : role,
         String(epoch),
         (up ? tracker : undefined) ?? "-",
-        ...(several ? [machine ?? "this one"] : []),
+        ...(several ? [`${machine ?? "this one"}${wayOf(way)}`] : []),
       ]),
     ));
-    return Promise.resolve();
   },
 };
 

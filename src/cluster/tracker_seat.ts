@@ -1,0 +1,67 @@
+// The tracker is a peer that a majority hears directly, where there is one: else it hangs on a machine that passes its heartbeats on.
+import { majority } from "../election/mod.ts";
+import type { Sight } from "../net/place.ts";
+import { peerOf } from "../peer/voter_id.ts";
+import type { PeerView } from "./api.ts";
+import { machineCalled } from "./targets.ts";
+
+/** Milliseconds for which connections and roles are left to settle. */
+const SETTLE = 3_000;
+
+/** The peer that is to take the tracker's place; undefined where the tracker is well placed, or no other would be. Pure. */
+export function betterSeat(
+  sight: Sight,
+  voters: readonly string[],
+  view: readonly PeerView[],
+): string | undefined {
+  const peers = voters.map(peerOf);
+  const isHeard = (peer: string): boolean => {
+    const machine = machineCalled(peer);
+    const near = [machine, ...sight.get(machine) ?? []];
+    return peers.filter((id) => near.includes(machineCalled(id))).length >= majority(peers.length);
+  };
+  const tracker = view.find(({ role }) => role === "tracker");
+  if (tracker === undefined || isHeard(tracker.id)) return undefined;
+  const able = view.filter(({ id, role }) => role === "follower" && peers.includes(id));
+  return able.map(({ id }) => id).sort().find(isHeard);
+}
+
+/** The parts of a cluster that {@linkcode TrackerSeat} uses. */
+interface SeatedCluster {
+  view(): readonly PeerView[];
+  voters(): Promise<readonly string[]>;
+  /** Has a peer stand for election, if it is of this machine. */
+  stand(peer: string): Promise<void>;
+  after(ms: number, fn: () => void): Disposable;
+}
+
+/** Looks where the tracker is, a while after each change. All machines come to the same peer, and its own has it stand. */
+export class TrackerSeat implements Disposable {
+  readonly #cluster: SeatedCluster;
+  #sight: Sight = new Map();
+  #timer: Disposable | undefined;
+
+  constructor(cluster: SeatedCluster) {
+    this.#cluster = cluster;
+  }
+
+  /** Roles have changed, or who sees whom. */
+  changed(sight: Sight = this.#sight): void {
+    this.#sight = sight;
+    const allSeeAll = [...sight.values()].every(({ length }) => length >= sight.size - 1);
+    if (allSeeAll) return;
+    // What fails changes something, and is tried again then.
+    this.#timer ??= this.#cluster.after(SETTLE, () => void this.#look().catch(() => {}));
+  }
+
+  async #look(): Promise<void> {
+    this.#timer = undefined;
+    const peer = betterSeat(this.#sight, await this.#cluster.voters(), this.#cluster.view());
+    if (peer !== undefined) await this.#cluster.stand(peer);
+  }
+
+  [Symbol.dispose](): void {
+    this.#sight = new Map();
+    this.#timer?.[Symbol.dispose]();
+  }
+}

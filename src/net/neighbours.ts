@@ -1,0 +1,289 @@
+// The machines that this one is connected with: one connection to each, and what comes over it.
+import type { ActorContext } from "../actor/mod.ts";
+import { toError } from "../actor/mod.ts";
+import { sleep } from "../actor/sleep.ts";
+import { copied, isOriginal, nameTaken, replaces } from "./admission.ts";
+import type { Conversation } from "./conversation.ts";
+import type { Link } from "./engine.ts";
+import { NetworkError } from "./errors.ts";
+import { FarMachine } from "./far_machine.ts";
+import type { GatewayArgs } from "./gateway_api.ts";
+import type { Meeting } from "./meeting.ts";
+import { refusalIn } from "./meeting.ts";
+import type { Introduction, Message, News } from "./messages.ts";
+import type { Offer } from "./offer.ts";
+import type { OwnActors } from "./own_actors.ts";
+import type { ConnectedMachine, Sight } from "./place.ts";
+import type { Known } from "./roster.ts";
+
+/** Why a connection ends that another one to the same machine takes the place of. */
+const REPLACED = new Error("there is another connection");
+/** Questions by which it is judged how far a machine is, and milliseconds before each: one answer may be late for other reasons. */
+const DISTANCE = { questions: 5, every: 1_000 };
+/** Milliseconds in which a machine shows that it still runs, when another with its key has come. */
+const SIGN_OF_LIFE = 2_000;
+
+/** Another machine, from its introduction on. */
+export interface Met {
+  readonly introduction: Introduction;
+  readonly conversation: Conversation;
+  readonly far: FarMachine;
+  /** Whether both have let each other in. */
+  welcomed: boolean;
+  /** Whether it has left for good. */
+  left: boolean;
+  addresses: readonly string[];
+  /** The machines that it has a direct connection to. */
+  sees: readonly string[];
+}
+
+/** Who hears what machines say of the network. */
+export interface Gossip {
+  known(known: Known): void;
+  /** It has told whom it sees. */
+  sees(names: readonly string[]): void;
+}
+
+/** All of them, by name. */
+export class Neighbours {
+  readonly #ctx: ActorContext;
+  readonly #args: GatewayArgs;
+  readonly #offer: Offer;
+  readonly #own: OwnActors;
+  readonly #met = new Map<string, Met>();
+  /** Machines whose connection is lost, until the last of their stand-ins has ended. */
+  readonly #leaving = new Map<string, Promise<void>>();
+  /** Those that were told of this machine's actors, also before they have said their name. */
+  readonly #told = new Set<Conversation>();
+
+  constructor(ctx: ActorContext, args: GatewayArgs, offer: Offer, own: OwnActors) {
+    this.#ctx = ctx;
+    this.#args = args;
+    this.#offer = offer;
+    this.#own = own;
+  }
+
+  /** Also those that have not let this one in yet. */
+  get all(): Met[] {
+    return [...this.#met.values()];
+  }
+
+  get #connected(): Met[] {
+    return this.all.filter(({ welcomed }) => welcomed);
+  }
+
+  /** Those with a direct connection. */
+  get direct(): Met[] {
+    return this.#connected.filter(({ conversation }) => conversation.link.through === undefined);
+  }
+
+  get machines(): ConnectedMachine[] {
+    return this.#connected.map(({ far, addresses, conversation: { link } }) => ({
+      name: far.name,
+      key: link.other,
+      address: addresses[0] ?? link.address,
+      ...this.#wayOf(link),
+    }));
+  }
+
+  get sight(): Sight {
+    const own = [this.#args.machine, this.direct.map(({ far }) => far.name)] as const;
+    return new Map([own, ...this.#connected.map(({ far, sees }) => [far.name, sees] as const)]);
+  }
+
+  #wayOf({ through }: Link): { readonly through?: string } {
+    return through === undefined ? {} : { through: this.withKey(through)?.far.name ?? through };
+  }
+
+  withKey(key: string | undefined): Met | undefined {
+    return this.all.find(({ conversation }) => conversation.link.other === key);
+  }
+
+  /** Tells all what has happened to an actor of this machine. */
+  tell(message: Message): void {
+    for (const conversation of this.#told) conversation.send(message);
+  }
+
+  /** Sends `introduction` with this machine's actors, and from then on what becomes of them. Gives what it has sent. */
+  introduce(
+    conversation: Conversation,
+    introduction: Omit<Introduction, "offers" | "news">,
+  ): Introduction {
+    const whole = { ...introduction, offers: this.#own.offers, news: this.#own.present };
+    conversation.send(whole);
+    this.#told.add(conversation);
+    void conversation.link.closed.then(() => this.#told.delete(conversation));
+    return whole;
+  }
+
+  /** Gives the machine of `meeting` the place of its name. @throws NetworkError if another connection keeps that */
+  async seat(meeting: Meeting, introduction: Introduction): Promise<Met> {
+    const { conversation } = meeting;
+    const { name } = introduction;
+    for (let known; (known = this.#met.get(name)) !== undefined;) {
+      const objection = await this.#unseat(known, meeting, introduction);
+      if (objection !== undefined) throw meeting.refuse(objection);
+    }
+    meeting.check();
+    const free = this.#leaving.get(name);
+    const far = new FarMachine(name, this.#ctx, this.#offer, this.#own, conversation, free);
+    const { addresses } = introduction;
+    const met = {
+      introduction,
+      conversation,
+      far,
+      addresses,
+      sees: [],
+      welcomed: false,
+      left: false,
+    };
+    this.#met.set(name, met);
+    return met;
+  }
+
+  /** Ends the connection to `known`, or gives why that stays. */
+  async #unseat(
+    known: Met,
+    meeting: Meeting,
+    comes: Introduction,
+  ): Promise<NetworkError | undefined> {
+    const { conversation, introduction: there } = known;
+    const { link } = meeting.conversation;
+    meeting.check();
+    if (conversation.link.other !== link.other) return nameTaken(comes.name);
+    if (there.life === comes.life) {
+      if (!replaces(link, conversation.link)) return twice(comes.name);
+      conversation.send({ k: "replaced" });
+      conversation.end(REPLACED);
+    } else if (!await conversation.answers(SIGN_OF_LIFE)) {
+      conversation.end(new Error("it was started again"));
+    } else if (isOriginal(comes, there)) {
+      this.dismiss(known, copied(comes.name), "it is a copy");
+    } else return copied(comes.name);
+  }
+
+  /** Tells a machine why it is not let in any more, and ends the connection. */
+  dismiss({ conversation }: Met, refusal: NetworkError, because: string): void {
+    conversation.send({ k: "refused", problem: refusal.problem, why: refusal.message });
+    conversation.end(new Error(because));
+  }
+
+  /** Both machines have let each other in. Settles when the actors of the other can be found here. */
+  async welcome(met: Met, meeting: Meeting, gossip: Gossip): Promise<void> {
+    const { introduction: { name, offers, news }, conversation: { link }, far } = met;
+    met.welcomed = true;
+    const { address, other: key } = link;
+    this.#ctx.emit("machine.up", { machine: name, address, key, ...this.#wayOf(link) });
+    for (const each of news) this.#heard(met, each);
+    const there = offers.map((offer) => far.here(offer.id, offer.name));
+    meeting.over({
+      place: (message, bytes) => far.place(message, bytes),
+      hear: (message) => this.#hear(met, message, gossip),
+    });
+    await Promise.all(there);
+    void this.#judgeDistance(met);
+  }
+
+  /** Tells if the quickest of some answers takes longer than elections are timed for. */
+  async #judgeDistance(met: Met): Promise<void> {
+    const { patience } = this.#args;
+    if (patience === undefined) return;
+    const { clock, signal } = this.#ctx;
+    const { far } = met;
+    const took: number[] = [];
+    for (let i = 0; i < DISTANCE.questions; i++) {
+      await sleep(clock, DISTANCE.every, signal);
+      if (signal.aborted || this.#met.get(far.name) !== met) return;
+      const begun = clock.now();
+      if (await far.isThere()) took.push(clock.now() - begun);
+    }
+    const ms = Math.min(...took);
+    if (took.length > 0 && ms > patience) {
+      this.#ctx.emit("machine.slow", { machine: far.name, ms, patience });
+    }
+  }
+
+  #hear(met: Met, message: Message, gossip: Gossip): void {
+    const { far, conversation } = met;
+    const failed = (error: unknown): void => conversation.end(toError(error));
+    switch (message.k) {
+      case "tell":
+      case "ask":
+        return far.calls.called(message);
+      case "answer":
+        return far.answered(message.n, message.value);
+      case "failed":
+        return far.failed(message.n, message.error);
+      case "cancel":
+        return far.calls.cancelled(message.n);
+      case "here":
+        return void far.here(message.id, message.name).catch(failed);
+      case "gone":
+        return void far.gone(message.id).catch(failed);
+      case "crowded":
+        return far.calls.crowded(message.id);
+      case "room":
+        return void far.room(message.id);
+      case "news":
+        return this.#heard(met, message);
+      case "known":
+        return gossip.known(message.known);
+      case "sees":
+        met.sees = message.names;
+        return gossip.sees(message.names);
+      case "refused":
+        return conversation.end(refusalIn(message));
+      case "replaced":
+        return conversation.end(REPLACED);
+      case "bye":
+        met.left = message.done;
+        return conversation.end(new Error("it left"));
+      default:
+        throw new NetworkError("protocol", `${far.name} sent "${message.k}" out of turn`);
+    }
+  }
+
+  /** News of another machine's actors become events of this system, too. */
+  #heard({ far }: Met, { kind, data }: News): void {
+    const peer = data["peer"];
+    const { peers } = this.#offer;
+    if (
+      peers === undefined || typeof peer !== "string" ||
+      !this.#offer.owns(far.name, `${peers}${peer}`)
+    ) {
+      throw new NetworkError("protocol", `The machine ${far.name} told of ${String(peer)}`);
+    }
+    this.#ctx.emit(kind, { ...data, machine: far.name });
+  }
+
+  /** A conversation has ended. Gives the machine that it was with, if that had been let in. */
+  lost(conversation: Conversation, why: Error | undefined): Met | undefined {
+    const met = this.all.find((each) => each.conversation === conversation);
+    if (met === undefined) return undefined;
+    const { far, welcomed, left } = met;
+    const machine = far.name;
+    this.#met.delete(machine);
+    // Nobody has heard of it.
+    if (!welcomed) return undefined;
+    const { peers } = this.#offer;
+    for (const name of far.names) {
+      if (peers === undefined || !name.startsWith(peers)) continue;
+      const peer = name.slice(peers.length);
+      this.#ctx.emit("peer.down", { peer, machine, reason: { kind: "noconnection" } });
+    }
+    if (why !== REPLACED) {
+      const more = { ...(why && { why: why.message }), ...(left && { left }) };
+      this.#ctx.emit("machine.down", { machine, ...more });
+    }
+    const gone = Promise.all([far.lost(left), this.#leaving.get(machine)]).then(() => {
+      if (this.#leaving.get(machine) === gone) this.#leaving.delete(machine);
+    });
+    this.#leaving.set(machine, gone);
+    return met;
+  }
+}
+
+/** Why a second connection to a machine is not made. */
+function twice(name: string): NetworkError {
+  return new NetworkError("unreachable", `There is a connection to ${name} already`);
+}

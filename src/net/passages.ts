@@ -1,0 +1,135 @@
+// A connection by way of a third machine: that one joins two streams, and a whole encrypted connection runs inside them.
+import type { Connection, MultiaddrConnection, Stream, Upgrader } from "@libp2p/interface";
+import type { Libp2p } from "libp2p";
+import { NetworkError } from "./errors.ts";
+import { grantSeldom } from "./grants.ts";
+
+/** To the machine between, and from it. Each begins with the key of the machine at the far end. */
+const STREAMS = { toward: "/troupe/pass", onward: "/troupe/passed" };
+const LIMITS = { maxInboundStreams: 1_000, maxOutboundStreams: 1_000 };
+/** Bytes that may be under way on each half: the connection inside decides how many are. */
+const WINDOW = { bytes: 2 ** 23 };
+/** Bytes that the machine between keeps for a slow receiver: more than the windows inside let anybody send. */
+const MOST_KEPT = 2 ** 25;
+
+/** The packages that are used. */
+interface Packages {
+  readonly utils: typeof import("@libp2p/utils");
+  readonly multiaddr: typeof import("@multiformats/multiaddr")["multiaddr"];
+}
+
+/** The key of the machine that passes on a connection with this `address`; undefined where it is direct. */
+export function machineBetween(address: string): string | undefined {
+  return /^\/p2p\/(\w+)\/p2p-circuit/.exec(address)?.[1];
+}
+
+/** Makes such connections, takes them, and passes them on. */
+export class Passages {
+  readonly #node: Libp2p;
+  readonly #upgrader: Upgrader;
+  readonly #packages: Packages;
+  readonly #patience: number;
+
+  /** @param patience milliseconds in which one is made */
+  constructor(node: Libp2p, upgrader: Upgrader, packages: Packages, patience: number) {
+    this.#node = node;
+    this.#upgrader = upgrader;
+    this.#packages = packages;
+    this.#patience = patience;
+  }
+
+  /** Connects with the machine that has `key`, and with no other. @throws NetworkError */
+  async open(between: Connection, key: string, signal: AbortSignal): Promise<Connection> {
+    let stream: Stream | undefined;
+    try {
+      stream = await this.#begin(between, STREAMS.toward, key, signal);
+      return await this.#upgrader.upgradeOutbound(this.#inside(stream, between, key), { signal });
+    } catch (cause) {
+      stream?.abort(cause as Error);
+      throw new NetworkError("unreachable", "The machine between passes nothing on", { cause });
+    }
+  }
+
+  /** @param direct gives the direct connection to the machine that has a key, if it was let in */
+  serve(direct: (key: string) => Connection | undefined): void {
+    const handle = (
+      name: string,
+      go: (stream: Stream, from: Connection, key: string, signal: AbortSignal) => Promise<void>,
+    ): void =>
+      // js-libp2p resets the stream of a handler that throws.
+      void this.#node.handle(name, async (stream, from) => {
+        if (direct(`${from.remotePeer}`) !== from) throw new Error("it was not let in");
+        const signal = AbortSignal.timeout(this.#patience);
+        const first = this.#packages.utils.lpStream(stream, { maxDataLength: 128 });
+        const key = new TextDecoder().decode((await first.read({ signal })).subarray());
+        first.unwrap();
+        grantSeldom(stream, WINDOW);
+        await go(stream, from, key, signal);
+      }, LIMITS);
+    handle(STREAMS.toward, async (stream, from, key, signal) => {
+      const to = direct(key);
+      if (to === undefined) throw new Error("that machine is not here");
+      const onward = await this.#begin(to, STREAMS.onward, `${from.remotePeer}`, signal);
+      pour(stream, onward);
+      pour(onward, stream);
+    });
+    handle(
+      STREAMS.onward,
+      (stream, between, key, signal) =>
+        this.#upgrader.upgradeInbound(this.#inside(stream, between, key), { signal }),
+    );
+  }
+
+  async #begin(on: Connection, name: string, key: string, signal: AbortSignal): Promise<Stream> {
+    const stream = await on.newStream(name, { ...LIMITS, signal });
+    const first = this.#packages.utils.lpStream(stream);
+    await first.write(new TextEncoder().encode(key), { signal });
+    first.unwrap();
+    grantSeldom(stream, WINDOW);
+    return stream;
+  }
+
+  /** `stream` as what js-libp2p makes a connection of; by the address it makes sure that the other end has `key`. */
+  #inside(stream: Stream, between: Connection, key: string): MultiaddrConnection {
+    const { utils, multiaddr } = this.#packages;
+    const inside = new class extends utils.AbstractMultiaddrConnection {
+      sendData(data: Parameters<Stream["send"]>[0]) {
+        return { sentBytes: data.byteLength, canSendMore: stream.send(data) };
+      }
+      sendClose = stream.close.bind(stream);
+      sendReset = stream.abort.bind(stream);
+      sendPause(): void {}
+      sendResume(): void {}
+    }({
+      remoteAddr: multiaddr(`/p2p/${between.remotePeer}/p2p-circuit/p2p/${key}`),
+      direction: stream.direction,
+      log: stream.log,
+    });
+    stream.addEventListener("message", ({ data }) => inside.onData(data));
+    stream.addEventListener("drain", () => inside.safeDispatchEvent("drain"));
+    stream.addEventListener("close", ({ error }) => inside.onTransportClosed(error));
+    stream.addEventListener("remoteCloseWrite", () => {
+      inside.onTransportClosed();
+      stream.close().catch((error) => stream.abort(error));
+    });
+    return inside;
+  }
+}
+
+/** What comes on `from` leaves on `to`, and so does its end. */
+function pour(from: Stream, to: Stream): void {
+  to.maxWriteBufferLength = MOST_KEPT;
+  if (from.status !== "open") return to.abort(new Error("the other half is closed"));
+  from.addEventListener("message", ({ data }) => {
+    try {
+      to.send(data);
+    } catch (error) {
+      from.abort(error as Error);
+    }
+  });
+  from.addEventListener("remoteCloseWrite", () => void to.close().catch((why) => to.abort(why)));
+  from.addEventListener("close", ({ error }) => {
+    if (error === undefined) to.close().catch((why) => to.abort(why));
+    else to.abort(error);
+  });
+}

@@ -1,0 +1,238 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { changeMachines } from "../../src/cli/machines.ts";
+import { networkNews } from "../../src/cli/network_news.ts";
+import type { MachineOptions } from "../../src/lab/machines/mod.ts";
+import { Machines } from "../../src/lab/machines/mod.ts";
+import { peerOf } from "../../src/peer/mod.ts";
+
+const KEY = { key: Uint8Array.of(7) };
+const JOINS = { ...KEY, join: ["desk"], waits: true };
+const THREE = ["desk", "laptop", "tablet"];
+
+/** The first founds, the others join it, and all vote. */
+async function together(machines: Machines, names = THREE, more: MachineOptions = {}) {
+  for (const name of names) {
+    await machines.start(name, { ...name === "desk" ? KEY : JOINS, ...more });
+  }
+  await machines.advance(2_000);
+}
+
+/** What all consoles have said of the network. */
+const said = ({ events }: Machines) =>
+  events.filter(({ kind }) => kind.startsWith("network.")).map((event) => networkNews(event)?.text);
+
+/** Each machine that `name` is connected with, and the one between. */
+async function ways(machines: Machines, name: string) {
+  const { connected } = await machines.get(name).machines.list();
+  return connected.map(({ name, through }) => through ? `${name} by ${through}` : name);
+}
+
+/** All of `names` follow one tracker, and all vote. */
+async function assertOne(machines: Machines, names: readonly string[], voting = names) {
+  const agreed = await Promise.all(names.map((name) => machines.get(name).tracker()));
+  for (const each of agreed) assert.deepEqual(each, agreed[0]);
+  const { voters } = await machines.get(names[0]!).peer(1).status();
+  assert.deepEqual(voters.map(peerOf).sort(), voting.map((name) => `${name}-1`).sort());
+  assert.deepEqual(machines.violations, []);
+}
+
+test("the first machine, stopped in order, comes back as a newcomer and founds nothing", async () => {
+  using machines = new Machines(1);
+  await together(machines);
+  const left = await machines.stop("desk");
+  const desk = await machines.start("desk", KEY, left);
+  await machines.advance(2_000);
+  await assertOne(machines, THREE);
+  assert.deepEqual(said(machines), ["founds a new network"]);
+  // It has no record of the votes that it gave under its old id.
+  assert.notEqual((await desk.peer(1).status()).voter, "desk-1");
+});
+
+test("two of three come back after a power cut, though the first is dead", async () => {
+  using machines = new Machines(2);
+  await together(machines);
+  const left = await Promise.all(THREE.map((name) => machines.kill(name)));
+  await machines.start("laptop", JOINS, left[1]);
+  await machines.start("tablet", JOINS, left[2]);
+  await assertOne(machines, ["laptop", "tablet"], THREE);
+  const { text } = await changeMachines(machines.get("laptop"), []);
+  assert.match(text, /^not reached from here: desk; desk:1 is not reached$/m);
+});
+
+test("a machine that starts before the others waits for them, and says so once", async () => {
+  using machines = new Machines(3);
+  const laptop = machines.start("laptop", JOINS);
+  await machines.advance(60_000);
+  assert.deepEqual(said(machines), ["waits for desk:1: desk:1 is not reached"]);
+  await machines.start("desk");
+  await laptop;
+  await machines.advance(2_000);
+  await assertOne(machines, ["desk", "laptop"]);
+});
+
+test("a founder that finds nobody says that it founds anew, and gives way when they are met", async () => {
+  using machines = new Machines(4);
+  await together(machines);
+  const left = await machines.stop("desk");
+  for (const other of ["laptop", "tablet"]) machines.network.cut("desk", other);
+  const desk = await machines.start("desk", KEY, left);
+  assert.deepEqual(await desk.tracker(), { tracker: "desk-1", epoch: 1 });
+  assert.match(
+    `${said(machines)[1]}`,
+    /^founds a new network, since none of laptop, tablet answers/,
+  );
+  for (const other of ["laptop", "tablet"]) machines.network.cut("desk", other, false);
+  await machines.advance(12_000);
+  await assertOne(machines, THREE);
+  assert.match(
+    `${said(machines).slice(2)}`,
+    /^has met (laptop|tablet) again: gives up its own [^:]*$/,
+  );
+});
+
+test("a founder without its folder gives way, also to one that is alone; with --new the other does, or both say why", async () => {
+  for (const stays of [false, true]) {
+    using machines = new Machines(5);
+    await together(machines, ["desk", "laptop"]);
+    const { network } = machines.get("laptop").place!;
+    await machines.stop("desk");
+    await machines.start("desk", { stays });
+    await machines.advance(30_000);
+    assert.equal(machines.get("laptop").place?.network === network, !stays);
+    await assertOne(machines, ["desk", "laptop"]);
+  }
+  using machines = new Machines(6);
+  await together(machines);
+  await machines.kill("desk");
+  await machines.start("desk", { stays: true });
+  await machines.advance(30_000);
+  assert.deepEqual(await ways(machines, "desk"), []);
+  const apart = said(machines).filter((text) =>
+    /^stays apart: .* another network .* --new/.test(`${text}`)
+  );
+  // The desk of each of the others, and each of them of the desk.
+  assert.equal(apart.length, 4);
+});
+
+test("one behind a firewall, or at a new address, meets those who come later directly", async () => {
+  for (const change of ["shield", "move"]) {
+    using machines = new Machines(7);
+    await together(machines, ["desk", "laptop"]);
+    if (change === "shield") machines.network.shield("laptop");
+    else machines.network.move("laptop", "cafe");
+    await machines.advance(15_000);
+    // Where it is the other way round, only the new address helps.
+    if (change === "move") machines.network.shield("tablet");
+    await machines.start("tablet", JOINS);
+    await machines.advance(2_500);
+    assert.deepEqual(await ways(machines, "tablet"), ["desk", "laptop"]);
+  }
+});
+
+test("a copy is refused with what to type, and its original notices nothing", async () => {
+  for (const name of ["desk", "laptop"]) {
+    using machines = new Machines(8);
+    await together(machines);
+    const lost: unknown[] = [];
+    machines.get("tablet").on("machine.down", ({ data }) => lost.push(data));
+    const copy = machines.copy(name, { ...name === "desk" ? KEY : JOINS, host: "clone" });
+    await assert.rejects(copy, { problem: "copy", message: /start that one with --new --name/ });
+    await machines.advance(5_000);
+    assert.deepEqual(lost, []);
+    await assertOne(machines, THREE);
+  }
+});
+
+test("a copy that came while its original was away makes room for it, once", async () => {
+  using machines = new Machines(9);
+  await together(machines, ["desk", "laptop"], { learner: true });
+  machines.network.cut("desk", "laptop");
+  const copy = await machines.copy("laptop", { ...JOINS, learner: true, host: "clone" });
+  await machines.advance(15_000);
+  const lost: unknown[] = [];
+  machines.get("desk").on("machine.down", ({ data }) => lost.push(data["why"]));
+  machines.network.cut("desk", "laptop", false);
+  await machines.advance(30_000);
+  assert.deepEqual(lost, ["it is a copy"]);
+  assert.deepEqual([await ways(machines, "laptop"), (await copy.machines.list()).connected], [[
+    "desk",
+  ], []]);
+  assert.match(`${said(machines).at(-1)}`, /^stays apart: laptop runs twice/);
+});
+
+test("who looks on the local network hears why it is not let in, unless another lets it", async () => {
+  using machines = new Machines(10);
+  await machines.start("desk");
+  const looks = { net: "classroom", waits: true };
+  const typo = { ...looks, passphrase: "a passphrsae" };
+  await assert.rejects(machines.start("pupil", typo), { problem: "passphrase" });
+  await assert.rejects(machines.start("pupil", { ...looks, profile: "wan" }), { problem: "terms" });
+  await machines.start("next-door", { passphrase: typo.passphrase });
+  await machines.start("pupil", typo);
+  assert.deepEqual(await ways(machines, "pupil"), ["next-door"]);
+});
+
+test("two that do not see each other share by way of a third, and directly as soon as that works", async () => {
+  using machines = new Machines(11);
+  machines.network.cut("laptop", "tablet");
+  const bytes = new TextEncoder().encode("across");
+  await together(machines, THREE, { files: { "laptop-1": { "a.txt": bytes } } });
+  await machines.advance(5_000);
+  const tablet = machines.get("tablet");
+  assert.deepEqual(await ways(machines, "tablet"), ["desk", "laptop by desk"]);
+  assert.match((await changeMachines(tablet, [])).text, /^laptop +1 +laptop:1, by way of desk /m);
+  assert.deepEqual(Object.keys((await tablet.peer(1).download("a.txt")).from), ["laptop-1"]);
+  const lost: unknown[] = [];
+  tablet.on("machine.down", ({ data }) => lost.push(data));
+  machines.network.cut("laptop", "tablet", false);
+  await machines.advance(8_000);
+  assert.deepEqual([await ways(machines, "tablet"), lost], [["desk", "laptop"], []]);
+  await assertOne(machines, THREE);
+});
+
+test("the tracker moves to a peer that a majority hears directly", async () => {
+  using machines = new Machines(12);
+  const guests = ["a", "b", "c"];
+  for (const one of guests) {
+    for (const other of guests) if (one < other) machines.network.cut(one, other);
+  }
+  await together(machines, ["desk", ...guests]);
+  await machines.advance(8_000);
+  const { epoch } = await machines.get("a").tracker();
+  await machines.get("a").peer(1).election();
+  assert.equal((await machines.get("a").tracker({ above: epoch })).tracker, "a-1");
+  await machines.advance(20_000);
+  const moved = await machines.get("b").tracker();
+  await machines.advance(10_000);
+  assert.deepEqual([moved.tracker, await machines.get("b").tracker()], ["desk-1", moved]);
+});
+
+test("machines get a new passphrase one after the other, and the old one holds for a time", async () => {
+  using machines = new Machines(13);
+  await together(machines);
+  const both = { passphrase: "a new one", old: { passphrase: "a passphrase", for: 20_000 } };
+  await machines.start("desk", { ...KEY, ...both }, await machines.stop("desk"));
+  await machines.start("laptop", { ...JOINS, ...both }, await machines.stop("laptop"));
+  await machines.advance(3_000);
+  await assertOne(machines, THREE);
+  await machines.advance(30_000);
+  assert.deepEqual([await ways(machines, "desk"), await ways(machines, "tablet")], [
+    ["laptop"],
+    [],
+  ]);
+  await assert.rejects(machines.start("late", JOINS), { problem: "passphrase" });
+});
+
+test("a machine that one forgets is refused by all, also by one that was away, until any admits it", async () => {
+  using machines = new Machines(14);
+  await together(machines, [...THREE, "eve"], { learner: true });
+  const left = await machines.kill("tablet");
+  await changeMachines(machines.get("desk"), ["forget", "eve"]);
+  await machines.start("tablet", { ...JOINS, learner: true }, left);
+  await machines.advance(10_000);
+  assert.deepEqual(await ways(machines, "eve"), []);
+  await changeMachines(machines.get("laptop"), ["admit", "eve"]);
+  await machines.advance(10_000);
+  assert.deepEqual(await ways(machines, "eve"), THREE);
+});
