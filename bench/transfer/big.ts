@@ -9,13 +9,14 @@ import { median } from "../statistics.ts";
 import { plainLoop } from "./plain_loop.ts";
 import { stored } from "./stored.ts";
 import type { Cost } from "./tools.ts";
-import { copied, costOf, hashTool, perGiB, rateOf, synced } from "./tools.ts";
+import { copied, costOf, hashTool, hasRsync, perGiB, rateOf, rsynced, synced } from "./tools.ts";
 import { warmMemory } from "./warm_memory.ts";
 import { announced, MIB, writeBig } from "./world.ts";
 
 const ROUNDS = 3;
 const HOLDERS = 3;
 const NAME = "big.bin";
+const RSYNC = "rsync -a, sync";
 const TOGETHER = "3 downloaders together";
 
 /** One large file: from one holder, from three, to three at once; beside the tools that copy and hash, and a bare loop. */
@@ -65,6 +66,9 @@ export async function bigFile(folder: string, size: number): Promise<Row[]> {
     contestants[`cp + ${hash[0]}`] = () => copied(size, file, copy, [hash]);
     contestants[`cp, sync + ${hash[0]}`] = () => copied(size, file, copy, [["sync"], hash]);
   }
+  if (await hasRsync()) {
+    contestants[RSYNC] = () => rsynced(size, file, copy).finally(() => rm(copy));
+  }
   // What was fetched is taken away after each measure, so that it can be fetched again.
   const clean = (name: string, measure: Measure): Measure => async () => {
     await warmMemory(join(folder, "held"), size + (name === TOGETHER ? 3 * size : size));
@@ -88,6 +92,7 @@ export async function bigFile(folder: string, size: number): Promise<Row[]> {
     rows.push(against("peer", `cp + ${hash[0]}`, hash[0] === "openssl" ? ">= 1" : undefined));
     rows.push(against("peer", `cp, sync + ${hash[0]}`));
   }
+  if (RSYNC in contestants) rows.push(against("peer", RSYNC, ">= 1"));
   rows.push(against("peer", "cp"), against("3 holders", "plain loop"));
   rows.push(against(TOGETHER, "plain loop"));
   const cpu = (of: readonly Cost[]): number[] => of.slice(1).map((cost) => perGiB(cost.cpu, size));

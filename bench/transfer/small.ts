@@ -6,12 +6,13 @@ import { createCluster } from "../../src/cluster/mod.ts";
 import { compare, rounds } from "../rounds.ts";
 import type { Row } from "../section.ts";
 import { median } from "../statistics.ts";
-import { rateOf } from "./tools.ts";
+import { hasRsync, rateOf, rsynced } from "./tools.ts";
 import { announced, writeSmall } from "./world.ts";
 
 const run = promisify(execFile);
 
 const ROUNDS = 3;
+const RSYNC = "rsync -a, sync";
 const SIZE = 4_096;
 const LATENCIES = 20;
 
@@ -36,7 +37,10 @@ export async function smallFiles(folder: string, count: number): Promise<Row[]> 
   // Not removed: a file system that was told to forget ten thousand files looks at each of them for seconds whenever it
   // makes another one (ext4, which gives no inode away again at once).
   const setAside = (path: string): Promise<void> => rename(path, join(aside, String(measures++)));
-  const results = await rounds(ROUNDS, {
+  const rsync = async (): Promise<number> =>
+    await rsynced(count, `${mine}/`, copy).finally(() => setAside(copy));
+  const withRsync = await hasRsync();
+  const results = await rounds<string>(ROUNDS, {
     peer: async () => {
       const rate = await rateOf(count, async () => {
         const { files, failed } = await peer.downloadFolder("many");
@@ -44,8 +48,11 @@ export async function smallFiles(folder: string, count: number): Promise<Row[]> 
       });
       await setAside(fetched);
       await peer.refresh();
+      // What it has left to the system is not for the next one to sync.
+      await run("sync", ["-f", aside]);
       return rate;
     },
+    ...(withRsync && { [RSYNC]: rsync }),
     "cp -r": async () => {
       const rate = await rateOf(count, async () => void await run("cp", ["-r", mine, copy]));
       await run("sync", ["-f", copy]);
@@ -67,20 +74,34 @@ export async function smallFiles(folder: string, count: number): Promise<Row[]> 
     await peer.download(`many/0/${i}.bin`);
     first.push(performance.now() - begun);
   }
-  return [{
-    name: `${count} files of 4 KiB`,
-    unit: "/s",
-    ...compare(results, "peer", "cp -r, sync", "cp -r, sync"),
-    aim: ">= 2 k/s",
-  }, {
-    name: "the same, and cp leaves them to the system",
-    unit: "/s",
-    ...compare(results, "peer", "cp -r", "cp -r"),
-    aim: ">= 0.5 x",
-  }, {
-    name: "one file of 4 KiB, asked for to saved",
-    unit: "ms",
-    value: median(first),
-    samples: first,
-  }];
+  return [
+    {
+      name: `${count} files of 4 KiB`,
+      unit: "/s",
+      ...compare(results, "peer", "cp -r, sync", "cp -r, sync"),
+      aim: ">= 2 k/s",
+    },
+    ...(withRsync
+      ? [
+        {
+          name: "the same",
+          unit: "/s",
+          ...compare(results, "peer", RSYNC, RSYNC),
+          aim: ">= 1",
+        } as const,
+      ]
+      : []),
+    {
+      name: "the same, and cp leaves them to the system",
+      unit: "/s",
+      ...compare(results, "peer", "cp -r", "cp -r"),
+      aim: ">= 0.5 x",
+    },
+    {
+      name: "one file of 4 KiB, asked for to saved",
+      unit: "ms",
+      value: median(first),
+      samples: first,
+    },
+  ];
 }

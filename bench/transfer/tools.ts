@@ -37,6 +37,19 @@ export async function copied(
   return rate;
 }
 
+/** Whether rsync is here to compare with. */
+export function hasRsync(): Promise<boolean> {
+  return works("rsync");
+}
+
+/** `rsync -a` and a sync of its disk, for `size` bytes or files. So many a second. */
+export function rsynced(size: number, from: string, to: string): Promise<number> {
+  return rateOf(size, async () => {
+    await run("rsync", ["-a", from, to]);
+    await run("sync", ["-f", to]);
+  });
+}
+
 /** What lies at `path` is on the disk when it settles. */
 export async function synced(path: string): Promise<void> {
   await run("sync", [path]);

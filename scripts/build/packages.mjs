@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
  * Packages that only troupe's own code knows of. Alone they are dozens of files, or CommonJS, and take four times as long to load. All others
  * stay packages: an application may have them in common with troupe, or not want them.
  */
-const INSIDE = ["commander", "eventemitter3", "lru-cache", "yaml", "zod"];
+const INSIDE = ["commander", "eventemitter3", "ignore", "lru-cache", "yaml", "zod"];
 /** Packages whose build for Node is CommonJS, and where they have another. */
 export const ALIAS = { yaml: "./node_modules/yaml/browser/index.js" };
 

@@ -25,6 +25,22 @@ export interface FileStat {
   readonly inode: string;
   /** Whether its owner may run it as a program. */
   readonly executable?: boolean;
+  /** Its permissions, 0 to 0o777. Undefined where the system has none. */
+  readonly mode?: number;
+  /** Tells the disks of one machine apart, while they stay mounted. */
+  readonly device?: string;
+  /** Milliseconds since 1970 when it was made: it tells two files apart that had one inode one after the other. Undefined where the disk does not know. */
+  readonly born?: number;
+}
+
+/** What a file has besides its bytes; what is left out stays. */
+export interface FileAttributes {
+  /** Milliseconds since 1970. */
+  readonly mtime?: number | undefined;
+  /** Lets all who may read it run it; of no account beside `mode`. */
+  readonly executable?: boolean | undefined;
+  /** Its permissions, 0 to 0o777. */
+  readonly mode?: number | undefined;
 }
 
 /**
@@ -42,10 +58,8 @@ export interface DiskFile extends AsyncDisposable {
   /** Cuts or extends (with zeros, sparse where the disk can) to `size` bytes. */
   truncate(size: number): Promise<void>;
   stat(): Promise<FileStat>;
-  /** Sets when it was written, and lets all who may read it run it; a disk that keeps neither does not have it. */
-  setAttributes?(
-    attributes: { readonly mtime?: number | undefined; readonly executable?: boolean | undefined },
-  ): Promise<void>;
+  /** Sets when it was written, and its permissions; a disk that keeps neither does not have it. */
+  setAttributes?(attributes: FileAttributes): Promise<void>;
   /** Returns when all that was written would survive a crash of the machine. */
   sync(): Promise<void>;
   /** Idempotent. */
@@ -75,6 +89,14 @@ export interface Disk {
   remove(path: string): Promise<void>;
   /** Makes a folder and those above it; nothing happens where it exists. */
   makeDirectory(path: string): Promise<void>;
+  /** Removes an empty folder; `ENOTEMPTY` if something is in it. */
+  removeDirectory?(path: string): Promise<void>;
+  /** Sets the permissions of a file or folder, 0 to 0o777. A disk that keeps none does not have it. */
+  setMode?(path: string, mode: number): Promise<void>;
+  /** What the symbolic link at `path` points to, as it was written. A disk without links does not have it. */
+  readLink?(path: string): Promise<string>;
+  /** Makes a symbolic link to `target`; `EEXIST` if something is at `path`. A disk without links does not have it. */
+  makeLink?(path: string, target: string): Promise<void>;
   /** Makes the names in a folder (creations, renames) survive a crash of the machine. */
   syncDirectory(path: string): Promise<void>;
   /** Bytes that are free to this user where `path` is; `ENOSYS` if nobody knows. */

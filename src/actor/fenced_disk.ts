@@ -21,10 +21,12 @@ export function fencedDisk(disk: Disk, fence: () => void): Disk {
     makeDirectory: fenced(disk.makeDirectory),
     syncDirectory: fenced(disk.syncDirectory),
     freeSpace: fenced(disk.freeSpace),
-    ...(disk.watch !== undefined && { watch: fenced(disk.watch.bind(disk)) }),
-    ...(disk.openForWriting !== undefined && {
-      openForWriting: fenced(disk.openForWriting.bind(disk)),
-    }),
+    ...(disk.removeDirectory && { removeDirectory: fenced(disk.removeDirectory.bind(disk)) }),
+    ...(disk.setMode && { setMode: fenced(disk.setMode.bind(disk)) }),
+    ...(disk.readLink && { readLink: fenced(disk.readLink.bind(disk)) }),
+    ...(disk.makeLink && { makeLink: fenced(disk.makeLink.bind(disk)) }),
+    ...(disk.watch && { watch: fenced(disk.watch.bind(disk)) }),
+    ...(disk.openForWriting && { openForWriting: fenced(disk.openForWriting.bind(disk)) }),
   };
 }
 

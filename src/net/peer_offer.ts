@@ -1,6 +1,7 @@
 import * as z from "zod";
 import { MAX_ASKED, PEER_PREFIX, peerName, peerOf } from "../peer/mod.ts";
 import { CLEAR } from "../runtime/core/fault_rules.ts";
+import { KINDS } from "../sharing/announcement.ts";
 import { BUNDLE_FILES } from "../sharing/bundle.ts";
 import { MANIFEST_LIMITS, MAX_PEERS } from "../sharing/limits.ts";
 import type { FarMethod, Offer } from "./offer.ts";
@@ -26,7 +27,18 @@ const found = z.array(z.object({
   holders: peers,
   partial: z.record(id, z.number().nonnegative()).optional(),
   copy: z.literal(true).optional(),
+  owners: peers.optional(),
+  gone: z.literal(true).optional(),
+  kind: z.enum(KINDS).optional(),
+  text: text.optional(),
+  shown: text.optional(),
+  mtime: z.number().min(-8.64e15).max(8.64e15).optional(),
+  mode: z.number().int().min(0).max(0o777).optional(),
+  origin: z.object({ by: id, n: epoch }).optional(),
 })).max(MANY);
+
+/** How much a tracker knows. */
+const known = { complete: z.boolean(), listed: z.boolean() };
 
 const applied = z.object({ kind: id });
 const config = z.object({ epoch, version: epoch, voters: peers.min(1) });
@@ -87,13 +99,14 @@ export const PEER_OFFER: Offer = {
     },
     find: {
       args: z.tuple([epoch, text]),
-      answer: z.object({ by: id, found, complete: z.boolean() }),
+      answer: z.object({ by: id, found, ...known }),
     },
     page: {
       args: z.tuple([epoch, text]).or(z.tuple([epoch, text, text])),
-      answer: z.object({ found, more: z.boolean(), last: text, complete: z.boolean() }),
+      answer: z.object({ found, more: z.boolean(), last: text, ...known, changes: epoch }),
     },
     holders: { args: z.tuple([epoch, id]), answer: peers },
+    changes: { args: z.tuple([epoch]), answer: epoch },
     // The downloader checks it, chunk by chunk.
     manifest: { args: z.tuple([id]) },
     have: { args: z.tuple([id]), answer: z.string() },
@@ -105,6 +118,7 @@ export const PEER_OFFER: Offer = {
     },
     queued: { args: nothing, answer: z.boolean() },
     owns: { args: z.tuple([z.array(text).max(MAX_ASKED)]), answer: z.boolean() },
+    catchUp: { args: z.tuple([text]) },
     bundle: {
       args: z.tuple([z.array(id).max(BUNDLE_FILES), buffer]),
       answer: z.object({

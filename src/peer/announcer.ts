@@ -18,6 +18,8 @@ export interface Shared {
   names(): Iterable<string>;
   /** Whether that is all there is: not before its folders were scanned for the first time. */
   all(): boolean;
+  /** The shared folders that it speaks for, once it knows every name; see `Announcement`. */
+  speaks(): readonly string[] | undefined;
 }
 
 /** Trackers of which it is remembered what they were told: they keep it for the next time that they are elected. */
@@ -31,12 +33,16 @@ interface Told {
   version: number;
   /** Names that it was told of. */
   readonly names: Set<string>;
+  /** Those of them that are folders, which have a limit of their own. */
+  readonly folders: Set<string>;
   /** Names of which it has to be told. */
   readonly news: Set<string>;
   /** Names for which there is no room. */
   readonly over: Set<string>;
   /** Whether it knows that this is all; undefined: it knows nothing. */
   all: boolean | undefined;
+  /** What it was told that this peer speaks for, as one text. */
+  speaks: string | undefined;
 }
 
 /**
@@ -107,7 +113,10 @@ export class Announcer {
     this.#told.set(tracker, told);
     for (const [oldest] of this.#told) if (this.#told.size > REMEMBERED) this.#told.delete(oldest);
     const turns = new Turns(this.#ctx.clock);
-    while (told.epoch !== at.epoch || told.news.size > 0 || told.all !== this.#shared.all()) {
+    while (
+      told.epoch !== at.epoch || told.news.size > 0 || told.all !== this.#shared.all() ||
+      told.speaks !== this.#speaks(told)?.join()
+    ) {
       const page = this.#page(told);
       const outcome = await this.#send(at, page);
       if (outcome === "refused") {
@@ -129,6 +138,7 @@ export class Announcer {
       told.epoch = at.epoch;
       told.version = page.version;
       told.all = page.more !== true;
+      told.speaks = page.speaks?.join();
       this.#retryIn = RETRY.min;
       // There may be another tracker.
       if (this.#again) return;
@@ -138,27 +148,49 @@ export class Announcer {
 
   #nothingTold(): Told {
     const news = new Set(this.#shared.names());
-    return { epoch: -1, version: 0, names: new Set(), news, over: new Set(), all: undefined };
+    return {
+      epoch: -1,
+      version: 0,
+      names: new Set(),
+      folders: new Set(),
+      news,
+      over: new Set(),
+      all: undefined,
+      speaks: undefined,
+    };
+  }
+
+  /** Where names found no room, what is not told is not gone for that. */
+  #speaks({ over }: Told): readonly string[] | undefined {
+    const speaks = this.#shared.speaks();
+    return speaks !== undefined && over.size > 0 ? [] : speaks;
   }
 
   /** The next of what a tracker has to be told. */
   #page(told: Told): Announcement {
-    const { names, news, over } = told;
+    const { names, folders, news, over } = told;
     const add: AnnouncedFile[] = [];
     const remove: string[] = [];
     for (const name of news) {
       if (add.length + remove.length === MAX_ANNOUNCED) break;
       news.delete(name);
       const file = this.#shared.announced(name);
-      if (file === undefined) {
-        over.delete(name);
-        if (names.delete(name)) remove.push(name);
-      } else if (names.has(name) || names.size < MAX_FILES_PER_PEER) {
+      const wasTold = names.delete(name);
+      folders.delete(name);
+      over.delete(name);
+      const isFolder = file?.kind === "folder";
+      const taken = isFolder ? folders.size : names.size - folders.size;
+      if (file !== undefined && taken < MAX_FILES_PER_PEER) {
         names.add(name);
+        if (isFolder) folders.add(name);
         add.push(file);
-      } else over.add(name);
+        continue;
+      }
+      if (file !== undefined) over.add(name);
+      if (wasTold) remove.push(name);
     }
     this.#useRoom(told, remove.length);
+    const speaks = news.size > 0 ? undefined : this.#speaks(told);
     // Whether it arrives or not: of two lists of everything the later one must win.
     const version = told.all === undefined ? this.#version + 1 : told.version + 1;
     this.#version = Math.max(this.#version, version);
@@ -168,13 +200,14 @@ export class Announcer {
       version,
       full: told.all === undefined,
       more: news.size > 0 || !this.#shared.all(),
+      ...(speaks !== undefined && { speaks }),
       add,
       remove,
     };
   }
 
   /** A tracker would refuse more files than a peer may announce: the others wait until there is room. */
-  #useRoom({ names, news, over }: Told, room: number): void {
+  #useRoom({ names, folders, news, over }: Told, room: number): void {
     for (const name of over) {
       if (room-- <= 0) break;
       over.delete(name);
@@ -183,7 +216,11 @@ export class Announcer {
     const tooMany = over.size > 0;
     if (tooMany && !this.#toldTooMany && news.size === 0) {
       const [peer, limit] = [this.#peer, MAX_FILES_PER_PEER];
-      this.#ctx.emit("files.too_many", { peer, files: names.size + over.size, limit });
+      this.#ctx.emit("files.too_many", {
+        peer,
+        files: names.size - folders.size + over.size,
+        limit,
+      });
       this.#toldTooMany = true;
     }
     if (!tooMany) this.#toldTooMany = false;

@@ -29,6 +29,8 @@ export interface PeerArgs {
   readonly shared: string;
   /** All that it shares by now, absolute; `shared` alone unless told. */
   readonly sharing?: readonly string[];
+  /** Patterns of what it leaves out of that, as in `.troupeignore`. */
+  readonly ignore?: readonly string[];
   readonly downloads: string;
   /** Where other peers download to the same disk. */
   readonly room?: CommonRoom;

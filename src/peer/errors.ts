@@ -83,6 +83,14 @@ export class NotFoundError extends PeerError {
   }
 }
 
+/** A name is known, but its file cannot be had; the message says why. */
+export class UnavailableError extends NotFoundError {
+  constructor(what: string, why: string) {
+    super(what);
+    this.message = `${what} cannot be had: ${why}`;
+  }
+}
+
 /** Several files have that name; the message gives their ids. */
 export class AmbiguousError extends PeerError {
   readonly code = "ambiguous";
@@ -108,7 +116,7 @@ export class NotAHolderError extends PeerError {
 export class NotASharedFolderError extends PeerError {
   readonly code = "not_a_shared_folder";
 
-  /** @param shared those that can be unshared; downloads are always shared */
+  /** @param shared those that can be unshared; what was downloaded is always offered */
   constructor(folder: string, shared: readonly string[]) {
     const list = shared.join(", ") || "there are none";
     super(`${folder} is none of the folders that can be unshared: ${list}`);
@@ -132,6 +140,7 @@ reviveError(
   NotLostError,
   NotAVoterError,
   NotFoundError,
+  UnavailableError,
   AmbiguousError,
   NotAHolderError,
   NotASharedFolderError,

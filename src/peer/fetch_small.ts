@@ -4,13 +4,15 @@ import {
   BUNDLE_BYTES,
   BUNDLE_FILES,
   isSmall,
+  packBundle,
   readAttributes,
   saveSmall,
   unpackBundle,
 } from "../sharing/mod.ts";
+import { cameOf } from "./copies.ts";
 import type { Fetched } from "./grown_files.ts";
 import type { Holders } from "./holders.ts";
-import type { Found } from "./protocol.ts";
+import type { Bundle, Found } from "./protocol.ts";
 import type { SharedFiles } from "./shared_files.ts";
 
 /** Bundles under way at once: one is asked for while others are saved, and syncs of one run beside the renames of another. */
@@ -41,7 +43,8 @@ export interface SmallOutcome {
 
 /** Parts of a folder that one question brings, from one holder. */
 interface Batch {
-  readonly holder: string;
+  /** Undefined: they are here under other names. */
+  readonly holder: string | undefined;
   readonly files: Found[];
 }
 
@@ -49,6 +52,7 @@ interface Batch {
  * Fetches many small files, hundreds with each question, saves and shares them.
  *
  * @param root the download folder, absolute and without links
+ * @param makeWay called for each file that has come, before it is saved
  * @param onBytes told of each bundle that was saved
  * @throws DownloadDiskError; the signal's reason
  */
@@ -57,67 +61,90 @@ export async function fetchSmall(
   root: string,
   files: readonly Found[],
   signal: AbortSignal,
+  makeWay: ((file: Found) => Promise<void>) | undefined,
   onBytes: (bytes: number) => void,
 ): Promise<SmallOutcome> {
   const outcome: SmallOutcome = { bytes: 0, saved: 0, already: 0, left: [] };
-  const batches = batchesOf(files, (id) => holders.isUp(id), outcome.left);
+  const batches = batchesOf(
+    files,
+    (id) => holders.isUp(id),
+    (id) => shelf.holder.has(id),
+    outcome.left,
+  );
   const pool: ArrayBuffer[] = [];
 
+  const bundle = async ({ holder, files }: Batch, buffer: ArrayBuffer): Promise<Bundle> => {
+    const ids = files.map(({ fileId }) => fileId);
+    if (holder === undefined) {
+      return {
+        buffer,
+        lengths: await packBundle(shelf.holder, ids, buffer),
+        mtimes: [],
+        executables: [],
+      };
+    }
+    await throttle(files.reduce((sum, { size }) => sum + size, 0), signal);
+    return await holders.ref(holder).with({ signal, transfer: [buffer] }).ask.bundle(ids, buffer);
+  };
+
   /** Never rejects: files that did not come are left. */
-  const ask = async (batch: Batch): Promise<[SmallFile[], ArrayBuffer | undefined]> => {
+  const ask = async (batch: Batch): Promise<[Map<SmallFile, Found>, ArrayBuffer | undefined]> => {
     const buffer = pool.pop() ?? new ArrayBuffer(BUNDLE_BYTES);
     try {
-      const ids = batch.files.map(({ fileId }) => fileId);
-      const peer = holders.ref(batch.holder).with({ signal, transfer: [buffer] });
-      const reply = await peer.ask.bundle(ids, buffer);
+      const reply = await bundle(batch, buffer);
       const found = unpackBundle(ctx.hashing, batch.files, reply.buffer, reply.lengths);
-      const small: SmallFile[] = [];
+      const small = new Map<SmallFile, Found>();
       batch.files.forEach((file, i) => {
         const each = found[i];
         if (each === undefined) return void outcome.left.push(file);
         const { mtimes, executables } = reply;
-        const attributes = readAttributes(mtimes[i], executables[i]);
-        small.push({ name: file.name, ...each, manifest: { ...each.manifest, ...attributes } });
+        const attributes = readAttributes(file.mtime ?? mtimes[i], executables[i]);
+        const manifest = { ...each.manifest, ...attributes };
+        small.set({ name: file.name, bytes: each.bytes, manifest, mode: file.mode }, file);
       });
       return [small, reply.buffer];
     } catch {
       outcome.left.push(...batch.files);
-      return [[], undefined];
+      return [new Map(), undefined];
     }
   };
 
   const save = async (
-    { files, holder }: Batch,
-    small: readonly SmallFile[],
+    { holder }: Batch,
+    small: ReadonlyMap<SmallFile, Found>,
     turn: number,
   ): Promise<void> => {
-    const saved = await saveSmall(ctx, root, small, signal, turn, log);
-    shelf.addMany(saved);
-    if (saved.length < small.length) {
-      const here = new Set(saved.map(({ manifest }) => manifest));
-      const lost = small.filter(({ manifest }) => !here.has(manifest)).map(({ name }) => name);
-      outcome.left.push(...files.filter(({ name }) => lost.includes(name)));
-    }
-    const asked = new Map(small.map(({ manifest, name }) => [manifest, name]));
+    if (makeWay !== undefined) { for (const found of small.values()) await makeWay(found); }
+    const saved = await saveSmall(ctx, root, [...small.keys()], signal, turn, log);
+    const asked = new Map([...small].map(([{ manifest }, found]) => [manifest, found]));
     let bytes = 0;
     for (const { file, manifest, already } of saved) {
+      const found = asked.get(manifest)!;
+      asked.delete(manifest);
+      shelf.take(file, manifest, cameOf(found));
       if (already) outcome.already++;
       else {
         outcome.saved++;
         const { fileId, mtime } = manifest;
-        came({ name: asked.get(manifest)!, fileId, from: [holder] }, file.name, mtime);
+        came(
+          { name: found.name, fileId, from: holder === undefined ? found.holders : [holder] },
+          file.name,
+          mtime,
+        );
       }
       bytes += file.size;
     }
+    outcome.left.push(...asked.values());
+    // Beside the next bundle.
+    void shelf.taken();
     outcome.bytes += bytes;
     onBytes(bytes);
   };
 
   const lane = async (turn: number): Promise<void> => {
     for (let batch; (batch = batches.shift()) !== undefined;) {
-      await throttle(batch.files.reduce((sum, { size }) => sum + size, 0), signal);
-      signal.throwIfAborted();
       const [small, buffer] = await ask(batch);
+      signal.throwIfAborted();
       await save(batch, small, turn);
       // Only now: what is saved lies in it.
       if (buffer?.byteLength === BUNDLE_BYTES) pool.push(buffer);
@@ -130,8 +157,6 @@ export async function fetchSmall(
     batches.length = 0;
     await Promise.allSettled(lanes);
     throw error;
-  } finally {
-    shelf.told();
   }
   return outcome;
 }
@@ -140,15 +165,16 @@ export async function fetchSmall(
 function batchesOf(
   files: readonly Found[],
   isUp: (holder: string) => boolean,
+  isHere: (fileId: string) => boolean,
   left: Found[],
 ): Batch[] {
-  const open = new Map<string, { files: Found[]; bytes: number }>();
+  const open = new Map<string | undefined, { files: Found[]; bytes: number }>();
   const batches: Batch[] = [];
   let turn = 0;
   for (const file of files) {
     const up = file.holders.filter(isUp);
-    const holder = up[turn++ % up.length];
-    if (holder === undefined || !isSmall(file.size)) {
+    const holder = isHere(file.fileId) ? undefined : up[turn++ % up.length];
+    if (holder === undefined && !isHere(file.fileId) || !isSmall(file.size)) {
       left.push(file);
       continue;
     }

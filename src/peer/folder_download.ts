@@ -1,168 +1,329 @@
-import type { ActorContext, Clock } from "../actor/mod.ts";
+import type { Clock } from "../actor/mod.ts";
 import { Refusal } from "../actor/mod.ts";
-import { isSmall, Rate, Turns } from "../sharing/mod.ts";
-import type { PeerArgs } from "./args.ts";
+import { foldersOf, isSmall, Rate, Turns, whyLeadsOut } from "../sharing/mod.ts";
+import type { Copies } from "./copies.ts";
 import { MAX_DOWNLOADS } from "./limits.ts";
-import { AmbiguousError, NotFoundError, NoTrackerError } from "./errors.ts";
+import { AmbiguousError, NoTrackerError } from "./errors.ts";
 import type { SmallPorts } from "./fetch_small.ts";
 import { fetchSmall } from "./fetch_small.ts";
+import type { Manner } from "./folder_plan.ts";
+import { actionFor, goingOf, has, isEdited } from "./folder_plan.ts";
 import type { DownloadRequest, FolderRequest, Found } from "./protocol.ts";
 import type { Downloaded, FailedFile, FolderDownloaded, TransferStatus } from "./reports.ts";
-import { versionsMeant } from "./version_meant.ts";
+import type { Wanted } from "./version_meant.ts";
+import { meaningOf, whyNot } from "./version_meant.ts";
+
+/** How one file of a folder is downloaded. */
+export interface AsPart {
+  /** Is told now and then how many bytes of it are here. */
+  readonly onDone?: (bytes: number) => void;
+  /** What the tracker said of it; it is asked unless told. */
+  readonly known?: Wanted | undefined;
+  /** Whether its folder is followed, whose next round brings what is new: nothing is waited for then. */
+  readonly followed?: boolean;
+}
 
 /** The parts of a peer that a folder's download uses. */
 export interface FolderPorts extends SmallPorts {
-  readonly args: PeerArgs;
-  /** Downloads one file; `onDone` is told now and then how many bytes of it are here. The tracker is asked for what is not `known`. */
+  readonly copies: Copies;
+  /** Downloads one file. */
   readonly one: (
     request: DownloadRequest,
     signal: AbortSignal,
-    onDone: (bytes: number) => void,
-    known: Found | undefined,
+    part: AsPart,
   ) => Promise<Downloaded>;
   readonly onProgress: (status: TransferStatus) => void;
 }
 
+/** What is to be done about a folder. */
+export interface FolderJob {
+  readonly request: FolderRequest;
+  readonly manner: Manner;
+  /** With which the names in it begin. */
+  readonly prefix: string;
+  /** All versions of the names in it, of itself and of the folders above it. */
+  readonly found: readonly Found[];
+}
+
+/** What came of that. */
+export interface FolderOutcome {
+  readonly done: FolderDownloaded;
+  /** Names that their owners are looking at. */
+  readonly looking: readonly Found[];
+  /** Whether it has anything at all that its owners have not removed. */
+  readonly exists: boolean;
+}
+
 /**
- * Downloads every file of a folder: small ones in bundles, then each large one as a download of its own. A file that
+ * Downloads all that a folder has: first its folders, then small files in bundles, then each large one as a download of its own, then its links. What
  * fails is named in the result; the others come all the same.
  *
- * @param found all files whose names begin with the folder's
- * @throws NotFoundError if there are none; DownloadDiskError where the disk fails for the small ones; the signal's reason
+ * @throws DownloadDiskError where the disk fails for the small ones; the signal's reason
  */
-export async function downloadFolder(
+export function downloadFolder(
   ports: FolderPorts,
-  request: FolderRequest,
-  found: readonly Found[],
+  job: FolderJob,
   signal: AbortSignal,
-): Promise<FolderDownloaded> {
-  const { ctx, one } = ports;
-  const began = ctx.clock.now();
-  const isHere = ({ fileId, name }: Found): boolean =>
-    ports.shelf.holder.find(fileId, name) !== undefined;
-  const { files, failed } = chosen(found, request.holder, isHere);
-  if (files.length + failed.length === 0) throw new NotFoundError(request.folder);
-  const wanted = await missing(ports, files, signal);
-  let bytes = 0;
-  let saved = 0;
-  let already = files.length - wanted.length;
-  const progress = new FolderProgress(ctx.clock, wanted.reduce((sum, { size }) => sum + size, 0));
-  const tell = (): void => {
-    const told = progress.tell();
-    if (told === undefined) return;
-    const { transfer: id, folder: name } = request;
-    ports.onProgress({ id, name, fileId: "", ...told, holders: [], sources: [] });
-  };
-  tell();
-  const root = await rootOf(ctx, ports.args.downloads);
+): Promise<FolderOutcome> {
+  return new FolderRun(ports, job, signal).run();
+}
 
-  const small = wanted.filter(({ size }) => isSmall(size));
-  const outcome = await fetchSmall(ports, root, small, signal, (came) => {
-    progress.came(came);
-    tell();
-  });
-  bytes += outcome.bytes;
-  saved += outcome.saved;
-  already += outcome.already;
-
-  const rest = [...wanted.filter(({ size }) => !isSmall(size)), ...outcome.left];
+class FolderRun {
+  readonly #ports: FolderPorts;
+  readonly #job: FolderJob;
+  readonly #signal: AbortSignal;
+  readonly #turns: Turns;
+  readonly #wanted: Wanted[] = [];
+  /** Copies of what their owners have no more. */
+  readonly #gone: Found[] = [];
+  readonly #looking: Found[] = [];
+  readonly #failed: FailedFile[] = [];
+  readonly #kept = new Set<string>();
+  readonly #count = { files: 0, already: 0, bytes: 0, deleted: 0 };
+  #exists = false;
   /** Why the tracker cannot be asked. */
-  let untold: string | undefined;
-  const get = async (file: Found): Promise<void> => {
-    const { name, fileId, size } = file;
-    // Thousands would wait in vain for as long each.
-    if (untold !== undefined && isSmall(size)) {
-      return void failed.push({ name, fileId, why: untold });
-    }
+  #untold: string | undefined;
+
+  constructor(ports: FolderPorts, job: FolderJob, signal: AbortSignal) {
+    this.#ports = ports;
+    this.#job = job;
+    this.#signal = signal;
+    this.#turns = new Turns(ports.ctx.clock);
+  }
+
+  async run(): Promise<FolderOutcome> {
+    const { ctx: { clock }, shelf } = this.#ports;
+    const began = clock.now();
+    await this.#plan();
+    const going = goingOf(this.#gone, this.#wanted, this.#job.manner);
     try {
-      const { transfer, holder, priority } = request;
-      const done = await one(
-        {
-          file: name,
-          transfer: `${transfer}/${fileId}`,
-          ...(holder !== undefined && { holder }),
-          ...(priority !== undefined && { priority }),
-        },
-        signal,
-        (done) => {
-          progress.has(name, done);
+      if (this.#exists || this.#job.manner === "follow") await this.#carryOut(going);
+    } finally {
+      await shelf.taken();
+    }
+    const { deleted, ...count } = this.#count;
+    const done = {
+      folder: this.#job.request.folder,
+      ...count,
+      failed: this.#failed,
+      ...(this.#kept.size > 0 && { kept: [...this.#kept] }),
+      ...(deleted > 0 && { deleted }),
+      ms: clock.now() - began,
+    };
+    return { done, looking: this.#looking, exists: this.#exists };
+  }
+
+  async #pass(): Promise<void> {
+    await this.#turns.pass();
+    this.#signal.throwIfAborted();
+  }
+
+  // ------------------------------------------------------------ what there is to do
+
+  async #plan(): Promise<void> {
+    const { shelf, copies } = this.#ports;
+    const { found, prefix } = this.#job;
+    const byName = new Map<string, Found[]>();
+    for (const file of found) byName.set(file.name, [...byName.get(file.name) ?? [], file]);
+    const isHere = (file: Found): boolean =>
+      shelf.holder.find(file.fileId, file.name) !== undefined ||
+      copies.of(file.name).some((entry) => has(entry, file));
+    for (const [name, versions] of byName) {
+      await this.#pass();
+      const meaning = meaningOf(versions, isHere);
+      const isInside = `${name}/`.startsWith(prefix);
+      if (meaning.is === "gone") {
+        if (isInside) {
+          this.#gone.push(...versions.filter((file) => !this.#isNumbered(file, byName)));
+        }
+        continue;
+      }
+      if (versions.every((file) => isSecondCopy(file, byName))) continue;
+      this.#exists ||= isInside || meaning.is === "refused";
+      if (meaning.is === "wanted") await this.#planOne(meaning.found);
+      else if (meaning.is === "looking") this.#looking.push(meaning.found);
+      else {
+        const why = meaning.is === "ambiguous"
+          ? new AmbiguousError(name, meaning.fileIds).message
+          : whyNot(meaning);
+        this.#failed.push({ name: meaning.found.shown ?? name, fileId: undefined, why });
+      }
+    }
+  }
+
+  /** Whether it is a download here that got a number, of a name that is still there. */
+  #isNumbered({ name }: Found, byName: ReadonlyMap<string, readonly Found[]>): boolean {
+    const own = withoutNumber(name);
+    return own !== name && this.#ports.copies.of(name).length === 0 &&
+      byName.get(own)?.some(({ gone }) => gone !== true) === true;
+  }
+
+  async #planOne(wanted: Wanted): Promise<void> {
+    const { shelf, copies } = this.#ports;
+    const { manner } = this.#job;
+    const { name, fileId, kind } = wanted;
+    // Who follows a folder goes by the index: to ask the disk for each file in each round would be too much.
+    const isShared = kind === undefined &&
+      (manner === "follow" ? shelf.holder.find(fileId, name) : await shelf.find(fileId, name)) !==
+        undefined;
+    const here = manner === "keep both" ? [] : copies.of(name);
+    const action = isShared ? "have" : actionFor(wanted, here, manner);
+    if (action !== "have" && here.some(isEdited)) this.#kept.add(name);
+    if (action === "fetch") return void this.#wanted.push(wanted);
+    if (action === "have" && here.length > 0) {
+      await this.#attempt(wanted, () => copies.catchUp(wanted));
+    }
+    if (kind !== "folder" && !this.#kept.has(name)) this.#count.already++;
+  }
+
+  // ------------------------------------------------------------ doing it
+
+  async #carryOut(going: readonly Found[]): Promise<void> {
+    const { shelf, copies } = this.#ports;
+    if (going.length + this.#wanted.length === 0) return;
+    const root = await shelf.downloads();
+    for (const file of going) {
+      await this.#pass();
+      if (await this.#attempt(file, () => copies.remove(root, file)) !== undefined) {
+        this.#count.deleted++;
+      }
+    }
+    const filled = new Set(this.#job.found.flatMap(({ name }) => foldersOf(name).at(-1) ?? []));
+    for (const folder of this.#wanted.filter(({ kind }) => kind === "folder")) {
+      // What is in it will tell why it has no place.
+      await this.#make(root, folder, filled.has(folder.name));
+    }
+    const files: Wanted[] = [];
+    for (const file of this.#wanted.filter(({ kind }) => kind === undefined)) {
+      await this.#pass();
+      const isRenamed = this.#job.manner !== "keep both" &&
+        await this.#attempt(file, () => copies.takeBack(root, file), true);
+      if (isRenamed !== true) files.push(file);
+      else {
+        this.#count.files++;
+        this.#count.deleted = Math.max(0, this.#count.deleted - 1);
+      }
+    }
+    await this.#fetch(root, files);
+    for (const link of this.#wanted.filter(({ kind }) => kind === "link")) {
+      const { name, fileId, text = "" } = link;
+      const why = whyLeadsOut(name.slice(this.#job.prefix.length), text);
+      if (why !== undefined) this.#failed.push({ name, fileId, why });
+      else await this.#make(root, link, false);
+    }
+  }
+
+  async #make(root: string, wanted: Wanted, isSilent: boolean): Promise<void> {
+    await this.#pass();
+    await this.#makeWay(wanted);
+    const isNew = await this.#attempt(
+      wanted,
+      () => this.#ports.copies.make(root, wanted),
+      isSilent,
+    );
+    if (wanted.kind === "link" && isNew !== undefined) this.#count[isNew ? "files" : "already"]++;
+  }
+
+  /** Where that fails, the new one is saved beside the old. */
+  async #makeWay(wanted: Wanted): Promise<void> {
+    if (this.#job.manner === "keep both") return;
+    if (await this.#attempt(wanted, () => this.#ports.copies.makeWay(wanted), true) !== undefined) {
+      this.#count.deleted++;
+    }
+  }
+
+  async #fetch(root: string, files: readonly Wanted[]): Promise<void> {
+    const ports = this.#ports;
+    const { request, manner } = this.#job;
+    const count = this.#count;
+    const progress = new FolderProgress(
+      ports.ctx.clock,
+      files.reduce((sum, { size }) => sum + size, 0),
+    );
+    const tell = (): void => {
+      const told = progress.tell();
+      if (told === undefined) return;
+      const { transfer: id, folder: name } = request;
+      ports.onProgress({ id, name, fileId: "", ...told, holders: [], sources: [] });
+    };
+    tell();
+    const came: SmallPorts["came"] = (file, name, writtenAt) => {
+      this.#savedAs(file.name, name);
+      if (manner !== "follow") ports.came(file, name, writtenAt);
+    };
+    const small = files.filter(({ size }) => isSmall(size));
+    const makeWay = manner === "keep both" ? undefined : (file: Wanted) => this.#makeWay(file);
+    const outcome = await fetchSmall(
+      { ...ports, came },
+      root,
+      small,
+      this.#signal,
+      makeWay,
+      (bytes) => {
+        progress.came(bytes);
+        tell();
+      },
+    );
+    count.bytes += outcome.bytes;
+    count.files += outcome.saved;
+    count.already += outcome.already;
+    // Each that is begun waits for its turn: thousands at once would keep the peer from voting.
+    const queue = [...files.filter(({ size }) => !isSmall(size)), ...outcome.left].values();
+    const lane = async (): Promise<void> => {
+      for (const file of queue) {
+        await this.#fetchOne(file, (done) => {
+          progress.has(file.name, done);
           tell();
-        },
-        // Why a small one did not come by itself may be that its holders are others by now.
-        isSmall(size) ? undefined : file,
-      );
-      if (done.already) already++;
-      else saved++;
-      bytes += size;
-      progress.has(name, size);
-      tell();
+        });
+      }
+    };
+    await Promise.all(Array.from({ length: MAX_DOWNLOADS }, lane));
+  }
+
+  async #fetchOne(file: Wanted, onDone: (bytes: number) => void): Promise<void> {
+    const { name, fileId, size } = file;
+    const { request: { transfer, holder, priority }, manner } = this.#job;
+    // Thousands would wait in vain for as long each.
+    if (this.#untold !== undefined && isSmall(size)) {
+      return void this.#failed.push({ name, fileId, why: this.#untold });
+    }
+    const request = {
+      file: name,
+      transfer: `${transfer}/${fileId}`,
+      replace: manner !== "keep both",
+      ...(holder !== undefined && { holder }),
+      ...(priority !== undefined && { priority }),
+    };
+    // Why a small one did not come by itself may be that its holders are others by now.
+    const part = { onDone, known: isSmall(size) ? undefined : file, followed: manner === "follow" };
+    const done = await this.#attempt(file, () => this.#ports.one(request, this.#signal, part));
+    if (done === undefined) return;
+    this.#count[done.already ? "already" : "files"]++;
+    this.#count.bytes += size;
+    if (done.replaced !== undefined) this.#count.deleted++;
+    this.#savedAs(name, done.name);
+    onDone(size);
+  }
+
+  #savedAs(wanted: string, name: string): void {
+    if (name !== wanted && this.#job.manner !== "keep both") this.#kept.add(wanted);
+  }
+
+  /** Undefined where it fails, which is named unless `isSilent`. */
+  async #attempt<T>(
+    { name, fileId }: Found,
+    work: () => Promise<T>,
+    isSilent: boolean = false,
+  ): Promise<T | undefined> {
+    try {
+      return await work();
     } catch (error) {
-      if (signal.aborted || !(error instanceof Refusal)) throw error;
-      if (error instanceof NoTrackerError) untold = error.message;
-      failed.push({ name, fileId, why: error.message });
-    }
-  };
-  // Each that is begun waits for its turn: thousands at once would keep the peer from voting.
-  const queue = rest.values();
-  const lane = async (): Promise<void> => {
-    for (const file of queue) await get(file);
-  };
-  await Promise.all(Array.from({ length: MAX_DOWNLOADS }, lane));
-  return {
-    folder: request.folder,
-    files: saved,
-    already,
-    bytes,
-    failed,
-    ms: ctx.clock.now() - began,
-  };
-}
-
-/** Those of `files` that are not here. */
-async function missing(
-  { ctx, shelf }: FolderPorts,
-  files: readonly Found[],
-  signal: AbortSignal,
-): Promise<Found[]> {
-  const wanted: Found[] = [];
-  const turns = new Turns(ctx.clock);
-  for (const file of files) {
-    if (await shelf.find(file.fileId, file.name) === undefined) wanted.push(file);
-    await turns.pass();
-    signal.throwIfAborted();
-  }
-  return wanted;
-}
-
-/** One version of each name; a name that may mean several cannot be decided here. */
-function chosen(
-  found: readonly Found[],
-  holder: string | undefined,
-  isHere: (file: Found) => boolean,
-): { files: Found[]; failed: FailedFile[] } {
-  const having = holder === undefined
-    ? found
-    : found.filter(({ holders }) => holders.includes(holder))
-      .map((file) => ({ ...file, holders: [holder] }));
-  const byName = new Map<string, Found[]>();
-  for (const file of having) {
-    const same = byName.get(file.name);
-    if (same === undefined) byName.set(file.name, [file]);
-    else same.push(file);
-  }
-  const files: Found[] = [];
-  const failed: FailedFile[] = [];
-  for (const [name, versions] of byName) {
-    if (versions.every((file) => isSecondCopy(file, byName))) continue;
-    const meant = versionsMeant(versions, isHere);
-    const [first, second] = meant as readonly [Found, Found?];
-    if (second === undefined) files.push(first);
-    else {
-      const ids = meant.map(({ fileId }) => fileId);
-      failed.push({ name, fileId: undefined, why: new AmbiguousError(name, ids).message });
+      if (this.#signal.aborted || !(error instanceof Refusal)) throw error;
+      if (error instanceof NoTrackerError) this.#untold = error.message;
+      if (!isSilent) this.#failed.push({ name, fileId, why: error.message });
+      return undefined;
     }
   }
-  return { files, failed };
 }
 
 /** Whether somebody's download got a number only because another file had its name there: it comes under its own name. */
@@ -171,13 +332,12 @@ function isSecondCopy(
   byName: ReadonlyMap<string, readonly Found[]>,
 ): boolean {
   if (copy !== true) return false;
-  const own = name.replace(/ \(\d+\)(?=(\.[^./]*)?$)/, "");
+  const own = withoutNumber(name);
   return own !== name && byName.get(own)?.some((other) => other.fileId === fileId) === true;
 }
 
-async function rootOf({ disk }: ActorContext, folder: string): Promise<string> {
-  await disk.makeDirectory(folder);
-  return await disk.realPath(folder);
+function withoutNumber(name: string): string {
+  return name.replace(/ \(\d+\)(?=(\.[^./]*)?$)/, "");
 }
 
 /** Milliseconds between two tellings. */

@@ -1,15 +1,28 @@
 import type { ActorContext } from "../actor/mod.ts";
 import { Refusal, SystemClosedError } from "../actor/mod.ts";
 import { sleep } from "../actor/sleep.ts";
-import { DownloadAbortedError, Slots, SmallLog, spelled } from "../sharing/mod.ts";
+import {
+  compileGlob,
+  DownloadAbortedError,
+  fold,
+  foldersOf,
+  ignoring,
+  pathBelow,
+  Slots,
+  SmallLog,
+  spelled,
+} from "../sharing/mod.ts";
+import type { PeerArgs } from "./args.ts";
 import { NotFoundError } from "./errors.ts";
-import type { FolderPorts } from "./folder_download.ts";
+import type { FolderOutcome, FolderPorts } from "./folder_download.ts";
 import { downloadFolder } from "./folder_download.ts";
+import type { Manner } from "./folder_plan.ts";
 import { OWNER_PATIENCE } from "./holders.ts";
 import type { FolderRequest, Found } from "./protocol.ts";
 import type { FolderDownloaded, TransferStatus } from "./reports.ts";
 import type { TrackerClient } from "./tracker_client.ts";
 import type { TrackerFinder } from "./tracker_discovery.ts";
+import { heldBy, LOOK_PATIENCE, whyNot } from "./version_meant.ts";
 
 /** Milliseconds between two questions for a folder of which not all is known, twice as long each time. */
 const LIST_AGAIN = { min: 50, max: 800 };
@@ -23,11 +36,23 @@ const SETTLE_MS = 30_000;
 /** Why a download ends that its asker does not want any more. */
 export const CANCELLED = "it was cancelled";
 
-/** Files below a folder. */
+/** What is in a folder, with the folders above it. */
 interface Listed {
+  /** With which its names begin. */
+  readonly prefix: string;
   readonly found: Found[];
-  /** Whether all living peers have told all they have. */
+  /** Whether all living peers have told every name. */
   readonly complete: boolean;
+  /** What {@linkcode FolderTransfers.changes} gave before. */
+  readonly changes: string;
+}
+
+/** One time of bringing a followed folder up to date. */
+export interface Round extends FolderOutcome {
+  /** What {@linkcode FolderTransfers.changes} gave before. */
+  readonly changes: string;
+  /** Whether a peer has any of it of its own. */
+  readonly hasOwner: boolean;
 }
 
 /** A folder's download that has not ended. */
@@ -41,6 +66,7 @@ interface Running {
 /** The folders that a peer downloads: it asks the tracker for all files below one, and gets what is not here yet. */
 export class FolderTransfers {
   readonly #finder: TrackerFinder;
+  readonly #peer: string;
   readonly #ports: FolderPorts;
   /** One folder at a time: the small files of two would be in each other's way. */
   readonly #turns = new Slots(1);
@@ -49,10 +75,11 @@ export class FolderTransfers {
   readonly #log: SmallLog;
   #settling: Disposable | undefined;
 
-  constructor(finder: TrackerFinder, ports: FolderPorts) {
+  constructor(args: PeerArgs, finder: TrackerFinder, ports: FolderPorts) {
+    this.#peer = args.id;
     this.#finder = finder;
     this.#log = new SmallLog(ports.ctx);
-    this.#ports = ports.args.sameDownloads === true ? { ...ports, log: this.#log } : ports;
+    this.#ports = args.sameDownloads === true ? { ...ports, log: this.#log } : ports;
   }
 
   list(): TransferStatus[] {
@@ -60,12 +87,12 @@ export class FolderTransfers {
   }
 
   /**
-   * Downloads all files below a folder, and shares them.
+   * Downloads all that is in a folder, and shares it. Waits for the names that their owners are looking at.
    *
    * @throws NotFoundError, NoTrackerError, DownloadDiskError
    */
   async download(request: FolderRequest, signal?: AbortSignal): Promise<FolderDownloaded> {
-    const { ctx, args } = this.#ports;
+    const { ctx } = this.#ports;
     const controller = new AbortController();
     const stop = stopOf(ctx, controller, signal);
     const { transfer: id, folder: name } = request;
@@ -77,18 +104,156 @@ export class FolderTransfers {
       this.#ports.onProgress(status);
     };
     try {
-      using _turn = await this.#turns.take(request.priority ?? 0, stop);
-      using _settled = this.#settleLater();
-      const { found, complete } = await this.#below(request.folder, stop);
-      if (found.length === 0) throw new NotFoundError(request.folder, complete);
-      const ports = { ...this.#ports, onProgress };
-      const done = await downloadFolder(ports, request, found, stop);
-      return complete ? done : { ...done, partial: true };
+      return await this.#download({ ...this.#ports, onProgress }, request, stop);
     } catch (error) {
-      throw stop.aborted ? aborted(ctx, args.id, request.folder, stop) : error;
+      throw stop.aborted ? aborted(ctx, this.#peer, request.folder, stop) : error;
     } finally {
       this.#running.delete(id);
     }
+  }
+
+  async #download(
+    ports: FolderPorts,
+    request: FolderRequest,
+    stop: AbortSignal,
+  ): Promise<FolderDownloaded> {
+    const { clock } = ports.ctx;
+    const began = clock.now();
+    const manner = request.replace === true || request.follow === true ? "replace" : "keep both";
+    const all: FolderDownloaded[] = [];
+    const handled = new Set<string>();
+    let looking: readonly Found[] = [];
+    let listed!: Listed;
+    const list = async (): Promise<Listed> => {
+      listed = await this.#current(request.folder, stop);
+      const names = new Set(listed.found.map(({ name }) => name));
+      // What was begun since is not waited for, unless it may be the new name of something that was.
+      const isRenamed = all.length === 0 || looking.some(({ name }) => !names.has(name));
+      const awaited = new Set(looking.map(({ name }) => name));
+      const found = listed.found.filter(({ name, kind }) =>
+        !handled.has(name) && (kind !== "looking" || isRenamed || awaited.has(name))
+      );
+      for (const { name } of found) handled.add(name);
+      return { ...listed, found };
+    };
+    for (let end = Infinity;;) {
+      const outcome = await this.#round(ports, request, manner, stop, list);
+      if (all.length === 0 && !outcome.exists) {
+        throw new NotFoundError(request.matching ?? request.folder, listed.complete);
+      }
+      all.push(outcome.done);
+      looking = outcome.looking;
+      end = Math.min(end, clock.now() + LOOK_PATIENCE);
+      if (looking.length === 0 || clock.now() >= end) break;
+      for (const { name } of looking) handled.delete(name);
+      const { transfer: id, folder: name } = request;
+      ports.onProgress({
+        id,
+        name,
+        fileId: "",
+        size: 0,
+        done: 0,
+        rate: 0,
+        holders: [],
+        note: waitingFor(looking),
+      });
+      do await sleep(clock, LIST_AGAIN.max / 2, stop); while (
+        !stop.aborted && clock.now() < end && await this.changes() === listed.changes
+      );
+    }
+    const late = looking.map((found) => ({
+      name: found.name,
+      fileId: undefined,
+      why: whyNot({ is: "looking", found }),
+    }));
+    const done = together(all);
+    return {
+      ...done,
+      failed: [...done.failed, ...late],
+      ...(!listed.complete && { partial: true }),
+      ms: clock.now() - began,
+    };
+  }
+
+  /**
+   * Brings a followed folder up to date with what is known now, and waits for nothing.
+   *
+   * @throws NoTrackerError, DownloadDiskError; the signal's reason
+   */
+  async follow(
+    request: FolderRequest,
+    stop: AbortSignal,
+    onProgress: (status: TransferStatus) => void,
+  ): Promise<Round> {
+    let listed!: Listed;
+    const list = async (): Promise<Listed> => {
+      // The tracker says which of the copies here are gone, so it must know of them.
+      await this.changes();
+      await this.#ports.shelf.announce();
+      return listed = await this.#below(request.folder, (prefix) => this.#pages(prefix));
+    };
+    const outcome = await this.#round(
+      { ...this.#ports, onProgress },
+      request,
+      "follow",
+      stop,
+      list,
+    );
+    const { found, prefix, complete, changes } = listed;
+    const hasOwner = found.some(({ name, copy, kind }) =>
+      copy !== true && kind !== "refused" && `${name}/`.startsWith(prefix)
+    );
+    return {
+      ...outcome,
+      done: { ...outcome.done, ...(!complete && { partial: true }) },
+      changes,
+      hasOwner,
+    };
+  }
+
+  /** A text that is another one whenever the tracker's answers may be. @throws NoTrackerError */
+  changes(): Promise<string> {
+    return this.#finder.ask(
+      "following",
+      async (tracker) => `${tracker.epoch} ${await tracker.changes()}`,
+    );
+  }
+
+  async #round(
+    ports: FolderPorts,
+    request: FolderRequest,
+    manner: Manner,
+    stop: AbortSignal,
+    list: () => Promise<Listed>,
+  ): Promise<FolderOutcome> {
+    using _turn = await this.#turns.take(request.priority ?? 0, stop);
+    using _settled = this.#settleLater();
+    if (manner === "replace") await this.#lookHere(request.folder, stop);
+    const { prefix, found } = await list();
+    return await downloadFolder(ports, {
+      request,
+      manner,
+      prefix,
+      found: chosenBy(request, prefix, found),
+    }, stop);
+  }
+
+  /** Finds what was edited or removed here a moment ago. */
+  async #lookHere(folder: string, signal: AbortSignal): Promise<void> {
+    const { shelf } = this.#ports;
+    const [root, name] = [await shelf.downloads(), prefixOf(folder).slice(0, -1)];
+    const { change } = await shelf.look({
+      signal,
+      paths: new Set([name === "" ? root : pathBelow(root, name)]),
+    });
+    await change.catch((error: unknown) => {
+      if (!(error instanceof Refusal)) throw error;
+    });
+  }
+
+  /** Everything that the tracker knows. @throws NoTrackerError */
+  async everything(): Promise<readonly Found[]> {
+    return (await this.#pages("")).found;
   }
 
   /** Stops the download of that transfer; gives whether there was one. */
@@ -123,35 +288,48 @@ export class FolderTransfers {
     });
   }
 
+  /** What is in a folder now that its owners were asked. */
+  async #current(folder: string, signal: AbortSignal): Promise<Listed> {
+    const list = (): Promise<Listed> =>
+      this.#below(folder, (prefix) => this.#beginningWith(prefix, signal));
+    const listed = await list();
+    const wereAsked = await this.#ports.holders.catchUp(listed.prefix, inside(listed), signal);
+    return wereAsked && await this.changes() !== listed.changes ? await list() : listed;
+  }
+
   /** Everything whose name begins with the folder's, however that is spelled; everything at all for an empty name. */
-  async #below(folder: string, signal: AbortSignal): Promise<Listed> {
-    const prefix = folder === "" ? "" : `${folder.replace(/\/+$/, "").normalize("NFC")}/`;
-    const listed = await this.#beginningWith(prefix, signal);
-    if (listed.found.length > 0 || folder === "") return listed;
+  async #below(folder: string, list: (prefix: string) => Promise<Listed>): Promise<Listed> {
+    const prefix = prefixOf(folder);
+    const listed = await list(prefix);
+    if (inside(listed).length > 0 || prefix === "") return listed;
     const isBelow = ({ name }: Found): boolean => spelled(name).startsWith(spelled(prefix));
     const alike = (await this.#finder.find(folder, () => true)).found.find(isBelow);
-    return alike === undefined
-      ? listed
-      : await this.#beginningWith(alike.name.slice(0, prefix.length), signal);
+    return alike === undefined ? listed : await list(alike.name.slice(0, prefix.length));
+  }
+
+  #pages(prefix: string): Promise<Listed> {
+    return this.#finder.ask(`get ${prefix}`, async (tracker: TrackerClient) => {
+      let page = await tracker.page("", prefix);
+      const { found } = page;
+      const changes = `${tracker.epoch} ${page.changes}`;
+      let complete = page.listed;
+      while (page.more) {
+        page = await tracker.page(page.last, prefix);
+        found.push(...page.found);
+        complete &&= page.listed;
+      }
+      return { prefix, found, complete, changes };
+    });
   }
 
   /** Waits until all is known, as long as more and more is, or the owner of an older copy has yet to tell what it shares now. */
   async #beginningWith(prefix: string, signal: AbortSignal): Promise<Listed> {
     const { clock } = this.#ports.ctx;
-    const pages = async (tracker: TrackerClient): Promise<Listed> => {
-      const found: Found[] = [];
-      for (let after = "";;) {
-        const page = await tracker.page(after, prefix);
-        found.push(...page.found);
-        after = page.last;
-        if (!page.more) return { found, complete: page.complete };
-      }
-    };
     const end = clock.now() + OWNER_PATIENCE;
     let grewAt = clock.now();
     let most = 0;
     for (let wait = LIST_AGAIN.min;; wait = Math.min(2 * wait, LIST_AGAIN.max)) {
-      const listed = await this.#finder.ask(`get ${prefix}`, pages);
+      const listed = await this.#pages(prefix);
       if (listed.found.length > most) grewAt = clock.now();
       most = Math.max(most, listed.found.length);
       if (listed.complete) return listed;
@@ -165,10 +343,67 @@ export class FolderTransfers {
   }
 }
 
+/** With which the names in `folder` begin; all names do for an empty one. */
+export function prefixOf(folder: string): string {
+  const name = folder.replace(/\/+$/, "").normalize("NFC");
+  return name === "" ? "" : `${name}/`;
+}
+
+/** The folder itself and what is in it. */
+function inside({ found, prefix }: Listed): Found[] {
+  return found.filter(({ name }) => `${name}/`.startsWith(prefix));
+}
+
+/** Those of `found` that the request asks for. */
+function chosenBy(
+  { holder, matching, ignore = [] }: FolderRequest,
+  prefix: string,
+  found: readonly Found[],
+): readonly Found[] {
+  let chosen = heldBy(holder, found);
+  if (ignore.length > 0) {
+    const isIgnored = ignoring(ignore);
+    chosen = chosen.filter(({ name, kind }) =>
+      !name.startsWith(prefix) ||
+      !isIgnored(`${name.slice(prefix.length)}${kind === "folder" ? "/" : ""}`)
+    );
+  }
+  if (matching === undefined) return chosen;
+  const glob = compileGlob(fold(matching));
+  const fitting = chosen.filter(({ name, shown, kind }) =>
+    kind !== "folder" && glob.matches(fold(shown ?? name))
+  );
+  const folders = new Set(fitting.flatMap(({ name }) => foldersOf(name)));
+  return [...chosen.filter(({ name, kind }) => kind === "folder" && folders.has(name)), ...fitting];
+}
+
+/** What somebody waits for, in words. */
+export function waitingFor(looking: readonly Found[]): string {
+  const [{ name, owners = [] }] = looking as readonly [Found];
+  const more = looking.length > 1 ? ` and ${looking.length - 1} more` : "";
+  return `waiting for ${name}${more}, which ${owners.join(", ")} is looking at after a change`;
+}
+
+function together(all: readonly FolderDownloaded[]): FolderDownloaded {
+  const sum = (count: "files" | "already" | "bytes" | "deleted"): number =>
+    all.reduce((sum, done) => sum + (done[count] ?? 0), 0);
+  const kept = all.flatMap(({ kept = [] }) => kept);
+  return {
+    ...all[0]!,
+    files: sum("files"),
+    already: sum("already"),
+    bytes: sum("bytes"),
+    failed: all.flatMap(({ failed }) => failed),
+    ...(kept.length > 0 && { kept }),
+    ...(sum("deleted") > 0 && { deleted: sum("deleted") }),
+  };
+}
+
 /** The names of which only copies are known. */
 function onlyCopied(found: readonly Found[]): string[] {
   const own = new Set(found.filter(({ copy }) => copy !== true).map(({ name }) => name));
-  return [...new Set(found.map(({ name }) => name))].filter((name) => !own.has(name));
+  const files = found.filter(({ kind }) => kind === undefined);
+  return [...new Set(files.map(({ name }) => name))].filter((name) => !own.has(name));
 }
 
 /** Aborted by `controller`, by the asker's signal, and at the end of the peer. */

@@ -2,8 +2,8 @@ import type { ActorContext } from "../actor/mod.ts";
 import { toError } from "../actor/mod.ts";
 import { sleep } from "../actor/sleep.ts";
 import type { RefusedEntry } from "../sharing/mod.ts";
-import { SortedNames, Turns } from "../sharing/mod.ts";
-import type { Unquiet } from "./shared_entries.ts";
+import { nextTurn, SortedNames, Turns } from "../sharing/mod.ts";
+import type { Unquiet } from "./look_at_folders.ts";
 import type { Look, SharedFiles, SharedFilesChange } from "./shared_files.ts";
 
 /** Milliseconds without a change after which it is looked what changed. */
@@ -13,6 +13,9 @@ const LONGEST_MS = 2_000;
 
 /** Milliseconds between two looks at a folder that tells of no changes, and so many times what the last one took. */
 const POLL = { ms: 10_000, times: 20 };
+
+/** Milliseconds between two rounds that look for what nobody told of: so many times what the last one took, within these bounds. */
+const ROUND = { min: 10_000, max: 45_000, times: 100 };
 
 /** Milliseconds between two looks at files that are shared without their folder, which nobody watches. */
 const SINGLE_MS = 2_000;
@@ -44,7 +47,8 @@ export class FolderWatch {
   #polling: Disposable | undefined;
   #single: Disposable | undefined;
   #lookMs = 0;
-  #looking = false;
+  /** Settles when the look that is under way is over. */
+  #looking: Promise<void> | undefined;
   #looked = false;
   #scanned = false;
 
@@ -75,7 +79,37 @@ export class FolderWatch {
   start(): void {
     this.#watch();
     this.#changed = undefined;
-    void this.#look();
+    this.#begin();
+    if (this.#folders().length > 0) void this.#goRound();
+  }
+
+  /** Looks now at what has changed, and at `name` if that has, and tells the tracker: somebody is about to fetch it. */
+  async catchUp(name: string): Promise<void> {
+    if (this.#folders().length === 0) return;
+    // News of the disk that came with the question is heard first.
+    await nextTurn(this.#ctx.clock);
+    for (const path of await this.#files.stale(name)) this.heard(path);
+    await this.#looking;
+    if (this.#changedAt !== undefined) this.#begin();
+    await this.#looking;
+    await this.#announce();
+  }
+
+  /** Looks for what was missed, again and again. */
+  async #goRound(): Promise<void> {
+    const { clock, signal } = this.#ctx;
+    for (let ms = 0;;) {
+      await sleep(clock, Math.min(ROUND.max, Math.max(ROUND.min, ROUND.times * ms)), signal);
+      await this.#looking;
+      if (signal.aborted) return;
+      const began = clock.now();
+      try {
+        if (await this.#files.missed.round((path) => this.heard(path))) this.#watch();
+      } catch (error) {
+        this.#failed(error);
+      }
+      ms = clock.now() - began;
+    }
   }
 
   /**
@@ -86,6 +120,14 @@ export class FolderWatch {
     this.#watch();
     const look = await this.#files.look({ signal });
     this.#lookAtSingle();
+    // Who asked may not wait for the end.
+    this.#lookAgain(
+      new Map(
+        [...look.unquiet].map((
+          [path, { name, wait }],
+        ) => [path, { name, wait: wait + LONGEST_MS }]),
+      ),
+    );
     const first = await look.change;
     if (look.unquiet.size === 0) return await this.#sorted(first);
     const wait = Math.max(...[...look.unquiet.values()].slice(0, MANY).map(({ wait }) => wait));
@@ -126,11 +168,12 @@ export class FolderWatch {
     this.#polling?.[Symbol.dispose]();
     this.#polling = undefined;
     const { disk, signal } = this.#ctx;
+    if (signal.aborted) return;
     const stop = this.#stop = new AbortController();
     const over = AbortSignal.any([signal, stop.signal]);
     for (const folder of new Set(this.#folders())) {
       if (this.#files.isSingle(folder)) continue;
-      disk.watch!(folder, (path) => this.#heard(path), over).catch((error: unknown) => {
+      disk.watch!(folder, (path) => this.heard(path), over).catch((error: unknown) => {
         if (over.aborted) return;
         this.#emit("files.unwatched", { folder, error: toError(error) });
         this.#poll();
@@ -143,7 +186,7 @@ export class FolderWatch {
     this.#polling?.[Symbol.dispose]();
     const wait = Math.max(POLL.ms, POLL.times * this.#lookMs);
     this.#polling = this.#ctx.clock.setTimeout(() => {
-      this.#heard(undefined);
+      this.heard(undefined);
       this.#poll();
     }, wait);
   }
@@ -154,12 +197,13 @@ export class FolderWatch {
     const { clock, signal } = this.#ctx;
     if (this.#folders().length === 0 || this.#files.single.length === 0 || signal.aborted) return;
     this.#single = clock.setTimeout(() => {
-      for (const path of this.#files.single) this.#heard(path);
+      for (const path of this.#files.single) this.heard(path);
       this.#lookAtSingle();
     }, SINGLE_MS);
   }
 
-  #heard(path: string | undefined): void {
+  /** Has `path` looked at soon; everything, if none is told. */
+  heard(path: string | undefined): void {
     if (path === undefined || this.#changed?.size === MANY) this.#changed = undefined;
     this.#changed?.add(path!);
     this.#changedAt ??= this.#ctx.clock.now();
@@ -169,10 +213,19 @@ export class FolderWatch {
   #plan(): void {
     const { clock, signal } = this.#ctx;
     // The look that is under way may have passed the place already.
-    if (signal.aborted || this.#looking || this.#changedAt === undefined) return;
+    if (signal.aborted || this.#looking !== undefined || this.#changedAt === undefined) return;
     this.#timer?.[Symbol.dispose]();
     const wait = Math.max(0, Math.min(QUIET_MS, this.#changedAt + LONGEST_MS - clock.now()));
-    this.#timer = clock.setTimeout(() => void this.#look(), wait);
+    this.#timer = clock.setTimeout(() => this.#begin(), wait);
+  }
+
+  #begin(): void {
+    this.#timer?.[Symbol.dispose]();
+    this.#looking ??= this.#look().then(() => {
+      this.#looking = undefined;
+      this.#lookAtSingle();
+      this.#plan();
+    });
   }
 
   /** Never rejects. */
@@ -182,7 +235,6 @@ export class FolderWatch {
     const began = clock.now();
     this.#changed = new Set();
     this.#changedAt = undefined;
-    this.#looking = true;
     const first = !this.#looked;
     this.#looked = true;
     try {
@@ -195,9 +247,6 @@ export class FolderWatch {
     } catch (error) {
       this.#failed(error);
     }
-    this.#looking = false;
-    this.#lookAtSingle();
-    this.#plan();
   }
 
   /** Tells what a look has changed, once it is hashed. Never rejects. */
@@ -232,7 +281,7 @@ export class FolderWatch {
 
   #lookAgain(unquiet: ReadonlyMap<string, Unquiet>): void {
     const { clock, signal } = this.#ctx;
-    if (this.#folders().length === 0 || signal.aborted) return;
+    if (signal.aborted) return;
     const now = clock.now();
     for (const [path, { wait }] of unquiet) this.#unquiet.set(path, now + wait);
     if (this.#unquiet.size === 0) return;

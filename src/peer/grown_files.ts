@@ -24,7 +24,7 @@ export interface GrownPorts {
   readonly holders: Holders;
   readonly shelf: SharedFiles;
   /** Gets the rest of a file, in its place. */
-  readonly complete: (half: SharedFile, whole: Manifest) => Promise<unknown>;
+  readonly complete: (half: SharedFile, whole: Manifest, found: Found) => Promise<unknown>;
   /** Told when one was completed, or is something else by now where it came from. */
   readonly tell: (kind: "file.completed" | "file.outdated", name: string, size: number) => void;
 }
@@ -103,7 +103,7 @@ export class GrownFiles {
     if (newer === undefined) return ctx.clock.wall() >= end;
     const whole = await manifestOf(this.#ports, newer);
     const grew = whole !== undefined && await isBeginning(this.#ports, half, whole, newer);
-    if (grew) await complete(half, whole);
+    if (grew) await complete(half, whole, newer);
     tell(grew ? "file.completed" : "file.outdated", name, newer.size);
     // It may go on growing.
     if (grew) this.follow({ ...file, fileId: newer.fileId }, name, whole.mtime);
@@ -114,7 +114,9 @@ export class GrownFiles {
 /** The file that the name stands for at its owners, if that is another one by now. */
 async function newerOf({ finder }: GrownPorts, file: Fetched): Promise<Found | undefined> {
   const { found } = await finder.find(file.name);
-  const own = found.filter(({ name, copy }) => name === file.name && copy !== true);
+  const own = found.filter(({ name, copy, kind }) =>
+    name === file.name && copy !== true && kind === undefined
+  );
   if (own.some(({ fileId }) => fileId === file.fileId)) return undefined;
   return own.map((other) => ({
     ...other,
@@ -130,7 +132,7 @@ async function manifestOf(
   return readManifest(await holders.ref(holder).ask.manifest(fileId), fileId, ctx.hashing);
 }
 
-/** Whether `whole` begins with what is here; of several chunks the last bytes, which are no whole one, are not looked at. */
+/** Whether `whole` begins with what is here, to its last byte. */
 async function isBeginning(
   ports: GrownPorts,
   half: SharedFile,
@@ -142,24 +144,26 @@ async function isBeginning(
   const { size, chunkSize, chunks } = whole;
   const count = Math.floor(file.size / chunkSize);
   if (size <= file.size) return false;
-  if (count === 0) return await beginsFirstChunk(ports, half, whole, at);
   const here = await buildManifest(ctx, file, { chunkSize, signal: ctx.signal });
-  return here.chunks.subarray(0, count * HASH_BYTES)
-    .every((byte, i) => byte === chunks[i]);
+  return here.chunks.subarray(0, count * HASH_BYTES).every((byte, i) => byte === chunks[i]) &&
+    (file.size === count * chunkSize || await beginsChunk(ports, half, whole, at, count));
 }
 
-/** The same for what is less than a chunk: that says nothing of its beginning, so it is fetched. */
-async function beginsFirstChunk(
+/** The same for the last bytes, which are less than a chunk: its hash says nothing of its beginning, so it is fetched. */
+async function beginsChunk(
   { ctx, holders }: GrownPorts,
   { file }: SharedFile,
   whole: Manifest,
   { fileId, holders: [holder] }: Found,
+  index: number,
 ): Promise<boolean> {
   const { size, chunkSize } = whole;
   const buffer = new ArrayBuffer(chunkSize);
-  const reply = await holders.ports(fileId, undefined).fetch(holder!, 0, buffer, ctx.signal);
-  const first = new Uint8Array(reply).subarray(0, chunkLength(size, chunkSize, 0));
-  if (!isChunk(ctx.hashing, whole, 0, first)) return false;
-  const here = await ctx.disk.readFile(file.path, chunkSize);
-  return here.every((byte, i) => byte === first[i]);
+  const reply = await holders.ports(fileId, undefined).fetch(holder!, index, buffer, ctx.signal);
+  const chunk = new Uint8Array(reply).subarray(0, chunkLength(size, chunkSize, index));
+  if (!isChunk(ctx.hashing, whole, index, chunk)) return false;
+  const here = new Uint8Array(file.size - index * chunkSize);
+  await using open = await ctx.disk.open(file.path, "read");
+  return await open.read(here, index * chunkSize) === here.length &&
+    here.every((byte, i) => byte === chunk[i]);
 }

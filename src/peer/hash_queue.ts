@@ -1,11 +1,10 @@
 import type { ActorContext } from "../actor/mod.ts";
-import { toError } from "../actor/mod.ts";
 import { sleep } from "../actor/sleep.ts";
 import type { FileVersion, Manifest, RefusedEntry } from "../sharing/mod.ts";
-import { buildManifest, LargeMap, Turns } from "../sharing/mod.ts";
+import { buildManifest, FileChangedError, hasGrown, LargeMap, Turns } from "../sharing/mod.ts";
 
-/** Bytes above which a file is hashed beside the smaller ones, so that none of them waits for it. */
-const LARGE = 16 * 2 ** 20;
+/** The most bytes of the files in each lane: none waits for a file of another lane, which may take an hour. */
+const LANES: readonly number[] = [2 ** 24, 2 ** 27, 2 ** 30, 2 ** 33, Infinity];
 
 /** Milliseconds between two tellings of progress. */
 const TELL_MS = 500;
@@ -57,22 +56,24 @@ interface Job {
 export interface HashingListener {
   /** `file` was hashed; `began` is when, in milliseconds since 1970. */
   hashed(file: FileVersion, manifest: Manifest, began: number): void;
+  /** `file` could not be hashed; gives why, in the words for who waited. */
+  failed(file: FileVersion, error: unknown): string;
   /** Told now and then. */
   progress(progress: HashingProgress): void;
-  /** Nothing is left to hash. */
+  /** Nothing is left to hash of about one size. */
   idle(): void;
 }
 
-/** Hashes files, small ones first. Large ones are hashed one after the other beside them. */
+/** Hashes files, the smallest first: a large one pauses for those that are much smaller. */
 export class HashQueue {
   readonly #ctx: ActorContext;
   readonly #listener: HashingListener;
   /** The wanted version of each file, by path: an older one is passed over. */
   readonly #jobs = new LargeMap<Job>();
-  /** Files that wait: small ones and large ones, each by the number of binary digits of their size. */
-  readonly #waiting: readonly [Job[][], Job[][]] = [[], []];
-  /** Whether small files are hashed at the moment, and large ones. */
-  readonly #busy = [false, false];
+  /** Files that wait: by lane, then by the number of binary digits of their size. */
+  readonly #waiting: readonly Job[][][] = LANES.map(() => []);
+  /** Whether each lane has work. */
+  readonly #busy = LANES.map(() => false);
   /** End the waits of those who wait until there is less to do. */
   readonly #sleepers = new Set<() => void>();
   #all = 0;
@@ -87,7 +88,10 @@ export class HashQueue {
   /** Hashes `file` for `batch`, instead of another version of it that waits. */
   add(file: FileVersion, batch: Batch): void {
     const known = this.#jobs.get(file.path);
-    if (known !== undefined && isAlike(known.file, file)) {
+    if (
+      known !== undefined &&
+      (isAlike(known.file, file) || file.growing === true && hasGrown(known.file, file))
+    ) {
       join(known.batches, batch);
       return;
     }
@@ -95,34 +99,32 @@ export class HashQueue {
     join(job.batches, batch);
     this.#jobs.set(file.path, job);
     if (known === undefined) this.#all++;
-    const kind = file.size > LARGE ? 1 : 0;
-    (this.#waiting[kind][Math.floor(Math.log2(file.size + 1))] ??= []).push(job);
-    if (!this.#busy[kind]) void this.#work(kind);
+    const lane = LANES.findIndex((most) => file.size <= most);
+    (this.#waiting[lane]![Math.floor(Math.log2(file.size + 1))] ??= []).push(job);
+    if (!this.#busy[lane]) void this.#work(lane);
   }
 
-  /** The file at `path` needs not be hashed any more. */
-  drop(path: string): void {
+  /** The file at `path` needs not be hashed any more; unless what it was at some moment is, and it has only grown to `now`. */
+  drop(path: string, now?: FileVersion): void {
     const job = this.#jobs.get(path);
-    if (job !== undefined) this.#end(job);
+    if (job !== undefined && !(now !== undefined && hasGrown(job.file, now))) this.#end(job);
   }
 
   /** Never rejects. */
-  async #work(kind: 0 | 1): Promise<void> {
-    this.#busy[kind] = true;
+  async #work(lane: number): Promise<void> {
+    this.#busy[lane] = true;
     const { clock, signal } = this.#ctx;
     const turns = new Turns(clock);
     // Of many that are added at once, the smallest come first.
     await Promise.resolve();
-    for (let job; (job = this.#next(kind)) !== undefined;) {
+    for (let job; (job = this.#next(lane)) !== undefined;) {
       if (signal?.aborted) break;
-      await this.#hash(job);
+      await this.#hash(job, lane);
       await turns.pass();
     }
-    this.#busy[kind] = false;
-    if (!this.#busy.includes(true)) {
-      this.#all = this.#done = 0;
-      this.#listener.idle();
-    }
+    this.#busy[lane] = false;
+    if (!this.#busy.includes(true)) this.#all = this.#done = 0;
+    this.#listener.idle();
     for (const wake of [...this.#sleepers]) wake();
   }
 
@@ -131,26 +133,42 @@ export class HashQueue {
     const { clock, signal = new AbortController().signal } = this.#ctx;
     while (this.#busy[0] && !signal.aborted) await sleep(clock, LONG, signal, this.#sleepers);
     const end = clock.now() + ms;
-    while (this.#busy[1] && !signal.aborted && clock.now() < end) {
+    while (this.#busy.includes(true) && !signal.aborted && clock.now() < end) {
       await sleep(clock, end - clock.now(), signal, this.#sleepers);
     }
   }
 
-  async #hash(job: Job): Promise<void> {
+  async #hash(job: Job, lane: number): Promise<void> {
     const { file } = job;
     const { signal, clock } = this.#ctx;
     const began = clock.wall();
     try {
       const onProgress = (done: number): void => this.#progress(file, done);
-      const manifest = await buildManifest(this.#ctx, file, { signal, onProgress });
+      const options = { signal, onProgress, pause: () => this.#pause(lane) };
+      const manifest = await buildManifest(this.#ctx, file, options);
+      // Its times cannot tell whether somebody wrote to what was read: a second reading can.
+      if (
+        file.growing === true &&
+        (await buildManifest(this.#ctx, file, options)).fileId !== manifest.fileId
+      ) {
+        throw new FileChangedError(file.name, "it was written to");
+      }
       if (this.#jobs.get(file.path) === job) this.#listener.hashed(file, manifest, began);
     } catch (error) {
       if (signal?.aborted) return;
       if (this.#jobs.get(file.path) !== job) return;
-      const refused = { name: file.name, why: toError(error).message };
+      const refused = { name: file.name, why: this.#listener.failed(file, error) };
       for (const batch of job.batches) batch.refused.push(refused);
     }
     if (this.#jobs.get(file.path) === job) this.#end(job);
+  }
+
+  /** Waits for the large files that are smaller than those of `lane`; small ones may keep coming, and are hashed beside all. */
+  async #pause(lane: number): Promise<void> {
+    const { clock, signal = new AbortController().signal } = this.#ctx;
+    while (this.#busy.slice(1, lane).includes(true) && !signal.aborted) {
+      await sleep(clock, LONG, signal, this.#sleepers);
+    }
   }
 
   #end(job: Job): void {
@@ -160,8 +178,8 @@ export class HashQueue {
   }
 
   /** One of the smallest that wait. */
-  #next(kind: 0 | 1): Job | undefined {
-    for (const jobs of this.#waiting[kind]) {
+  #next(lane: number): Job | undefined {
+    for (const jobs of this.#waiting[lane]!) {
       // Where no file has so many digits there is no list.
       for (let job; (job = jobs?.pop()) !== undefined;) {
         if (this.#jobs.get(job.file.path) === job) return job;

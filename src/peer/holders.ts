@@ -1,12 +1,13 @@
 import type { ActorContext } from "../actor/mod.ts";
 import { sleep } from "../actor/sleep.ts";
 import type { DownloadOptions } from "../sharing/mod.ts";
+import type { PeerArgs } from "./args.ts";
 import type { Directory } from "./directory.ts";
 import { NotAHolderError } from "./errors.ts";
 import { MAX_ASKED } from "./owned_names.ts";
 import type { TrackerFinder } from "./tracker_discovery.ts";
 import type { MessageTrace } from "./message_trace.ts";
-import type { PeerRef } from "./protocol.ts";
+import type { Found, PeerRef } from "./protocol.ts";
 
 /** Milliseconds that a lost download waits for the tracker to name other holders. */
 const LOOK_AGAIN = 500;
@@ -30,15 +31,17 @@ export class Holders {
   readonly #directory: Directory;
   readonly #finder: TrackerFinder;
   readonly #trace: MessageTrace;
+  readonly #watches: boolean;
 
   constructor(
     ctx: ActorContext,
-    self: string,
+    { id: self, watch }: PeerArgs,
     directory: Directory,
     finder: TrackerFinder,
     trace: MessageTrace,
   ) {
     this.#trace = trace;
+    this.#watches = watch === true;
     this.#ctx = ctx;
     this.#self = self;
     this.#directory = directory;
@@ -91,6 +94,22 @@ export class Holders {
       this.#owns(ref, names, signal).catch(() => false)
     );
     return (await Promise.all(asked)).includes(true);
+  }
+
+  /**
+   * Has the owners of what was `found` tell the tracker what was saved a moment ago; everybody, where there is no owner. Gives whether any was asked:
+   * none is in a cluster that leaves changes to `refresh`. Never rejects.
+   */
+  async catchUp(name: string, found: readonly Found[], signal: AbortSignal): Promise<boolean> {
+    if (!this.#watches) return false;
+    const owners = new Set(found.flatMap(({ owners = [] }) => owners));
+    const asked = [...this.#directory.others()].filter(([id]) =>
+      owners.size === 0 || owners.has(id)
+    );
+    await Promise.allSettled(
+      asked.map(([, ref]) => ref.with({ timeout: HANGS, signal }).ask.catchUp(name)),
+    );
+    return asked.length > 0;
   }
 
   async #owns(ref: PeerRef, names: readonly string[], signal: AbortSignal): Promise<boolean> {

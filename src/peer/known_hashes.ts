@@ -1,89 +1,121 @@
-import type { Clock } from "../actor/mod.ts";
-import { Refusal, SystemClosedError } from "../actor/mod.ts";
-import type { FileVersion, Known, ManifestStore } from "../sharing/mod.ts";
-import { isSameVersion, LargeMap, Turns } from "../sharing/mod.ts";
+// What a peer notes of its index for its next life.
+import type { ActorContext } from "../actor/mod.ts";
+import { DiskError, Refusal, SystemClosedError } from "../actor/mod.ts";
+import type { Known } from "../sharing/mod.ts";
+import { joinName, ManifestStore, PRIVATE_FOLDER, Turns, whyUnsafe } from "../sharing/mod.ts";
 
 /** Milliseconds of hashing that a crash may lose. */
 const SAVE_MS = 5_000;
 
 /**
- * The hashes that a peer has computed, for its next life: no file is hashed again while it stays as it was. A hash that cannot be noted costs time after a
- * restart, nothing else.
+ * Notes hashes, so that no file is hashed again while it stays as it was; and in the folder for downloads, which may outlive all else of a peer, as what
+ * each of them came. A note that is lost costs time, and has a download count as somebody's own file until it is asked for again.
  */
 export class KnownHashes implements AsyncDisposable {
-  readonly #clock: Clock;
-  readonly #store: ManifestStore;
-  /** The hashes of an earlier life, by path. */
-  readonly #before = new LargeMap<Known>();
-  /** Hashes that are not in the store yet. */
+  readonly #ctx: ActorContext;
+  readonly #own: ManifestStore;
+  /** Made when the folder for downloads is known. */
+  #came: { readonly store: ManifestStore; readonly folder: string; used: boolean } | undefined;
+  readonly #all: () => Promise<readonly Known[]>;
+  /** What is not in a store yet. */
   #unsaved: Known[] = [];
   #savedAt = -Infinity;
-  /** Settles when the store is what was there when all of it was saved last. */
-  #saving: Promise<void> | undefined;
+  /** Settles when all that is being written is. */
+  #saving: Promise<void> = Promise.resolve();
 
-  constructor(clock: Clock, store: ManifestStore) {
-    this.#clock = clock;
-    this.#store = store;
+  /** @param all gives all there is to note */
+  constructor(ctx: ActorContext, own: ManifestStore, all: () => Promise<readonly Known[]>) {
+    this.#ctx = ctx;
+    this.#own = own;
+    this.#all = all;
   }
 
-  /** Reads what an earlier life has hashed. To be called once, before anything is noted. */
-  async load(): Promise<void> {
-    const turns = new Turns(this.#clock);
-    for (const known of await this.#store.load()) {
-      this.#before.set(known.file.path, known);
+  /**
+   * Tells `remember` what an earlier life has noted. To be called once, before anything is.
+   *
+   * @param downloads the folder for downloads, absolute and without links
+   */
+  async load(downloads: string, remember: (known: Known) => void): Promise<void> {
+    const folder = `${downloads}/${PRIVATE_FOLDER}`;
+    const store = new ManifestStore(this.#ctx, `${folder}/came`, "downloads");
+    const [own, came] = [await this.#own.load(), await store.load()];
+    this.#came = { store, folder, used: came.length > 0 };
+    const here: Known[] = [];
+    const turns = new Turns(this.#ctx.clock);
+    for (const known of came) {
+      const { name, path } = known.file;
+      if (whyUnsafe(name) !== undefined) continue;
+      const now = joinName(downloads, name);
+      if (now === path) here.push(known);
+      // The folder was moved since.
+      else own.push({ ...known, file: { ...known.file, path: now } });
+      await turns.pass();
+    }
+    for (const known of own.concat(here)) {
+      remember(known);
       await turns.pass();
     }
   }
 
-  /** The hashes of `file` from an earlier life, if the file is as it was. */
-  of(file: FileVersion): Known | undefined {
-    const before = this.#before.get(file.path);
-    return before !== undefined && isSameVersion(before.file, file) ? before : undefined;
-  }
-
-  /** Everything was looked at: what an earlier life knew is of no more use. */
-  forget(): void {
-    this.#before.clear();
-  }
-
-  /** Notes what was hashed, at the next {@linkcode save}. */
+  /** Notes it at the next {@linkcode save}. */
   note(known: Known): void {
     this.#unsaved.push(known);
   }
 
-  /** Notes it now. */
-  async keep(known: Known): Promise<void> {
-    await this.#store.add([known]).catch(passRefusal);
-  }
-
   /** Saves what was noted, unless that was done just now. */
   saveSometimes(): void {
-    if (this.#clock.now() - this.#savedAt >= SAVE_MS) void this.save();
+    if (this.#ctx.clock.now() - this.#savedAt >= SAVE_MS) void this.save();
   }
 
-  /** Saves what was noted. */
-  async save(): Promise<void> {
-    const unsaved = this.#take();
-    if (unsaved.length > 0) await this.#store.add(unsaved).catch(passRefusal);
+  /** Saves what was noted; settles when all that was noted so far is saved. */
+  save(): Promise<void> {
+    this.#savedAt = this.#ctx.clock.now();
+    return this.#then(async () => {
+      const [own, came] = divided(this.#unsaved.splice(0));
+      if (own.length > 0) await this.#own.add(own).catch(passRefusal);
+      if (came.length === 0) return;
+      await (await this.#downloads()).add(came).catch(async (error: unknown) => {
+        if (!(error instanceof DiskError) || error.code !== "ENOENT") throw error;
+        // Somebody has emptied the folder.
+        await this.#saveAll();
+      });
+    });
   }
 
   /** Saves all there is, and forgets what is gone. */
-  saveAll(all: () => Promise<readonly Known[]>): void {
-    this.#take();
-    this.#saving = all().then((known) => this.#store.save(known)).catch(passRefusal);
+  saveAll(): void {
+    void this.#then(() => this.#saveAll());
   }
 
-  #take(): Known[] {
-    this.#savedAt = this.#clock.now();
-    const unsaved = this.#unsaved;
+  async #saveAll(): Promise<void> {
     this.#unsaved = [];
-    return unsaved;
+    const [own, came] = divided(await this.#all());
+    await this.#own.save(own).catch(passRefusal);
+    if (came.length > 0 || this.#came?.used === true) await (await this.#downloads()).save(came);
+  }
+
+  async #downloads(): Promise<ManifestStore> {
+    const came = this.#came!;
+    came.used = true;
+    await this.#ctx.disk.makeDirectory(came.folder);
+    return came.store;
+  }
+
+  #then(work: () => Promise<void>): Promise<void> {
+    return this.#saving = this.#saving.then(work).catch(passRefusal);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.#saving;
     await this.save();
   }
+}
+
+/** What began here, and what came. */
+function divided(all: readonly Known[]): [Known[], Known[]] {
+  return [
+    all.filter(({ came }) => came === undefined),
+    all.filter(({ came }) => came !== undefined),
+  ];
 }
 
 function passRefusal(error: unknown): undefined {

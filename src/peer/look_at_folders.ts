@@ -1,146 +1,358 @@
-import type { ActorContext } from "../actor/mod.ts";
-import type { FileVersion, Scan } from "../sharing/mod.ts";
+// Looks at a peer's folders, and tells its index what is there, what is gone, and of what nobody can tell.
+import type { ActorContext, FileStat } from "../actor/mod.ts";
+import { DiskError } from "../actor/mod.ts";
+import type { FileVersion, Other, RefusedEntry, Scan } from "../sharing/mod.ts";
 import {
+  foldersOf,
+  IGNORE_FILE,
+  IgnoreRules,
   isSameVersion,
   isSmall,
+  MAX_QUIET,
+  MIN_QUIET,
   MissingFolderError,
+  otherOf,
+  pathBelow,
   scanBelow,
   scanFolder,
+  Turns,
+  versionOf,
+  whyUnreadable,
 } from "../sharing/mod.ts";
-import type { Looking, SharedEntries } from "./shared_entries.ts";
-import { MAX_QUIET, MIN_QUIET } from "./settling.ts";
+import type { FileIndex, Place } from "./file_index.ts";
+import type { Batch, HashQueue } from "./hash_queue.ts";
 import type { SharedFolders } from "./shared_folders.ts";
-import { DOWNLOADS, isBelow } from "./shared_folders.ts";
+import { DOWNLOADS } from "./shared_folders.ts";
 
-/** Changed folders of which each is looked at alone; of more, everything is. */
-const FEW = 10;
+/** Why what lay on a disk that was taken out cannot be had. */
+const AWAY = "its disk or its shared folder is not there";
 
-/** Where a look goes. */
+/** What a look goes through, and whom it tells. */
 export interface Places {
   readonly ctx: ActorContext;
   readonly folders: SharedFolders;
-  readonly entries: SharedEntries;
+  readonly index: FileIndex;
+  readonly queue: HashQueue;
+  /** Patterns of what is left out. */
+  readonly ignore: readonly string[];
 }
 
-/**
- * Looks at everything that lies in the folders; gives the paths of our own folders for unfinished files in them.
- *
- * @throws MissingFolderError if the first folder cannot be read
- */
-export async function lookAtAll(
-  places: Places,
-  looking: Looking,
-  signal: AbortSignal | undefined,
-): Promise<string[]> {
-  const { folders, entries } = places;
-  const [first] = folders.numbers;
-  const unfinished: string[] = [];
-  for (const folder of folders.numbers) {
-    try {
-      const scan = await scanned(places, folder, signal);
-      folders.found(folder, scan.root);
-      unfinished.push(...scan.unfinished);
-      await seeAll(places, folder, scan, looking);
-    } catch (error) {
-      // One of several may be on a disk that was taken out.
-      if (folder === first || !(error instanceof MissingFolderError)) throw error;
-      looking.refused.push({ name: folders.path(folder), why: error.message });
+/** A file that was left for a later look. */
+export interface Unquiet {
+  readonly name: string;
+  /** Milliseconds until that look. */
+  readonly wait: number;
+}
+
+/** The names in one folder that a look goes to, each with all below it; the empty one is the whole. */
+type Scope = ReadonlySet<string>;
+
+const WHOLE: Scope = new Set([""]);
+
+/** One look at the folders. */
+export class Looking {
+  readonly refused: RefusedEntry[] = [];
+  /** By path. */
+  readonly unquiet: Map<string, Unquiet> = new Map();
+  /** Paths of our own folders for unfinished files. */
+  readonly unfinished: string[] = [];
+  /** Why the first folder cannot be read. */
+  failure: MissingFolderError | undefined;
+  readonly #places: Places;
+  readonly #batch: Batch;
+  readonly #patient: boolean;
+  readonly #signal: AbortSignal | undefined;
+  readonly #at: number;
+  readonly #turns: Turns;
+  readonly #rules: IgnoreRules;
+  /** Whether the disks that were mounted on folders are still there, by their paths. */
+  readonly #mounts = new Map<string, boolean>();
+  /** Paths of files that programs have open to write to them; undefined until somebody needs to know. */
+  #open: ReadonlySet<string> | undefined;
+
+  /**
+   * @param batch waits for what has to be hashed
+   * @param patient whether a file that was written to just now is left for a later look
+   */
+  constructor(places: Places, batch: Batch, patient: boolean, signal: AbortSignal | undefined) {
+    this.#places = places;
+    this.#batch = batch;
+    this.#patient = patient;
+    this.#signal = signal;
+    this.#at = places.index.nextTime();
+    this.#turns = new Turns(places.ctx.clock);
+    this.#rules = new IgnoreRules(places.ctx.disk, places.ignore);
+  }
+
+  /** Looks at `paths` and all below them; at everything unless told. */
+  async run(paths: ReadonlySet<string> | undefined): Promise<void> {
+    const { folders, index } = this.#places;
+    for (const folder of folders.takeLeft()) {
+      for (const place of index.values()) {
+        index.name(place, folder, undefined);
+        await this.#turns.pass();
+      }
     }
-  }
-  for (const entry of entries.values()) {
-    if (entry.at < looking.at) entries.remove(entry);
-    await looking.turns.pass();
-  }
-  return unfinished;
-}
-
-/** Scans one folder; that for downloads is made where somebody removed it. */
-async function scanned(
-  { ctx, folders, entries }: Places,
-  folder: number,
-  signal: AbortSignal | undefined,
-): Promise<Scan> {
-  const path = folders.path(folder);
-  const known = entries.shared;
-  const only = folders.only(folder);
-  if (only !== undefined) {
-    return await scanBelow(ctx, folders.root(folder), only, { signal, known });
-  }
-  try {
-    return await scanFolder(ctx, path, { signal, known });
-  } catch (error) {
-    // Where the folder for downloads was removed, the other one is still shared.
-    if (folder !== DOWNLOADS || !(error instanceof MissingFolderError)) throw error;
-    await ctx.disk.makeDirectory(path);
-    return await scanFolder(ctx, path, { signal, known });
-  }
-}
-
-/** Looks at `paths` alone; gives false where a look at everything is less work. */
-export async function lookAtSome(
-  places: Places,
-  paths: ReadonlySet<string>,
-  looking: Looking,
-  signal: AbortSignal | undefined,
-): Promise<boolean> {
-  const { ctx, folders, entries } = places;
-  const known = entries.shared;
-  /** Paths below which something may be gone. */
-  const emptied: string[] = [];
-  for (const path of paths) {
-    const names = folders.namesOf(path);
-    if (names.every((name) => name === undefined)) return false;
-    let isFile = entries.get(path) !== undefined;
     for (const folder of folders.numbers) {
-      const name = names[folder];
+      const scope = paths === undefined ? WHOLE : this.#scopeIn(folder, paths);
+      if (scope.size === 0) continue;
+      await (folder === DOWNLOADS ? this.#downloads(scope) : this.#shared(folder, scope));
+    }
+  }
+
+  #scopeIn(folder: number, paths: ReadonlySet<string>): Scope {
+    const { folders } = this.#places;
+    const scope = new Set<string>();
+    for (const path of paths) {
+      const name = path === folders.root(folder) ? "" : folders.nameIn(folder, path);
       if (name === undefined) continue;
-      const scan = await scanBelow(ctx, folders.root(folder), name, {
-        signal,
-        known,
-      });
-      await seeAll(places, folder, scan, looking);
-      isFile ||= scan.files[0]?.path === path;
+      // Other rules hold for all of its folder now.
+      const isRules = folder !== DOWNLOADS && `/${name}`.endsWith(`/${IGNORE_FILE}`);
+      scope.add(isRules ? foldersOf(name).at(-1) ?? "" : name);
     }
-    const entry = entries.get(path);
-    if (entry !== undefined && entry.at < looking.at) entries.remove(entry);
-    if (!isFile) emptied.push(path);
-    if (emptied.length > FEW) return false;
+    const isBelowAnother = (name: string): boolean =>
+      foldersOf(name).some((above) => scope.has(above));
+    return scope.has("") ? WHOLE : new Set([...scope].filter((name) => !isBelowAnother(name)));
   }
-  if (emptied.length === 0) return true;
-  for (const entry of entries.values()) {
-    const { at, file: { path } } = entry;
-    if (at < looking.at && emptied.some((each) => isBelow(path, each))) entries.remove(entry);
-    await looking.turns.pass();
+
+  // ------------------------------------------------------------ a folder that is shared
+
+  async #shared(folder: number, wanted: Scope): Promise<void> {
+    const { folders } = this.#places;
+    const before = await this.#identityOf(folder);
+    const scope = before !== undefined && before === folders.held(folder) ? wanted : WHOLE;
+    let isThere = before !== undefined;
+    let isCut = scope !== WHOLE && !folders.speaks(folder);
+    let hasAny = false;
+    try {
+      for (const name of scope) {
+        const scan = await this.#scan(folder, name);
+        await this.#seeAll(folder, scan);
+        hasAny ||= scan.files.length + scan.others.length > 0;
+        isCut ||= scan.cut;
+      }
+    } catch (error) {
+      if (!(error instanceof MissingFolderError)) throw error;
+      isThere = false;
+      // One of several may be on a disk that was taken out.
+      if (folder === folders.numbers[0]) this.failure = error;
+      else this.refused.push({ name: folders.path(folder), why: error.message });
+    }
+    // A disk that is taken out leaves an empty folder, and another one than was there.
+    isThere &&= (hasAny || before === folders.held(folder)) &&
+      before === await this.#identityOf(folder);
+    await this.#sweep(folder, scope, isThere);
+    folders.hold(folder, isThere ? before : undefined, !isCut);
   }
-  return true;
+
+  /** Tells the folder of that number from another at its path; undefined where none is. */
+  async #identityOf(folder: number): Promise<string | undefined> {
+    const { ctx: { disk }, folders } = this.#places;
+    const path = folders.only(folder) === undefined ? folders.path(folder) : folders.root(folder);
+    const stat = await disk.realPath(path).then((real) => disk.stat(real)).catch(passDisk);
+    return stat && identityOf(stat);
+  }
+
+  async #scan(folder: number, name: string): Promise<Scan> {
+    const { ctx, folders, index } = this.#places;
+    const known = (path: string): FileVersion | undefined => index.get(path)?.entry.content?.file;
+    const options = { signal: this.#signal, known };
+    const only = folders.only(folder);
+    if (only !== undefined) return await scanBelow(ctx, folders.root(folder), only, options);
+    const rules = this.#rules;
+    if (name !== "") return await scanBelow(ctx, folders.root(folder), name, { ...options, rules });
+    const scan = await scanFolder(ctx, folders.path(folder), { ...options, rules });
+    folders.found(folder, scan.root);
+    return scan;
+  }
+
+  async #seeAll(folder: number, { files, others, refused, unfinished }: Scan): Promise<void> {
+    for (const each of refused) this.refused.push(each);
+    this.unfinished.push(...unfinished);
+    for (const file of files) {
+      if (this.#open === undefined && this.#mayBeHalf(file)) await this.#askWhoWrites();
+      this.#seeFile(folder, file);
+      await this.#turns.pass();
+    }
+    // Folders last: once one is known again, what is not told of it counts as gone.
+    for (const other of others) {
+      const isAway = await this.#isUnmounted(other.file);
+      this.#seeOther(folder, isAway ? { ...other, why: AWAY } : other);
+      await this.#turns.pass();
+    }
+  }
+
+  /** Whether it is the empty folder that a disk has left. */
+  async #isUnmounted({ kind, path, mounted }: FileVersion): Promise<boolean> {
+    const { ctx: { disk }, index } = this.#places;
+    const was = index.get(path)?.entry.content?.file;
+    if (kind !== "folder" || mounted === true || was?.mounted !== true) return false;
+    return (await disk.list(path).catch(passDisk) ?? []).length === 0;
+  }
+
+  /** Deals with what was in `scope` and was not found. */
+  async #sweep(folder: number, scope: Scope, isThere: boolean): Promise<void> {
+    const { index, queue } = this.#places;
+    for (const place of this.#within(folder, isThere ? scope : WHOLE)) {
+      await this.#turns.pass();
+      const name = place.names[folder];
+      if (name === undefined || this.#isNewer(place, folder)) continue;
+      const why = isThere ? await this.#whyUnknown(folder, name) : AWAY;
+      if (this.#isNewer(place, folder)) continue;
+      const isElsewhere = place.names.some((other, at) => other !== undefined && at !== folder);
+      if (!isElsewhere) queue.drop(place.entry.file.path);
+      if (why === undefined || isElsewhere) index.name(place, folder, undefined);
+      else index.apply(place, { kind: "refused", file: place.entry.file, why });
+    }
+  }
+
+  #isNewer(place: Place, folder: number): boolean {
+    return place.seenAt[folder] === this.#at || place.savedAt > this.#at;
+  }
+
+  /** Why nobody knows what became of `name`, which was not found: a folder above it cannot be read, or its disk has gone. */
+  async #whyUnknown(folder: number, name: string): Promise<string | undefined> {
+    const { ctx: { disk }, folders, index } = this.#places;
+    for (const above of foldersOf(name)) {
+      const path = pathBelow(folders.root(folder), above);
+      const place = index.get(path);
+      if (place?.names[folder] === undefined) continue;
+      const { state, why, file } = place.entry;
+      if (state === "refused") return why;
+      if (file.mounted !== true) continue;
+      if (!this.#mounts.has(path)) {
+        const now = await disk.stat(path).catch(passDisk);
+        this.#mounts.set(path, now === undefined || now.device === file.device);
+      }
+      if (this.#mounts.get(path) === false) return AWAY;
+    }
+    return undefined;
+  }
+
+  /** The places in `scope`, and perhaps some without a name in that folder. */
+  *#within(folder: number, scope: Scope): Generator<Place, void, undefined> {
+    const { folders, index } = this.#places;
+    if (scope === WHOLE) return yield* index.values();
+    let mayHaveMore = false;
+    for (const name of scope) {
+      const place = index.get(pathBelow(folders.root(folder), name));
+      // Folders above downloads have no entry unless they were fetched, too.
+      mayHaveMore ||= place === undefined ? folder === DOWNLOADS : place.wasFolder;
+      if (place !== undefined) yield place;
+    }
+    if (!mayHaveMore) return;
+    for (const place of index.values()) {
+      const name = place.names[folder];
+      if (name === undefined || foldersOf(name).some((above) => scope.has(above))) yield place;
+    }
+  }
+
+  // ------------------------------------------------------------ the downloads
+
+  /** Looks at what was fetched, and at nothing that somebody put beside it. The folder is made where somebody removed it. */
+  async #downloads(scope: Scope): Promise<void> {
+    const { ctx: { disk }, folders, index, queue } = this.#places;
+    if (scope === WHOLE) await folders.findDownloads(disk).catch(passDisk);
+    for (const place of this.#within(DOWNLOADS, scope)) {
+      await this.#turns.pass();
+      this.#signal?.throwIfAborted();
+      const name = place.names[DOWNLOADS];
+      if (name === undefined || place.seenAt.includes(this.#at)) continue;
+      const { path } = place.entry.file;
+      const found = await this.#whatIsAt(name, path);
+      if (place.savedAt > this.#at || index.get(path) !== place) continue;
+      if (found === undefined) {
+        queue.drop(path);
+        index.apply(place, { kind: "missing" });
+        if (place.entry.came === undefined) index.name(place, DOWNLOADS, undefined);
+      } else if ("file" in found) this.#seeOther(DOWNLOADS, found);
+      else this.#seeFile(DOWNLOADS, found);
+    }
+  }
+
+  async #whatIsAt(name: string, path: string): Promise<FileVersion | Other | undefined> {
+    const { disk } = this.#places.ctx;
+    try {
+      const stat = await disk.stat(path);
+      if (stat === undefined) return undefined;
+      return stat.kind === "file"
+        ? versionOf(name, path, stat)
+        : await otherOf(disk, name, path, stat);
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      return { file: { name, path, size: 0, mtime: 0, inode: "" }, why: whyUnreadable(error) };
+    }
+  }
+
+  // ------------------------------------------------------------ what was found
+
+  /** Undefined where a download has put something there since this look began. */
+  #found(folder: number, file: FileVersion): Place | undefined {
+    const { index } = this.#places;
+    const place = index.placeOf(file);
+    if (place.savedAt > this.#at) return undefined;
+    place.seenAt[folder] = this.#at;
+    index.name(place, folder, file.name);
+    return place;
+  }
+
+  #seeOther(folder: number, { file, why }: Other): void {
+    const { index, queue } = this.#places;
+    const place = this.#found(folder, file);
+    if (place === undefined) return;
+    queue.drop(file.path);
+    if (why !== undefined) return void index.apply(place, { kind: "refused", file, why });
+    const { state, file: was } = place.entry;
+    const same = ["kind", "inode", "device", "mounted", "mode", "target"] as const;
+    if (state === "known" && same.every((fact) => was[fact] === file[fact])) return;
+    index.apply(place, { kind: "read", file, manifest: index.manifestOf(file), at: Infinity });
+  }
+
+  #seeFile(folder: number, file: FileVersion): void {
+    const { index, queue } = this.#places;
+    const place = this.#found(folder, file);
+    if (place === undefined) return;
+    const { path, name } = file;
+    const open = this.#open?.has(path) === true;
+    const twin = index.twinOf(file);
+    const { entry, hash, wait } = index.apply(place, {
+      kind: "seen",
+      file,
+      twin,
+      patient: this.#patient,
+      open,
+    });
+    if (entry.why !== undefined) this.refused.push({ name, why: entry.why });
+    if (wait !== undefined) this.unquiet.set(path, { name, wait });
+    if (hash !== undefined) queue.add(hash, this.#batch);
+    else queue.drop(path, wait === undefined ? undefined : file);
+  }
+
+  /** Whether it would be shared now although a program that writes it may just have paused. */
+  #mayBeHalf(file: FileVersion): boolean {
+    const { ctx, index } = this.#places;
+    // That is written at once, and to ask costs more than to look at it.
+    if (isSmall(file.size)) return false;
+    const age = ctx.clock.wall() - file.mtime;
+    // One that was written to just now waits anyway.
+    if (age < (this.#patient ? MIN_QUIET / 2 : 0) || age >= MAX_QUIET) return false;
+    const known = index.get(file.path)?.entry.content?.file;
+    return known === undefined || !isSameVersion(known, file);
+  }
+
+  async #askWhoWrites(): Promise<void> {
+    const { ctx: { disk }, folders } = this.#places;
+    const roots = folders.numbers.map((number) => folders.root(number));
+    this.#open = await disk.openForWriting?.(roots).catch(() => undefined) ?? new Set();
+  }
 }
 
-/** Notes all that a scan of one folder has found. */
-async function seeAll(
-  places: Places,
-  folder: number,
-  { files, refused }: Scan,
-  looking: Looking,
-): Promise<void> {
-  const { ctx: { disk }, folders, entries } = places;
-  looking.refused.push(...refused);
-  for (const file of files) {
-    if (looking.open === undefined && mayBeHalf(places, file, looking)) {
-      const roots = folders.numbers.map((number) => folders.root(number));
-      looking.open = await disk.openForWriting?.(roots).catch(() => undefined) ?? new Set();
-    }
-    entries.see(folder, file, looking);
-    await looking.turns.pass();
-  }
+/** Tells a folder from others that had its path, also where they had its inode. */
+export function identityOf({ device, inode, born }: FileStat): string {
+  return `${device} ${inode} ${born}`;
 }
 
-/** Whether it would be shared now although a program that writes it may just have paused. */
-function mayBeHalf({ ctx, entries }: Places, file: FileVersion, { patient }: Looking): boolean {
-  // That is written at once, and to ask costs more than to look at it.
-  if (isSmall(file.size)) return false;
-  const age = ctx.clock.wall() - file.mtime;
-  // One that was written to just now waits anyway.
-  if (age < (patient ? MIN_QUIET / 2 : 0) || age >= MAX_QUIET) return false;
-  const known = entries.shared(file.path);
-  return known === undefined || !isSameVersion(known, file);
+/** For `catch`: undefined where the disk refuses. */
+export function passDisk(error: unknown): undefined {
+  if (!(error instanceof DiskError)) throw error;
 }

@@ -6,9 +6,11 @@ import type { PeerArgs } from "./args.ts";
 import { FailedError, NotASharedFolderError } from "./errors.ts";
 import { checkLimits } from "./limits.ts";
 import { PeerParts } from "./peer_parts.ts";
-import type { PageAnswer, PeerProtocol, PeerRef } from "./protocol.ts";
+import type { FindAnswer, PageAnswer, PeerProtocol, PeerRef } from "./protocol.ts";
 import { blockEventLoop, fillHeap } from "./thread_faults.ts";
 import { isComplete } from "./tracker_discovery.ts";
+import { listed } from "./version_meant.ts";
+import { followId } from "./wishes.ts";
 import type { Repair } from "./verify.ts";
 import { verifyShelf } from "./verify.ts";
 
@@ -29,6 +31,7 @@ export function peerWith(step?: StepFunction): ActorDefinition<PeerArgs, PeerPro
         "chunk",
         "bundle",
         "owns",
+        "catchUp",
         "search",
         "network",
         "files",
@@ -38,6 +41,7 @@ export function peerWith(step?: StepFunction): ActorDefinition<PeerArgs, PeerPro
         "verify",
         "download",
         "downloadFolder",
+        "unfollow",
         "campaign",
         "reconfigure",
         "renew",
@@ -78,6 +82,7 @@ function methodsOf(ctx: ActorContext, peer: PeerParts): PeerProtocol {
     find: (epoch, query) => office.answering(epoch).find(query),
     page: (epoch, after, prefix) => office.answering(epoch).page(after, prefix),
     holders: (epoch, fileId) => office.answering(epoch).holders(fileId),
+    changes: (epoch) => office.answering(epoch).changes,
 
     renew: () => election.renew(),
     standing: () => election.standing,
@@ -91,16 +96,30 @@ function methodsOf(ctx: ActorContext, peer: PeerParts): PeerProtocol {
     },
     queued: () => uploads.queued(),
     owns: (names) => files.owns(names),
+    catchUp: (name) => refused("catch up", () => peer.catchUp(name)),
     bundle: (fileIds, buffer) => uploads.bundle(fileIds, buffer),
 
-    search: (query) => refused("search", async () => (await finder.find(query)).found, query),
+    search(query) {
+      // Copies may be older than what their owner shares.
+      const isFound = ({ found }: FindAnswer): boolean =>
+        listed(found).some(({ copy }) => copy !== true);
+      return refused(
+        "search",
+        async () => listed((await finder.find(query, isFound)).found),
+        query,
+      );
+    },
     network(after) {
       // A caller that has waited for the first page does not wait again.
       const isFinal = (answer: PageAnswer): boolean => after !== "" || isComplete(answer);
-      return refused(
-        "list net",
-        () => finder.ask("list net", (tracker) => tracker.page(after), isFinal),
-      );
+      return refused("list net", async () => {
+        const { found, more, last } = await finder.ask(
+          "list net",
+          (tracker) => tracker.page(after),
+          isFinal,
+        );
+        return { found: listed(found), more, last };
+      });
     },
     files: async (after) => {
       await peer.settled();
@@ -137,12 +156,21 @@ function methodsOf(ctx: ActorContext, peer: PeerParts): PeerProtocol {
     },
     download(request) {
       const signal = ctx.request?.signal;
-      return refused("get", () => transfers.download(request, signal), request?.file);
+      const work = () => transfers.download(request, signal);
+      return refused("get", () => transfers.wishes.during(request, signal, work), request?.file);
     },
     downloadFolder(request) {
       const signal = ctx.request?.signal;
-      return refused("get", () => transfers.folders.download(request, signal), request?.folder);
+      const work = () => transfers.folders.download(request, signal);
+      return refused("get", () => transfers.wishes.during(request, signal, work), request?.folder);
     },
+    unfollow: (folder) =>
+      refused("unfollow", async () => {
+        await transfers.wishes.load();
+        const wasFollowed = transfers.cancel(followId(folder));
+        await transfers.wishes.saved();
+        return wasFollowed;
+      }, folder),
     limit: (limits) =>
       refused("limit", () => {
         checkLimits(limits);

@@ -104,18 +104,22 @@ export class PeerParts {
     }));
     const emit = (kind: string, data: Readonly<Record<string, unknown>>): void =>
       this.#emit(kind, data);
-    this.files = new SharedFiles(
-      ctx,
-      args.sharing ?? [args.shared],
-      args.downloads,
-      new ManifestStore(ctx, args.manifests ?? `${args.state}/manifests`, id),
-      (name) => {
+    this.files = new SharedFiles(ctx, {
+      peer: id,
+      shared: args.sharing ?? [args.shared],
+      downloads: args.downloads,
+      ignore: args.ignore,
+      store: new ManifestStore(ctx, args.manifests ?? `${args.state}/manifests`, id),
+      changed: (name) => {
         if (name === undefined) void this.#announcer.update();
         else this.#announcer.note(name);
       },
-      (name, why) => emit("file.withdrawn", { name, why }),
-      (progress) => emit("files.hashing", { ...progress }),
-    );
+      announce: () => this.#announcer.update(),
+      withdrawn: (name, why) => emit("file.withdrawn", { name, why }),
+      stale: (path) => this.#watching.heard(path),
+      hashing: (progress) => emit("files.hashing", { ...progress }),
+      followed: () => this.transfers.wishes.followed(),
+    });
     const watched = (): string[] => args.watch === true ? this.files.folders : [];
     this.#watching = new FolderWatch(
       ctx,
@@ -129,6 +133,7 @@ export class PeerParts {
       announced: (name: string) => this.files.announced(name),
       names: () => this.files.names(),
       all: () => watching.scanned,
+      speaks: () => this.files.speaks(),
     };
     this.#announcer = new Announcer(
       ctx,
@@ -170,6 +175,7 @@ export class PeerParts {
       ctx.post(() => {
         this.#watching.start();
         resolve();
+        void this.transfers.begin();
         const isWanted = (fileId: string): Promise<boolean> => this.transfers.isWanted(fileId);
         void removeLeftovers(ctx, this.#args.downloads, () => this.files.unfinished(), isWanted);
       });
@@ -255,6 +261,11 @@ export class PeerParts {
     const change = await this.#watching.refresh(signal);
     await this.#announcer.update();
     return change;
+  }
+
+  /** Tells the tracker of what was saved a moment ago. */
+  catchUp(name: string): Promise<void> {
+    return this.#watching.catchUp(name);
   }
 
   /** Stands for election; a tracker that lives is asked to resign first, since its followers are true to it. */

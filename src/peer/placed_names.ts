@@ -1,15 +1,10 @@
-import type { FileVersion, Holder, Manifest, SharedFile } from "../sharing/mod.ts";
-import { LargeMap, suffixedName } from "../sharing/mod.ts";
+import type { Hashing } from "../actor/mod.ts";
+import type { Entry, Holder, SharedFile } from "../sharing/mod.ts";
+import { LargeMap, suffixedName, toHex, whyUnsafe } from "../sharing/mod.ts";
 import type { SharedFolders } from "./shared_folders.ts";
 
-/** A file at a path, as far as its names are concerned. */
-export interface Placeable {
-  readonly file: FileVersion;
-  /** Undefined until it is hashed. */
-  readonly manifest: Manifest | undefined;
-  /** Chunks that the disk gives otherwise, although nobody wrote: it is not shared then. */
-  readonly damaged: string | undefined;
-}
+/** Gives the entry at a path, if others are to hear of it under one of its names that `isMeant`. */
+type Offered = (path: string, isMeant: (spelling: string) => boolean) => Entry | undefined;
 
 /** Names that changed, with the file ids that they had. */
 export type NameLog = LargeMap<string | undefined>;
@@ -21,8 +16,13 @@ export type NameLog = LargeMap<string | undefined>;
 export class PlacedNames {
   readonly #holder: Holder;
   readonly #folders: SharedFolders;
-  readonly #entries: Pick<LargeMap<Placeable>, "get">;
+  readonly #hashing: Hashing;
+  readonly #offered: Offered;
+  /** The path that a name stands for, where that is no file that the holder has. */
+  readonly #others = new LargeMap<string>();
   readonly #changed: (name: string) => void;
+  /** Those of them that are being looked at. */
+  readonly #looking = new Set<string>();
   /** Paths whose names are spelled otherwise than they are shared, by that name. */
   readonly #otherwise = new Map<string, Set<string>>();
   /** Under which names other contents of a name are shared, as downloads of what the shared folder has, too. */
@@ -30,19 +30,35 @@ export class PlacedNames {
   readonly #logs = new Set<NameLog>();
 
   /**
-   * @param entries all that lies in `folders`, by path
    * @param changed told of each name that stands for something else now
    */
   constructor(
+    hashing: Hashing,
     holder: Holder,
     folders: SharedFolders,
-    entries: Pick<LargeMap<Placeable>, "get">,
+    offered: Offered,
     changed: (name: string) => void,
   ) {
     this.#holder = holder;
     this.#folders = folders;
-    this.#entries = entries;
+    this.#hashing = hashing;
+    this.#offered = offered;
     this.#changed = changed;
+  }
+
+  /** The path that `name` stands for. */
+  pathOf(name: string): string | undefined {
+    return this.#others.get(name) ?? this.#holder.named(name)?.file.path;
+  }
+
+  /** The names that stand for something else than a file which can be had. */
+  others(): Iterable<string> {
+    return this.#others.keys();
+  }
+
+  /** The names that are being looked at. */
+  looking(): Iterable<string> {
+    return this.#looking;
   }
 
   /** Notes from now on which names change, until {@linkcode endLog}. */
@@ -58,7 +74,7 @@ export class PlacedNames {
 
   /** Remembers a path whose name is spelled otherwise than it is shared. */
   noteSpelling(name: string, path: string): void {
-    const shared = name.normalize("NFC");
+    const shared = this.#sharedAs(name);
     if (shared === name) return;
     const paths = this.#otherwise.get(shared);
     if (paths === undefined) this.#otherwise.set(shared, new Set([path]));
@@ -67,7 +83,7 @@ export class PlacedNames {
 
   /** Forgets how the name of a path was spelled. */
   forgetSpelling(name: string, path: string): void {
-    const shared = name.normalize("NFC");
+    const shared = this.#sharedAs(name);
     const paths = this.#otherwise.get(shared);
     if (paths?.delete(path) && paths.size === 0) this.#otherwise.delete(shared);
   }
@@ -78,9 +94,15 @@ export class PlacedNames {
    * @param logged whether the logs shall tell of it
    */
   place(spelling: string, logged: boolean = true): void {
-    const name = spelling.normalize("NFC");
-    const [first, ...others] = this.#ready(name);
-    this.#share(name, first, logged);
+    const name = this.#sharedAs(spelling);
+    const entries = this.#at(name);
+    const others = filesOf(entries);
+    const isFile = entries[0] === undefined || isReady(entries[0]);
+    if (entries[0]?.state === "looking") this.#looking.add(name);
+    else this.#looking.delete(name);
+    if (isFile) this.#others.delete(name);
+    else this.#others.set(name, entries[0]!.file.path);
+    this.#share(name, isFile ? others.shift() : undefined, logged);
     const before = this.#beside.get(name) ?? [];
     if (before.length + others.length === 0) return;
     const beside = others.map(({ manifest }) =>
@@ -92,29 +114,48 @@ export class PlacedNames {
     else this.#beside.delete(name);
   }
 
-  /** The files that may be shared under `name`: first those in the shared folders, then those that were downloaded. */
-  #ready(name: string): SharedFile[] {
-    const paths = new Set(this.#folders.pathsOf(name));
-    for (const path of this.#otherwise.get(name) ?? []) paths.add(path);
-    const ready: SharedFile[] = [];
-    for (const path of paths) {
-      const { file, manifest, damaged } = this.#entries.get(path) ?? {};
-      if (file === undefined || manifest === undefined || damaged !== undefined) continue;
-      if (ready.every((other) => other.manifest.fileId !== manifest.fileId)) {
-        ready.push({ file, manifest });
-      }
-    }
-    return ready;
+  /** One that is not safe is told under a name that stands in for it, in its folder. */
+  #sharedAs(spelling: string): string {
+    if (whyUnsafe(spelling) === undefined) return spelling.normalize("NFC");
+    const hash = toHex(this.#hashing.sha256().update(new TextEncoder().encode(spelling)).digest());
+    const folder = spelling.slice(0, spelling.lastIndexOf("/") + 1).normalize("NFC");
+    const inFolder = `${folder}refused-${hash.slice(0, 16)}`;
+    return whyUnsafe(inFolder) === undefined ? inFolder : inFolder.slice(folder.length);
+  }
+
+  /** What lies under `name`: first in the shared folders, then among the downloads. */
+  #at(name: string): Entry[] {
+    const paths = this.#folders.pathsOf(name);
+    // The last one is that among the downloads.
+    paths.splice(-1, 0, ...this.#otherwise.get(name) ?? []);
+    return [...new Set(paths)].flatMap((path) =>
+      this.#offered(path, (spelling) => spelling === name || this.#sharedAs(spelling) === name) ??
+        []
+    );
   }
 
   /** Shares a file under `name`, or nothing any more. */
   #share(name: string, shared: SharedFile | undefined, logged: boolean): void {
     const before = this.#holder.named(name);
+    this.#changed(name);
     if (before === undefined && shared === undefined) return;
     const fileId = before?.manifest.fileId;
     if (logged) { for (const log of this.#logs) if (!log.has(name)) log.set(name, fileId); }
     if (shared === undefined) this.#holder.unshare(name);
     else this.#holder.share({ file: { ...shared.file, name }, manifest: shared.manifest });
-    if (fileId !== shared?.manifest.fileId) this.#changed(name);
   }
+}
+
+function isReady({ state, file }: Entry): boolean {
+  return state === "known" && file.kind === undefined;
+}
+
+/** The files among `entries` that can be had, each content once. */
+function filesOf(entries: readonly Entry[]): SharedFile[] {
+  const files: SharedFile[] = [];
+  for (const { content } of entries.filter(isReady)) {
+    const { fileId } = content!.manifest;
+    if (files.every(({ manifest }) => manifest.fileId !== fileId)) files.push(content!);
+  }
+  return files;
 }

@@ -1,6 +1,6 @@
 import type { ActorRef, AnyRef } from "../actor/mod.ts";
 import type { Change, Config } from "../election/mod.ts";
-import type { Applied, FoundBy, Manifest } from "../sharing/mod.ts";
+import type { Applied, CatalogueVersion, FoundBy, Manifest } from "../sharing/mod.ts";
 import type { TransferLimits } from "./limits.ts";
 import type {
   Downloaded,
@@ -12,8 +12,10 @@ import type {
   VerifyReport,
 } from "./reports.ts";
 
-/** One version of a file as the tracker's catalogue tells it. */
-export type Found = FoundFile;
+/** One version of a name as the tracker's catalogue tells it: a file, unless it has a `kind`. */
+export interface Found extends CatalogueVersion {
+  readonly name: string;
+}
 
 /** A chunk, in the buffer that was sent for it. */
 export interface Chunk {
@@ -39,16 +41,26 @@ export interface FindAnswer {
   readonly found: Found[];
   /** Whether every living peer has announced all it has: a new tracker does not know everything yet. */
   readonly complete: boolean;
+  /** Whether each has at least told every name, if only as one that it is looking at. */
+  readonly listed: boolean;
 }
 
-/** A page of the catalogue, by name. */
+/** A page of the catalogue, by name; the first one of a folder begins with that folder and those above it. */
 export interface PageAnswer {
   readonly found: Found[];
   readonly more: boolean;
   /** Where the next page begins. */
   readonly last: string;
-  /** As in {@linkcode FindAnswer}. */
+  /** These two as in {@linkcode FindAnswer}. */
   readonly complete: boolean;
+  readonly listed: boolean;
+  /** What `changes` would have answered. */
+  readonly changes: number;
+}
+
+/** A page of the network's files, for people. */
+export interface NetworkPage extends Pick<PageAnswer, "more" | "last"> {
+  readonly found: FoundFile[];
 }
 
 /** A page of what a peer shares, by name. */
@@ -69,12 +81,22 @@ export interface DownloadRequest {
   readonly name?: string;
   /** Of those that wait, the higher ones are begun first; 0 unless told. */
   readonly priority?: number;
+  /** Whether it takes the place of an earlier version that nobody has edited since it came. */
+  readonly replace?: boolean;
+  /** Whether it goes on by itself after a restart. */
+  readonly resume?: boolean;
 }
 
 /** Which folder is meant, and how. */
 export interface FolderRequest extends Omit<DownloadRequest, "file" | "name"> {
   /** All files below it; empty for all there are. */
   readonly folder: string;
+  /** Only the names that fit this pattern, as in a search. */
+  readonly matching?: string;
+  /** Patterns of what is left out, as in a `.troupeignore` in that folder. */
+  readonly ignore?: readonly string[];
+  /** Whether it is kept up to date from then on. */
+  readonly follow?: boolean;
 }
 
 /** A voter, and what it knows of the electorate. */
@@ -107,6 +129,8 @@ export type PeerProtocol = {
   find(epoch: number, query: string): FindAnswer;
   page(epoch: number, after: string, prefix?: string): PageAnswer;
   holders(epoch: number, fileId: string): string[];
+  /** A number that grows whenever an answer may have become another. */
+  changes(epoch: number): number;
 
   // at a peer that lost its disk
   /** Takes a voter id that it never voted under, and gives it. */
@@ -126,13 +150,15 @@ export type PeerProtocol = {
   queued(): boolean;
   /** Whether it has a file of one of these names of its own, as it may not have told the tracker yet. */
   owns(names: readonly string[]): Promise<boolean>;
+  /** Settles when it has told the tracker of the changes that it has heard of, and of `name` if that has changed. */
+  catchUp(name: string): Promise<void>;
   /** Files of one chunk each, as many as the buffer takes. */
   bundle(fileIds: readonly string[], buffer: ArrayBuffer): Promise<Bundle>;
 
   // of the console
-  search(query: string): Promise<Found[]>;
+  search(query: string): Promise<FoundFile[]>;
   /** The files of the network, by name, behind `after`: in pages, since all of it at once would keep a voter from voting. */
-  network(after: string): Promise<PageAnswer>;
+  network(after: string): Promise<NetworkPage>;
   /** The files that it shares, in the same way. */
   files(after: string): Promise<SharedPage>;
   status(): PeerStatus;
@@ -146,6 +172,8 @@ export type PeerProtocol = {
   download(request: DownloadRequest): Promise<Downloaded>;
   downloadFolder(request: FolderRequest): Promise<FolderDownloaded>;
   cancel(transfer: string): boolean;
+  /** Gives whether the folder was followed. */
+  unfollow(folder: string): Promise<boolean>;
   /** Changes limits; what is not told stays. */
   limit(limits: TransferLimits): void;
   campaign(): Promise<void>;

@@ -1,5 +1,5 @@
 import type { ActorContext } from "../actor/mod.ts";
-import type { DownloadOptions, SharedFile, Slots } from "../sharing/mod.ts";
+import type { Came, DownloadOptions, SharedFile, Slots } from "../sharing/mod.ts";
 import { download } from "../sharing/mod.ts";
 import type { Holders } from "./holders.ts";
 import type { SharedFiles } from "./shared_files.ts";
@@ -41,15 +41,19 @@ export class Repairs {
    * all of it is in the new one, or beside it.
    * Gives the path where it is now.
    *
+   * @param came as what a longer one comes
    * @throws NoHolderError, IncompleteError, and what else a download may end with
    */
   async run(
     damaged: SharedFile,
     where: "in place" | "longer" | "beside",
     signal: AbortSignal,
+    came?: Came,
   ): Promise<string> {
     const { fileId } = damaged.manifest;
-    const mended = this.#ports.downloaded(fileId).then(() => this.#run(damaged, where, signal));
+    const mended = this.#ports.downloaded(fileId).then(() =>
+      this.#run(damaged, where, signal, came)
+    );
     this.#running.set(fileId, mended.then(() => {}, () => {}));
     return await mended.finally(() => this.#running.delete(fileId));
   }
@@ -58,6 +62,7 @@ export class Repairs {
     { file, manifest }: SharedFile,
     where: "in place" | "longer" | "beside",
     signal: AbortSignal,
+    came: Came | undefined,
   ): Promise<string> {
     const { ctx, holders, shelf, slots, throttle } = this.#ports;
     const { clock, disk, hashing, random } = ctx;
@@ -79,7 +84,7 @@ export class Repairs {
       signal: AbortSignal.any([signal, ctx.signal]),
       ...holders.ports(fileId, undefined),
       throttle,
-      onSaved: ({ path }) => shelf.add(path, file.name, manifest),
+      onSaved: (saved) => shelf.add(saved.path, saved.name, manifest, came),
     });
     return (await run.done).path;
   }

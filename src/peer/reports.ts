@@ -49,6 +49,10 @@ export interface SharedFile {
   readonly size: number;
   /** 64 hexadecimal digits. */
   readonly fileId: string;
+  /** When it was written, in milliseconds since 1970; unknown of a file that nobody has whole. */
+  readonly mtime?: number;
+  /** It was changed, and its owner is looking at it: size and id are those that it had. Who asks for its name waits for the new version. */
+  readonly changing?: true;
 }
 
 /** One version of a file in the network: what it contains is named by its id. */
@@ -59,6 +63,8 @@ export interface FoundFile extends SharedFile {
   readonly partial?: Readonly<Record<string, number>>;
   /** All holders have downloaded it: perhaps an older copy of the file that is shared under the name by now. */
   readonly copy?: true;
+  /** A copy under a name that its owner has no more: it comes by its id, not by its name or with its folder. */
+  readonly gone?: true;
 }
 
 /** A file that the scan of a folder left out. */
@@ -95,6 +101,10 @@ export interface TransferStatus {
   readonly holders: readonly string[];
   /** The contribution of each of them. */
   readonly sources?: readonly SourceStatus[];
+  /** What it waits for, in words; of a folder that is followed, how that stands. */
+  readonly note?: string;
+  /** It is a folder that is kept up to date. */
+  readonly following?: true;
 }
 
 /** The contribution of one holder to a download. */
@@ -142,13 +152,17 @@ export interface FailedFile {
 /** A folder that was downloaded. */
 export interface FolderDownloaded {
   readonly folder: string;
-  /** Files that came. */
+  /** Files and links that came, from others or from another name here. */
   readonly files: number;
   /** Files that were there already with the same content. */
   readonly already: number;
   /** Bytes that came. */
   readonly bytes: number;
   readonly failed: readonly FailedFile[];
+  /** Names that were edited here and stay as they are; left out where there is none. */
+  readonly kept?: readonly string[];
+  /** Files that went to the folder for deleted files, since they were replaced or are gone; left out where there is none. */
+  readonly deleted?: number;
   /** Not all peers had told what they share: they may have more of the folder. */
   readonly partial?: true;
   readonly ms: number;
@@ -165,6 +179,10 @@ export interface Downloaded {
   readonly from: Readonly<Record<string, number>>;
   /** Bytes that an earlier attempt had left. */
   readonly resumed?: number;
+  /** Bytes that were copied from files here, such as its earlier version; left out where there are none. */
+  readonly reused?: number;
+  /** Where the version lies now that it has replaced. */
+  readonly replaced?: string;
   readonly ms: number;
   /** It was there already with the same content. */
   readonly already: boolean;

@@ -1,31 +1,40 @@
 import type { ActorContext } from "../actor/mod.ts";
-import { DiskError } from "../actor/mod.ts";
+import { DiskError, toError } from "../actor/mod.ts";
 import { limited } from "../actor/limited.ts";
 import type {
   AnnouncedFile,
+  Came,
+  FileVersion,
   Manifest,
   ManifestStore,
   RefusedEntry,
-  SavedFile,
   SharedFile,
 } from "../sharing/mod.ts";
 import {
   checkFolder,
+  FileChangedError,
+  hasGrown,
   Holder,
+  isSettled,
+  isWritten,
   MAX_RESULTS,
+  NO_CONTENT,
   restoreSmall,
   Turns,
   versionOf,
+  whyUnreadable,
 } from "../sharing/mod.ts";
+import { FileIndex } from "./file_index.ts";
 import type { HashingProgress } from "./hash_queue.ts";
 import { Batch, HashQueue } from "./hash_queue.ts";
 import { KnownHashes } from "./known_hashes.ts";
-import { lookAtAll, lookAtSome } from "./look_at_folders.ts";
+import type { Unquiet } from "./look_at_folders.ts";
+import { Looking, passDisk } from "./look_at_folders.ts";
+import { isAsSeen, MissedChanges } from "./missed_changes.ts";
 import { ownsAny } from "./owned_names.ts";
 import type { NameLog } from "./placed_names.ts";
 import type { SharedPage } from "./protocol.ts";
-import type { Looking, Unquiet } from "./shared_entries.ts";
-import { SharedEntries } from "./shared_entries.ts";
+import type * as reports from "./reports.ts";
 import { DOWNLOADS, SharedFolders } from "./shared_folders.ts";
 import { SharedParts } from "./shared_parts.ts";
 
@@ -47,7 +56,7 @@ export interface Look {
   readonly refused: readonly RefusedEntry[];
   /** Files that somebody may still be writing to, by path. */
   readonly unquiet: ReadonlyMap<string, Unquiet>;
-  /** Settles when all that it found is hashed and shared. */
+  /** Settles when all that it found is hashed and shared; rejects then if the first folder cannot be read. */
   readonly change: Promise<SharedFilesChange>;
 }
 
@@ -60,108 +69,152 @@ export interface LookOptions {
   readonly patient?: boolean;
 }
 
+/** What a peer shares, and whom it tells. */
+export interface SharedFilesOptions {
+  /** Whose they are. */
+  readonly peer: string;
+  /** Absolute; a name in them wins over the same name among the downloads. */
+  readonly shared: readonly string[];
+  /** Absolute; made where it is not there. */
+  readonly downloads: string;
+  /** Patterns of what is left out of all shared folders. */
+  readonly ignore?: readonly string[] | undefined;
+  /** Where manifests survive a restart. */
+  readonly store: ManifestStore;
+  /** Is told of each name that stands for something else now, and without a name when others should know. */
+  readonly changed?: (name?: string) => void;
+  /** Settles when the tracker, if one is known, has been told all. */
+  readonly announce?: () => Promise<void>;
+  /** Is told of a file that is no longer what was shared. */
+  readonly withdrawn?: (name: string, why: string) => void;
+  /** Is told of a path that needs another look. */
+  readonly stale?: (path: string) => void;
+  /** Is told now and then while files are hashed. */
+  readonly hashing?: (progress: HashingProgress) => void;
+  /** Gives what tells whether a name lies in a folder that is followed. */
+  readonly followed?: () => Promise<(name: string) => boolean>;
+}
+
 /** The files that a peer shares: those of its folders and those that it has downloaded. */
 export class SharedFiles implements AsyncDisposable {
   readonly holder: Holder;
   /** Files that are being downloaded. */
   readonly parts: SharedParts;
+  readonly index: FileIndex;
+  readonly missed: MissedChanges;
+  /** Settles when the first look is over, and its small files are hashed. */
+  readonly listed: Promise<void>;
+  #settleListed!: () => void;
   readonly #ctx: ActorContext;
+  readonly #options: SharedFilesOptions;
   readonly #folders: SharedFolders;
   /** Our own folders for unfinished files in all that is shared, as the last look at everything found them; absolute. */
   #unfinished: readonly string[] = [];
-  /** Numbers of folders that are shared no longer from the next look on. */
-  #left: number[] = [];
   readonly #hashes: KnownHashes;
   readonly #queue: HashQueue;
-  readonly #entries: SharedEntries;
   #begun: Promise<void> | undefined;
+  /** Until then it would double the work to tell that they are looked at. */
+  #isListed = false;
   #toldAt = -Infinity;
   readonly #changed: (name?: string) => void;
   /** Looks go one after the other: two at once would tell each other's findings apart wrongly. */
   #looking: Promise<unknown> = Promise.resolve();
 
-  /**
-   * @param shared absolute; a name in them wins over the same name among the downloads
-   * @param downloads absolute; made where it is not there
-   * @param store where manifests survive a restart
-   * @param changed is told of each name that stands for something else now, and without a name when others should know
-   * @param hashing is told now and then while files are hashed
-   * @param withdrawn is told of a file that is no longer what was shared
-   */
-  constructor(
-    ctx: ActorContext,
-    shared: readonly string[],
-    downloads: string,
-    store: ManifestStore,
-    changed: (name?: string) => void,
-    withdrawn: (name: string, why: string) => void,
-    hashing: (progress: HashingProgress) => void = () => {},
-  ) {
+  constructor(ctx: ActorContext, options: SharedFilesOptions) {
+    const { peer, shared, downloads, store, changed = () => {}, hashing = () => {} } = options;
     this.#ctx = ctx;
-    this.#hashes = new KnownHashes(ctx.clock, store);
+    this.#options = options;
+    this.listed = new Promise((resolve) => void (this.#settleListed = resolve));
+    this.#hashes = new KnownHashes(
+      ctx,
+      store,
+      async () => await this.index.notes(await options.followed?.() ?? (() => false)),
+    );
     this.#folders = new SharedFolders(downloads, shared);
     this.#changed = changed;
     this.holder = new Holder(ctx.disk, {
+      clock: ctx.clock,
+      hashing: ctx.hashing,
       onWithdrawn: ({ file }, why) => {
-        const entry = this.#entries.get(file.path);
-        // It is what it is by the next look only.
-        if (entry !== undefined) entry.manifest = undefined;
-        withdrawn(file.name, why.message);
-        changed(file.name);
-        changed();
+        options.withdrawn?.(file.name, why.message);
+        this.#doubt(file.path);
       },
     });
     this.parts = new SharedParts(this.holder, changed);
+    this.index = new FileIndex(
+      ctx,
+      peer,
+      this.holder,
+      this.#folders,
+      changed,
+      (known) => this.#hashes.note(known),
+    );
+    this.missed = new MissedChanges(ctx, this.#folders, this.index);
     this.#queue = new HashQueue(ctx, {
-      hashed: (file, manifest, began) => {
-        if (!this.#entries.hashed(file, manifest, began)) return;
-        this.#tellSometimes();
-        this.#hashes.saveSometimes();
-      },
+      hashed: (file, manifest, at) => this.#hashed(file, manifest, at),
+      failed: (file, error) => this.#notHashed(file, error),
       progress: hashing,
       idle: () => {
         this.told();
         void this.#hashes.save();
       },
     });
-    this.#entries = new SharedEntries(
-      ctx,
-      this.holder,
-      this.#folders,
-      this.#hashes,
-      this.#queue,
-      changed,
-    );
   }
 
   // ------------------------------------------------------------ what is there
 
-  /** Files that are shared, sorted by name. */
-  files(): AnnouncedFile[] {
-    return this.holder.files().map(toAnnounced);
+  /** Files that can be had, sorted by name. */
+  files(): reports.SharedFile[] {
+    return this.holder.files().map(toListed);
   }
 
-  /** Some of them, behind the name `after`. */
+  /** Some of them behind the name `after`, and those among them that were changed and are being looked at. */
   page(after: string): SharedPage {
-    const files = this.holder.page(after, MAX_RESULTS + 1).map(toAnnounced);
-    return { files: files.slice(0, MAX_RESULTS), more: files.length > MAX_RESULTS };
+    const all = this.holder.page(after, MAX_RESULTS + 1).map(toListed);
+    const files = all.slice(0, MAX_RESULTS);
+    const end = all.length > MAX_RESULTS ? files.at(-1)!.name : undefined;
+    for (const name of this.index.names.looking()) {
+      if (name <= after || end !== undefined && name > end) continue;
+      const { size, fileId, mtime } = this.index.announced(name)!;
+      if (fileId !== NO_CONTENT) files.push({ name, size, fileId, mtime: mtime!, changing: true });
+    }
+    return { files: files.sort((a, b) => a.name < b.name ? -1 : 1), more: end !== undefined };
   }
 
-  /** The announcement of a name for the tracker: the file, or the part that is here while it is being downloaded; undefined if there is none. */
+  /** What the tracker is told of a name: what is there, or the part that is while it is being downloaded; undefined if nothing. */
   announced(name: string): AnnouncedFile | undefined {
-    const shared = this.holder.named(name);
-    if (shared !== undefined) {
-      const names = this.#entries.get(shared.file.path)?.names ?? [];
-      const copy = names.every((each, number) => each === undefined || number === DOWNLOADS);
-      return { ...toAnnounced(shared), ...(copy && { copy }) };
-    }
-    return this.parts.announced(name);
+    const told = this.index.announced(name);
+    return told === undefined || told.kind === "looking" && !this.#isListed
+      ? this.parts.announced(name)
+      : told;
   }
 
   /** All names that the tracker is told of. */
   *names(): Generator<string, void, undefined> {
     yield* this.holder.names();
+    yield* this.index.names.others();
     yield* this.parts.names;
+  }
+
+  /** The shared folders of which the index lacks only what is gone, as origins have them; undefined until it has every name. */
+  speaks(): string[] | undefined {
+    if (!this.#isListed) return undefined;
+    const { numbers } = this.#folders;
+    return numbers.filter((number) => this.#folders.speaks(number)).map((number) =>
+      this.index.originOf(number)
+    );
+  }
+
+  /** The paths that `name` may stand for and that are not as the index has them. */
+  async stale(name: string): Promise<string[]> {
+    const stale: string[] = [];
+    for (const path of this.#folders.pathsOf(name)) {
+      const entry = this.index.get(path)?.entry;
+      if (
+        entry !== undefined && !isAsSeen(entry, await this.#ctx.disk.stat(path).catch(passDisk))
+      ) stale.push(path);
+    }
+    return stale;
   }
 
   /** Where a file of that id (and name, if one is told) lies; undefined if it is not shared here, or was taken away since the last scan. */
@@ -228,20 +281,17 @@ export class SharedFiles implements AsyncDisposable {
 
   /** Shares a folder no longer, from the next look on; gives its path as it was told when it was shared, undefined if it was not. */
   removeFolder(path: string): string | undefined {
-    const removed = this.#folders.remove(path);
-    if (removed === undefined) return undefined;
-    this.#left.push(removed.number);
-    return removed.path;
+    return this.#folders.remove(path);
   }
 
   // ------------------------------------------------------------ looking
 
-  /** Looks at everything, and waits until it is hashed. Rejects if a folder cannot be read; what is shared stays as it was then. */
+  /** Looks at everything, and waits until it is hashed. Rejects if the first folder cannot be read. */
   async scan(signal?: AbortSignal): Promise<SharedFilesChange> {
     return await (await this.look({ signal })).change;
   }
 
-  /** Looks at the folders. Rejects if one cannot be read. */
+  /** Looks at the folders. */
   look(options: LookOptions = {}): Promise<Look> {
     const look = this.#looking.then(() => this.#look(options));
     this.#looking = look.catch(() => {});
@@ -249,42 +299,84 @@ export class SharedFiles implements AsyncDisposable {
   }
 
   async #look({ signal, paths, patient = false }: LookOptions): Promise<Look> {
-    await this.#begin();
+    await this.loaded();
     const batch = new Batch();
-    const looking: Looking = {
-      at: this.#entries.nextTime(),
-      patient,
-      batch,
-      refused: [],
-      unquiet: new Map(),
-      turns: new Turns(this.#ctx.clock),
+    const { ignore = [] } = this.#options;
+    const places = {
+      ctx: this.#ctx,
+      folders: this.#folders,
+      index: this.index,
+      queue: this.#queue,
+      ignore,
     };
-    const log = this.#entries.names.beginLog();
+    const looking = new Looking(places, batch, patient, signal);
+    const log = this.index.names.beginLog();
     try {
-      const places = { ctx: this.#ctx, folders: this.#folders, entries: this.#entries };
-      if (paths === undefined || !await lookAtSome(places, paths, looking, signal)) {
-        for (const number of this.#left.splice(0)) await this.#entries.leave(number, looking.turns);
-        this.#unfinished = await lookAtAll(places, looking, signal);
-        this.#hashes.forget();
-        void batch.over.then(() => this.#hashes.saveAll(() => this.#entries.known()));
-      }
+      await looking.run(paths);
     } catch (error) {
-      this.#entries.names.endLog(log);
+      this.index.names.endLog(log);
       throw error;
+    } finally {
+      batch.done();
     }
-    this.#tellSometimes();
-    batch.done();
+    if (paths === undefined) {
+      this.#unfinished = looking.unfinished;
+      void batch.over.then(() => this.#hashes.saveAll());
+      if (!this.#isListed) void this.#queue.settled(0).then(() => this.#listed());
+    } else void this.#hashes.save();
+    this.told();
     const { refused, unquiet } = looking;
-    return { refused, unquiet, change: this.#changeOf(log, looking, signal) };
+    const change = this.#changeOf(log, batch, looking, signal);
+    // Who asked for the look may wait for something else first.
+    change.catch(() => {});
+    return { refused, unquiet, change };
+  }
+
+  #listed(): void {
+    this.#isListed = true;
+    this.#settleListed();
+    for (const name of this.index.names.looking()) this.#changed(name);
+    this.told();
+  }
+
+  #hashed(file: FileVersion, manifest: Manifest, at: number): void {
+    const place = this.index.get(file.path);
+    const now = place?.entry.file;
+    if (place === undefined || isWritten(file, now!) && !hasGrown(file, now!)) return;
+    this.index.apply(place, { kind: "read", file, manifest, at });
+    this.#tellSometimes();
+    this.#hashes.saveSometimes();
+  }
+
+  #notHashed(file: FileVersion, error: unknown): string {
+    const place = this.index.get(file.path);
+    const isGone = error instanceof DiskError &&
+      ["ENOENT", "ENOTDIR", "ELOOP", "EISDIR"].includes(error.code);
+    if (isGone || error instanceof FileChangedError) this.#options.stale?.(file.path);
+    else if (place !== undefined) {
+      const why = error instanceof DiskError ? whyUnreadable(error) : toError(error).message;
+      this.index.apply(place, { kind: "refused", file, why });
+    }
+    return toError(error).message;
+  }
+
+  /** The file at `path` is not what was shared: it is what it is by the next look. */
+  #doubt(path: string): void {
+    const place = this.index.get(path);
+    if (place === undefined) return;
+    this.index.apply(place, { kind: "doubted" }, false);
+    this.#options.stale?.(path);
+    this.#changed();
   }
 
   async #changeOf(
     log: NameLog,
-    { batch, refused }: Looking,
+    batch: Batch,
+    { refused, failure }: Looking,
     signal: AbortSignal | undefined,
   ): Promise<SharedFilesChange> {
     await limited(this.#ctx.clock, batch.over, { signal }).finally(() =>
-      this.#entries.names.endLog(log)
+      this.index.names.endLog(log)
     );
     const added: string[] = [];
     const removed: string[] = [];
@@ -296,60 +388,94 @@ export class SharedFiles implements AsyncDisposable {
       await turns.pass();
     }
     if (log.size > 0) this.told();
+    if (failure !== undefined) throw failure;
     return { added, removed, refused: [...refused, ...batch.refused] };
   }
 
   // ------------------------------------------------------------ what came otherwise
 
-  /** Shares what was downloaded or mended. */
-  async add(path: string, name: string, manifest: Manifest): Promise<void> {
-    await this.#begin();
-    const stat = await this.#ctx.disk.stat(path);
-    if (stat === undefined) return;
-    const file = versionOf(name, path, stat);
-    this.#entries.take({ file, manifest });
-    this.#changed();
-    await this.#hashes.keep({ file, manifest });
+  /** The folder for downloads, absolute and without links, once what an earlier life knew of it is read. */
+  async downloads(): Promise<string> {
+    await this.loaded();
+    const { disk } = this.#ctx;
+    return await this.#folders.findDownloads(disk);
   }
 
-  /** Shares many files that were downloaded; tells of them now and then, and of the last ones at {@linkcode told}. */
-  addMany(saved: readonly SavedFile[]): void {
-    for (const { file, manifest } of saved) {
-      this.#entries.take({ file, manifest });
-      this.#hashes.note({ file, manifest });
-    }
+  /**
+   * Shares what was downloaded or mended.
+   *
+   * @param came as what it came; undefined for what was mended, which stays what it was
+   */
+  async add(path: string, name: string, manifest: Manifest, came?: Came): Promise<void> {
+    await this.loaded();
+    const stat = await this.#ctx.disk.stat(path);
+    if (stat === undefined) return;
+    this.take(versionOf(name, path, stat), manifest, came);
+    this.#changed();
+    await this.#hashes.save();
+  }
+
+  /** The same for one of many: tells of them now and then, and of the last ones at {@linkcode taken}. */
+  take(file: FileVersion, manifest: Manifest, came?: Came): void {
+    const { index } = this;
+    this.#queue.drop(file.path);
+    const place = index.placeOf(file);
+    const names = this.#folders.namesOf(file.path);
+    const isChosen = names.some((name, folder) => name !== undefined && folder !== DOWNLOADS);
+    const { fileId } = manifest;
+    const was = place.entry.came;
+    const as = came ?? (isChosen || was?.fileId === fileId ? was : { name: file.name, fileId });
+    if (as === undefined) names[DOWNLOADS] = undefined;
+    place.savedAt = index.nextTime();
+    // In a shared folder it has a name once a look has found that no rule leaves it out.
+    const isNew = place.entry.state === "gone" && isChosen;
+    index.name(place, DOWNLOADS, names[DOWNLOADS] ?? place.names[DOWNLOADS], false);
+    if (place.names.every((name) => name === undefined)) index.remove(place);
+    else index.apply(place, { kind: "saved", file, manifest, came: as }, false);
+    if (isNew) this.#options.stale?.(file.path);
     this.#tellSometimes();
+  }
+
+  /** Tells of all that was taken; settles when it is noted. Never rejects. */
+  taken(): Promise<void> {
+    this.told();
+    return this.#hashes.save();
   }
 
   /** Files that are damaged and were not mended, and are not shared for that. */
   damaged(): SharedFile[] {
-    return this.#entries.damaged();
+    return [...this.index.values()].flatMap(({ entry: { state, content } }) =>
+      state === "refused" && content?.damaged !== undefined ? [content] : []
+    );
   }
 
   /** Shares a damaged file no longer, and tells: until it is mended, found whole or written anew. */
   async withdraw({ file, manifest }: SharedFile, chunks: string): Promise<void> {
-    const entry = this.#entries.get(file.path);
-    if (entry?.manifest?.fileId !== manifest.fileId) return;
+    const place = this.index.get(file.path);
+    const content = place?.entry.content;
+    if (place === undefined || content?.manifest.fileId !== manifest.fileId) return;
     // A file that a look hashes again anyway is shared as it is then.
-    if (entry.settled) entry.damaged = chunks;
-    else entry.manifest = undefined;
-    for (const name of entry.names) if (name !== undefined) this.#entries.names.place(name, false);
+    if (!isSettled(content)) return this.#doubt(file.path);
+    this.index.apply(place, { kind: "damaged", chunks }, false);
     this.#changed();
-    if (entry.settled) await this.#hashes.keep({ file: entry.file, manifest, damaged: chunks });
+    await this.#hashes.save();
   }
 
   /** Takes a file for what it is now, whatever was shared before: somebody may have written to it. */
-  async accept({ file: { path, name } }: SharedFile): Promise<void> {
-    const entry = this.#entries.get(path);
-    const stat = await this.#ctx.disk.stat(path);
-    if (entry === undefined || stat === undefined) return;
-    this.#entries.replace(entry, versionOf(name, path, stat), new Batch());
+  async accept({ file: { path } }: SharedFile): Promise<void> {
+    this.#doubt(path);
+    await this.look({ paths: new Set([path]) });
   }
 
   /** Shares again what was damaged: its disk gives the right bytes after all. */
   async restore({ file, manifest }: SharedFile): Promise<void> {
-    if (this.#entries.get(file.path)?.damaged === undefined) return;
+    if (this.index.get(file.path)?.entry.content?.damaged === undefined) return;
     await this.add(file.path, file.name, manifest);
+  }
+
+  /** Settles when the tracker, if one is known, has been told all. */
+  async announce(): Promise<void> {
+    await this.#options.announce?.();
   }
 
   /** The list of files changed. */
@@ -365,11 +491,11 @@ export class SharedFiles implements AsyncDisposable {
 
   // ------------------------------------------------------------ what outlives the peer
 
-  /** Reads what an earlier life of this peer has hashed, once. */
-  #begin(): Promise<void> {
+  /** Reads what an earlier life of this peer has noted, once. */
+  loaded(): Promise<void> {
     return this.#begun ??= (async () => {
-      await this.#hashes.load();
       await this.#folders.find(this.#ctx.disk);
+      await this.#hashes.load(this.#folders.root(DOWNLOADS), (known) => this.index.remember(known));
       // Before it is hashed as what it is not.
       await restoreSmall(this.#ctx, this.#folders.root(DOWNLOADS)).catch((error: unknown) => {
         if (!(error instanceof DiskError)) throw error;
@@ -383,6 +509,8 @@ export class SharedFiles implements AsyncDisposable {
   }
 }
 
-function toAnnounced({ file: { name, size }, manifest: { fileId } }: SharedFile): AnnouncedFile {
-  return { name, size, fileId };
+function toListed(
+  { file: { name, size, mtime }, manifest: { fileId } }: SharedFile,
+): reports.SharedFile {
+  return { name, size, fileId, mtime };
 }

@@ -1,5 +1,5 @@
 import type { Disk } from "../actor/mod.ts";
-import { joinName } from "../sharing/mod.ts";
+import { pathBelow } from "../sharing/mod.ts";
 
 /** The number of the folder for downloads. */
 export const DOWNLOADS = 0;
@@ -8,6 +8,10 @@ interface Folder {
   readonly path: string;
   /** Without links, as it was at the last look. */
   root: string;
+  /** Which folder that was, if it was found with something in it, and has been there since. */
+  held?: string | undefined;
+  /** Whether all that it has is in the index. */
+  isWhole?: boolean;
   /** The only file in `root` that is shared, where `path` is that of a file. */
   readonly only?: { readonly name: string; readonly path: string };
 }
@@ -17,14 +21,16 @@ interface Folder {
  * for a single file counts as a folder with nothing else in it.
  */
 export class SharedFolders {
-  /** By number; undefined: it is shared no longer. */
-  readonly #all: (Folder | undefined)[];
-  #numbers: readonly number[] = [];
+  /** By number, those that are shared no longer among them: a look may still be in one. */
+  readonly #all: Folder[];
+  #numbers: readonly number[];
+  /** Numbers of those that are shared no longer, whose files still have names. */
+  #left: number[] = [];
 
   /** @param shared absolute, as `downloads` */
   constructor(downloads: string, shared: readonly string[]) {
     this.#all = [downloads, ...shared].map((path) => ({ path, root: path }));
-    this.#count();
+    this.#numbers = [...shared.map((_, i) => i + 1), DOWNLOADS];
   }
 
   /** Of all that are shared, the downloads last: a name wins over the same one there. */
@@ -62,12 +68,44 @@ export class SharedFolders {
   }
 
   isSingle(path: string): boolean {
-    return this.#all.some((folder) => folder?.path === path && folder.only !== undefined);
+    return this.#numbers.some((number) =>
+      this.path(number) === path && this.only(number) !== undefined
+    );
   }
 
   /** The folder is at `root` now, without links. */
   found(number: number, root: string): void {
     this.#all[number]!.root = root;
+  }
+
+  /** Which folder was there at the last look; undefined if none, or an empty one that may be what a disk has left. */
+  held(number: number): string | undefined {
+    return this.#all[number]?.held;
+  }
+
+  /** Notes what a look has found; `isWhole`: whether it took all of it. */
+  hold(number: number, held: string | undefined, isWhole: boolean): void {
+    Object.assign(this.#all[number]!, { held, isWhole });
+  }
+
+  /** Whether what the index lacks of that folder is gone. */
+  speaks(number: number): boolean {
+    const { held, isWhole } = this.#all[number]!;
+    return held !== undefined && isWhole === true;
+  }
+
+  /** The numbers of those that were removed since the last call. */
+  takeLeft(): number[] {
+    return this.#left.splice(0);
+  }
+
+  /** The folder for downloads without links; it is made where somebody removed it. @throws DiskError */
+  async findDownloads(disk: Disk): Promise<string> {
+    const folder = this.#all[DOWNLOADS]!;
+    return folder.root = await disk.realPath(folder.path).catch(async () => {
+      await disk.makeDirectory(folder.path);
+      return await disk.realPath(folder.path);
+    });
   }
 
   /** Finds them all where nobody has looked yet. */
@@ -88,29 +126,37 @@ export class SharedFolders {
     if (this.#numberOf(path) !== undefined || this.#numberOf(pathOf(folder)) !== undefined) {
       return false;
     }
-    this.#all.push(folder);
-    this.#count();
+    this.#numbers = this.#numbers.toSpliced(-1, 0, this.#all.push(folder) - 1);
     return true;
   }
 
-  /** Gives the number that it had, and its path as it was told; undefined if it was not shared, or is the one for downloads. */
-  remove(path: string): { readonly number: number; readonly path: string } | undefined {
+  /** Gives its path as it was told; undefined if it was not shared by name. */
+  remove(path: string): string | undefined {
     const number = this.#numberOf(path);
-    if (number === undefined || number === DOWNLOADS) return undefined;
-    const told = this.path(number);
-    this.#all[number] = undefined;
-    this.#count();
-    return { number, path: told };
+    if (number === undefined) return undefined;
+    this.#numbers = this.#numbers.filter((each) => each !== number);
+    this.#left.push(number);
+    return this.path(number);
   }
 
   /** The relative names of `path`, by the numbers of the folders that it lies in. */
   namesOf(path: string): (string | undefined)[] {
-    return this.#all.map((folder) => {
-      if (folder === undefined || !isBelow(path, folder.root)) return undefined;
-      const { root: { length }, only } = folder;
-      const name = path.slice(length + 1).replaceAll(path[length]!, "/");
-      return only === undefined || only.name === name ? name : undefined;
-    });
+    return this.#all.map((_, number) =>
+      this.#numbers.includes(number) ? this.nameIn(number, path) : undefined
+    );
+  }
+
+  /** The relative name of `path` in one folder; undefined if it lies elsewhere. */
+  nameIn(number: number, path: string): string | undefined {
+    const { root, only } = this.#all[number]!;
+    if (!isBelow(path, root)) return undefined;
+    const name = path.slice(root.length + 1).replaceAll(path[root.length]!, "/");
+    return only === undefined || only.name === name ? name : undefined;
+  }
+
+  /** Where `name` would lie in one folder. */
+  pathIn(number: number, name: string): string {
+    return pathBelow(this.root(number), name);
   }
 
   /** The root of the folder that `path` lies in, and its name there; what is shared no longer has a name in the folder just above it. */
@@ -125,19 +171,15 @@ export class SharedFolders {
   /** Where a file of that name may lie. */
   pathsOf(name: string): string[] {
     return this.#numbers.filter((number) => [undefined, name].includes(this.only(number)))
-      .map((number) => joinName(this.root(number), name));
+      .map((number) => this.pathIn(number, name));
   }
 
   #numberOf(path: string): number | undefined {
     const plain = withoutEnd(path);
     return this.#numbers.find((number) =>
+      number !== DOWNLOADS &&
       [withoutEnd(this.path(number)), pathOf(this.#all[number]!)].includes(plain)
     );
-  }
-
-  #count(): void {
-    const numbers = [...this.#all.keys()].filter((number) => this.#all[number] !== undefined);
-    this.#numbers = [...numbers.filter((number) => number !== DOWNLOADS), DOWNLOADS];
   }
 }
 
@@ -164,7 +206,7 @@ function pathOf({ root, only }: Folder): string {
 }
 
 /** Whether `path` lies below `folder`, however the system separates them. */
-export function isBelow(path: string, folder: string): boolean {
+function isBelow(path: string, folder: string): boolean {
   const separator = path[folder.length];
   return (separator === "/" || separator === "\\") && path.startsWith(folder);
 }

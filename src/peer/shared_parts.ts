@@ -36,7 +36,10 @@ export class SharedParts {
   }
 
   /** Serves what is here of a file; undefined: no more. */
-  share({ fileId, name, size }: AnnouncedFile, part: Part | undefined): void {
+  share(
+    { fileId, name, size }: Pick<AnnouncedFile, "fileId" | "name" | "size">,
+    part: Part | undefined,
+  ): void {
     const known = this.#parts.delete(fileId);
     this.#holder.sharePart(fileId, part);
     if (part !== undefined) {

@@ -9,6 +9,8 @@ export interface TrackerClient {
   page(after: string, prefix?: string): PageAnswer | Promise<PageAnswer>;
   /** The ids of the peers that have the file, or a part of it. */
   holders(fileId: string): string[] | Promise<string[]>;
+  /** A number that grows whenever an answer may have become another. */
+  changes(): number | Promise<number>;
 }
 
 /** This peer is the tracker. */
@@ -31,6 +33,10 @@ export class OwnTracker implements TrackerClient {
 
   holders(fileId: string): string[] {
     return this.service.holders(fileId);
+  }
+
+  changes(): number {
+    return this.service.changes;
   }
 }
 
@@ -58,6 +64,10 @@ export class OtherTracker implements TrackerClient {
 
   holders(fileId: string): Promise<string[]> {
     return this.ref.ask.holders(this.epoch, fileId);
+  }
+
+  changes(): Promise<number> {
+    return this.ref.ask.changes(this.epoch);
   }
 }
 

@@ -1,6 +1,13 @@
 import type { ActorContext, ActorRef, Monitor } from "../actor/mod.ts";
 import type { Announcement, Applied, CatalogueEntry } from "../sharing/mod.ts";
-import { BadMessageError, Catalogue, nextTurn, readAnnouncement, search } from "../sharing/mod.ts";
+import {
+  BadMessageError,
+  Catalogue,
+  foldersOf,
+  nextTurn,
+  readAnnouncement,
+  search,
+} from "../sharing/mod.ts";
 import { NotTrackerError } from "./errors.ts";
 import type { FindAnswer, Found, PageAnswer, PeerProtocol } from "./protocol.ts";
 
@@ -23,6 +30,8 @@ export class TrackerService implements Disposable {
   readonly #lives: Map<string, string>;
   readonly #watched = new Map<string, Monitor>();
   readonly #living: () => string[];
+  /** How often peers came or went. */
+  #comings = 0;
   #complete = false;
   #sweeping = false;
   #closed = false;
@@ -119,6 +128,7 @@ export class TrackerService implements Disposable {
 
   /** Peers came or went. */
   peersChanged(): void {
+    this.#comings++;
     this.#forgetDead();
     this.noteComplete();
   }
@@ -141,7 +151,7 @@ export class TrackerService implements Disposable {
 
   find(query: unknown): FindAnswer {
     const { by, entries } = search(this.#catalogue, query);
-    return { by, found: flatten(entries), complete: this.#isComplete };
+    return { by, found: flatten(entries), ...this.#known };
   }
 
   /** A page of the catalogue, by name; only names that begin with `prefix`. */
@@ -152,7 +162,25 @@ export class TrackerService implements Disposable {
       textOf(prefix ?? "", "prefix"),
     );
     const last = entries.at(-1)?.name ?? after;
-    return { found: flatten(entries), more, last, complete: this.#isComplete };
+    const above = after === ""
+      ? foldersOf(prefix ?? "").flatMap((name) => this.#catalogue.get(name) ?? [])
+      : [];
+    const folders = flatten(above).filter(({ kind }) => kind === "folder" || kind === "refused");
+    return {
+      found: [...folders, ...flatten(entries)],
+      more,
+      last,
+      ...this.#known,
+      changes: this.changes,
+    };
+  }
+
+  get #known(): Pick<FindAnswer, "complete" | "listed"> {
+    return { complete: this.#isComplete, listed: this.#catalogue.hasAllNames(this.#living()) };
+  }
+
+  get changes(): number {
+    return this.#catalogue.changes + this.#comings;
   }
 
   holders(fileId: string): string[] {
@@ -172,14 +200,5 @@ function textOf(value: unknown, where: string): string {
 }
 
 function flatten(entries: readonly CatalogueEntry[]): Found[] {
-  return entries.flatMap(({ name, versions }) =>
-    versions.map(({ fileId, size, holders, partial, copy }) => ({
-      name,
-      size,
-      fileId,
-      holders,
-      ...(partial !== undefined && { partial }),
-      ...(copy === true && { copy }),
-    }))
-  );
+  return entries.flatMap(({ name, versions }) => versions.map((version) => ({ name, ...version })));
 }

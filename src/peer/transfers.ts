@@ -1,10 +1,23 @@
 import type { ActorContext } from "../actor/mod.ts";
+import { Refusal, SystemClosedError } from "../actor/mod.ts";
 import { limited } from "../actor/limited.ts";
+import { sleep } from "../actor/sleep.ts";
 import type { Download, DownloadProgress, DownloadResult } from "../sharing/mod.ts";
-import { download, IncompleteError, RateLimit, Room, Slots } from "../sharing/mod.ts";
+import {
+  download,
+  IncompleteError,
+  NoHolderError,
+  RateLimit,
+  Room,
+  Slots,
+  Turns,
+} from "../sharing/mod.ts";
 import type { PeerArgs } from "./args.ts";
+import { cameOf, Copies } from "./copies.ts";
 import type { Directory } from "./directory.ts";
-import { aborted, CANCELLED, FolderTransfers, stopOf } from "./folder_transfers.ts";
+import { UnavailableError } from "./errors.ts";
+import type { AsPart } from "./folder_download.ts";
+import { aborted, CANCELLED, FolderTransfers, stopOf, waitingFor } from "./folder_transfers.ts";
 import type { TrackerFinder } from "./tracker_discovery.ts";
 import type { Fetched } from "./grown_files.ts";
 import { GrownFiles } from "./grown_files.ts";
@@ -16,8 +29,9 @@ import { DEFAULT_DOWNLOADS } from "./limits.ts";
 import type { DownloadRequest, Found } from "./protocol.ts";
 import type { Downloaded, TransferStatus } from "./reports.ts";
 import type { SharedFiles } from "./shared_files.ts";
-import type { Chosen } from "./version_meant.ts";
-import { chooseVersion } from "./version_meant.ts";
+import type { Chosen, Wanted } from "./version_meant.ts";
+import { chooseVersion, LOOK_PATIENCE, whyNot } from "./version_meant.ts";
+import { Wishes } from "./wishes.ts";
 
 interface Transfer {
   readonly found: Found;
@@ -44,6 +58,8 @@ interface Asker {
   readonly controller: AbortController;
   readonly signal: AbortSignal;
   readonly listener: Listener;
+  /** Whether its folder is followed. */
+  readonly followed: boolean;
 }
 
 /** Downloads that ask the tracker at once which file they mean: thousands would keep it and this peer from voting. */
@@ -51,6 +67,12 @@ const LOOKUPS = 16;
 
 /** Milliseconds between two looks for holders that have come by a part meanwhile. */
 const LOOK_AROUND = 500;
+
+/** Milliseconds between two questions for a name that its owner is looking at. */
+const ASK_AGAIN = 250;
+
+/** Milliseconds after the start at which downloads of an earlier release are looked for among the files of others, who may come late. */
+const TRACE_AFTER: readonly number[] = [1_000, 10_000, 60_000, 600_000];
 
 type Emit = (kind: string, data: Readonly<Record<string, unknown>>) => void;
 
@@ -68,7 +90,15 @@ export class Transfers {
   /** On the disk of the folder for downloads. */
   readonly #room: Room;
   readonly #transfers = new Map<string, Transfer>();
+  /** Those that wait for an owner to look at their file, by id. */
+  readonly #waiting = new Map<
+    string,
+    { readonly controller: AbortController; readonly status: TransferStatus }
+  >();
   readonly #grown: GrownFiles;
+  readonly #copies: Copies;
+  /** Follows folders, and goes on with downloads after a restart. */
+  readonly wishes: Wishes;
   /** Mends what lies here. */
   readonly repairs: Repairs;
   /** Downloads whole folders. */
@@ -88,8 +118,9 @@ export class Transfers {
     this.#finder = finder;
     this.#shelf = shelf;
     this.#emit = emit;
-    this.#holders = new Holders(ctx, args.id, directory, finder, trace);
+    this.#holders = new Holders(ctx, args, directory, finder, trace);
     this.#slots = new Slots(args.limits?.downloads ?? DEFAULT_DOWNLOADS);
+    this.#copies = new Copies(ctx, shelf);
     this.#room = new Room(args.room);
     this.#limit = new RateLimit(ctx.clock, args.limits?.downBytesPerSecond);
     const throttle = (bytes: number, given: AbortSignal): Promise<void> =>
@@ -107,27 +138,68 @@ export class Transfers {
       finder,
       holders: this.#holders,
       shelf,
-      complete: ({ file }, manifest) => this.repairs.run({ file, manifest }, "longer", ctx.signal),
+      complete: ({ file }, manifest, found) =>
+        this.repairs.run({ file, manifest }, "longer", ctx.signal, cameOf(found)),
       tell: (kind, name, size) => emit(kind, { name, size }),
     });
-    this.folders = new FolderTransfers(finder, {
+    this.folders = new FolderTransfers(args, finder, {
       ctx,
-      args,
+      copies: this.#copies,
       holders: this.#holders,
       shelf,
       throttle,
       came: (file, name, writtenAt) => this.#follow(file, name, writtenAt),
-      one: (one, given, onDone, known) => this.download(one, given, onDone, known),
+      one: (one, given, part) => this.download(one, given, part),
       onProgress: (told) => emit("download.progress", { ...told }),
     });
+    this.wishes = new Wishes({
+      ctx,
+      shelf,
+      folders: this.folders,
+      download: (request, signal) => this.download(request, signal),
+      emit,
+    });
+  }
+
+  /** Goes on with what an earlier life has left among the downloads. Never rejects. */
+  async begin(): Promise<void> {
+    const { clock, signal } = this.#ctx;
+    const copies = this.#copies;
+    const pass = (error: unknown): void => {
+      // The peer may end meanwhile.
+      if (!(error instanceof Refusal || error instanceof SystemClosedError)) throw error;
+    };
+    await this.wishes.load();
+    await this.#shelf.listed;
+    await copies.expire().catch(pass);
+    for (const ms of TRACE_AFTER) {
+      if (!copies.hasUntraced()) return;
+      await sleep(clock, ms, signal);
+      if (signal.aborted) return;
+      await this.#trace().catch(pass);
+    }
+  }
+
+  async #trace(): Promise<void> {
+    const root = await this.#shelf.downloads();
+    const turns = new Turns(this.#ctx.clock);
+    for (const found of await this.folders.everything()) {
+      if (found.kind === undefined) this.#copies.trace(root, found);
+      await turns.pass();
+    }
+    await this.#shelf.taken();
   }
 
   list(): TransferStatus[] {
     const files = [...this.#transfers];
-    return [
+    const all = [
+      ...this.wishes.list(),
       ...this.folders.list(),
+      ...[...this.#waiting.values()].map(({ status }) => status),
       ...files.map(([id, { found, run }]) => status(id, found, run?.progress())),
     ];
+    // A wish that is under way stands there as its download.
+    return [...new Map(all.map((each) => [each.id, each])).values()];
   }
 
   /** Changes the limits, also for what is under way; what is not told stays. */
@@ -138,39 +210,43 @@ export class Transfers {
 
   /** Stops a download; what is verified is kept. Gives whether there was one of that id. */
   cancel(id: string): boolean {
-    const controller = this.#transfers.get(id)?.controller;
+    const wasWished = this.wishes.cancel(id);
+    const controller = (this.#transfers.get(id) ?? this.#waiting.get(id))?.controller;
     controller?.abort(new Error(CANCELLED));
-    return controller !== undefined || this.folders.cancel(id);
+    return controller !== undefined || this.folders.cancel(id) || wasWished;
   }
 
   /**
    * Downloads a file and shares it.
    *
-   * @param onDone told now and then how many bytes of it are here
-   * @param known what the tracker said of it; it is asked unless told
    * @throws NotFoundError, AmbiguousError, NotAHolderError, NoTrackerError, and what a download may end with
    */
   async download(
     request: DownloadRequest,
     signal?: AbortSignal,
-    onDone: (bytes: number) => void = () => {},
-    known?: Found,
+    { onDone = () => {}, known, followed = false }: AsPart = {},
   ): Promise<Downloaded> {
     const controller = new AbortController();
     const stop = stopOf(this.#ctx, controller, signal);
-    const asker = { controller, signal: stop, listener: { transfer: request.transfer, onDone } };
+    const asker = {
+      controller,
+      signal: stop,
+      listener: { transfer: request.transfer, onDone },
+      followed,
+    };
     const get = ({ found, by }: Chosen): Promise<Downloaded> =>
       // A request by name wants that name, also where another one has the same content.
       this.#get(by === "name" ? { name: found.name, ...request } : request, found, asker);
     const first: Chosen = known === undefined
-      ? await this.#choose(request, stop)
+      ? await this.#choose(request, asker)
       : { found: known, by: "name" };
     try {
       return await get(first);
     } catch (error) {
-      const now = first.by === "name" && error instanceof IncompleteError
-        ? await this.#choose(request, stop).catch(() => undefined)
-        : undefined;
+      const now =
+        first.by === "name" && (error instanceof IncompleteError || error instanceof NoHolderError)
+          ? await this.#choose(request, asker).catch(() => undefined)
+          : undefined;
       if (now === undefined || now.found.fileId === first.found.fileId) throw error;
       // Somebody wrote to it where it came from, and who asks for a name means what it stands for now.
       return await get(now);
@@ -178,9 +254,10 @@ export class Transfers {
   }
 
   /** Gets `found` unless it is here; waits for it where it comes already. */
-  async #get(request: DownloadRequest, found: Found, asker: Asker): Promise<Downloaded> {
+  async #get(request: DownloadRequest, found: Wanted, asker: Asker): Promise<Downloaded> {
     const { name, holder } = request;
-    const { listener, ...ends } = asker;
+    await this.#shelf.loaded();
+    const { listener, followed, ...ends } = asker;
     const own = await this.#shelf.find(found.fileId, name);
     if (own !== undefined) return alreadyThere(found, own);
     for (let same; (same = this.#running(found.fileId)) !== undefined;) {
@@ -196,14 +273,47 @@ export class Transfers {
       holder,
       run: undefined,
       listeners,
-      result: this.#run(request, found, ends.signal, listeners, (run) => void (transfer.run = run)),
+      result: this.#run(
+        request,
+        found,
+        ends.signal,
+        listeners,
+        followed,
+        (run) => void (transfer.run = run),
+      ),
     };
     this.#transfers.set(request.transfer, transfer);
     return await transfer.result;
   }
 
+  /** Which file is meant, once its owner has looked at it. */
+  async #choose(
+    request: DownloadRequest,
+    { controller, signal, followed }: Asker,
+  ): Promise<Chosen> {
+    const { clock } = this.#ctx;
+    const { transfer: id } = request;
+    const end = clock.now() + (followed ? 0 : LOOK_PATIENCE);
+    try {
+      for (;;) {
+        const chosen = await this.#ask(request, signal);
+        const { found } = chosen;
+        if (found.kind !== "looking") return chosen;
+        if (clock.now() >= end) {
+          throw new UnavailableError(request.file, whyNot({ is: "looking", found }));
+        }
+        const waits = { ...status(id, found, undefined), note: waitingFor([found]) };
+        if (!this.#waiting.has(id)) this.#emit("download.progress", waits);
+        this.#waiting.set(id, { controller, status: waits });
+        await sleep(clock, ASK_AGAIN, signal);
+      }
+    } finally {
+      this.#waiting.delete(id);
+    }
+  }
+
   /** Asks the tracker which file is meant, when it is its turn. */
-  async #choose(request: DownloadRequest, stop: AbortSignal): Promise<Chosen> {
+  async #ask(request: DownloadRequest, stop: AbortSignal): Promise<Chosen> {
     const { clock } = this.#ctx;
     try {
       for (;;) {
@@ -211,13 +321,13 @@ export class Transfers {
         await limited(clock, this.#finder.ask(`get ${request.file}`, () => {}), { signal: stop });
         using _turn = await this.#lookups.take(request.priority ?? 0, stop);
         if (this.#finder.now === undefined) continue;
-        return await chooseVersion(
-          this.#finder,
-          this.#shelf.holder,
-          request,
+        const ports = {
           clock,
-          async (name) => !stop.aborted && await this.#holders.isOwned([name], stop),
-        );
+          finder: this.#finder,
+          holders: this.#holders,
+          shared: this.#shelf.holder,
+        };
+        return await chooseVersion(ports, request, stop);
       }
     } catch (error) {
       throw stop.aborted ? aborted(this.#ctx, this.#args.id, request.file, stop) : error;
@@ -236,6 +346,7 @@ export class Transfers {
     const downloads = [...this.#transfers.values()].map(({ result }) => result);
     await Promise.allSettled([...downloads, this.repairs.ended()]);
     await this.folders.ended();
+    await this.wishes.saved();
   }
 
   /** Settles when `fileId` is not downloaded any more, however that ended. */
@@ -272,23 +383,31 @@ export class Transfers {
 
   async #run(
     request: DownloadRequest,
-    found: Found,
+    found: Wanted,
     signal: AbortSignal,
     listeners: ReadonlySet<Listener>,
+    followed: boolean,
     started: (run: Download) => void,
   ): Promise<Downloaded> {
     const began = this.#ctx.clock.now();
     try {
       using _slot = await this.#slots.take(request.priority ?? 0, signal);
-      const run = this.#start(request, found, signal, listeners);
+      let replaced: string | undefined;
+      const makeWay = async (): Promise<void> =>
+        void (replaced = await this.#copies.makeWay(found));
+      const replaces = request.replace === true && (request.name ?? found.name) === found.name;
+      const run = this.#start(request, found, signal, listeners, replaces ? makeWay : undefined);
       started(run);
       using _looking = this.#lookAround(request, found, run);
       const result = await run.done;
-      const done = downloaded(found, result, this.#ctx.clock.now() - began);
+      const done = {
+        ...downloaded(found, result, this.#ctx.clock.now() - began),
+        ...(replaced !== undefined && { replaced }),
+      };
       this.#emit("download.done", { id: request.transfer, ...done });
       const { name, fileId } = found;
-      const from = [...result.from.keys()];
-      this.#follow({ name, fileId, from }, result.name, result.manifest.mtime);
+      const from = result.from.size > 0 ? [...result.from.keys()] : found.holders;
+      if (!followed) this.#follow({ name, fileId, from }, result.name, result.manifest.mtime);
       return done;
     } catch (cause) {
       const { name, fileId } = found;
@@ -326,12 +445,15 @@ export class Transfers {
     found: Found,
     signal: AbortSignal,
     listeners: ReadonlySet<Listener>,
+    makeWay: (() => Promise<void>) | undefined,
   ): Download {
     const { transfer, holder } = request;
     const { clock, disk, hashing, random } = this.#ctx;
     const { fileId, holders, partial = {} } = found;
     const name = request.name ?? found.name;
     const all = [...holders, ...Object.keys(partial)].filter((id) => id !== this.#args.id);
+    // Under a name of the asker's choice it is no version of another one.
+    const came = name === found.name ? cameOf(found) : { name, fileId };
     return download({
       clock,
       disk,
@@ -341,12 +463,15 @@ export class Transfers {
       name,
       folder: this.#args.downloads,
       room: this.#room,
+      sources: this.#copies.sourcesOf(found),
+      makeWay,
+      attributes: { mode: found.mode, ...(found.mtime !== undefined && { mtime: found.mtime }) },
       holders: holder === undefined ? all : [holder],
       signal,
       ...this.#holders.ports(fileId, holder),
       throttle: (bytes, given) => this.#limit.take(bytes, given),
       onPart: (part) => this.#shelf.parts.share(found, part),
-      onSaved: (saved) => this.#shelf.add(saved.path, saved.name, saved.manifest),
+      onSaved: (saved) => this.#shelf.add(saved.path, saved.name, saved.manifest, came),
       onProgress: (progress) => {
         this.#shelf.parts.grew(fileId);
         for (const { transfer, onDone } of listeners) {
@@ -389,6 +514,7 @@ function downloaded(found: Found, result: DownloadResult, ms: number): Downloade
     fileId: found.fileId,
     from: Object.fromEntries(result.from),
     resumed: result.resumed,
+    ...(result.reused > 0 && { reused: result.reused }),
     ms,
     already: result.kind === "existed",
   };

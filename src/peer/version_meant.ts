@@ -1,83 +1,190 @@
-import type { FoundBy, Holder } from "../sharing/mod.ts";
+// What a name stands for, of all that the tracker knows of it.
 import type { Clock } from "../actor/mod.ts";
-import { AmbiguousError, NotAHolderError, NotFoundError } from "./errors.ts";
+import type { FoundBy, Holder } from "../sharing/mod.ts";
+import { NO_CONTENT } from "../sharing/mod.ts";
+import { AmbiguousError, NotAHolderError, NotFoundError, UnavailableError } from "./errors.ts";
+import type { Holders } from "./holders.ts";
 import { OWNER_PATIENCE } from "./holders.ts";
 import type { DownloadRequest, FindAnswer, Found } from "./protocol.ts";
+import type { FoundFile } from "./reports.ts";
 import type { TrackerFinder } from "./tracker_discovery.ts";
 
-/** The version of a file that a request means, and by what it was found. */
+/** Milliseconds for which a name is waited for that its owner is looking at. */
+export const LOOK_PATIENCE = 120_000;
+
+/** The version that is to be fetched for a name. */
+export interface Wanted extends Found {
+  /** Ids of the other contents that owners have under that name. */
+  readonly rivals?: readonly string[];
+}
+
+/** What a name stands for. */
+export type Meaning =
+  | { readonly is: "wanted"; readonly found: Wanted }
+  /** Its owner is `looking` at it; it cannot be shared; only copies are left of what its owner removed. */
+  | { readonly is: "looking" | "refused" | "gone"; readonly found: Found }
+  | { readonly is: "ambiguous"; readonly found: Found; readonly fileIds: readonly string[] };
+
+/**
+ * What somebody means who asks for a name: what its owners have; where none is there, the newest copy. What is here already needs not be asked for.
+ *
+ * @param versions all of one name, at least one
+ * @param isHere whether this peer has it under that name
+ */
+export function meaningOf(versions: readonly Found[], isHere: (file: Found) => boolean): Meaning {
+  const own = versions.filter(({ copy }) => copy !== true);
+  const looking = own.find(({ kind }) => kind === "looking");
+  if (looking !== undefined) return { is: "looking", found: looking };
+  const refused = own.find(({ kind }) => kind === "refused");
+  const had = own.filter(({ kind }) => kind !== "refused");
+  const all = had.length > 0 ? had : copiesMeant(versions, refused);
+  // One folder is as good as another, and is made for what is in it.
+  const meant = all.length > 1 ? all.filter(({ kind }) => kind !== "folder") : all;
+  if (meant.length === 0) {
+    return refused === undefined
+      ? { is: "gone", found: versions[0]! }
+      : { is: "refused", found: refused };
+  }
+  if (meant.length === 1) return { is: "wanted", found: meant[0]! };
+  const absent = meant.filter((file) => !isHere(file));
+  const [found = meant[0]!, second] = absent;
+  if (second !== undefined) {
+    return {
+      is: "ambiguous",
+      found,
+      fileIds: absent.map(({ fileId }) => fileId),
+    };
+  }
+  const rivals = meant.filter((other) => other !== found).map(({ fileId }) => fileId);
+  return { is: "wanted", found: { ...found, rivals } };
+}
+
+/** Of each origin the newest; for an owner that cannot share its file, only copies of just that. */
+function copiesMeant(versions: readonly Found[], refused: Found | undefined): Found[] {
+  const copies = versions.filter(({ copy, gone, fileId }) =>
+    copy === true && gone !== true && fileId === (refused?.fileId ?? fileId)
+  );
+  const traced = copies.filter(({ origin }) => origin !== undefined);
+  if (traced.length === 0) return copies;
+  return traced.filter(({ origin }) =>
+    !traced.some((other) => other.origin!.by === origin!.by && other.origin!.n > origin!.n)
+  );
+}
+
+/** What one holder has, which is meant whatever others have. */
+export function heldBy(holder: string | undefined, found: readonly Found[]): readonly Found[] {
+  if (holder === undefined) return found;
+  return found.flatMap(({ gone: _gone, ...file }) => {
+    if (!file.holders.includes(holder) && file.partial?.[holder] === undefined) return [];
+    return { ...file, holders: [holder] };
+  });
+}
+
+/** Why a name cannot be had, in words that follow it. */
+export function whyNot({ is, found }: Meaning): string {
+  const owner = found.owners?.join(", ");
+  if (is === "looking") {
+    return `${owner} is still reading it, or somebody is still writing to it there`;
+  }
+  if (is === "refused") return `${owner} cannot share it: ${found.text}`;
+  if (is === "gone") {
+    return `it was removed or renamed where it came from; a copy is left, with the id ${
+      found.fileId.slice(0, 12)
+    }`;
+  }
+  return `it is a link to ${found.text}, which comes with its folder`;
+}
+
+/** Files as people see them in lists: one that was changed stays there while its owner looks at it. */
+export function listed(found: readonly Found[]): FoundFile[] {
+  return found.flatMap(({ name, size, fileId, holders, partial, copy, gone, kind, mtime }) => {
+    if (kind !== undefined && (kind !== "looking" || fileId === NO_CONTENT)) return [];
+    return {
+      name,
+      size,
+      fileId,
+      holders,
+      ...(mtime !== undefined && { mtime }),
+      ...(partial !== undefined && { partial }),
+      ...(copy === true && { copy }),
+      ...(gone === true && { gone }),
+      ...(kind === "looking" && { changing: true as const }),
+    };
+  });
+}
+
+/** The version of a file that a request means, or that it has to wait for, and by what it was found. */
 export interface Chosen {
-  readonly found: Found;
+  readonly found: Wanted;
   readonly by: FoundBy;
 }
 
-/**
- * Of several contents of one name those that somebody who asks for the name may mean. What others only downloaded is an older
- * copy, where somebody has other content of his own; and what is here already need not be asked for.
- *
- * @param isHere whether this peer has it under that name
- */
-export function versionsMeant(
-  versions: readonly Found[],
-  isHere: (file: Found) => boolean,
-): readonly Found[] {
-  if (versions.length < 2) return versions;
-  const own = versions.filter(({ copy }) => copy !== true);
-  const meant = own.length > 0 ? own : versions;
-  const absent = meant.filter((file) => !isHere(file));
-  return absent.length > 0 ? absent : meant.slice(0, 1);
+/** Whom {@linkcode chooseVersion} asks. */
+export interface ChoosingPorts {
+  readonly clock: Clock;
+  readonly finder: TrackerFinder;
+  readonly holders: Holders;
+  readonly shared: Holder;
 }
 
 /**
  * The one version of a file that a request means, with its holders. Where none is known, or only copies are, and the owner has just come back, it waits
  * until that has told what it shares now.
  *
- * @param isOwned whether a peer has a file of that name of its own
  * @throws NotFoundError, NotAHolderError; AmbiguousError if it may mean several
  */
 export async function chooseVersion(
-  finder: TrackerFinder,
-  shared: Holder,
+  { clock, finder, holders, shared }: ChoosingPorts,
   { file, holder }: DownloadRequest,
-  clock: Clock,
-  isOwned: (name: string) => Promise<boolean>,
+  signal: AbortSignal,
 ): Promise<Chosen> {
-  const meant = ({ by, found }: FindAnswer): Found[] => {
-    if (by !== "name" && by !== "id") return [];
-    return holder === undefined
-      ? found
-      : found.filter(({ holders, partial = {} }) =>
-        [...holders, ...Object.keys(partial)].includes(holder)
-      );
-  };
+  const meant = ({ by, found }: FindAnswer): readonly Found[] =>
+    by === "name" || by === "id"
+      ? heldBy(holder, found).filter(({ kind }) => kind !== "folder")
+      : [];
   // Other names that contain this one, or other holders, are no reason to give up; nor are copies to take an older version.
   const ask = (): Promise<FindAnswer> =>
     finder.find(
       file,
-      (given) => meant(given).some(({ copy }) => given.by === "id" || copy !== true),
+      (given) =>
+        given.listed || meant(given).some(({ copy }) => given.by === "id" || copy !== true),
     );
   const end = clock.now() + OWNER_PATIENCE;
   let answer = await ask();
-  while (holder === undefined && !answer.complete && answer.by !== "id") {
-    const known = answer.by === "name" ? answer.found : [];
+  while (holder === undefined && !answer.listed && answer.by !== "id") {
+    const known = meant(answer);
     if (known.some(({ copy }) => copy !== true)) break;
-    if (!await isOwned(known[0]?.name ?? file)) break;
+    if (signal.aborted || !await holders.isOwned([known[0]?.name ?? file], signal)) break;
     if (clock.now() >= end) throw new NotFoundError(file, false);
     answer = await ask();
   }
-  const { by, found, complete } = answer;
-  if (by !== "name" && by !== "id") throw new NotFoundError(file, complete);
-  const isHere = ({ fileId, name }: Found): boolean => shared.find(fileId, name) !== undefined;
-  const all = meant(answer);
-  const having = by === "name" ? versionsMeant(all, isHere) : all;
-  const [first] = having;
-  if (first === undefined) {
-    const others = [...new Set(found.flatMap(({ holders }) => holders))].sort();
-    throw holder === undefined
-      ? new NotFoundError(file, complete)
-      : new NotAHolderError(holder, file, others);
+  if (
+    answer.by !== "id" &&
+    await holders.catchUp(meant(answer)[0]?.name ?? file, meant(answer), signal)
+  ) {
+    answer = await ask();
   }
-  const ids = [...new Set(having.map(({ fileId }) => fileId))];
-  if (ids.length > 1) throw new AmbiguousError(file, ids);
-  return { found: first, by };
+  const { by, found } = answer;
+  const all = meant(answer);
+  if (all.length === 0) {
+    if (holder === undefined || by !== "name" && by !== "id") {
+      throw new NotFoundError(file, answer.listed);
+    }
+    throw new NotAHolderError(
+      holder,
+      file,
+      [...new Set(found.flatMap(({ holders }) => holders))].sort(),
+    );
+  }
+  if (by === "id") {
+    const ids = [...new Set(all.map(({ fileId }) => fileId))];
+    if (ids.length > 1) throw new AmbiguousError(file, ids);
+    // Nothing is known of the other contents of its name, so it replaces no more than a copy does.
+    return { found: { ...all.find(({ gone }) => gone !== true) ?? all[0]!, copy: true }, by };
+  }
+  const meaning = meaningOf(all, ({ fileId, name }) => shared.find(fileId, name) !== undefined);
+  if (meaning.is === "ambiguous") throw new AmbiguousError(file, meaning.fileIds);
+  const isFile = meaning.is === "wanted" && meaning.found.kind === undefined;
+  if (!isFile && meaning.is !== "looking") throw new UnavailableError(file, whyNot(meaning));
+  return { found: meaning.found, by };
 }

@@ -1,9 +1,32 @@
 import { BadMessageError } from "./errors.ts";
-import { MAX_ANNOUNCED } from "./limits.ts";
+import type { Origin } from "./entry.ts";
+import { MAX_ANNOUNCED, MAX_NAME_BYTES, MAX_SHARED_FOLDERS } from "./limits.ts";
+import { readAttributes } from "./manifest.ts";
 import { fieldsOf, listOf, validFileId, validName, validPeerId, wholeNumber } from "./validate.ts";
 
-/** A file as it is announced. */
-export interface AnnouncedFile {
+/** What a name stands for, if not for a file that can be had: its owner is just `looking` at it, or it is `refused`, which is to say that it cannot be shared. */
+export const KINDS = ["folder", "link", "looking", "refused"] as const;
+
+/** What others are told of a name besides its content. */
+export interface Facts {
+  /** Undefined for a file. One that is `looking` or `refused` has the id and the size that it had last, if it ever had any. */
+  readonly kind?: typeof KINDS[number] | undefined;
+  /** What a link points to; why it is refused. */
+  readonly text?: string | undefined;
+  /** Where its real name is not safe, so that it is announced under another: the real one, as it may be printed. */
+  readonly shown?: string | undefined;
+  /** When it was written, in milliseconds since 1970. */
+  readonly mtime?: number | undefined;
+  /** Its permissions, 0 to 0o777. */
+  readonly mode?: number | undefined;
+  readonly origin?: Origin | undefined;
+}
+
+/** The id of what never had a content. */
+export const NO_CONTENT: string = "0".repeat(64);
+
+/** A name as it is announced. */
+export interface AnnouncedFile extends Facts {
   /** Safe relative name; one per peer. */
   readonly name: string;
   /** Bytes. */
@@ -29,14 +52,43 @@ export interface Announcement {
   readonly full?: boolean;
   /** Further announcements follow at once: what is known of this peer is not complete yet. */
   readonly more?: boolean;
+  /**
+   * With this one every name is told, if only as one that is being looked at. These are the shared folders that are there, as in {@linkcode Origin}: what
+   * began in one of them and is not told is gone.
+   */
+  readonly speaks?: readonly string[] | undefined;
   /** New files, or files whose content changed. */
   readonly add: readonly AnnouncedFile[];
   /** Names; done before `add`. Unknown ones are passed over. */
   readonly remove: readonly string[];
 }
 
-const FIELDS = ["peerId", "incarnation", "version", "full", "more", "add", "remove"] as const;
-const FILE_FIELDS = ["name", "size", "fileId", "have", "copy"] as const;
+/** Characters of what stands for a shared folder. */
+const MAX_BY = 64;
+
+const FIELDS = [
+  "peerId",
+  "incarnation",
+  "version",
+  "full",
+  "more",
+  "speaks",
+  "add",
+  "remove",
+] as const;
+const FILE_FIELDS = [
+  "name",
+  "size",
+  "fileId",
+  "have",
+  "copy",
+  "kind",
+  "text",
+  "shown",
+  "mtime",
+  "mode",
+  "origin",
+] as const;
 
 /**
  * The announcement in a message of the peer `from`, checked whole before any of it is believed.
@@ -61,6 +113,12 @@ export function readAnnouncement(value: unknown, from: string): Announcement {
     version: wholeNumber(fields["version"], "announcement.version", 0, Number.MAX_SAFE_INTEGER),
     full: flag(fields["full"], "announcement.full"),
     more: flag(fields["more"], "announcement.more"),
+    ...(fields["speaks"] !== undefined && {
+      speaks: Array.from(
+        listOf(fields["speaks"], "announcement.speaks", MAX_SHARED_FOLDERS),
+        (by, i) => textOf(by, `announcement.speaks[${i}]`, MAX_BY),
+      ),
+    }),
     add: readFiles(add),
     remove: Array.from(remove, (name, i) => validName(name, `announcement.remove[${i}]`)),
   };
@@ -84,8 +142,38 @@ function readFiles(files: readonly unknown[]): AnnouncedFile[] {
       fileId,
       ...(have !== undefined && { have: wholeNumber(have, `${where}.have`, 0, size) }),
       ...(flag(fields["copy"], `${where}.copy`) && { copy: true }),
+      ...readFacts(fields, where),
     };
   });
+}
+
+function readFacts(fields: Readonly<Record<string, unknown>>, where: string): Facts {
+  const { text, shown, mtime, mode, origin } = fields;
+  const kind = KINDS.find((each) => each === fields["kind"]);
+  if (kind !== fields["kind"]) {
+    throw new BadMessageError(`${where}.kind`, fields["kind"], `one of ${KINDS.join(", ")}`);
+  }
+  return {
+    ...(kind !== undefined && { kind }),
+    ...(text !== undefined && { text: textOf(text, `${where}.text`, MAX_NAME_BYTES) }),
+    ...(shown !== undefined && { shown: textOf(shown, `${where}.shown`, MAX_NAME_BYTES) }),
+    ...readAttributes(mtime, undefined),
+    ...(mode !== undefined && { mode: wholeNumber(mode, `${where}.mode`, 0, 0o777) }),
+    ...(origin !== undefined && { origin: readOrigin(origin, `${where}.origin`) }),
+  };
+}
+
+function readOrigin(value: unknown, where: string): Origin {
+  const { by, n } = fieldsOf(value, where, ["by", "n"]);
+  return {
+    by: textOf(by, `${where}.by`, MAX_BY),
+    n: wholeNumber(n, `${where}.n`, 0, Number.MAX_SAFE_INTEGER),
+  };
+}
+
+function textOf(value: unknown, where: string, most: number): string {
+  if (typeof value === "string" && value.length <= most) return value;
+  throw new BadMessageError(where, value, `a text of up to ${most} characters`);
 }
 
 function flag(value: unknown, where: string): boolean {

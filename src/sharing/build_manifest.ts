@@ -22,20 +22,24 @@ export interface FileVersion {
   readonly inode: string;
   /** Whether it may be run as a program. */
   readonly executable?: boolean;
+  /** These two as in `FileStat`. */
+  readonly mode?: number;
+  readonly born?: number;
+  /** What it is, if no file: its size is 0 then. */
+  readonly kind?: "folder" | "link";
+  /** Of a folder: its disk, and whether that is another than the one of the folder above. */
+  readonly device?: string | undefined;
+  readonly mounted?: true;
+  /** What a link points to. */
+  readonly target?: string;
+  /** Somebody goes on writing to its end: its first `size` bytes are meant. */
+  readonly growing?: true;
 }
 
 /** The file at `path` as its disk tells it. */
 export function versionOf(name: string, path: string, stat: FileStat): FileVersion {
-  const { size, mtime, ctime, inode, executable } = stat;
-  return {
-    name,
-    path,
-    size,
-    mtime,
-    ...(ctime !== undefined && { ctime }),
-    inode,
-    ...(executable === true && { executable }),
-  };
+  const { kind: _kind, device: _device, ...facts } = stat;
+  return { name, path, ...facts };
 }
 
 /**
@@ -59,6 +63,8 @@ export interface BuildOptions {
   readonly signal?: AbortSignal | undefined;
   /** Told after each chunk. */
   readonly onProgress?: ((done: number, total: number) => void) | undefined;
+  /** Waited for between two turns: what is more urgent goes first. */
+  readonly pause?: (() => Promise<void>) | undefined;
   /** Bytes, a power of two; by the file's size unless told. */
   readonly chunkSize?: number | undefined;
   readonly limits?: ManifestLimits | undefined;
@@ -67,8 +73,11 @@ export interface BuildOptions {
 /** The difference between the file that was seen and the one that is there; undefined if there is none. */
 export function whatChanged(seen: FileVersion, now: FileStat): string | undefined {
   if (now.kind !== "file") return `it is a ${now.kind} now`;
-  if (now.size !== seen.size) return `${seen.size} bytes became ${now.size}`;
-  if (now.mtime !== seen.mtime) return "it was written to";
+  const mayGrow = seen.growing === true;
+  if (mayGrow ? now.size < seen.size : now.size !== seen.size) {
+    return `${seen.size} bytes became ${now.size}`;
+  }
+  if (!mayGrow && now.mtime !== seen.mtime) return "it was written to";
   if (now.inode !== seen.inode) return "another file took its name";
   return undefined;
 }
@@ -111,7 +120,7 @@ async function hashChunks(
   file: FileVersion,
   open: DiskFile,
   chunkSize: number,
-  { signal, onProgress }: BuildOptions,
+  { signal, onProgress, pause }: BuildOptions,
 ): Promise<Uint8Array> {
   const count = chunkCount(file.size, chunkSize);
   const chunks = new Uint8Array(count * HASH_BYTES);
@@ -133,6 +142,7 @@ async function hashChunks(
     if (turn !== undefined) {
       sinceTurn = 0;
       await turn;
+      await pause?.();
       // One that is still being copied here would be read to its end again and again.
       await checkUnchanged(file, open);
     }

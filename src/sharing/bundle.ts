@@ -43,9 +43,10 @@ export async function packBundle(
     throw new BadMessageError("bundle buffer", buffer, "an ArrayBuffer");
   }
   const lengths: number[] = [];
+  const plain = new Set<string>();
   let at = 0;
   for (const id of ids) {
-    const length = await packOne(holder, id, buffer, at);
+    const length = await packOne(holder, id, buffer, at, plain);
     lengths.push(length);
     if (length > 0) at += length;
   }
@@ -57,12 +58,13 @@ async function packOne(
   id: string,
   buffer: ArrayBuffer,
   at: number,
+  plain: Set<string>,
 ): Promise<number> {
   const size = holder.find(id)?.manifest.size;
   if (size === undefined || !isSmall(size) || at + size > buffer.byteLength) return -1;
   if (size === 0) return 0;
   try {
-    return await holder.readChunk(id, 0, buffer, at);
+    return await holder.readChunk(id, 0, buffer, at, plain);
   } catch (error) {
     if (error instanceof Refusal) return -1;
     throw error;

@@ -1,15 +1,16 @@
-import type { AnnouncedFile, Announcement } from "./announcement.ts";
+import type { AnnouncedFile, Announcement, Facts } from "./announcement.ts";
 import { TooManyError } from "./errors.ts";
 import { LargeMap } from "./large_map.ts";
 import { MAX_FILES_PER_PEER, MAX_PEERS, MAX_RESULTS } from "./limits.ts";
 import { NamesById } from "./names_by_id.ts";
+import { foldersOf } from "./safe_name.ts";
 import { SortedNames } from "./sorted_names.ts";
 
 /** Files of a peer that is gone which are forgotten at once. */
 const FORGOTTEN_AT_ONCE = 500;
 
 /** One content that a name stands for. */
-export interface CatalogueVersion {
+export interface CatalogueVersion extends Facts {
   readonly fileId: string;
   /** Bytes. */
   readonly size: number;
@@ -19,6 +20,10 @@ export interface CatalogueVersion {
   readonly partial?: Readonly<Record<string, number>>;
   /** Everybody who has it has downloaded it. */
   readonly copy?: true;
+  /** Those of the holders that have it as their own; left out for a copy. */
+  readonly owners?: readonly string[];
+  /** It is a copy of what was removed or renamed where it began. */
+  readonly gone?: true;
 }
 
 /** A name, and every content that somebody shares under it. */
@@ -55,17 +60,20 @@ interface Peer {
   present: boolean;
   version: number;
   complete: boolean;
+  /** The shared folders that it speaks for; undefined until it has told every name. */
+  speaks: readonly string[] | undefined;
   readonly files: LargeMap<AnnouncedFile>;
+  /** How many of those are folders. */
+  folders: number;
 }
 
 interface Version {
   readonly fileId: string;
   readonly size: number;
+  readonly kind: Facts["kind"];
   readonly holders: Set<Peer>;
   /** Bytes, of those that have a part; made when there is one: most have none. */
   partial: Map<Peer, number> | undefined;
-  /** How many have it as their own, not as a download. */
-  own: number;
 }
 
 /** @internal A name as {@linkcode Catalogue} keeps it. */
@@ -95,10 +103,19 @@ export class Catalogue {
   readonly #sorted = new SortedNames<Named>();
   /** Those that are gone, and have files that are not forgotten yet. */
   readonly #gone: Peer[] = [];
+  /** Who speaks for each shared folder. */
+  readonly #speakers = new Map<string, Peer>();
+  #files = 0;
+  #changes = 0;
 
-  /** How many names it knows. */
+  /** How many names of files it knows. */
   get size(): number {
-    return this.#names.size;
+    return this.#files;
+  }
+
+  /** A number that grows whenever an answer may have become another. */
+  get changes(): number {
+    return this.#changes;
   }
 
   /**
@@ -118,13 +135,21 @@ export class Catalogue {
     }
     this.#checkRoom(announcement, full ? undefined : known);
     const removedBefore = full ? this.#forget(peerId) : 0;
-    const peer: Peer = continues && !full
-      ? known
-      : { id: peerId, incarnation, present: true, version, complete: false, files: new LargeMap() };
+    const peer: Peer = continues && !full ? known : {
+      id: peerId,
+      incarnation,
+      present: true,
+      version,
+      complete: false,
+      speaks: undefined,
+      files: new LargeMap(),
+      folders: 0,
+    };
     this.#peers.set(peerId, peer);
     peer.version = version;
     peer.complete = !more;
     peer.present = true;
+    this.#speak(peer, announcement.speaks ?? (more ? undefined : []));
     let removed = removedBefore;
     for (const name of announcement.remove) if (this.#remove(peer, name)) removed++;
     for (const file of announcement.add) this.#add(peer, file);
@@ -172,6 +197,14 @@ export class Catalogue {
     return { announced, missing };
   }
 
+  /** Whether all of the living have told every name, if only as one that they are looking at. */
+  hasAllNames(living: Iterable<string>): boolean {
+    return [...living].every((peerId) => {
+      const peer = this.#peers.get(peerId);
+      return peer?.present === true && peer.speaks !== undefined;
+    });
+  }
+
   /** Removes some files of peers that are gone; gives whether there are more. To be called again in another turn then. */
   sweep(): boolean {
     const peer = this.#gone.at(-1);
@@ -187,7 +220,7 @@ export class Catalogue {
 
   get(name: string): CatalogueEntry | undefined {
     const named = this.#names.get(name);
-    return named && isLiving(named) ? toEntry(named) : undefined;
+    return named && isLiving(named) ? this.entryOf(named) : undefined;
   }
 
   /** Peers that have `fileId` or a part of it, under whatever name; sorted. */
@@ -195,7 +228,7 @@ export class Catalogue {
     const holders = new Set<string>();
     for (const name of this.#ids.of(fileId)) {
       for (const version of this.#names.get(name)!.versions) {
-        if (version.fileId !== fileId) continue;
+        if (version.fileId !== fileId || version.kind !== undefined) continue;
         for (const { id, present } of version.holders) if (present) holders.add(id);
         for (const { id, present } of version.partial?.keys() ?? []) if (present) holders.add(id);
       }
@@ -219,7 +252,7 @@ export class Catalogue {
       if (!named.name.startsWith(prefix)) break;
       if (named.name === after) continue;
       if (entries.length === Math.min(limit, MAX_RESULTS)) return { entries, more: true };
-      entries.push(toEntry(named));
+      entries.push(this.entryOf(named));
     }
     return { entries, more: false };
   }
@@ -238,14 +271,68 @@ export class Catalogue {
     if (!this.#peers.has(announcement.peerId) && this.#peers.size >= MAX_PEERS) {
       throw new TooManyError("Peers in the catalogue", this.#peers.size + 1, MAX_PEERS);
     }
-    const removed = new Set(announcement.remove.filter((name) => peer?.files.has(name)));
-    let files = (peer?.files.size ?? 0) - removed.size;
-    for (const { name } of announcement.add) {
-      if (removed.has(name) || !peer?.files.has(name)) files++;
+    const folders = peer?.folders ?? 0;
+    const count = { files: (peer?.files.size ?? 0) - folders, folders };
+    const { add, remove } = announcement;
+    for (const name of new Set([...remove, ...add.map(({ name }) => name)])) {
+      const before = peer?.files.get(name);
+      if (before !== undefined) count[before.kind === "folder" ? "folders" : "files"]--;
     }
-    if (files > MAX_FILES_PER_PEER) {
-      throw new TooManyError(`Files of ${announcement.peerId}`, files, MAX_FILES_PER_PEER);
+    for (const { kind } of add) count[kind === "folder" ? "folders" : "files"]++;
+    const most = Math.max(count.files, count.folders);
+    if (most > MAX_FILES_PER_PEER) {
+      throw new TooManyError(`Files of ${announcement.peerId}`, most, MAX_FILES_PER_PEER);
     }
+  }
+
+  /** @internal */
+  entryOf({ name, versions }: Named): CatalogueEntry {
+    const told = versions.filter(hasLiving).map((version) => this.#versionOf(name, version));
+    told.sort((a, b) => b.holders.length - a.holders.length || (a.fileId < b.fileId ? -1 : 1));
+    return { name, versions: told };
+  }
+
+  #versionOf(name: string, { fileId, size, holders, partial }: Version): CatalogueVersion {
+    const parts = [...partial ?? []].filter(([{ present }]) => present)
+      .map(([{ id }, have]) => [id, have] as const);
+    const peers = [...holders].filter(({ present }) => present).sort((a, b) =>
+      a.id < b.id ? -1 : 1
+    );
+    const files = peers.map(({ files }) => files.get(name)!);
+    const owners = peers.filter((_, i) => files[i]!.copy !== true).map(({ id }) => id);
+    // An owner's word counts before that of copies, and of those the newest.
+    const speaker = files.find(({ copy }) => copy !== true) ??
+      files.toSorted((a, b) => (b.origin?.n ?? 0) - (a.origin?.n ?? 0))[0];
+    const origins = files.flatMap(({ origin }) => origin?.by ?? []);
+    const gone = owners.length === 0 && origins.length > 0 &&
+      origins.every((by) => this.#isGone(name, by));
+    return {
+      fileId,
+      size,
+      holders: peers.map(({ id }) => id),
+      ...(parts.length > 0 && { partial: Object.fromEntries(parts) }),
+      ...(owners.length === 0 ? { copy: true } : { owners }),
+      ...(gone && { gone }),
+      ...(speaker !== undefined && factsOf(speaker)),
+    };
+  }
+
+  /** Whether the shared folder `by` is there, and has no such name. Of what lies in a folder that cannot be read nobody knows. */
+  #isGone(name: string, by: string): boolean {
+    const peer = this.#speakers.get(by);
+    if (peer?.present !== true) return false;
+    const own = peer.files.get(name);
+    if (own !== undefined && own.copy !== true && own.have === undefined) return false;
+    return foldersOf(name).every((folder) => peer.files.get(folder)?.kind !== "refused");
+  }
+
+  #speak(peer: Peer, speaks: readonly string[] | undefined): void {
+    this.#changes++;
+    for (const by of peer.speaks ?? []) {
+      if (this.#speakers.get(by) === peer) this.#speakers.delete(by);
+    }
+    peer.speaks = speaks;
+    for (const by of speaks ?? []) this.#speakers.set(by, peer);
   }
 
   #forget(peerId: string): number {
@@ -253,6 +340,7 @@ export class Catalogue {
     if (peer === undefined) return 0;
     const files = peer.files.size;
     peer.present = false;
+    this.#speak(peer, undefined);
     this.#peers.delete(peerId);
     this.#gone.push(peer);
     this.sweep();
@@ -263,15 +351,16 @@ export class Catalogue {
     this.#remove(peer, file.name);
     peer.files.set(file.name, file);
     const named = this.#nameOf(file.name);
-    const { fileId, size, have } = file;
+    const { fileId, size, have, kind } = file;
+    if (kind === "folder") peer.folders++;
+    if (kind === undefined && !hasFile(named)) this.#files++;
     let version = versionOf(named, file);
     if (version === undefined) {
-      version = { fileId, size, holders: new Set(), partial: undefined, own: 0 };
+      version = { fileId, size, kind, holders: new Set(), partial: undefined };
       named.versions.push(version);
     }
     if (have === undefined) version.holders.add(peer);
     else (version.partial ??= new Map()).set(peer, have);
-    if (isOwn(file)) version.own++;
     this.#ids.add(fileId, file.name);
   }
 
@@ -293,9 +382,10 @@ export class Catalogue {
     const version = versionOf(named, file)!;
     version.holders.delete(peer);
     version.partial?.delete(peer);
-    if (isOwn(file)) version.own--;
+    if (file.kind === "folder") peer.folders--;
     if (version.holders.size + (version.partial?.size ?? 0) > 0) return true;
     named.versions.splice(named.versions.indexOf(version), 1);
+    if (file.kind === undefined && !hasFile(named)) this.#files--;
     if (named.versions.length === 0) {
       this.#names.delete(name);
       this.#sorted.delete(name);
@@ -307,11 +397,25 @@ export class Catalogue {
 }
 
 function versionOf({ versions }: Named, file: AnnouncedFile): Version | undefined {
-  return versions.find(({ fileId, size }) => fileId === file.fileId && size === file.size);
+  return versions.find(({ fileId, size, kind }) =>
+    fileId === file.fileId && size === file.size && kind === file.kind
+  );
 }
 
-function isOwn({ have, copy }: AnnouncedFile): boolean {
-  return have === undefined && copy !== true;
+function hasFile({ versions }: Named): boolean {
+  return versions.some(({ kind }) => kind === undefined);
+}
+
+/** @internal Whether people may look for it: it is a file, or about to be one. */
+export function isListed({ versions }: { readonly versions: readonly Facts[] }): boolean {
+  return versions.some(({ kind }) => kind === undefined || kind === "looking");
+}
+
+/** What `file` says besides its content. */
+function factsOf(
+  { name: _name, size: _size, fileId: _id, have: _have, copy: _copy, ...facts }: AnnouncedFile,
+): Facts {
+  return facts;
 }
 
 /** Whether anybody has it who counts. */
@@ -336,22 +440,4 @@ export function spelled(name: string): string {
 /** @internal `text` without what a search shall not notice: case and spelling. */
 export function fold(text: string): string {
   return spelled(text).toLowerCase();
-}
-
-/** @internal */
-export function toEntry(named: Named): CatalogueEntry {
-  const versions = named.versions.filter(hasLiving).map((version) => {
-    const { fileId, size, holders, partial, own } = version;
-    const parts = [...partial ?? []].filter(([{ present }]) => present)
-      .map(([{ id }, have]) => [id, have] as const);
-    return {
-      fileId,
-      size,
-      holders: [...holders].filter(({ present }) => present).map(({ id }) => id).sort(),
-      ...(parts.length > 0 && { partial: Object.fromEntries(parts) }),
-      ...(own === 0 && { copy: true as const }),
-    };
-  });
-  versions.sort((a, b) => b.holders.length - a.holders.length || (a.fileId < b.fileId ? -1 : 1));
-  return { name: named.name, versions };
 }

@@ -71,6 +71,7 @@ class DownloadRun {
   readonly #rate: Rate;
   #manifest: Manifest | undefined;
   #resumed = 0;
+  #reused = 0;
   #fetched = 0;
 
   constructor(options: DownloadOptions) {
@@ -97,7 +98,7 @@ class DownloadRun {
   }
 
   progress(): DownloadProgress {
-    const done = this.#resumed + this.#fetched;
+    const done = this.#resumed + this.#reused + this.#fetched;
     const total = this.#manifest?.size;
     const rate = this.#rate.value;
     const secondsLeft = total === undefined || rate === 0 ? undefined : (total - done) / rate;
@@ -133,6 +134,7 @@ class DownloadRun {
     if (target.there) return await this.#saved(await this.#existed(root, target, manifest));
     const part = await PartFile.open(this.#options, root, manifest, finished, this.#signal);
     try {
+      await part.hide(this.#options.attributes?.mode ?? this.#options.repair?.mode);
       // The part that is here can be served while the rest comes, and until the whole is shared.
       this.#options.onPart?.(part);
       await this.#fill(part, root);
@@ -216,6 +218,9 @@ class DownloadRun {
       this.#options.room?.tell();
       this.#options.onProgress?.(this.progress());
     };
+    for (const source of this.#options.sources ?? []) {
+      await part.copyFrom(source, this.#signal, (bytes) => void (this.#reused += bytes));
+    }
     await fetchChunks({
       options: this.#options,
       swarm: this.swarm,
@@ -246,9 +251,9 @@ class DownloadRun {
   }
 
   async #finish(part: PartFile, root: string, target: Target): Promise<DownloadResult> {
-    const { disk, name, repair } = this.#options;
+    const { disk, name, repair, attributes, makeWay } = this.#options;
     const { manifest } = part;
-    await part.finish({ ...repair, ...manifest });
+    await part.finish({ ...repair, ...manifest, ...attributes });
     if (repair !== undefined) {
       if (this.#options.keepReplaced === true) await this.#keep(root, target, repair);
       const now = await disk.stat(target.path);
@@ -257,8 +262,12 @@ class DownloadRun {
       await disk.rename(part.path, target.path);
       return await this.#named(part, root, target);
     }
-    let free = target;
+    await makeWay?.();
+    const findFree = (): Promise<Target> =>
+      findTarget(this.#options, root, name, manifest, new Set(), this.#signal);
+    let free = makeWay === undefined ? target : await findFree();
     for (let attempt = 1;; attempt++) {
+      if (free.there) return await this.#existed(root, free, manifest);
       await makeFolders(disk, root, free.name);
       try {
         await disk.renameNew(part.path, free.path);
@@ -267,14 +276,17 @@ class DownloadRun {
         const taken = error instanceof DiskError && error.code === "EEXIST";
         if (!taken || attempt === RENAME_ATTEMPTS) throw error;
       }
-      free = await findTarget(this.#options, root, name, manifest, new Set(), this.#signal);
-      if (free.there) return await this.#existed(root, free, manifest);
+      free = await findFree();
     }
     return await this.#named(part, root, free);
   }
 
   /** Copies the file at `target` beside it, under the first number that is free. */
-  async #keep(root: string, { name, path }: Target, { size, mtime }: FileVersion): Promise<void> {
+  async #keep(
+    root: string,
+    { name, path }: Target,
+    { size, mtime, mode }: FileVersion,
+  ): Promise<void> {
     const { disk, fileId } = this.#options;
     using _room = await this.#takeRoom(root, () => size);
     const copy = `${root}/${PRIVATE_FOLDER}/${fileId}.old`;
@@ -282,7 +294,7 @@ class DownloadRun {
       await seedPart(disk, path, copy, size, this.#signal);
       {
         await using file = await disk.open(copy, "write");
-        await setAttributes(file, { mtime });
+        await setAttributes(file, { mtime, mode });
         await file.sync();
       }
       await moveBeside(disk, root, copy, name);
@@ -308,6 +320,7 @@ class DownloadRun {
       manifest,
       fetched: this.#fetched,
       resumed: this.#resumed,
+      reused: this.#reused,
       from: new Map(this.swarm.from),
     };
   }

@@ -1,4 +1,4 @@
-import type { Clock, Disk, Hashing, Random } from "../actor/mod.ts";
+import type { Clock, Disk, FileAttributes, Hashing, Random } from "../actor/mod.ts";
 import type { FileVersion } from "./build_manifest.ts";
 import type { ManifestLimits } from "./limits.ts";
 import type { Manifest } from "./manifest.ts";
@@ -14,6 +14,14 @@ export interface StallTimes {
   readonly minMs: number;
   /** Milliseconds; the deadline is never longer. */
   readonly maxMs: number;
+}
+
+/** A file here that may have chunks of the one that is wanted. */
+export interface Source {
+  /** Absolute. */
+  readonly path: string;
+  /** What it consisted of last; without one, each chunk is looked for at its own place. */
+  readonly manifest?: Manifest | undefined;
 }
 
 /** The options of a download, and the ports through which it does everything. */
@@ -34,6 +42,12 @@ export interface DownloadOptions {
   readonly repair?: FileVersion | undefined;
   /** Whether what {@linkcode repair} replaces is kept beside it, under a number: who wrote to it by way of memory has changed no date. */
   readonly keepReplaced?: boolean | undefined;
+  /** Chunks that these have are copied, and not fetched. */
+  readonly sources?: readonly Source[] | undefined;
+  /** Called when the file is whole and on the disk, before its name is chosen: the time to move an earlier version out of its way. */
+  readonly makeWay?: (() => Promise<void>) | undefined;
+  /** Its date and permissions, where they are known better than from the holder that tells the manifest. */
+  readonly attributes?: FileAttributes | undefined;
   /** The same one for all downloads to a disk, so that each begins only where there is room beside the others; one of its own unless told. */
   readonly room?: Room | undefined;
   /** Ids of the peers that have the file. */
@@ -135,6 +149,8 @@ export interface DownloadResult {
   readonly fetched: number;
   /** Bytes that an earlier attempt had left. */
   readonly resumed: number;
+  /** Bytes that were copied from files here. */
+  readonly reused: number;
   /** Bytes by holder. */
   readonly from: ReadonlyMap<string, number>;
 }

@@ -1,4 +1,4 @@
-import type { Disk, DiskFile } from "../actor/mod.ts";
+import type { Clock, Disk, DiskFile, Hashing } from "../actor/mod.ts";
 import { DiskError } from "../actor/mod.ts";
 import type { FileVersion } from "./build_manifest.ts";
 import { whatChanged } from "./build_manifest.ts";
@@ -18,6 +18,7 @@ import { HotChunks } from "./hot_chunks.ts";
 import { LargeMap } from "./large_map.ts";
 import { MAX_OPEN_FILES } from "./limits.ts";
 import type { Manifest } from "./manifest.ts";
+import { isChunk as hasHashOf } from "./manifest.ts";
 import { OpenFiles } from "./open_files.ts";
 import { SortedNames } from "./sorted_names.ts";
 
@@ -31,6 +32,10 @@ export interface SharedFile {
 export interface HolderOptions {
   /** Files that stay open; 64 unless told. */
   readonly maxOpenFiles?: number | undefined;
+  /** With one, files that nobody reads are closed. */
+  readonly clock?: Clock | undefined;
+  /** With it, each chunk of a file that goes on growing is checked before it is sent: its times say nothing. */
+  readonly hashing?: Hashing | undefined;
   /** Told when a file is no longer what was shared: it is withdrawn already, and must be announced so. */
   readonly onWithdrawn?: ((shared: SharedFile, why: SharingError) => void) | undefined;
 }
@@ -51,6 +56,7 @@ const GONE: readonly string[] = ["ENOENT", "ENOTDIR", "EACCES", "EPERM", "ELOOP"
  */
 export class Holder implements AsyncDisposable {
   readonly #disk: Disk;
+  readonly #hashing: Hashing | undefined;
   readonly #open: OpenFiles;
   readonly #hot = new HotChunks();
   readonly #onWithdrawn: (shared: SharedFile, why: SharingError) => void;
@@ -64,7 +70,8 @@ export class Holder implements AsyncDisposable {
 
   constructor(disk: Disk, options: HolderOptions = {}) {
     this.#disk = disk;
-    this.#open = new OpenFiles(options.maxOpenFiles ?? MAX_OPEN_FILES);
+    this.#open = new OpenFiles(options.maxOpenFiles ?? MAX_OPEN_FILES, options.clock);
+    this.#hashing = options.hashing;
     this.#onWithdrawn = options.onWithdrawn ?? (() => {});
   }
 
@@ -193,6 +200,7 @@ export class Holder implements AsyncDisposable {
    *
    * @param index 0 to the number of chunks - 1
    * @param buffer a whole `ArrayBuffer` of at least the chunk's length, as large as the chunk size at best
+   * @param plain for small files that are read together, and not kept open: their folders that turned out to be no links
    * @throws NotSharedError, BadRangeError, BadMessageError; NoChunkError if the file is not complete here
    * @throws FileChangedError or FileGoneError if the file is not what was shared; it is withdrawn then
    * @throws DiskError if it cannot be read now, as with `EMFILE` or `EIO`
@@ -202,6 +210,7 @@ export class Holder implements AsyncDisposable {
     index: number,
     buffer: ArrayBuffer,
     offset: number = 0,
+    plain?: Set<string>,
   ): Promise<number> {
     const part = this.#parts.get(fileId);
     if (part !== undefined && !this.has(fileId)) return await readPart(part, index, buffer, offset);
@@ -209,7 +218,9 @@ export class Holder implements AsyncDisposable {
       const shared = this.#first(fileId);
       const into = chunkOf(shared.manifest, index, buffer, offset);
       try {
-        await this.#read(shared, index, into);
+        await (plain === undefined
+          ? this.#read(shared, index, into)
+          : this.#readOnce(shared, into, plain));
         return into.length;
       } catch (error) {
         if (!isWithdrawal(error)) throw error;
@@ -247,10 +258,44 @@ export class Holder implements AsyncDisposable {
       );
       // After reading, by path: also a file that was replaced under its name is noticed.
       await this.#checkPlace(file);
-      if (read < into.length) throw new FileChangedError(file.name, "it ended early");
+      this.#checkRead(shared, index, into, read);
       if (!hot) this.#hot.read(hotKey, into);
     } catch (error) {
       throw lost(file, error);
+    }
+  }
+
+  async #readOnce(shared: SharedFile, into: Uint8Array, plain: Set<string>): Promise<void> {
+    const { file } = shared;
+    const folder = file.path.slice(
+      0,
+      Math.max(file.path.lastIndexOf("/"), file.path.lastIndexOf("\\")),
+    );
+    try {
+      if (!plain.has(folder)) await this.#checkLinks(file);
+      plain.add(folder);
+      await using open = await this.#disk.open(file.path, "read");
+      const read = await open.read(into, 0);
+      const changed = whatChanged(file, await open.stat());
+      if (changed !== undefined) throw new FileChangedError(file.name, changed);
+      this.#checkRead(shared, 0, into, read);
+    } catch (error) {
+      throw lost(file, error);
+    }
+  }
+
+  #checkRead({ file, manifest }: SharedFile, index: number, bytes: Uint8Array, read: number): void {
+    if (read < bytes.length) throw new FileChangedError(file.name, "it ended early");
+    if (file.growing !== true || this.#hashing === undefined) return;
+    if (!hasHashOf(this.#hashing, manifest, index, bytes)) {
+      throw new FileChangedError(file.name, "it was written to");
+    }
+  }
+
+  /** A folder on the way may have become a link. */
+  async #checkLinks(file: FileVersion): Promise<void> {
+    if (await this.#disk.realPath(file.path) !== file.path) {
+      throw new FileGoneError(file.name, "a link took its place");
     }
   }
 
@@ -263,10 +308,7 @@ export class Holder implements AsyncDisposable {
   }
 
   async #openChecked(file: FileVersion): Promise<DiskFile> {
-    // A folder on the way may have become a link.
-    if (await this.#disk.realPath(file.path) !== file.path) {
-      throw new FileGoneError(file.name, "a link took its place");
-    }
+    await this.#checkLinks(file);
     const open = await this.#disk.open(file.path, "read");
     const changed = whatChanged(file, await open.stat());
     if (changed === undefined) return open;

@@ -13,7 +13,10 @@ export const MAX_NAME_BYTES = 4_096;
  */
 export const MAX_ANNOUNCED = 200;
 
-/** Files that one peer may have in the catalogue. */
+/** Shared folders that one peer speaks for. */
+export const MAX_SHARED_FOLDERS = 10_000;
+
+/** Files that one peer may have in the catalogue, links and what is refused among them; and as many folders besides. */
 export const MAX_FILES_PER_PEER = 100_000;
 
 /** Peers in a catalogue. */

@@ -4,6 +4,7 @@ import type { FileVersion, HashingPorts } from "./build_manifest.ts";
 import { fromHex, toHex } from "./bytes.ts";
 import { lineOf, payloadOf } from "./checked_lines.ts";
 import { chunkCount } from "./chunk_size.ts";
+import type { Came } from "./entry.ts";
 import { HASH_BYTES } from "./limits.ts";
 import { LargeMap } from "./large_map.ts";
 import type { Manifest } from "./manifest.ts";
@@ -25,7 +26,10 @@ export interface Known {
   readonly file: FileVersion;
   readonly manifest: Manifest;
   /** Chunks that the disk gives otherwise, as `3,7-9`, although nobody wrote. */
-  readonly damaged?: string;
+  readonly damaged?: string | undefined;
+  /** Its number as a version, and as what it was fetched; lines of earlier releases have neither. */
+  readonly n?: number | undefined;
+  readonly came?: Came | undefined;
 }
 
 interface Line extends FileVersion {
@@ -33,6 +37,8 @@ interface Line extends FileVersion {
   readonly fileId: string;
   readonly chunks: string;
   readonly damaged?: string;
+  readonly n?: number;
+  readonly came?: Came;
 }
 
 /**
@@ -52,8 +58,8 @@ export class ManifestStore {
   readonly #clock: Clock;
   readonly #path: string;
   readonly #header: string;
-  /** By key, which chunks are damaged according to the line that is there. */
-  readonly #stored = new LargeMap<string | undefined>();
+  /** By path, what the last line says of it. */
+  readonly #stored = new LargeMap<string>();
   #lines = 0;
   /** Bytes of what is there and whole; 0: it is begun anew. */
   #length = 0;
@@ -68,7 +74,7 @@ export class ManifestStore {
     this.#header = `troupe-manifests 1 ${JSON.stringify(owner)}`;
   }
 
-  /** Reads all that is stored; nothing if it is unreadable. To be called once, before anything is saved. */
+  /** Reads the last that is stored of each path; nothing if it is unreadable. To be called once, before anything is saved. */
   async load(): Promise<Known[]> {
     let bytes: Uint8Array;
     try {
@@ -92,7 +98,7 @@ export class ManifestStore {
       this.#lines++;
       const each = this.#parse(decoder.decode(whole.subarray(start, end)));
       if (each !== undefined) {
-        known.set(keyOf(each.file), each);
+        known.set(each.file.path, each);
         this.#noteStored(each);
       }
       await turns.pass();
@@ -123,11 +129,13 @@ export class ManifestStore {
     return bytes.subarray(0, length);
   }
 
-  /** Keeps some more. */
+  /** Keeps some more. @throws DiskError; `ENOENT` if somebody has removed the store, which the next {@linkcode save} writes anew */
   add(known: readonly Known[]): Promise<void> {
-    const adding = this.#saving.then(() =>
-      this.#length === 0 ? this.#rewrite(known) : this.#append(known)
-    );
+    const adding = this.#saving.then(async () => {
+      if (this.#length === 0) return await this.#rewrite(known);
+      const fresh = await this.#fresh(known);
+      if (fresh.length > 0) await this.#append(fresh);
+    });
     this.#saving = adding.catch(() => {});
     return adding;
   }
@@ -139,19 +147,34 @@ export class ManifestStore {
     return saving;
   }
 
-  async #save(all: readonly Known[]): Promise<void> {
+  /** Those of `all` of which the store says something else, or nothing. */
+  async #fresh(all: readonly Known[]): Promise<Known[]> {
     const turns = new Turns(this.#clock);
     const fresh: Known[] = [];
     for (const known of all) {
       if (!this.#isStored(known)) fresh.push(known);
       await turns.pass();
     }
+    return fresh;
+  }
+
+  async #save(all: readonly Known[]): Promise<void> {
+    const fresh = await this.#fresh(all);
     const rewrite = this.#length === 0 || this.#lines + fresh.length > 2 * all.length + SLACK;
     if (rewrite) await this.#rewrite(all);
-    else if (fresh.length > 0) await this.#append(fresh);
+    else if (fresh.length > 0) {
+      await this.#append(fresh).catch((error: unknown) => {
+        if (this.#length > 0) throw error;
+        return this.#rewrite(all);
+      });
+    }
   }
 
   async #append(fresh: readonly Known[]): Promise<void> {
+    if (((await this.#disk.stat(this.#path))?.size ?? 0) < this.#length) {
+      this.#length = 0;
+      throw new DiskError("ENOENT", "append to", this.#path);
+    }
     await using file = await this.#disk.open(this.#path, "write");
     const end = await this.#write(file, fresh, this.#length);
     await file.sync();
@@ -172,6 +195,7 @@ export class ManifestStore {
       await file.sync();
     }
     await this.#disk.rename(beside, this.#path);
+    await this.#disk.syncDirectory(this.#path.replace(/[/\\][^/\\]*$/, "") || "/");
     this.#stored.clear();
     await this.#noteAll(all);
     this.#lines = all.length;
@@ -204,26 +228,26 @@ export class ManifestStore {
     }
   }
 
-  #noteStored({ file, damaged }: Known): void {
-    this.#stored.set(keyOf(file), damaged);
+  #noteStored(known: Known): void {
+    this.#stored.set(known.file.path, gistOf(known));
   }
 
-  #isStored({ file, damaged }: Known): boolean {
-    const key = keyOf(file);
-    return this.#stored.has(key) && this.#stored.get(key) === damaged;
+  #isStored(known: Known): boolean {
+    return this.#stored.get(known.file.path) === gistOf(known);
   }
 
-  #lineOf({ file, manifest, damaged }: Known): string {
+  #lineOf({ file, manifest, damaged, n, came }: Known): string {
     const { chunkSize, fileId } = manifest;
     const chunks = toHex(manifest.chunks);
-    return lineOf(this.#hashing, JSON.stringify({ ...file, chunkSize, fileId, chunks, damaged }));
+    const line = { ...file, chunkSize, fileId, chunks, damaged, n, came };
+    return lineOf(this.#hashing, JSON.stringify(line));
   }
 
   #parse(line: string): Known | undefined {
     const payload = payloadOf(this.#hashing, line);
     if (payload === undefined) return undefined;
     // A right checksum means that it was written here, so that its fields have the types they had.
-    const { chunkSize, fileId, chunks, damaged, ...file } = JSON.parse(payload) as Line;
+    const { chunkSize, fileId, chunks, damaged, n, came, ...file } = JSON.parse(payload) as Line;
     const { name, size } = file;
     const hashes = fromHex(chunks);
     if (hashes.length !== chunkCount(size, chunkSize) * HASH_BYTES) return undefined;
@@ -231,10 +255,24 @@ export class ManifestStore {
       file,
       manifest: { fileId, name, size, chunkSize, algorithm: "sha256", chunks: hashes },
       ...(damaged !== undefined && { damaged }),
+      ...(n !== undefined && { n }),
+      ...(came !== undefined && { came }),
     };
   }
 }
 
-function keyOf({ path, size, mtime, ctime, inode }: FileVersion): string {
-  return `${size} ${mtime} ${ctime} ${inode} ${path}`;
+function gistOf({ file, damaged, n, came }: Known): string {
+  const { size, mtime, ctime, inode, mounted } = file;
+  return [
+    size,
+    mtime,
+    ctime,
+    inode,
+    mounted,
+    damaged,
+    n,
+    came?.origin?.by,
+    came?.origin?.n,
+    came?.mode,
+  ].join();
 }

@@ -1,10 +1,15 @@
 import { LRUCache } from "lru-cache";
-import type { DiskFile } from "../actor/mod.ts";
+import type { Clock, DiskFile } from "../actor/mod.ts";
+
+/** Milliseconds after which a file that nobody reads is closed: its disk cannot be ejected while it is open. */
+const IDLE_MS = 2_000;
 
 interface Entry {
   readonly file: Promise<DiskFile>;
   users: number;
   evicted: boolean;
+  /** Whether it was read since the last look for idle ones. */
+  used: boolean;
 }
 
 /**
@@ -14,9 +19,13 @@ interface Entry {
 export class OpenFiles implements AsyncDisposable {
   readonly #entries: LRUCache<string, Entry>;
   readonly #closing = new Set<Promise<void>>();
+  readonly #clock: Clock | undefined;
+  #timer: Disposable | undefined;
   #closed = false;
 
-  constructor(max: number) {
+  /** @param clock without one, files stay open until they are pushed out */
+  constructor(max: number, clock?: Clock) {
+    this.#clock = clock;
     this.#entries = new LRUCache<string, Entry>({
       max,
       dispose: (entry) => {
@@ -34,7 +43,7 @@ export class OpenFiles implements AsyncDisposable {
   ): Promise<T> {
     let entry = this.#entries.get(key);
     if (entry === undefined) {
-      const opened: Entry = { file: open(), users: 0, evicted: this.#closed };
+      const opened: Entry = { file: open(), users: 0, evicted: this.#closed, used: true };
       if (!this.#closed) this.#entries.set(key, opened);
       entry = opened;
     }
@@ -43,8 +52,22 @@ export class OpenFiles implements AsyncDisposable {
       return await work(await this.#opened(key, entry));
     } finally {
       entry.users--;
+      entry.used = true;
       this.#closeUnused(entry);
+      this.#closeIdleSoon();
     }
+  }
+
+  #closeIdleSoon(): void {
+    if (this.#entries.size === 0) return;
+    this.#timer ??= this.#clock?.setTimeout(() => {
+      this.#timer = undefined;
+      for (const [key, entry] of [...this.#entries]) {
+        if (!entry.used) this.#entries.delete(key);
+        entry.used = false;
+      }
+      this.#closeIdleSoon();
+    }, IDLE_MS / 2);
   }
 
   /** Closes the file of `key`, after those who read it. */
@@ -55,6 +78,7 @@ export class OpenFiles implements AsyncDisposable {
   /** Closes all; settles when they are closed. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.#closed = true;
+    this.#timer?.[Symbol.dispose]();
     this.#entries.clear();
     await Promise.all(this.#closing);
   }

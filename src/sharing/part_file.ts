@@ -1,14 +1,16 @@
-import type { Disk, DiskFile, FileStat } from "../actor/mod.ts";
+import type { Disk, DiskFile, FileAttributes, FileStat } from "../actor/mod.ts";
+import { DiskError } from "../actor/mod.ts";
 import type { HashingPorts } from "./build_manifest.ts";
-import { isZero } from "./bytes.ts";
+import { isZero, toHex } from "./bytes.ts";
 import { chunkCount, chunkLength } from "./chunk_size.ts";
+import type { Source } from "./download_options.ts";
 import { ExistsError } from "./errors.ts";
 import { PRIVATE_FOLDER } from "./limits.ts";
 import type { JournalContent } from "./journal.ts";
 import { Journal, readJournal } from "./journal.ts";
 import type { Manifest } from "./manifest.ts";
-import { isChunk } from "./manifest.ts";
-import { BYTES_PER_TURN, nextTurn } from "./turns.ts";
+import { chunkHash, isChunk } from "./manifest.ts";
+import { BYTES_PER_TURN, nextTurn, Turns } from "./turns.ts";
 import { setAttributes } from "./save_small.ts";
 
 /**
@@ -135,6 +137,39 @@ export class PartFile {
     this.#unsynced += bytes.length;
   }
 
+  /** Lets nobody else read it who may not read a file of that `mode`. */
+  async hide(mode: number | undefined): Promise<void> {
+    if (mode !== undefined) await setAttributes(this.#file!, { mode: mode & 0o666 | 0o600 });
+  }
+
+  /** Copies the missing chunks that `source` has, each verified like one that was fetched. One that cannot be read has none. */
+  async copyFrom(
+    source: Source,
+    signal: AbortSignal,
+    onChunk: (bytes: number) => void,
+  ): Promise<void> {
+    const { disk, hashing, clock } = this.#ports;
+    const { size, chunkSize } = this.manifest;
+    const missing = this.missing();
+    if (missing.length === 0) return;
+    await using file = await disk.open(source.path, "read").catch(passDisk);
+    if (file === undefined) return;
+    const placeOf = placesIn(source.manifest, this.manifest);
+    const buffer = new Uint8Array(Math.min(size, chunkSize));
+    const turns = new Turns(clock);
+    for (const index of missing) {
+      await turns.pass();
+      signal.throwIfAborted();
+      const place = placeOf(index);
+      if (place === undefined) continue;
+      const bytes = buffer.subarray(0, chunkLength(size, chunkSize, index));
+      if (await file.read(bytes, place * chunkSize).catch(passDisk) !== bytes.length) continue;
+      if (!isChunk(hashing, this.manifest, index, bytes)) continue;
+      await this.write(index, bytes);
+      onChunk(bytes.length);
+    }
+  }
+
   /** Makes what is written so far survive a crash of this process. */
   note(): Promise<void> {
     const chunks = this.#pending.sort((a, b) => a - b);
@@ -154,7 +189,7 @@ export class PartFile {
   }
 
   /** All chunks are here: makes them survive a crash. They can be read until {@linkcode keep}. */
-  async finish(attributes: Pick<Manifest, "mtime" | "executable"> = this.manifest): Promise<void> {
+  async finish(attributes: FileAttributes = this.manifest): Promise<void> {
     await setAttributes(this.#file!, attributes);
     await this.#sync();
     this.#finished = true;
@@ -236,6 +271,8 @@ export class PartFile {
     const there = await disk.stat(this.path);
     if (there?.kind !== "file" || there.size !== this.manifest.size) return false;
     if (finished.has(there.inode)) return false;
+    // It was whole, and had the permissions of a file that nobody may write to.
+    if (((there.mode ?? 0o200) & 0o200) === 0) await disk.setMode?.(this.path, 0o600);
     this.#file = await disk.open(this.path, "write");
     const found = await readJournal(disk, hashing, this.#journalPath, this.manifest);
     if (found === "foreign") await disk.rename(this.#journalPath, `${this.#journalPath}.foreign`);
@@ -280,6 +317,21 @@ export class PartFile {
     const read = await this.#file!.read(bytes, index * chunkSize);
     return read === bytes.length && isChunk(this.#ports.hashing, this.manifest, index, bytes);
   }
+}
+
+/** Gives the index at which the file of `source` may have a chunk of `wanted`. */
+function placesIn(
+  source: Manifest | undefined,
+  wanted: Manifest,
+): (index: number) => number | undefined {
+  if (source?.chunkSize !== wanted.chunkSize) return (index) => index;
+  const count = chunkCount(source.size, source.chunkSize);
+  const places = new Map(Array.from({ length: count }, (_, i) => [toHex(chunkHash(source, i)), i]));
+  return (index) => places.get(toHex(chunkHash(wanted, index)));
+}
+
+function passDisk(error: unknown): undefined {
+  if (!(error instanceof DiskError)) throw error;
 }
 
 function isAsClosed({ closed }: JournalContent, now: FileStat): boolean {

@@ -1,5 +1,5 @@
 import type { Catalogue, CatalogueEntry, Named } from "./catalogue.ts";
-import { fold, spelled, toEntry } from "./catalogue.ts";
+import { fold, isListed, spelled } from "./catalogue.ts";
 import { BadMessageError } from "./errors.ts";
 import { compileGlob, isGlob } from "./glob.ts";
 import { MAX_GLOB_STEPS, MAX_QUERY_LENGTH, MAX_RESULTS } from "./limits.ts";
@@ -47,13 +47,17 @@ export function search(
   const exact = typeof text === "string"
     ? catalogue.get(text) ?? catalogue.get(text.normalize("NFC"))
     : undefined;
-  if (exact !== undefined) return { by: "name", entries: [exact], more: false };
+  // The name of a folder is looked for in those of its files.
+  if (exact?.versions.some(({ kind }) => kind !== "folder") === true) {
+    return { by: "name", entries: [exact], more: false };
+  }
   if (typeof text !== "string" || text === "" || text.length > MAX_QUERY_LENGTH) {
     throw new BadMessageError("query", text, `a text of 1 to ${MAX_QUERY_LENGTH} characters`);
   }
   const byId = ID_PREFIX.test(text) ? withId(catalogue, text, most + 1) : [];
   if (byId.length > 0) return answer("id", byId, most);
   const wanted = fold(text);
+  const toEntry = (named: Named): CatalogueEntry => catalogue.entryOf(named);
   const same = SPELLINGS.test(text)
     ? firstOf(
       catalogue,
@@ -75,7 +79,11 @@ function searchGlob(catalogue: Catalogue, pattern: string, most: number): Search
     cut ||= glob.steps > MAX_GLOB_STEPS;
     return !cut && glob.matches(named.folded);
   });
-  const found = answer(fitting.length > 0 ? "glob" : "none", fitting.map(toEntry), most);
+  const found = answer(
+    fitting.length > 0 ? "glob" : "none",
+    fitting.map((named) => catalogue.entryOf(named)),
+    most,
+  );
   return { ...found, more: found.more || cut };
 }
 
@@ -83,8 +91,8 @@ function searchGlob(catalogue: Catalogue, pattern: string, most: number): Search
 function withId(catalogue: Catalogue, prefix: string, most: number): CatalogueEntry[] {
   const entries: CatalogueEntry[] = [];
   for (const name of [...catalogue.withId(prefix)].sort()) {
-    const versions = catalogue.get(name)?.versions.filter(({ fileId }) =>
-      fileId.startsWith(prefix)
+    const versions = catalogue.get(name)?.versions.filter(({ fileId, kind }) =>
+      fileId.startsWith(prefix) && kind === undefined
     );
     // Those who had it may be gone.
     if (versions === undefined || versions.length === 0) continue;
@@ -97,7 +105,7 @@ function withId(catalogue: Catalogue, prefix: string, most: number): CatalogueEn
 function firstOf(catalogue: Catalogue, most: number, fits: (named: Named) => boolean): Named[] {
   const found: Named[] = [];
   for (const named of catalogue.named()) {
-    if (!fits(named)) continue;
+    if (!isListed(named) || !fits(named)) continue;
     found.push(named);
     if (found.length > most) break;
   }

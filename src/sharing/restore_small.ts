@@ -70,8 +70,9 @@ async function replace(
   await disk.remove(copy);
   {
     await using file = await disk.open(copy, "create");
+    await setAttributes(file, { mode: seen.mode });
     await file.write(bytes, 0);
-    await setAttributes(file, { mtime, executable });
+    await setAttributes(file, { mtime, executable, mode: seen.mode });
     await file.sync();
   }
   const now = await disk.stat(path);

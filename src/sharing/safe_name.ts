@@ -130,3 +130,26 @@ function isLonger(text: string, bytes: number): boolean {
 function byteLength(text: string): number {
   return encoder.encode(text).length;
 }
+
+/**
+ * Why a link called `name` that points to `target` may lead out of the folder that `name` is relative to; undefined if it cannot. It may climb
+ * only before it descends, since what it passes on its way may be a link as well.
+ *
+ * @example
+ * ```ts
+ * whyLeadsOut("bin/tsc", "../typescript/tsc.js"); // undefined
+ * whyLeadsOut("key", "../.ssh/id"); // "it is a link that leads out of the folder"
+ * ```
+ */
+export function whyLeadsOut(name: string, target: string): string | undefined {
+  if (target.startsWith("/") || WINDOWS_ROOT.test(target)) {
+    return "it is a link to an absolute path";
+  }
+  const parts = target.split("/").filter((part) => part !== "." && part !== "");
+  const rest = parts.slice(parts.lastIndexOf("..") + 1);
+  const climbs = parts.length - rest.length;
+  if (climbs > foldersOf(name).length) return "it is a link that leads out of the folder";
+  const isPlain = target !== "" && parts.slice(0, climbs).every((part) => part === "..") &&
+    (rest.length === 0 || whyUnsafe(rest.join("/")) === undefined);
+  return isPlain ? undefined : "it is a link that may lead out of the folder";
+}

@@ -1,4 +1,4 @@
-import type { DiskFile } from "../actor/mod.ts";
+import type { DiskFile, FileAttributes } from "../actor/mod.ts";
 import { DiskError, Refusal } from "../actor/mod.ts";
 import type { FileVersion, HashingPorts } from "./build_manifest.ts";
 import { versionOf } from "./build_manifest.ts";
@@ -15,6 +15,8 @@ export interface SmallFile {
   readonly name: string;
   readonly manifest: Manifest;
   readonly bytes: Uint8Array;
+  /** Its permissions, 0 to 0o777. */
+  readonly mode?: number | undefined;
 }
 
 /** Where a small file is now. */
@@ -179,8 +181,11 @@ async function write(
     return await disk.open(path, "create");
   });
   try {
-    await open.write(small.bytes, 0);
-    await setAttributes(open, small.manifest);
+    const { bytes, manifest: { mtime, executable }, mode } = small;
+    // Before anything is in it.
+    if (mode !== undefined && (mode & 0o004) === 0) await setAttributes(open, { mode });
+    await open.write(bytes, 0);
+    await setAttributes(open, { mtime, executable, mode });
     if (!isLogged) await open.sync();
     return { small, target, path };
   } catch (error) {
@@ -189,13 +194,15 @@ async function write(
   }
 }
 
-/** Gives a file that came the date and the run bit that it had. A disk that keeps neither takes the file all the same. */
+/** Gives a file that came the date and the permissions that it had. A disk that keeps neither takes the file all the same. */
 export async function setAttributes(
   file: DiskFile,
-  { mtime, executable }: Pick<Manifest, "mtime" | "executable">,
+  { mtime, executable, mode }: FileAttributes,
 ): Promise<void> {
-  if (mtime === undefined && executable !== true) return;
-  await file.setAttributes?.({ mtime, executable }).catch(() => {});
+  if (mtime === undefined && executable !== true && mode === undefined) return;
+  // Who fetched it may read it, whatever a stranger says.
+  const readable = mode === undefined ? undefined : mode | 0o400;
+  await file.setAttributes?.({ mtime, executable, mode: readable }).catch(() => {});
 }
 
 /** Gives the file its name; another one where that was taken meanwhile, as by an equal name in the same batch. */

@@ -1,18 +1,28 @@
-import type { Clock, DirectoryEntry, Disk, EntryKind } from "../actor/mod.ts";
+import type { Clock, DirectoryEntry, Disk, EntryKind, FileStat } from "../actor/mod.ts";
 import { DiskError } from "../actor/mod.ts";
 import type { FileVersion } from "./build_manifest.ts";
 import { isSameVersion, versionOf } from "./build_manifest.ts";
 import { MissingFolderError } from "./errors.ts";
 import { escapeName } from "./escape_name.ts";
+import type { IgnoreRules } from "./ignore_rules.ts";
+import { IGNORE_FILE, UnreadableRulesError } from "./ignore_rules.ts";
 import { MAX_FILES_PER_PEER, PRIVATE_FOLDER } from "./limits.ts";
 import { Turns } from "./turns.ts";
-import { joinName, whyUnsafe } from "./safe_name.ts";
+import { joinName, whyLeadsOut, whyUnsafe } from "./safe_name.ts";
 
 /** Something in a shared folder that is not shared. */
 export interface RefusedEntry {
   /** Relative name as it may be printed, see `escapeName`. */
   readonly name: string;
   readonly why: string;
+}
+
+/** Something that is no file which can be shared. */
+export interface Other {
+  /** As it lies there; the name of one that is refused may be unsafe, and its facts unknown. */
+  readonly file: FileVersion;
+  /** Why it is refused; undefined for a folder, and a link that stays within. */
+  readonly why?: string;
 }
 
 /** The files of a folder that can be shared, and those that cannot. */
@@ -22,6 +32,10 @@ export interface Scan {
   /** Folder by folder, and in each by name in code-unit order. */
   readonly files: readonly FileVersion[];
   readonly refused: readonly RefusedEntry[];
+  /** Folders, links, and what is refused. */
+  readonly others: readonly Other[];
+  /** Whether it has more files than are taken. */
+  readonly cut: boolean;
   /** Absolute paths of our own `.troupe` folders in it, where unfinished files lie. */
   readonly unfinished: readonly string[];
 }
@@ -31,6 +45,8 @@ export interface ScanOptions {
   readonly signal?: AbortSignal | undefined;
   /** Files that are taken at most; 100,000 unless told. The others are named in one refusal. */
   readonly maxFiles?: number | undefined;
+  /** What is left out in silence; nothing unless told. */
+  readonly rules?: IgnoreRules | undefined;
   /** The version that an earlier scan found at a path: a file that is as it was is not opened again. */
   readonly known?: ((path: string) => FileVersion | undefined) | undefined;
 }
@@ -41,15 +57,16 @@ interface Walk {
   readonly maxFiles: number;
   readonly signal: AbortSignal | undefined;
   readonly known: (path: string) => FileVersion | undefined;
+  readonly rules: IgnoreRules | undefined;
   readonly files: FileVersion[];
-  readonly refused: RefusedEntry[];
+  readonly others: Other[];
   readonly unfinished: string[];
   readonly turns: Turns;
   left: number;
 }
 
 /**
- * Walks `folder` with its subfolders. Links are not followed; special files, hostile names and what cannot be
+ * Walks `folder` with its subfolders. Links are not followed; those that lead out, special files, hostile names and what cannot be
  * read are refused, each once, and the scan goes on. Our own `.troupe` folders are passed over.
  *
  * @throws MissingFolderError if `folder` is not there, is no folder, or cannot be read
@@ -66,7 +83,10 @@ export async function scanFolder(
 ): Promise<Scan> {
   const { root, entries } = await openRoot(ports.disk, folder);
   const walk = newWalk(ports, root, options);
-  await visit(walk, "", entries);
+  await visit(walk, "", entries, true).catch((error: unknown) => {
+    if (!(error instanceof UnreadableRulesError)) throw error;
+    throw new MissingFolderError(folder, error.message, { cause: error });
+  });
   return resultOf(walk);
 }
 
@@ -85,7 +105,11 @@ export async function scanBelow(
   const separator = name.lastIndexOf("/");
   const folder = name.slice(0, Math.max(0, separator));
   const kind = await kindOf(ports.disk, root, folder, name).catch(() => undefined);
-  if (kind !== undefined) await visit(walk, folder, [{ name: name.slice(separator + 1), kind }]);
+  if (kind === undefined) return resultOf(walk);
+  await visit(walk, folder, [{ name: name.slice(separator + 1), kind }], false).catch((error) => {
+    // The folder with those rules is refused as a whole.
+    if (!(error instanceof UnreadableRulesError)) throw error;
+  });
   return resultOf(walk);
 }
 
@@ -97,28 +121,29 @@ async function kindOf(
   name: string,
 ): Promise<EntryKind | undefined> {
   if (name.split("/").includes(PRIVATE_FOLDER)) return undefined;
-  // Why it is refused is said before its kind matters.
-  if (whyUnsafe(name) !== undefined) return "other";
   const above = folder === "" ? root : joinName(root, folder);
   if (await disk.realPath(above) !== above) return undefined;
-  return (await disk.stat(joinName(root, name)))?.kind;
+  return (await disk.stat(pathBelow(root, name)))?.kind;
 }
 
 function newWalk(
   { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
   root: string,
-  { signal, maxFiles = MAX_FILES_PER_PEER, known = () => undefined }: ScanOptions,
+  { signal, maxFiles = MAX_FILES_PER_PEER, known = () => undefined, rules }: ScanOptions,
 ): Walk {
   const turns = new Turns(clock);
-  const found = { files: [], refused: [], unfinished: [], left: 0 };
-  return { disk, root, maxFiles, signal, known, turns, ...found };
+  const found = { files: [], others: [], unfinished: [], left: 0 };
+  return { disk, root, maxFiles, signal, known, rules, turns, ...found };
 }
 
-function resultOf({ root, files, refused, unfinished, left, maxFiles }: Walk): Scan {
+function resultOf({ root, files, others, unfinished, left, maxFiles }: Walk): Scan {
+  const refused = others.flatMap(({ file, why }) =>
+    why === undefined ? [] : [{ name: escapeName(file.name), why }]
+  );
   if (left > 0) {
     refused.push({ name: escapeName(`${left} more`), why: `${maxFiles} files are the limit` });
   }
-  return { root, files, refused, unfinished };
+  return { root, files, refused, others, cut: left > 0, unfinished };
 }
 
 /**
@@ -143,23 +168,35 @@ async function openRoot(
   }
 }
 
+/** @param isAll whether `entries` are all that the folder has */
 async function visit(
   walk: Walk,
   folder: string,
   entries: readonly DirectoryEntry[],
+  isAll: boolean,
 ): Promise<void> {
+  const mayHaveRules = !isAll || entries.some(({ name }) => name === IGNORE_FILE);
+  const isIgnored = await walk.rules?.in(walk.root, folder, mayHaveRules);
   for (const entry of entries) {
+    const name = folder === "" ? entry.name : `${folder}/${entry.name}`;
     if (entry.name === PRIVATE_FOLDER) {
-      const above = folder === "" ? walk.root : joinName(walk.root, folder);
-      walk.unfinished.push(`${above}/${PRIVATE_FOLDER}`);
+      walk.unfinished.push(pathBelow(walk.root, name));
       continue;
     }
     await walk.turns.pass();
     walk.signal?.throwIfAborted();
-    const name = folder === "" ? entry.name : `${folder}/${entry.name}`;
+    if (isIgnored?.(entry.kind === "directory" ? `${name}/` : name) === true) continue;
     const why = await look(walk, name, entry);
-    if (why !== undefined) walk.refused.push({ name: escapeName(name), why });
+    if (why === undefined) continue;
+    const file = { name, path: pathBelow(walk.root, name), size: 0, mtime: 0, inode: "" };
+    walk.others.push({ file, why });
   }
+}
+
+/** The path of `name`, which needs not be safe, since it was found there. */
+export function pathBelow(root: string, name: string): string {
+  if (root.startsWith("/")) return root === "/" ? `/${name}` : `${root}/${name}`;
+  return `${root.replace(/\\$/, "")}\\${name.replaceAll("/", "\\")}`;
 }
 
 /** Takes one entry; gives why not. */
@@ -168,20 +205,50 @@ async function look(walk: Walk, name: string, entry: DirectoryEntry): Promise<st
   const unsafe = entry.name.includes("/") ? "a part has a slash" : whyUnsafe(name);
   if (unsafe !== undefined) return unsafe;
   try {
-    if (entry.kind === "directory") return await lookInto(walk, name);
     if (entry.kind === "file") return await take(walk, name);
-    return entry.kind === "symlink" ? "it is a link" : "it is no regular file";
+    const path = joinName(walk.root, name);
+    const stat = await walk.disk.stat(path);
+    if (stat === undefined) throw new DiskError("ENOENT", "stat", path);
+    const other = await otherOf(walk.disk, name, path, stat);
+    if (entry.kind === "directory") return await lookInto(walk, other);
+    walk.others.push(other);
+    return undefined;
   } catch (error) {
     if (error instanceof DiskError) return whyUnreadable(error);
+    if (error instanceof UnreadableRulesError) return error.message;
     throw error;
   }
 }
 
-async function lookInto(walk: Walk, name: string): Promise<string | undefined> {
-  const path = joinName(walk.root, name);
+/** What lies at `path` and is no file. @throws DiskError */
+export async function otherOf(
+  disk: Disk,
+  name: string,
+  path: string,
+  stat: FileStat,
+): Promise<Other> {
+  const file = { ...versionOf(name, path, stat), size: 0 };
+  if (stat.kind === "directory") {
+    const { device } = stat;
+    const above = await disk.stat(path.slice(0, -name.length + name.lastIndexOf("/")) || "/");
+    const mounted = above !== undefined && above.device !== device;
+    // Its dates change with all that is in it.
+    return {
+      file: { ...file, mtime: 0, ctime: 0, kind: "folder", device, ...(mounted && { mounted }) },
+    };
+  }
+  if (stat.kind !== "symlink") return { file, why: "it is no regular file" };
+  const target = await disk.readLink?.(path) ?? "";
+  const why = whyLeadsOut(name, target);
+  return why === undefined ? { file: { ...file, kind: "link", target } } : { file, why };
+}
+
+async function lookInto(walk: Walk, folder: Other): Promise<string | undefined> {
+  const { name, path } = folder.file;
   // A folder may have become a link since it was listed.
   if (await walk.disk.realPath(path) !== path) return "it leads out of the shared folder";
-  await visit(walk, name, await walk.disk.list(path));
+  await visit(walk, name, await walk.disk.list(path), true);
+  walk.others.push(folder);
   return undefined;
 }
 
@@ -205,7 +272,8 @@ async function take(walk: Walk, name: string): Promise<string | undefined> {
   return undefined;
 }
 
-function whyUnreadable(error: DiskError): string {
+/** What the error of a disk says of a file or folder, without its path. */
+export function whyUnreadable(error: DiskError): string {
   switch (error.code) {
     case "ENOENT":
       return "it is not there, or its name is not UTF-8";
@@ -217,6 +285,6 @@ function whyUnreadable(error: DiskError): string {
     case "ELOOP":
       return "it is a link";
     default:
-      return error.message;
+      return error.message.split(": could not", 1)[0]!;
   }
 }

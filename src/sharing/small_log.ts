@@ -101,6 +101,8 @@ export class SmallLog {
     const path = `${folder}/${Math.max(0, ...used) + 1}.log`;
     const file = await disk.open(path, "create");
     try {
+      // Private files are among those in it.
+      await file.setAttributes?.({ mode: 0o600 }).catch(() => {});
       await disk.syncDirectory(folder);
       await disk.syncDirectory(root);
     } catch (error) {

@@ -152,7 +152,7 @@ test("three peers, whatever they shared before", async (t) => {
     assert.deepEqual((await cluster.peer(1).refresh()).added, ["a.txt"]);
   });
 
-  await t.test("a file that changed or vanished since it was shared is refused, and nothing stays under its name", async () => {
+  await t.test("a file that changed since it was shared comes as it is now; one that vanished is refused, and nothing stays under its name", async () => {
     await test.offer({
       "peer-2": { "changes.bin": bytes(MIB, 1), "vanishes.bin": bytes(MIB, 2) },
     });
@@ -160,15 +160,14 @@ test("three peers, whatever they shared before", async (t) => {
     const { shared } = cluster.folders(2);
     writeFileSync(join(shared, "changes.bin"), bytes(MIB, 3));
     rmSync(join(shared, "vanishes.bin"));
-    await Promise.all(["changes.bin", "vanishes.bin"].map(async (name) => {
-      const download = cluster.peer(1).download(name, { holder: "peer-2" });
-      await assert.rejects(download, { message: new RegExp(name) });
-      assert.equal(existsSync(join(cluster.folders(1).downloads, name)), false);
-    }));
-    await eventually(
-      "they are withdrawn",
-      async () => (await cluster.peer(1).network()).length === 0,
-    );
+    const [peer, options] = [cluster.peer(1), { holder: "peer-2" }];
+    const [{ path }] = await Promise.all([
+      peer.download("changes.bin", options),
+      assert.rejects(peer.download("vanishes.bin", options), { message: /vanishes\.bin/ }),
+    ]);
+    assert.equal(sha256Of(path), sha256(bytes(MIB, 3)));
+    assert.equal(existsSync(join(cluster.folders(1).downloads, "vanishes.bin")), false);
+    assert.deepEqual((await peer.network()).map(({ name }) => name), ["changes.bin"]);
   });
 
   await t.test("hostile names in a shared folder are refused, the rest is shared", async () => {

@@ -243,7 +243,7 @@ test("a folder comes with each of its names, also where several files have one c
   await cluster.world.advance(1_000);
   await cluster.peer(2).downloadFolder("f");
   const { downloads } = cluster.folders(2);
-  const there = cluster.disk(2).files().filter((path) => path.startsWith(downloads));
+  const there = cluster.disk(2).files().filter((path) => path.startsWith(`${downloads}/f`));
   assert.deepEqual(there, Object.keys(files).map((name) => `${downloads}/${name}`));
 });
 

@@ -34,6 +34,7 @@ function announcing(count: number) {
     announced: (name: string) => files.get(name),
     names: () => files.keys(),
     all: () => true,
+    speaks: () => [],
   };
   const announcer = new Announcer(
     ctx,

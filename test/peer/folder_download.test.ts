@@ -17,13 +17,12 @@ test("a large folder that is here already is looked through without keeping ever
   let looked = 0;
   const ports = {
     ctx: { clock, disk: new MemoryDisk(clock) },
-    args: { downloads: "/downloads" },
     shelf: {
       find(_id: string, name: string): Promise<string> {
         looked++;
         return Promise.resolve(`/downloads/${name}`);
       },
-      told: () => {},
+      taken: () => {},
     },
     onProgress: () => {},
   } as unknown as FolderPorts;
@@ -31,8 +30,9 @@ test("a large folder that is here already is looked through without keeping ever
   clock.setTimeout(() => void (lookedBefore = looked), 0);
   const { signal } = new AbortController();
   const request = { folder: "d", transfer: "t" };
-  const { already } = await clock.run(downloadFolder(ports, request, found, signal));
-  assert.equal(already, 5_000);
+  const job = { request, manner: "keep both", prefix: "d/", found } as const;
+  const { done } = await clock.run(downloadFolder(ports, job, signal));
+  assert.equal(done.already, 5_000);
   assert.ok(lookedBefore! < 1_000, `${lookedBefore} files in one turn`);
 });
 
@@ -41,20 +41,24 @@ test("the progress of a folder moves while a large file comes, and tells how lon
   const MB = 1_000_000;
   const told: (TransferStatus & { at: number })[] = [];
   // 20 MB a second, for 5 s; the note comes slowly.
-  const one: FolderPorts["one"] = async ({ file: name }, _signal, onDone, known) => {
+  const one: FolderPorts["one"] = async ({ file: name }, _signal, { onDone, known }) => {
     // The tracker has told of it already; the small one may have other holders by now.
     assert.equal(known?.name, name === "d/film.mp4" ? name : undefined);
     const size = name === "d/film.mp4" ? 100 * MB : 3;
     for (let done = 0; done <= size; done += 2 * MB) {
       await new Promise<void>((resolve) => void clock.setTimeout(resolve, 100));
-      onDone(Math.min(done, size));
+      onDone!(Math.min(done, size));
     }
     return { already: false } as Downloaded;
   };
   const ports = {
     ctx: { clock, disk: new MemoryDisk(clock) },
-    args: { downloads: "/downloads" },
-    shelf: { find: () => Promise.resolve(undefined), told: () => {} },
+    shelf: {
+      find: () => Promise.resolve(undefined),
+      taken: () => {},
+      downloads: () => Promise.resolve("/downloads"),
+      holder: { has: () => false },
+    },
     holders: { isUp: () => true },
     one,
     onProgress: (status: TransferStatus) => void told.push({ ...status, at: clock.now() }),
@@ -65,7 +69,10 @@ test("the progress of a folder moves while a large file comes, and tells how lon
   ];
   const { signal } = new AbortController();
   const began = clock.now();
-  await clock.run(downloadFolder(ports, { folder: "d", transfer: "t" }, found, signal));
+  const request = { folder: "d", transfer: "t" };
+  await clock.run(
+    downloadFolder(ports, { request, manner: "keep both", prefix: "d/", found }, signal),
+  );
   const end = clock.now() - began;
   const estimates = told.flatMap(({ at, secondsLeft: left }) =>
     left === undefined ? [] : [{ at, left }]

@@ -206,7 +206,7 @@ test("a file that is copied in with pauses is never shared half", async () => {
   assert.deepEqual([...seen], [500_000]);
 });
 
-test("a file that grows again and again is shared more and more seldom", async () => {
+test("a file that grows again and again is shared twice a minute at most", async () => {
   const { cluster, world, scans, disk, shared } = await simulated();
   await using _ = cluster;
   await disk.direct.makeDirectory(shared);
@@ -216,7 +216,9 @@ test("a file that grows again and again is shared more and more seldom", async (
     disk.touch(`${shared}/app.log`, (await log.stat()).mtime);
     await world.advance(2_000);
   }
-  assert.ok(scans.length < 6, `${scans.length} scans in two minutes`);
+  // The first scan, and the one before it showed what it is.
+  const times = scans.slice(2).map(({ at }) => at);
+  assert.ok(times.slice(1).every((at, i) => at - times[i]! > 29_000), `shared at ${times}`);
   await world.advance(30_000);
   assert.deepEqual((await cluster.peer(2).files()).map(({ size }) => size), [600]);
 });

@@ -3,11 +3,13 @@ import { test } from "node:test";
 import type { ActorContext, Disk, DiskFile, FileStat } from "../../src/actor/mod.ts";
 import { SharedFiles } from "../../src/peer/shared_files.ts";
 import { verifyShelf } from "../../src/peer/verify.ts";
-import { buildManifest, ManifestStore } from "../../src/sharing/mod.ts";
+import { buildManifest, ManifestStore, versionOf } from "../../src/sharing/mod.ts";
 import { bound } from "../sharing/bound_disk.ts";
 import { hashing } from "../sharing/download_world.ts";
 import { MemoryDisk } from "../sharing/memory_disk.ts";
 import { virtualClock } from "../sharing/virtual_clock.ts";
+
+const FOLDERS = { peer: "peer-1", shared: ["/shared"], downloads: "/downloads" };
 
 /** `disk` with times of two seconds, as memory sticks have. */
 function coarse(disk: Disk): Disk {
@@ -39,7 +41,7 @@ test("a file that is written twice in one moment is shared as what it is, also o
   for (const folder of ["/shared", "/downloads", "/state"]) await disk.makeDirectory(folder);
   const store = new ManifestStore({ disk, hashing, clock }, "/state/manifests", "peer-1");
   const ctx = { disk, hashing, clock } as unknown as ActorContext;
-  const shelf = new SharedFiles(ctx, ["/shared"], "/downloads", store, () => {}, () => {});
+  const shelf = new SharedFiles(ctx, { ...FOLDERS, store });
   memory.put("/shared/a", new Uint8Array([1]));
   await clock.run(shelf.scan());
   {
@@ -93,15 +95,7 @@ async function foldersWith(files: Readonly<Record<string, number>>): Promise<{
     disk,
     open: () => {
       const store = new ManifestStore({ disk, hashing, clock }, "/state/manifests", "peer-1");
-      return new SharedFiles(
-        ctx,
-        ["/shared"],
-        "/downloads",
-        store,
-        () => {},
-        () => {},
-        () => onHashing(),
-      );
+      return new SharedFiles(ctx, { ...FOLDERS, store, hashing: () => onHashing() });
     },
     async duringScan(shelf, work) {
       await put("/shared/new", 9);
@@ -111,6 +105,13 @@ async function foldersWith(files: Readonly<Record<string, number>>): Promise<{
       await clock.run(done!);
     },
   };
+}
+
+/** Has `shelf` take what lies under `name` among the downloads for one. */
+async function fetched(shelf: SharedFiles, disk: MemoryDisk, name: string): Promise<void> {
+  const path = `/downloads/${name}`;
+  const file = versionOf(name, path, (await disk.stat(path))!);
+  await shelf.add(path, name, await buildManifest({ disk, hashing, clock: virtualClock() }, file));
 }
 
 test("a file that is found damaged while the folders are scanned is not shared after a restart either", async () => {
@@ -126,7 +127,7 @@ test("a file that is found damaged while the folders are scanned is not shared a
 test("a file that is mended while the folders are scanned stays shared", async () => {
   const { clock, disk, open, duringScan } = await foldersWith({ "/downloads/a": 1 });
   const shelf = open();
-  await clock.run(shelf.scan());
+  await clock.run(fetched(shelf, disk, "a"));
   const { manifest } = shelf.holder.named("a")!;
   await duringScan(shelf, async () => {
     disk.put("/downloads/a", new Uint8Array([1]));
@@ -138,7 +139,7 @@ test("a file that is mended while the folders are scanned stays shared", async (
 test("a file that was removed and is downloaded again while the folders are scanned stays shared", async () => {
   const { clock, disk, open, duringScan } = await foldersWith({ "/downloads/a": 1 });
   const shelf = open();
-  await clock.run(shelf.scan());
+  await clock.run(fetched(shelf, disk, "a"));
   const { manifest } = shelf.holder.named("a")!;
   await disk.remove("/downloads/a");
   await duringScan(shelf, async () => {
@@ -152,7 +153,7 @@ test("a file that was removed and is downloaded again while the folders are scan
 test("a file that is downloaded to where another one was is shared under its name, and the other no more", async () => {
   const { clock, disk, open } = await foldersWith({ "/downloads/a": 1, "/downloads/b": 2 });
   const shelf = open();
-  await clock.run(shelf.scan());
+  for (const name of ["a", "b"]) await clock.run(fetched(shelf, disk, name));
   for (const [name, byte] of [["a", 3], ["b", 4]] as const) {
     const path = `/downloads/${name}`;
     await disk.remove(path);
@@ -161,7 +162,7 @@ test("a file that is downloaded to where another one was is shared under its nam
     const file = { name, path, size, mtime, inode };
     const manifest = await clock.run(buildManifest({ disk, hashing, clock }, file));
     if (name === "a") await shelf.add(path, name, manifest);
-    else shelf.addMany([{ file, manifest, already: false }]);
+    else shelf.take(file, manifest);
     assert.equal(shelf.holder.named(name)?.manifest, manifest);
   }
   assert.deepEqual(shelf.files().map(({ name }) => name), ["a", "b"]);
@@ -215,7 +216,7 @@ test("where one file changed, only that one is looked at", async () => {
   const paths = new Set(["/shared/d/7", "/shared/d/8"]);
   const { change } = await clock.run(shelf.look({ paths }));
   const { added, removed } = await clock.run(change);
-  assert.deepEqual([added, removed, [...touched]], [["d/7"], ["d/8"], [...paths]]);
+  assert.deepEqual([added, removed, [...touched]], [["d/7"], ["d/8"], ["/shared", ...paths]]);
 });
 
 test("two spellings of one name are one name: with one content once, with two beside each other", async () => {

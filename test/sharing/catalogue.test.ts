@@ -86,8 +86,8 @@ describe("the catalogue", () => {
     assert.deepEqual(catalogue.get("common.txt"), {
       name: "common.txt",
       versions: [
-        { fileId: ID_B, size: 1, holders: ["p2", "p3"] },
-        { fileId: ID_A, size: 1, holders: ["p1"] },
+        { fileId: ID_B, size: 1, holders: ["p2", "p3"], owners: ["p2", "p3"] },
+        { fileId: ID_A, size: 1, holders: ["p1"], owners: ["p1"] },
       ],
     });
     assert.deepEqual(catalogue.holders(ID_B), ["p2", "p3"]);

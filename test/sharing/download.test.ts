@@ -16,6 +16,7 @@ import {
   NoSpaceError,
   Room,
 } from "../../src/sharing/mod.ts";
+import { versionOf } from "../../src/sharing/build_manifest.ts";
 import { bound } from "./bound_disk.ts";
 import { hashing, manifestOf, wait, world } from "./download_world.ts";
 
@@ -457,7 +458,7 @@ describe("a repair", () => {
     for (const edited of [false, true]) {
       const w = world(320);
       w.disk.put(FINAL, w.content.map((byte, i) => i === 20 ? byte ^ 1 : byte));
-      const repair = { name: "song.bin", path: FINAL, ...(await w.disk.stat(FINAL))! };
+      const repair = versionOf("song.bin", FINAL, (await w.disk.stat(FINAL))!);
       const options = w.options({ a: {} }, { manifest: w.manifest, repair });
       const { done } = download({
         ...options,
@@ -478,7 +479,7 @@ describe("a repair", () => {
       const w = world(320);
       w.disk.put(FINAL, w.content.map((byte, i) => i === 20 ? byte ^ 1 : byte));
       w.disk.free = free;
-      const repair = { name: "song.bin", path: FINAL, ...(await w.disk.stat(FINAL))! };
+      const repair = versionOf("song.bin", FINAL, (await w.disk.stat(FINAL))!);
       const { done } = download(w.options({}, { manifest: w.manifest, repair }));
       await assert.rejects(w.clock.run(done), free < 320 ? NoSpaceError : IncompleteError);
       assert.deepEqual(w.disk.files(), [FINAL]);

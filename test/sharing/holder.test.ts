@@ -19,6 +19,7 @@ import {
 } from "../../src/sharing/mod.ts";
 import type { TempDir } from "../support/temp_dir.ts";
 import { tempDir } from "../support/temp_dir.ts";
+import { versionOf } from "../../src/sharing/build_manifest.ts";
 import { MemoryDisk } from "./memory_disk.ts";
 import { virtualClock } from "./virtual_clock.ts";
 
@@ -237,7 +238,7 @@ async function shareInMemory(
   const file = { name: path.slice(1), path, size, mtime, inode };
   const copy = new MemoryDisk(clock);
   copy.put(path, bytes);
-  const seen = { ...file, ...(await copy.stat(path))! };
+  const seen = versionOf(file.name, path, (await copy.stat(path))!);
   const ports: { disk: Disk; hashing: typeof hashing; clock: typeof clock } = {
     disk: copy,
     hashing,

@@ -17,6 +17,7 @@ import {
   fileIdOf,
   readManifest,
   TooManyError,
+  versionOf,
 } from "../../src/sharing/mod.ts";
 import { MemoryDisk } from "./memory_disk.ts";
 import { virtualClock } from "./virtual_clock.ts";
@@ -199,7 +200,7 @@ describe("buildManifest", () => {
       ]
     ) {
       ports.disk.put("/a", new Uint8Array(100));
-      const fresh = { ...file, ...(await ports.disk.stat("/a"))! };
+      const fresh = versionOf(file.name, file.path, (await ports.disk.stat("/a"))!);
       let done = 0;
       let changing: Promise<unknown> | undefined;
       const building = buildManifest(ports, fresh, {

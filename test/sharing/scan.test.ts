@@ -31,8 +31,9 @@ describe("scanFolder", () => {
       ["日本 é.txt", 1],
     ]);
     assert.deepEqual(refused, []);
-    for (const { path, size, mtime, ctime, inode } of files) {
-      assert.deepEqual(await ports.disk.stat(path), { kind: "file", size, mtime, ctime, inode });
+    for (const { name: _name, path, ...facts } of files) {
+      const { device: _device, ...stat } = (await ports.disk.stat(path))!;
+      assert.deepEqual(stat, { kind: "file", ...facts });
     }
   });
 
@@ -61,7 +62,7 @@ describe("scanFolder", () => {
       refused,
       ["dangling", "file", "folder", "loop"].map((name) => ({
         name: `"${name}"`,
-        why: "it is a link",
+        why: "it is a link to an absolute path",
       })),
     );
   });

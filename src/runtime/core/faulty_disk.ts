@@ -36,6 +36,18 @@ export function faultyDisk(disk: Disk, state: DiskState): Disk {
       const free = await looks("ask for free space", path, () => disk.freeSpace(path));
       return state.rule()?.full === true ? 0 : free;
     },
+    ...(disk.removeDirectory && {
+      removeDirectory: (path) => changes("remove folder", path, () => disk.removeDirectory!(path)),
+    }),
+    ...(disk.setMode && {
+      setMode: (path, mode) => changes("set the mode of", path, () => disk.setMode!(path, mode)),
+    }),
+    ...(disk.readLink && {
+      readLink: (path) => looks("read link", path, () => disk.readLink!(path)),
+    }),
+    ...(disk.makeLink && {
+      makeLink: (path, target) => grows("make link", path, () => disk.makeLink!(path, target)),
+    }),
     // The system tells of changes without the disk, so its troubles do not matter.
     ...(disk.watch !== undefined && { watch: disk.watch.bind(disk) }),
     ...(disk.openForWriting !== undefined && {

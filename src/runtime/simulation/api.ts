@@ -54,6 +54,8 @@ export interface DiskControls {
   decay(path: string, at: number): void;
   /** Sets when a file was written last, milliseconds since 1970. */
   touch(path: string, mtime: number): void;
+  /** Mounts the disk called `device`, empty at first, on the folder `path`; without a name takes out the one that is there. No watcher hears of it. */
+  mount(path: string, device?: string): void;
   /** Loses what a crash of the machine would lose. */
   crash(options?: CrashOptions): void;
   /** Every file is gone; folders stay. */

@@ -1,4 +1,4 @@
-import type { DirectoryEntry, EntryKind, FileStat } from "../../actor/mod.ts";
+import type { DirectoryEntry, EntryKind, FileAttributes, FileStat } from "../../actor/mod.ts";
 import { DiskError } from "../../actor/mod.ts";
 import type { Draws } from "./draws.ts";
 import { temporaryFolder } from "../core/platform.ts";
@@ -13,7 +13,11 @@ export interface Inode {
   mtime: number;
   ctime: number;
   executable: boolean;
-  /** The bytes that readers see. */
+  /** Undefined until somebody sets it. */
+  mode: number | undefined;
+  /** Of the mount that it lies on; undefined for the disk itself. */
+  readonly device: string | undefined;
+  /** The bytes that readers see; of a link, what it points to. */
   bytes: Uint8Array;
   /** The bytes that survive a crash for sure. */
   durable: Uint8Array;
@@ -47,8 +51,11 @@ export class DiskModel {
   #names = new Map<string, Inode>();
   #durable = new Map<string, Inode>();
   #journal: Renaming[] = [];
+  /** What is on disks that are not mounted, by their names, and what mounts hide, by their paths. */
+  readonly #unmounted = new Map<string, ReadonlyMap<string, Inode>>();
   #inodes = 0;
   #ticks = 0;
+  #namings = 0;
   /** Told the path of whatever changes; the path alone says too little to go by. */
   readonly watchers: Set<(path: string) => void> = new Set();
 
@@ -85,7 +92,14 @@ export class DiskModel {
   file(operation: string, path: string): Inode {
     const inode = this.find(operation, path);
     if (inode.kind === "directory") throw new DiskError("EISDIR", operation, path);
+    if (inode.kind === "symlink") throw new DiskError("ELOOP", operation, path);
     return inode;
+  }
+
+  readLink(path: string): string {
+    const { kind, bytes } = this.find("read link", path);
+    if (kind !== "symlink") throw new DiskError("EINVAL", "read link", path);
+    return new TextDecoder().decode(bytes);
   }
 
   list(path: string): DirectoryEntry[] {
@@ -110,9 +124,18 @@ export class DiskModel {
   create(path: string): Inode {
     if (this.#names.has(path)) throw new DiskError("EEXIST", "open", path);
     this.folder("open", parentOf(path));
-    const inode = this.#inode("file");
+    const inode = this.#inode("file", path);
     this.#rename(undefined, { path, inode });
     return inode;
+  }
+
+  /** Links are kept and never followed. */
+  makeLink(path: string, target: string): void {
+    if (this.#names.has(path)) throw new DiskError("EEXIST", "make link", path);
+    this.folder("make link", parentOf(path));
+    const inode = this.#inode("symlink", path);
+    inode.bytes = inode.durable = new TextEncoder().encode(target);
+    this.#rename(undefined, { path, inode });
   }
 
   write(inode: Inode, bytes: Uint8Array, at: number): void {
@@ -145,13 +168,11 @@ export class DiskModel {
 
   setAttributes(
     inode: Inode,
-    { mtime = inode.mtime, executable = inode.executable }: {
-      readonly mtime?: number | undefined;
-      readonly executable?: boolean | undefined;
-    },
+    { mtime = inode.mtime, executable = inode.executable, mode }: FileAttributes,
   ): void {
     inode.mtime = mtime;
-    inode.executable ||= executable;
+    inode.mode = mode ?? inode.mode;
+    inode.executable = mode === undefined ? inode.executable || executable : (mode & 0o100) !== 0;
     inode.ctime = this.#time();
   }
 
@@ -192,7 +213,29 @@ export class DiskModel {
     if (there?.kind === "directory") return;
     if (there !== undefined) throw new DiskError("EEXIST", "make folder", path);
     this.makeDirectory(parentOf(path));
-    this.#rename(undefined, { path, inode: this.#inode("directory") });
+    this.#rename(undefined, { path, inode: this.#inode("directory", path) });
+  }
+
+  removeDirectory(path: string): void {
+    if (this.list(path).length > 0) throw new DiskError("ENOTEMPTY", "remove folder", path);
+    this.#rename(path, undefined);
+  }
+
+  /** Mounts the disk of that name on the folder `path`, or with none takes it out. As on real systems no watcher hears of it. */
+  mount(path: string, device: string | undefined): void {
+    this.syncAll();
+    const before = this.find("mount", path).device;
+    const hidden = new Map<string, Inode>();
+    for (const [each, inode] of this.#names) {
+      if (each !== path && !each.startsWith(`${path}/`)) continue;
+      hidden.set(each.slice(path.length), inode);
+      this.#names.delete(each);
+    }
+    this.#unmounted.set(before ?? path, hidden);
+    const shown = this.#unmounted.get(device ?? path) ??
+      [["", { ...this.#inode("directory"), device }] as const];
+    for (const [below, inode] of shown) this.#names.set(`${path}${below}`, inode);
+    this.#durable = new Map(this.#names);
   }
 
   syncDirectory(path: string): void {
@@ -208,6 +251,12 @@ export class DiskModel {
     const renaming = { removed, added };
     this.#journal.push(renaming);
     rename(this.#names, renaming);
+    for (const path of [removed, added?.path]) {
+      const folder = path === undefined ? undefined : this.#names.get(parentOf(path));
+      if (folder !== undefined) {
+        folder.mtime = folder.ctime = this.#now() + ++this.#namings % 1_000 / 1_000;
+      }
+    }
     if (removed !== undefined) this.tell(removed);
     if (added !== undefined) this.tell(added.path);
   }
@@ -220,7 +269,7 @@ export class DiskModel {
   /** Puts a file there, durably, with the folders above it. */
   put(path: string, bytes: Uint8Array): void {
     this.makeDirectory(parentOf(path));
-    const inode = this.#inode("file");
+    const inode = this.#inode("file", path);
     inode.bytes = bytes.slice();
     inode.durable = bytes.slice();
     this.#rename(undefined, { path, inode });
@@ -270,7 +319,7 @@ export class DiskModel {
     return this.#now() + (++this.#ticks % 1_000) / 1_000;
   }
 
-  #inode(kind: EntryKind): Inode {
+  #inode(kind: EntryKind, path: string = "/"): Inode {
     const none = new Uint8Array();
     const now = this.#time();
     return {
@@ -279,6 +328,8 @@ export class DiskModel {
       mtime: now,
       ctime: now,
       executable: false,
+      mode: undefined,
+      device: this.#names.get(parentOf(path))?.device,
       bytes: none,
       durable: none,
       unsynced: [],
@@ -316,9 +367,18 @@ function rename(names: Map<string, Inode>, { removed, added }: Renaming): void {
   }
 }
 
-export function statOf({ kind, bytes, mtime, ctime, number, executable }: Inode): FileStat {
-  const stat = { kind, size: bytes.length, mtime, ctime, inode: number };
-  return executable ? { ...stat, executable } : stat;
+export function statOf(inode: Inode): FileStat {
+  const { kind, bytes, mtime, ctime, number, executable, mode, device } = inode;
+  return {
+    kind,
+    size: bytes.length,
+    mtime,
+    ctime,
+    inode: number,
+    ...(executable && { executable }),
+    ...(mode !== undefined && { mode }),
+    ...(device !== undefined && { device }),
+  };
 }
 
 /** The folder of `path`; the top for what is named without a folder. */

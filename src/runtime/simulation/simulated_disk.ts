@@ -289,6 +289,24 @@ class DiskView implements Disk {
     return this.#do("grows", "make folder", path, (model) => model.makeDirectory(path));
   }
 
+  removeDirectory(path: string): Promise<void> {
+    return this.#do("changes", "remove folder", path, (model) => model.removeDirectory(path));
+  }
+
+  setMode(path: string, mode: number): Promise<void> {
+    return this.#do("changes", "set the mode of", path, (model) => {
+      model.setAttributes(model.find("set the mode of", path), { mode: mode & 0o777 });
+    });
+  }
+
+  readLink(path: string): Promise<string> {
+    return this.#do("looks", "read link", path, (model) => model.readLink(path));
+  }
+
+  makeLink(path: string, target: string): Promise<void> {
+    return this.#do("grows", "make link", path, (model) => model.makeLink(path, target));
+  }
+
   syncDirectory(path: string): Promise<void> {
     return this.#do("looks", "sync folder", path, (model) => model.syncDirectory(path));
   }

@@ -322,6 +322,10 @@ function controlsOf(
       acted(`touch ${path} ${mtime}`);
       disk.at(path).touch(path, mtime);
     },
+    mount(path, device) {
+      acted(`mount ${path} ${device ?? "nothing"}`);
+      disk.at(path).mount(path, device);
+    },
     crash(options = {}) {
       checkKeys(options, CRASH_OPTIONS);
       struck("crash");

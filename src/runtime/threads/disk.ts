@@ -68,6 +68,10 @@ const disk: Disk = {
   renameNew: (from, to) => attempt("rename", to, () => near(from, to, renameNewNow)),
   remove: (path) => attempt("remove", path, () => removeNow(path)),
   makeDirectory: (path) => attempt("make folder", path, () => void makeFolder(path)),
+  removeDirectory: (path) => attempt("remove folder", path, () => fs.rmdirSync(path)),
+  setMode: (path, mode) => attempt("set the mode of", path, () => fs.chmodSync(path, mode & 0o777)),
+  readLink: (path) => attempt("read link", path, () => fs.readlinkSync(path)),
+  makeLink: (path, target) => attempt("make link", path, () => fs.symlinkSync(target, path)),
   syncDirectory: (path) => attempt("sync folder", path, () => syncDirectoryNow(path)),
   freeSpace: (path) => attempt("ask for free space", path, () => freeSpaceNow(path)),
   watch: (path, onChange, signal) =>
@@ -138,7 +142,8 @@ async function near(
   const copy = join(folder, basename(from));
   try {
     await copyFile(from, copy);
-    const fd = fs.openSync(copy, "r+");
+    // Windows syncs no file that was opened for reading; elsewhere its mode may forbid anything else.
+    const fd = fs.openSync(copy, process.platform === "win32" ? "r+" : "r");
     await synced(fd).finally(() => fs.closeSync(fd));
     rename(copy, to);
     fs.unlinkSync(from);

@@ -1,6 +1,10 @@
 import type { BigIntStats, Dirent } from "node:fs";
+import process from "node:process";
 import type { EntryKind, FileStat } from "../../actor/mod.ts";
 import { DiskError } from "../../actor/mod.ts";
+
+/** Windows makes up permissions. */
+const HAS_MODES = process.platform !== "win32";
 
 /** Runs `work`; whatever it throws becomes a rejection with a {@linkcode DiskError}. */
 export async function attempt<T>(
@@ -37,6 +41,8 @@ export function isCode(error: unknown, codes: readonly string[]): boolean {
 
 /** The system's facts of a file, as a disk tells them. */
 export function toStat(stats: BigIntStats): FileStat {
+  const mode = Number(stats.mode) & 0o777;
+  const born = Number(stats.birthtimeNs) / 1e6;
   return {
     kind: kindOf(stats),
     size: Number(stats.size),
@@ -44,8 +50,11 @@ export function toStat(stats: BigIntStats): FileStat {
     mtime: Number(stats.mtimeNs) / 1e6,
     ctime: Number(stats.ctimeNs) / 1e6,
     inode: String(stats.ino),
+    device: String(stats.dev),
+    ...(born > 0 && { born }),
+    ...(HAS_MODES && { mode }),
     // Windows has no such permission.
-    ...((stats.mode & 0o100n) !== 0n && { executable: true }),
+    ...((mode & 0o100) !== 0 && { executable: true }),
   };
 }
 

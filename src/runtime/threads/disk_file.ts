@@ -1,6 +1,6 @@
 import * as fs from "node:fs";
 import process from "node:process";
-import type { DiskFile, FileStat, OpenMode } from "../../actor/mod.ts";
+import type { DiskFile, FileAttributes, FileStat, OpenMode } from "../../actor/mod.ts";
 import { DiskError } from "../../actor/mod.ts";
 import { attempt, isCode, kindOf, toStat } from "./disk_calls.ts";
 import { WRITES_ASIDE } from "./platform.ts";
@@ -112,15 +112,15 @@ class OpenFile implements DiskFile {
     return this.#attempt("stat", (fd) => toStat(fs.fstatSync(fd, { bigint: true })));
   }
 
-  setAttributes(
-    { mtime, executable }: Parameters<NonNullable<DiskFile["setAttributes"]>>[0],
-  ): Promise<void> {
+  setAttributes({ mtime, executable, mode }: FileAttributes): Promise<void> {
     return this.#attempt("set the attributes of", (fd) => {
-      if (executable === true) {
-        const { mode } = fs.fstatSync(fd);
-        fs.chmodSync(this.#path, mode & 0o777 | (mode & 0o444) >> 2);
-      }
+      // The date first: disks without permissions keep one, and refuse the rest.
       if (mtime !== undefined) fs.futimesSync(fd, mtime / 1e3, mtime / 1e3);
+      if (mode !== undefined) fs.fchmodSync(fd, mode & 0o777);
+      else if (executable === true) {
+        const now = fs.fstatSync(fd).mode;
+        fs.fchmodSync(fd, now & 0o777 | (now & 0o444) >> 2);
+      }
     });
   }
 

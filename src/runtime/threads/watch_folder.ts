@@ -64,7 +64,8 @@ class FolderByFolder {
   readonly over: Promise<void>;
   readonly #top: string;
   readonly #onChange: OnChange;
-  readonly #watchers = new Map<string, FSWatcher>();
+  /** By path, each with device and inode of its folder: another one may have taken that path since. */
+  readonly #watchers = new Map<string, { readonly watcher: FSWatcher; readonly id: string }>();
   /** Paths where a folder may have come or gone. */
   #changed = new Set<string>();
   #timer: NodeJS.Timeout | undefined;
@@ -83,7 +84,7 @@ class FolderByFolder {
         this.#ended = true;
         signal.removeEventListener("abort", stop);
         clearTimeout(this.#timer);
-        for (const watcher of this.#watchers.values()) watcher.close();
+        for (const { watcher } of this.#watchers.values()) watcher.close();
         this.#watchers.clear();
         if (error === undefined) resolve();
         else reject(error);
@@ -108,7 +109,7 @@ class FolderByFolder {
 
   #forget(folder: string, watcher: FSWatcher): void {
     watcher.close();
-    if (this.#watchers.get(folder) === watcher) this.#watchers.delete(folder);
+    if (this.#watchers.get(folder)?.watcher === watcher) this.#leave(folder);
     this.#lookAt(folder);
     this.#onChange(folder);
   }
@@ -131,8 +132,10 @@ class FolderByFolder {
     let turn = performance.now();
     try {
       for (let path; (path = paths.pop()) !== undefined && !this.#ended;) {
-        if (!this.#isFolder(path)) this.#leave(path);
-        else if (this.#watch(path)) {
+        const id = this.#folderAt(path);
+        const watched = this.#watchers.get(path)?.id;
+        if (watched !== undefined && watched !== id) this.#leave(path);
+        if (id !== undefined && watched !== id && this.#watch(path, id)) {
           paths.push(...await foldersIn(path));
           if (isNews(path)) this.#onChange(path);
         }
@@ -146,15 +149,20 @@ class FolderByFolder {
     this.#looking = false;
   }
 
-  /** @throws if the uppermost folder is gone */
-  #isFolder(path: string): boolean {
-    const stat = fs.lstatSync(path, { throwIfNoEntry: path === this.#top });
-    return stat?.isDirectory() === true;
+  /** Device and inode of the folder at `path`; undefined where none is. @throws if the uppermost folder is gone */
+  #folderAt(path: string): string | undefined {
+    try {
+      const stat = fs.lstatSync(path, { bigint: true, throwIfNoEntry: path === this.#top });
+      return stat?.isDirectory() === true ? `${stat.dev} ${stat.ino}` : undefined;
+    } catch (error) {
+      // A file has taken the place of a folder above it, or that may not be read.
+      if (path === this.#top) throw error;
+      return undefined;
+    }
   }
 
-  /** Gives whether it was not watched yet. */
-  #watch(folder: string): boolean {
-    if (this.#watchers.has(folder)) return false;
+  /** Gives whether it is watched now. */
+  #watch(folder: string, id: string): boolean {
     try {
       const watcher = fs.watch(
         folder,
@@ -162,7 +170,7 @@ class FolderByFolder {
         (event, name) => this.#heard(folder, watcher, event, name),
       );
       watcher.on("error", () => this.#forget(folder, watcher));
-      this.#watchers.set(folder, watcher);
+      this.#watchers.set(folder, { watcher, id });
       return true;
     } catch (error) {
       // It went in the meantime, or may not be read; that the limit of watchers is reached must be told.
@@ -174,9 +182,9 @@ class FolderByFolder {
     }
   }
 
-  /** A watched folder is none any more. */
+  /** The folder that was watched at `path` is there no more, nor are those below it. */
   #leave(path: string): void {
-    for (const [folder, watcher] of this.#watchers) {
+    for (const [folder, { watcher }] of this.#watchers) {
       if (folder !== path && !folder.startsWith(`${path}/`)) continue;
       watcher.close();
       this.#watchers.delete(folder);

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { stormyRun } from "./stormy_run.ts";
 
 /** Of seed 1. Another value on some runtime: what engines do their own way has reached a decision. A change of behaviour: write down the new one. */
-const PINNED = "264ad7115d8f7ff82006602b57a7968ea7a0c4e1ad55c3372e15b04a77e5471a";
+const PINNED = "f966393ea101416e06ab6f0d313bb4cfc90847bbc74e90c326a8341d048ce497";
 
 /** The first line in which two traces differ, with those around it. */
 function difference(a: readonly string[], b: readonly string[]): string {

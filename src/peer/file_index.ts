@@ -1,0 +1,337 @@
+// The one index of what lies in a peer's folders: an entry for each path, and what others are told of it.
+import type { ActorContext } from "../actor/mod.ts";
+import type {
+  AnnouncedFile,
+  Content,
+  Entry,
+  EntryEvent,
+  EntryStep,
+  FileVersion,
+  Holder,
+  Known,
+  Manifest,
+} from "../sharing/mod.ts";
+import {
+  absent,
+  chunkSizeFor,
+  escapeName,
+  isAsItCame,
+  isSettled,
+  isWritten,
+  LargeMap,
+  NO_CONTENT,
+  step,
+  toHex,
+  Turns,
+  whyUnsafe,
+} from "../sharing/mod.ts";
+import { PlacedNames } from "./placed_names.ts";
+import type { SharedFolders } from "./shared_folders.ts";
+import { DOWNLOADS } from "./shared_folders.ts";
+
+/** Milliseconds for which the hashes of a file that went are kept: it may turn up under another name. */
+const RENAME_MS = 60_000;
+
+/** A path in the index. */
+export interface Place {
+  entry: Entry;
+  /** Its relative names, by the numbers of the folders that it lies in; among the downloads only what was fetched has one. */
+  readonly names: (string | undefined)[];
+  /** By the same numbers, the last look that found it there. */
+  readonly seenAt: number[];
+  /** When it was saved by a download: a look that began before may have seen what was there earlier. */
+  savedAt: number;
+  /** Whether other places may lie below it. */
+  wasFolder: boolean;
+}
+
+/** Every file, folder and link that a peer shares or has fetched, by path. */
+export class FileIndex {
+  readonly names: PlacedNames;
+  readonly #ctx: Pick<ActorContext, "clock" | "hashing">;
+  readonly #folders: SharedFolders;
+  readonly #places = new LargeMap<Place>();
+  /** What was read last of each inode. */
+  readonly #twins = new LargeMap<Content>();
+  /** Those of them that lie at their paths no more, oldest first, with since when. */
+  readonly #left = new Map<Content, number>();
+  /** Paths of downloads that lie under another name than they came as, by that name. */
+  readonly #numbered = new Map<string, Set<string>>();
+  /** What stands for each shared folder in an origin, by its number. */
+  readonly #origins: string[] = [];
+  readonly #peer: string;
+  readonly #note: (known: Known) => void;
+  #time = 0;
+  #version = 0;
+
+  /**
+   * @param peer whose it is
+   * @param changed is told of each name that stands for something else now
+   * @param note is told of what a next life shall know
+   */
+  constructor(
+    ctx: Pick<ActorContext, "clock" | "hashing">,
+    peer: string,
+    holder: Holder,
+    folders: SharedFolders,
+    changed: (name: string) => void,
+    note: (known: Known) => void,
+  ) {
+    this.#note = note;
+    this.#ctx = ctx;
+    this.#peer = peer;
+    this.#folders = folders;
+    this.names = new PlacedNames(
+      ctx.hashing,
+      holder,
+      folders,
+      (path, isMeant) => this.#offered(path, isMeant),
+      changed,
+    );
+  }
+
+  // ------------------------------------------------------------ what is there
+
+  get(path: string): Place | undefined {
+    return this.#places.get(path);
+  }
+
+  values(): IterableIterator<Place> {
+    return this.#places.values();
+  }
+
+  /** The downloads that came as `name`, under whatever number they lie; those that were removed among them. */
+  cameAs(name: string): Place[] {
+    const paths = [this.#folders.pathIn(DOWNLOADS, name), ...this.#numbered.get(name) ?? []];
+    return paths.flatMap((path) => {
+      const place = this.#places.get(path);
+      return place?.entry.came?.name === name ? [place] : [];
+    });
+  }
+
+  /** What was read last of that inode. */
+  twinOf({ inode }: FileVersion): Content | undefined {
+    return this.#twins.get(inode);
+  }
+
+  /** A number above those of all looks and downloads so far. */
+  nextTime(): number {
+    return ++this.#time;
+  }
+
+  /** What stands for the shared folder of that number in the origin of its files: the same in each life of the peer. */
+  originOf(folder: number): string {
+    return this.#origins[folder] ??= this.#idOf(`${this.#peer}\0${this.#folders.path(folder)}`)
+      .slice(0, 16);
+  }
+
+  /** What stands for the content of a folder or a link. */
+  manifestOf({ kind, target = "" }: FileVersion): Manifest {
+    const fileId = this.#idOf(`${kind}\0${target}`);
+    return {
+      fileId,
+      size: 0,
+      chunkSize: chunkSizeFor(0),
+      algorithm: "sha256",
+      chunks: new Uint8Array(),
+    };
+  }
+
+  #idOf(text: string): string {
+    return toHex(this.#ctx.hashing.sha256().update(new TextEncoder().encode(text)).digest());
+  }
+
+  // ------------------------------------------------------------ changing it
+
+  /** The place of `file`; a new one has no names, and nothing is there. */
+  placeOf(file: FileVersion): Place {
+    let place = this.#places.get(file.path);
+    if (place === undefined) {
+      place = { entry: absent(file), names: [], seenAt: [], savedAt: 0, wasFolder: false };
+      this.#places.set(file.path, place);
+    }
+    return place;
+  }
+
+  /** Gives `place` a name in a folder, or with undefined takes that away; one without names is forgotten. */
+  name(place: Place, folder: number, name: string | undefined, logged: boolean = true): void {
+    const { names, entry: { file: { path }, state } } = place;
+    const before = names[folder];
+    if (before === name) return;
+    names[folder] = name;
+    if (names.every((each) => each === undefined)) this.#forget(place);
+    if (before !== undefined && !names.includes(before)) this.names.forgetSpelling(before, path);
+    if (name !== undefined) this.names.noteSpelling(name, path);
+    if (state === "gone") return;
+    for (const each of [before, name]) if (each !== undefined) this.names.place(each, logged);
+  }
+
+  /** Takes in an event. `logged`: whether looks tell of it. */
+  apply(place: Place, event: EntryEvent, logged: boolean = true): EntryStep {
+    const now = this.#ctx.clock.wall();
+    const before = place.entry;
+    // Ahead of the clock if need be, so that a version is later than all before it, also where the notes of them are lost.
+    const next = (): number => this.#version = Math.max(this.#version + 1, Math.floor(now));
+    const result = step(before, event, now, next);
+    const { state, content, came, why } = result.entry;
+    this.#set(place, result.entry);
+    const note = content === before.content ? undefined : noteOf(place);
+    if (note !== undefined) this.#note(note);
+    if (
+      state !== before.state || content !== before.content || came !== before.came ||
+      why !== before.why
+    ) {
+      for (const name of place.names) if (name !== undefined) this.names.place(name, logged);
+    }
+    return result;
+  }
+
+  /** Forgets a download, and that it ever came. */
+  remove(place: Place): void {
+    this.apply(place, { kind: "missing" }, false);
+    for (const folder of place.names.keys()) this.name(place, folder, undefined, false);
+    this.#forget(place);
+  }
+
+  #set(place: Place, entry: Entry): void {
+    const { content: before } = place.entry;
+    const { content, came, state, file } = entry;
+    place.entry = entry;
+    // Of what is refused nobody may know what it is.
+    place.wasFolder ||= file.kind === "folder" || file.inode === "";
+    if (content !== before) this.#leave(before);
+    if (state === "known" && file.kind === undefined) this.#twins.set(file.inode, content!);
+    if (came === undefined || came.name === place.names[DOWNLOADS]) return;
+    this.#numbered.set(
+      came.name,
+      (this.#numbered.get(came.name) ?? new Set<string>()).add(file.path),
+    );
+  }
+
+  #forget({ entry: { file: { path }, content, came } }: Place): void {
+    this.#places.delete(path);
+    this.#leave(content);
+    const paths = came && this.#numbered.get(came.name);
+    if (paths?.delete(path) === true && paths.size === 0) this.#numbered.delete(came!.name);
+  }
+
+  #leave(content: Content | undefined): void {
+    const now = this.#ctx.clock.now();
+    for (const [old, since] of this.#left) {
+      if (now - since < RENAME_MS) break;
+      this.#left.delete(old);
+      if (this.#twins.get(old.file.inode) === old) this.#twins.delete(old.file.inode);
+    }
+    if (content !== undefined && content.file.kind === undefined) this.#left.set(content, now);
+  }
+
+  // ------------------------------------------------------------ what others are told
+
+  /** The entry at `path`, if others are to hear of it: of the downloads only what is as it came, unless their folder is shared by name. */
+  #offered(path: string, isMeant: (name: string) => boolean): Entry | undefined {
+    const { entry, names = [] } = this.#places.get(path) ?? {};
+    if (entry === undefined || entry.state === "gone") return undefined;
+    const mayBeOwn = entry.came === undefined || entry.state === "known";
+    const isOffered = names.some((name, folder) =>
+      name !== undefined && (folder === DOWNLOADS ? isAsItCame(entry) : mayBeOwn) && isMeant(name)
+    );
+    return isOffered ? entry : undefined;
+  }
+
+  /** What the tracker is told of `name`. */
+  announced(name: string): AnnouncedFile | undefined {
+    const place = this.#places.get(this.names.pathOf(name) ?? "");
+    if (place === undefined) return undefined;
+    const { entry, names } = place;
+    const { state, file, content, came, why } = entry;
+    const had = {
+      name,
+      size: content?.manifest.size ?? 0,
+      fileId: content?.manifest.fileId ?? NO_CONTENT,
+    };
+    if (state === "looking") {
+      const wasFile = content !== undefined && content.file.kind === undefined;
+      return { ...had, ...(!wasFile && { fileId: NO_CONTENT }), kind: state, mtime: file.mtime };
+    }
+    if (state !== "known") {
+      // Copies may stand in for it only if nothing says that it has changed.
+      const isAsBefore = content !== undefined && !isWritten(content.file, file);
+      return {
+        ...(isAsBefore ? had : { name, size: 0, fileId: NO_CONTENT }),
+        kind: "refused",
+        text: why,
+        ...(whyUnsafe(file.name) !== undefined && { shown: escapeName(file.name).slice(1, -1) }),
+      };
+    }
+    const { kind, target, mtime, mode } = content!.file;
+    const folder = this.#folders.numbers.find((each) => names[each] !== undefined) ?? DOWNLOADS;
+    // Under the name that it has in a shared folder above the downloads it is that folder's own.
+    const isCopy = came !== undefined &&
+      (folder === DOWNLOADS || name === names[DOWNLOADS] || names[folder] === names[DOWNLOADS]);
+    const origin = !isCopy
+      ? { by: this.originOf(folder), n: content!.n }
+      : isAsItCame(entry)
+      ? came.origin
+      : undefined;
+    return {
+      ...had,
+      ...(isCopy && { copy: true }),
+      ...(kind === undefined ? { mtime } : { kind }),
+      ...(target !== undefined && { text: target }),
+      ...(mode !== undefined && { mode }),
+      ...(origin !== undefined && { origin }),
+    };
+  }
+
+  // ------------------------------------------------------------ what outlives the peer
+
+  /** Takes in what an earlier life knew: it counts once a look has found it as it was. */
+  remember({ file, manifest, damaged, n = 0, came }: Known): void {
+    const names = this.#folders.namesOf(file.path);
+    const content = { file, manifest, n, readAt: Infinity, damaged };
+    this.#version = Math.max(this.#version, n);
+    if (file.kind === undefined) this.#twins.set(file.inode, content);
+    if (names.every((name) => name === undefined)) return this.#leave(content);
+    const place = this.placeOf(file);
+    for (const [folder, name] of names.entries()) {
+      if (name !== undefined) this.name(place, folder, name);
+    }
+    this.#set(place, absent(file, content, came));
+  }
+
+  /**
+   * All that a next life shall know.
+   *
+   * @param isFollowed whether it matters that a download of that name was removed here
+   */
+  async notes(isFollowed: (name: string) => boolean): Promise<Known[]> {
+    const notes: Known[] = [];
+    const turns = new Turns(this.#ctx.clock);
+    for (const place of this.#places.values()) {
+      const { state, came } = place.entry;
+      const note = state === "gone" && came !== undefined && !isFollowed(came.name)
+        ? undefined
+        : noteOf(place);
+      if (note !== undefined) notes.push(note);
+      await turns.pass();
+    }
+    return notes;
+  }
+}
+
+/** What a next life shall know of a place: hashes that stay right while its times stay, and as what it came. */
+function noteOf({ entry: { content, came }, names }: Place): Known | undefined {
+  if (content === undefined) return undefined;
+  const { file, manifest, n, damaged } = content;
+  const isSure = file.kind !== undefined || isSettled(content);
+  if (came === undefined) return isSure ? { file, manifest, n, damaged } : undefined;
+  // No file has an empty inode, so one that is in doubt is read again.
+  const inode = isSure ? file.inode : "";
+  return {
+    file: { ...file, name: names[DOWNLOADS] ?? file.name, inode },
+    manifest,
+    n,
+    damaged,
+    came,
+  };
+}

@@ -1,0 +1,135 @@
+// What is left out of a shared folder, by patterns as git has them.
+import ignore from "ignore";
+import type { Disk } from "../actor/mod.ts";
+import { DiskError, Refusal } from "../actor/mod.ts";
+import { escapeName } from "./escape_name.ts";
+import { joinName } from "./safe_name.ts";
+
+/** The file with the patterns for its folder and all below it. */
+export const IGNORE_FILE = ".troupeignore";
+
+/** What systems and programs leave lying around: views of folders, locks of office programs and editors, unfinished downloads. */
+export const IGNORED_BY_DEFAULT: readonly string[] = [
+  ".DS_Store",
+  "._*",
+  "[Tt]humbs.db",
+  "[Dd]esktop.ini",
+  "/lost+found/",
+  "/System Volume Information/",
+  "/$RECYCLE.BIN/",
+  "/.Trash*/",
+  "/.Spotlight-V100/",
+  "/.fseventsd/",
+  "~$*",
+  ".~lock.*#",
+  ".*.swp",
+  "*.crdownload",
+  "*.part",
+];
+
+/** Bytes of the largest file of patterns. */
+const MAX_BYTES = 2 ** 20;
+
+/** A file of patterns cannot be read, so nobody knows what in its folder is meant to stay private. */
+export class UnreadableRulesError extends Refusal {
+  readonly code = "unreadable_rules";
+}
+
+/** Whether a relative name is left out; that of a folder ends in a slash. */
+export type IsIgnored = (name: string) => boolean;
+
+/**
+ * The rules of `patterns`, of which a later one beats an earlier one.
+ *
+ * @example
+ * ```ts
+ * ignoring(["*.tmp", "!keep.tmp"])("docs/a.tmp"); // true
+ * ```
+ */
+export function ignoring(patterns: readonly string[]): IsIgnored {
+  const rules = ignore({ ignorecase: false, allowRelativePaths: true })
+    .add(patterns.map((pattern) => pattern.normalize("NFC")));
+  return (name) => rules.ignores(name.normalize("NFC"));
+}
+
+interface Rules {
+  readonly patterns: readonly string[];
+  readonly isIgnored: IsIgnored;
+}
+
+/** The rules in the folders below one that is shared, each read once: the defaults, then what was told, then the files from the top down. */
+export class IgnoreRules {
+  readonly #disk: Disk;
+  readonly #top: Rules;
+  /** By the absolute path of a folder. */
+  readonly #known = new Map<string, Rules>();
+
+  constructor(disk: Disk, told: readonly string[] = []) {
+    this.#disk = disk;
+    this.#top = rulesOf([...IGNORED_BY_DEFAULT, ...told]);
+  }
+
+  /**
+   * The rules for what lies directly in `folder`.
+   *
+   * @param folder relative; empty for `root` itself
+   * @param mayHaveFile false where it is known that it has no patterns of its own
+   * @throws UnreadableRulesError
+   */
+  async in(root: string, folder: string, mayHaveFile: boolean = true): Promise<IsIgnored> {
+    return (await this.#in(root, folder, mayHaveFile)).isIgnored;
+  }
+
+  async #in(root: string, folder: string, mayHaveFile: boolean): Promise<Rules> {
+    const path = folder === "" ? root : joinName(root, folder);
+    const known = this.#known.get(path);
+    if (known !== undefined) return known;
+    const parent = folder.slice(0, Math.max(0, folder.lastIndexOf("/")));
+    const above = folder === "" ? this.#top : await this.#in(root, parent, true);
+    const lines = mayHaveFile ? await linesOf(this.#disk, joinName(path, IGNORE_FILE)) : [];
+    const rules = lines.length === 0
+      ? above
+      : rulesOf([...above.patterns, ...lines.map((line) => fromTop(folder, line))]);
+    this.#known.set(path, rules);
+    return rules;
+  }
+}
+
+function rulesOf(patterns: readonly string[]): Rules {
+  return { patterns, isIgnored: ignoring(patterns) };
+}
+
+/** The pattern of a file in `folder` as a file at the top would say it: one with a slash before its end holds there alone, others at any depth. */
+function fromTop(folder: string, line: string): string {
+  if (folder === "") return line;
+  const [not, pattern] = line.startsWith("!") ? ["!", line.slice(1)] : ["", line];
+  const isAnchored = pattern.trimEnd().slice(0, -1).includes("/");
+  const top = folder.replace(/[*?[\]]/g, "\\$&");
+  return `${not}/${top}/${isAnchored ? pattern.replace(/^\//, "") : `**/${pattern}`}`;
+}
+
+/** The patterns in the file at `path`; none where there is no such file. */
+async function linesOf(disk: Disk, path: string): Promise<string[]> {
+  let bytes: Uint8Array;
+  try {
+    bytes = await disk.readFile(path, MAX_BYTES);
+  } catch (error) {
+    if (!(error instanceof DiskError)) throw error;
+    if (["ENOENT", "ENOTDIR"].includes(error.code)) return [];
+    const why = error.code === "ELOOP" ? "it is a link" : error.message.split(":", 1)[0];
+    throw new UnreadableRulesError(`its ${IGNORE_FILE} cannot be read: ${why}`, { cause: error });
+  }
+  const lines = new TextDecoder(encodingOf(bytes)).decode(bytes).split(/\r\n?|\n/)
+    .filter((line) => !/^(?:#|!?\/?\s*$)/.test(line));
+  const garbled = lines.find((line) => line.includes("\ufffd") || line.includes("\0"));
+  if (garbled === undefined) return lines;
+  throw new UnreadableRulesError(
+    `the line ${escapeName(garbled)} of its ${IGNORE_FILE} is not UTF-8: save the file as UTF-8`,
+  );
+}
+
+/** PowerShell's `>` and Notepad's "Unicode" write UTF-16, with a mark that says so. */
+function encodingOf([first, second]: Uint8Array): string {
+  if (first === 0xff && second === 0xfe) return "utf-16le";
+  return first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
+}
