@@ -1,7 +1,7 @@
 // What is left out of a shared folder, by patterns as git has them.
 import ignore from "ignore";
 import type { Disk } from "../actor/mod.ts";
-import { DiskError, Refusal } from "../actor/mod.ts";
+import { DiskError } from "../actor/mod.ts";
 import { escapeName } from "./escape_name.ts";
 import { joinName } from "./safe_name.ts";
 
@@ -31,9 +31,7 @@ export const IGNORED_BY_DEFAULT: readonly string[] = [
 const MAX_BYTES = 2 ** 20;
 
 /** A file of patterns cannot be read, so nobody knows what in its folder is meant to stay private. */
-export class UnreadableRulesError extends Refusal {
-  readonly code = "unreadable_rules";
-}
+export class UnreadableRulesError extends Error {}
 
 /** Whether a relative name is left out; that of a folder ends in a slash. */
 export type IsIgnored = (name: string) => boolean;
