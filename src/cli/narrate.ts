@@ -185,6 +185,18 @@ const TELLERS: Readonly<Record<string, (facts: Facts) => Told | undefined>> = {
       "get it again",
     tone: "bad",
   }),
+  "folder.updated": ({ peer, text, number }) => ({
+    text: `${peer} brought ${quoted(`${text("folder")}/`)} up to date: ${number("files")} came, ${
+      number("deleted")
+    } went to the deleted files`,
+    level: "detail",
+    tone: "good",
+  }),
+  "file.left_out": ({ peer, text }) => ({
+    text: `${peer} did not get ${quoted(text("name"))}${because(text("why"))}`,
+    level: "detail",
+    tone: "bad",
+  }),
   "files.too_many": ({ peer, number }) => ({
     text:
       `${peer} shares ${number("files")} files, of which others find only ${number("limit")}: ` +

@@ -81,7 +81,39 @@ export const EVENTS: Readonly<Record<string, EventHelp>> = {
     "when": "an actor ended that the supervisor was linked to, and that is no child of it",
   },
   "gateway.up": { "data": "key, addresses", "when": "this machine can be reached by others" },
-  "machine.up": { "data": "machine, address, key", "when": "another one is connected" },
+  "network.waiting": {
+    "data": "sought, why",
+    "when": "no machine answers yet, and this one waits",
+  },
+  "network.founded": {
+    "data": "missed",
+    "when": "this machine founds a network; those that it remembers did not answer",
+  },
+  "network.yields": {
+    "data": "to, join",
+    "when": "it gives up a network in which it is alone, for that of a machine it has been with",
+  },
+  "network.apart": {
+    "data": "why, problem",
+    "when": "a machine was reached, and the two do not get together",
+  },
+  "network.known": {
+    "data": "known, port",
+    "when": "the roster has changed; a cluster writes it down, and does not pass it on",
+  },
+  "network.sight": {
+    "data": "sight",
+    "when": "who is connected directly with whom has changed; a cluster does not pass it on",
+  },
+  "network.unsaved": { "data": "error", "when": "the roster could not be written down" },
+  "machine.up": {
+    "data": "machine, address, key, through",
+    "when": "another one is connected, perhaps by way of a third",
+  },
+  "machine.dropped": {
+    "data": "machine, method, error",
+    "when": "it has told an actor here what it may not",
+  },
   "machine.down": {
     "data": "machine, why, left",
     "when": "it left in order (left), or the connection is lost",
@@ -120,6 +152,16 @@ export const EVENTS: Readonly<Record<string, EventHelp>> = {
     "data": "name, size",
     "when": "a file was changed where it came from just after it was downloaded: get it again",
   },
+  "folder.updated": {
+    "data": "folder, files, deleted",
+    "when":
+      "a folder that it follows has changed: so many files came, and went to the deleted files",
+  },
+  "file.left_out": {
+    "data": "name, why",
+    "when":
+      "a file of a folder that it follows, or of a download that it went on with, did not come or was edited here; told once",
+  },
   "files.scanned": {
     "data": "files, added, removed, refused",
     "when":
@@ -150,13 +192,14 @@ export const EVENTS: Readonly<Record<string, EventHelp>> = {
     "when": "the tracker did not take an announcement; it is repeated",
   },
   "download.progress": {
-    "data": "id, name, fileId, size, done, rate, holders, sources, secondsLeft",
-    "when": "at most every 100 ms; sources tells how fast each holder sends",
+    "data": "id, name, fileId, size, done, rate, holders, sources, secondsLeft, note",
+    "when":
+      "at most every 100 ms; sources tells how fast each holder sends, note what it waits for",
   },
   "download.done": {
-    "data": "id, name, fileId, path, size, from, resumed, already, ms",
+    "data": "id, name, fileId, path, size, from, resumed, reused, replaced, already, ms",
     "when":
-      "a file has arrived whole; from tells how many bytes came from whom, resumed how many an earlier try had fetched, already that the file was there before",
+      "a file has arrived whole; from tells how many bytes came from whom, resumed how many an earlier try had fetched, reused how many were copied from files here, replaced where its earlier version lies now, already that the file was there before",
   },
   "download.failed": {
     "data": "id, name, fileId, error",
