@@ -40,15 +40,16 @@ const SECTIONS: readonly Section[] = [
 
 await main(namesOf(process.argv.slice(2)));
 
-/** The sections that are named; `--size MIB` is for those that move files, `--rounds N` for `start` and `tasks`, `--minutes N` for `service`. */
+/** The sections that are named; `--size MIB` is for those that move files, `--rounds N` for `start`, `--warm N` for `tasks`, `--minutes N` for `service`. */
 function namesOf(args: readonly string[]): string[] {
   const names = [...args];
-  for (
-    const [flag, variable] of [["--size", "BENCH_MIB"], ["--rounds", "BENCH_ROUNDS"], [
-      "--minutes",
-      "BENCH_MINUTES",
-    ]] as const
-  ) {
+  const variables = {
+    "--size": "BENCH_MIB",
+    "--rounds": "BENCH_ROUNDS",
+    "--minutes": "BENCH_MINUTES",
+    "--warm": "BENCH_WARM",
+  };
+  for (const [flag, variable] of Object.entries(variables)) {
     const at = names.indexOf(flag);
     if (at >= 0) process.env[variable] = names.splice(at, 2)[1] ?? "";
   }

@@ -4,14 +4,17 @@ import { fileURLToPath } from "node:url";
 import { createPool, createSystem, fromModule, moduleUrl, transfer } from "../src/actor.ts";
 import { compare, rounds } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
+import { median } from "./statistics.ts";
 import type workActor from "./tasks/actor.ts";
 
+const ROUNDS = 9;
 const THREADS = 2;
 /** Milliseconds that one pool is measured in one round. */
 const SLICE = 200;
 const IDLE_THREADS = 8;
-/** Milliseconds in which the engine still collects what the start has left, and those that are measured after them. */
-const [SETTLED, IDLE] = [10_000, 6_000];
+/** Spans in which they are measured, and the milliseconds of each. The median leaves out those in which the engine collects what the start has left. */
+const [SPANS, SPAN] = [9, 1_500];
+const OBJECTS = 100_000;
 const MIB = 2 ** 20;
 
 /** One pool, whatever it is. */
@@ -29,7 +32,11 @@ const LOADS:
     ["one small task at a time", (pool) => smallTasks(pool, 1), 0.8],
     ["1 MiB moved there and back, 8 at a time", (pool) => largeTasks(pool, 8), 0.8],
     ["the same, one at a time", (pool) => largeTasks(pool, 1), 0.8],
-    ["100,000 objects as the answer", (pool) => perSecond(1, () => pool.objects(100_000)), 1],
+    [
+      "objects, 100,000 in each answer",
+      async (pool) => OBJECTS * await perSecond(1, () => pool.objects(OBJECTS)),
+      1,
+    ],
   ];
 
 /** Tasks in two threads, against the pools that people use. */
@@ -42,9 +49,12 @@ export const tasks: Section = {
     await using troupe = await openTroupe(THREADS);
     await using piscina = await openPiscina(THREADS);
     await using tinypool = await openTinypool(THREADS);
+    for (const pool of [troupe, piscina, tinypool]) {
+      await warm(pool, Number(process.env["BENCH_WARM"] ?? 0));
+    }
     const rows: Row[] = [];
     for (const [name, load, aim] of LOADS) {
-      const results = await rounds(Number(process.env["BENCH_ROUNDS"] ?? 9), {
+      const results = await rounds(ROUNDS, {
         troupe: () => load(troupe),
         piscina: () => load(piscina),
         tinypool: () => load(tinypool),
@@ -64,11 +74,25 @@ export const tasks: Section = {
 async function idle(open: (size: number) => Promise<Contestant>): Promise<number> {
   await using pool = await open(IDLE_THREADS);
   await pool.small(1);
-  await setTimeout(SETTLED);
-  const [before, begun] = [process.cpuUsage(), performance.now()];
-  await setTimeout(IDLE);
-  const { user, system } = process.cpuUsage(before);
-  return (user + system) / (performance.now() - begun);
+  const spans = [];
+  while (spans.length < SPANS) {
+    const [before, begun] = [process.cpuUsage(), performance.now()];
+    await setTimeout(SPAN);
+    const { user, system } = process.cpuUsage(before);
+    spans.push((user + system) / (performance.now() - begun));
+  }
+  return median(spans);
+}
+
+/** Has `pool` do so many small tasks and as many large ones, after which the engine has optimised them. */
+async function warm(pool: Contestant, count: number): Promise<void> {
+  await Promise.all(Array.from({ length: 2 * THREADS }, async () => {
+    let bytes = new ArrayBuffer(MIB);
+    for (let done = 0; done < count; done += 2 * THREADS) {
+      await pool.small(1);
+      bytes = await pool.large(bytes);
+    }
+  }));
 }
 
 /** Tasks a second, where each that is done is followed by the next. */
