@@ -35,6 +35,7 @@ import { PeerLifecycle } from "./peer_lifecycle.ts";
 import { PeerSpecs } from "./peer_specs.ts";
 import type { ClusterBackend } from "./cluster_backend.ts";
 import type { ClusterNetwork } from "./network.ts";
+import { troubleText } from "./record_troubles.ts";
 import type { Steward } from "./steward.ts";
 import { peersOf } from "./link_table.ts";
 import { machineCalled, peerIds, resolveTarget } from "./targets.ts";
@@ -383,14 +384,24 @@ export class LocalCluster implements Cluster {
       {},
   ): Promise<Agreement> {
     checkSpelling(options, ["timeout", "above", "signal"]);
-    return this.#until(agreement, options);
+    return this.#until(agreement, options, () => this.#whyNoTracker());
+  }
+
+  /** What is wrong with the records of votes, a sentence each. */
+  async #whyNoTracker(): Promise<readonly string[]> {
+    const { troubles } = this.#events;
+    const isLost = troubles.some(({ why }) => why === "lost");
+    const forGood = isLost && await this.#electorate.lackOfQuorum();
+    return forGood ? [forGood.message] : troubles.map(troubleText);
   }
 
   #until(
     trackerIn: (view: ClusterView) => Agreement | undefined,
     options: Parameters<typeof untilAgreed>[1],
+    reasons: () => Promise<readonly string[]> = () => Promise.resolve([]),
   ): Promise<Agreement> {
     const waiting = {
+      reasons,
       tracker: () => trackerIn(this.#events.view),
       on: (fn: () => void) => this.on("*", fn),
       after: (ms: number, fn: () => void) => this.#backend.after(ms, fn),
@@ -408,10 +419,11 @@ export class LocalCluster implements Cluster {
 
   removeVoter(peer: Target): Promise<readonly string[]> {
     const id = String(peer).trim();
-    // A machine that has been away since before this one started may have voters that nobody here has seen.
-    const isUnseen = this.#network !== undefined && machineCalled(id) !== "" &&
+    // Nobody here has seen the voters of an earlier run in the folder, or of a machine that has been away since before this one started.
+    const former = this.#backend.former().find((one) => one === id || one.endsWith(`-${id}`));
+    const isAway = this.#network !== undefined && machineCalled(id) !== "" &&
       !this.#events.view.has(id);
-    return this.#electorate.remove(isUnseen ? id : this.resolve(peer));
+    return this.#electorate.remove(former ?? (isAway ? id : this.resolve(peer)));
   }
 
   async forceVoters({ unsafe }: { readonly unsafe: boolean }): Promise<readonly string[]> {

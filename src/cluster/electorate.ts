@@ -105,6 +105,11 @@ export class Electorate {
     return this.#turns.take("electorate", () => forceElectorate(this.#cluster));
   }
 
+  /** See {@linkcode lackOfQuorum}. */
+  lackOfQuorum(): Promise<Error | undefined> {
+    return lackOfQuorum(this.#cluster);
+  }
+
   /** Those that are known to be gone need not be waited for: the tracker, which knows who answers, would do so. */
   async #requireQuorum(leaving: string, left: readonly string[]): Promise<void> {
     const absences = await Promise.all(left.map((voter) => this.#absenceOf(voter)));

@@ -146,7 +146,10 @@ describe("commands on a running cluster", () => {
     }
     const { stdout: json } = await host.troupe(["restart", "brisk-otter/1", "--json"]);
     assert.deepEqual(JSON.parse(json), { v: 1, cluster: "brisk-otter", restarted: ["peer-1"] });
-    assert.equal((await host.troupe(["restart", "all", "-q"])).code, 0);
+    const { id: tracker } = host.cluster.view().find(({ role }) => role === "tracker")!;
+    const all = await host.troupe(["restart", "all", "--json"]);
+    // Else each is deposed that has just taken over.
+    assert.deepEqual([all.code, JSON.parse(all.stdout).restarted.at(-1)], [0, tracker]);
     assert.equal((await host.troupe(["election", "3"])).stdout, "peer-3 starts an election\n");
     const wrong = await host.troupe(["crash", "9", "--json"]);
     assert.deepEqual([wrong.code, wrong.stdout], [2, ""]);

@@ -158,3 +158,15 @@ test("46: a voter is added once the tracker's disk works again, which had refuse
   await broken.undo();
   assert.deepEqual(await added, ["peer-1", "peer-2", "peer-3"]);
 });
+
+test("voters of an earlier run in the folder can be taken out", async () => {
+  await using dir = await tempDir();
+  const options = { folder: dir.path, profile: "lan" } as const;
+  {
+    await using before = await createCluster({ ...options, peers: 3 });
+    await before.tracker({ timeout: 30_000 });
+  }
+  await using cluster = await createCluster({ ...options, peers: 2 });
+  await cluster.tracker({ timeout: 30_000 });
+  assert.deepEqual(await cluster.removeVoter(3), ["peer-1", "peer-2"]);
+});

@@ -155,7 +155,9 @@ function resultLines(
     const checked = options.invariants ?? invariantsOf(leases);
     lines.push(
       `holds in every run: ${checked.join(", ")}`,
-      `happens in some run: ${seen.join(", ")}`,
+      steps === 0
+        ? "but nothing happens: one peer elects itself as it starts"
+        : `happens in some run: ${seen.join(", ")}`,
     );
   } else {
     lines.push(

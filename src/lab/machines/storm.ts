@@ -256,10 +256,13 @@ class Weather {
   /** Does what people do where so many disks were lost that nobody can be elected; it is refused wherever somebody can. */
   async #mend(): Promise<void> {
     if (!this.done.some((deed) => deed.does.startsWith("lose ") || "lost" in deed)) return;
-    if ((await this.#agreed(MENDED)).length === 0) return;
-    for (const name of this.#names) {
-      const forced = this.#machines.get(name).forceVoters({ unsafe: true });
-      if (await forced.then(() => true, () => false)) return;
+    // Machines that have not found each other again may have their votes.
+    for (let waited = 0; waited < AGREED; waited += MENDED) {
+      if ((await this.#agreed(MENDED)).length === 0) return;
+      for (const name of this.#names) {
+        const forced = this.#machines.get(name).forceVoters({ unsafe: true });
+        if (await forced.then(() => true, () => false)) return;
+      }
     }
   }
 

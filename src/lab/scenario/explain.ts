@@ -31,6 +31,8 @@ interface Node {
   readonly description?: string;
   readonly type?: string;
   readonly pattern?: string;
+  readonly minLength?: number;
+  readonly minItems?: number;
   readonly minimum?: number;
   readonly exclusiveMinimum?: number;
   readonly maximum?: number;
@@ -105,10 +107,12 @@ export function meant(word: string, known: readonly string[]): string {
 function formOf(node: Node): string | undefined {
   const { type, pattern, properties, examples, description } = node;
   const such = examples === undefined ? "" : `, such as ${examples.map(inLine).join(" or ")}`;
+  const filled = node.minLength || node.minItems === 1 ? " that is not empty" : "";
+  if (node.oneOf !== undefined) return "keys with their values, such as { at: 1s, do: ... }";
   if (type === "boolean") return "true or false";
   if (type === "number" || type === "integer") return numberForm(node);
-  if (type === "string" && pattern === undefined) return `a text${such}`;
-  if (type === "array") return `a list${such}`;
+  if (type === "string" && pattern === undefined) return `a text${filled}${such}`;
+  if (type === "array") return `a list${filled}${such}`;
   if (type !== "object") return description;
   const keys = properties === undefined ? "" : `: ${Object.keys(properties).join(", ")}`;
   return `keys with their values${such || keys}`;

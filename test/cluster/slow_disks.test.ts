@@ -1,0 +1,107 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { lookAround, outlookOn, warningOf } from "../../src/cli/breaking/voters.ts";
+import { narrate } from "../../src/cli/narrate.ts";
+import type { Cluster } from "../../src/mod.ts";
+import { createCluster } from "../../src/mod.ts";
+
+const warnings = async (cluster: Cluster) =>
+  warningOf(await outlookOn(cluster, await lookAround(cluster)));
+
+/** The headlines about disks and votes, from now on. */
+function headlines(cluster: Cluster) {
+  const told: string[] = [];
+  cluster.on("*", (event) => {
+    const { level, text = "" } = narrate(event) ?? {};
+    if (level === "headline" && /its votes|a vote/.test(text)) told.push(text);
+  });
+  return told;
+}
+
+for (const [peers, slow] of [[5, 5], [3, 1], [5, 2]] as const) {
+  test(`with ${slow} of ${peers} disks slow there is a tracker within ten writes and a second, and it stays`, async () => {
+    for (const ms of [200, 500, 2_000]) {
+      for (const seed of [1, 2]) {
+        await using cluster = await createCluster({ runtime: "simulation", seed, peers });
+        const first = await cluster.tracker();
+        const others = cluster.peers.filter((peer) => peer !== first.tracker);
+        // The successor's disk is among them, or the last voter's.
+        const inOrder = [...(seed === 1 ? others : others.toReversed()), first.tracker];
+        for (const peer of inOrder.slice(0, slow)) cluster.faults.disk(peer, { slow: ms });
+        await cluster.crash("tracker", "terminate", { hold: true });
+        const next = await cluster.tracker({ above: first.epoch, timeout: 10 * ms + 1_000 });
+        await cluster.world.advance(2 * ms);
+        assert.deepEqual(await cluster.tracker(), next, `${ms} ms, seed ${seed}`);
+      }
+    }
+  });
+}
+
+test("voters change on slow disks without an election", async () => {
+  await using cluster = await createCluster({
+    runtime: "simulation",
+    seed: 1,
+    peers: 4,
+    voters: 3,
+  });
+  const before = await cluster.tracker();
+  for (const peer of cluster.peers) cluster.faults.disk(peer, { slow: 400 });
+  assert.equal((await cluster.addVoter("peer-4")).length, 4);
+  assert.deepEqual(await cluster.tracker(), before);
+});
+
+test("a slow disk is told once, with what helps", async () => {
+  await using cluster = await createCluster({ runtime: "simulation", seed: 1, peers: 3 });
+  const { tracker, epoch } = await cluster.tracker();
+  const told = headlines(cluster);
+  const slow = cluster.peers.find((peer) => peer !== tracker)!;
+  cluster.faults.disk(slow, { slow: 400 });
+  await cluster.crash("tracker", "terminate", { hold: true });
+  await cluster.tracker({ above: epoch });
+  const sentence =
+    `${slow} needs \\d+ ms or more to write a vote: elections wait for that; a quicker disk`;
+  assert.equal(told.length, 1);
+  assert.match(told[0]!, new RegExp(`^${sentence}`));
+  assert.match((await warnings(cluster)).at(-1)!, new RegExp(`^NOTE  ${sentence}`));
+});
+
+test("votes that cannot be written are told in the log, by status, and to who waits for a tracker", async () => {
+  await using cluster = await createCluster({ runtime: "simulation", seed: 1, peers: 3 });
+  const { tracker, epoch } = await cluster.tracker();
+  const told = headlines(cluster);
+  const worn = cluster.peers.find((peer) => peer !== tracker)!;
+  const fault = cluster.faults.disk(worn, { failing: true });
+  await cluster.crash("tracker", "terminate", { hold: true });
+  const reason = `${worn} cannot write its votes (EIO)`;
+  const sentence = `${reason}: make room on its disk, or mend it; it tries again by itself`;
+  await assert.rejects(cluster.tracker({ above: epoch, timeout: 3_000 }), {
+    message: `No tracker was agreed on within 3000 ms; ${sentence}`,
+  });
+  assert.deepEqual(told, [sentence]);
+  const [warning = ""] = await warnings(cluster);
+  assert.ok(warning.startsWith("WARNING  no tracker can be elected") && warning.includes(reason));
+  await fault.undo();
+  await cluster.tracker({ above: epoch });
+  assert.equal(told.at(-1), `${worn} writes its votes as it should again`);
+  assert.doesNotMatch((await warnings(cluster)).join(), /write/);
+});
+
+test("lost records are told while voters can be spared, and as the reason when none can", async () => {
+  await using cluster = await createCluster({ runtime: "simulation", seed: 1, peers: 5 });
+  await cluster.tracker();
+  const told = headlines(cluster);
+  await cluster.faults.wipe("peer-1");
+  await cluster.tracker();
+  const remedy = "troupe voters add peer-1 lets it vote again";
+  assert.deepEqual(told, [`peer-1 lost its votes: ${remedy}`]);
+  assert.deepEqual(await warnings(cluster), [
+    "WARNING  2 more voters lost, and no tracker can be elected: peer-1 lost its votes",
+    `  ${remedy}`,
+  ]);
+  for (const peer of ["peer-2", "peer-3"]) await cluster.faults.wipe(peer);
+  await cluster.world.advance(1_000);
+  await assert.rejects(
+    cluster.tracker({ timeout: 1_000 }),
+    /within 1000 ms; No tracker can be elected any more: 3 of 5 .* peer-3 lost its votes; forceVoters/,
+  );
+});
