@@ -28,8 +28,8 @@ function systemCode(error: unknown): string {
   if (!(error instanceof Error)) return "EIO";
   const code = "code" in error ? error.code : undefined;
   if (typeof code === "string" && /^E(?!RR_)[A-Z0-9]+$/.test(code)) return code;
-  // Deno's answer where a permission was not granted.
-  if (error.name === "NotCapable") return "EACCES";
+  // The answers of Deno and of Node where a permission was not granted.
+  if (error.name === "NotCapable" || code === "ERR_ACCESS_DENIED") return "EACCES";
   // A NUL in a path, a detached buffer: refused by the runtime before the system was asked.
   return error instanceof TypeError || error instanceof RangeError ? "EINVAL" : "EIO";
 }

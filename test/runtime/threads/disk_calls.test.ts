@@ -1,0 +1,14 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { attempt } from "../../../src/runtime/threads/disk_calls.ts";
+
+test("what a runtime's permissions refuse is not blamed on the disk", async () => {
+  for (const fields of [{ code: "ERR_ACCESS_DENIED" }, { name: "NotCapable" }]) {
+    const refused = attempt(
+      "sync",
+      "vote",
+      () => Promise.reject(Object.assign(new Error("no"), fields)),
+    );
+    await assert.rejects(refused, { code: "EACCES" });
+  }
+});
