@@ -71,7 +71,7 @@ export function overTcp(
 ): NetworkSetup {
   const { learner = false, allowFaults: allowsFaults = false, anew = false, wait } = options;
   const { oldPassphrase, oldPassphraseFor = OLD_HOLDS } = options;
-  if (!(oldPassphraseFor >= 0)) {
+  if (!Number.isFinite(oldPassphraseFor) || oldPassphraseFor < 0) {
     throw new InvalidOptionError("oldPassphraseFor", oldPassphraseFor, "milliseconds, from 0 on");
   }
   const args = networkArgs({ ...options, machine, terms: elections.terms });
@@ -276,7 +276,9 @@ export class ClusterNetwork {
     const signal = this.#moves === 0 ? wait : undefined;
     this.#gateway = registry.via<GatewayProtocol>(GATEWAY);
     const { ask } = this.#gateway.with({ timeout: Infinity, ...(signal && { signal }) });
-    this.#place = await ask.opened();
+    this.#place = await ask.opened().catch((error) => {
+      throw signal?.aborted ? signal.reason : error;
+    });
     const { network } = this.#place;
     const founded = network === args.founds;
     if (!this.hasVotes) this.#memory = { ...this.#memory, joined: !founded };

@@ -296,7 +296,16 @@ class FolderRun {
     };
     // Why a small one did not come by itself may be that its holders are others by now.
     const part = { onDone, known: isSmall(size) ? undefined : file, followed: manner === "follow" };
-    const done = await this.#attempt(file, () => this.#ports.one(request, this.#signal, part));
+    const one = (): Promise<Downloaded> => this.#ports.one(request, this.#signal, part);
+    const again = async (error: unknown): Promise<Downloaded> => {
+      // The tracker may be cut off together with the holder.
+      const waits = error instanceof NoTrackerError && !part.followed;
+      if (waits && (await this.#ports.holders.back(file.holders, this.#signal)).length > 0) {
+        return await one();
+      }
+      throw error;
+    };
+    const done = await this.#attempt(file, () => one().catch(again));
     if (done === undefined) return;
     this.#count[done.already ? "already" : "files"]++;
     this.#count.bytes += size;

@@ -15,6 +15,10 @@ const LOOK_AGAIN = 500;
 export const OWNER_PATIENCE = 30_000;
 /** Milliseconds in which a peer that does not hang answers what needs no disk. */
 const HANGS = 2_000;
+/** Milliseconds that a download waits for a holder whose machine is out of reach. */
+const CUT_OFF = 180_000;
+/** Milliseconds in which the loss of a machine is noticed. */
+const NOTICED = 15_000;
 /** How often it looks before it gives up. */
 const LOOKS = 10;
 
@@ -31,6 +35,9 @@ export class Holders {
   readonly #directory: Directory;
   readonly #finder: TrackerFinder;
   readonly #trace: MessageTrace;
+  /** The actors of other machines that were asked, and when the connection to each such peer was last lost. */
+  readonly #watched = new Set<string>();
+  readonly #cutOff = new Map<string, number>();
   readonly #watches: boolean;
 
   constructor(
@@ -52,7 +59,23 @@ export class Holders {
   ref(id: string): PeerRef {
     const ref = this.#directory.get(id);
     if (ref === undefined) throw new NotAHolderError(id, "anything any more: it is down", []);
+    if (this.#isFar(id) && !this.#watched.has(ref.id)) this.#watch(id, ref);
     return ref;
+  }
+
+  /** Whether `id` is a peer of another machine: each is called after its own. */
+  #isFar(id: string): boolean {
+    return id.replace(/\d+$/, "") !== this.#self.replace(/\d+$/, "");
+  }
+
+  /** The registry does not tell whether a peer has ended, or is out of reach. */
+  #watch(id: string, ref: PeerRef): void {
+    this.#watched.add(ref.id);
+    this.#ctx.monitor(ref, ({ reason }) => {
+      this.#watched.delete(ref.id);
+      if (reason.kind === "noconnection") this.#cutOff.set(id, this.#ctx.clock.now());
+      else this.#cutOff.delete(id);
+    });
   }
 
   isUp(id: string): boolean {
@@ -61,15 +84,20 @@ export class Holders {
 
   /** @param only the one holder that may be asked; undefined for all that the tracker knows */
   ports(fileId: string, only: string | undefined): HolderPorts {
+    const asked = new Set<string>();
+    const ref = (id: string): PeerRef => {
+      asked.add(id);
+      return this.ref(id);
+    };
     return {
-      askManifest: (from, signal) => this.ref(from).with({ signal }).ask.manifest(fileId),
-      askHave: (from, signal) => this.ref(from).with({ signal }).ask.have(fileId),
-      askQueued: (from, signal) => this.ref(from).with({ signal }).ask.queued(),
+      askManifest: (from, signal) => ref(from).with({ signal }).ask.manifest(fileId),
+      askHave: (from, signal) => ref(from).with({ signal }).ask.have(fileId),
+      askQueued: (from, signal) => ref(from).with({ signal }).ask.queued(),
       fetch: async (from, index, buffer, signal) => {
-        const peer = this.ref(from).with({ signal, transfer: [buffer], timeout: Infinity });
+        const peer = ref(from).with({ signal, transfer: [buffer], timeout: Infinity });
         return (await this.#trace.tag(peer, from, "chunk").ask.chunk(fileId, index, buffer)).buffer;
       },
-      moreHolders: (signal) => this.#more(fileId, only, signal),
+      moreHolders: (signal) => this.#moreOrBack(fileId, only, [...asked], signal),
     };
   }
 
@@ -123,6 +151,45 @@ export class Holders {
       if (await peer.ask.owns(names.slice(at, at + MAX_ASKED))) return true;
     }
     return false;
+  }
+
+  /** Other holders, or else those that were `asked` and are back. @throws NoTrackerError */
+  async #moreOrBack(
+    fileId: string,
+    only: string | undefined,
+    asked: readonly string[],
+    signal: AbortSignal,
+  ): Promise<string[]> {
+    const more = this.#more(fileId, only, signal);
+    if ((await more.catch(() => [])).length > 0) return await more;
+    const back = await this.back(asked, signal, () => this.others(fileId, only));
+    return back.length > 0 ? back : await more;
+  }
+
+  /**
+   * Waits for those of `holders` whose machine is merely out of reach, and gives those that are back; nobody where none is. Never rejects.
+   *
+   * @param instead gives others that will do as well
+   */
+  async back(
+    holders: readonly string[],
+    signal: AbortSignal,
+    instead: () => Promise<string[]> = () => Promise.resolve([]),
+  ): Promise<string[]> {
+    const { clock } = this.#ctx;
+    const far = holders.filter((id) => this.#isFar(id));
+    // A cable that is off shows only when a question stays unanswered for long.
+    await Promise.allSettled(
+      far.map(async (id) => await this.ref(id).with({ timeout: NOTICED, signal }).ask.queued()),
+    );
+    while (far.length > 0 && !signal.aborted) {
+      await sleep(clock, LOOK_AGAIN, signal);
+      const away = far.filter((id) => clock.now() < (this.#cutOff.get(id) ?? -Infinity) + CUT_OFF);
+      if (away.length === 0) break;
+      const there = [...away.filter((id) => this.isUp(id)), ...await instead()];
+      if (there.length > 0) return there;
+    }
+    return [];
   }
 
   /** Everybody who had it is gone: perhaps the tracker knows others by now, or somebody came back. */

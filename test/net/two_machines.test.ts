@@ -9,6 +9,18 @@ import { machineProcess, PASSPHRASE } from "./processes.ts";
 
 const WITHIN = { timeoutMs: 60_000 };
 
+test("a cluster that is told to wait for others says so, and does until it is told no longer to", async () => {
+  await using dir = await tempDir();
+  const patience = new AbortController();
+  const waiting = createCluster({
+    peers: 1,
+    folder: dir.path,
+    network: { join: ["127.0.0.1:1"], passphrase: PASSPHRASE, wait: patience.signal },
+    onEvent: ({ kind }) => void (kind === "network.waiting" && patience.abort(new Error("enough"))),
+  });
+  await assert.rejects(waiting, { message: "enough" });
+});
+
 test("two processes are one cluster: one tracker, one catalogue, files from each other, and faults", async () => {
   await using dir = await tempDir();
   await dir.write("own/south-1/from_south.txt", "of the south");

@@ -147,6 +147,11 @@ const ROWS: readonly (readonly [names: string, text: string, page: string])[] = 
     "architecture",
   ],
   [
+    "roster, card",
+    "Who belongs to a network, as each machine keeps it and tells the others: a card for each, with its name, key and addresses.",
+    "architecture",
+  ],
+  [
     "steward",
     "The actor that does for its machine what others ask of it: it crashes peers and disturbs links, where `--allow-faults` lets them.",
     "architecture",
