@@ -15,7 +15,7 @@ import type { Packing } from "./packing.ts";
 import type { AbsentMachine, Place, RefusedMachine } from "./place.ts";
 import type { Known } from "./roster.ts";
 import { NOBODY, Roster } from "./roster.ts";
-import { nextStep, whyAlone } from "./starting.ts";
+import { checkNoCopy, nextStep, whyAlone } from "./starting.ts";
 
 /** Milliseconds for which changes are gathered, to be told as one. */
 const GATHER = 100;
@@ -23,6 +23,8 @@ const GATHER = 100;
 const LOOK_EVERY = 2_500;
 /** Milliseconds between two looks how far a start has come, unless something happens. */
 const STARTING = 500;
+/** Milliseconds for which a start waits for meetings that are under way, after the first. */
+const HEARING_OUT = 3_000;
 /** Machines of which it is told why they stay outside: strangers are not to fill the log. */
 const MOST_TOLD = 100;
 
@@ -118,6 +120,7 @@ export class Membership {
     let told = false;
     while (!this.#settled || this.#network === undefined) {
       signal.throwIfAborted();
+      checkNoCopy(finder.results);
       const otherwise = this.#network !== undefined
         ? "go on"
         : founds !== undefined
@@ -141,6 +144,12 @@ export class Membership {
       }
       await sleep(clock, STARTING, signal, this.#starting);
     }
+    // The first that answers may have lost sight of this machine's original: one with votes hears the others out.
+    const until = this.#args.network === undefined ? 0 : clock.now() + HEARING_OUT;
+    while (this.#calling.size > 0 && clock.now() < until && !signal.aborted) {
+      await sleep(clock, STARTING, signal, this.#starting);
+    }
+    checkNoCopy(finder.results);
   }
 
   #wake(): void {
@@ -256,8 +265,11 @@ export class Membership {
     // Its own card follows; until then this one says that it is here, so that this machine is not alone any more.
     const { name, addresses } = theirs;
     const card = { name, key: link.other, network: this.#network, addresses };
+    const isNew = this.#roster.card(name)?.key !== link.other;
     this.#hear({ ...known, cards: [{ ...card, version: 0, left: false }, ...known.cards] }, true);
     this.#sayCard();
+    // At once: after a crash this machine may be the one that has to call.
+    if (isNew) this.#keep();
     meeting.check();
     this.#seen = undefined;
     await this.#neighbours.welcome(met, meeting, {
@@ -393,7 +405,11 @@ export class Membership {
     }
     if (sees || this.#sighted) this.#ctx.emit("network.sight", { sight: this.#neighbours.sight });
     this.#sighted = false;
-    if (known === undefined) return;
+    if (known !== undefined) this.#keep();
+  }
+
+  /** Has this machine's cluster keep the roster. */
+  #keep(): void {
     this.#ctx.emit("network.known", { known: this.#roster.all, port: this.#parts?.engine.port });
   }
 }

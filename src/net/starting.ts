@@ -28,8 +28,6 @@ export interface Search {
 /** The next step: undefined while answers may still come. @throws NetworkError where the start fails */
 export function nextStep(search: Search): "go on" | "found" | "wait" | undefined {
   const { elapsed, otherwise, named, remembered, net, around } = search;
-  const copy = [...named, ...remembered, around].find((why) => why?.problem === "copy");
-  if (copy !== undefined) throw copy;
   const alone = otherwise === "go on" || otherwise === "found";
   if (alone && named.length + remembered.length === 0) return otherwise;
   const answered = ![...named, ...remembered].includes(undefined) &&
@@ -46,6 +44,14 @@ export function nextStep(search: Search): "go on" | "found" | "wait" | undefined
   if (named.includes(undefined)) return undefined;
   if (named.length === 0 && elapsed < LOOK_AROUND.most) return undefined;
   throw whyAlone(search);
+}
+
+/** @throws NetworkError if anybody has said that the machine is a copy, whatever the others say */
+export function checkNoCopy(
+  { named, remembered, around }: Pick<Search, "named" | "remembered" | "around">,
+): void {
+  const copy = [...named, ...remembered, around].find((why) => why?.problem === "copy");
+  if (copy !== undefined) throw copy;
 }
 
 /** Why nobody was met so far: what one said that answered, else the last that was named. */

@@ -136,8 +136,11 @@ test("a copy is refused with what to type, and its original notices nothing", as
     await together(machines);
     const lost: unknown[] = [];
     machines.get("tablet").on("machine.down", ({ data }) => lost.push(data));
+    // Not even one that has lost sight of the original lets it run.
+    if (name === "laptop") machines.network.cut("laptop", "desk");
     const copy = machines.copy(name, { ...name === "desk" ? KEY : JOINS, host: "clone" });
     await assert.rejects(copy, { problem: "copy", message: /start that one with --new --name/ });
+    machines.network.cut("laptop", "desk", false);
     await machines.advance(5_000);
     assert.deepEqual(lost, []);
     await assertOne(machines, THREE);
@@ -235,4 +238,50 @@ test("a machine that one forgets is refused by all, also by one that was away, u
   await changeMachines(machines.get("laptop"), ["admit", "eve"]);
   await machines.advance(10_000);
   assert.deepEqual(await ways(machines, "eve"), THREE);
+});
+
+/** The laptop is in the middle of a download from the desk. */
+async function downloading(machines: Machines) {
+  const files = { "desk-1": { "film.bin": new Uint8Array(2 ** 21).map((_, i) => i % 251) } };
+  await together(machines, ["desk", "laptop"], { files });
+  await machines.get("desk").peer(1).limit({ upBytesPerSecond: 2 ** 19 });
+  const outcome = machines.get("laptop").peer(1).download("film.bin")
+    .then(({ size }) => size, ({ code }) => code);
+  await machines.advance(1_500);
+  return { outcome };
+}
+
+test("a download goes on by itself after a cable was off for a minute, and ends if it stays off", async () => {
+  for (const [off, expected] of [[60_000, 2 ** 21], [240_000, "incomplete"]] as const) {
+    using machines = new Machines(15);
+    const { outcome } = await downloading(machines);
+    machines.network.cut("desk", "laptop");
+    await machines.advance(off);
+    machines.network.cut("desk", "laptop", false);
+    assert.equal(await outcome, expected);
+  }
+});
+
+test("a download does not wait for a machine that has left", async () => {
+  using machines = new Machines(16);
+  const { outcome } = await downloading(machines);
+  await machines.stop("desk");
+  const { now } = machines.world.controls;
+  assert.equal(await outcome, "incomplete");
+  assert.ok(machines.world.controls.now < now + 30_000);
+});
+
+test("the download of a folder outlives a cable that is off, too", async () => {
+  using machines = new Machines(17);
+  const sizes = [...Array(12).fill(2 ** 18), ...Array(40).fill(2 ** 14)];
+  const album = sizes.map((size, i) => [`album/${i}.bin`, new Uint8Array(size).fill(i)]);
+  await together(machines, ["desk", "laptop"], { files: { "desk-1": Object.fromEntries(album) } });
+  await machines.get("desk").peer(1).limit({ upBytesPerSecond: 2 ** 19 });
+  const done = machines.get("laptop").peer(1).downloadFolder("album");
+  await machines.advance(500);
+  machines.network.cut("desk", "laptop");
+  await machines.advance(60_000);
+  machines.network.cut("desk", "laptop", false);
+  const { files, failed } = await done;
+  assert.deepEqual([files, failed], [sizes.length, []]);
 });
