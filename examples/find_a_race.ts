@@ -1,6 +1,6 @@
 import type { ActorRef } from "../src/actor.ts";
 import { actor } from "../src/actor.ts";
-import { everySeed, SeedFailedError, simulate } from "../src/testing.ts";
+import { everySeed, SeedFailedError, simulate, stragglers } from "../src/testing.ts";
 import type { TestWorld } from "../src/testing.ts";
 
 /** Keeps a balance. */
@@ -23,8 +23,8 @@ const cashier = actor((_ctx, of: Account) => ({
 /** Two customers, a moment apart, each at a cashier of their own. */
 async function twoCustomers(world: TestWorld): Promise<void> {
   const money = await world.spawn(account);
-  const first = await world.spawn(cashier, money as never);
-  const second = await world.spawn(cashier, money as never);
+  const first = await world.spawn(cashier, money);
+  const second = await world.spawn(cashier, money);
   const paying = first.ask.payOut(60);
   await world.advance(1.2);
   const paid = [await second.ask.payOut(30), await paying];
@@ -33,12 +33,12 @@ async function twoCustomers(world: TestWorld): Promise<void> {
 }
 
 try {
-  await everySeed(200, twoCustomers);
+  await everySeed(200, twoCustomers, { latency: stragglers() });
   console.log("No race in 200 worlds");
 } catch (error) {
   if (!(error instanceof SeedFailedError)) throw error;
   console.log(error.message);
   // The seed alone is enough to see it again.
-  await using world = await simulate({ seed: error.seed });
+  await using world = await simulate({ seed: error.seed, latency: stragglers() });
   await twoCustomers(world).catch(({ message }) => console.log(`Again: ${message}`));
 }

@@ -1,6 +1,6 @@
 import type { ActorContext, ActorRef } from "../src/actor.ts";
 import { actor, refuse } from "../src/actor.ts";
-import { everySeed, SeedFailedError } from "../src/testing.ts";
+import { everySeed, SeedFailedError, stragglers } from "../src/testing.ts";
 import type { TestWorld } from "../src/testing.ts";
 
 const LEASE_MS = 50;
@@ -48,7 +48,7 @@ const leading = (store: typeof trusting) => async (world: TestWorld) => {
   const from = await world.spawn(lease, undefined, { name: "lease" });
   const to = await world.spawn(store, undefined, { name: "store" });
   await Promise.all(["Ada", "Bob"].map(async (name) => {
-    const ref = await world.spawn(worker, { from, to } as never, { name });
+    const ref = await world.spawn(worker, { from, to }, { name });
     for (let i = 0; i < 3; i++) {
       await ref.ask.work().catch(() => world.advance(LEASE_MS / 2));
     }
@@ -60,7 +60,7 @@ const leading = (store: typeof trusting) => async (world: TestWorld) => {
 
 for (const [name, store] of Object.entries({ trusting, fenced })) {
   try {
-    await everySeed(100, leading(store));
+    await everySeed(100, leading(store), { latency: stragglers() });
     console.log(`${name}: no leader writes after the next one in 100 worlds`);
   } catch (error) {
     if (!(error instanceof SeedFailedError)) throw error;

@@ -111,6 +111,19 @@ export interface ActorContext {
    * ```
    */
   sleep(ms: number): Promise<void>;
+  /**
+   * Does `work` that no simulation can rule, as with a socket or an embedded database, and gives what it gives or throws. In a simulation time stands
+   * until it is done, and `work` has the real clock; it must not wait for an actor. On threads it is simply done.
+   *
+   * @example
+   * ```ts
+   * import { actor } from "troupe/actor";
+   * const reader = actor((ctx) => ({
+   *   read: (url: string) => ctx.real(async () => await (await fetch(url)).text()),
+   * }));
+   * ```
+   */
+  real<T>(work: () => T | PromiseLike<T>): Promise<T>;
   /** Runs `fn` in this actor's turn; for callbacks that come from elsewhere. */
   post(fn: () => unknown): void;
   /** Runs once before this actor ends, on every exit but a kill. */

@@ -184,6 +184,11 @@ export function makeContext(cell: ActorCell, node: ActorNode): ActorContext {
       checkMs(ms);
       return inside.mortal(cell.timers.sleep(ms));
     },
+    async real<T>(work: () => T | PromiseLike<T>): Promise<T> {
+      inside.fence();
+      checkFunction(work, "work");
+      return await (node.host.real === undefined ? work() : node.host.real(work));
+    },
     post(fn: () => void | Promise<void>): void {
       checkFunction(fn, "fn");
       cell.post(cell.bound(fn));

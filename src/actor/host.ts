@@ -70,6 +70,8 @@ export interface Host {
   yield(fn: () => void): void;
   /** Lets time pass while somebody who is no actor waits for `work`. Absent where it passes by itself. */
   wait?<T>(what: string, work: Promise<T>): Promise<T>;
+  /** Lets time stand until `work` is done. Absent where time is real. */
+  real?<T>(work: () => T | PromiseLike<T>): Promise<T>;
   /** Milliseconds of work after which everything else gets its turn. Absent where work takes no time, as in a simulation. */
   readonly turnMs?: number;
   /** The definition that a module exports. */

@@ -1,4 +1,5 @@
 import { ActorError, type AnyRef, type Ask, type Methods, Refusal } from "../actor/mod.ts";
+import { asSent } from "./value_text.ts";
 
 /** A question of a client, its times, and its answer. */
 export interface Operation {
@@ -70,7 +71,7 @@ export class History {
   }
 
   /**
-   * Writes down what `work` does as one operation. It gives what `work` gives, and throws what it throws. After a
+   * Writes down what `work` does as one operation, with copies of arguments and answer as they are then. It gives what `work` gives, and throws what it throws. After a
    * `Refusal`, or a request that was not delivered, nothing has happened, and the operation is left out; after any other error it has no
    * answer.
    */
@@ -84,7 +85,7 @@ export class History {
     const operation: Recorded = {
       client,
       name,
-      args,
+      args: asSent(args),
       begin: this.#tick(),
       end: Infinity,
       answer: undefined,
@@ -92,7 +93,7 @@ export class History {
     operations.push(operation);
     try {
       const answer = await work();
-      Object.assign(operation, { end: this.#tick(), answer });
+      Object.assign(operation, { end: this.#tick(), answer: asSent(answer) });
       return answer;
     } catch (error) {
       if (error instanceof Refusal || (error instanceof ActorError && error.delivered === "no")) {

@@ -1,5 +1,6 @@
 import { InvalidOptionError, TroupeError } from "../actor/mod.ts";
-import { checkKeys } from "../actor/validate.ts";
+import { tellJudge } from "./virtual/install.ts";
+import { checkKeys, warnOnce } from "../actor/validate.ts";
 import { printable } from "../actor/printable.ts";
 import type { Operation } from "./history.ts";
 import type { Violation } from "./linearize.ts";
@@ -25,9 +26,11 @@ export class NotLinearizableError extends TroupeError {
     super(
       `No order of the operations explains ${operationText(operation)} of ${
         printable(operation.client)
-      }: ${answers} would be right\n${
-        earlier === 0 ? "" : `  (${earlier} earlier operations are left out)\n`
-      }${drawHistory(shown, operation)}`,
+      }: ${
+        answers === "" ? "the answers before it allow no such one" : `${answers} would be right`
+      }\n${earlier === 0 ? "" : `  (${earlier} earlier operations are left out)\n`}${
+        drawHistory(shown, operation)
+      }`,
     );
     this.operation = operation;
   }
@@ -48,7 +51,8 @@ export class HistoryTooHardError extends TroupeError {
 
 /**
  * Checks that the operations could have happened one after the other, each at some moment between its beginning and its end, and been
- * answered as they were. One without an answer may have happened or not.
+ * answered as they were. One without an answer may have happened or not. Where none has one there is no verdict: that is warned of, and
+ * `everySeed` or `everyCrash` fail if it is so in all their worlds.
  *
  * @param options `trials`: how often an operation may be tried after others; default two million, a second or two
  * @throws NotLinearizableError, which draws the history
@@ -75,6 +79,12 @@ export function assertLinearizable<State>(
   for (const operation of operations) {
     if (operation.begin <= operation.end) continue;
     throw new InvalidOptionError("end", operation.end, `a time from ${operation.begin}, its begin`);
+  }
+  const answered = operations.some(({ end }) => end < Infinity);
+  if (!tellJudge(answered) && !answered) {
+    warnOnce(
+      "assertLinearizable: no operation has an answer, so nothing is known of what would be answered",
+    );
   }
   const budget = { trials };
   const found = violationOf(operations, model, budget);

@@ -1,3 +1,4 @@
+import { warnOnce } from "../actor/validate.ts";
 import type { Operation } from "./history.ts";
 import { type Model, outcomeOf } from "./model.ts";
 import { keyText } from "./value_text.ts";
@@ -55,23 +56,40 @@ function earliest<State>(
   found: Violation,
   budget: Budget,
 ): Violation {
-  const ends = operations.map(({ end }) => end).filter((end) => end < Infinity)
-    .sort((a, b) => a - b);
-  let [low, high] = [0, ends.length - 1];
+  const answered = operations.filter(({ end }) => end < Infinity).sort((a, b) => a.end - b.end);
+  let [low, high] = [0, answered.length - 1];
   while (low < high) {
     const middle = (low + high) >> 1;
-    const sooner = new Search(knownAt(ends[middle]!, operations), model, budget).run();
-    if (sooner === budget) break;
+    const sooner = new Search(knownAt(middle, answered, operations), model, budget).run();
+    if (sooner === budget) return { ...found, operations };
     if (sooner === undefined) low = middle + 1;
     else [high, found] = [middle, sooner as Violation];
   }
-  return { ...found, operations };
+  const operation = answered[high]!;
+  if (found.operation === operation) return { ...found, operations };
+  // The search stuck at an earlier answer, which was right until this one came.
+  const known = knownAt(high, answered, operations);
+  const search = new Search(known, model, budget);
+  search.run();
+  const right = search.answersTo(operation).slice(0, TRIED).filter((answer) => {
+    const instead = known.map((one) => one === operation ? { ...one, answer } : one);
+    return new Search(instead, model, budget).run() === undefined;
+  });
+  return { operation, right, operations };
 }
 
-/** The operations as they were known at `time`. */
-function knownAt(time: number, operations: readonly Operation[]): Operation[] {
-  return operations.filter(({ begin }) => begin <= time).map((operation) =>
-    operation.end <= time ? operation : { ...operation, end: Infinity, answer: undefined }
+/** Other answers that are tried at most, for one that would be right. */
+const TRIED = 20;
+
+/** The operations as they were known when the one at `index` of those that were `answered` was. */
+function knownAt(
+  index: number,
+  answered: readonly Operation[],
+  operations: readonly Operation[],
+): Operation[] {
+  const later = new Set(answered.slice(index + 1));
+  return operations.filter(({ begin }) => begin <= answered[index]!.end).map((operation) =>
+    later.has(operation) ? { ...operation, end: Infinity, answer: undefined } : operation
   );
 }
 
@@ -149,6 +167,13 @@ class Search<State> {
     return this.#violation(furthest);
   }
 
+  /** What the model answers to the question of `operation` in the states in which this search has tried it. */
+  answersTo({ name, args }: Operation): unknown[] {
+    const call = this.#calls.of([name, ...args]);
+    const answers = new Set(this.#steps.flatMap((steps) => steps[call]?.answer ?? []));
+    return [...answers].map((answer) => this.#answers.at(answer));
+  }
+
   /** Goes on over the answers of operations that have taken effect already. */
   #passed({ at, taken, state }: Progress): Progress {
     for (; at < this.#arrivals.length; at++) {
@@ -182,7 +207,13 @@ class Search<State> {
     let step = steps[call];
     if (step === undefined) {
       const [name, ...args] = this.#calls.at(call);
-      const outcome = outcomeOf(this.#model, this.#states.at(state), name, args);
+      const before = this.#states.at(state);
+      const outcome = outcomeOf(this.#model, before, name, args);
+      if (outcome.state === before && this.#states.of(before) !== state) {
+        warnOnce(
+          `The model's "${name}" changes its state in place, so verdicts may be wrong: give a new one`,
+        );
+      }
       const answer = "answer" in outcome ? this.#answers.of(outcome.answer) : undefined;
       step = steps[call] = { state: this.#states.of(outcome.state), answer };
     }

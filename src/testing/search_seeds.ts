@@ -4,6 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { TroupeError } from "../actor/mod.ts";
+import type { Seen } from "../runtime/simulation/orders.ts";
+import { Orders } from "../runtime/simulation/orders.ts";
 
 /** The first portion of a process, in seeds. */
 const FIRST_PORTION = 20;
@@ -13,6 +15,9 @@ const PORTION_MS = 8_000;
 /** The default of {@linkcode SeedSearch.graceMs}: on a busy machine a process may only just begin when the time is up. */
 const GRACE_MS = 15_000;
 
+/** A search without a number of seeds ends when one world in so many has a new order, in each of its tests. */
+const RARE = 1_000;
+
 /** The seeds to search, and for how long. */
 export interface SeedSearch {
   /** A program and its arguments that run tests with `everySeed`. */
@@ -20,7 +25,7 @@ export interface SeedSearch {
   readonly cwd: string;
   /** The first seed, a whole number from 0. */
   readonly from: number;
-  /** How many seeds at most. */
+  /** How many seeds at most; Infinity: until new orders of messages are rare. */
   readonly seeds: number;
   /** Milliseconds after which no world begins. */
   readonly ms: number;
@@ -37,6 +42,8 @@ export interface SeedSearch {
 export interface SeedFinding {
   /** Seeds that passed. */
   readonly seeds: number;
+  /** What the worlds that passed have come to, for each search in the tests. */
+  readonly seen: readonly Seen[];
   /** The first failure, which ended the search; its seed is undefined where the tests fail for another reason. */
   readonly failure?: { readonly seed: number | undefined; readonly output: string } | undefined;
   /** First and last of some seeds that did not end long after the time was up: the world of one of them hangs, or is very slow. */
@@ -72,8 +79,14 @@ export async function searchSeeds(search: SeedSearch): Promise<SeedFinding> {
   let [next, seeds] = [from, 0];
   let failure: SeedFinding["failure"];
   let unfinished: SeedFinding["unfinished"];
+  const orders = new Map<number, Orders>();
+  const isEnough = (): boolean =>
+    end === Infinity && orders.size > 0 && [...orders.values()].every((one) => one.areRare(RARE));
   const lane = async (): Promise<void> => {
-    for (let size = FIRST_PORTION; next < end && !ending.aborted && Date.now() < until;) {
+    for (
+      let size = FIRST_PORTION;
+      next < end && !ending.aborted && Date.now() < until && !isEnough();
+    ) {
       const first = next;
       const after = next = Math.min(first + size, end);
       const began = performance.now();
@@ -94,6 +107,11 @@ export async function searchSeeds(search: SeedSearch): Promise<SeedFinding> {
         return over.abort();
       }
       seeds += Math.min(portion.last + 1, after) - first;
+      for (const { search, orders: hashes } of portion.searches) {
+        const own = orders.get(search) ?? new Orders();
+        orders.set(search, own);
+        for (const hash of hashes) own.add(hash);
+      }
       onProgress?.(seeds);
       if (performance.now() - began < PORTION_MS) size *= 3;
     }
@@ -105,7 +123,8 @@ export async function searchSeeds(search: SeedSearch): Promise<SeedFinding> {
     clearTimeout(timer);
     await rm(folder, { recursive: true, force: true });
   }
-  return { seeds, failure, unfinished };
+  const seen = [...orders].sort(([a], [b]) => a - b).map(([, one]) => one.seen);
+  return { seeds, seen, failure, unfinished };
 }
 
 /** The outcome of a process with its portion of the seeds. */
@@ -115,7 +134,17 @@ interface Portion {
   readonly seed: number | undefined;
   /** The last one that all tests passed with; Infinity where they deal with failures themselves. */
   readonly last: number;
+  /** The orders of the worlds of each search that passed. */
+  readonly searches: readonly Required<Pick<Done, "search" | "orders">>[];
   readonly output: string;
+}
+
+/** What a process writes of each search. */
+interface Done {
+  readonly failed?: number;
+  readonly last?: number;
+  readonly search?: number;
+  readonly orders?: readonly number[];
 }
 
 /** Undefined where `ending` came first. @throws NoSeedsError */
@@ -151,12 +180,15 @@ async function runPortion(
   const text = await readFile(seeds.TROUPE_SEEDS_DONE, "utf8").catch(() => "");
   if (text === "" && code === 0) throw new NoSeedsError();
   const lines = text.split("\n").filter((line) => line !== "")
-    .map((line) => JSON.parse(line) as { readonly failed?: number; readonly last?: number });
+    .map((line) => JSON.parse(line) as Done);
   const failed = lines.flatMap(({ failed }) => failed ?? []);
   return {
     code,
     seed: failed.length === 0 ? undefined : Math.min(...failed),
     last: Math.min(...lines.flatMap(({ last }) => last ?? [])),
+    searches: lines.flatMap(({ search, orders = [] }) =>
+      search === undefined ? [] : [{ search, orders }]
+    ),
     output,
   };
 }

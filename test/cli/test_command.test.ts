@@ -78,7 +78,7 @@ describe("troupe test", () => {
       graceMs: 1,
       signal: new AbortController().signal,
     });
-    assert.deepEqual(found, { seeds: 0, failure: undefined, unfinished: [40, 49] });
+    assert.deepEqual(found, { seeds: 0, seen: [], failure: undefined, unfinished: [40, 49] });
   });
 
   it("is no pass where no test takes seeds", async () => {

@@ -15,9 +15,11 @@ test("who follows the page finds the race, and mends it", { skip: ON_DENO }, asy
   const workshop = await makeWorkshop(dir.path);
   await mkdir(join(dir.path, "node_modules"));
   await symlink(fileURLToPath(ROOT), join(dir.path, "node_modules", "troupe"), "junction");
+  const library = join("node_modules", "p-retry");
+  await symlink(join(fileURLToPath(ROOT), library), join(dir.path, library), "junction");
   await writeFile(join(dir.path, "package.json"), '{ "type": "module" }');
   const tasks = tasksOf(await readFile(PAGE, "utf8"));
-  assert.equal(tasks.length, 5);
+  assert.equal(tasks.length, 6);
   for (const task of tasks) {
     if ("file" in task) {
       await writeFile(join(dir.path, task.file), task.text);
@@ -29,4 +31,16 @@ test("who follows the page finds the race, and mends it", { skip: ON_DENO }, asy
     assert.equal(code, task.exit, `$ ${command}\n${output}`);
     assert.equal(missingFrom(output, task.prints), undefined, `$ ${command}\n${output}`);
   }
+});
+
+test("the program and the test that init makes run", { skip: ON_DENO }, async () => {
+  await using dir = await tempDir();
+  const workshop = await makeWorkshop(dir.path);
+  await mkdir(join(dir.path, "node_modules"));
+  await symlink(fileURLToPath(ROOT), join(dir.path, "node_modules", "troupe"), "junction");
+  const line =
+    "troupe init -q > /dev/null && node actors/main.mjs && troupe test actors/counter.test.mjs --seeds 5";
+  const { code, output } = await typeLine(line, workshop);
+  assert.equal(code, 0, output);
+  assert.match(output, /^1\n1 different order of messages.*\n5 seeds passed /);
 });

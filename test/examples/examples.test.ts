@@ -92,6 +92,15 @@ test("a bank that saves two files loses money where it crashes between them, one
   assert.match(output, /\noneFile: no money is lost, at whichever of \d+ moments it crashes\n$/);
 });
 
+test("libraries follow virtual time and the seed, alike on every runtime", async () => {
+  const output = await example("libraries.ts");
+  assert.match(output, /^Seed \d+ fails: 3 mails went, the first \S+ to Ada at 2024-01-01T/);
+  assert.match(
+    output,
+    /\ncareful: two mails in each of 50 worlds\nAll that happened: da5b36989c2a8be5\n$/,
+  );
+});
+
 test("a leader that comes too late is found, and kept from writing", async () => {
   const output = await example("leader_lease.ts");
   assert.match(output, /^trusting: Seed \d+ fails: leader (\d) wrote after leader (\d)\n/);

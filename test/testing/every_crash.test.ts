@@ -27,10 +27,10 @@ describe("a crash at every event", () => {
   it("is tried in one call, which names the moments that break the test", async () => {
     const error = await everyCrash("pair", making).catch((error: unknown) => error);
     assert.ok(error instanceof CrashFailedError, String(error));
-    assert.equal(error.crashes[0]?.after, "disk sync folder");
+    assert.ok(error.crashes.some(({ after }) => after === "disk sync folder"));
     assert.match(
       error.message,
-      /^A crash of pair breaks the test at [12] of \d+ moments.*\n +\d+\.\d{3} {2}after disk sync folder: only one was made/,
+      /^A crash of pair breaks the test at [123] of \d+ moments(.*\n)+ +\d+\.\d{3} {2}after disk sync folder: only one was made/,
     );
   });
 

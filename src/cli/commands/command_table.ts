@@ -253,7 +253,7 @@ export const COMMANDS: readonly ListedCommand[] = [
     name: "init",
     group: "Help",
     operands: "[dir]",
-    summary: "make folders to share and a first scenario",
+    summary: "make folders to share, a first scenario, and an actor with its test",
     load: async () => (await import("./init.ts")).init,
   },
   {

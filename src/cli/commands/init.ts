@@ -25,6 +25,39 @@ expect:
 until: 6s
 `;
 
+const COUNTER = `import { actor } from "troupe/actor";
+
+export const counter = actor(() => {
+  let n = 0;
+  return { add: (by) => n += by };
+});
+`;
+
+const MAIN = `import { child, createSystem, supervisor } from "troupe/actor";
+import { counter } from "./counter.mjs";
+
+const root = supervisor({ intensity: 3, periodMs: 5_000 }, [
+  child({ id: "counter", start: counter, name: "counter" }),
+]);
+// After more crashes than that the process ends, so that whoever runs it can start it again.
+const system = await createSystem({ root, onGiveUp: "exit" });
+console.log(await system.registry.via("counter").ask.add(1));
+await system.shutdown();
+`;
+
+const TEST = `import assert from "node:assert/strict";
+import { test } from "node:test";
+import { everySeed, stragglers } from "troupe/testing";
+import { counter } from "./counter.mjs";
+
+test("no number is given twice, however late messages come", () =>
+  everySeed(async (world) => {
+    const { ask } = await world.spawn(counter);
+    const [one, other] = await Promise.all([ask.add(1), ask.add(1)]);
+    assert.notEqual(one, other);
+  }, { latency: stragglers() }));
+`;
+
 /** `troupe init`: something to begin with. */
 export const init: CliCommand = {
   examples: [
@@ -58,5 +91,11 @@ function contents(): [path: string, text: string][] {
         text,
       ]),
   ).flat();
-  return [["failover.yaml", SCENARIO], ...shared];
+  const program = Object.entries({
+    "counter.mjs": COUNTER,
+    "main.mjs": MAIN,
+    "counter.test.mjs": TEST,
+  })
+    .map(([name, text]): [string, string] => [join("actors", name), text]);
+  return [["failover.yaml", SCENARIO], ...program, ...shared];
 }

@@ -5,6 +5,7 @@ import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { RUNTIME } from "../../runtime/mod.ts";
 import { loadsTypeScript } from "../../lab/code/load_scenario.ts";
+import { ordersText } from "../../runtime/simulation/orders.ts";
 import { searchSeeds } from "../../testing/search_seeds.ts";
 import { lineTyped, shellWord } from "../called.ts";
 import { codeOf, UsageError } from "../errors.ts";
@@ -28,14 +29,17 @@ interface TestOptions {
 /** `troupe test`: a file of tests with other seeds than its own. */
 export const test: CliCommand = {
   examples: [
-    ["troupe test bank.test.js --minutes 2", "new seeds on all cores, until one fails"],
+    [
+      "troupe test bank.test.js --minutes 2",
+      "new seeds on all cores, until one fails or new orders of messages are rare",
+    ],
     ["troupe test bank.test.js --seed 17 --seeds 1", "the world of seed 17 again"],
   ],
   configure(command) {
     command
       .argument("<file>", "tests that call everySeed, for node:test, vitest, deno test or alone")
-      .option("--minutes <n>", "end after so long", minutes, 1)
-      .option("--seeds <n>", "or after so many seeds", wholeNumber(1, 1e9))
+      .option("--minutes <n>", "end after so long at the latest", minutes, 1)
+      .option("--seeds <n>", "so many seeds, though they show nothing new", wholeNumber(1, 1e9))
       .option("--jobs <n>", "processes at once; one for each core unless given", wholeNumber(1, 64))
       .option("--seed <n>", "the first seed; drawn unless given", wholeNumber(0, 2 ** 31));
   },
@@ -74,6 +78,9 @@ async function runTest(options: TestOptions, context: CommandContext): Promise<n
   });
   region.remove("test");
   const { failure, unfinished } = found;
+  const orders = (failure === undefined ? found.seen : []).map((seen, i, all) =>
+    `${all.length > 1 ? `test ${i + 1}: ` : ""}${ordersText(seen)}\n`
+  );
   const took = Math.round(performance.now() - began);
   if (failure !== undefined) {
     const { seed, output } = failure;
@@ -92,10 +99,13 @@ async function runTest(options: TestOptions, context: CommandContext): Promise<n
         seed: from,
         seeds: found.seeds,
         failed: failure === undefined ? 0 : 1,
+        seen: found.seen,
         ...(unfinished && { unfinished }),
         ms: took,
       })
-      : `${counted(found.seeds, "seed")} passed in ${formatDuration(took)}, from ${from} on\n`,
+      : `${orders.join("")}${counted(found.seeds, "seed")} passed in ${
+        formatDuration(took)
+      }, from ${from} on\n`,
   );
   if (failure !== undefined) return EXIT.failed;
   if (unfinished !== undefined) {

@@ -61,6 +61,12 @@ export const CODES: Readonly<Record<string, string>> = {
   no_peers: "No peer of another machine answered who knows which peers vote.",
   no_quorum:
     "So many voters lost their votes that no tracker can be elected any more; troupe voters force is the way out.",
+  no_answers:
+    "No operation in any history of a search had an answer, so there was nothing to judge.",
+  no_bundler:
+    "Fresh modules for each world need the package esbuild: npm install --save-dev esbuild.",
+  stray_error:
+    "An actor in a test's world had an error that nobody catches or awaits; the cause is that error.",
   no_seeds: "`troupe test` ran tests that try no seeds: they do not call `everySeed`.",
   no_space:
     "The disk has not enough room for the file, or only until the other downloads are complete.",

@@ -14,10 +14,11 @@ export function haveDefinition(url: string, definition: ActorDefinition<never, P
 /** Imports the module and gives the definition that it exports. @throws TypeError naming what it exports instead */
 export async function loadDefinition(
   source: ModuleSource,
+  load: (url: string) => Promise<Exports> = importModule,
 ): Promise<ActorDefinition<never, Protocol>> {
   const own = source.export === "default" ? had.get(source.url) : undefined;
   if (own !== undefined) return own;
-  const module = await importModule(source.url);
+  const module = await load(source.url);
   const definition = exportOf(module, source.export);
   if (!isDefinition(definition) || definition.source !== undefined) {
     throw new TypeError(

@@ -4,7 +4,7 @@ import { channel } from "node:diagnostics_channel";
 import type { Channel } from "node:diagnostics_channel";
 import { tmpdir } from "node:os";
 import process from "node:process";
-import { setImmediate, setTimeout } from "node:timers";
+import timers from "node:timers";
 import { inspect } from "node:util";
 import { getHeapStatistics } from "node:v8";
 import type { AsyncContexts, Marks } from "../../actor/async_context.ts";
@@ -14,6 +14,10 @@ import type { Hasher, Hashing } from "../../actor/mod.ts";
  * All that the runtime asks of the platform, but for threads, disks and ports. No other file that a simulation loads imports a `node:`
  * module, so a page in a browser needs a stand-in for this one only.
  */
+
+/** As they are now: tests may mock them later, and simulations answer them for actors. */
+const { setImmediate, setTimeout } = timers;
+const { nextTick } = process;
 
 /** `node` or `deno`. */
 export const RUNTIME: "node" | "deno" = "deno" in process.versions ? "deno" : "node";
@@ -33,7 +37,7 @@ export function randomSeed(): number {
 
 /** Calls `fn` when no promise job is left: a tick that is asked for in one runs after all of them. */
 export function afterPromises(fn: () => void): void {
-  process.nextTick(fn);
+  nextTick(fn);
 }
 
 /** Calls `fn` when everything else that waits in this process has had its turn. */
@@ -88,18 +92,22 @@ interface StrayEvent extends Event {
   readonly error?: unknown;
 }
 
-/** What {@linkcode excuse} gave. */
+/** What {@linkcode excuse} was given, in order. */
+const excuses = new Set<(error: unknown) => boolean>();
+const excused = (error: unknown): boolean => [...excuses].some((is) => is(error));
+/** What it gave. */
 let renew: (() => void) | undefined;
 
 /**
- * Errors that are `excused` end this thread no more where nobody catches them, and nobody who listens for such errors hears of them. All others do as
+ * Errors that are excused end this thread no more where nobody catches them, and nobody who listens for such errors hears of them. All others do as
  * ever: a listener of ours would keep the platform from doing with them what the program's flags say.
  *
  * Gives what must be called for each such error: it puts a filter in front of `process.emit` unless that is there, since other packages replace it, too.
  */
-export function excuse(excused: (error: unknown) => boolean): () => void {
+export function excuse(isExcused: (error: unknown) => boolean): () => void {
+  excuses.add(isExcused);
   if (renew !== undefined) return renew;
-  if (RUNTIME === "deno") excuseEvents(excused);
+  if (RUNTIME === "deno") excuseEvents();
   let filter: unknown;
   return renew = () => {
     if (process.emit === filter) return;
@@ -114,7 +122,7 @@ export function excuse(excused: (error: unknown) => boolean): () => void {
   };
 }
 
-function excuseEvents(excused: (error: unknown) => boolean): void {
+function excuseEvents(): void {
   const global = globalThis as unknown as EventTarget;
   for (const kind of ["unhandledrejection", "error"]) {
     global.addEventListener(kind, (event) => {

@@ -110,7 +110,8 @@ export class HostedSystem implements ActorSystem {
       want: () => this.#registryControls.want(),
       lost: (record) => nameLost(this.#node, record),
     });
-    this.#node = new ActorNode(id, this.#host, names, ASYNC_CONTEXTS, asyncMarks());
+    const { contexts = ASYNC_CONTEXTS } = this.#host;
+    this.#node = new ActorNode(id, this.#host, names, contexts, asyncMarks());
     this.#host.attach(this.#node);
     const backend = base.threads(this.seed, this.#host, liveness, () => this.#manager);
     this.#manager = new ThreadManager(this.#node, this.#host, backend, {

@@ -1,3 +1,4 @@
+import type { AsyncContexts } from "../../actor/async_context.ts";
 import type {
   ActorDefinition,
   ActorId,
@@ -71,6 +72,8 @@ export interface ThreadBackend {
 /** The host of the main thread. */
 export interface MainHost extends Host {
   readonly clock: Clock;
+  /** Where its node gets async contexts from, unless that is the platform. */
+  readonly contexts?: AsyncContexts | undefined;
   /** Threads that a link leads to. */
   readonly links: number;
   /** Must be called before anything else. */

@@ -25,6 +25,11 @@ export interface SimulationOptions
    * were a machine. Default: the folders for temporary files.
    */
   readonly sharedFolders?: readonly string[];
+  /**
+   * Whether actors of `fromModule` come from modules that are evaluated for this world alone, see `TestWorld.load`; default false. Only in the
+   * worlds of `simulate`, `everySeed` and `everyCrash`.
+   */
+  readonly freshModules?: boolean;
   /** Is told every event as a line of text, the same on every runtime. */
   readonly onTrace?: (line: string) => void;
 }

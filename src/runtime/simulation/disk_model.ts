@@ -32,6 +32,8 @@ interface Renaming {
 
 /** How much a crash may take. */
 export interface CrashOptions {
+  /** Draws anew what is lost: crashes with different ones lose different things. Default: by the number of the disk's crash alone. */
+  readonly draw?: number | string;
   /** `lost`: everything that was not synced. `kept`: nothing. Default: chance decides for each write and name. */
   readonly unsynced?: "lost" | "kept" | "chance";
 }
@@ -290,6 +292,12 @@ export class DiskModel {
   }
 
   // ------------------------------------------------------------ crashing
+
+  /** Whether a crash could lose anything. */
+  get isUnsynced(): boolean {
+    return this.#journal.length > 0 ||
+      [...this.#names.values()].some(({ unsynced }) => unsynced.length > 0);
+  }
 
   /** The machine fails. Its draws are those of `draws`. */
   crash(draws: Draws, { unsynced = "chance" }: CrashOptions = {}): void {

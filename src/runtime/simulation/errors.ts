@@ -58,6 +58,16 @@ export class InvariantError extends TroupeError {
   }
 }
 
+/** An actor's code threw where nobody catches it, or a promise of its was rejected that nobody awaits; `cause` is that error. */
+export class StrayError extends TroupeError {
+  readonly code = "stray_error";
+
+  constructor(place: string, at: number, cause: unknown) {
+    const what = cause instanceof Error ? cause.message : String(cause);
+    super(`At ${at.toFixed(3)} ms, an error in ${place} that nobody awaits: ${what}`, { cause });
+  }
+}
+
 /** A condition did not hold in the virtual time that it was given. */
 export class NotReachedError extends TroupeError {
   readonly code = "not_reached";

@@ -3,21 +3,29 @@ import type { ExitReason } from "../../actor/mod.ts";
 import { TroupeError } from "../../actor/mod.ts";
 import { checkFunction, checkKeys } from "../../actor/validate.ts";
 import type { SimulationOptions } from "./api.ts";
-import { someOf } from "./errors.ts";
+import { someOf, StrayError } from "./errors.ts";
 import type { SeedRange } from "./seeds.ts";
 import { seedsOf } from "./seeds.ts";
 import type { TestWorld } from "./simulate.ts";
 import { behind, simulate } from "./simulate.ts";
 import { accountOf } from "./story/account.ts";
-import { platformUse } from "./platform_use.ts";
+import { providedAmbient } from "./ambient.ts";
+import type { Seen } from "./orders.ts";
+import { Orders, ordersText } from "./orders.ts";
+import { afterEvents } from "../core/platform.ts";
+import { isSinceEnd } from "../../actor/after_end.ts";
+import { counted } from "../../actor/counted.ts";
 import { unlessTimeStands } from "./standing.ts";
 import type { Happened } from "./story/happened.ts";
 import { inWords, sumOf } from "./story/happened.ts";
 import type { Deed } from "./story/story.ts";
 import { plain, shown } from "./story/shown.ts";
-import { fewerSteps } from "./steps.ts";
+import { fewerInOtherWorlds, fewerSteps } from "./steps.ts";
 import { WORLD_OPTIONS } from "./system.ts";
-import { NOT_SIMULATED } from "./waits.ts";
+import { NOT_SIMULATED, UNRULED } from "./waits.ts";
+
+/** A search without a number of seeds ends when one world in so many has a new order, or after so many real minutes: runners of tests grant five seconds. */
+const UNTOLD = { rare: 100, minutes: 4 / 60 } as const;
 
 /** A test of one world. */
 export type SeedTest = (world: TestWorld) => Promise<void>;
@@ -29,8 +37,8 @@ export interface SeedOptions extends Omit<SimulationOptions, "seed"> {
    * {@linkcode Happened}, as `crashes`, and kinds of events, also of those that actors emit, as `lease.taken`.
    */
   readonly sometimes?: readonly string[];
-  /** Is told once what happened in all worlds together, when all have passed. */
-  readonly onDone?: (happened: Happened) => void;
+  /** Is told once what happened in all worlds together, and how many orders of messages they had, when all have passed. */
+  readonly onDone?: (happened: Happened, seen: Seen) => void;
   /**
    * Whether an actor that ends with an error of its own fails the test: every one, or those for whose name and error this gives true.
    * Default false, since restarts may be what is tested. What the test does to a thread is no error of its actors.
@@ -42,8 +50,8 @@ export interface SeedOptions extends Omit<SimulationOptions, "seed"> {
    */
   readonly replay?: boolean;
   /**
-   * Whether a failing seed is run again, some hundred times at most, to find the few steps of the test that its failure needs, see
-   * {@linkcode TestWorld.step}. Default false, as `replay`.
+   * Whether a failing seed is run again, some thousand times at most, to find the few steps of the test that its failure needs, see
+   * {@linkcode TestWorld.step}; the failure names another seed where that needs fewer. Default false, as `replay`.
    */
   readonly shrink?: boolean;
 }
@@ -106,10 +114,36 @@ export class NeverHappenedError extends TroupeError {
   }
 }
 
+/** All worlds passed, and no operation in any of their histories had an answer: there was nothing to judge. */
+export class NoAnswersError extends TroupeError {
+  readonly code = "no_answers";
+
+  constructor() {
+    super(
+      "No operation of any history had an answer, so nothing is known of what would be answered",
+    );
+  }
+}
+
+/**
+ * Runs `test` in one new world after the other, from seed 1 on, until fewer than one in a hundred has a new order of messages, for four seconds
+ * at most. Says how much it saw on stderr, unless `onDone` is told.
+ *
+ * @throws the same as with a number of seeds
+ *
+ * @example
+ * ```ts
+ * import { everySeed, stragglers } from "troupe/testing";
+ * await everySeed((world) => world.advance(1_000), { latency: stragglers() });
+ * ```
+ */
+export function everySeed(test: SeedTest, options?: SeedOptions): Promise<void>;
 /**
  * Runs `test` in a new world for each of the seeds 1 to `seeds`, or those of a range, as `{ from: 1_000, minutes: 2 }`.
  *
- * @throws SeedFailedError for the first seed in whose world `test` throws, or waits for what nothing brings about any more
+ * @throws SeedFailedError for the first seed in whose world `test` throws, or waits for what nothing brings about any more, or an actor has an error
+ *   that nobody awaits
+ * @throws NoAnswersError if histories are checked, and none has an answer
  * @throws NeverHappenedError if all pass without what `sometimes` names
  * @throws InvalidOptionError if `seeds` is neither a whole number from 1 nor a range
  *
@@ -121,10 +155,26 @@ export class NeverHappenedError extends TroupeError {
  * });
  * ```
  */
-export async function everySeed(
+export function everySeed(
   seeds: number | SeedRange,
   test: SeedTest,
+  options?: SeedOptions,
+): Promise<void>;
+export function everySeed(
+  first: number | SeedRange | SeedTest,
+  second?: SeedTest | SeedOptions,
+  third?: SeedOptions,
+): Promise<void> {
+  return typeof first === "function" && typeof second !== "function"
+    ? search(undefined, first, second)
+    : search(first as number, second as SeedTest, third, true);
+}
+
+async function search(
+  seeds: number | SeedRange | undefined,
+  test: SeedTest,
   options: SeedOptions = {},
+  isTold: boolean = false,
 ): Promise<void> {
   checkFunction(test, "test");
   checkKeys(options, [...WORLD_OPTIONS.filter((name) => name !== "seed"), ...SEED_OPTIONS]);
@@ -134,7 +184,11 @@ export async function everySeed(
     return test(tested);
   };
   let happened: Happened | undefined;
-  for (const seed of seedsOf(seeds)) {
+  let answered: boolean | undefined;
+  const orders = new Orders();
+  const shared: number[] = [];
+  const range = isTold ? seeds as number : { minutes: UNTOLD.minutes };
+  for (const seed of seedsOf(range, () => !isTold && orders.areRare(UNTOLD.rare), shared)) {
     const trial = await tried(seed, demanding, world);
     if (trial.failure !== undefined) {
       const again = replay ? [comparison(trial, await tried(seed, demanding, world))] : [];
@@ -143,14 +197,23 @@ export async function everySeed(
         : failureOf(seed, trial, world, again);
     }
     happened = sumOf(happened, trial.happened);
+    answered ||= trial.answered ?? answered;
+    orders.add(trial.order);
+    if (process.env["TROUPE_SEEDS_DONE"]) shared.push(trial.order);
   }
   if (happened === undefined) return;
   // Of seeds that are shared out to several processes, each sees a part.
-  const missing = process.env["TROUPE_SEEDS"]
-    ? []
-    : sometimes.filter((what) => !(happened[what]! > 0));
-  if (missing.length > 0) throw new NeverHappenedError(missing, happened);
-  onDone?.(happened);
+  const missing = sometimes.filter((what) => !(happened[what]! > 0));
+  const unknown = missing.length > 0
+    ? new NeverHappenedError(missing, happened)
+    : answered === false && new NoAnswersError();
+  if (unknown && !process.env["TROUPE_SEEDS"]) throw unknown;
+  if (unknown) console.error(`With the seeds ${process.env["TROUPE_SEEDS"]}: ${unknown.message}`);
+  const { seen } = orders;
+  if (onDone !== undefined) onDone(happened, seen);
+  else if (!isTold) {
+    console.error(`${counted(seen.worlds, "world")} passed, with ${ordersText(seen)}`);
+  }
 }
 
 /** Fails the test of `world` when an actor ends with an error of its own that `matters`. */
@@ -180,6 +243,10 @@ export interface Trial {
   readonly deeds: readonly Deed[];
   /** Lines about its failure: what actors are in the middle of where something did not come in time, what is not simulated. */
   readonly notes: readonly string[];
+  /** The hash of the order in which actors heard their messages. */
+  readonly order: number;
+  /** Whether an operation of its histories had an answer; undefined where it checked none. */
+  readonly answered: boolean | undefined;
   /** The steps of the test that were taken. */
   readonly steps: readonly string[];
 }
@@ -191,22 +258,53 @@ export async function tried(
   options: Omit<SimulationOptions, "seed">,
 ): Promise<Trial> {
   await using world = await simulate({ ...options, seed });
+  const { story, simulated } = behind(world);
+  const ambient = providedAmbient();
   let failure: Trial["failure"];
+  let answered: boolean | undefined;
+  let stray: StrayError | undefined;
+  simulated.hearStrays((error, place) => {
+    if (!isSinceEnd(error)) stray ??= new StrayError(place, world.now, error);
+  });
+  // It ends every wait of the test.
+  const watching = world.always(() => stray === undefined);
   try {
-    await unlessTimeStands(test(world), seed, () => behind(world).simulated.awaited);
+    const judged = (has: boolean): void => void (answered ||= has);
+    const work = ambient === undefined ? test(world) : ambient.judging(judged, () => test(world));
+    await unlessTimeStands(work, seed, () => simulated.awaited);
   } catch (error) {
     failure = { error };
   }
+  // Rejections of the last event are known after its turn.
+  await new Promise<void>((resolve) => afterEvents(resolve));
+  watching[Symbol.dispose]();
   // Tests may swallow what must always hold, or throw something else for it.
-  const { broken } = world.world;
+  const broken = stray ?? world.world.broken;
   if (broken !== undefined) failure = { error: broken };
+  // One failure is enough; of a world that passed, what its end brings is the process's.
+  if (failure === undefined) simulated.hearStrays(undefined);
   const { happened, steps } = world;
-  const passed = { failure, happened, story: [], deeds: [], notes: [], steps };
+  const passed = {
+    failure,
+    happened,
+    story: [],
+    deeds: [],
+    notes: [],
+    steps,
+    answered,
+    order: story.order,
+  };
   if (failure === undefined) return passed;
-  const { story, simulated } = behind(world);
+  for (
+    let error = failure.error, depth = 0;
+    error instanceof Error && depth < 9;
+    error = error.cause, depth++
+  ) {
+    Reflect.set(error, "stack", ambient?.inSources(error.stack ?? "") ?? error.stack);
+  }
   const notes = [
     ...unfinishedAt(failure.error, simulated.unfinished),
-    ...platformUse(simulated.definitions),
+    ...simulated.unruled.map((use) => `An actor uses ${use}: ${UNRULED}`),
   ];
   return { ...passed, ...accountOf(story.deeds, failure.error), notes };
 }
@@ -233,14 +331,21 @@ async function shrunk(
   world: Omit<SimulationOptions, "seed">,
   more: readonly string[],
 ): Promise<SeedFailedError> {
-  const run = (steps: readonly string[]): Promise<Trial> => tried(seed, test, { ...world, steps });
+  const run = (seed: number, steps: readonly string[]): Promise<Trial> =>
+    tried(seed, test, { ...world, steps });
+  const fails = async (seed: number, steps: readonly string[]): Promise<Trial["failure"]> =>
+    (await run(seed, steps)).failure;
   const error = first.failure?.error;
-  const steps = await fewerSteps(first.steps, error, async (left) => (await run(left)).failure);
-  const least = steps.length < first.steps.length ? await run(steps) : first;
+  const left = await fewerSteps(first.steps, error, (steps) => fails(seed, steps));
+  const { seed: best, steps } = await fewerInOtherWorlds({ seed, steps: left }, error, fails);
+  const least = steps.length < first.steps.length ? await run(best, steps) : first;
   if (least.failure === undefined) return failureOf(seed, first, world, more);
-  return failureOf(seed, least, { ...world, steps }, [
+  const found = best === seed ? "" : `; seed ${seed}, which failed first, needs ${left.length}`;
+  return failureOf(best, least, { ...world, steps }, [
     ...more,
-    `It needs ${steps.length} of ${first.steps.length} steps: ${steps.map(plain).join(", ")}`,
+    `It needs ${steps.length} of ${first.steps.length} steps: ${
+      steps.map(plain).join(", ")
+    }${found}`,
   ]);
 }
 
@@ -265,7 +370,7 @@ function failureOf(
 /** Whether the failure came again, in words. */
 function comparison(first: Trial, second: Trial): string {
   const outside =
-    "something outside of the simulation has a say, as a variable of a module, the real clock or Math.random";
+    "something outside of the simulation has a say, as a variable of a module (world.load gives each world its own) or the real clock in the test";
   if (second.failure === undefined) return `Run again at once it passes: ${outside}`;
   const same = messageOf(first.failure?.error) === messageOf(second.failure.error) &&
     first.story.join("\n") === second.story.join("\n");

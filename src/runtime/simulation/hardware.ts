@@ -1,6 +1,7 @@
 import type { ActorDefinition, Hashing, ModuleSource, NodeId, Protocol } from "../../actor/mod.ts";
 import type { Envelope } from "../../actor/envelope.ts";
 import { isReliable } from "../../actor/envelope.ts";
+import type { Ambient } from "./ambient.ts";
 import { CommonFolders } from "./disk_model.ts";
 import type { DiskRules } from "./disk_rules.ts";
 import type { Latency } from "./latency.ts";
@@ -27,6 +28,8 @@ export interface HardwareOptions {
   readonly exempt: readonly Place[];
   /** Whether what actors do is kept, to be told when a test fails. */
   readonly told: boolean;
+  /** What has the platform answer actors from this world; undefined: it answers as ever. */
+  readonly ambient: Ambient | undefined;
   /** Whether its time is that of another world, and goes on when its system ends. */
   readonly beside: boolean;
   /** Folders that all actors see alike. */
@@ -39,6 +42,11 @@ export class Hardware {
   readonly hashing: Hashing;
   readonly network: Network<Message>;
   readonly story: Story | undefined;
+  readonly ambient: Ambient | undefined;
+  /** What actors have used that is not simulated, with the lines that asked for it. */
+  readonly unruled: Set<string> = new Set();
+  /** Hears of errors that nobody catches or awaits; without it they are the process's, or their thread's. */
+  onStray: ((error: unknown, place: Place) => void) | undefined;
   readonly #options: HardwareOptions;
   readonly #modules: Modules;
   /** Threads that live or come up. */
@@ -61,6 +69,7 @@ export class Hardware {
     this.hashing = hashing;
     this.#options = options;
     this.#modules = modules;
+    this.ambient = options.ambient;
     this.#common = new CommonFolders(options.sharedFolders, this.#wall);
     if (options.told) {
       this.story = new Story(() => world.now, (node) => this.#machines.get(node));

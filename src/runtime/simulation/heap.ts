@@ -44,6 +44,11 @@ export class EventHeap<T> {
     return this.#size === 0 ? undefined : this.#items[this.#place[0]!];
   }
 
+  /** Whether `is` holds for any entry. */
+  some(is: (item: T) => boolean): boolean {
+    return this.#items.some((item) => item !== undefined && is(item));
+  }
+
   push(at: number, item: T): void {
     if (this.#size === this.#at.length) this.#grow();
     const place = this.#free.length > 0 ? this.#free.pop()! : this.#items.length;

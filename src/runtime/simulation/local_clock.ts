@@ -12,6 +12,7 @@ interface Timer {
   /** On this clock. */
   readonly due: number;
   readonly fn: () => void;
+  readonly idle: (() => boolean) | undefined;
   event: Occurrence;
 }
 
@@ -59,7 +60,12 @@ export class LocalClock implements Clock {
   }
 
   setTimeout(fn: () => void, ms: number): Disposable {
-    const timer = { due: this.now() + (ms > SHORTEST ? ms : SHORTEST), fn } as Timer;
+    return this.timer(fn, ms > SHORTEST ? ms : SHORTEST);
+  }
+
+  /** The same, however short. @param idle whether it would keep no process alive */
+  timer(fn: () => void, ms: number, idle?: () => boolean): Disposable {
+    const timer = { due: this.now() + ms, fn, idle } as Timer;
     this.#timers.add(timer);
     this.#arm(timer);
     return {
@@ -77,6 +83,7 @@ export class LocalClock implements Clock {
       this.#timers.delete(timer);
       timer.fn();
     });
+    timer.event.idle = timer.idle;
     world.at(world.now + left, timer.event);
   }
 }

@@ -28,6 +28,8 @@ export class Machine {
     new Map();
   /** The action for the next call of a method of this name. */
   readonly onMethod: Map<string, () => void> = new Map();
+  /** Calls a function as code of this thread, where the platform answers that from the world. */
+  within: (<T>(fn: () => T) => T) | undefined;
   #actors: ActorNode | undefined;
   #alive = true;
   #heldSince: number | undefined;
@@ -77,11 +79,17 @@ export class Machine {
   #happen(event: WorldEvent): void {
     if (this.busyMs > 0) this.#freeAt = this.world.now + this.busyMs;
     try {
-      event.run();
-      this.#actors?.receiveAll([], this.node);
+      // The main thread has the test's listeners, too.
+      if (this.within === undefined || this.place === "main") this.#run(event);
+      else this.within(() => this.#run(event));
     } catch (error) {
       this.#onCrash(error);
     }
+  }
+
+  #run(event: WorldEvent): void {
+    event.run();
+    this.#actors?.receiveAll([], this.node);
   }
 
   /** Asks for an event at which the next one of the backlog happens. */

@@ -3,10 +3,11 @@
  *
  * @module
  */
-export { everySeed, NeverHappenedError, SeedFailedError } from "./every_seed.ts";
+export { everySeed, NeverHappenedError, NoAnswersError, SeedFailedError } from "./every_seed.ts";
 export type { SeedOptions, SeedTest } from "./every_seed.ts";
 export type { Deed } from "./story/story.ts";
 export type { Happened } from "./story/happened.ts";
+export type { Seen } from "./orders.ts";
 export { simulate } from "./simulate.ts";
 export type { TestWorld } from "./simulate.ts";
 export type { SeedRange } from "./seeds.ts";
@@ -23,6 +24,7 @@ export {
   LivelockError,
   NotReachedError,
   StalledError,
+  StrayError,
   TimeStandsError,
 } from "./errors.ts";
 export { constant, empirical, exponential, stragglers, uniform } from "./latency.ts";

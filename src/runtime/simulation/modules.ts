@@ -4,25 +4,47 @@ import type { RemoteSpawn } from "../../actor/host.ts";
 import { loadDefinition } from "../core/load_definition.ts";
 import { spawnRequest } from "../core/spawn_request.ts";
 import type { SpawnRequest } from "../core/wire.ts";
+import type { Exports } from "../core/import_module.ts";
+import type { Ambient } from "./ambient.ts";
 import type { World } from "./world.ts";
 
 /** The scheme of definitions that were made in code and not in a module of their own. */
 const SCHEME = "simulation:";
 
-/** The modules of simulated threads. Modules are loaded once for all of them; definitions made in code will do as well. */
+/** The modules of simulated threads. Modules are loaded once for all of them, and for all worlds unless fresh ones are asked for; definitions made in code will do as well. */
 export class Modules {
   readonly #world: World;
   readonly #loaded = new Map<string, Promise<ActorDefinition<never, Protocol>>>();
   readonly #made: ActorDefinition<never, Protocol>[] = [];
-  readonly #used = new Set<ActorDefinition<never, Protocol>>();
+  readonly #ambient: Ambient | undefined;
+  readonly #fresh = new Map<string, Promise<Exports>>();
+  /** Calls a function as code of this world, where definitions are to come from fresh modules. */
+  freshIn: (<T>(fn: () => T) => T) | undefined;
 
-  constructor(world: World) {
+  constructor(world: World, ambient: Ambient | undefined) {
     this.#world = world;
+    this.#ambient = ambient;
   }
 
-  /** All that threads were started with. */
-  get used(): Iterable<ActorDefinition<never, Protocol>> {
-    return this.#used;
+  /** The exports of the module at `url`, which is evaluated for this world alone, `within` it, while time stands. */
+  fresh(url: string, within: <T>(fn: () => T) => T): Promise<Exports> {
+    let loading = this.#fresh.get(url);
+    if (loading === undefined) {
+      const ambient = this.#ambient as Ambient;
+      const bundled = this.#world.meanwhile(ambient.within(undefined, () => ambient.bundle(url)));
+      // A module may wait for a timer as it is evaluated.
+      loading = bundled.then((evaluate) => this.#world.wait(`the module ${url}`, within(evaluate)));
+      this.#fresh.set(url, loading);
+    }
+    return loading;
+  }
+
+  #definition(source: ModuleSource): Promise<ActorDefinition<never, Protocol>> {
+    const { freshIn } = this;
+    if (freshIn !== undefined) return loadDefinition(source, (url) => this.fresh(url, freshIn));
+    const load = (): Promise<ActorDefinition<never, Protocol>> => loadDefinition(source);
+    // What it does as it is evaluated is done once, for all worlds.
+    return this.#world.meanwhile(this.#ambient?.within(undefined, load) ?? load());
   }
 
   /** `definition` with a source where it was made in code, so that it crosses threads. */
@@ -47,14 +69,13 @@ export class Modules {
       if (made === undefined) {
         return Promise.reject(new TypeError(`${url} is no definition of this world`));
       }
-      this.#used.add(made);
       return Promise.resolve(made);
     }
     const key = `${url} ${name}`;
     let loading = this.#loaded.get(key);
     if (loading === undefined) {
-      loading = this.#world.meanwhile(loadDefinition(source));
-      loading.then((definition) => this.#used.add(definition), () => this.#loaded.delete(key));
+      loading = this.#definition(source);
+      loading.catch(() => this.#loaded.delete(key));
       this.#loaded.set(key, loading);
     }
     return loading;

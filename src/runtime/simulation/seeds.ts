@@ -3,6 +3,11 @@ import process from "node:process";
 import { InvalidOptionError } from "../../actor/mod.ts";
 import { checkKeys } from "../../actor/validate.ts";
 
+/** The real clock, which a test may mock later. */
+const now = performance.now.bind(performance);
+/** Searches that this process has begun: each process of `troupe test` begins them in the same order. */
+let searches = 0;
+
 /** Which seeds a test runs with, one world each. */
 export interface SeedRange {
   /** The first; default 1. */
@@ -19,21 +24,31 @@ export interface SeedRange {
  * `TROUPE_SEEDS_DONE` how far it came. A test that leaves the loop early does
  * so because a seed failed.
  *
+ * @param isEnough whether no more seeds are needed; not asked where `TROUPE_SEEDS` says which
+ * @param orders those of the worlds so far, for that file
  * @throws InvalidOptionError for what is no range; NaN, of a variable that is not set, would run no test and pass
  */
-export function* seedsOf(seeds: number | SeedRange): Generator<number, void> {
+export function* seedsOf(
+  seeds: number | SeedRange,
+  isEnough: () => boolean = () => false,
+  orders: readonly number[] = [],
+): Generator<number, void> {
+  const search = searches++;
   const { from, to, minutes } = typeof seeds === "object" ? rangeOf(seeds) : upTo(seeds);
   const { TROUPE_SEEDS: given, TROUPE_SEEDS_DONE: done, TROUPE_SEEDS_UNTIL: until } = process.env;
   const [first, last] = given ? parseSeeds(given) : [from, to];
-  const ms = given ? Number(until ?? Infinity) - Date.now() : minutes * 60_000;
-  const end = performance.now() + ms;
+  const ms = given ? Number(until ?? Infinity) - performance.timeOrigin - now() : minutes * 60_000;
+  const end = now() + ms;
   let [seed, failed] = [first, true];
   try {
-    for (; seed <= last && performance.now() < end; seed++) yield seed;
+    for (; seed <= last && now() < end && (given || !isEnough()); seed++) yield seed;
     failed = false;
   } finally {
     if (done) {
-      appendFileSync(done, `${JSON.stringify(failed ? { failed: seed } : { last: seed - 1 })}\n`);
+      appendFileSync(
+        done,
+        `${JSON.stringify(failed ? { failed: seed } : { last: seed - 1, search, orders })}\n`,
+      );
     }
   }
 }

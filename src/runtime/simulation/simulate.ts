@@ -6,6 +6,7 @@ import type {
   SpawnOptions,
   SystemEvent,
 } from "../../actor/mod.ts";
+import { InvalidOptionError } from "../../actor/mod.ts";
 import { SharedGetters } from "../../actor/shared_getters.ts";
 import { checkKeys } from "../../actor/validate.ts";
 import type { SystemInfo } from "../core/inspect.ts";
@@ -33,6 +34,23 @@ export interface TestWorld extends AsyncDisposable {
     ...rest: undefined extends A ? [args?: A, options?: SpawnOptions]
       : [args: A, options?: SpawnOptions]
   ): Promise<ActorRef<P>>;
+  /**
+   * Gives the exports of a module that is evaluated for this world alone, with all that it imports but troupe: what it or a library keeps in
+   * variables, as a pool of random bytes, is then no other world's. Needs the package esbuild.
+   *
+   * @param url of a file, absolute
+   * @throws InvalidOptionError; an error with the code `no_bundler`; whatever the module throws
+   *
+   * @example
+   * ```ts
+   * import { simulate } from "troupe/testing";
+   * await using world = await simulate({ seed: 1 });
+   * const { default: counter } = await world.load<typeof import("./counter.ts")>(new URL("./counter.ts", import.meta.url));
+   * await world.spawn(counter, 1);
+   * ```
+   */
+  // deno-lint-ignore no-explicit-any -- as what `import()` gives of a module that is not known
+  load<M = any>(url: URL | string): Promise<M>;
   /** Lets `ms` virtual milliseconds pass. */
   advance(ms: number): Promise<void>;
   /** Lets time pass until `holds`. @throws NotReachedError, StalledError */
@@ -109,6 +127,16 @@ export async function simulate(options: SimulationOptions = {}): Promise<TestWor
     seed,
     spawn: (definition, ...[args, spawning]) =>
       system.spawn(definition, args as never, { placement: "thread", ...spawning }),
+    async load<M>(url: URL | string) {
+      if (!String(url).startsWith("file:")) {
+        throw new InvalidOptionError(
+          "url",
+          String(url),
+          'that of a file, as new URL("./shop.js", import.meta.url)',
+        );
+      }
+      return await simulated.load(String(url)) as M;
+    },
     advance: (ms) => world.advance(ms),
     until: (what, holds, within) => world.until(what, holds, within),
     always: (holds, what) => world.always(holds, what),

@@ -102,7 +102,8 @@ export class SimulatedDisk {
 
   /** The machine fails: of the operations that had not ended some may be done, and of what was not synced some is lost. */
   crash(options: CrashOptions = {}): void {
-    const draws = new Draws(`${this.#key}/crash ${this.#crashes++}`);
+    const own = options.draw === undefined ? "" : `/${options.draw}`;
+    const draws = new Draws(`${this.#key}/crash ${this.#crashes++}${own}`);
     const unfinished = this.#unfinished;
     this.#unfinished = [];
     this.#last = 0;

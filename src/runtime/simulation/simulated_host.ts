@@ -11,6 +11,11 @@ import type {
   Random,
 } from "../../actor/mod.ts";
 import { keyedRandom } from "../../actor/mod.ts";
+import type { AsyncContext, AsyncContexts } from "../../actor/async_context.ts";
+import { warnOnce } from "../../actor/validate.ts";
+import { ASYNC_CONTEXTS } from "../core/platform.ts";
+import type { Surroundings } from "./ambient.ts";
+import { UNRULED } from "./waits.ts";
 import type { Envelope } from "../../actor/envelope.ts";
 import type { RemoteSpawn, SystemEvent } from "../../actor/host.ts";
 import type { ActorNode } from "../../actor/node.ts";
@@ -33,6 +38,7 @@ export class SimulatedHost implements MainHost {
   readonly machine: Machine;
   /** All threads of a simulated system are in this one. */
   readonly system: object;
+  readonly contexts: AsyncContexts | undefined;
   readonly #hardware: Hardware;
   readonly #role: Omit<HostRole, "heartbeat">;
   readonly #heartbeat: SimulatedHeartbeat | undefined;
@@ -56,6 +62,46 @@ export class SimulatedHost implements MainHost {
     this.random = placeRandom(seed, machine.node);
     this.#role = role;
     this.#heartbeat = heartbeat;
+    const { ambient } = hardware;
+    if (ambient === undefined) return;
+    const surroundings = this.#surroundings();
+    const within = <T>(fn: () => T): T => ambient.within(surroundings, fn);
+    machine.within = within;
+    // The asker's context is there first, as on threads, and this thread's clock beside it.
+    const beside = (context: AsyncContext): AsyncContext => ({
+      runInAsyncScope: (fn) => context.runInAsyncScope(() => within(fn)),
+    });
+    this.contexts = {
+      current: () => beside(ASYNC_CONTEXTS.current()),
+      empty: () => beside(ASYNC_CONTEXTS.empty()),
+    };
+  }
+
+  #surroundings(): Surroundings {
+    const { machine, random } = this;
+    const hardware = this.#hardware;
+    return {
+      clock: machine.clock,
+      random: random.stream("platform"),
+      real: (work) => this.real(work),
+      timerFires: () => hardware.story?.timerFires(machine),
+      unruled(use) {
+        hardware.unruled.add(use);
+        warnOnce(`A simulated actor uses ${use}: ${UNRULED}`);
+      },
+      stray(error) {
+        hardware.onStray?.(error, machine.place);
+        return hardware.onStray !== undefined;
+      },
+    };
+  }
+
+  real<T>(work: () => T | PromiseLike<T>): Promise<T> {
+    const { ambient } = this.#hardware;
+    return this.machine.world.real(
+      this.machine,
+      () => ambient ? ambient.within(undefined, work) : work(),
+    );
   }
 
   attach(node: ActorNode): void {

@@ -55,6 +55,12 @@ export class SimulationBase implements SystemBackend {
     this.#startLatency = startLatency;
   }
 
+  /** Calls `fn` as code of the main thread's actors. */
+  inMain<T>(fn: () => T): T {
+    const { within } = this.#main;
+    return within === undefined ? fn() : within(fn);
+  }
+
   /** The threads that live. */
   thread(node: NodeId): SimulatedThread | undefined {
     const thread = this.#threads.get(node);
@@ -170,7 +176,7 @@ export class SimulationBase implements SystemBackend {
           announce: async (actor) => await kernel().ask.announce(actor),
           lost: (record) => nameLost(node, record),
         });
-        const node: ActorNode = new ActorNode(id, host, names);
+        const node: ActorNode = new ActorNode(id, host, names, host.contexts);
         const kernel = (): ActorRef<MainKernelProtocol> => main ??= mainKernel(node);
         host.attach(node);
         node.spawning.installKernel(kernelMethods(node, host, names) as unknown as Protocol);

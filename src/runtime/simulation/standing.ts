@@ -1,6 +1,9 @@
 import process from "node:process";
-import { clearInterval, setInterval } from "node:timers";
+import timers from "node:timers";
 import { TimeStandsError } from "./errors.ts";
+
+/** As they are now: a test may mock them. */
+const { clearInterval, setInterval } = timers;
 
 /** Real milliseconds between two looks at a test. */
 const LOOK_MS = 500;

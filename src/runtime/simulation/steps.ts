@@ -4,6 +4,8 @@ import { ddmin } from "./ddmin.ts";
 
 /** Runs that shrinking makes at most. */
 const RUNS = 500;
+/** Seeds in whose worlds a step must be missed to count as needed, and the runs that all steps get together. */
+const [OTHER_SEEDS, OTHER_RUNS] = [200, 2_000];
 
 /** The steps of a test that may be left out: faults, operations, actors. */
 export class Steps {
@@ -48,6 +50,35 @@ export function fewerSteps(
     const failure = await run(left);
     return failure !== undefined && kindOf(failure.error) === kind;
   });
+}
+
+/** What shrinking has come to: these steps fail in the world of that seed. */
+export interface Least {
+  readonly seed: number;
+  readonly steps: readonly string[];
+}
+
+/**
+ * Still fewer of the steps, in the worlds of other seeds. What a message takes is drawn by its number, so that a step may be needed for
+ * nothing but the numbers of those after it.
+ */
+export async function fewerInOtherWorlds(
+  found: Least,
+  error: unknown,
+  run: (seed: number, steps: readonly string[]) => Promise<{ readonly error: unknown } | undefined>,
+): Promise<Least> {
+  const kind = kindOf(error);
+  let [least, runs] = [found, 0];
+  for (const step of found.steps) {
+    const steps = least.steps.filter((other) => other !== step);
+    for (let seed = 1; seed <= OTHER_SEEDS && steps.length > 1 && runs++ < OTHER_RUNS; seed++) {
+      const failure = await run(seed, steps);
+      if (failure === undefined || kindOf(failure.error) !== kind) continue;
+      least = { seed, steps };
+      break;
+    }
+  }
+  return least;
 }
 
 /** The first line of an error without its numbers: with fewer steps sums are others, and so are times. */

@@ -1,4 +1,7 @@
 import type { ActorDefinition, Protocol, SystemEvent } from "../../actor/mod.ts";
+import { InvalidOptionError } from "../../actor/mod.ts";
+import type { Exports } from "../core/import_module.ts";
+import { providedAmbient } from "./ambient.ts";
 import { checkKeys } from "../../actor/validate.ts";
 import { REGISTRY_NAME } from "../../registry/mod.ts";
 import { platformHashing, randomSeed } from "../core/platform.ts";
@@ -43,6 +46,7 @@ export const WORLD_OPTIONS: readonly string[] = Object.keys(
     disk: 1,
     steps: 1,
     sharedFolders: 1,
+    freshModules: 1,
     onTrace: 1,
     root: 1,
     threads: 1,
@@ -84,9 +88,9 @@ export function createSimulatedSystem(
   return startSystem(worldFor(options), options);
 }
 
-/** A world for actors that may run on threads as well. `told`: what they do is kept. */
+/** A world for actors that may run on threads as well. `told`: it is a test's, so what they do is kept, and the platform answers them from it. */
 export function worldFor(options: SimulationOptions, told: boolean = false): SimulatedWorld {
-  return new SimulatedWorld({ sharedFolders: TEMPORARY_FOLDERS, ...options }, told);
+  return new SimulatedWorld({ sharedFolders: TEMPORARY_FOLDERS, ...options, foreign: true }, told);
 }
 
 /** Starts the system of `world`. @throws InvalidOptionError, StartFailedError */
@@ -113,6 +117,8 @@ export class SimulatedWorld {
   readonly #modules: Modules;
   readonly #onTrace: SimulationOptions["onTrace"];
   readonly #hardware: Hardware;
+  /** Calls what a test has given, which has the real clock whoever's event it hears of. */
+  readonly #outside: <T>(fn: () => T) => T;
   #system: SystemThatWaits | undefined;
   #inner: HostedSystem | undefined;
 
@@ -123,25 +129,42 @@ export class SimulatedWorld {
    */
   constructor(
     {
-      onTrace,
+      onTrace: traced,
       latency = uniform(0.05, 0.5),
       startLatency = uniform(5, 15),
       disk,
       sharedFolders = [],
       seed,
-    }: Pick<
-      SimulationOptions,
-      "onTrace" | "latency" | "startLatency" | "disk" | "sharedFolders" | "seed"
-    >,
+      freshModules = false,
+      foreign = false,
+    }:
+      & Pick<
+        SimulationOptions,
+        "onTrace" | "latency" | "startLatency" | "disk" | "sharedFolders" | "seed" | "freshModules"
+      >
+      & { readonly foreign?: boolean },
     told: boolean = false,
     beside?: SimulatedWorld,
     grace?: number,
   ) {
     checkLatency(latency);
     checkLatency(startLatency, "startLatency");
+    const ambient = told ? providedAmbient() : undefined;
+    if (freshModules && ambient === undefined) {
+      throw new InvalidOptionError("freshModules", true, "false, but in the worlds of simulate");
+    }
+    const open = ambient?.open();
+    const outside = <T>(fn: () => T): T =>
+      ambient === undefined ? fn() : ambient.within(undefined, fn);
+    this.#outside = outside;
+    const onTrace = traced && ((line: string): void => outside(() => traced(line)));
     const world: World = beside !== undefined ? beside.#world : new World({
       waits: () => waitsOf(hardware.machines),
-      ends: () => meant.check(),
+      ends() {
+        open?.[Symbol.dispose]();
+        meant.check();
+      },
+      foreign,
       ...(onTrace && {
         happens: (at, event) => onTrace(happeningLine(at, event.describe())),
         notes: (at, what) => onTrace(happeningLine(at, what)),
@@ -150,7 +173,9 @@ export class SimulatedWorld {
     this.#world = world;
     this.#onTrace = onTrace;
     this.#seed = String(seed ?? randomSeed());
-    const modules = new Modules(world);
+    const modules = new Modules(world, ambient);
+    const inMain = <T>(fn: () => T): T => this.#base.inMain(fn);
+    if (freshModules) modules.freshIn = inMain;
     this.#modules = modules;
     const hardware: Hardware = new Hardware(
       world,
@@ -160,6 +185,7 @@ export class SimulatedWorld {
         disk: { ...DISK, ...disk },
         exempt: ["main", REGISTRY_NAME],
         told,
+        ambient,
         beside: beside !== undefined,
         sharedFolders,
       },
@@ -197,11 +223,17 @@ export class SimulatedWorld {
     const told = (event: SystemEvent): void => {
       this.#onTrace?.(eventLine(event));
       this.story?.event(event);
-      onEvent?.(event);
+      if (onEvent !== undefined) this.#outside(() => onEvent(event));
     };
     const inner = new HostedSystem({ ...options, seed: this.#seed, onEvent: told }, this.#base);
     this.#inner = inner;
-    const system = new SystemThatWaits(this.#world, this.controls, inner, onEvent !== undefined);
+    const system = new SystemThatWaits(
+      this.#world,
+      this.controls,
+      inner,
+      onEvent !== undefined,
+      { inMain: (fn) => this.#base.inMain(fn), outside: this.#outside },
+    );
     this.#system = system;
     await readyToTrace();
     try {
@@ -218,9 +250,30 @@ export class SimulatedWorld {
     return this.#world.awaited;
   }
 
-  /** The definitions that its threads were started with. */
-  get definitions(): Iterable<ActorDefinition<never, Protocol>> {
-    return this.#modules.used;
+  /** The exports of the module at the file URL `url`, evaluated for this world alone. */
+  load(url: string): Promise<Exports> {
+    return this.#modules.fresh(url, (fn) => this.#base.inMain(fn));
+  }
+
+  /** What its actors have used that is not simulated, with the lines that asked for it. */
+  get unruled(): readonly string[] {
+    return [...this.#hardware.unruled];
+  }
+
+  /** The place at which the last event happened, if at any. */
+  get place(): string | undefined {
+    return this.#world.event?.machine?.place;
+  }
+
+  /** Whether a crash at `place` could lose something that was written there. */
+  isUnsynced(place: string): boolean {
+    const disks = [...this.#hardware.machineAt(place)?.disks ?? []];
+    return disks.some(({ models }) => models.some((model) => model.isUnsynced));
+  }
+
+  /** Has `on` hear of the errors of actors that nobody catches or awaits, instead of the process; undefined: no longer. */
+  hearStrays(on: Hardware["onStray"]): void {
+    this.#hardware.onStray = on;
   }
 
   /** The unfinished work of its actors, a line each. */

@@ -12,11 +12,20 @@ import type {
   StopOptions,
   SystemEvent,
 } from "../../actor/mod.ts";
+import { checkFunction } from "../../actor/validate.ts";
 import type { SystemInfo } from "../core/inspect.ts";
 import type { HostedSystem } from "../core/system.ts";
 import type { SimulatedSystem, WorldControls } from "./api.ts";
 import { registryThatWaits } from "./outside.ts";
 import type { World } from "./world.ts";
+
+/** Calls a function as somebody's code, whose clock it has then. */
+interface Whose {
+  /** That of the main thread's actors, which may start at once. */
+  inMain<T>(fn: () => T): T;
+  /** That of the test. */
+  outside<T>(fn: () => T): T;
+}
 
 /** A system, for which the world runs while somebody outside waits. */
 export class SystemThatWaits implements SimulatedSystem {
@@ -24,9 +33,17 @@ export class SystemThatWaits implements SimulatedSystem {
   readonly world: WorldControls;
   readonly #world: World;
   readonly #inner: HostedSystem;
+  readonly #whose: Whose;
   #listened: boolean;
 
-  constructor(world: World, controls: WorldControls, inner: HostedSystem, listened: boolean) {
+  constructor(
+    world: World,
+    controls: WorldControls,
+    inner: HostedSystem,
+    listened: boolean,
+    whose: Whose,
+  ) {
+    this.#whose = whose;
     this.#listened = listened;
     this.#world = world;
     this.#inner = inner;
@@ -35,7 +52,10 @@ export class SystemThatWaits implements SimulatedSystem {
   }
 
   start(root: ActorDefinition<void, Protocol> | undefined): Promise<void> {
-    return this.#world.wait("the start of the system", this.#inner.start(root));
+    return this.#world.wait(
+      "the start of the system",
+      this.#whose.inMain(() => this.#inner.start(root)),
+    );
   }
 
   /** Whether anybody has ever wanted to hear of events. */
@@ -57,7 +77,10 @@ export class SystemThatWaits implements SimulatedSystem {
     options: SpawnOptions = {},
   ): Promise<ActorRef<P>> {
     const what = `the start of ${options.name ?? "an actor"}`;
-    return this.#world.wait(what, this.#inner.spawn<A, P>(definition, args, options));
+    return this.#world.wait(
+      what,
+      this.#whose.inMain(() => this.#inner.spawn<A, P>(definition, args, options)),
+    );
   }
 
   stop(
@@ -98,8 +121,9 @@ export class SystemThatWaits implements SimulatedSystem {
     fn: (event: SystemEvent) => void,
     options?: { readonly signal?: AbortSignal },
   ): Disposable {
+    checkFunction(fn, "fn");
     this.#listened = true;
-    return this.#inner.on(kind, fn, options);
+    return this.#inner.on(kind, (event) => this.#whose.outside(() => fn(event)), options);
   }
 
   inspect(): Promise<SystemInfo> {

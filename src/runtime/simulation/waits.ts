@@ -10,7 +10,11 @@ const LONG_MS = 1_000;
 
 /** For an actor that seems to wait for the platform. */
 export const NOT_SIMULATED =
-  "setTimeout, fetch and node:fs are not simulated, ctx.sleep and ctx.disk are";
+  "sockets, fetch and other real work are not simulated; ctx.real lets time wait for them";
+
+/** For an actor that uses such a thing. */
+export const UNRULED =
+  "that is not simulated, so runs may differ; ctx.real(() => ...) lets time wait for it";
 
 /** The waits of the actors on `machines`, one line each; those in the middle of something first. */
 export function waitsOf(machines: readonly Machine[]): string[] {

@@ -1,14 +1,18 @@
 import { SystemClosedError } from "../../actor/mod.ts";
-import { afterEvents, afterPromises, inPassing } from "../core/platform.ts";
+import { afterEvents, afterPromises, ASYNC_CONTEXTS, inPassing } from "../core/platform.ts";
 import { InvariantError, LivelockError, StalledError } from "./errors.ts";
 import { EventHeap } from "./heap.ts";
 import { Runs } from "./runs.ts";
+import type { Machine } from "./machine.ts";
 import type { WorldEvent } from "./world_event.ts";
+import { Occurrence } from "./world_event.ts";
 
 /** Events in one instant after which time is thought to stand still for ever. */
 const LIVELOCK = 200_000;
 /** Events between two turns of the real event loop. */
 const BURST = 1_024;
+/** Timers in a row that keep no process alive, with nothing else to come, after which nothing is taken to be left to happen. */
+const IDLE = 1_000;
 
 /** An answer that somebody outside waits for. */
 interface Demand {
@@ -33,6 +37,8 @@ export interface WorldEvents {
   waits(): readonly string[];
   /** Nothing happens any more. */
   ends?(): void;
+  /** Whether its actors are anybody's, who may wait for ticks, or forget to await what fails. */
+  readonly foreign?: boolean;
 }
 
 /**
@@ -40,7 +46,8 @@ export interface WorldEvents {
  *
  * The rule of quiet: between two events every promise job runs that there is, so that whatever an event resumed has gone on
  * to where it awaits the next one. That costs a tick (which runs when no promise job is left), and no turn of the real
- * event loop; others in this process get a turn after {@linkcode BURST} events.
+ * event loop; others in this process get a turn after {@linkcode BURST} events. Where actors are anybody's, each event
+ * ends with a turn: only then have all ticks run, and rejections that nobody handles are known.
  */
 export class World {
   readonly #heap = new EventHeap<WorldEvent>();
@@ -49,6 +56,10 @@ export class World {
   readonly #demands = new Set<Demand>();
   /** Work in the real world that time stands still for, as the loading of a module. */
   readonly #real = new Set<Promise<unknown>>();
+  /** The outcomes of real work of actors, in the order in which it was begun. */
+  readonly #outcomes: Promise<WorldEvent>[] = [];
+  /** Events in a row that were idle. */
+  #idle = 0;
   #now = 0;
   #driving = false;
   #event: WorldEvent | undefined;
@@ -121,6 +132,24 @@ export class World {
     );
     this.#real.add(done);
     return work;
+  }
+
+  /** The same for an actor on `machine`, which hears of the outcome in an event: which work ends first changes nothing. */
+  real<T>(machine: Machine, work: () => T | PromiseLike<T>): Promise<T> {
+    return new Promise((resolve, reject) => {
+      const ends = (tell: () => void): WorldEvent =>
+        new Occurrence(machine, "real work ends", tell);
+      const outcome = (async () => await work())().then(
+        (value) => ends(() => resolve(value)),
+        (error) => ends(() => reject(error)),
+      );
+      this.#outcomes.push(outcome);
+      this.#drive();
+    });
+  }
+
+  get #isHeldUp(): boolean {
+    return this.#real.size > 0 || this.#outcomes.length > 0;
   }
 
   // ------------------------------------------------------------ invariants
@@ -209,7 +238,7 @@ export class World {
 
   /** Lets everything happen that is to come. @throws NotReachedError if that does not end within `within` ms */
   settle(within: number): Promise<void> {
-    return this.#run("an end of all events", within, () => this.#next() === Infinity);
+    return this.#run("an end of all events", within, () => !this.#isBusy());
   }
 
   #run(what: string, ms: number, holds: (() => boolean) | undefined): Promise<void> {
@@ -257,19 +286,23 @@ export class World {
     }
     if (this.#driving || !this.#wanted()) return;
     this.#driving = true;
-    void this.#go();
+    // Whoever wakes it, what happens belongs to no request of theirs.
+    void ASYNC_CONTEXTS.empty().runInAsyncScope(() => this.#go());
   }
 
   async #go(): Promise<void> {
     let idle = false;
     await this.#turn();
     while (this.#wanted()) {
-      if (this.#real.size > 0) {
+      if (this.#isHeldUp) {
         await Promise.all(this.#real);
+        for (const outcome of await Promise.all(this.#outcomes.splice(0))) {
+          this.at(this.#now, outcome);
+        }
         await this.#turn();
       } else if (this.#endRuns()) {
         await this.#turn();
-      } else if (this.#next() !== Infinity) {
+      } else if (this.#next() !== Infinity && !this.#isSpinning()) {
         idle = false;
         if (!this.awaited) await this.#pass();
         if (this.#wanted()) await this.#burst();
@@ -284,7 +317,7 @@ export class World {
     }
     this.#driving = false;
     // Somebody may have begun to wait when this ended.
-    if (this.#heap.size > 0) this.#drive();
+    if (this.#heap.size > 0 && !this.#isSpinning()) this.#drive();
   }
 
   /** Everything else that waits in this process gets its turn. */
@@ -310,6 +343,16 @@ export class World {
     return this.#heap.next;
   }
 
+  /** Whether anything is to come that would keep a process alive. */
+  #isBusy(): boolean {
+    return this.#isHeldUp || this.#heap.some((event) => !event.cancelled && !event.idle?.());
+  }
+
+  /** Whether only timers go round that nobody waits for, as those by which libraries tidy up. */
+  #isSpinning(): boolean {
+    return this.#idle >= IDLE && this.#runs.size === 0 && !this.#isBusy();
+  }
+
   /** Lets events happen until something is to be looked at. */
   async #burst(): Promise<void> {
     for (let i = 0; i < BURST; i++) {
@@ -317,9 +360,9 @@ export class World {
       if (event === undefined) return;
       if (event.cancelled) continue;
       this.#happen(event);
-      await quiet();
+      await (this.#events.foreign ? this.#turn() : quiet());
       if (this.#invariants.size > 0) this.#watch(event);
-      if (this.#real.size > 0 || !this.#wanted()) return;
+      if (this.#isHeldUp || !this.#wanted() || this.#isSpinning()) return;
       if (this.#runs.size > 0 && this.#runs.isOver(this.#next())) return;
     }
     await this.#turn();
@@ -331,6 +374,7 @@ export class World {
     else if (++this.#instant > LIVELOCK) this.#failAll(new LivelockError(at, this.#instant));
     this.#now = at;
     this.#happened++;
+    this.#idle = event.idle?.() ? this.#idle + 1 : 0;
     this.#event = event;
     this.#events.happens?.(at, event);
     if (event.machine === undefined) event.run();

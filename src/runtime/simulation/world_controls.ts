@@ -19,7 +19,7 @@ import { waitsOf } from "./waits.ts";
 /** Virtual milliseconds that a condition gets unless told otherwise. */
 const WITHIN = 60_000;
 
-const CRASH_OPTIONS = ["unsynced"];
+const CRASH_OPTIONS = ["unsynced", "draw"];
 
 const LINK_RULES = Object.keys({ ...CLEAR, latency: undefined });
 

@@ -6,6 +6,8 @@ export interface WorldEvent {
   readonly machine: Machine | undefined;
   /** It will not happen after all. */
   cancelled: boolean;
+  /** Whether it would keep no process alive, as a timer after `unref`. */
+  readonly idle?: (() => boolean) | undefined;
   run(): void;
   /** For the trace. */
   describe(): string;
@@ -15,6 +17,7 @@ export interface WorldEvent {
 export class Occurrence implements WorldEvent {
   readonly machine: Machine | undefined;
   cancelled = false;
+  idle: (() => boolean) | undefined = undefined;
   readonly #what: string;
   readonly #fn: () => void;
 

@@ -116,28 +116,6 @@ describe("a seed that fails", () => {
     assert.deepEqual(writes.map((line) => line.endsWith(", doubled on its way")), [false, true]);
   });
 
-  it("names the time and chance that actors take from the platform, and not from their context", async () => {
-    const careless = actor(() => {
-      const born = Date.now(); // and never Math.random()
-      setTimeout(() => {}, 0);
-      return { age: () => Date.now() - born };
-    });
-    const careful = actor((ctx: ActorContext) => {
-      const born = ctx.clock.now();
-      ctx.clock.setTimeout(() => {}, 0);
-      return { age: () => ctx.clock.now() - born, since: () => new Date(born) };
-    });
-    const aging = async (world: TestWorld, definition: typeof careless): Promise<void> => {
-      const ref = await world.spawn(definition);
-      await world.advance(60_000);
-      assert.equal(await ref.ask.age(), "a minute");
-    };
-    const { message } = await failureOf((world) => aging(world, careless));
-    assert.match(message, /\nActors call Date\.now\(\), setTimeout: not simulated/);
-    const { message: other } = await failureOf((world) => aging(world, careful));
-    assert.doesNotMatch(other, /not simulated/);
-  });
-
   it("says where a replay does not fail again that something outside has a say", async () => {
     let runs = 0;
     const { message } = await failureOf(() => {
@@ -163,7 +141,7 @@ describe("a test that waits in vain", () => {
     });
     assert.match(
       message,
-      /baker \(\S+\) waits in "open" for \d+ ms now \(setTimeout, .* not simul/,
+      /baker \(\S+\) waits in "open" for \d+ ms now \(sockets, .* not simul/,
     );
     assert.match(message, /grocer \(\S+\) waits for the answer to "open" of baker \(\S+\)\n/);
   });
@@ -187,7 +165,7 @@ describe("a test that waits in vain", () => {
   it("tells of the platform where an actor does not start", async () => {
     const slow = actor(() => new Promise<Record<string, never>>(() => {}));
     const { message } = await failureOf(async (world) => void await world.spawn(slow));
-    assert.match(message, /was not ready .*\n(.*\n)*.* setTimeout, .* are not simulated/);
+    assert.match(message, /was not ready .*\n(.*\n)*.* sockets, .* are not simulated/);
   });
 
   it("lists some of many actors that have nothing to do", async () => {

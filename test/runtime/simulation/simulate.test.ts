@@ -81,10 +81,10 @@ describe("troupe/testing", () => {
     try {
       await everySeed(1, async () => {});
       await everySeed(1, unless202).catch(() => {});
-      assert.equal(await readFile(done, "utf8"), '{"last":203}\n{"failed":202}\n');
+      assert.match(await readFile(done, "utf8"), /^\{"last":203,.*\}\n\{"failed":202\}\n$/);
       process.env["TROUPE_SEEDS_UNTIL"] = `${Date.now() - 1}`;
       await everySeed(1, () => Promise.reject(new Error("too late")));
-      assert.match(await readFile(done, "utf8"), /\n\{"last":200\}\n$/);
+      assert.match(await readFile(done, "utf8"), /\n\{"last":200,.*\}\n$/);
       process.env["TROUPE_SEEDS"] = "1-x";
       await assert.rejects(everySeed(1, async () => {}), /TROUPE_SEEDS is "1-x", expected a seed/);
     } finally {

@@ -1,5 +1,6 @@
 import type { ActorId, NodeId, SystemEvent } from "../../../actor/mod.ts";
 import { kernelId, nodeOf } from "../../../actor/ids.ts";
+import { FNV_BASIS, hash } from "../../../actor/mixing.ts";
 import type { Envelope } from "../../../actor/envelope.ts";
 import type { ActorNode } from "../../../actor/node.ts";
 import { REGISTRY_NAME } from "../../../registry/mod.ts";
@@ -49,6 +50,8 @@ export class Story {
   #unnamed = 0;
   readonly #counts = new Map<string, number>();
   #coming = 0;
+  /** For each receiver, a hash of what came to it, in order. */
+  readonly #heard = new Map<string, number>();
 
   constructor(now: () => number, machine: (node: NodeId) => Machine | undefined) {
     this.#now = now;
@@ -69,6 +72,15 @@ export class Story {
   /** Messages and answers that are still on their way, or never came. */
   get coming(): number {
     return this.#coming;
+  }
+
+  /** The same for two worlds in which each actor, and the test, heard the same methods of the same senders in the same order; 32 bits. */
+  get order(): number {
+    return [...this.#heard.values()].reduce((sum, one) => sum + one >>> 0, 0);
+  }
+
+  #hears(who: string, what: string): void {
+    this.#heard.set(who, hash(`${who} ${what}`, this.#heard.get(who) ?? FNV_BASIS));
   }
 
   count(what: string): void {
@@ -160,13 +172,25 @@ export class Story {
   /** An actor is called back, and `why`. */
   calledBack(actor: ActorId, why: string): void {
     const who = this.#label(actor);
-    if (who !== undefined) this.note(who, why, "timer");
+    if (who !== undefined) this.#woken(who, why);
+  }
+
+  /** A timer of the platform's fires on `machine`. */
+  timerFires({ place, actors }: Machine): void {
+    const [who = place] = actors?.cells.flatMap(({ id }) => this.#label(id) ?? []) ?? [];
+    this.#woken(who, "its timer fires");
+  }
+
+  #woken(who: string, why: string): void {
+    this.#hears(who, why);
+    this.note(who, why, "timer");
   }
 
   #came(what: unknown): void {
     const deed = typeof what === "object" && what !== null ? this.#underWay.get(what) : undefined;
     if (deed === undefined || deed.came !== undefined) return;
     deed.came = this.#now();
+    this.#hears(deed.to ?? TEST, `${deed.by} ${deed.kind} ${deed.method}`);
     this.#coming--;
   }
 

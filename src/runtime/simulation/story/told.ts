@@ -3,6 +3,8 @@ import { TEST } from "./story.ts";
 
 /** So many lines are shown, the last ones. */
 const LINES = 40;
+/** Of the crashes before them so many are shown, the last ones, each with so many lines in front. */
+const [CRASHES, BEFORE] = [3, 4];
 
 /** The deeds that may have led to the last ones, in order: whatever reached an actor in question before it did what it did. */
 export function whatLedTo(deeds: readonly Deed[]): Deed[] {
@@ -35,12 +37,24 @@ function lastActors(deeds: readonly Deed[]): Set<string> {
   return actors;
 }
 
-/** A line for each of the last deeds that led to the end, in virtual milliseconds. */
+/** A line for each of the last deeds that led to the end, and for the crashes before them, in virtual milliseconds. */
 export function linesOf(deeds: readonly Deed[]): string[] {
   const led = whatLedTo(deeds);
-  const lines = led.slice(-LINES).map(lineOf);
-  const before = led.length - lines.length;
-  return before === 0 ? lines : [`(${before} earlier)`, ...lines];
+  const last = Math.max(0, led.length - LINES);
+  const crashes = led.slice(0, last).flatMap(({ kind, text }, i) =>
+    kind === "act" && text.startsWith("crash ") ? [i] : []
+  ).slice(-CRASHES);
+  const isShown = (i: number): boolean =>
+    i >= last || crashes.some((at) => at - BEFORE <= i && i <= at);
+  const lines: string[] = [];
+  let skipped = 0;
+  led.forEach((deed, i) => {
+    if (!isShown(i)) return void skipped++;
+    if (skipped > 0) lines.push(`(${skipped} ${lines.length === 0 ? "earlier" : "more"})`);
+    skipped = 0;
+    lines.push(lineOf(deed));
+  });
+  return lines;
 }
 
 function lineOf(deed: Deed): string {

@@ -1,0 +1,72 @@
+// The platform's chance, drawn from the seed of a world.
+import { Buffer } from "node:buffer";
+import nodeCrypto from "node:crypto";
+import type { Random } from "../../actor/mod.ts";
+import type { Surroundings } from "../../runtime/simulation/ambient.ts";
+import type { Fn, Virtual } from "./replace.ts";
+import { replace } from "./replace.ts";
+import { soon } from "./time.ts";
+
+/** A stream for each purpose: a library that fills its pool of bytes anew changes no `Math.random`. */
+const streams = new WeakMap<Surroundings, Readonly<Record<"numbers" | "bytes", Random>>>();
+
+function streamsOf(here: Surroundings): Readonly<Record<"numbers" | "bytes", Random>> {
+  let own = streams.get(here);
+  if (own === undefined) {
+    own = { numbers: here.random.stream("Math.random"), bytes: here.random.stream("crypto") };
+    streams.set(here, own);
+  }
+  return own;
+}
+
+type Bytes = ArrayBufferView | ArrayBuffer;
+
+/** Fills `size` elements of `target` from `from` on. */
+function fill<B extends Bytes>(here: Surroundings, target: B, from: number = 0, size?: number): B {
+  const width = (target as { readonly BYTES_PER_ELEMENT?: number }).BYTES_PER_ELEMENT ?? 1;
+  const all = ArrayBuffer.isView(target)
+    ? new Uint8Array(target.buffer, target.byteOffset, target.byteLength)
+    : new Uint8Array(target);
+  const part = all.subarray(from * width, size === undefined ? undefined : (from + size) * width);
+  const { bytes } = streamsOf(here);
+  for (let i = 0, four = 0; i < part.length; i++, four >>>= 8) {
+    if (i % 4 === 0) four = bytes.below(2 ** 32);
+    part[i] = four;
+  }
+  return target;
+}
+
+/** A function of `node:crypto` that gives what it `makes`, or calls back with that if its last argument is a function. */
+function orCalledBack(makes: (here: Surroundings, ...args: never[]) => unknown): Virtual {
+  return ({ here }, ...args) => {
+    const done = typeof args.at(-1) === "function" ? args.pop() as Fn : undefined;
+    const made = makes(here, ...args as never[]);
+    return done === undefined ? made : void soon(here, done, null, made);
+  };
+}
+
+const WEB: Readonly<Record<string, Virtual>> = {
+  getRandomValues: ({ here }, target) => fill(here, target),
+  randomUUID({ here }) {
+    const bytes = fill(here, Buffer.alloc(16));
+    // Version 4, variant 1.
+    bytes[6] = bytes[6]! & 0x0f | 0x40;
+    bytes[8] = bytes[8]! & 0x3f | 0x80;
+    return bytes.toString("hex").replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
+  },
+};
+
+/** Replaces what is not replaced yet. */
+export function replaceChance(): void {
+  replace(Math, { random: ({ here }) => streamsOf(here).numbers.next() });
+  for (const target of [crypto, nodeCrypto.webcrypto, nodeCrypto]) replace(target, WEB);
+  replace(nodeCrypto, {
+    randomBytes: orCalledBack((here, size: number) => fill(here, Buffer.alloc(size))),
+    randomFill: orCalledBack(fill),
+    randomFillSync: orCalledBack(fill),
+    randomInt: orCalledBack((here, one: number, other?: number) => {
+      const [min, max] = other === undefined ? [0, one] : [one, other];
+      return min + Math.floor(streamsOf(here).bytes.next() * (max - min));
+    }),
+  });
+}

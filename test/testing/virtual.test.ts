@@ -1,0 +1,288 @@
+// The platform's time and chance, as actors of a test's world meet them.
+import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { createHash } from "node:crypto";
+import nodeCrypto from "node:crypto";
+import { readFile } from "node:fs/promises";
+import fs from "node:fs";
+import process from "node:process";
+import { test } from "node:test";
+import timers from "node:timers";
+import promised from "node:timers/promises";
+import { promisify } from "node:util";
+import { actor, createSystem, fromModule, moduleUrl } from "../../src/actor.ts";
+import type { SeedFailedError, SimulationOptions, TestWorld } from "../../src/testing.ts";
+import { everySeed, simulate } from "../../src/testing.ts";
+import { root } from "../root.ts";
+import type * as Client from "./services/client.ts";
+
+const CLIENT = moduleUrl("./services/client.ts", import.meta.url);
+const BEGINNING = Date.UTC(2024, 0, 1);
+const REAL_YEAR = new Date().getUTCFullYear();
+
+/** What `work` gives as a method of an actor. */
+async function inActor<T>(
+  world: TestWorld,
+  work: () => T,
+): Promise<Awaited<T>> {
+  const ref = await world.spawn(actor(() => ({ work })));
+  return await ref.with({ timeout: Infinity }).ask.work() as Awaited<T>;
+}
+
+async function inWorld<T>(seed: number, work: () => T): Promise<Awaited<T>> {
+  await using world = await simulate({ seed });
+  return await inActor(world, work);
+}
+
+const failureOf = (run: (world: TestWorld) => Promise<void>, options?: SimulationOptions) =>
+  everySeed(20, run, options).then(
+    () => assert.fail("it passes"),
+    (error: SeedFailedError) => error,
+  );
+
+const WAITS: Record<string, () => Promise<unknown>> = {
+  setTimeout: () => new Promise((resolve) => setTimeout(resolve, 60_000)),
+  "node:timers": () => new Promise((resolve) => timers.setTimeout(resolve, 60_000)),
+  "node:timers/promises": () => promised.setTimeout(60_000),
+  "scheduler.wait": () => promised.scheduler.wait(60_000),
+  promisify: () => promisify(setTimeout)(60_000),
+  "AbortSignal.timeout": () =>
+    new Promise((resolve) => AbortSignal.timeout(60_000).addEventListener("abort", resolve)),
+  setInterval: () =>
+    new Promise((resolve) => {
+      let left = 3;
+      const timer = Number(
+        setInterval(() => --left === 0 && resolve(clearInterval(timer)), 20_000),
+      );
+    }),
+  refresh: () =>
+    new Promise((resolve) => {
+      const timer = timers.setTimeout(resolve, 40_000);
+      setTimeout(() => timer.refresh(), 20_000);
+    }),
+};
+
+for (const [name, wait] of Object.entries(WAITS)) {
+  test(`a minute of ${name} is a virtual one, on every clock`, async () => {
+    const clocks = () => [
+      Date.now(),
+      new Date().getTime(),
+      Date.parse(Date()),
+      performance.now(),
+      Number(process.hrtime.bigint()) / 1e6,
+      process.hrtime()[0] * 1_000,
+      process.uptime() * 1_000,
+    ];
+    const took = await inWorld(1, async () => {
+      const before = clocks();
+      await wait();
+      return clocks().map((now, i) => Math.round(now - before[i]!));
+    });
+    assert.deepEqual(took, Array(7).fill(60_000));
+  });
+}
+
+test("ticks and immediates take next to no time", async () => {
+  const took = await inWorld(1, async () => {
+    const before = performance.now();
+    for (let i = 0; i < 20; i++) await new Promise((resolve) => process.nextTick(resolve));
+    const ticks = performance.now() - before;
+    for (let i = 0; i < 100; i++) await new Promise((resolve) => setImmediate(resolve));
+    return [ticks, Math.round(performance.now() - before)];
+  });
+  assert.deepEqual(took, [0, 1]);
+});
+
+const draws = () => [
+  Math.random(),
+  crypto.randomUUID(),
+  crypto.getRandomValues(new Uint32Array(2)).join(),
+  nodeCrypto.randomUUID(),
+  nodeCrypto.randomBytes(5).toString("hex"),
+  nodeCrypto.randomInt(10, 1e6),
+  nodeCrypto.randomFillSync(new Uint8Array(6), 2, 3).join(),
+];
+const PINNED = "fd6fe93b7c38";
+
+test("chance follows the seed, alike on every runtime", async () => {
+  const [one, other] = [await inWorld(1, draws), await inWorld(2, draws)];
+  assert.equal(createHash("sha256").update(one.join()).digest("hex").slice(0, 12), PINNED);
+  assert.ok(one.every((draw, i) => draw !== other[i]));
+  assert.match(String(one[1]), /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/);
+  assert.match(String(one[6]), /^0,0,\d+,\d+,\d+,0$/);
+});
+
+test("dates are dates, in a world and outside", async () => {
+  class Stamp extends Date {}
+  const look = () => [
+    new Stamp() instanceof Stamp,
+    new Date().constructor === Date,
+    structuredClone(new Date()) instanceof Date,
+    new Date(5).getTime(),
+    Date.UTC(1970, 0, 2),
+    new Stamp().getUTCFullYear(),
+  ];
+  assert.deepEqual(await inWorld(1, look), [true, true, true, 5, 86_400_000, 2024]);
+  assert.deepEqual(look(), [true, true, true, 5, 86_400_000, REAL_YEAR]);
+});
+
+test("the test, its listeners and a world beside keep their own clocks", async () => {
+  await using one = await simulate({ seed: 1 });
+  await using other = await simulate({ seed: 2 });
+  await other.advance(1e6);
+  let resume = () => {};
+  const resumed = new Promise<void>((resolve) => resume = resolve).then(() => new Date());
+  const years = new Set<number>();
+  one.always(() => void years.add(new Date().getUTCFullYear()));
+  one.system.on("actor.started", () => years.add(new Date().getUTCFullYear()));
+  const [early, late] = await Promise.all([one, other].map((world) =>
+    inActor(world, async () => {
+      resume();
+      await promised.setTimeout(10);
+      return Date.now() - BEGINNING;
+    })
+  ));
+  assert.ok(early! < 1_000 && late! > 1e6, `${early}, ${late}`);
+  assert.deepEqual([...years, (await resumed).getUTCFullYear()], [REAL_YEAR, REAL_YEAR]);
+});
+
+test("an actor beside its asker has the asker's async context, and the world's clock", async () => {
+  const tenant = new AsyncLocalStorage<string>();
+  await using world = await simulate({ seed: 1 });
+  const definition = actor(() => {
+    const born = new Date().getUTCFullYear();
+    return {
+      async look() {
+        await promised.setTimeout(10);
+        return [tenant.getStore(), born, new Date().getUTCFullYear()];
+      },
+    };
+  });
+  const near = await tenant.run("nobody", () => world.system.spawn(definition, undefined));
+  const far = await tenant.run("nobody", () => world.spawn(definition));
+  const seen = await Promise.all([
+    tenant.run("Ada", () => near.ask.look()),
+    tenant.run("Bob", () => near.ask.look()),
+    tenant.run("Cy", () => far.ask.look()),
+  ]);
+  assert.deepEqual(seen, [["Ada", 2024, 2024], ["Bob", 2024, 2024], [undefined, 2024, 2024]]);
+});
+
+test("faults of a thread reach its libraries: a slow clock, and a crash that ends their timers", async () => {
+  await using world = await simulate({ seed: 1 });
+  let ticks = 0;
+  const ticking = actor(() => (setInterval(() => ticks++, 100), {}));
+  const ref = await world.spawn(ticking);
+  world.world.clock(ref, { rate: 0.5 });
+  await world.advance(1_050);
+  world.world.crash(ref);
+  await world.advance(1_000);
+  assert.equal(ticks, 5);
+});
+
+test("a timer that keeps no process hides no deadlock", async () => {
+  await using world = await simulate({ seed: 1 });
+  const stuck = inActor(world, () => {
+    timers.setInterval(() => {}, 10).unref();
+    return new Promise(() => {});
+  });
+  await assert.rejects(stuck, { code: "stalled" });
+  await world.world.settle();
+});
+
+test("mocks of a test are not for its actors", async () => {
+  const { now } = Date;
+  const real = globalThis.setTimeout;
+  Object.assign(globalThis, { setTimeout: () => assert.fail("mocked") });
+  Date.now = () => 7;
+  try {
+    const seen = await inWorld(1, async () => {
+      await new Promise((resolve) => setTimeout(resolve, 5_000));
+      return Math.floor((Date.now() - BEGINNING) / 1_000);
+    });
+    assert.deepEqual([seen, Date.now()], [5, 7]);
+  } finally {
+    [Date.now, globalThis.setTimeout] = [now, real];
+  }
+});
+
+test("time stands for real work, whose outcomes come in the order in which it began", async () => {
+  const worker = actor((ctx) => ({
+    async work() {
+      const [before, order] = [ctx.clock.now(), [] as string[]];
+      const slow = ctx.real(() => promised.setTimeout(20, new Date().getUTCFullYear()));
+      await Promise.all([
+        slow.then((year) => order.push(`slow ${year}`)),
+        ctx.real(() => Promise.reject(new Error("quick"))).catch(({ message }) =>
+          order.push(message)
+        ),
+      ]);
+      await crypto.subtle.digest("SHA-256", new Uint8Array(1e5));
+      await fs.promises.readFile(CLIENT);
+      return { order, took: ctx.clock.now() - before };
+    },
+  }));
+  await using world = await simulate({ seed: 1 });
+  assert.deepEqual(await (await world.spawn(worker)).ask.work(), {
+    order: [`slow ${REAL_YEAR}`, "quick"],
+    took: 0,
+  });
+  await using system = await createSystem();
+  const { order } = await (await system.spawn(worker, undefined)).ask.work();
+  assert.deepEqual(order, ["quick", `slow ${REAL_YEAR}`]);
+});
+
+test("what is not simulated is named with the line that asks for it, also in a fresh module", async () => {
+  const { message } = await failureOf(async (world) => {
+    const ref = await world.spawn((await world.load<typeof Client>(CLIENT)).default);
+    ref.tell.reach();
+    await inActor(world, () => fs.existsSync("nothing"));
+    throw new Error("of the test");
+  });
+  const lines = (await readFile(`${root()}/test/testing/services/client.ts`, "utf8")).split("\n");
+  const line = lines.findIndex((text) => text.includes("fetch(")) + 1;
+  assert.match(
+    message,
+    new RegExp(`\nAn actor uses fetch at \\S+client\\.[jt]s:${line}: .* ctx\\.real`),
+  );
+  assert.match(message, /\nAn actor uses fs\.existsSync at \S+virtual\.test\.[jt]s:\d+: /);
+});
+
+test("each world has modules of its own where it asks for them", async () => {
+  const made: number[] = [];
+  await everySeed(2, async (world) => {
+    const { default: client, loadedAt, place } = await world.load<typeof Client>(CLIENT);
+    assert.deepEqual([new Date(loadedAt).getUTCFullYear(), place], [2024, CLIENT.href]);
+    made.push(await (await world.spawn(client)).ask.made());
+    made.push(await (await world.spawn(fromModule<typeof client>(CLIENT))).ask.made());
+  }, { freshModules: true });
+  assert.deepEqual(made, [1, 2, 1, 2]);
+  const { cause } = await failureOf(async (world) => {
+    await (await world.spawn((await world.load<typeof Client>(CLIENT)).default)).ask.fail();
+  });
+  assert.match((cause as Error).stack!, /client\.[jt]s:\d+/);
+  await using world = await simulate({ seed: 1 });
+  await assert.rejects(world.load("./client.ts"), { code: "invalid_option" });
+});
+
+for (
+  const [how, stray] of Object.entries<() => void>({
+    "a promise that nobody awaits": (): void => void Promise.reject(new Error("no stamps")),
+    "a timer": (): void => void setTimeout(() => assert.fail("no stamps"), 5),
+  })
+) {
+  test(`the error of ${how} ends its world at once, with seed and story`, async () => {
+    const worlds: number[] = [];
+    const { seed, message, cause } = await failureOf(async (world) => {
+      const mailer = actor(() => ({ send: () => world.seed === "3" ? stray() : undefined }));
+      await (await world.spawn(mailer, undefined, { name: "mailer" })).ask.send();
+      await world.advance(1_000);
+      worlds.push(Number(world.seed));
+    });
+    assert.deepEqual([seed, worlds, (cause as { code?: string }).code], [3, [1, 2], "stray_error"]);
+    assert.match(
+      message,
+      /an error in mailer that nobody awaits: no stamps\n(.*\n)+.*test asks mailer: send/,
+    );
+  });
+}
