@@ -1,8 +1,9 @@
+import { join } from "node:path";
 import process from "node:process";
 import type { Section } from "./section.ts";
 import { tempFolder } from "./temp_folder.ts";
 import { bigFile } from "./transfer/big.ts";
-import { growth } from "./transfer/growth.ts";
+import { growth, knownToAll } from "./transfer/growth.ts";
 import { smallFiles } from "./transfer/small.ts";
 import { catalogueRows } from "./transfer/catalogue.ts";
 import { MIB } from "./transfer/world.ts";
@@ -38,9 +39,12 @@ export const smallFilesSection: Section = {
     const share = sizeFromEnvironment() / 1_024;
     const count = Math.min(SMALL_FILES, Math.max(100, Math.round(SMALL_FILES * share)));
     return {
-      rows: await smallFiles(folder.path, count),
+      rows: [
+        ...await smallFiles(folder.path, count),
+        await knownToAll(join(folder.path, "known"), 5 * count),
+      ],
       notes: [
-        "A peer syncs a log of the files, and each of them half a minute later; `cp` is followed by one sync of all.",
+        "A peer syncs a log of the files, and each of them half a minute later; `cp` and `rsync` are followed by one sync of all.",
       ],
     };
   },

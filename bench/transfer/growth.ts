@@ -1,3 +1,5 @@
+import { createHash } from "node:crypto";
+import { readdirSync, readFileSync } from "node:fs";
 import { mkdir, open, rm } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
@@ -5,6 +7,7 @@ import { createSystem, fromModule, moduleUrl } from "../../src/actor.ts";
 import type { Cluster } from "../../src/cluster/mod.ts";
 import { createCluster } from "../../src/cluster/mod.ts";
 import type echoActor from "../fixtures/echo.ts";
+import { compare, rounds, timed } from "../rounds.ts";
 import type { Row } from "../section.ts";
 import { costOf } from "./tools.ts";
 import { announced, MIB, writeSmall } from "./world.ts";
@@ -100,6 +103,41 @@ async function manyFiles(folder: string, count: number): Promise<Measured> {
   });
   await rm(folder, { recursive: true });
   return { times, memory, longest };
+}
+
+/** How soon all know of many small files, beside a loop that only reads and hashes them. */
+export async function knownToAll(folder: string, count: number): Promise<Row> {
+  const shared = join(folder, "shared");
+  const many = join(shared, "peer-1", "many");
+  await writeSmall(many, count, 400);
+  let runs = 0;
+  const results = await rounds(2, {
+    peer: async () => {
+      const begun = performance.now();
+      await using cluster = await createCluster({
+        peers: 3,
+        shared,
+        folder: join(folder, `run-${runs++}`),
+      });
+      while ((await known(cluster)) < count) await setTimeout(20);
+      return performance.now() - begun;
+    },
+    loop: () =>
+      timed(() => {
+        for (const below of readdirSync(many)) {
+          for (const name of readdirSync(join(many, below))) {
+            createHash("sha256").update(readFileSync(join(many, below, name))).digest();
+          }
+        }
+        return Promise.resolve();
+      }),
+  }, 0);
+  return {
+    name: `${count} files, known to all`,
+    unit: "ms",
+    ...compare(results, "peer", "loop", "reading and hashing"),
+    aim: "<= 1.1",
+  };
 }
 
 /** Files that the tracker knows. */

@@ -85,6 +85,16 @@ export interface Disk {
   rename(from: string, to: string): Promise<void>;
   /** Moves `from` to `to`, atomically; `EEXIST` if `to` exists. */
   renameNew(from: string, to: string): Promise<void>;
+  /**
+   * Writes a small file at `aside`, where nothing is, and then moves it to `path` as {@linkcode Disk.renameNew} does; gives its facts. It is not synced. A
+   * disk for which one call is no quicker than several does not have it.
+   */
+  writeNew?(
+    path: string,
+    aside: string,
+    bytes: Uint8Array,
+    attributes: FileAttributes,
+  ): Promise<FileStat>;
   /** Removes a file; nothing happens where there is none. */
   remove(path: string): Promise<void>;
   /** Makes a folder and those above it; nothing happens where it exists. */

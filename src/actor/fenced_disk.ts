@@ -21,6 +21,7 @@ export function fencedDisk(disk: Disk, fence: () => void): Disk {
     makeDirectory: fenced(disk.makeDirectory),
     syncDirectory: fenced(disk.syncDirectory),
     freeSpace: fenced(disk.freeSpace),
+    ...(disk.writeNew && { writeNew: fenced(disk.writeNew.bind(disk)) }),
     ...(disk.removeDirectory && { removeDirectory: fenced(disk.removeDirectory.bind(disk)) }),
     ...(disk.setMode && { setMode: fenced(disk.setMode.bind(disk)) }),
     ...(disk.readLink && { readLink: fenced(disk.readLink.bind(disk)) }),

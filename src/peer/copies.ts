@@ -27,6 +27,9 @@ import type { SharedFiles } from "./shared_files.ts";
 import { DOWNLOADS } from "./shared_folders.ts";
 import type { Wanted } from "./version_meant.ts";
 
+/** Folders that are synced at once. */
+const SYNCS = 16;
+
 /** As what `found` comes. */
 export function cameOf({ name, fileId, origin, mode }: Found): Came {
   return { name, fileId, origin, mode };
@@ -175,7 +178,7 @@ export class Copies {
   }
 
   /**
-   * Makes a folder or a link; gives false if it was there.
+   * Makes a folder or a link, which is not synced yet; gives false if it was there.
    *
    * @throws ExistsError if something else has its name; DiskError
    */
@@ -190,15 +193,22 @@ export class Copies {
       if (file.kind !== kind || (file.target ?? "") !== text) {
         throw new ExistsError(name, "something else has its name");
       }
-    } else if (kind === "folder") {
-      await disk.makeDirectory(path);
-      await disk.syncDirectory(folderOf(root, name));
-    } else if (disk.makeLink === undefined) throw new DiskError("EINVAL", "make link", path);
+    } else if (kind === "folder") await disk.makeDirectory(path);
+    else if (disk.makeLink === undefined) throw new DiskError("EINVAL", "make link", path);
     else await disk.makeLink(path, text);
     if (there === undefined || !this.of(name).some((entry) => has(entry, wanted))) {
       await this.#take(wanted, name, path, undefined, there === undefined);
     }
     return there === undefined;
+  }
+
+  /** Makes all that were made survive a crash: together, since a disk with a log of its own has one entry to write then. */
+  async sync(root: string, made: readonly Found[]): Promise<void> {
+    const above = new Set(made.map(({ name }) => folderOf(root, name))).values();
+    const lane = async (): Promise<void> => {
+      for (const folder of above) await this.#ctx.disk.syncDirectory(folder).catch(passDisk);
+    };
+    await Promise.all(Array.from({ length: SYNCS }, lane));
   }
 
   /** @param content of a file; undefined for a folder or a link */

@@ -1,6 +1,6 @@
 import type { Clock } from "../actor/mod.ts";
 import { Refusal } from "../actor/mod.ts";
-import { foldersOf, isSmall, Rate, Turns, whyLeadsOut } from "../sharing/mod.ts";
+import { isSmall, Rate, Turns, whyLeadsOut } from "../sharing/mod.ts";
 import type { Copies } from "./copies.ts";
 import { MAX_DOWNLOADS } from "./limits.ts";
 import { AmbiguousError, NoTrackerError } from "./errors.ts";
@@ -124,7 +124,10 @@ class FolderRun {
     const { shelf, copies } = this.#ports;
     const { found, prefix } = this.#job;
     const byName = new Map<string, Found[]>();
-    for (const file of found) byName.set(file.name, [...byName.get(file.name) ?? [], file]);
+    for (const file of found) {
+      byName.set(file.name, [...byName.get(file.name) ?? [], file]);
+      await this.#pass();
+    }
     const isHere = (file: Found): boolean =>
       shelf.holder.find(file.fileId, file.name) !== undefined ||
       copies.of(file.name).some((entry) => has(entry, file));
@@ -188,29 +191,34 @@ class FolderRun {
         this.#count.deleted++;
       }
     }
-    const filled = new Set(this.#job.found.flatMap(({ name }) => foldersOf(name).at(-1) ?? []));
-    for (const folder of this.#wanted.filter(({ kind }) => kind === "folder")) {
+    const filled = new Set(
+      this.#job.found.map(({ name }) => name.slice(0, name.lastIndexOf("/") + 1)),
+    );
+    const ofKind = (wanted: Found["kind"]): Wanted[] =>
+      this.#wanted.filter(({ kind }) => kind === wanted);
+    for (const folder of ofKind("folder")) {
       // What is in it will tell why it has no place.
-      await this.#make(root, folder, filled.has(folder.name));
+      await this.#make(root, folder, filled.has(`${folder.name}/`));
     }
+    await copies.sync(root, ofKind("folder"));
     const files: Wanted[] = [];
-    for (const file of this.#wanted.filter(({ kind }) => kind === undefined)) {
+    const renamed: Wanted[] = [];
+    for (const file of ofKind(undefined)) {
       await this.#pass();
       const isRenamed = this.#job.manner !== "keep both" &&
         await this.#attempt(file, () => copies.takeBack(root, file), true);
-      if (isRenamed !== true) files.push(file);
-      else {
-        this.#count.files++;
-        this.#count.deleted = Math.max(0, this.#count.deleted - 1);
-      }
+      (isRenamed === true ? renamed : files).push(file);
     }
+    this.#count.files += renamed.length;
+    this.#count.deleted = Math.max(0, this.#count.deleted - renamed.length);
     await this.#fetch(root, files);
-    for (const link of this.#wanted.filter(({ kind }) => kind === "link")) {
+    for (const link of ofKind("link")) {
       const { name, fileId, text = "" } = link;
       const why = whyLeadsOut(name.slice(this.#job.prefix.length), text);
       if (why !== undefined) this.#failed.push({ name, fileId, why });
       else await this.#make(root, link, false);
     }
+    await copies.sync(root, [...renamed, ...ofKind("link")]);
   }
 
   async #make(root: string, wanted: Wanted, isSilent: boolean): Promise<void> {

@@ -11,6 +11,7 @@ import {
   Slots,
   SmallLog,
   spelled,
+  whyUnsafe,
 } from "../sharing/mod.ts";
 import type { PeerArgs } from "./args.ts";
 import { NotFoundError } from "./errors.ts";
@@ -242,6 +243,7 @@ export class FolderTransfers {
   async #lookHere(folder: string, signal: AbortSignal): Promise<void> {
     const { shelf } = this.#ports;
     const [root, name] = [await shelf.downloads(), prefixOf(folder).slice(0, -1)];
+    if (name !== "" && whyUnsafe(name) !== undefined) return;
     const { change } = await shelf.look({
       signal,
       paths: new Set([name === "" ? root : pathBelow(root, name)]),

@@ -38,7 +38,7 @@ export class KnownHashes implements AsyncDisposable {
   async load(downloads: string, remember: (known: Known) => void): Promise<void> {
     const folder = `${downloads}/${PRIVATE_FOLDER}`;
     const store = new ManifestStore(this.#ctx, `${folder}/came`, "downloads");
-    const [own, came] = [await this.#own.load(), await store.load()];
+    const [own, came] = [await this.#own.load(), await store.load().catch(passRefusal) ?? []];
     this.#came = { store, folder, used: came.length > 0 };
     const here: Known[] = [];
     const turns = new Turns(this.#ctx.clock);

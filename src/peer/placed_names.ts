@@ -126,12 +126,17 @@ export class PlacedNames {
   /** What lies under `name`: first in the shared folders, then among the downloads. */
   #at(name: string): Entry[] {
     const paths = this.#folders.pathsOf(name);
+    const otherwise = this.#otherwise.get(name);
     // The last one is that among the downloads.
-    paths.splice(-1, 0, ...this.#otherwise.get(name) ?? []);
-    return [...new Set(paths)].flatMap((path) =>
-      this.#offered(path, (spelling) => spelling === name || this.#sharedAs(spelling) === name) ??
-        []
-    );
+    if (otherwise !== undefined) paths.splice(-1, 0, ...otherwise);
+    const isMeant = (spelling: string): boolean =>
+      spelling === name || this.#sharedAs(spelling) === name;
+    const entries: Entry[] = [];
+    for (const path of paths) {
+      const entry = this.#offered(path, isMeant);
+      if (entry !== undefined && !entries.includes(entry)) entries.push(entry);
+    }
+    return entries;
   }
 
   /** Shares a file under `name`, or nothing any more. */

@@ -226,7 +226,9 @@ export class Wishes {
             name,
             why: "it was edited here, and stays as it is",
           }));
-          told = this.#name([...failed, ...edited], told);
+          const now = this.#name([...failed, ...edited], told);
+          // Of a name that its owner is looking at nothing is said meanwhile.
+          told = round.looking.length > 0 ? new Set([...told, ...now]) : now;
           last = {
             changes: round.changes,
             until: failed.length > 0 ? clock.now() + RETRY_MS : Infinity,

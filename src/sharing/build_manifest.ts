@@ -38,8 +38,20 @@ export interface FileVersion {
 
 /** The file at `path` as its disk tells it. */
 export function versionOf(name: string, path: string, stat: FileStat): FileVersion {
-  const { kind: _kind, device: _device, ...facts } = stat;
-  return { name, path, ...facts };
+  const { size, mtime, ctime, inode, executable, mode, born } = stat;
+  // Field by field: a spread takes several times as long, and this is done for every file.
+  const file: { -readonly [K in keyof FileVersion]: FileVersion[K] } = {
+    name,
+    path,
+    size,
+    mtime,
+    inode,
+  };
+  if (ctime !== undefined) file.ctime = ctime;
+  if (born !== undefined) file.born = born;
+  if (mode !== undefined) file.mode = mode;
+  if (executable === true) file.executable = executable;
+  return file;
 }
 
 /**

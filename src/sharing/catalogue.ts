@@ -412,9 +412,14 @@ export function isListed({ versions }: { readonly versions: readonly Facts[] }):
 }
 
 /** What `file` says besides its content. */
-function factsOf(
-  { name: _name, size: _size, fileId: _id, have: _have, copy: _copy, ...facts }: AnnouncedFile,
-): Facts {
+function factsOf({ kind, text, shown, mtime, mode, origin }: AnnouncedFile): Facts {
+  const facts: { -readonly [K in keyof Facts]: Facts[K] } = {};
+  if (kind !== undefined) facts.kind = kind;
+  if (text !== undefined) facts.text = text;
+  if (shown !== undefined) facts.shown = shown;
+  if (mtime !== undefined) facts.mtime = mtime;
+  if (mode !== undefined) facts.mode = mode;
+  if (origin !== undefined) facts.origin = origin;
   return facts;
 }
 

@@ -18,5 +18,7 @@ export function payloadOf(hashing: Hashing, line: string): string | undefined {
 }
 
 function checksum(hashing: Hashing, payload: string): string {
-  return toHex(hashing.sha256().update(encoder.encode(payload)).digest()).slice(0, CHECK_DIGITS);
+  return toHex(
+    hashing.sha256().update(encoder.encode(payload)).digest().subarray(0, CHECK_DIGITS / 2),
+  );
 }

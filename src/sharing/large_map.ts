@@ -76,9 +76,12 @@ export class LargeMap<V> {
   }
 }
 
-/** A whole number from 0, of all characters: names in one folder differ in few. */
+/** A whole number from 0, of the last 8 characters, in which names of one folder differ, and of as many from all over. */
 function hashOf(text: string): number {
   let hash = 0;
-  for (let i = 0; i < text.length; i++) hash = Math.imul(hash, 31) + text.charCodeAt(i) | 0;
+  const stride = (text.length >> 3) + 1;
+  for (let i = text.length - 1; i >= 0; i -= i > text.length - 8 ? 1 : stride) {
+    hash = Math.imul(hash, 31) + text.charCodeAt(i) | 0;
+  }
   return hash >>> 0;
 }

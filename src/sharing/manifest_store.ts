@@ -63,6 +63,8 @@ export class ManifestStore {
   #lines = 0;
   /** Bytes of what is there and whole; 0: it is begun anew. */
   #length = 0;
+  /** Of that file: another disk may be mounted there by now, with another one. */
+  #inode: string | undefined;
   #saving: Promise<void> = Promise.resolve();
 
   /** @param owner whose store it is */
@@ -115,7 +117,8 @@ export class ManifestStore {
   /** All of the file, block by block. */
   async #read(): Promise<Uint8Array> {
     await using file = await this.#disk.open(this.#path, "read");
-    const { size } = await file.stat();
+    const { size, inode } = await file.stat();
+    this.#inode = inode;
     if (size > MAX_BYTES) throw new DiskError("EFBIG", "read", this.#path);
     const bytes = new Uint8Array(size);
     const turns = new Turns(this.#clock);
@@ -129,7 +132,7 @@ export class ManifestStore {
     return bytes.subarray(0, length);
   }
 
-  /** Keeps some more. @throws DiskError; `ENOENT` if somebody has removed the store, which the next {@linkcode save} writes anew */
+  /** Keeps some more. @throws DiskError; `ENOENT` if somebody has removed or replaced the store, which the next {@linkcode save} writes anew */
   add(known: readonly Known[]): Promise<void> {
     const adding = this.#saving.then(async () => {
       if (this.#length === 0) return await this.#rewrite(known);
@@ -171,7 +174,8 @@ export class ManifestStore {
   }
 
   async #append(fresh: readonly Known[]): Promise<void> {
-    if (((await this.#disk.stat(this.#path))?.size ?? 0) < this.#length) {
+    const there = await this.#disk.stat(this.#path);
+    if (there === undefined || there.inode !== this.#inode || there.size < this.#length) {
       this.#length = 0;
       throw new DiskError("ENOENT", "append to", this.#path);
     }
@@ -196,6 +200,7 @@ export class ManifestStore {
     }
     await this.#disk.rename(beside, this.#path);
     await this.#disk.syncDirectory(this.#path.replace(/[/\\][^/\\]*$/, "") || "/");
+    this.#inode = (await this.#disk.stat(this.#path))?.inode;
     this.#stored.clear();
     await this.#noteAll(all);
     this.#lines = all.length;

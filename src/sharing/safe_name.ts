@@ -5,6 +5,9 @@ import { MAX_NAME_BYTES, MAX_PART_BYTES, PRIVATE_FOLDER } from "./limits.ts";
 const RESERVED =
   /^(?:con|prn|aux|nul|conin\$|conout\$|com[0-9\u00b9\u00b2\u00b3]|lpt[0-9\u00b9\u00b2\u00b3])$/i;
 
+/** What most names are, and all rules below let through: parts of plain letters that end in one, and begin with no dot and no reserved word. */
+const PLAIN = /^(?:(?!con|prn|aux|nul|com|lpt)[\w-](?:[\w .-]*[\w-])?(?:\/(?!$)|$))+$/i;
+
 const CONTROL = /\p{Cc}/u;
 const LONE_SURROGATE = /\p{Cs}/u;
 const DRIVE = /^[A-Za-z]:/;
@@ -25,6 +28,7 @@ const encoder = new TextEncoder();
  */
 export function whyUnsafe(name: unknown): string | undefined {
   if (typeof name !== "string") return "it is no text";
+  if (name.length <= MAX_PART_BYTES && PLAIN.test(name)) return undefined;
   if (name === "") return "it is empty";
   if (isLonger(name, MAX_NAME_BYTES)) {
     return `it is longer than ${MAX_NAME_BYTES} bytes`;

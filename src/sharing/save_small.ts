@@ -9,6 +9,7 @@ import type { SmallLog } from "./small_log.ts";
 import { hasDate, syncFile } from "./small_log.ts";
 import type { Target } from "./target.ts";
 import { checkFolders, findPlace, findTarget, folderOf, makeFolders } from "./target.ts";
+import { Turns } from "./turns.ts";
 
 /** A small file that was verified. */
 export interface SmallFile {
@@ -99,10 +100,28 @@ export async function saveSmall(
       written[n] = await write(ports, path, small, target, logged.has(small)).catch(passOne);
     }
   };
-  const place = async (each: Written): Promise<SavedFile> => {
-    const folder = folderOf(root, each.target.name);
-    if (!made.has(folder)) await makeFolders(disk, root, each.target.name);
+  const make = async (name: string): Promise<void> => {
+    const folder = folderOf(root, name);
+    if (!made.has(folder)) await makeFolders(disk, root, name);
     made.add(folder);
+  };
+  /** In one call; where that fails, the long way finds another name, or the reason. */
+  const writeAtOnce = async (small: SmallFile, n: number): Promise<void> => {
+    const { name, bytes, manifest, mode } = small;
+    const { mtime, executable } = manifest;
+    const { path } = targets[n]!;
+    const stat = await make(name)
+      .then(() =>
+        disk.writeNew!(path, pathOf(root, turn, n), bytes, readable({ mtime, executable, mode }))
+      )
+      .catch(passOne);
+    if (stat === undefined) return;
+    targets[n] = undefined;
+    if (!hasDate(stat, mtime)) await syncFile(disk, path);
+    saved.push({ file: versionOf(name, path, stat), manifest, already: false });
+  };
+  const place = async (each: Written): Promise<SavedFile> => {
+    await make(each.target.name);
     const placed = await named(ports, root, each, signal);
     // The log knows it by its name and date.
     const { small } = each;
@@ -114,6 +133,11 @@ export async function saveSmall(
     await disk.makeDirectory(`${root}/${PRIVATE_FOLDER}`);
     await inLanes(find);
     logged = await keep(log, root, files, targets);
+    const turns = new Turns(ports.clock);
+    for (const [n, small] of disk.writeNew === undefined ? [] : files.entries()) {
+      if (logged.has(small)) await writeAtOnce(small, n);
+      await turns.pass();
+    }
     await inLanes(writeSome);
     for (const each of written) {
       if (each === undefined) continue;
@@ -195,14 +219,15 @@ async function write(
 }
 
 /** Gives a file that came the date and the permissions that it had. A disk that keeps neither takes the file all the same. */
-export async function setAttributes(
-  file: DiskFile,
-  { mtime, executable, mode }: FileAttributes,
-): Promise<void> {
+export async function setAttributes(file: DiskFile, attributes: FileAttributes): Promise<void> {
+  const { mtime, executable, mode } = attributes;
   if (mtime === undefined && executable !== true && mode === undefined) return;
-  // Who fetched it may read it, whatever a stranger says.
-  const readable = mode === undefined ? undefined : mode | 0o400;
-  await file.setAttributes?.({ mtime, executable, mode: readable }).catch(() => {});
+  await file.setAttributes?.(readable(attributes)).catch(() => {});
+}
+
+/** Who fetched it may read it, whatever a stranger says. */
+function readable({ mtime, executable, mode }: FileAttributes): FileAttributes {
+  return { mtime, executable, mode: mode === undefined ? undefined : mode | 0o400 };
 }
 
 /** Gives the file its name; another one where that was taken meanwhile, as by an equal name in the same batch. */

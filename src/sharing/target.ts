@@ -80,8 +80,8 @@ export async function makeFolders(disk: Disk, root: string, name: string): Promi
 
 /** The folder that `name` lies in. */
 export function folderOf(root: string, name: string): string {
-  const folder = foldersOf(name).at(-1);
-  return folder === undefined ? root : joinName(root, folder);
+  const end = name.lastIndexOf("/");
+  return end < 0 ? root : joinName(root, name.slice(0, end));
 }
 
 /** @throws ExistsError if something else has the place of a folder above `name` */

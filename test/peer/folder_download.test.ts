@@ -59,6 +59,7 @@ test("the progress of a folder moves while a large file comes, and tells how lon
       downloads: () => Promise.resolve("/downloads"),
       holder: { has: () => false },
     },
+    copies: { sync: () => Promise.resolve() },
     holders: { isUp: () => true },
     one,
     onProgress: (status: TransferStatus) => void told.push({ ...status, at: clock.now() }),

@@ -89,7 +89,8 @@ async function foldersWith(files: Readonly<Record<string, number>>): Promise<{
   };
   for (const [path, byte] of Object.entries(files)) await put(path, byte);
   let onHashing = (): void => {};
-  const ctx = { disk, hashing, clock } as unknown as ActorContext;
+  const { signal } = new AbortController();
+  const ctx = { disk, hashing, clock, signal } as unknown as ActorContext;
   return {
     clock,
     disk,
@@ -232,4 +233,36 @@ test("two spellings of one name are one name: with one content once, with two be
   await disk.remove(linux!);
   await clock.run(shelf.scan());
   assert.deepEqual(names(), ["é.txt"]);
+});
+
+test("a file that nobody reads any more is closed, so that its disk can be ejected", async () => {
+  const { clock, disk, open } = await foldersWith({ "/shared/a": 1 });
+  const shelf = open();
+  await clock.run(shelf.scan());
+  await shelf.holder.readChunk(shelf.files()[0]!.fileId, 0, new ArrayBuffer(1));
+  assert.notEqual(disk.openFiles, 0);
+  await clock.run(new Promise<void>((resolve) => void clock.setTimeout(resolve, 2_500)));
+  assert.equal(disk.openFiles, 0);
+});
+
+test("a round finds what came, went and changed without any news, and nothing where nothing did", async () => {
+  const { clock, disk, open } = await foldersWith({
+    "/shared/d/changed": 1,
+    "/shared/d/went": 2,
+    "/shared/e/same": 3,
+  });
+  const shelf = open();
+  await clock.run(shelf.scan());
+  const round = async (): Promise<string[]> => {
+    await clock.run(new Promise<void>((resolve) => void clock.setTimeout(resolve, 10_000)));
+    const paths: string[] = [];
+    await clock.run(shelf.missed.round((path) => void paths.push(path)));
+    return paths.sort();
+  };
+  await round();
+  await clock.run(shelf.scan());
+  assert.deepEqual(await round(), []);
+  for (const name of ["came", "changed"]) disk.put(`/shared/d/${name}`, new Uint8Array(2));
+  await disk.remove("/shared/d/went");
+  assert.deepEqual(await round(), ["/shared/d/came", "/shared/d/changed", "/shared/d/went"]);
 });

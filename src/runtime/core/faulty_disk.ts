@@ -36,6 +36,9 @@ export function faultyDisk(disk: Disk, state: DiskState): Disk {
       const free = await looks("ask for free space", path, () => disk.freeSpace(path));
       return state.rule()?.full === true ? 0 : free;
     },
+    ...(disk.writeNew && {
+      writeNew: (path, ...rest) => grows("write", path, () => disk.writeNew!(path, ...rest)),
+    }),
     ...(disk.removeDirectory && {
       removeDirectory: (path) => changes("remove folder", path, () => disk.removeDirectory!(path)),
     }),

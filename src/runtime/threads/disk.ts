@@ -3,10 +3,10 @@ import type { StatsFs } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import process from "node:process";
-import type { Disk, FileStat } from "../../actor/mod.ts";
+import type { Disk, FileAttributes, FileStat } from "../../actor/mod.ts";
 import { DiskError } from "../../actor/mod.ts";
 import { attempt, isCode, toStat } from "./disk_calls.ts";
-import { FLAGS, openFile, synced } from "./disk_file.ts";
+import { FLAGS, openFile, setAttributesNow, synced, writeNow } from "./disk_file.ts";
 import { listFolder } from "./list_folder.ts";
 import { makeFolder } from "./make_folder.ts";
 import { openForWriting } from "./open_for_writing.ts";
@@ -66,6 +66,7 @@ const disk: Disk = {
   realPath: (path) => attempt("resolve", path, () => fs.realpathSync.native(path)),
   rename: (from, to) => attempt("rename", from, () => near(from, to, renameNow)),
   renameNew: (from, to) => attempt("rename", to, () => near(from, to, renameNewNow)),
+  writeNew: (path, ...rest) => attempt("write", path, () => writeNewNow(path, ...rest)),
   remove: (path) => attempt("remove", path, () => removeNow(path)),
   makeDirectory: (path) => attempt("make folder", path, () => void makeFolder(path)),
   removeDirectory: (path) => attempt("remove folder", path, () => fs.rmdirSync(path)),
@@ -109,6 +110,28 @@ function statNow(path: string): FileStat | undefined {
     if (isCode(error, ["ENOENT", "ENOTDIR"])) return undefined;
     throw error;
   }
+}
+
+function writeNewNow(
+  path: string,
+  aside: string,
+  bytes: Uint8Array,
+  attributes: FileAttributes,
+): FileStat {
+  const fd = fs.openSync(aside, FLAGS.create, (attributes.mode ?? 0o666) & 0o777);
+  try {
+    try {
+      writeNow(fd, bytes, 0);
+      setAttributesNow(fd, attributes);
+    } finally {
+      fs.closeSync(fd);
+    }
+    renameNewNow(aside, path);
+  } catch (error) {
+    fs.rmSync(aside, { force: true });
+    throw error;
+  }
+  return toStat(fs.lstatSync(path, { bigint: true }));
 }
 
 function removeNow(path: string): void {

@@ -43,7 +43,7 @@ export function isCode(error: unknown, codes: readonly string[]): boolean {
 export function toStat(stats: BigIntStats): FileStat {
   const mode = Number(stats.mode) & 0o777;
   const born = Number(stats.birthtimeNs) / 1e6;
-  return {
+  const stat: { -readonly [K in keyof FileStat]: FileStat[K] } = {
     kind: kindOf(stats),
     size: Number(stats.size),
     // Deno's clock of files has whole milliseconds.
@@ -51,11 +51,12 @@ export function toStat(stats: BigIntStats): FileStat {
     ctime: Number(stats.ctimeNs) / 1e6,
     inode: String(stats.ino),
     device: String(stats.dev),
-    ...(born > 0 && { born }),
-    ...(HAS_MODES && { mode }),
-    // Windows has no such permission.
-    ...((mode & 0o100) !== 0 && { executable: true }),
   };
+  if (born > 0) stat.born = born;
+  if (HAS_MODES) stat.mode = mode;
+  // Windows has no such permission.
+  if ((mode & 0o100) !== 0) stat.executable = true;
+  return stat;
 }
 
 /** The kind of a folder's entry. */

@@ -96,12 +96,7 @@ class OpenFile implements DiskFile {
 
   write(bytes: Uint8Array, position: number): Promise<void> {
     if (bytes.length >= ASIDE_BYTES) return this.writeAside(bytes, position);
-    return this.#attempt("write", (fd) => {
-      let done = 0;
-      while (done < bytes.length) {
-        done += some(fs.writeSync(fd, bytes, done, bytes.length - done, position + done));
-      }
-    });
+    return this.#attempt("write", (fd) => writeNow(fd, bytes, position));
   }
 
   truncate(size: number): Promise<void> {
@@ -112,16 +107,8 @@ class OpenFile implements DiskFile {
     return this.#attempt("stat", (fd) => toStat(fs.fstatSync(fd, { bigint: true })));
   }
 
-  setAttributes({ mtime, executable, mode }: FileAttributes): Promise<void> {
-    return this.#attempt("set the attributes of", (fd) => {
-      // The date first: disks without permissions keep one, and refuse the rest.
-      if (mtime !== undefined) fs.futimesSync(fd, mtime / 1e3, mtime / 1e3);
-      if (mode !== undefined) fs.fchmodSync(fd, mode & 0o777);
-      else if (executable === true) {
-        const now = fs.fstatSync(fd).mode;
-        fs.fchmodSync(fd, now & 0o777 | (now & 0o444) >> 2);
-      }
-    });
+  setAttributes(attributes: FileAttributes): Promise<void> {
+    return this.#attempt("set the attributes of", (fd) => setAttributesNow(fd, attributes));
   }
 
   sync(): Promise<void> {
@@ -170,6 +157,23 @@ class DurableFile extends OpenFile {
     await this.writeAside(bytes, position);
     // Where there are no such files, or none that would do.
     if (DSYNC === 0) await this.sync();
+  }
+}
+
+/** Writes all of `bytes`, and holds the thread meanwhile. */
+export function writeNow(fd: number, bytes: Uint8Array, position: number): void {
+  for (let done = 0; done < bytes.length;) {
+    done += some(fs.writeSync(fd, bytes, done, bytes.length - done, position + done));
+  }
+}
+
+/** The date first: disks without permissions keep one, and refuse the rest. */
+export function setAttributesNow(fd: number, { mtime, executable, mode }: FileAttributes): void {
+  if (mtime !== undefined) fs.futimesSync(fd, mtime / 1e3, mtime / 1e3);
+  if (mode !== undefined) fs.fchmodSync(fd, mode & 0o777);
+  else if (executable === true) {
+    const now = fs.fstatSync(fd).mode;
+    fs.fchmodSync(fd, now & 0o777 | (now & 0o444) >> 2);
   }
 }
 

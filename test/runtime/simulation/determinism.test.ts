@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { stormyRun } from "./stormy_run.ts";
 
 /** Of seed 1. Another value on some runtime: what engines do their own way has reached a decision. A change of behaviour: write down the new one. */
-const PINNED = "f966393ea101416e06ab6f0d313bb4cfc90847bbc74e90c326a8341d048ce497";
+const PINNED = "b54dcd0edc497476f5dcaf230a769020ae21f6beb1b89cae0b47222b68b82421";
 
 /** The first line in which two traces differ, with those around it. */
 function difference(a: readonly string[], b: readonly string[]): string {

@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import type { FileVersion, Manifest } from "../../src/sharing/mod.ts";
+import { absent, step } from "../../src/sharing/mod.ts";
+
+const NOW = 1_700_000_000_500;
+const old: FileVersion = {
+  name: "a",
+  path: "/a",
+  size: 5,
+  mtime: 1e12 + 1,
+  ctime: NOW - 9_001,
+  inode: "7",
+  born: 1,
+};
+const twin = { file: old, manifest: { fileId: "id" } as Manifest, n: 1, readAt: NOW - 5_000 };
+
+/** The state of a file that is found at another path, with the inode of the twin. */
+function stateOf(facts: Partial<FileVersion>, readAt: number = twin.readAt): string {
+  const file = { ...old, name: "b", path: "/b", ctime: NOW - 1, ...facts };
+  const seen = {
+    kind: "seen",
+    file,
+    twin: { ...twin, readAt },
+    patient: true,
+    open: false,
+  } as const;
+  return step(absent(file), seen, NOW, () => 2).entry.state;
+}
+
+test("a file that was renamed is known at once", () => {
+  assert.equal(stateOf({}), "known");
+});
+
+test("one that only has the inode, size and date of another is read, as the next release of an archive", () => {
+  assert.equal(stateOf({ born: 2 }), "looking");
+});
+
+test("so is one that was written to, or may have been in the moment in which it was read", () => {
+  assert.equal(stateOf({ mtime: old.mtime + 1 }), "looking");
+  assert.equal(stateOf({}, old.mtime + 10), "looking");
+});
