@@ -70,6 +70,8 @@ export interface ClusterSettings {
    * `PeerHandle.refresh` looks. Default true, false in simulation.
    */
   readonly watch?: boolean;
+  /** Patterns of what peers leave out of their shared folders, as in a `.troupeignore` at the top of each: `["node_modules/", "*.tmp"]`. */
+  readonly ignore?: readonly string[];
   /** Whether the supervisor restarts a peer that crashed; default true. */
   readonly restart?: boolean;
   /** The first part of the peers' names, as `laptop` for `laptop-1`: small letters, digits and dashes. Default `peer`. */
@@ -161,8 +163,33 @@ export interface DownloadOptions {
   readonly name?: string;
   /** Of the downloads that wait, the higher ones are begun first; default 0. */
   readonly priority?: number;
+  /**
+   * Whether it takes the place of an earlier version that nobody has edited since it came, which is kept for 30 days in `.troupe/deleted` among the
+   * downloads; default false: it is saved beside that, under a number.
+   */
+  readonly replace?: boolean;
+  /** Whether the peer goes on with it by itself after a restart, until it is done or cancelled; default false. */
+  readonly resume?: boolean;
   readonly signal?: AbortSignal;
   readonly onProgress?: (progress: TransferStatus) => void;
+}
+
+/** The options of a folder's download. */
+export interface FolderOptions extends DownloadOptions {
+  /** Only the names that fit this pattern with `*` and `?`, as in a search. */
+  readonly matching?: string;
+  /** Patterns of what is left out, as in a `.troupeignore` in that folder. */
+  readonly ignore?: readonly string[];
+  /**
+   * Whether it is kept up to date from then on, also after restarts, until {@linkcode PeerHandle.unfollow}: what nobody edited here is replaced, and
+   * goes to the deleted files when its owner removes it. Default false.
+   *
+   * @example
+   * ```ts
+   * await cluster.peer(2).downloadFolder("docs", { follow: true, ignore: ["*.iso"] });
+   * ```
+   */
+  readonly follow?: boolean;
 }
 
 /** One peer, as its console sees it. Every method rejects with an error that says what was tried. */
@@ -174,7 +201,9 @@ export interface PeerHandle {
   /** By name (exact, and of one version) or by file id (at least 8 digits). */
   download(file: string, options?: DownloadOptions): Promise<Downloaded>;
   /** All files below `folder`, all there are for `""`; those that fail are named in the result. */
-  downloadFolder(folder: string, options?: DownloadOptions): Promise<FolderDownloaded>;
+  downloadFolder(folder: string, options?: FolderOptions): Promise<FolderDownloaded>;
+  /** Keeps a folder up to date no longer, and leaves its files as they are; gives whether it was followed. */
+  unfollow(folder: string): Promise<boolean>;
   /** Changes how much it may send and fetch, also for what is under way; what is left out stays. */
   limit(limits: TransferLimits): Promise<void>;
   /** Role, epoch, tracker, votes and transfers. */

@@ -32,7 +32,14 @@ export function validateOptions(options: ClusterSettings): void {
   const { watch = true } = options;
   if (typeof watch !== "boolean") throw new InvalidOptionError("watch", watch, "true or false");
   checkLimits(options.limits ?? {});
+  checkPatterns(options.ignore);
   validateElection(options, voters);
+}
+
+/** @throws InvalidOptionError unless `ignore` is left out, or is patterns */
+export function checkPatterns(ignore: unknown = []): void {
+  if (Array.isArray(ignore) && ignore.every((pattern) => typeof pattern === "string")) return;
+  throw new InvalidOptionError("ignore", ignore, 'a list of patterns, as ["*.tmp"]');
 }
 
 function validateElection(options: ClusterSettings, voters: number): void {
@@ -102,6 +109,7 @@ const SETTINGS: Readonly<Record<keyof ClusterSettings, true>> = {
   limits: true,
   traceMessages: true,
   watch: true,
+  ignore: true,
   restart: true,
   machine: true,
 };

@@ -1,11 +1,13 @@
 import type { NameRef, SystemEvent } from "../actor/mod.ts";
-import type { DownloadRequest, PeerProtocol } from "../peer/mod.ts";
+import type { PeerProtocol } from "../peer/mod.ts";
 import { checkSpelling } from "../actor/validate.ts";
 import { checkLimits } from "../peer/limits.ts";
+import { checkPatterns } from "./options.ts";
 import type {
   Downloaded,
   DownloadOptions,
   FolderDownloaded,
+  FolderOptions,
   FoundFile,
   PeerHandle,
   PeerStatus,
@@ -23,8 +25,17 @@ const DOWNLOAD_OPTIONS: readonly (keyof DownloadOptions)[] = [
   "holder",
   "name",
   "priority",
+  "replace",
+  "resume",
   "signal",
   "onProgress",
+];
+
+const FOLDER_OPTIONS: readonly (keyof FolderOptions)[] = [
+  ...DOWNLOAD_OPTIONS,
+  "matching",
+  "ignore",
+  "follow",
 ];
 
 /** Subscribes to the cluster's events. */
@@ -127,29 +138,41 @@ export class NamedPeer implements PeerHandle {
   }
 
   download(file: string, options: DownloadOptions = {}): Promise<Downloaded> {
-    const { name } = options;
-    const request = { file, ...(name !== undefined && { name }) };
-    return this.#fetch(options, (ref, rest) => ref.ask.download({ ...request, ...rest }));
+    return this.#fetch(
+      options,
+      DOWNLOAD_OPTIONS,
+      (ref, rest) => ref.ask.download({ file, ...rest }),
+    );
   }
 
-  downloadFolder(folder: string, options: DownloadOptions = {}): Promise<FolderDownloaded> {
-    return this.#fetch(options, (ref, rest) => ref.ask.downloadFolder({ folder, ...rest }));
+  downloadFolder(folder: string, options: FolderOptions = {}): Promise<FolderDownloaded> {
+    return this.#fetch(
+      options,
+      FOLDER_OPTIONS,
+      (ref, rest) => ref.ask.downloadFolder({ folder, ...rest }),
+    );
+  }
+
+  unfollow(folder: string): Promise<boolean> {
+    return this.#ref.ask.unfollow(folder);
   }
 
   async #fetch<T>(
-    options: DownloadOptions,
-    ask: (ref: NameRef<PeerProtocol>, rest: Omit<DownloadRequest, "file" | "name">) => Promise<T>,
+    options: FolderOptions,
+    known: readonly string[],
+    ask: (ref: NameRef<PeerProtocol>, rest: { readonly transfer: string }) => Promise<T>,
   ): Promise<T> {
-    checkSpelling(options, DOWNLOAD_OPTIONS);
-    const { holder, priority, signal, onProgress } = options;
+    checkSpelling(options, known);
+    checkPatterns(options.ignore);
+    const { signal, onProgress, ...rest } = options;
     const transfer = this.#newTransfer();
     using _progress = this.#on("download.progress", ({ data }) => {
       if (data["id"] === transfer) onProgress?.(data as unknown as TransferStatus);
     });
+    const told = Object.entries(rest).filter(([, value]) => value !== undefined);
     return await ask(this.#ref.with({ timeout: Infinity, ...(signal && { signal }) }), {
+      ...Object.fromEntries(told),
       transfer,
-      ...(holder !== undefined && { holder }),
-      ...(priority !== undefined && { priority }),
     });
   }
 }

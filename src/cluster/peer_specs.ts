@@ -96,6 +96,7 @@ export class PeerSpecs {
       electorate: this.joined?.electorate.voters ?? this.#peers.slice(0, this.#options.voters),
       shared: folders.shared,
       sharing: this.sharingOf(id),
+      ...(this.#options.ignore !== undefined && { ignore: this.#options.ignore }),
       downloads: folders.downloads,
       ...(room !== undefined && { room }),
       ...(folders.sameDownloads === true && { sameDownloads: true }),

@@ -13,6 +13,7 @@ import type {
   Downloaded,
   DownloadOptions,
   FolderDownloaded,
+  FolderOptions,
   FoundFile,
   MachineList,
   PeerHandle,
@@ -433,9 +434,28 @@ class FakeHandle implements PeerHandle {
     return Promise.resolve();
   }
 
-  downloadFolder(folder: string): Promise<FolderDownloaded> {
+  downloadFolder(folder: string, options: FolderOptions = {}): Promise<FolderDownloaded> {
+    const { matching, follow, ignore, replace } = options;
+    this.#cluster.calls.push(
+      `downloadFolder ${JSON.stringify({ folder, matching, follow, ignore, replace })}`,
+    );
+    if (folder === "untold") {
+      return Promise.resolve({
+        folder,
+        files: 1,
+        already: 0,
+        bytes: 1,
+        failed: [],
+        partial: true,
+        ms: 5,
+      });
+    }
     const failed = [{ name: `${folder}/b.txt`, fileId: undefined, why: "nobody has it" }];
     return Promise.resolve({ folder, files: 2, already: 1, bytes: 2048, failed, ms: 5 });
+  }
+
+  unfollow(folder: string): Promise<boolean> {
+    return Promise.resolve(folder === "music");
   }
 
   verify(): ReturnType<PeerHandle["verify"]> {

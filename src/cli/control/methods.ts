@@ -56,7 +56,13 @@ const METHODS: Readonly<Record<string, Method>> = {
   "peer.download": (cluster, params, call) =>
     peerOf(cluster, params).download(text(params, "file"), downloadOptions(params, call)),
   "peer.downloadFolder": (cluster, params, call) =>
-    peerOf(cluster, params).downloadFolder(text(params, "folder"), downloadOptions(params, call)),
+    peerOf(cluster, params).downloadFolder(text(params, "folder"), {
+      ...downloadOptions(params, call),
+      ...(params["matching"] !== undefined && { matching: text(params, "matching") }),
+      ignore: texts(params, "ignore"),
+      follow: flag(params, "follow"),
+    }),
+  "peer.unfollow": (cluster, params) => peerOf(cluster, params).unfollow(text(params, "folder")),
 };
 
 const FAULTS: Readonly<Record<string, FaultMethod>> = {
@@ -116,6 +122,8 @@ function downloadOptions(params: Params, call: Call): DownloadOptions {
   const name = optionalText(params, "name");
   return {
     signal: call.signal,
+    replace: flag(params, "replace"),
+    resume: flag(params, "resume"),
     onProgress: (transfer) => call.progress(transfer),
     ...(holder !== undefined && { holder }),
     ...(name !== undefined && { name }),

@@ -2,6 +2,7 @@ import type {
   Downloaded,
   DownloadOptions,
   FolderDownloaded,
+  FolderOptions,
   FoundFile,
   PeerHandle,
   PeerStatus,
@@ -76,16 +77,20 @@ export class RemotePeer implements PeerHandle {
     return this.#fetch("download", { file }, options) as Promise<Downloaded>;
   }
 
-  downloadFolder(folder: string, options: DownloadOptions = {}): Promise<FolderDownloaded> {
+  downloadFolder(folder: string, options: FolderOptions = {}): Promise<FolderDownloaded> {
     return this.#fetch("downloadFolder", { folder }, options) as Promise<FolderDownloaded>;
+  }
+
+  unfollow(folder: string): Promise<boolean> {
+    return this.#ask("unfollow", { folder }) as Promise<boolean>;
   }
 
   #fetch(
     method: string,
     params: Params,
-    { signal, onProgress, holder, name, priority }: DownloadOptions,
+    { signal, onProgress, ...rest }: FolderOptions,
   ): Promise<unknown> {
-    return this.#ask(method, { ...params, holder, name, priority }, {
+    return this.#ask(method, { ...params, ...rest }, {
       signal,
       onProgress: onProgress && ((value) => onProgress(value as TransferStatus)),
     });

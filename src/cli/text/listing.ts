@@ -12,14 +12,27 @@ export function shortId(fileId: string): string {
   return fileId.slice(0, ID_DIGITS);
 }
 
+/** When a file was written, in local time as `2026-03-14 09:26`; or what else there is to say of it. */
+export function dateOf(
+  { mtime, changing, gone }: Pick<FoundFile, "mtime" | "changing" | "gone">,
+): string {
+  if (changing === true) return "just changed";
+  if (mtime === undefined) return "-";
+  const date = new Date(mtime);
+  const two = (n: number): string => String(n).padStart(2, "0");
+  const day = `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())}`;
+  return `${day} ${gone === true ? "(gone)" : `${two(date.getHours())}:${two(date.getMinutes())}`}`;
+}
+
 /** Files of one peer as a table. */
 export function listShared(files: readonly SharedFile[]): string {
   return formatTable(
-    ["name", { title: "size", align: "right" }, "file id"],
-    byName(files).map(({ name, size, fileId }) => [
-      printable(name),
-      formatBytes(size),
-      shortId(fileId),
+    ["name", { title: "size", align: "right" }, "file id", "written"],
+    byName(files).map((file) => [
+      printable(file.name),
+      formatBytes(file.size),
+      shortId(file.fileId),
+      dateOf(file),
     ]),
   );
 }
@@ -27,12 +40,13 @@ export function listShared(files: readonly SharedFile[]): string {
 /** Files of the network as a table; the same name twice is two contents. */
 export function listNetwork(files: readonly FoundFile[]): string {
   return formatTable(
-    ["name", { title: "size", align: "right" }, "file id", "holders"],
-    byName(files).map(({ name, size, fileId, holders }) => [
-      printable(name),
-      formatBytes(size),
-      shortId(fileId),
-      holders.join(", "),
+    ["name", { title: "size", align: "right" }, "file id", "holders", "written"],
+    byName(files).map((file) => [
+      printable(file.name),
+      formatBytes(file.size),
+      shortId(file.fileId),
+      file.holders.join(", "),
+      dateOf(file),
     ]),
   );
 }

@@ -77,6 +77,8 @@ export class Progress {
   readonly #region: LiveRegion;
   readonly #id: string;
   #quarters = 0;
+  /** What it was last said to wait for. */
+  #note: string | undefined;
 
   constructor(region: LiveRegion, id: string) {
     this.#region = region;
@@ -85,6 +87,13 @@ export class Progress {
 
   /** The download has come this far. */
   update(transfer: TransferStatus): void {
+    if (transfer.note !== undefined) {
+      const line = `  ${printable(transfer.note)}`;
+      if (this.#region.live) this.#region.set(this.#id, line);
+      else if (transfer.note !== this.#note) this.#region.log(line);
+      this.#note = transfer.note;
+      return;
+    }
     if (this.#region.live) return this.#region.set(this.#id, `  ${progressBar(transfer)}`);
     if (transfer.size < WORTH_WATCHING) return;
     const quarters = Math.floor(shareOf(transfer) * 4);

@@ -18,6 +18,7 @@ export interface UpOptions extends NetworkOptions {
   readonly peers: number;
   /** As typed, in order. */
   readonly share?: readonly string[];
+  readonly ignore?: readonly string[];
   readonly downloads?: string;
   readonly profile: (typeof PROFILES)[number];
   readonly heartbeat?: number;
@@ -46,6 +47,11 @@ export function addUpOptions(command: Command): void {
     .option(
       "--share <dir>",
       "what is shared: a folder per peer in it, else all of it by peer-1; peer-2=<dir> by that peer; sample files unless given",
+      (text: string, before: readonly string[] = []) => [...before, someText(text)],
+    )
+    .option(
+      "--ignore <pattern>",
+      "what is left out of all that is shared, as a line of .troupeignore or .gitignore; may be repeated",
       (text: string, before: readonly string[] = []) => [...before, someText(text)],
     )
     .option(
@@ -121,6 +127,7 @@ export async function clusterOptions(
     restart,
     ...await places(options, cwd, folder),
     ...((heartbeat !== undefined || timeout !== undefined) && { timers }),
+    ...(options.ignore === undefined ? {} : { ignore: options.ignore }),
     ...(downloads === undefined ? {} : { downloads }),
     ...(options.quorum === undefined ? {} : { quorum: options.quorum }),
     ...(options.seed === undefined ? {} : { seed: options.seed }),
@@ -148,6 +155,7 @@ export function backgroundArguments(options: UpOptions): string[] {
   const told: readonly (readonly [string, string | number | undefined])[] = [
     ["--peers", options.peers],
     ...(options.share ?? []).map((text) => ["--share", text] as const),
+    ...(options.ignore ?? []).map((text) => ["--ignore", text] as const),
     ["--downloads", options.downloads],
     ["--profile", options.profile],
     ["--heartbeat", heartbeat && `${heartbeat}ms`],

@@ -150,7 +150,7 @@ describe("the commands", () => {
     const { code, stdout, cluster } = await script(["use 2", "search fileB", "2", "get 1"]);
     assert.equal(code, 0);
     assert.match(stdout, /^fileB: 1 file, 3 holders\n# {2}NAME /m);
-    assert.match(stdout, /^2 {2}fileB.txt {2}41 B {2}[0-9a-f]{8} {2}peer-3$/m);
+    assert.match(stdout, /^2 {2}fileB.txt {2}41 B {2}[0-9a-f]{8} {2}peer-3 {2}-$/m);
     assert.match(stdout, /^downloaded fileB.txt: 41 B in 5 ms from peer-3 -> .*peer-2.fileB.txt$/m);
     const id = cluster.calls.find((call) => call.startsWith("download"))?.split(" ")[2];
     assert.match(id ?? "", /^[0-9a-f]{64}$/);

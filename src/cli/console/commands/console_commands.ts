@@ -3,7 +3,7 @@ import { election, voters } from "./election.ts";
 import { crash, restart } from "./faults.ts";
 import { net } from "./net.ts";
 import { heal, link, partition, timers } from "./network.ts";
-import { cancel, get } from "./get.ts";
+import { cancel, get, unfollow } from "./get.ts";
 import { makeHelp } from "./help.ts";
 import { listMy, listNet, names, refresh, share, unshare, verify } from "./files.ts";
 import { detach, quit, stop, use } from "./moving.ts";
@@ -23,6 +23,7 @@ export const CONSOLE_COMMANDS: readonly ConsoleCommand[] = [
   get,
   transfers,
   cancel,
+  unfollow,
   share,
   unshare,
   verify,

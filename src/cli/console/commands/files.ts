@@ -63,9 +63,9 @@ export const share: ConsoleCommand = {
   aliases: [],
   usage: "<folder|file>",
   summary: "share another folder as well, with all that is in it, or a single file",
-  words: [1, 1],
-  async run(session, [shared = ""], signal) {
-    const path = await existingPath("the path", shared, session.cwd);
+  words: [1, Infinity],
+  async run(session, args, signal) {
+    const path = await existingPath("the path", args.join(" "), session.cwd);
     tellShared(session, await unlessAborted(session.handle.share(path), signal));
   },
 };
@@ -76,9 +76,9 @@ export const unshare: ConsoleCommand = {
   aliases: [],
   usage: "<folder|file>",
   summary: "share a folder or a file no longer; it stays where it is",
-  words: [1, 1],
-  async run(session, [folder = ""], signal) {
-    const path = fullPath(session.cwd, folder);
+  words: [1, Infinity],
+  async run(session, args, signal) {
+    const path = fullPath(session.cwd, args.join(" "));
     tellShared(session, await unlessAborted(session.handle.unshare(path), signal));
   },
 };

@@ -1,41 +1,37 @@
 import type { Downloaded, DownloadOptions } from "../../../cluster/api.ts";
 import { codeOf, ConsoleError, errorText } from "../../errors.ts";
 import { Progress, speedText } from "../../text/progress.ts";
+import { formatBytes } from "../../text/units.ts";
 import { counted } from "../../../actor/counted.ts";
 import { printable } from "../../../actor/printable.ts";
+import { isGlob } from "../../../sharing/glob.ts";
 import { unlessAborted } from "../../waiting.ts";
 import type { ConsoleCommand } from "../command.ts";
 import { usageOf } from "../command.ts";
-import { getFolder, isFolder } from "./get_folder.ts";
+import type { Several } from "./get_folder.ts";
+import { folderMeant, getFolder } from "./get_folder.ts";
 import { meantFile } from "../meant_file.ts";
 import type { Session } from "../session.ts";
 import { tell } from "../tell.ts";
 
-/** `get <name|id|n|folder/> [from <peer>]` */
+/** `get <name|id|n...|folder/|pattern> [from <peer>]` */
 export const get: ConsoleCommand = {
   name: "get",
   aliases: ["g"],
   usage: "<name|id|number|folder/> [from <peer>]",
   summary: "download a file: by name, id or number of the last search; or all of a folder/",
+  more:
+    `"get 1 3 5" takes several numbers, "get *.jpg" a pattern, "get /" everything. What came before and was not edited here is replaced. ` +
+    `"get docs/ --follow" keeps a folder up to date until "unfollow docs/"; "--ignore <pattern>" leaves some of it out.`,
   words: [1, Infinity],
   completes: ["file", ["from"], "peer"],
   async run(session, args, signal) {
-    const wanted = wantedBy(session, args);
+    const asked = askedBy(session, args);
     const controller = new AbortController();
     session.downloads.add(controller);
-    const { signal: given } = controller;
-    const done =
-      (isFolder(wanted.file)
-        ? getFolder(session, wanted.file, wanted.holder, given)
-        : fetch(session, wanted, given).catch(async (error) => {
-          const file = await onlyCalled(session, wanted.name, error);
-          if (file === undefined) throw error;
-          await fetch(session, { ...wanted, name: file, file }, given);
-        }))
-        .catch(async (error) => {
-          throw await withMeant(session, wanted, error);
-        })
-        .finally(() => session.downloads.delete(controller));
+    const done = getAll(session, asked, controller.signal).finally(() =>
+      session.downloads.delete(controller)
+    );
     if (session.background) {
       done.catch((error) => session.quitting || tell(session, error));
       return;
@@ -44,6 +40,27 @@ export const get: ConsoleCommand = {
       controller.abort(error);
       throw error;
     });
+  },
+};
+
+/** `unfollow <folder/>` */
+export const unfollow: ConsoleCommand = {
+  name: "unfollow",
+  aliases: [],
+  usage: "<folder/>",
+  summary: "keep a folder up to date no longer; its files stay",
+  atOnce: true,
+  words: [1, Infinity],
+  completes: ["file"],
+  async run(session, args, signal) {
+    const typed = args.join(" ");
+    const folder = folderMeant(typed) ?? typed;
+    if (!await unlessAborted(session.handle.unfollow(folder), signal)) {
+      throw new ConsoleError(
+        `${session.peer} does not follow ${printable(folder)}/; "transfers" lists what it does`,
+      );
+    }
+    session.print(`${session.peer} follows ${printable(folder)}/ no longer`);
   },
 };
 
@@ -74,15 +91,102 @@ interface Wanted {
   readonly wrong?: string;
 }
 
-function wantedBy(session: Session, args: readonly string[]): Wanted {
-  const from = args.length > 2 && args.at(-2)?.toLowerCase() === "from" ? args.at(-1) : undefined;
-  if (args.length === 2 && args[1]?.toLowerCase() === "from") {
+/** The words of a `get`, without its options. */
+interface Asked extends Omit<Several, "folder" | "matching"> {
+  readonly words: readonly string[];
+}
+
+function askedBy(session: Session, args: readonly string[]): Asked {
+  const words: string[] = [];
+  const ignore: string[] = [];
+  let follow = false;
+  // One word alone is a name, whatever it looks like.
+  for (const rest = [...args]; rest.length > 0;) {
+    const word = rest.shift()!;
+    if (args.length > 1 && word === "--follow") follow = true;
+    else if (args.length > 1 && word.startsWith("--ignore=")) {
+      ignore.push(word.slice("--ignore=".length));
+    } else if (args.length === 1 || word !== "--ignore") words.push(word);
+    else if (rest.length > 0) ignore.push(rest.shift()!);
+    else throw new ConsoleError(`Ignore what? --ignore takes a pattern, as "*.iso"`);
+  }
+  if (words.length === 0) throw new ConsoleError(`Get what? Usage: ${usageOf(get)}`);
+  if (words.length === 2 && words[1]?.toLowerCase() === "from") {
     throw new ConsoleError(`From which peer? Usage: ${usageOf(get)}`);
   }
-  const holder = from === undefined ? undefined : session.peerCalled(from);
-  const words = from === undefined ? args : args.slice(0, -2);
-  const file = words.join(" ");
-  if (words.length > 1 || !/^\d{1,7}$/.test(file)) return { name: file, file, holder };
+  const isFrom = words.length > 2 && words.at(-2)?.toLowerCase() === "from";
+  const holder = isFrom ? session.peerCalled(words.splice(-2)[1]!) : undefined;
+  return { words, holder, follow, ignore };
+}
+
+async function getAll(
+  session: Session,
+  { words, ...how }: Asked,
+  signal: AbortSignal,
+): Promise<void> {
+  const typed = words.join(" ");
+  const isSeveral = how.follow || how.ignore.length > 0;
+  const folder = folderMeant(typed);
+  if (folder !== undefined || isSeveral) {
+    const which = folder === undefined && isGlob(typed)
+      ? { folder: "", matching: typed }
+      : { folder: folder ?? typed };
+    return await getFolder(session, { ...how, ...which }, signal).catch(async (error) => {
+      throw await withMeant(session, { name: typed, file: typed, holder: how.holder }, error);
+    });
+  }
+  if (words.length === 1 || session.choices.length === 0 || !words.every(isNumber)) {
+    return await getFile(session, wantedBy(session, typed, how.holder), signal);
+  }
+  const numbers = [...new Set(words)];
+  const failed = await Promise.all(
+    numbers.map((number) =>
+      getFile(session, wantedBy(session, number, how.holder), signal).then(() => [], (error) => {
+        if (!signal.aborted) tell(session, error);
+        return [number];
+      })
+    ),
+  );
+  signal.throwIfAborted();
+  if (failed.flat().length > 0) {
+    throw new ConsoleError(
+      `Of ${counted(numbers.length, "file")}, number ${failed.flat().join(", ")} did not come`,
+    );
+  }
+}
+
+function isNumber(word: string): boolean {
+  return /^\d{1,7}$/.test(word);
+}
+
+/** Gets a file; where nobody has just that, what else the words may mean. */
+async function getFile(session: Session, wanted: Wanted, signal: AbortSignal): Promise<void> {
+  const { name, as, holder } = wanted;
+  await fetch(session, wanted, signal).catch(async (error) => {
+    const code = codeOf(error);
+    // It was saved anew since the search.
+    if (as !== undefined && (code === "not_found" || code === "not_a_holder")) {
+      return await fetch(session, { ...wanted, file: as }, signal);
+    }
+    if (code === "not_found" && isGlob(name)) {
+      return await getFolder(session, {
+        folder: "",
+        matching: name,
+        holder,
+        follow: false,
+        ignore: [],
+      }, signal);
+    }
+    const file = await onlyCalled(session, name, error);
+    if (file === undefined) throw error;
+    await fetch(session, { ...wanted, name: file, file }, signal);
+  }).catch(async (error) => {
+    throw await withMeant(session, wanted, error);
+  });
+}
+
+function wantedBy(session: Session, file: string, holder: string | undefined): Wanted {
+  if (!isNumber(file)) return { name: file, file, holder };
   const choice = session.choices[Number(file) - 1];
   if (choice === undefined) {
     const wrong = session.choices.length === 0
@@ -143,6 +247,8 @@ async function fetch(session: Session, wanted: Wanted, signal: AbortSignal): Pro
   try {
     const options: DownloadOptions = {
       signal,
+      replace: true,
+      resume: true,
       onProgress: (transfer) => progress.update(transfer),
       ...(wanted.holder === undefined ? {} : { holder: wanted.holder }),
       ...(wanted.as === undefined ? {} : { name: wanted.as }),
@@ -167,6 +273,12 @@ function resultOf(done: Downloaded, { style }: Session): string {
   if (done.already) return `${name} is there already: ${printable(done.path)}`;
   const from = Object.keys(done.from);
   const source = from.length > 2 ? counted(from.length, "holder") : from.join(" and ");
+  const reused = done.reused === undefined
+    ? ""
+    : `, ${formatBytes(done.reused)} of it from files here`;
+  const replaced = done.replaced === undefined
+    ? ""
+    : `\nthe earlier version is kept: ${printable(done.replaced)}`;
   return `${style.green("downloaded")} ${name}: ${speedText(done)}` +
-    `${source === "" ? "" : ` from ${source}`} -> ${printable(done.path)}`;
+    `${source === "" ? "" : ` from ${source}`}${reused} -> ${printable(done.path)}${replaced}`;
 }

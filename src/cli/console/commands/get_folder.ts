@@ -5,54 +5,81 @@ import { Progress } from "../../text/progress.ts";
 import { formatBytes } from "../../text/units.ts";
 import { counted } from "../../../actor/counted.ts";
 import { printable } from "../../../actor/printable.ts";
+import { DELETED_FOLDER } from "../../../sharing/deleted_files.ts";
 import type { Session } from "../session.ts";
 
-/** Whether a folder is meant: its name ends in a slash. */
-export function isFolder(name: string): boolean {
-  return name.length > 1 && name.endsWith("/");
+/** Which files are meant, and how. */
+export interface Several {
+  /** Without the slash at its end; empty for everything. */
+  readonly folder: string;
+  readonly matching?: string;
+  readonly holder: string | undefined;
+  readonly follow: boolean;
+  readonly ignore: readonly string[];
 }
 
-/** Downloads all files below a folder, and tells what came. @throws ConsoleError if not all of them did */
+/** The folder that is meant by a name that ends in a slash, the empty one by the words for everything; else undefined. */
+export function folderMeant(typed: string): string | undefined {
+  if (typed === "." || typed === "*") return "";
+  return typed.endsWith("/") ? typed.replace(/^\.\/|\/+$/g, "") : undefined;
+}
+
+/** Downloads all that is in a folder, and tells what came. @throws ConsoleError if not all of it did, or nobody knows */
 export async function getFolder(
   session: Session,
-  name: string,
-  holder: string | undefined,
+  { folder, holder, ...options }: Several,
   signal: AbortSignal,
 ): Promise<void> {
-  const progress = new Progress(session.region, `get ${name}`);
+  const typed = options.matching ?? `${folder}/`;
+  const name = printable(typed);
+  const progress = new Progress(session.region, `get ${typed}`);
   const { downloads } = session.cluster.folders(session.peer);
-  try {
-    const done = await session.handle.downloadFolder(name.slice(0, -1), {
-      signal,
-      onProgress: (transfer) => progress.update(transfer),
-      ...(holder !== undefined && { holder }),
-    });
-    progress.end();
-    session.print(`${resultOf(done, session)} -> ${printable(join(downloads, done.folder))}`);
-    for (const { name, why } of done.failed) {
-      session.complain(`not downloaded: ${printable(name)}: ${printable(why)}`);
-    }
-    if (done.partial === true) {
-      session.complain(
-        `not all peers have told what they share yet: get ${printable(name)} again for the rest`,
-      );
-    }
-    if (done.failed.length > 0) {
-      const all = done.files + done.already + done.failed.length;
-      throw new ConsoleError(
-        `${printable(name)} is incomplete: ${done.failed.length} of ${
-          counted(all, "file")
-        } did not come`,
-      );
-    }
-  } finally {
-    progress.end();
+  const done = await session.handle.downloadFolder(folder, {
+    ...options,
+    signal,
+    replace: true,
+    resume: true,
+    onProgress: (transfer) => progress.update(transfer),
+    ...(holder !== undefined && { holder }),
+  }).finally(() => progress.end());
+  session.print(`${resultOf(name, done, session)} -> ${printable(join(downloads, done.folder))}`);
+  if (done.deleted !== undefined) {
+    session.print(
+      `${counted(done.deleted, "earlier version")} kept in ${
+        printable(join(downloads, DELETED_FOLDER))
+      }`,
+    );
   }
+  for (const name of done.kept ?? []) {
+    session.print(
+      `kept: ${
+        printable(name)
+      } was edited here; if its owner has a newer one, that lies beside it under a number`,
+    );
+  }
+  for (const { name, why } of done.failed) {
+    session.complain(`not downloaded: ${printable(name)}: ${printable(why)}`);
+  }
+  if (options.follow) session.print(`following ${name} until "unfollow ${printable(folder)}/"`);
+  if (done.failed.length > 0) {
+    const all = done.files + done.already + done.failed.length;
+    if (done.partial === true) session.complain(UNTOLD);
+    throw new ConsoleError(
+      `${name} is incomplete: ${done.failed.length} of ${counted(all, "file")} did not come`,
+    );
+  }
+  if (done.partial === true) throw new ConsoleError(`${UNTOLD}: get ${name} again for the rest`);
 }
 
-function resultOf({ folder, files, already, bytes }: FolderDownloaded, { style }: Session): string {
+const UNTOLD = "not all peers have told what they share yet";
+
+function resultOf(
+  name: string,
+  { files, already, bytes }: FolderDownloaded,
+  { style }: Session,
+): string {
   const before = already === 0 ? "" : `, ${counted(already, "file")} there already`;
-  return `${style.green("downloaded")} ${printable(folder)}/: ${counted(files, "file")}, ${
+  return `${style.green("downloaded")} ${name}: ${counted(files, "file")}, ${
     formatBytes(bytes)
   }${before}`;
 }

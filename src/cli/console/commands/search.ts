@@ -2,7 +2,7 @@ import type { FoundFile } from "../../../cluster/api.ts";
 import { ConsoleError } from "../../errors.ts";
 import { formatBytes } from "../../text/units.ts";
 import { counted } from "../../../actor/counted.ts";
-import { shortId, withAddresses } from "../../text/listing.ts";
+import { dateOf, shortId, withAddresses } from "../../text/listing.ts";
 import { printable } from "../../../actor/printable.ts";
 import { formatTable } from "../../text/format_table.ts";
 import { unlessAborted } from "../../waiting.ts";
@@ -76,6 +76,7 @@ function results(session: Session, name: string, found: readonly FoundFile[]): s
       { title: "size", align: "right" },
       "file id",
       "holder",
+      "written",
     ],
     session.choices.map(({ file, holder }: Choice, index) => [
       String(index + 1),
@@ -83,6 +84,7 @@ function results(session: Session, name: string, found: readonly FoundFile[]): s
       formatBytes(file.size),
       shortId(file.fileId),
       holder === session.peer ? `${holder} (this peer)` : holder,
+      dateOf(file),
     ]),
   );
   const names = new Set(found.map(({ name }) => name)).size;

@@ -2,8 +2,8 @@ import type { PeerStatus } from "../../../cluster/api.ts";
 import { uriOf } from "../../../peer/args.ts";
 import { codeOf, ConsoleError } from "../../errors.ts";
 import { formatBytes } from "../../text/units.ts";
-import { counted } from "../../../actor/counted.ts";
 import { printable } from "../../../actor/printable.ts";
+import { counted } from "../../../actor/counted.ts";
 import { formatTable } from "../../text/format_table.ts";
 import { nameOf, percent, shareOf } from "../../text/progress.ts";
 import { wayOf } from "../../machines.ts";
@@ -73,7 +73,7 @@ export const transfers: ConsoleCommand = {
   name: "transfers",
   aliases: ["t"],
   usage: "",
-  summary: "downloads of this peer that are under way",
+  summary: "downloads of this peer that are under way, and the folders that it follows",
   words: [0, 0],
   async run(session, _args, signal) {
     const { transfers } = await unlessAborted(session.handle.status(), signal);
@@ -86,10 +86,14 @@ export const transfers: ConsoleCommand = {
         transfers.map((transfer) => [
           transfer.id,
           nameOf(transfer),
-          percent(shareOf(transfer)),
-          formatBytes(transfer.size),
-          `${formatBytes(transfer.rate)}/s`,
-          transfer.holders.join(", "),
+          ...(transfer.note === undefined
+            ? [
+              percent(shareOf(transfer)),
+              formatBytes(transfer.size),
+              `${formatBytes(transfer.rate)}/s`,
+              transfer.holders.join(", "),
+            ]
+            : ["-", "-", "-", printable(transfer.note)]),
         ]),
       ),
     );
