@@ -48,6 +48,8 @@ import { agreement, machinesOf, presentTracker } from "./view.ts";
 const LOOK_UP = 1_000;
 /** Milliseconds until what failed because of others is tried again. */
 const AGAIN = 1_000;
+/** Milliseconds between two writes of the roster, at least. */
+const SAVE_EVERY = 2_000;
 /** Milliseconds that the others have to agree that a machine leaves. */
 const LEAVE_WITHIN = 10_000;
 /** The part of that in which they elect a tracker, where there is none. */
@@ -76,6 +78,7 @@ export class LocalCluster implements Cluster {
   readonly #seat: TrackerSeat;
   #system: ActorSystem | undefined;
   #transfers = 0;
+  #saving: Disposable | undefined;
   readonly #closing = new AbortController();
   /** The waits for a tracker, which end then. */
   readonly #open = new Lifetime(this.#closing);
@@ -286,12 +289,23 @@ export class LocalCluster implements Cluster {
     if (kind === "peer.role") this.#seat.changed();
     if (kind === "network.sight") this.#seat.changed(data["sight"] as Sight);
     if (kind !== "network.known") return kind === "network.sight";
+    this.#onDisk(() => network.heard(data["known"] as Known, data["port"] as number | undefined));
+    if (this.#saving === undefined) this.#save(network);
+    return true;
+  }
+
+  /** Now, and then what has changed in a while: when many machines come at once, the disk is needed for votes. */
+  #save(network: ClusterNetwork): void {
+    const wrote = this.#onDisk(() => network.save());
+    this.#saving = wrote ? this.#backend.after(SAVE_EVERY, () => this.#save(network)) : undefined;
+  }
+
+  #onDisk<T>(write: () => T): T | undefined {
     try {
-      network.heard(data["known"] as Known, data["port"] as number | undefined);
+      return write();
     } catch (error) {
       this.#announce("network.unsaved", { error: toError(error) });
     }
-    return true;
   }
 
   #nodeDown(event: SystemEvent): void {
@@ -515,7 +529,9 @@ export class LocalCluster implements Cluster {
     this.#lives.close();
     this.#seat[Symbol.dispose]();
     if (this.#system !== undefined) await this.faults.close();
+    if (this.#saving !== undefined) this.#onDisk(() => this.#network?.save());
     await this.#system?.shutdown();
+    this.#saving?.[Symbol.dispose]();
     this.#backend.close();
     this.#events.clear();
   }

@@ -65,8 +65,8 @@ export class Electorate {
       throw new InvalidOptionError("peer", id, `one that has its votes: ${there}`);
     }
     const renewed = lost ? await this.#cluster.peer(id).ask.renew() : voter;
-    for (const old of votersOf(id, await this.#voters())) {
-      if (old !== renewed) await this.#change(id, { remove: old });
+    for (const old of await this.#voters()) {
+      if (peerOf(old) === id && old !== renewed) await this.#change(id, { remove: old });
     }
     return await this.#change(id, { add: renewed });
   }

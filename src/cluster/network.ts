@@ -110,6 +110,7 @@ export class ClusterNetwork {
   readonly beginsAlone: boolean;
   readonly #setup: NetworkSetup;
   #memory: Memory;
+  #saved: Memory | undefined;
   #gateway: NameRef<GatewayProtocol> | undefined;
   #place: Place | undefined;
   #joined = false;
@@ -229,15 +230,22 @@ export class ClusterNetwork {
     ]);
   }
 
-  /** The gateway has told its roster, and the port at which it listens. @throws the error of the disk */
+  /** The gateway has told its roster, and the port at which it listens. @throws the error of the disk, where a refusal is written */
   heard(known: Known, port: number | undefined): void {
-    const { args: { machine }, identity } = this.#setup;
+    const { machine } = this.#setup.args;
     this.#memory = { ...this.#memory, known, port };
     this.#change({ known, port });
     const addresses = known.cards.find(({ name }) => name === machine)?.addresses;
     if (this.#place !== undefined && addresses) this.#place = { ...this.#place, addresses };
     this.#noteRefused(refusedBy(known.bans).filter(({ name }) => name !== machine));
-    if (this.#joined) identity.keep(this.#memory);
+  }
+
+  /** Writes down what it has heard since the last time; gives whether there was any. @throws the error of the disk */
+  save(): boolean {
+    if (!this.#joined || this.#saved === this.#memory) return false;
+    this.#setup.identity.keep(this.#memory);
+    this.#saved = this.#memory;
+    return true;
   }
 
   get spec(): ReturnType<typeof child> {
@@ -289,9 +297,8 @@ export class ClusterNetwork {
   /** This machine's peers are part of it: should they end without a word, they are to come back with their votes. */
   remember(): void {
     this.#joined = true;
-    const { note, identity } = this.#setup;
-    identity.keep(this.#memory);
-    note.keep(`${this.network}`, this.#alone && !this.joins && !this.#met);
+    this.save();
+    this.#setup.note.keep(`${this.network}`, this.#alone && !this.joins && !this.#met);
   }
 
   /** Gives up a network in which it is alone, and has no votes any more: the next gateway waits for the machines at `others`. */
