@@ -9,11 +9,11 @@ import process from "node:process";
 import { test } from "node:test";
 import timers from "node:timers";
 import promised from "node:timers/promises";
-import { promisify } from "node:util";
+import { inspect, promisify } from "node:util";
+import zlib from "node:zlib";
 import { actor, createSystem, fromModule, moduleUrl } from "../../src/actor.ts";
 import type { SeedFailedError, SimulationOptions, TestWorld } from "../../src/testing.ts";
 import { everySeed, simulate } from "../../src/testing.ts";
-import { root } from "../root.ts";
 import type * as Client from "./services/client.ts";
 
 const CLIENT = moduleUrl("./services/client.ts", import.meta.url);
@@ -237,14 +237,16 @@ test("what is not simulated is named with the line that asks for it, also in a f
     const ref = await world.spawn((await world.load<typeof Client>(CLIENT)).default);
     ref.tell.reach();
     await inActor(world, () => fs.existsSync("nothing"));
+    await inActor(world, () => void promisify(zlib.gzip)("text"));
     throw new Error("of the test");
   });
-  const lines = (await readFile(`${root()}/test/testing/services/client.ts`, "utf8")).split("\n");
+  const lines = (await readFile(CLIENT, "utf8")).split("\n");
   const line = lines.findIndex((text) => text.includes("fetch(")) + 1;
   assert.match(
     message,
     new RegExp(`\nAn actor uses fetch at \\S+client\\.[jt]s:${line}: .* ctx\\.real`),
   );
+  assert.match(message, /\nAn actor uses zlib\.gzip at \S+virtual\.test\.[jt]s:\d+: /);
   assert.match(message, /\nAn actor uses fs\.existsSync at \S+virtual\.test\.[jt]s:\d+: /);
 });
 
@@ -252,7 +254,11 @@ test("each world has modules of its own where it asks for them", async () => {
   const made: number[] = [];
   await everySeed(2, async (world) => {
     const { default: client, loadedAt, place } = await world.load<typeof Client>(CLIENT);
-    assert.deepEqual([new Date(loadedAt).getUTCFullYear(), place], [2024, CLIENT.href]);
+    assert.deepEqual([new Date(loadedAt).getUTCFullYear(), place], [2024, [
+      CLIENT.href,
+      new URL("./a.js", CLIENT).href,
+      "import.meta",
+    ]]);
     made.push(await (await world.spawn(client)).ask.made());
     made.push(await (await world.spawn(fromModule<typeof client>(CLIENT))).ask.made());
   }, { freshModules: true });
@@ -286,3 +292,23 @@ for (
     );
   });
 }
+
+test("dates print as dates, and a mock of the test keeps its count, after a world has run", async (t) => {
+  const random = t.mock.method(Math, "random", () => 0.5);
+  assert.notEqual(await inWorld(1, () => Math.random()), 0.5);
+  assert.equal(Math.random(), 0.5);
+  assert.equal((Math.random as typeof random).mock.callCount(), 1);
+  assert.equal(inspect(new Date(0)), "1970-01-01T00:00:00.000Z");
+});
+
+test("a timer that was cleared stays so", async () => {
+  const fired = await inWorld(1, async () => {
+    let fired = false;
+    const timer = timers.setTimeout(() => fired = true, 5);
+    clearTimeout(timer);
+    timer.refresh();
+    await promised.setTimeout(10);
+    return fired;
+  });
+  assert.equal(fired, false);
+});

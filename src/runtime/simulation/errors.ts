@@ -32,10 +32,13 @@ export class StalledError extends TroupeError {
 export class TimeStandsError extends TroupeError {
   readonly code = "time_stands";
 
-  constructor() {
+  /** @param isReal whether it stands for real work */
+  constructor(isReal: boolean = false) {
     super(
-      "Time stands still: the test waits for what does not let time pass. Wait for an event with world.event(kind), for " +
-        "anything else with world.until(what, holds)",
+      isReal
+        ? "Time stands still for real work that has not ended: what ctx.real does must not wait for an actor, or for a timer of one"
+        : "Time stands still: the test waits for what does not let time pass. Wait for an event with world.event(kind), for " +
+          "anything else with world.until(what, holds)",
     );
   }
 }

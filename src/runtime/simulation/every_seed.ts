@@ -271,7 +271,7 @@ export async function tried(
   try {
     const judged = (has: boolean): void => void (answered ||= has);
     const work = ambient === undefined ? test(world) : ambient.judging(judged, () => test(world));
-    await unlessTimeStands(work, seed, () => simulated.awaited);
+    await unlessTimeStands(work, seed, simulated);
   } catch (error) {
     failure = { error };
   }

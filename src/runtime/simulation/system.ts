@@ -250,6 +250,11 @@ export class SimulatedWorld {
     return this.#world.awaited;
   }
 
+  /** While time stands for real work: after which event. */
+  get heldUpAt(): number | undefined {
+    return this.#world.isHeldUp ? this.#world.happened : undefined;
+  }
+
   /** The exports of the module at the file URL `url`, evaluated for this world alone. */
   load(url: string): Promise<Exports> {
     return this.#modules.fresh(url, (fn) => this.#base.inMain(fn));

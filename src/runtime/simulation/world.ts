@@ -148,7 +148,8 @@ export class World {
     });
   }
 
-  get #isHeldUp(): boolean {
+  /** Whether time stands for work in the real world. */
+  get isHeldUp(): boolean {
     return this.#real.size > 0 || this.#outcomes.length > 0;
   }
 
@@ -294,11 +295,11 @@ export class World {
     let idle = false;
     await this.#turn();
     while (this.#wanted()) {
-      if (this.#isHeldUp) {
+      if (this.isHeldUp) {
         await Promise.all(this.#real);
-        for (const outcome of await Promise.all(this.#outcomes.splice(0))) {
-          this.at(this.#now, outcome);
-        }
+        const outcomes = await Promise.all(this.#outcomes);
+        this.#outcomes.splice(0, outcomes.length);
+        for (const outcome of outcomes) this.at(this.#now, outcome);
         await this.#turn();
       } else if (this.#endRuns()) {
         await this.#turn();
@@ -345,7 +346,7 @@ export class World {
 
   /** Whether anything is to come that would keep a process alive. */
   #isBusy(): boolean {
-    return this.#isHeldUp || this.#heap.some((event) => !event.cancelled && !event.idle?.());
+    return this.isHeldUp || this.#heap.some((event) => !event.cancelled && !event.idle?.());
   }
 
   /** Whether only timers go round that nobody waits for, as those by which libraries tidy up. */
@@ -362,7 +363,7 @@ export class World {
       this.#happen(event);
       await (this.#events.foreign ? this.#turn() : quiet());
       if (this.#invariants.size > 0) this.#watch(event);
-      if (this.#isHeldUp || !this.#wanted() || this.#isSpinning()) return;
+      if (this.isHeldUp || !this.#wanted() || this.#isSpinning()) return;
       if (this.#runs.size > 0 && this.#runs.isOver(this.#next())) return;
     }
     await this.#turn();

@@ -1,7 +1,7 @@
 // Modules that are fresh for each world: bundled once by esbuild, and evaluated as a function as often as they are wanted.
 import { readFile } from "node:fs/promises";
 import module from "node:module";
-import { dirname, join, sep } from "node:path";
+import { dirname, join, resolve, sep } from "node:path";
 import process from "node:process";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import type { OnResolveArgs, OnResolveResult, Plugin, PluginBuild } from "esbuild";
@@ -13,8 +13,8 @@ type Evaluate = () => Promise<Exports>;
 /** Where troupe's own modules are, built or not, and how their names end. */
 const OWN = fileURLToPath(new URL("../../", import.meta.url));
 const ENDING = import.meta.url.slice(import.meta.url.lastIndexOf("."));
-/** In a bundle: what gives a module that all worlds share, and what takes the exports. */
-const [SHARED, EXPORT] = ["__troupeShared", "__troupeExport"];
+/** In a bundle: what gives a module that all worlds share, what takes the exports, and what has the places of its files. */
+const [SHARED, EXPORT, PLACES] = ["__troupeShared", "__troupeExport", "__troupePlaces"];
 /** Lines in front of the body of a function that is made of text. */
 const HEAD = 3;
 /** Marks the question of a plugin to esbuild, which is put to the plugin, too. */
@@ -56,6 +56,7 @@ async function make(path: string): Promise<Evaluate> {
     throw new NoBundlerError(why, { cause });
   });
   const shared = new Map<string, unknown>();
+  const places: Record<string, object> = {};
   const folder = dirname(path);
   const { outputFiles: [map, code] } = await build({
     stdin: {
@@ -73,23 +74,28 @@ async function make(path: string): Promise<Evaluate> {
     outfile: join(folder, "bundle.js"),
     write: false,
     logLevel: "silent",
-    plugins: [sharing(shared)],
+    plugins: [sharing(shared, places)],
   });
   const payload = JSON.parse(map!.text) as module.SourceMapPayload;
-  const sources = payload.sources.map((source) => join(folder, source));
+  const sources = payload.sources.map((source) => resolve(folder, source));
   const number = maps.push(new module.SourceMap({ ...payload, sources })) - 1;
   const body = `"use strict";\n${code!.text}\n//# sourceURL=troupe-bundle-${number}`;
-  const evaluate = new AsyncFunction(SHARED, EXPORT, "require", body);
+  const evaluate = new AsyncFunction(SHARED, EXPORT, PLACES, "require", body);
   const require = module.createRequire(path);
   return async () => {
     let exports: Exports = {};
-    await evaluate((name: string) => shared.get(name), (all: Exports) => exports = all, require);
+    await evaluate(
+      (name: string) => shared.get(name),
+      (all: Exports) => exports = all,
+      places,
+      require,
+    );
     return exports;
   };
 }
 
 /** Leaves out what all worlds share, and puts it into `shared`: troupe, the platform, native code, and what only the runtime can find. */
-function sharing(shared: Map<string, unknown>): Plugin {
+function sharing(shared: Map<string, unknown>, places: Record<string, object>): Plugin {
   const share = (path: string, exports: unknown): OnResolveResult => {
     shared.set(path, exports);
     return { path, namespace: "shared" };
@@ -128,8 +134,21 @@ function sharing(shared: Map<string, unknown>): Plugin {
       });
       build.onLoad({ filter: /\.[cm]?[jt]s$/ }, async ({ path }) => {
         const text = await readFile(path, "utf8");
-        if (!/import\.meta|__dirname|__filename/.test(text)) return undefined;
-        return { contents: withOwnPlace(text, path), loader: path.endsWith("ts") ? "ts" : "js" };
+        if (!/import\.meta|__dirname|__filename|require\.resolve/.test(text)) return undefined;
+        const own = `${PLACES}.of${Object.keys(places).length}`;
+        places[own.slice(PLACES.length + 1)] = placeOf(path);
+        const { code } = await build.esbuild.transform(text, {
+          loader: path.endsWith("ts") ? "ts" : "js",
+          sourcefile: path,
+          sourcemap: "inline",
+          define: {
+            "import.meta": own,
+            "require.resolve": `${own}.require.resolve`,
+            __dirname: `${own}.dirname`,
+            __filename: `${own}.filename`,
+          },
+        });
+        return { contents: code };
       });
     },
   };
@@ -150,14 +169,13 @@ async function fileOf(
   }
 }
 
-/** A module's text, in which what asks for its own place gets that of its file. */
-function withOwnPlace(text: string, path: string): string {
-  const meta = { url: pathToFileURL(path).href, filename: path, dirname: dirname(path) };
-  const declares = /\b(?:const|let|var)\s+__(?:dir|file)name\b/.test(text);
-  // Declarations of `var` are hoisted, their values not; and no line may move.
-  const own = `var __filename = ${JSON.stringify(path)}, __dirname = ${
-    JSON.stringify(meta.dirname)
-  };`;
-  const head = `var __troupeMeta = ${JSON.stringify(meta)}; ${declares ? "" : own}`;
-  return head + text.replace(/^#!.*/, "").replace(/\bimport\.meta\b/g, "__troupeMeta");
+/** What a module learns when it asks for its own place. */
+function placeOf(path: string): object {
+  const url = pathToFileURL(path).href;
+  const require = module.createRequire(path);
+  const urlOf = (name: string): string =>
+    /^(\.|\/|\w+:)/.test(name)
+      ? new URL(name, url).href
+      : pathToFileURL(require.resolve(name)).href;
+  return { url, filename: path, dirname: dirname(path), resolve: urlOf, require };
 }

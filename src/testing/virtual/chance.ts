@@ -66,6 +66,12 @@ export function replaceChance(): void {
     randomFillSync: orCalledBack(fill),
     randomInt: orCalledBack((here, one: number, other?: number) => {
       const [min, max] = other === undefined ? [0, one] : [one, other];
+      if (!(Number.isSafeInteger(min) && Number.isSafeInteger(max) && min < max)) {
+        const error = new RangeError(
+          `randomInt takes whole numbers with min below max: ${min}, ${max}`,
+        );
+        throw Object.assign(error, { code: "ERR_OUT_OF_RANGE" });
+      }
       return min + Math.floor(streamsOf(here).bytes.next() * (max - min));
     }),
   });

@@ -2,8 +2,10 @@
 import childProcess from "node:child_process";
 import nodeCrypto from "node:crypto";
 import dgram from "node:dgram";
+import dns from "node:dns";
 import fs from "node:fs";
 import net from "node:net";
+import zlib from "node:zlib";
 import type { Virtual } from "./replace.ts";
 import { replace, SURROUNDINGS } from "./replace.ts";
 
@@ -12,6 +14,9 @@ const DEPTH = 50;
 /** A frame of the platform, and one of a library. */
 const PLATFORM = /(?:\(|at )(?:node|ext):|<anonymous>\)|\(native\)/;
 const LIBRARY = /[\\/](?:node_modules|deno[\\/]npm)[\\/]/;
+
+/** A frame by which the platform only passes a call on. */
+const PROMISIFY = /internal\/util[.:]|new Promise /;
 
 const WAITED: Virtual = ({ here, real }) => here.real(real);
 
@@ -27,7 +32,9 @@ function named(what: string, inSources: (text: string) => string, direct: boolea
     Error.captureStackTrace(trace, virtual);
     Error.stackTraceLimit = stackTraceLimit;
     // Behind the heading, and the function that stands in the platform's place.
-    const frames = inSources(trace.stack).split("\n").slice(2);
+    const frames = inSources(trace.stack).split("\n").slice(2).filter((frame) =>
+      !PROMISIFY.test(frame)
+    );
     if (direct && PLATFORM.test(frames[0] ?? "")) return real();
     const others = frames.filter((frame) => !PLATFORM.test(frame));
     const frame = others.find((one) => !LIBRARY.test(one)) ?? others[0] ?? "";
@@ -68,6 +75,8 @@ export function replaceRealWorld(inSources: (text: string) => string): void {
   each(fs, functionsOf(fs), name("fs."));
   each(childProcess, functionsOf(childProcess), name("child_process."));
   each(nodeCrypto, ["pbkdf2", "scrypt", "hkdf", "generateKeyPair"], name("crypto."));
+  each(zlib, functionsOf(zlib).filter((fn) => !/Sync$|^crc/.test(fn)), name("zlib."));
+  for (const target of [dns, dns.promises]) each(target, ["lookup", "resolve"], name("dns."));
   each(globalThis, ["fetch"], name(""));
   each(net.Socket.prototype, ["connect"], name("a socket's ", false));
   each(net.Server.prototype, ["listen"], name("a server's ", false));

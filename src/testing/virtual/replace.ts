@@ -30,6 +30,8 @@ export function wrap(target: object | undefined, name: string, around: (real: Fn
       key === "prototype" ? property : { ...property, configurable: true },
     );
   }
+  // A mock may have properties that are not its own.
+  Object.setPrototypeOf(made, real);
   ours.add(made);
   const { enumerable = false } = Object.getOwnPropertyDescriptor(target, name) ?? {};
   // What cannot be replaced, as `getRandomValues` of `node:crypto`, calls what can.

@@ -25,6 +25,7 @@ class Timer implements Disposable {
   readonly #repeats: boolean;
   #armed: Disposable | undefined;
   #keeps = true;
+  #cleared = false;
   #number: number | undefined;
 
   constructor(here: Surroundings, fn: Fn, args: readonly unknown[], ms: number, repeats = false) {
@@ -39,6 +40,7 @@ class Timer implements Disposable {
   }
 
   refresh(): this {
+    if (this.#cleared) return this;
     this.#armed?.[Symbol.dispose]();
     this.#armed = this.#here.clock.timer(() => this.#due(), this.#ms, () => !this.#keeps);
     return this;
@@ -46,7 +48,7 @@ class Timer implements Disposable {
 
   #due(): void {
     if (this.#repeats) this.refresh();
-    else this.close();
+    else this.#forget();
     if (this.#keeps) this.#here.timerFires();
     try {
       this.#fire();
@@ -70,9 +72,14 @@ class Timer implements Disposable {
   }
 
   close(): this {
+    this.#cleared = true;
     this.#armed?.[Symbol.dispose]();
-    if (this.#number !== undefined) numbered.delete(this.#number);
+    this.#forget();
     return this;
+  }
+
+  #forget(): void {
+    if (this.#number !== undefined) numbered.delete(this.#number);
   }
 
   [Symbol.toPrimitive](): number {
@@ -160,12 +167,8 @@ function virtualDate(Real: Fn): Fn {
     const given = now === undefined || args.length > 0 ? args : [now];
     return Reflect.construct(now === undefined ? Real : NativeDate, given, new.target);
   }
-  // `date.constructor === Date`, whoever is the global one by then.
-  const get = (): unknown => globalThis.Date;
-  function set(this: object, value: unknown): void {
-    Reflect.defineProperty(this, "constructor", { value, writable: true, configurable: true });
-  }
-  Reflect.defineProperty(NativeDate.prototype, "constructor", { get, set, configurable: true });
+  // `date.constructor === Date`. Mocks come and go, and leave the first one behind.
+  if (Real === NativeDate) NativeDate.prototype.constructor = Date;
   return Date;
 }
 

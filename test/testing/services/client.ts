@@ -4,7 +4,7 @@ import { actor } from "../../../src/actor.ts";
 
 let made = 0;
 export const loadedAt: number = Date.now();
-export const place: string = import.meta.url;
+export const place: string[] = [import.meta.url, import.meta.resolve("./a.js"), "import.meta"];
 await new Promise((resolve) => setTimeout(resolve, 5));
 
 const client: ActorDefinition<void, { made(): number; fail(): never; reach(): Promise<void> }> =
