@@ -1,7 +1,7 @@
 import type { PeerId } from "./identity.ts";
 import { vote } from "./messages.ts";
 import { addGrant, hasQuorum, quorumOf } from "./quorum.ts";
-import { noteLate, waitForVotes } from "./slow_votes.ts";
+import { noteLate } from "./slow_votes.ts";
 import { roundDelay } from "./timers.ts";
 import { becomeTracker } from "./tracker.ts";
 import { broadcast, type Draft, emit, persist, setDeadline } from "./draft.ts";
@@ -17,7 +17,7 @@ export function startCandidacy(draft: Draft): void {
   s.epoch++;
   s.votedFor = s.settings.peerId;
   s.tally = [];
-  setDeadline(draft, now + roundDelay(s, rnd) + waitForVotes(s));
+  setDeadline(draft, now + roundDelay(s, rnd));
   s.epochWrite = s.voteWrite = persist(draft);
   s.votedAt = now;
   emit(draft, { kind: "candidate", epoch: s.epoch, write: s.voteWrite });

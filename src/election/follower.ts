@@ -1,15 +1,24 @@
 import { compareConfig, isVoter } from "./config.ts";
 import { type PeerId, precedes } from "./identity.ts";
 import { doubtsAt, isPromised } from "./lease.ts";
-import { heartbeatReply } from "./messages.ts";
+import { heartbeatReply, vote } from "./messages.ts";
 import { startPreVote } from "./prevote.ts";
 import { quorumOf } from "./quorum.ts";
 import { adopt, followerDeadline, forgetTracker, stepDown } from "./roles.ts";
-import { awaitsDisk } from "./slow_votes.ts";
+import { awaitsVotes } from "./slow_votes.ts";
 import { isWriting, type State } from "./state.ts";
 import { loseTracker } from "./succession.ts";
 import { arrivalDelay, campaignDelay, isCrowd, lagBonus, roundDelay } from "./timers.ts";
-import { armBy, type Draft, emit, persist, send, sendDurable, setDeadline } from "./draft.ts";
+import {
+  armBy,
+  broadcast,
+  type Draft,
+  emit,
+  persist,
+  send,
+  sendDurable,
+  setDeadline,
+} from "./draft.ts";
 import type { Heartbeat, Resign } from "./wire.ts";
 
 /** Whether heartbeats of `from` count: a voter here, or one of an electorate not heard of yet. */
@@ -97,7 +106,11 @@ export function onPeerDown(draft: Draft, peer: PeerId): void {
 /** The timeout of a follower, a pre-candidate or a candidate (row 3). */
 export function onElectionTimeout(draft: Draft): void {
   const { s, now, rnd } = draft;
-  if (awaitsDisk(s, now)) return setDeadline(draft, now + roundDelay(s, rnd));
+  if (awaitsVotes(s, now)) {
+    // A question or its answer may have been lost.
+    if (s.role === "candidate") broadcast(draft, vote(s));
+    return setDeadline(draft, now + roundDelay(s, rnd));
+  }
   if (s.role !== "follower") s.fails++;
   if (s.role === "candidate") stepDown(draft, "timeout");
   if (canReachQuorum(s)) startPreVote(draft, "timeout");

@@ -1,5 +1,5 @@
 // Votes that take long, as on a slow disk: a round lasts as long as its votes need, or each would be overtaken by the next (rows 29 to 31).
-import { type Draft, setDeadline } from "./draft.ts";
+import type { Draft } from "./draft.ts";
 import type { State } from "./state.ts";
 
 /** The part of the shortest timeout that a vote may take without a word: the shortest round is twice as long. */
@@ -19,13 +19,17 @@ export function awaitsDisk(state: State, now: number): boolean {
   return durable < voteWrite && failed < voteWrite && slowness(state, now) > 0;
 }
 
-/** The peer's own vote is on disk. Others may need as long again, and the winner has yet to be heard. */
-export function noteWritten(draft: Draft): void {
-  const { s, now } = draft;
-  const took = slowness(s, now);
-  if (took === 0 || s.tracker !== undefined) return;
-  s.slowest = Math.max(s.slowest, took);
-  setDeadline(draft, s.deadline + took);
+/** Whether a peer that has voted lets its round go on: for twice as long as the slowest vote took, since disks are not steady. */
+export function awaitsVotes(state: State, now: number): boolean {
+  const { role, votedFor, votedAt, slowest, settings } = state;
+  const isOpen = role === "candidate" ||
+    (role === "follower" && votedFor !== undefined && votedFor !== settings.peerId);
+  return awaitsDisk(state, now) || (isOpen && now < votedAt + 2 * slowest);
+}
+
+/** The peer's own vote is on disk; others may need as long. */
+export function noteWritten({ s, now }: Draft): void {
+  if (s.tracker === undefined) s.slowest = Math.max(s.slowest, slowness(s, now));
 }
 
 /** A vote came for a candidacy that is over: the next one waits for that voter. Gives whether it was a slow one. */
@@ -34,9 +38,4 @@ export function noteLate({ s, now }: Draft): boolean {
   if (took === 0 || s.tracker !== undefined || s.votedFor !== s.settings.peerId) return false;
   s.slowest = Math.max(s.slowest, took);
   return true;
-}
-
-/** How much longer a candidate waits for its votes, ms: twice the slowest, since disks are not steady. */
-export function waitForVotes({ slowest }: State): number {
-  return 2 * slowest;
 }

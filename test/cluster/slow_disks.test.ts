@@ -105,3 +105,14 @@ test("lost records are told while voters can be spared, and as the reason when n
     /within 1000 ms; No tracker can be elected any more: 3 of 5 .* peer-3 lost its votes; forceVoters/,
   );
 });
+
+test("a vote that is lost after a slow write is asked for again at once", async () => {
+  await using cluster = await createCluster({ runtime: "simulation", seed: 1, peers: 3 });
+  const { epoch } = await cluster.tracker();
+  const slow = cluster.peers.map((peer) => cluster.faults.disk(peer, { slow: 8_000 }));
+  await cluster.crash("tracker", "terminate", { hold: true });
+  await cluster.world.advance(1_000);
+  for (const fault of slow) await fault.undo();
+  cluster.faults.link(cluster.peers, cluster.peers, { loss: 1 }).after(7_500);
+  await cluster.tracker({ above: epoch, timeout: 8_500 });
+});
