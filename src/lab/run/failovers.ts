@@ -1,6 +1,6 @@
 import type { ClusterPlan } from "../scenario/schedule.ts";
 import { inOrder } from "../results/run_result.ts";
-import { isCut, QuorumWatch } from "./quorum_watch.ts";
+import { QuorumWatch } from "./quorum_watch.ts";
 import type { Failover, TraceLine } from "../results/run_result.ts";
 import { timersOf } from "../scenario/timers.ts";
 
@@ -16,10 +16,13 @@ const TAKING: ReadonlySet<unknown> = new Set([
   "resign",
 ]);
 
+/** Faults of a peer that it may be elected under, and cannot stay in office with. */
+const INHERITED: ReadonlySet<unknown> = new Set(["slow", "clock"]);
+
 /** The changes of trackers in a journal. */
 export interface Failovers {
   readonly failovers: readonly Failover[];
-  /** Changes of a tracker that was up, and could have stayed: nothing had struck it, or links lost heartbeats by chance. */
+  /** Changes of a tracker that was up, and could have stayed: nothing strong enough had struck it or its quorum, as when links lose heartbeats by chance. */
   readonly spurious: number;
 }
 
@@ -100,7 +103,11 @@ class Finder {
         return;
       case "lab.undone": {
         const fault = this.#faults.get(String(data["id"]));
-        if (fault !== undefined) fault.until = t;
+        if (fault === undefined) return;
+        fault.until = t;
+        const { verb, with: details } = fault.line.data ?? {};
+        const wasMild = !this.#quorum.isStrong(verb, details, t - fault.line.t);
+        if (wasMild && this.#left === fault.line.t) this.#left = undefined;
         return;
       }
       case "lab.failed":
@@ -122,7 +129,7 @@ class Finder {
         if (peer !== this.#tracker?.peer) return;
         this.#left ??= t - this.#heartbeat;
         if (data["why"] !== "lease_lost") return;
-        const at = this.#quorum.lostAt(peer, t);
+        const at = this.#quorum.lostAt(peer, this.#tracker.since, t);
         this.#forsaken = at === undefined ? undefined : { at, noticed: t };
         return;
       }
@@ -167,7 +174,11 @@ class Finder {
   /** Forgets what cannot concern who won `epoch` at `t`, or anybody later: a long run has many faults and candidacies. */
   #tidy(t: number, epoch: number): void {
     for (const key of this.#stood.keys()) if (epochOf(key) <= epoch) this.#stood.delete(key);
-    for (const [id, { line }] of this.#faults) if (line.t < t) this.#faults.delete(id);
+    for (const [id, { line, until }] of this.#faults) {
+      if (line.t < t && !(INHERITED.has(line.data?.["verb"]) && until >= t)) {
+        this.#faults.delete(id);
+      }
+    }
   }
 
   #replaced(t: number, office: Office, before: Tracker | undefined): void {
@@ -184,7 +195,7 @@ class Finder {
         lostAt = forsaken.at;
         doubted = forsaken.noticed;
       }
-      lostAt ??= this.#quorum.lostAt(before.peer, doubted ?? t);
+      lostAt ??= this.#quorum.lostAt(before.peer, before.since, doubted ?? t);
       if (lostAt === undefined) return void this.spurious++;
       this.#open = { at: Math.max(lostAt, before.since), lost: before, split: false };
     }
@@ -202,9 +213,11 @@ class Finder {
     let at: number | undefined;
     for (const { line, until } of this.#faults.values()) {
       if (line.t > doubted || until < doubted - AFTERMATH || !strikes(line, peer)) continue;
-      const isTaking = TAKING.has(line.data?.["verb"]);
-      if (line.t < since || isByChance(line)) continue;
-      if (isTaking || doubted - line.t <= this.#patience) at = line.t;
+      const { verb, with: details } = line.data ?? {};
+      if (!this.#quorum.isStrong(verb, details, until - line.t)) continue;
+      if (line.t < since && !INHERITED.has(verb)) continue;
+      const from = Math.max(line.t, since);
+      if (TAKING.has(verb) || doubted - from <= this.#patience) at = from;
     }
     return at;
   }
@@ -237,13 +250,6 @@ class Finder {
       split,
     });
   }
-}
-
-/** Whether a fault is of links that go on carrying messages in time, but for some that chance picks. */
-function isByChance({ data = {} }: TraceLine): boolean {
-  if (data["verb"] !== "link") return false;
-  const details = data["with"] as Readonly<Record<string, unknown>> | undefined ?? {};
-  return !isCut(details) && !details["delay"];
 }
 
 /** The epoch of a candidacy. */

@@ -1,31 +1,48 @@
-import { quorumOf } from "../../election/mod.ts";
+import { DRIFT, quorumOf } from "../../election/mod.ts";
 import type { ClusterPlan } from "../scenario/schedule.ts";
 import type { TraceLine } from "../results/run_result.ts";
 import type { Cuts } from "../scenario/shapes.ts";
 import { timersOf } from "../scenario/timers.ts";
 import { peersOf } from "./stage.ts";
 
-/** Faults that may keep a peer from answering in time; if they do, that shows soon after they begin. */
+/** Faults that may keep a peer from answering in time; if they do, that shows soon after they begin, or a tracker does. */
 const HINDERING: ReadonlySet<unknown> = new Set(["slow", "disk", "clock"]);
 /** Faults that end a peer. */
 const ENDING: ReadonlySet<unknown> = new Set(["crash", "restart", "wipe", "tear"]);
 
 type Details = Readonly<Record<string, unknown>>;
 
-/** Whether the details of a link's fault let nothing pass. */
-export function isCut({ blocked, held, loss }: Details): boolean {
-  return blocked === true || held === true || loss === 1;
+/** What decides whether a tracker can live with a fault. */
+interface Slack {
+  /** Ms by which the answers to a heartbeat may be late. */
+  readonly ms: number;
+  readonly peers: number;
 }
 
-/** Whether a fault lets nothing pass from one peer to another. */
-function parts({ verb, peers, details }: Strike, from: string, to: string): boolean {
+/** For each kind of fault that may be too mild to take a tracker: whether it is strong enough. `lasts` is in ms. */
+const STRONG: Readonly<Record<string, (details: Details, slack: Slack, lasts: number) => boolean>> =
+  {
+    // Links that lose or reorder some messages take a tracker by chance alone.
+    link: ({ blocked, held, loss, delay = 0 }, { ms }) =>
+      blocked === true || held === true || loss === 1 || 2 * Number(delay) >= ms,
+    pause: (_details, { ms }, lasts) => lasts >= ms,
+    // A tracker has an answer from every peer to handle.
+    slow: ({ ms: each }, { ms, peers }) => 2 * Number(each) * peers >= ms,
+    disk: ({ slow = 0, ...others }, { ms }) =>
+      Number(slow) >= ms || Object.values(others).includes(true),
+    clock: ({ rate = 1, jump = 0 }, { ms }) =>
+      Math.abs(Number(rate) - 1) > DRIFT || Number(jump) >= ms,
+    timers: () => false,
+  };
+
+/** Whether a fault is between two peers, one way. */
+function isBetween({ verb, peers, details }: Strike, from: string, to: string): boolean {
   if (verb === "partition") {
     const cuts = details["cuts"] as Cuts | undefined ?? [];
     return cuts.some(([one, others]) => one === from && others.includes(to));
   }
-  if (verb !== "link" || !isCut(details)) return false;
-  return peers.includes(from) &&
-    (details["to"] as readonly string[] | undefined)?.includes(to) === true;
+  const ends = details["to"] as readonly string[] | undefined;
+  return verb === "link" && peers.includes(from) && ends?.includes(to) === true;
 }
 
 /** A fault on some peers, ms from the start of the run. */
@@ -48,11 +65,14 @@ export class QuorumWatch {
   readonly #patience: number;
   /** Ms after the end of a fault in which the answers that it took may still be missed. */
   readonly #missed: number;
+  readonly #slack: Slack;
 
   /** @param patience ms within which a tracker is given up that has no quorum */
   constructor(cluster: ClusterPlan, patience: number) {
     this.#patience = patience;
-    this.#missed = timersOf(cluster).timeoutMax;
+    const { timeoutMin, timeoutMax, heartbeat } = timersOf(cluster);
+    this.#missed = timeoutMax;
+    this.#slack = { ms: (1 - 2 * DRIFT) * timeoutMin - heartbeat, peers: peersOf(cluster).length };
     const peers = peersOf(cluster);
     this.#voters = peers.slice(0, cluster.voters);
     this.#plan = cluster;
@@ -86,33 +106,41 @@ export class QuorumWatch {
     }
   }
 
-  /** When faults had taken so many of the others that `tracker` has no quorum at `now`; undefined if it has one. */
-  lostAt(tracker: string, now: number): number | undefined {
+  /** Whether a fault that `lasts` so many ms is strong enough to take a tracker. */
+  isStrong(verb: unknown, details: unknown, lasts: number): boolean {
+    return STRONG[String(verb)]?.((details ?? {}) as Details, this.#slack, lasts) ?? true;
+  }
+
+  /** When faults had taken so many of the others that `tracker`, which `won` then, has no quorum at `now`; undefined if it has one. */
+  lostAt(tracker: string, won: number, now: number): number | undefined {
     const others = this.#voters.filter((voter) => voter !== tracker);
-    const since = others.flatMap((voter) => this.#goneSince(voter, tracker, now) ?? [])
+    const since = others.flatMap((voter) => this.#goneSince(voter, tracker, won, now) ?? [])
       .sort((a, b) => a - b);
     const needed = quorumOf(this.#plan, { voters: this.#voters });
     // As many may be missing as are not needed beside the tracker itself.
     return since[others.length - (needed - 1)];
   }
 
-  #goneSince(peer: string, tracker: string, now: number): number | undefined {
+  #goneSince(peer: string, tracker: string, won: number, now: number): number | undefined {
     const down = this.#down.get(peer);
     let since = down;
     for (const strike of this.#strikes.values()) {
       const { verb, peers, at, until } = strike;
-      if (at > now) continue;
+      if (at > now || !this.isStrong(verb, strike.details, until - at)) continue;
       const isStruck = peers.includes(peer);
       if (down !== undefined) {
         // It went down some time after it was told to.
         if (isStruck && ENDING.has(verb) && at <= down) since = at;
         continue;
       }
-      const isGone = (isStruck && verb === "pause") || parts(strike, peer, tracker) ||
-        parts(strike, tracker, peer);
+      const isGone = (isStruck && verb === "pause") || isBetween(strike, peer, tracker) ||
+        isBetween(strike, tracker, peer);
+      const lasts = until >= now - this.#missed;
+      const hinders = isStruck && HINDERING.has(verb) && lasts &&
+        now - Math.max(at, won) <= this.#patience;
       // Also one that hangs, or is back already: its answers were missed.
-      const mayBe = isStruck && (HINDERING.has(verb) || ENDING.has(verb));
-      if (isGone ? until >= now - this.#missed : mayBe && now - at <= this.#patience) since ??= at;
+      const ended = isStruck && ENDING.has(verb) && now - at <= this.#patience;
+      if ((isGone && lasts) || hinders || ended) since ??= at;
     }
     return since;
   }

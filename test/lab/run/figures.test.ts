@@ -84,3 +84,18 @@ until: 1s
   assert.equal(verdict, "pass", message);
   assert.ok(measured < 500 && lines.length > 0, message);
 });
+
+test("faults that are too mild to take a tracker make no failovers of needless elections; a delay that no lease bears does", async () => {
+  const statsOf = async (...faults: string[]) => {
+    const text = `scenario: odd\ncluster: { profile: seed }\nfaults: [${faults}]\nuntil: 5s`;
+    return (await run((await parseScenario(text)).schedule, 1)).stats;
+  };
+  const mild = await statsOf(
+    "{ at: 100ms, do: link, who: all, loss: 30%, delay: 1ms }",
+    "{ at: every 500ms, do: disk, who: all, fault: slow, by: 1ms, for: 100ms }",
+    "{ at: every 700ms, do: pause, who: all, for: 1ms }",
+  );
+  assert.ok(mild.spurious > 3);
+  assert.deepEqual(mild.failovers, []);
+  assert.equal((await statsOf("{ at: 100ms, do: link, who: all, delay: 40ms }")).spurious, 0);
+});
