@@ -11,7 +11,7 @@ import timers from "node:timers";
 import promised from "node:timers/promises";
 import { inspect, promisify } from "node:util";
 import zlib from "node:zlib";
-import { actor, createSystem, fromModule, moduleUrl } from "../../src/actor.ts";
+import { actor, createSystem, fromModule, moduleUrl, RUNTIME } from "../../src/actor.ts";
 import type { SeedFailedError, SimulationOptions, TestWorld } from "../../src/testing.ts";
 import { everySeed, simulate } from "../../src/testing.ts";
 import type * as Client from "./services/client.ts";
@@ -246,7 +246,10 @@ test("what is not simulated is named with the line that asks for it, also in a f
     message,
     new RegExp(`\nAn actor uses fetch at \\S+client\\.[jt]s:${line}: .* ctx\\.real`),
   );
-  assert.match(message, /\nAn actor uses zlib\.gzip at \S+virtual\.test\.[jt]s:\d+: /);
+  // Deno's cannot be replaced.
+  if (RUNTIME === "node") {
+    assert.match(message, /\nAn actor uses zlib\.gzip at \S+virtual\.test\.[jt]s:\d+: /);
+  }
   assert.match(message, /\nAn actor uses fs\.existsSync at \S+virtual\.test\.[jt]s:\d+: /);
 });
 
