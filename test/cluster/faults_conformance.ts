@@ -190,7 +190,14 @@ export function faultsConform(runtime: string, make: MakeBed): void {
         for (const peer of cluster.peers) cluster.faults.disk(peer, fault);
         await cluster.crash(tracker, "terminate", { hold: true });
         const tries = count(bed, "election.prevote");
-        await bed.until("elections in vain", () => count(bed, "election.prevote") >= tries + 3);
+        if (fault.stalled) {
+          // A peer whose vote is on its way to the disk begins no further round.
+          await bed.until("an election", () => count(bed, "election.prevote") > tries);
+          cluster.faults.link([1], [2], { delay: 1 }).after(1_000);
+          await bed.until("a second to pass", () => count(bed, "fault.undone") > 0);
+        } else {
+          await bed.until("elections in vain", () => count(bed, "election.prevote") >= tries + 3);
+        }
         assert.deepEqual(wins(bed, epoch), []);
         await cluster.faults.undoAll();
         await cluster.tracker({ above: epoch });
