@@ -24,6 +24,11 @@ export function objectionTo(
   if (own.network === undefined && theirs.network === undefined) {
     return new NetworkError("unreachable", `${name} is still looking for the network itself`);
   }
+  // Who joined a network without peers would wait for them as well, and keep that network alive.
+  const empty = [own, theirs].find(({ empty }) => empty);
+  if (empty !== undefined && own.network !== theirs.network) {
+    return new NetworkError("unreachable", `${empty.name} is still looking for peers itself`);
+  }
   if (givesWay(own, theirs) || givesWay(theirs, own)) {
     return new NetworkError("unreachable", `${name} and ${own.name} are becoming one network`);
   }
@@ -63,6 +68,7 @@ export function apartFrom(theirs: InNetwork, own: InNetwork): NetworkError | und
 /** Whether `one` gives up its network for that of `other`: it is alone there, and the two have been together before. Of two such the network with the shorter past goes. */
 export function givesWay(one: Introduction, other: Introduction): boolean {
   if (!areApart(one, other) || !one.yields || one.terms !== other.terms) return false;
+  if (other.empty) return false;
   if (!one.knows.includes(other.name) && !other.knows.includes(one.name)) return false;
   if (!other.yields) return true;
   return one.had === other.had ? `${one.network}` < `${other.network}` : one.had < other.had;

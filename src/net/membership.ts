@@ -294,6 +294,7 @@ export class Membership {
       addresses: this.#parts!.engine.addresses,
       settled: this.#settled,
       yields: this.#yields,
+      ...(this.#isEmpty && { empty: true }),
       knows: this.#roster.others.map((card) => card.name),
       had: this.#roster.of(network).cards.length,
     };
@@ -303,6 +304,13 @@ export class Membership {
   get #yields(): boolean {
     return this.#open && this.#args.stays !== true && this.#neighbours.all.length === 0 &&
       !this.#roster.others.some(({ network, left }) => network === this.#network && !left);
+  }
+
+  /** Whether it was left alone in a network that it had just joined, before it had peers. */
+  get #isEmpty(): boolean {
+    const { network, founds, share } = this.#args;
+    const isNew = network === undefined && ![undefined, founds].includes(this.#network);
+    return isNew && share === undefined && this.#neighbours.isEmpty;
   }
 
   #giveWay({ name, addresses }: Introduction, { address, dialed }: Link): void {

@@ -32,6 +32,8 @@ export interface Introduction {
   readonly settled: boolean;
   /** Whether it would give up its network for another. */
   readonly yields: boolean;
+  /** It has just joined, and was left alone before it had peers. */
+  readonly empty?: boolean;
   /** The machines that it has been with. */
   readonly knows: readonly string[];
   /** How many machines its network has ever had. */
@@ -141,6 +143,7 @@ const MESSAGE: z.ZodType<Message> = z.discriminatedUnion("k", [
     addresses,
     settled: z.boolean(),
     yields: z.boolean(),
+    empty: z.boolean().optional(),
     knows: names,
     had: count,
     offers: z.array(z.strictObject(offered)).max(10_000),

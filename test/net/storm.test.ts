@@ -22,3 +22,13 @@ test("storms find a founder that takes itself for new", async () => {
   const { broken } = await runStorm(3, storm);
   assert.match(broken[0]?.message ?? "", /^m1-1 had epoch \d+ on disk, and then 0$/);
 });
+
+test("a founder that starts again while the first machine joins does not wait for that one's peers", async () => {
+  const deeds = [
+    { at: 900, does: "crash peer", machine: "m1", peer: "m1-1" },
+    { at: 1_164, does: "join", machine: "m2" },
+    { at: 1_804, does: "restart in order", machine: "m1", for: 406 },
+  ] as const;
+  const { broken } = await runStorm(50_009, { ...stormOf(50_009, { machines: 2 }), deeds });
+  assert.deepEqual(broken, []);
+});
