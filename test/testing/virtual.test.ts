@@ -1,6 +1,7 @@
 // The platform's time and chance, as actors of a test's world meet them.
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
+import { spawnSync } from "node:child_process";
 import { createHash } from "node:crypto";
 import nodeCrypto from "node:crypto";
 import { readFile } from "node:fs/promises";
@@ -9,6 +10,7 @@ import process from "node:process";
 import { test } from "node:test";
 import timers from "node:timers";
 import promised from "node:timers/promises";
+import { fileURLToPath } from "node:url";
 import { inspect, promisify } from "node:util";
 import zlib from "node:zlib";
 import { actor, createSystem, fromModule, moduleUrl, RUNTIME } from "../../src/actor.ts";
@@ -314,4 +316,15 @@ test("a timer that was cleared stays so", async () => {
     return fired;
   });
   assert.equal(fired, false);
+});
+
+test("a test may await an ask after it has failed, and hears of one that it forgets", () => {
+  const program = fileURLToPath(moduleUrl("./services/late_awaits.ts", import.meta.url));
+  const args = [...RUNTIME === "deno" ? ["run", "-A"] : [], program];
+  const run = (...more: string[]) =>
+    spawnSync(process.execPath, [...args, ...more], { encoding: "utf8" });
+  const [late, never] = [run(), run("forget")];
+  assert.deepEqual([late.status, late.stderr], [0, ""]);
+  assert.equal(never.status, 1);
+  assert.match(never.stderr, /no stamps/);
 });

@@ -71,3 +71,6 @@ export function checkSyntax(): Promise<{ readonly text: string; readonly complai
 export function platformHashing(): Hashing {
   return { sha256: () => sha256.create() };
 }
+
+/** A page has no rejections to put off. */
+export const betweenSteps = afterEvents;

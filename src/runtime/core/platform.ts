@@ -90,6 +90,40 @@ export function asyncMarks<M>(): Marks<M> {
 interface StrayEvent extends Event {
   readonly reason?: unknown;
   readonly error?: unknown;
+  readonly promise?: unknown;
+}
+
+/** How many turns of {@linkcode betweenSteps} are under way. */
+let steps = 0;
+/** The reasons of promises that were rejected in such turns, and that nobody has awaited since. */
+const postponed = new Map<unknown, unknown>();
+
+/**
+ * As {@linkcode afterEvents}, within work that its caller takes for one piece: a promise that is rejected now counts as unhandled only when that work
+ * pauses, so that a test may begin several asks and await one after the other. Needs {@linkcode excuse}.
+ */
+export function betweenSteps(fn: () => void): void {
+  steps++;
+  afterEvents(() => {
+    steps--;
+    fn();
+  });
+}
+
+/** Gives whether the rejection is put off. */
+function postpones(promise: unknown, reason: unknown): boolean {
+  if (steps === 0 || promise === undefined) return false;
+  postponed.set(promise, reason);
+  // The platform tells a turn later that it is handled.
+  const look = (paused: boolean): void => {
+    if (!postponed.has(promise)) return;
+    const pauses = steps === 0;
+    if (!paused || !pauses) return afterEvents(() => look(pauses));
+    postponed.delete(promise);
+    void Promise.reject(reason);
+  };
+  look(false);
+  return true;
 }
 
 /** What {@linkcode excuse} was given, in order. */
@@ -116,7 +150,10 @@ export function excuse(isExcused: (error: unknown) => boolean): () => void {
       const [error, origin] = told;
       const stray = kind === "unhandledRejection" ||
         kind === origin && kind === "uncaughtException";
-      return stray && excused(error) || emit.call(process, kind, ...told);
+      return stray && excused(error) ||
+        kind === "unhandledRejection" && postpones(origin, error) ||
+        kind === "rejectionHandled" && postponed.delete(error) ||
+        emit.call(process, kind, ...told);
     };
     filter = process.emit = emitOthers as typeof process.emit;
   };
@@ -126,12 +163,15 @@ function excuseEvents(): void {
   const global = globalThis as unknown as EventTarget;
   for (const kind of ["unhandledrejection", "error"]) {
     global.addEventListener(kind, (event) => {
-      const { reason, error } = event as StrayEvent;
-      if (!excused(reason ?? error)) return;
+      const { reason, error, promise } = event as StrayEvent;
+      if (!excused(reason ?? error) && !postpones(promise, reason)) return;
       event.preventDefault();
       event.stopImmediatePropagation();
     });
   }
+  global.addEventListener("rejectionhandled", (event) => {
+    if (postponed.delete((event as StrayEvent).promise)) event.stopImmediatePropagation();
+  });
 }
 
 /** Bytes of this thread's heap. A quarter of the price of `process.memoryUsage`, which asks the system as well. */

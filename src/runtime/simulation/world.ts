@@ -1,5 +1,11 @@
 import { SystemClosedError } from "../../actor/mod.ts";
-import { afterEvents, afterPromises, ASYNC_CONTEXTS, inPassing } from "../core/platform.ts";
+import {
+  afterEvents,
+  afterPromises,
+  ASYNC_CONTEXTS,
+  betweenSteps,
+  inPassing,
+} from "../core/platform.ts";
 import { InvariantError, LivelockError, StalledError } from "./errors.ts";
 import { EventHeap } from "./heap.ts";
 import { Runs } from "./runs.ts";
@@ -322,9 +328,9 @@ export class World {
   }
 
   /** Everything else that waits in this process gets its turn. */
-  #turn(): Promise<void> {
+  #turn(after: typeof afterEvents = afterEvents): Promise<void> {
     this.#turns++;
-    return new Promise((resolve) => afterEvents(resolve));
+    return new Promise((resolve) => after(resolve));
   }
 
   /** The same where nobody waits: it keeps no process. */
@@ -361,7 +367,7 @@ export class World {
       if (event === undefined) return;
       if (event.cancelled) continue;
       this.#happen(event);
-      await (this.#events.foreign ? this.#turn() : quiet());
+      await (this.#events.foreign ? this.#turn(betweenSteps) : quiet());
       if (this.#invariants.size > 0) this.#watch(event);
       if (this.isHeldUp || !this.#wanted() || this.#isSpinning()) return;
       if (this.#runs.size > 0 && this.#runs.isOver(this.#next())) return;
