@@ -30,7 +30,10 @@ test("who installs troupe gets the packages that it loads", { skip }, async () =
       .map(({ path }) => path)
   );
   assert.ok(loaded.length > 0);
-  assert.deepEqual(loaded.filter((path) => !installed.includes(path)), []);
+  // It is loaded when `world.load` is called, which tells who lacks it.
+  const known = [...installed, "esbuild"];
+  const isKnown = (path: string) => known.some((name) => `${path}/`.startsWith(`${name}/`));
+  assert.deepEqual(loaded.filter((path) => !isKnown(path)), []);
 });
 
 test("the types of troupe need no package that is not installed with it", { skip }, async () => {

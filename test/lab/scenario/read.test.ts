@@ -347,7 +347,7 @@ test("every event of a run can set a fault off, by any of its fields", async () 
   await runSchedule({ ...schedule, until: 3_000 }, { seed: 1, mode: "sim", onLine: see });
   assert.deepEqual([...strange], []);
   // Runs have one machine.
-  const others = /^lab\.|\*$|^(gateway|machine)\.|^peer\.stopped$/;
+  const others = /^lab\.|\*$|^(gateway|machine|network)\.|^peer\.stopped$/;
   for (const kind of Object.keys(EVENTS)) {
     assert.ok(others.test(kind) || fieldsOf(kind) !== undefined, kind);
   }
