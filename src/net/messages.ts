@@ -33,7 +33,7 @@ export interface Introduction {
   /** Whether it would give up its network for another. */
   readonly yields: boolean;
   /** It has just joined, and was left alone before it had peers. */
-  readonly empty?: boolean;
+  readonly empty?: boolean | undefined;
   /** The machines that it has been with. */
   readonly knows: readonly string[];
   /** How many machines its network has ever had. */

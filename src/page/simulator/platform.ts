@@ -73,4 +73,4 @@ export function platformHashing(): Hashing {
 }
 
 /** A page has no rejections to put off. */
-export const betweenSteps = afterEvents;
+export const betweenSteps: typeof afterEvents = afterEvents;
