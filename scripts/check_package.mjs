@@ -127,6 +127,7 @@ try {
     "net/libp2p_engine",
     "runtime/core/import_module",
     ...Array(2).fill("runtime/threads/run_script"),
+    "testing/virtual/bundles",
   ]
     .map((file) => `unanalyzable-dynamic-import src/${file}.ts`);
   if (`${warned}` !== `${known}` || said.split("warning[").length - 1 !== known.length) {
