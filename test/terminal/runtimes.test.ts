@@ -8,8 +8,9 @@ const other = otherRuntime();
 const missing = "missing" in other ? other.missing : undefined;
 const here = { name: RUNTIME, troupe: TROUPE };
 const there = "missing" in other ? { name: "other", troupe: "" } : other;
-/** Where everything was promised, its absence is a failure. */
-const skip = NO_TERMINAL || (missing !== undefined && !process.env["CI"] && missing);
+/** In the gate the run on Node tries both ways, and must; that on Deno has nothing built. */
+const isPromised = Boolean(process.env["CI"]) && RUNTIME === "node";
+const skip = NO_TERMINAL || (missing !== undefined && !isPromised && missing);
 
 for (const [host, guest] of [[here, there], [there, here]] as const) {
   test(
