@@ -110,7 +110,7 @@ export class LocalCluster implements Cluster {
       // The peer that does not agree may be the one that shall vote no longer.
       tracker: (above = 0) => this.#until(presentTracker, { above }),
       staysDown: (id) => this.#lives.staysDown(id),
-      met: network?.met === true,
+      met: () => network?.isKnown === true,
       quorumOf: (voters) => quorumOf(this.#options, { voters }),
       epoch: () => Math.max(...this.view().map(({ epoch }) => epoch)),
     });

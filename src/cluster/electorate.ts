@@ -33,8 +33,8 @@ export interface VotingCluster {
   staysDown(id: string): boolean;
   /** How many of `voters` elect a tracker. */
   quorumOf(voters: readonly string[]): number;
-  /** Whether other machines have known this one before its start. */
-  readonly met: boolean;
+  /** Whether other machines have known this one. */
+  met(): boolean;
   /** The highest epoch that was heard of. */
   epoch(): number;
 }

@@ -103,7 +103,7 @@ async function survey(cluster: VotingCluster): Promise<Survey> {
     needed: cluster.quorumOf(voters),
     seats,
     whole,
-    unknown: cluster.met && whole.length === 0 && !isTold,
+    unknown: cluster.met() && whole.length === 0 && !isTold,
     unseen: seats.filter(({ standing }) => standing === undefined),
   };
 }

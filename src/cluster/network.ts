@@ -160,6 +160,11 @@ export class ClusterNetwork {
     return this.#met;
   }
 
+  /** The same, before this start or since. */
+  get isKnown(): boolean {
+    return this.#met || !this.#alone;
+  }
+
   /** Whether records in the cluster's folder are of a network that this machine has left for another. */
   get hasMoved(): boolean {
     const { note } = this.#setup;

@@ -28,7 +28,7 @@ test("46: a change is left to the next tracker where the end of the last is not 
     tracker: (above = 0) => Promise.resolve({ tracker: `peer-${above + 1}`, epoch: above + 1 }),
     elsewhere: () => [],
     staysDown: () => false,
-    met: false,
+    met: () => false,
     quorumOf: () => 1,
   });
   assert.deepEqual(await electorate.add("peer-2"), ["peer-2"]);
