@@ -77,10 +77,10 @@ test("a founder whose folder has the file network alone is taken to have been jo
 test("no voters are forced where a disk is lost while its machine runs, out of reach of the others", async () => {
   using machines = new Machines(1);
   const north = await machines.start("north", NORTH);
-  const south = await machines.start("south", { peers: 2, join: ["north"] });
+  await machines.start("south", { peers: 2, join: ["north"] });
   await machines.advance(2_000);
   machines.network.cut("north", "south");
-  await south.tracker({ above: 1 });
+  await machines.advance(2_000);
   await north.faults.wipe("north-1");
   await machines.advance(10_000);
   await assert.rejects(north.forceVoters({ unsafe: true }), { code: "voters_unknown" });
