@@ -16,20 +16,26 @@ test("the prompt tells peer, epoch and role, Tab completes, history is kept for 
   await terminal.type(`${TROUPE} up -n 3 -q --seed 11`);
   await terminal.see(PROMPT);
 
-  // Commands, files and peers complete.
+  // Commands, files and peers complete. A Tab that arrives together with other keys is pasted text.
   await terminal.write("sea");
+  await terminal.see(/> sea$/);
   await terminal.press("Tab");
+  await terminal.see(/> search$/);
   await terminal.write("unique_to_peer2");
   await terminal.press("Enter");
   await terminal.see(/unique_to_peer2: 1 file, 1 holder\n#.*\n1 +unique_to_peer2.txt/);
+  await terminal.see(/1 +unique_to_peer2.txt[^]*\npeer-1 e\d+ \S+>$/);
   await terminal.write("get uniq");
+  await terminal.see(/> get uniq$/);
   await terminal.press("Tab");
   await terminal.see(/> get unique_to_peer2.txt$/);
   await terminal.press("Enter");
   // Tab does nothing while a command runs.
   await terminal.see(/downloaded unique_to_peer2.txt: 27 B[^]*\npeer-1 e\d+ \S+>$/);
   await terminal.write("use pe");
+  await terminal.see(/> use pe$/);
   await terminal.press("Tab");
+  await terminal.see(/> use peer-$/);
   await terminal.press("Tab");
   await terminal.see(/peer-1 +peer-2 +peer-3/);
   await terminal.write("3");
