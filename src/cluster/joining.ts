@@ -289,13 +289,30 @@ export class Joining {
     const voters = config?.voters.map(peerOf) ??
       [...own.filter((id) => !this.#network.joins || this.#added.has(id)), ...others];
     const staying = voters.filter((id) => own.includes(id));
-    const alone = staying.length === voters.length && !others.some(isUp);
-    if (config !== undefined && (alone || staying.length === 0)) return true;
-    if (alone) return false;
+    if (config !== undefined && staying.length === 0) return true;
+    if (staying.length === voters.length && !others.some(isUp)) {
+      return await this.#isLast(staying) && config !== undefined;
+    }
     const down = voters.filter((id) => !isUp(id)).map((peer) => ({ peer, why: "down" as const }));
     const why = down.length === 0 ? "there is none" : missingText(down);
     for (const id of staying) {
       this.#needed(id, new Error(`no tracker can take it out, since ${why}`));
+    }
+    return false;
+  }
+
+  /**
+   * Whether all other machines have left: one that is only away, or has just come, counts on the
+   * `voters` of this one, which are all there are.
+   */
+  async #isLast(voters: readonly string[]): Promise<boolean> {
+    const members = await this.#network.members().catch(() => undefined);
+    // Its gateway has crashed.
+    if (members === undefined) return !this.#network.wasEverKnown;
+    if (members.length === 0) return true;
+    const who = `${members.join(", ")} ${members.length === 1 ? "has" : "have"}`;
+    for (const id of voters) {
+      this.#needed(id, new Error(`no other machine votes, and ${who} not left`));
     }
     return false;
   }

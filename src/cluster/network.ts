@@ -241,6 +241,12 @@ export class ClusterNetwork {
     return await this.#gateway?.ask.absent() ?? [];
   }
 
+  /** The names of the other machines that have not left the network, connected or not. */
+  async members(): Promise<string[]> {
+    const machines = await Promise.all([this.connected(), this.absent()]);
+    return [...new Set(machines.flat().map(({ name }) => name))];
+  }
+
   /** Changes who may not join, on all machines and also for the next start. */
   async refuse(
     change: (before: readonly RefusedMachine[]) => readonly RefusedMachine[],

@@ -86,3 +86,29 @@ test("no voters are forced where a disk is lost while its machine runs, out of r
   await assert.rejects(north.forceVoters({ unsafe: true }), { code: "voters_unknown" });
   assert.deepEqual([winners(machines).length, machines.violations], [2, []]);
 });
+
+test("the only machine with votes keeps them when it is stopped in order while a learner is away", async () => {
+  using machines = new Machines(5);
+  const north = await machines.start("north", NORTH);
+  const south = await machines.start("south", { join: ["north"], learner: true });
+  await south.tracker();
+  machines.network.cut("north", "south");
+  await machines.advance(15_000);
+  const needed: string[] = [];
+  north.on("machine.needed", ({ data }) => needed.push(`${data["peer"]} ${data["error"]}`));
+  const left = await machines.stop("north");
+  assert.deepEqual(needed, ["north-1 Error: no other machine votes, and south has not left"]);
+
+  machines.network.cut("north", "south", false);
+  await machines.start("north", NORTH, left);
+  assert.deepEqual(await south.tracker({ above: 1 }), { tracker: "north-1", epoch: 2 });
+});
+
+test("the last machine to leave in order gives up its votes", async () => {
+  using machines = new Machines(6);
+  await machines.start("north", NORTH);
+  await (await machines.start("south", { join: ["north"], learner: true })).tracker();
+  await machines.stop("south");
+  await machines.advance(10);
+  assert.equal((await machines.stop("north")).note.network, undefined);
+});
