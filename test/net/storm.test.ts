@@ -32,3 +32,8 @@ test("a founder that starts again while the first machine joins does not wait fo
   const { broken } = await runStorm(50_009, { ...stormOf(50_009, { machines: 2 }), deeds });
   assert.deepEqual(broken, []);
 });
+
+test("a peer that crashes as it starts without its disk is started again", async () => {
+  const { broken } = await runStorm(300_146, stormOf(300_146, { machines: 3 }));
+  assert.deepEqual(broken, []);
+});

@@ -168,9 +168,12 @@ class Weather {
         return this.#machines.crashGateway(deed.machine);
       case "crash peer":
         return this.#machines.get(deed.machine).crashThread(peerName(deed.peer));
-      case "lose disk":
-        // Its machine may be killed before the peer is up again.
-        return void this.#machines.get(deed.machine).faults.wipe(deed.peer).catch(() => {});
+      case "lose disk": {
+        const machine = this.#machines.get(deed.machine);
+        // Who is told that it crashed as it started starts it again, unless its machine was killed.
+        return void machine.faults.wipe(deed.peer).catch(() => machine.restart(deed.peer))
+          .catch(() => {});
+      }
       case "join":
         return this.#startAfter(0, deed.machine);
       case "restart": {
