@@ -128,6 +128,24 @@ describe("a seed that fails", () => {
   });
 });
 
+test("a story has the answer to each question in it, also of an actor that was done early", async () => {
+  const hall = actor(() => ({ book: () => "booked" }));
+  const agent = actor((_ctx, to: ActorRef<{ book(): string }>) => ({ sell: () => to.ask.book() }));
+  const { story } = await failureOf(async (world) => {
+    const to = await world.spawn(hall, undefined, { name: "hall" });
+    for (const name of ["south", "north"]) {
+      await (await world.spawn(agent, to, { name })).ask.sell();
+    }
+    throw new Error("sold twice");
+  });
+  assert.deepEqual(story.map((line) => line.trim().replace(/^\S+ +/, "")).slice(0, 4), [
+    "test asks south: sell()",
+    "south asks hall: book()",
+    `hall answers south's book: "booked"`,
+    `south answers test's sell: "booked"`,
+  ]);
+});
+
 describe("a test that waits in vain", () => {
   const shop = actor((_ctx, from?: ActorRef<{ open(): unknown }>) => ({
     open: () => from?.ask.open() ?? new Promise<void>(() => {}),

@@ -45,7 +45,7 @@ const [CRASHES, BEFORE] = [3, 4];
 
 /**
  * The deeds that may have led to the last ones, in order: whatever reached an actor in question
- * before it did what it did.
+ * before it did what it did, and what it answered to that.
  */
 export function whatLedTo(deeds: readonly Deed[]): Deed[] {
   const actors = lastActors(deeds);
@@ -55,8 +55,9 @@ export function whatLedTo(deeds: readonly Deed[]): Deed[] {
   for (let i = deeds.length - 1; i >= 0; i--) {
     const deed = deeds[i]!;
     const { by, to, kind } = deed;
+    const isOutcome = deed.lost !== undefined || kind === "answer" || kind === "refusal";
     const concerns = kind === "act" || to === TEST || actors.has(to ?? by) ||
-      (deed.lost !== undefined && actors.has(by));
+      (isOutcome && actors.has(by));
     if (!concerns) continue;
     led.push(deed);
     if (by !== TEST && to !== TEST) actors.add(by);
