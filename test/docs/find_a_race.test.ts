@@ -19,7 +19,7 @@ test("who follows the page finds the race, and mends it", { skip: ON_DENO }, asy
   await symlink(join(fileURLToPath(ROOT), library), join(dir.path, library), "junction");
   await writeFile(join(dir.path, "package.json"), '{ "type": "module" }');
   const tasks = tasksOf(await readFile(PAGE, "utf8"));
-  assert.equal(tasks.length, 6);
+  assert.equal(tasks.length, 7);
   for (const task of tasks) {
     if ("file" in task) {
       await writeFile(join(dir.path, task.file), task.text);

@@ -26,12 +26,13 @@ async function workshop(): Promise<string> {
   return await mkdtemp(join(parent, "docs-"));
 }
 
-async function outputOf({ files, main }: Program): Promise<string> {
+/** @param loader the arguments by which Node runs TypeScript; it is compiled without them */
+async function outputOf({ files, main }: Program, loader?: readonly string[]): Promise<string> {
   const folder = await workshop();
   try {
     for (const [name, code] of files) {
       // Plain JavaScript must run as it stands, also where `await using` is a syntax error.
-      if (deno || name.endsWith(".js")) await writeFile(join(folder, name), code);
+      if (deno || loader || name.endsWith(".js")) await writeFile(join(folder, name), code);
       else await writeFile(join(folder, name.replace(/ts$/, "js")), compiled(code));
     }
     if (deno) {
@@ -40,7 +41,7 @@ async function outputOf({ files, main }: Program): Promise<string> {
     const tests = files.get(main)?.includes('"node:test"') === true;
     const args = deno
       ? [tests ? "test" : "run", "-A", "--no-check", join(folder, main)]
-      : [join(folder, main.replace(/ts$/, "js"))];
+      : [...loader ?? [], join(folder, loader ? main : main.replace(/ts$/, "js"))];
     return (await run(process.execPath, args, { cwd: folder, timeout: 60_000 })).stdout;
   } finally {
     await rm(folder, { recursive: true, force: true, maxRetries: 5 });
@@ -110,6 +111,24 @@ for (const page of pages.sort()) {
       else assert.notDeepEqual(lines, [""]);
     });
   }
+}
+
+const LOADERS = {
+  "npx tsx": [join(root, "node_modules/tsx/dist/cli.mjs")],
+  "node --import tsx": ["--import", "tsx"],
+};
+for (const [command, loader] of Object.entries(LOADERS)) {
+  test(`programs with threads run as they stand by ${command}`, {
+    skip: deno && "it knows TypeScript",
+  }, async () => {
+    const threaded = programs.filter(({ name, files }) =>
+      name.includes("write_an_actor") && files.size > 1
+    );
+    assert.ok(threaded.length > 1);
+    for (const program of threaded) {
+      assert.deepEqual((await outputOf(program, loader)).trimEnd().split("\n"), program.prints);
+    }
+  });
 }
 
 /** The text of every source file. */

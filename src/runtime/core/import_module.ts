@@ -37,8 +37,8 @@ async function loadFailure(url: string, error: unknown): Promise<unknown> {
   const typed = code === "ERR_UNKNOWN_FILE_EXTENSION" && /"\.[cm]?ts"/.test(error.message);
   if (typed || code === "ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX") {
     return new TypeError(
-      `${error.message}. This Node does not load it as it is: compile it and give the URL of the ` +
-        `.js file (moduleUrl() does). Loaders such as tsx do not reach the threads of Node 20`,
+      `${error.message}. This Node does not load it as it is: run the program by "npx tsx", ` +
+        `or compile it and give the URL of the .js file`,
       { cause: error },
     );
   }
