@@ -92,8 +92,8 @@ function earliest(events: readonly SystemEvent[]): number | undefined {
 /** Reads off the events of a cluster why a new tracker is the one that it is. */
 export class Takeovers {
   readonly #peers: () => readonly PeerView[];
-  /** Peers that were told to stand, and have not won since. */
-  readonly #told = new Set<string>();
+  /** Why each peer has left its tracker, since the last one won. */
+  readonly #left = new Map<string, unknown>();
   #tracker: string | undefined;
 
   /** @param peers what is known of every peer, in the order in which they vote */
@@ -108,13 +108,15 @@ export class Takeovers {
    */
   add({ kind, data }: SystemEvent): string | undefined {
     const peer = String(data["peer"]);
-    if (kind === "election.forget" && data["why"] === "campaign") this.#told.add(peer);
+    if (kind === "election.forget") this.#left.set(peer, data["why"]);
     if (kind !== "peer.role" || data["role"] !== "tracker") return undefined;
-    const [before, told] = [this.#tracker, this.#told.has(peer)];
+    const [before, why] = [this.#tracker, this.#left.get(peer)];
     this.#tracker = peer;
-    this.#told.clear();
+    this.#left.clear();
     if (before === undefined || before === peer) return undefined;
-    if (told) return "which was told to stand";
+    if (why === "campaign") return "which was told to stand";
+    // Who asked it to may be ahead of the next in order, without that one being late.
+    if (why === "resigned") return `after ${before} resigned`;
     const peers = this.#peers();
     // The order among several machines is that in which they joined, which nobody here knows.
     return peers.some(({ machine }) => machine !== undefined)

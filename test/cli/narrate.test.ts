@@ -141,7 +141,7 @@ describe("a takeover", () => {
   /** What is said once `tracker` follows peer-1 in a cluster of three. */
   const after = (
     tracker: string,
-    { down, told = [], machine }: { down?: string; told?: string[]; machine?: string } = {},
+    { down, why, machine }: { down?: string; why?: string; machine?: string } = {},
   ): string | undefined => {
     const takeovers = new Takeovers(() =>
       ["peer-1", "peer-2", "peer-3"].map((id) => {
@@ -150,7 +150,7 @@ describe("a takeover", () => {
         return { ...view, ...(machine !== undefined && id === "peer-3" && { machine }) };
       })
     );
-    for (const peer of told) takeovers.add(event("election.forget", { peer, why: "campaign" }));
+    takeovers.add(event("election.forget", { peer: tracker, why: why ?? "timeout" }));
     return takeovers.add(event("peer.role", { peer: tracker, role: "tracker" }));
   };
 
@@ -158,7 +158,8 @@ describe("a takeover", () => {
     assert.equal(after("peer-2"), "next in order after peer-1");
     assert.equal(after("peer-3"), "since peer-2, next in order, was late");
     assert.equal(after("peer-3", { down: "peer-2" }), "since peer-2, next in order, was down");
-    assert.equal(after("peer-3", { told: ["peer-3"] }), "which was told to stand");
+    assert.equal(after("peer-3", { why: "campaign" }), "which was told to stand");
+    assert.equal(after("peer-3", { why: "resigned" }), "after peer-1 resigned");
     assert.equal(after("peer-1"), undefined);
     assert.equal(after("peer-3", { machine: "shelf" }), undefined, "their order is unknown here");
   });

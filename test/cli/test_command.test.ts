@@ -64,7 +64,7 @@ describe("troupe test", () => {
       `await everySeed(3, async ({ seed }) => { if (seed === "130") throw new Error("a race"); });`,
       ["--seed", "100", "--seeds", "60", "--jobs", "1", "--minutes", "10"],
     );
-    assert.match(stdout, /\n30 seeds passed in .*, from 100 on\n$/);
+    assert.match(stdout, /\n30 seeds passed in .*, of those from 100 on\n$/);
   });
 
   it("names the seeds that did not end long after the time was up", async () => {

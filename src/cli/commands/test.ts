@@ -99,9 +99,9 @@ async function runTest(options: TestOptions, context: CommandContext): Promise<n
         ...(unfinished && { unfinished }),
         ms: took,
       })
-      : `${orders.join("")}${counted(found.seeds, "seed")} passed in ${
-        formatDuration(took)
-      }, from ${from} on\n`,
+      : `${orders.join("")}${counted(found.seeds, "seed")} passed in ${formatDuration(took)}, ${
+        failure === undefined ? "" : "of those "
+      }from ${from} on\n`,
   );
   if (failure !== undefined) return EXIT.failed;
   if (unfinished !== undefined) {
