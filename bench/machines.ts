@@ -2,6 +2,7 @@ import type { ChildProcessByStdio } from "node:child_process";
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
+import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import type { Readable, Writable } from "node:stream";
@@ -10,13 +11,14 @@ import { fileURLToPath } from "node:url";
 import { createCluster, moduleUrl, RUNTIME } from "../src/mod.ts";
 import type { PeerProtocol } from "../src/peer/mod.ts";
 import { failoverOfMachines } from "./machines/failover.ts";
+import { sshOnLoopback } from "./machines/ssh.ts";
 import { PlainStreams } from "./fixtures/plain_stream.ts";
 import { compare, rounds } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 const ROUNDS = 7;
-const FILES = 4;
+const FILES = 6;
 /**
  * The same where processor time is measured, of so many asks: other work on the machine hardly
  * disturbs it.
@@ -89,7 +91,13 @@ export const machines: Section = {
         spent[who].push(took / mib * 100);
         return speed;
       };
-      const moved = await rounds(FILES - 1, {
+      await using ssh = await sshOnLoopback(join(folder, "ssh"));
+      const copies = Object.entries(ssh?.copies ?? {}).map(([name, copy]) => {
+        const [from, to] = [join(folder, "shared", "far-1", "0.bin"), join(folder, "copy.bin")];
+        return [name, () => rate(bytes, () => copy(from, to)).finally(() => rm(to))] as const;
+      });
+      const moved = await rounds<string>(FILES - 1, {
+        ...Object.fromEntries(copies),
         troupe: moving("troupe", () => peer.download(`${file++}.bin`)),
         bare: moving("bare", async () => {
           const hash = createHash("sha256");
@@ -130,6 +138,12 @@ export const machines: Section = {
             ...compare(moved, "troupe", "bare", `${against} and SHA-256`),
             aim: ">= 0.8",
           },
+          ...copies.map(([name]): Row => ({
+            name: "",
+            unit: "B/s",
+            ...compare(moved, "troupe", name, name),
+            aim: ">= 1",
+          })),
           {
             name: "  processor time of 100 MiB",
             unit: "ms",
@@ -140,6 +154,7 @@ export const machines: Section = {
           "A bare stream is one of js-libp2p, a write for each message. An ask goes through two threads on both machines: the second reference is our",
           "stream between two threads that do nothing else, and bare ports to who asks and who answers; what is asked in one turn goes together.",
           "Processor time is that of both machines.",
+          ...(ssh === undefined ? ["Left out: scp and rsync, which need OpenSSH's server."] : []),
         ],
       };
     } finally {
