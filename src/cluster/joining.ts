@@ -213,8 +213,25 @@ export class Joining {
    */
   async leave(): Promise<void> {
     this.#leaves = true;
-    const free = await this.#canChange() ? await this.#becomeNone() : await this.#isFree();
-    if (free) await this.#network.leave();
+    if (await this.#giveUpVotes()) await this.#network.leave();
+  }
+
+  /** Gives whether nobody counts on a vote of this machine any more. */
+  async #giveUpVotes(): Promise<boolean> {
+    if (!await this.#canChange()) return await this.#isFree();
+    const voters = await this.#votersOfOwnTracker();
+    const hasAll = voters?.every((id) => this.#cluster.peers.includes(id)) === true;
+    return hasAll ? await this.#isLast(voters) : await this.#becomeNone();
+  }
+
+  /** Undefined where the tracker is elsewhere, or does not answer. */
+  async #votersOfOwnTracker(): Promise<string[] | undefined> {
+    const tracker = this.#cluster.view().find(({ role, machine }) =>
+      role === "tracker" && machine === undefined
+    );
+    if (tracker === undefined) return undefined;
+    const { ask } = this.#cluster.peer(tracker.id).with({ timeout: AGAIN });
+    return await ask.status().then(({ voters }) => voters.map(peerOf), () => undefined);
   }
 
   /**
@@ -290,7 +307,7 @@ export class Joining {
       [...own.filter((id) => !this.#network.joins || this.#added.has(id)), ...others];
     const staying = voters.filter((id) => own.includes(id));
     if (config !== undefined && staying.length === 0) return true;
-    if (staying.length === voters.length && !others.some(isUp)) {
+    if (staying.length === voters.length) {
       return await this.#isLast(staying) && config !== undefined;
     }
     const down = voters.filter((id) => !isUp(id)).map((peer) => ({ peer, why: "down" as const }));
@@ -302,18 +319,16 @@ export class Joining {
   }
 
   /**
-   * Whether all other machines have left: one that is only away, or has just come, counts on the
-   * `voters` of this one, which are all there are.
+   * Whether all other machines are known to have left: one that is there, or only away, counts on
+   * the `voters` of this one, which are all there are.
    */
   async #isLast(voters: readonly string[]): Promise<boolean> {
     const members = await this.#network.members().catch(() => undefined);
     // Its gateway has crashed.
     if (members === undefined) return !this.#network.wasEverKnown;
     if (members.length === 0) return true;
-    const who = `${members.join(", ")} ${members.length === 1 ? "has" : "have"}`;
-    for (const id of voters) {
-      this.#needed(id, new Error(`no other machine votes, and ${who} not left`));
-    }
+    const why = new Error(`no other machine votes, and the network has ${members.join(", ")}`);
+    for (const id of voters) this.#needed(id, why);
     return false;
   }
 }

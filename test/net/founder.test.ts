@@ -97,11 +97,26 @@ test("the only machine with votes keeps them when it is stopped in order while a
   const needed: string[] = [];
   north.on("machine.needed", ({ data }) => needed.push(`${data["peer"]} ${data["error"]}`));
   const left = await machines.stop("north");
-  assert.deepEqual(needed, ["north-1 Error: no other machine votes, and south has not left"]);
+  assert.deepEqual(needed, ["north-1 Error: no other machine votes, and the network has south"]);
 
   machines.network.cut("north", "south", false);
   await machines.start("north", NORTH, left);
   assert.deepEqual(await south.tracker({ above: 1 }), { tracker: "north-1", epoch: 2 });
+});
+
+test("it keeps all of them beside a learner that is there, and holds no election first", async () => {
+  using machines = new Machines(7);
+  await machines.start("north", { ...NORTH, peers: 3 });
+  const south = await machines.start("south", { join: ["north"], learner: true });
+  const { epoch } = await south.tracker();
+  await machines.advance(1_000);
+  const left = await machines.stop("north");
+  assert.equal(winners(machines).length, 1);
+
+  await machines.start("north", { ...NORTH, peers: 3 }, left);
+  await south.tracker({ above: epoch });
+  const { voters } = await south.peer("tracker").status();
+  assert.deepEqual(voters, ["north-1", "north-2", "north-3"]);
 });
 
 test("the last machine to leave in order gives up its votes", async () => {

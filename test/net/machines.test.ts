@@ -274,6 +274,8 @@ test("a machine notes that others count on its votes, until they do without them
   assert.deepEqual([noted("north"), noted("south")], [true, true]);
   await south.leave();
   assert.equal(noted("south"), false);
+  // Its good-bye arrives.
+  await machines.advance(100);
   machines.network.cut("north", "south");
   await machines.advance(15_000);
   // Nobody else votes any more.
