@@ -92,7 +92,7 @@ export const machines: Section = {
         return speed;
       };
       await using ssh = await sshOnLoopback(join(folder, "ssh"));
-      const copies = Object.entries(ssh?.copies ?? {}).map(([name, copy]) => {
+      const copies = Object.entries(ssh.copies).map(([name, copy]) => {
         const [from, to] = [join(folder, "shared", "far-1", "0.bin"), join(folder, "copy.bin")];
         return [name, () => rate(bytes, () => copy(from, to)).finally(() => rm(to))] as const;
       });
@@ -154,7 +154,7 @@ export const machines: Section = {
           "A bare stream is one of js-libp2p, a write for each message. An ask goes through two threads on both machines: the second reference is our",
           "stream between two threads that do nothing else, and bare ports to who asks and who answers; what is asked in one turn goes together.",
           "Processor time is that of both machines.",
-          ...(ssh === undefined ? ["Left out: scp and rsync, which need OpenSSH's server."] : []),
+          ssh.note,
         ],
       };
     } finally {

@@ -7,6 +7,7 @@ import { delimiter, join } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
+import { timed } from "../rounds.ts";
 
 const run = promisify(execFile);
 
@@ -16,15 +17,25 @@ type Copy = (from: string, to: string) => Promise<void>;
 /** A server of OpenSSH on loopback, with the programs that copy through it. */
 export interface Ssh extends AsyncDisposable {
   readonly copies: Readonly<Record<string, Copy>>;
+  /** What to know about their times. */
+  readonly note: string;
 }
 
 /**
- * Starts a server that lets in one key, which is made for it in `folder`. Undefined where OpenSSH's
- * server or client is not installed.
+ * Starts a server that lets in one key, which is made for it in `folder`. Where that cannot be
+ * done there is nothing to copy with, and the note says why.
  */
-export async function sshOnLoopback(folder: string): Promise<Ssh | undefined> {
-  const sshd = installed("sshd");
-  if (sshd === undefined || installed("scp") === undefined) return undefined;
+export async function sshOnLoopback(folder: string): Promise<Ssh> {
+  try {
+    return await start(folder);
+  } catch (error) {
+    const note = `Left out: scp and rsync over ssh. ${(error as Error).message}`;
+    return { copies: {}, note, [Symbol.asyncDispose]: () => Promise.resolve() };
+  }
+}
+
+async function start(folder: string): Promise<Ssh> {
+  const [sshd] = ["sshd", "scp", "rsync"].map(installed) as [string];
   await mkdir(folder, { mode: 0o700 });
   const at = (name: string): string => join(folder, name);
   for (const key of ["host", "user"]) {
@@ -54,20 +65,34 @@ export async function sshOnLoopback(folder: string): Promise<Ssh | undefined> {
     await run(tool, [...args, `127.0.0.1:${from}`, to]);
     await run("sync", [to]);
   };
-  return {
-    copies: {
-      "scp, sync": by("scp", "-F", at("client")),
-      ...(installed("rsync") !== undefined &&
-        { "rsync over ssh, sync": by("rsync", "-a", "-e", `ssh -F "${at("client")}"`) }),
-    },
-    [Symbol.asyncDispose]: () => Promise.resolve(void server.kill()),
+  const copies = {
+    "scp, sync": by("scp", "-F", at("client")),
+    "rsync over ssh, sync": by("rsync", "-a", "-e", `ssh -F "${at("client")}"`),
   };
+  const stop = (): Promise<void> => Promise.resolve(void server.kill());
+  try {
+    await writeFile(at("empty"), "");
+    const starts: string[] = [];
+    for (const [name, copy] of Object.entries(copies)) {
+      const ms = (): Promise<number> => timed(() => copy(at("empty"), at(`${starts.length}`)));
+      starts.push(`${Math.round(Math.min(await ms(), await ms()))} ms by ${name}`);
+    }
+    const note = `Peers are connected already, ssh is not: an empty file takes ${
+      starts.join("; ")
+    }.`;
+    return { copies, note, [Symbol.asyncDispose]: stop };
+  } catch (error) {
+    await stop();
+    throw error;
+  }
 }
 
-/** The absolute path of a program, which sshd must be called by. */
-function installed(program: string): string | undefined {
-  return [...(process.env["PATH"] ?? "").split(delimiter), "/usr/sbin"]
+/** The absolute path of a program, which sshd must be called by. @throws if there is none */
+function installed(program: string): string {
+  const path = [...(process.env["PATH"] ?? "").split(delimiter), "/usr/sbin"]
     .map((folder) => join(folder, program)).find((path) => existsSync(path));
+  if (path === undefined) throw new Error(`${program} is not installed.`);
+  return path;
 }
 
 async function freePort(): Promise<number> {
