@@ -139,10 +139,11 @@ function loading(): Set<string> {
 /** Loads the definition of an actor that somebody else has started in this thread. */
 export async function loadForOthers(
   source: ModuleSource,
+  load: (url: string) => Promise<Exports>,
 ): Promise<ActorDefinition<never, Protocol>> {
   loading().add(source.url);
   try {
-    return await loadDefinition(source);
+    return await loadDefinition(source, load);
   } finally {
     loading().delete(source.url);
   }

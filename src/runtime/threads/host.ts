@@ -29,7 +29,8 @@ import type { HostRole, MainHost } from "../core/thread_backend.ts";
 import { threadDisk } from "./disk.ts";
 import type { DropReason } from "./faulty_link.ts";
 import { type Disturbed, ThreadLink } from "./link.ts";
-import { afterOthers, CORES, followTsx, goRound } from "./platform.ts";
+import { afterOthers, CORES, goRound } from "./platform.ts";
+import { importInThread } from "./tsx.ts";
 
 /**
  * Milliseconds that a dead thread's port may take to close before its conversation counts as over.
@@ -109,10 +110,9 @@ export class ThreadHost implements MainHost {
     return this.#disk;
   }
 
-  async load(source: ModuleSource): Promise<ActorDefinition<never, Protocol>> {
-    if (this.#heartbeat === undefined) return await loadDefinition(source);
-    await followTsx(source.url);
-    return await loadForOthers(source);
+  load(source: ModuleSource): Promise<ActorDefinition<never, Protocol>> {
+    if (this.#heartbeat === undefined) return loadDefinition(source);
+    return loadForOthers(source, importInThread);
   }
 
   send(to: NodeId, envelope: Envelope, transfer: readonly ArrayBuffer[]): void {

@@ -5,7 +5,6 @@ import { availableParallelism, setPriority } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { clearInterval, setInterval } from "node:timers";
-import { pathToFileURL } from "node:url";
 import type { MessagePort } from "node:worker_threads";
 import { MessageChannel } from "node:worker_threads";
 import { heapState, RUNTIME } from "../core/platform.ts";
@@ -57,7 +56,7 @@ export function moduleUrl(path: string, base: string): URL {
 }
 
 /** The flags that Node was started with, which its threads take over. */
-const FLAGS: readonly string[] = RUNTIME === "node"
+export const NODE_FLAGS: readonly string[] = RUNTIME === "node"
   ? [...process.execArgv, ...process.env["NODE_OPTIONS"]?.split(" ") ?? []]
   : [];
 
@@ -65,32 +64,7 @@ const FLAGS: readonly string[] = RUNTIME === "node"
  * Whether the program stands in Node's arguments or came by stdin. Threads refuse a file with the
  * flag that says so.
  */
-const IS_TYPED_IN: boolean = FLAGS.some((flag) => flag.includes("--input-type"));
-
-/** The loader of tsx in a flag: as its command names it, or as people do after `--import`. */
-const TSX = /^(?:--import=)?(tsx|tsx\/esm|file:.*\/tsx\/dist\/loader\.mjs)$/;
-
-let tsxRegistered: Promise<void> | undefined;
-
-/**
- * Has this thread load TypeScript by tsx, if the module at `url` is that and the program runs under
- * tsx: on a Node that does not know TypeScript itself, tsx serves the main thread alone.
- */
-export function followTsx(url: string): Promise<void> | undefined {
-  const loader = FLAGS.map((flag) => TSX.exec(flag)?.[1]).find(Boolean);
-  if (loader === undefined || !/\.[cm]?tsx?$/.test(url)) return;
-  if ("typescript" in process.features && process.features.typescript) return;
-  return tsxRegistered ??= registerTsx(loader);
-}
-
-async function registerTsx(loader: string): Promise<void> {
-  const { createRequire } = process.getBuiltinModule("node:module");
-  const load = createRequire(loader.startsWith("file:") ? loader : join(process.cwd(), "/"));
-  load("tsx/cjs/api").register();
-  // The form of this one that `require` finds does not find its own hooks.
-  const api = new URL("esm/api/index.mjs", pathToFileURL(load.resolve("tsx")));
-  (await import(api.href)).register();
-}
+const IS_TYPED_IN: boolean = NODE_FLAGS.some((flag) => flag.includes("--input-type"));
 
 /**
  * The argument of `new Worker` for `url`. Where that is refused, as `https:` modules are by Deno, a

@@ -45,7 +45,7 @@ const [CRASHES, BEFORE] = [3, 4];
 
 /**
  * The deeds that may have led to the last ones, in order: whatever reached an actor in question
- * before it did what it did, and what it answered to that.
+ * before it did what it did, and what it answered meanwhile.
  */
 export function whatLedTo(deeds: readonly Deed[]): Deed[] {
   const actors = lastActors(deeds);
