@@ -12,7 +12,7 @@ import { Turns } from "./turns.ts";
 /** Days for which they are kept. */
 const DAYS = 30;
 
-/** Versions of one name that are kept of one day: the first ones, and the last. */
+/** Versions of one name that are kept of one day: the first, and the last ones. */
 const VERSIONS = 10;
 
 /** The folder for deleted files in that for downloads. */
@@ -54,12 +54,16 @@ export class DeletedFiles {
     }
     await this.expire(root);
     const today = dayOf(this.#clock.wall());
+    const keptAs = (version: number): string =>
+      `${version === 1 ? today : `${today} (${version})`}/${name}`;
     for (let version = 1;; version++) {
-      const kept = `${version === 1 ? today : `${today} (${version})`}/${name}`;
+      const kept = keptAs(version);
       const path = joinName(top, kept);
       try {
         await makeFolders(disk, top, kept);
-        if (version === VERSIONS) await disk.remove(path);
+        if (version === VERSIONS && (await disk.stat(path))?.kind === "file") {
+          await this.#dropSecond((version) => joinName(top, keptAs(version)));
+        }
         await disk.renameNew(joinName(root, name), path);
         return path;
       } catch (error) {
@@ -68,6 +72,18 @@ export class DeletedFiles {
         if (!isTaken || version === 2 * VERSIONS) throw error;
       }
     }
+  }
+
+  /** Frees the last place of a name: each version from the third on takes that of the one before. */
+  async #dropSecond(pathOf: (version: number) => string): Promise<void> {
+    const disk = this.#disk;
+    const paths: string[] = [];
+    for (let version = 2; version <= VERSIONS; version++) {
+      // A folder of that name may have the place.
+      if ((await disk.stat(pathOf(version)))?.kind === "file") paths.push(pathOf(version));
+    }
+    await disk.remove(paths[0]!);
+    for (let i = 1; i < paths.length; i++) await disk.renameNew(paths[i]!, paths[i - 1]!);
   }
 
   /**
