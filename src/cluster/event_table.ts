@@ -325,6 +325,13 @@ const PEERS: Rows = {
     level: "detail",
     tone: "good",
   },
+  "file.beside": {
+    fields: { name: "text", as: "text" },
+    when: "a file of a folder that it follows came under a number, since another file has its name",
+    says: ({ peer, file, text }) =>
+      `${peer} got ${file} as "${text("as")}", since another file has that name`,
+    level: "detail",
+  },
   "file.left_out": {
     fields: { name: "text", why: "text" },
     when:

@@ -2,7 +2,7 @@
 
 import type { Clock } from "../actor/mod.ts";
 import { Refusal } from "../actor/mod.ts";
-import { isSmall, Rate, Turns, whyLeadsOut } from "../sharing/mod.ts";
+import { isSmall, Rate, Turns, whyLeadsOut, withoutNumber } from "../sharing/mod.ts";
 import { type DownloadContext, notBegun } from "./download_context.ts";
 import { MAX_DOWNLOADS } from "./args.ts";
 import { AmbiguousError, NoTrackerError } from "./errors.ts";
@@ -80,6 +80,7 @@ class FolderRun {
   readonly #looking: Found[] = [];
   readonly #failed: FailedFile[] = [];
   readonly #kept = new Set<string>();
+  readonly #beside: { name: string; as: string }[] = [];
   readonly #count = { files: 0, already: 0, bytes: 0, deleted: 0 };
   #exists = false;
   /** Why the tracker cannot be asked. */
@@ -108,6 +109,7 @@ class FolderRun {
       ...count,
       failed: this.#failed,
       ...(this.#kept.size > 0 && { kept: [...this.#kept] }),
+      ...(this.#beside.length > 0 && { beside: this.#beside }),
       ...(deleted > 0 && { deleted }),
       ms: clock.now() - began,
     };
@@ -328,8 +330,8 @@ class FolderRun {
     onDone(size);
   }
 
-  #savedAs(wanted: string, name: string): void {
-    if (name !== wanted && this.#job.manner !== "keep both") this.#kept.add(wanted);
+  #savedAs(name: string, as: string): void {
+    if (as !== name && this.#job.manner !== "keep both") this.#beside.push({ name, as });
   }
 
   /** Undefined where it fails, which is named unless `isSilent`. */
@@ -360,10 +362,6 @@ function isSecondCopy(
   if (copy !== true) return false;
   const own = withoutNumber(name);
   return own !== name && byName.get(own)?.some((other) => other.fileId === fileId) === true;
-}
-
-function withoutNumber(name: string): string {
-  return name.replace(/ \(\d+\)(?=(\.[^./]*)?$)/, "");
 }
 
 /** Milliseconds between two tellings. */

@@ -388,6 +388,7 @@ function together(all: readonly FolderDownloaded[]): FolderDownloaded {
   const sum = (count: "files" | "already" | "bytes" | "deleted"): number =>
     all.reduce((sum, done) => sum + (done[count] ?? 0), 0);
   const kept = all.flatMap(({ kept = [] }) => kept);
+  const beside = all.flatMap(({ beside = [] }) => beside);
   return {
     ...all[0]!,
     files: sum("files"),
@@ -395,6 +396,7 @@ function together(all: readonly FolderDownloaded[]): FolderDownloaded {
     bytes: sum("bytes"),
     failed: all.flatMap(({ failed }) => failed),
     ...(kept.length > 0 && { kept }),
+    ...(beside.length > 0 && { beside }),
     ...(sum("deleted") > 0 && { deleted: sum("deleted") }),
   };
 }

@@ -178,6 +178,11 @@ export interface FolderDownloaded {
   /** Names that were edited here and stay as they are; left out where there is none. */
   readonly kept?: readonly string[];
   /**
+   * Files that were to replace, and lie under the name `as` since another file has theirs; left out
+   * where there is none.
+   */
+  readonly beside?: readonly { readonly name: string; readonly as: string }[];
+  /**
    * Files that went to the folder for deleted files, since they were replaced or are gone; left out
    * where there is none.
    */

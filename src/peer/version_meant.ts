@@ -9,6 +9,7 @@ import {
   isWritten,
   NO_CONTENT,
   type Origin,
+  withoutNumber,
 } from "../sharing/mod.ts";
 import type { DownloadContext } from "./download_context.ts";
 import { AmbiguousError, NotAHolderError, NotFoundError, UnavailableError } from "./errors.ts";
@@ -107,9 +108,15 @@ export function whyNot({ is, found }: Meaning): string {
 }
 
 /**
- * Files as people see them in lists: one that was changed stays there while its owner looks at it.
+ * Files as people see them in lists: one that was changed stays there while its owner looks at it,
+ * and a copy under a number is not gone while its owner has it without.
  */
 export function listed(found: readonly Found[]): FoundFile[] {
+  const owned = new Set(
+    found.some(({ gone }) => gone === true)
+      ? found.filter(({ copy }) => copy !== true).map(({ name, fileId }) => `${fileId} ${name}`)
+      : [],
+  );
   return found.flatMap(({ name, size, fileId, holders, partial, copy, gone, kind, mtime }) => {
     if (kind !== undefined && (kind !== "looking" || fileId === NO_CONTENT)) return [];
     return {
@@ -120,7 +127,7 @@ export function listed(found: readonly Found[]): FoundFile[] {
       ...(mtime !== undefined && { mtime }),
       ...(partial !== undefined && { partial }),
       ...(copy === true && { copy }),
-      ...(gone === true && { gone }),
+      ...(gone === true && !owned.has(`${fileId} ${withoutNumber(name)}`) && { gone }),
       ...(kind === "looking" && { changing: true as const }),
     };
   });

@@ -210,7 +210,8 @@ export class Wishes {
       try {
         if (last === undefined || last.changes !== await folders.changes() || began >= last.until) {
           const round = await folders.follow(request, stop, tell);
-          const { files, deleted = 0, failed, kept = [] } = round.done;
+          const { files, deleted = 0, failed, kept = [], beside = [] } = round.done;
+          for (const file of beside) emit("file.beside", file);
           if (files + deleted > 0) {
             emit("folder.updated", { folder: request.folder, files, deleted });
           } else wait = Math.min(RETRY_MS, Math.max(wait, ASK.times * (clock.now() - began)));

@@ -78,6 +78,7 @@ export {
   suffixedName,
   whyLeadsOut,
   whyUnsafe,
+  withoutNumber,
 } from "./safe_name.ts";
 export type { SavedFile, SmallFile } from "./save_small.ts";
 export { restoreSmall, saveSmall } from "./save_small.ts";

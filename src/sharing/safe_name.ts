@@ -113,6 +113,11 @@ export function numberedName(name: string, n: number): string {
   return n === 1 ? name : suffixedName(name, ` (${n})`);
 }
 
+/** `a/b.txt` for `a/b (2).txt`; a name without a number itself. */
+export function withoutNumber(name: string): string {
+  return name.replace(/ \(\d+\)(?=(\.[^./]*)?$)/, "");
+}
+
 /** `name` with `suffix` before its extension, cut so that it stays a safe name. */
 export function suffixedName(name: string, suffix: string): string {
   const start = name.lastIndexOf("/") + 1;

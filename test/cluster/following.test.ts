@@ -196,3 +196,51 @@ test("a pattern brings the files that fit, wherever they lie", async () => {
     code: "not_found",
   });
 });
+
+test("a file that comes under a number is told so, and not called edited, missing or gone", async () => {
+  await using world = await FoldersWorld.start({ "d/c": "first", "d/s": "1" });
+  const { cluster } = world;
+  const told: string[] = [];
+  for (const kind of ["file.beside", "file.left_out"]) {
+    cluster.on(kind, ({ data }) => void told.push(`${data["name"]}: ${data["as"] ?? data["why"]}`));
+  }
+  await cluster.peer(2).downloadFolder("d", { follow: true });
+  cluster.disk(3).put(world.own("d/c", 3), new TextEncoder().encode("second"));
+  await world.pass(10_000);
+  world.edit("d/clash", "mine");
+  world.save("d/clash", "theirs");
+  await world.pass(10_000);
+  assert.deepEqual(told, ["d/c: d/c (2)", "d/clash: d/clash (2)"]);
+  const gone = (await cluster.peer(1).network()).filter(({ gone }) => gone);
+  assert.deepEqual(gone, []);
+});
+
+test("who removes an edit and the version beside it gets the owner's under its name", async () => {
+  await using world = await FoldersWorld.start({ "d/plan": "1" });
+  const peer = world.cluster.peer(2);
+  await peer.downloadFolder("d", { follow: true });
+  world.edit("d/plan", "mine");
+  world.save("d/plan", "2");
+  await world.pass(10_000);
+  const { beside } = await peer.downloadFolder("d", { replace: true });
+  assert.deepEqual(beside, [{ name: "d/plan", as: "d/plan (2)" }]);
+  for (const name of ["d/plan", "d/plan (2)"]) {
+    await world.cluster.disk(2).direct.remove(world.got(name));
+  }
+  await peer.downloadFolder("d", { replace: true });
+  world.save("d/plan", "3");
+  await world.pass(10_000);
+  assert.deepEqual(world.downloads(), { "d/plan": "3" });
+});
+
+test("of many versions in one day the first and the last nine are kept", async () => {
+  await using world = await FoldersWorld.start({ "d/plan": "10" });
+  for (let version = 11; version <= 25; version++) {
+    await world.cluster.peer(2).downloadFolder("d", { replace: true });
+    world.save("d/plan", `${version}`);
+  }
+  const kept = [10, 15, 16, 17, 18, 19, 20, 21, 22, 23];
+  assert.deepEqual(world.deleted(), kept.map((version) => `d/plan: ${version}`));
+  const last = world.cluster.disk(2).files().find((path) => path.includes(" (10)/"));
+  assert.equal(new TextDecoder().decode(world.cluster.disk(2).read(last!)), "23");
+});

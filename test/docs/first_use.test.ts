@@ -127,3 +127,14 @@ test("who asks for a shared folder by its own name is told what gets it", async 
     /No peer shares a folder named Mine.*"get \/ from <peer>"[^]*downloaded .*1 file/,
   );
 });
+
+test("who follows a file, or asks for a name that nobody can share, is told why that is none", async () => {
+  await using dir = await tempDir();
+  mkdirSync(join(dir.path, "Mine"));
+  copyFileSync(new URL("LICENSE", ROOT), join(dir.path, "Mine", "t.txt"));
+  const typed = "get t.txt --follow\nget bad/aux.c\nget *.zip\n";
+  const { output } = await troupe(["up", "-n", "2", "--share", "peer-2=Mine"], dir.path, { typed });
+  assert.match(output, /t\.txt is a file, and --follow and --ignore are for folders/);
+  assert.match(output, /bad\/aux\.c, and none can: a part is a reserved word of Windows/);
+  assert.doesNotMatch(output, /did you mean/);
+});

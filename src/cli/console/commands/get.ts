@@ -7,6 +7,7 @@ import { formatBytes } from "../../../actor/units.ts";
 import type { Downloaded, DownloadOptions, FolderDownloaded } from "../../../cluster/api.ts";
 import { DELETED_FOLDER } from "../../../sharing/deleted_files.ts";
 import { isGlob } from "../../../sharing/query.ts";
+import { whyUnsafe } from "../../../sharing/safe_name.ts";
 import { codeOf, ConsoleError, errorText } from "../../errors.ts";
 import { Progress, speedText } from "../../text/files.ts";
 import { unlessAborted } from "../../waiting.ts";
@@ -130,6 +131,10 @@ async function getAll(
       ? { folder: "", matching: typed }
       : { folder: folder ?? typed };
     return await getFolder(session, { ...how, ...which }, signal).catch(async (error) => {
+      if (folder === undefined && codeOf(error) === "not_found" && await isFile(session, typed)) {
+        const why = `${printable(typed)} is a file, and --follow and --ignore are for folders`;
+        throw new ConsoleError(why, { cause: error });
+      }
       throw await withMeant(session, { name: typed, file: typed, holder: how.holder }, error);
     });
   }
@@ -151,6 +156,10 @@ async function getAll(
       `Of ${counted(numbers.length, "file")}, number ${failed.flat().join(", ")} did not come`,
     );
   }
+}
+
+async function isFile(session: Session, name: string): Promise<boolean> {
+  return (await session.handle.network().catch(() => [])).some((file) => file.name === name);
 }
 
 function isNumber(word: string): boolean {
@@ -223,8 +232,14 @@ async function withMeant(
 ): Promise<unknown> {
   if (codeOf(error) !== "not_found") return error;
   if (wrong !== undefined) return new ConsoleError(wrong, { cause: error });
+  if (isGlob(name)) return error;
+  const unsafe = whyUnsafe(name.replace(/\/+$/, ""));
   const files = await session.handle.network().catch(() => []);
   const meant = meantFile(name, files.map((file) => file.name));
+  if (meant === undefined && unsafe !== undefined && folderMeant(name) !== "") {
+    const why = `${errorText(error)}, and none can: ${printable(unsafe)}`;
+    return new ConsoleError(why, { cause: error });
+  }
   if (meant === undefined && name.endsWith("/")) {
     const all =
       `The name of what a peer shares is no part of its files' names: "get / from <peer>" gets them all`;
@@ -381,6 +396,9 @@ async function getFolder(
         printable(name)
       } was edited here; if its owner has a newer one, that lies beside it under a number`,
     );
+  }
+  for (const { name, as } of done.beside ?? []) {
+    session.print(`${printable(name)} came as ${printable(as)}, since another file has that name`);
   }
   for (const { name, why } of done.failed) {
     session.complain(`not downloaded: ${printable(name)}: ${printable(why)}`);
