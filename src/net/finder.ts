@@ -226,7 +226,9 @@ export class Finder {
       const why = await this.#dial(address, (key) => shown(other = key));
       // What a stranger says who has that address by now is not the machine's answer.
       const isStranger = other !== undefined && other !== key && !this.#named.includes(sought);
-      return isStranger ? unreached(`another machine is at ${address}`) : why;
+      // But whoever sees this machine twice is right.
+      const counts = !isStranger || why?.problem === "copy";
+      return counts ? why : unreached(`another machine is at ${address}`);
     }));
     sought.why = whys.find(isRefusal) ??
       (whys.includes(undefined) ? undefined : whys[0] ?? unreached("it listens nowhere"));

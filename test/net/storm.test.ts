@@ -37,3 +37,14 @@ test("a peer that crashes as it starts without its disk is started again", async
   const { broken } = await runStorm(300_146, stormOf(300_146, { machines: 3 }));
   assert.deepEqual(broken, []);
 });
+
+test("a copy believes a machine that sees its original, though that has a new key", async () => {
+  const deeds = [
+    { at: 4_700, does: "firewall", machine: "m3" },
+    { at: 8_897, does: "lose folder", machine: "m2", for: 1_066 },
+    { at: 18_000, does: "copy", machine: "m1" },
+  ] as const;
+  const seed = 253_564_117;
+  const { broken } = await runStorm(seed, { ...stormOf(seed, { machines: 3 }), deeds });
+  assert.deepEqual(broken, []);
+});
