@@ -246,6 +246,7 @@ export class Membership {
     if (ban !== undefined) throw meeting.refuse(banned(machine, ban.name));
     const own = this.#neighbours.introduce(conversation, this.#introduction());
     const stranger = await meeting.next("machine");
+    this.#noteElsewhere(stranger, link);
     const objection = objectionTo(stranger, link, own, this.#roster.refused);
     if (objection?.problem === "unreachable" && givesWay(own, stranger)) {
       this.#giveWay(stranger, link);
@@ -282,6 +283,15 @@ export class Membership {
         this.#tellSoon();
       },
     });
+  }
+
+  /** A machine that says it is in another network has left this one. */
+  #noteElsewhere({ name, network }: Introduction, { other }: Link): void {
+    const card = this.#roster.card(name);
+    if (network === undefined || card?.key !== other || card.network === network) return;
+    if (card.network !== this.#network || this.#neighbours.withKey(other) !== undefined) return;
+    this.#roster.left(name);
+    this.#tellSoon();
   }
 
   #introduction(): Omit<Introduction, "offers" | "news"> {

@@ -48,3 +48,8 @@ test("a copy believes a machine that sees its original, though that has a new ke
   const { broken } = await runStorm(seed, { ...stormOf(seed, { machines: 3 }), deeds });
   assert.deepEqual(broken, []);
 });
+
+test("a founder gives way though a machine that it let in went to the others", async () => {
+  const { broken } = await runStorm(800_830, stormOf(800_830, { machines: 3 }));
+  assert.deepEqual(broken, []);
+});
