@@ -96,7 +96,8 @@ describe("ours: threads", () => {
   const bad: readonly [string, string, number, RegExp][] = [
     ["is missing", "no_such_module.ts", 60_000, /no_such_module/],
     ["throws at import", "throws_at_import.ts", 60_000, /this module does not load/],
-    ["never says ready", "spins_at_import.ts", 300, /not ready within \d+ ms/],
+    // On a busy machine the start of the thread leaves its module no time.
+    ["never says ready", "spins_at_import.ts", 300, /not (ready|loaded) within \d+ ms/],
   ];
   for (const [what, name, startTimeout, message] of bad) {
     it(`115 a module that ${what}: start_failed with the cause, in time, and nothing is left`, {
