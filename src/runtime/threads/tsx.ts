@@ -39,5 +39,6 @@ async function register(base: string): Promise<void> {
   load("tsx/cjs/api").register();
   // The form of this one that `require` finds does not find its own hooks.
   const api = new URL("esm/api/index.mjs", pathToFileURL(load.resolve("tsx")));
-  (await import(api.href)).register();
+  const { register } = await importModule(api.href) as { register(): unknown };
+  register();
 }
