@@ -2,14 +2,13 @@ import type { ChildProcess } from "node:child_process";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdirSync, readFileSync } from "node:fs";
-import type { AddressInfo } from "node:net";
-import { createServer } from "node:net";
 import { join } from "node:path";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import type { Cluster } from "../src/mod.ts";
 import { createCluster, moduleUrl, RUNTIME } from "../src/mod.ts";
+import { freePort } from "./free_port.ts";
 import type { Row, Section } from "./section.ts";
 import { median } from "./statistics.ts";
 import { tempFolder } from "./temp_folder.ts";
@@ -123,12 +122,4 @@ function costOf({ pid }: ChildProcess): { readonly ms: number; readonly bytes: n
   );
   const [, kib] = /^Pss: +(\d+)/m.exec(readFileSync(`/proc/${pid}/smaps_rollup`, "utf8"))!;
   return { ms: 10 * (Number(user) + Number(system)), bytes: 1_024 * Number(kib) };
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), "close");
-  return port;
 }

@@ -1,12 +1,11 @@
 import { execFile, spawn } from "node:child_process";
-import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
-import { type AddressInfo, createServer } from "node:net";
 import { delimiter, join } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
+import { freePort } from "../free_port.ts";
 import { timed } from "../rounds.ts";
 
 const run = promisify(execFile);
@@ -93,14 +92,6 @@ function installed(program: string): string {
     .map((folder) => join(folder, program)).find((path) => existsSync(path));
   if (path === undefined) throw new Error(`${program} is not installed.`);
   return path;
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, "127.0.0.1");
-  await once(server, "listening");
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), "close");
-  return port;
 }
 
 /** @throws with all that the server said, if it ends instead */
