@@ -198,7 +198,7 @@ test("a pattern brings the files that fit, wherever they lie", async () => {
 });
 
 test("a file that comes under a number is told so, and not called edited, missing or gone", async () => {
-  await using world = await FoldersWorld.start({ "d/c": "first", "d/s": "1" });
+  await using world = await FoldersWorld.start({ "d/c": "first" });
   const { cluster } = world;
   const told: string[] = [];
   for (const kind of ["file.beside", "file.left_out"]) {

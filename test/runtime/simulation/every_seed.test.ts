@@ -128,7 +128,7 @@ describe("a seed that fails", () => {
   });
 });
 
-test("a story has the answer to each question in it, also of an actor that was done early", async () => {
+test("a story has the last answer to an actor that was done early", async () => {
   const hall = actor(() => ({ book: () => "booked" }));
   const agent = actor((_ctx, to: ActorRef<{ book(): string }>) => ({ sell: () => to.ask.book() }));
   const { story } = await failureOf(async (world) => {
