@@ -155,26 +155,33 @@ test(
   "space after a click stops time, and a page that stands asks for nothing",
   options,
   async () => {
+    // Frames are cancelled as well as timers: Preact gives up one that is 35 ms late.
     const before = `globalThis.waiting = new Set();
-    const { requestAnimationFrame: frame, setTimeout: later, clearTimeout: forget } = globalThis;
-    const counted = (start, name) => (fn, ...rest) => {
-      const id = start((...args) => { waiting.delete(name + id); fn(...args); }, ...rest);
-      return waiting.add(name + id), id;
+    const count = (asking, cancelling) => {
+      const { [asking]: ask, [cancelling]: cancel } = globalThis;
+      globalThis[asking] = (fn, ...rest) => {
+        const id = ask((...args) => { waiting.delete(asking + id); fn(...args); }, ...rest);
+        return waiting.add(asking + id), id;
+      };
+      globalThis[cancelling] = (id) => { waiting.delete(asking + id); cancel(id); };
     };
-    globalThis.requestAnimationFrame = counted(frame, "frame");
-    globalThis.setTimeout = counted(later, "timer");
-    globalThis.clearTimeout = (id) => { waiting.delete("timer" + id); forget(id); };
+    count("requestAnimationFrame", "cancelAnimationFrame");
+    count("setTimeout", "clearTimeout");
     globalThis.setInterval = () => waiting.add("interval");`;
     const { page } = await play({ hash: `${DESK}&play=1`, reducedMotion: "no-preference", before });
-    const isAtWork =
-      "waiting.size + document.getAnimations().filter((a) => a.playState === 'running').length";
+    const work = (): Promise<string[]> =>
+      page.evaluate(`[...waiting, ...document.getAnimations()
+        .filter((a) => a.playState === "running").map((a) => a.animationName ?? "transition")]`);
     const rests = (what: string) =>
-      eventually(what, async () => await page.evaluate(isAtWork) === 0, PATIENT);
+      eventually(what, async () => {
+        assert.deepEqual(await work(), []);
+        return true;
+      }, PATIENT);
     await press(page, "crash");
     await scenarioIs(page, /do: crash/);
     await simulated(page);
     await page.locator('main[data-moving="true"]').waitFor();
-    assert.notEqual(await page.evaluate(isAtWork), 0);
+    assert.notDeepEqual(await work(), []);
     await page.keyboard.press("Space");
     await page.getByRole("button", { name: "play", exact: true }).waitFor();
     await rests("rest while time stands");
