@@ -41,6 +41,8 @@ export interface FolderJob {
   readonly prefix: string;
   /** All versions of the names in it, of itself and of the folders above it. */
   readonly found: readonly Found[];
+  /** Copies in it of what their owners have no more. */
+  readonly gone: readonly Found[];
   readonly log?: SmallJob["log"];
   readonly onProgress: (status: TransferStatus) => void;
 }
@@ -75,8 +77,6 @@ class FolderRun {
   readonly #signal: AbortSignal;
   readonly #turns: Turns;
   readonly #wanted: Wanted[] = [];
-  /** Copies of what their owners have no more. */
-  readonly #gone: Found[] = [];
   readonly #looking: Found[] = [];
   readonly #failed: FailedFile[] = [];
   readonly #kept = new Set<string>();
@@ -97,7 +97,7 @@ class FolderRun {
     const { ctx: { clock }, sharedFiles } = this.#context;
     const began = clock.now();
     await this.#plan();
-    const going = goingOf(this.#gone, this.#wanted, this.#job.manner);
+    const going = goingOf(this.#job.gone, this.#wanted, this.#job.manner);
     try {
       if (this.#exists || this.#job.manner === "follow") await this.#carryOut(going);
     } finally {
@@ -137,15 +137,8 @@ class FolderRun {
     for (const [name, versions] of byName) {
       await this.#pass();
       const meaning = meaningOf(versions, isHere);
-      const isInside = `${name}/`.startsWith(prefix);
-      if (meaning.is === "gone") {
-        if (isInside) {
-          this.#gone.push(...versions.filter((file) => !this.#isNumbered(file, byName)));
-        }
-        continue;
-      }
-      if (versions.every((file) => isSecondCopy(file, byName))) continue;
-      this.#exists ||= isInside || meaning.is === "refused";
+      if (meaning.is === "gone" || versions.every((file) => isSecondCopy(file, byName))) continue;
+      this.#exists ||= `${name}/`.startsWith(prefix) || meaning.is === "refused";
       if (meaning.is === "wanted") await this.#planOne(meaning.found);
       else if (meaning.is === "looking") this.#looking.push(meaning.found);
       else {
@@ -155,13 +148,6 @@ class FolderRun {
         this.#failed.push({ name: meaning.found.shown ?? name, fileId: undefined, why });
       }
     }
-  }
-
-  /** Whether it is a download here that got a number, of a name that is still there. */
-  #isNumbered({ name }: Found, byName: ReadonlyMap<string, readonly Found[]>): boolean {
-    const own = withoutNumber(name);
-    return own !== name && this.#context.copies.of(name).length === 0 &&
-      byName.get(own)?.some(({ gone }) => gone !== true) === true;
   }
 
   async #planOne(wanted: Wanted): Promise<void> {

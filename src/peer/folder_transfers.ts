@@ -13,6 +13,7 @@ import {
   SmallLog,
   spelled,
   whyUnsafe,
+  withoutNumber,
 } from "../sharing/mod.ts";
 import {
   aborted,
@@ -29,7 +30,7 @@ import { OWNER_PATIENCE } from "./holders.ts";
 import type { FolderRequest, Found } from "./protocol.ts";
 import type { FolderDownloaded, TransferStatus } from "./reports.ts";
 import type { TrackerClient } from "./tracker_finder.ts";
-import { heldBy, LOOK_PATIENCE, whyNot } from "./version_meant.ts";
+import { goneOf, heldBy, LOOK_PATIENCE, whyNot } from "./version_meant.ts";
 
 /**
  * Milliseconds between two questions for a folder of which not all is known, twice as long each
@@ -61,7 +62,7 @@ interface Listed {
 export interface Round extends FolderOutcome {
   /** What {@linkcode FolderTransfers.changes} gave before. */
   readonly changes: string;
-  /** Whether a peer has any of it of its own. */
+  /** Whether a peer has any of it of its own, or the holder that was named has any at all. */
   readonly hasOwner: boolean;
 }
 
@@ -193,9 +194,9 @@ export class FolderTransfers {
       return listed = await this.#below(request.folder, (prefix) => this.#pages(prefix));
     };
     const outcome = await this.#round({ request, manner: "follow", onProgress }, stop, list);
-    const { found, prefix, complete, changes } = listed;
-    const hasOwner = found.some(({ name, copy, kind }) =>
-      copy !== true && kind !== "refused" && `${name}/`.startsWith(prefix)
+    const { complete, changes } = listed;
+    const hasOwner = heldBy(request.holder, inside(listed)).some(({ copy, kind }) =>
+      (copy !== true || request.holder !== undefined) && kind !== "refused"
     );
     return {
       ...outcome,
@@ -222,12 +223,16 @@ export class FolderTransfers {
     using _turn = await this.#turns.take(request.priority ?? 0, stop);
     using _settled = this.#settleLater();
     if (manner === "replace") await this.#lookHere(request.folder, stop);
-    const { prefix, found } = await list();
+    const listed = await list();
+    const { prefix, found } = listed;
+    const cameAs = (name: string): string =>
+      this.#context.copies.of(name).length > 0 ? name : withoutNumber(name);
     return await downloadFolder(this.#context, {
       ...job,
       log: this.#context.args.sameDownloads === true ? this.#log : undefined,
       prefix,
-      found: chosenBy(request, prefix, found),
+      found: chosenBy(request, prefix, heldBy(request.holder, found)),
+      gone: chosenBy(request, prefix, goneOf(inside(listed), request.holder, cameAs)),
     }, stop);
   }
 
@@ -354,13 +359,13 @@ function inside({ found, prefix }: Listed): Found[] {
   return found.filter(({ name }) => `${name}/`.startsWith(prefix));
 }
 
-/** Those of `found` that the request asks for. */
+/** Those of `found` whose names the request asks for. */
 function chosenBy(
-  { holder, matching, ignore = [] }: FolderRequest,
+  { matching, ignore = [] }: FolderRequest,
   prefix: string,
   found: readonly Found[],
 ): readonly Found[] {
-  let chosen = heldBy(holder, found);
+  let chosen = found;
   if (ignore.length > 0) {
     const isIgnored = ignoring(ignore);
     chosen = chosen.filter(({ name, kind }) =>

@@ -86,10 +86,38 @@ function copiesMeant(versions: readonly Found[], refused: Found | undefined): Fo
 /** What one holder has, which is meant whatever others have. */
 export function heldBy(holder: string | undefined, found: readonly Found[]): readonly Found[] {
   if (holder === undefined) return found;
-  return found.flatMap(({ gone: _gone, ...file }) => {
-    if (!file.holders.includes(holder) && file.partial?.[holder] === undefined) return [];
-    return { ...file, holders: [holder] };
-  });
+  return found.filter((file) => holds(holder, file))
+    .map(({ gone: _gone, ...file }) => ({ ...file, holders: [holder] }));
+}
+
+function holds(holder: string, { holders, partial }: Found): boolean {
+  return holders.includes(holder) || partial?.[holder] !== undefined;
+}
+
+/**
+ * The copies that their owners have no more. The tracker knows a copy only by the name that it has:
+ * one that got a number is not gone while its owner may have the name under which it came.
+ *
+ * @param holder whose copies count as its own
+ * @param cameAs the name under which a copy came
+ */
+export function goneOf(
+  found: readonly Found[],
+  holder: string | undefined,
+  cameAs: (name: string) => string,
+): Found[] {
+  const isGone = (file: Found): boolean =>
+    file.gone === true && (holder === undefined || !holds(holder, file));
+  const gone = found.filter(isGone);
+  const left = new Map(gone.map(({ name }): [string, Found[]] => [cameAs(name), []]));
+  for (const file of found) if (!isGone(file)) left.get(file.name)?.push(file);
+  return gone.filter((copy) => !left.get(cameAs(copy.name))!.some((file) => mayBeOf(copy, file)));
+}
+
+/** Whether `file` may be what the owner of `copy` has now; of several owners one origin is told. */
+function mayBeOf(copy: Found, { fileId, origin, owners = [] }: Found): boolean {
+  if (fileId === copy.fileId || owners.length > 1) return true;
+  return owners.length === 1 && (origin === undefined || origin.by === copy.origin?.by);
 }
 
 /** Why a name cannot be had, in words that follow it. */

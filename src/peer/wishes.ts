@@ -225,7 +225,7 @@ export class Wishes {
           last = {
             changes: round.changes,
             until: failed.length > 0 ? clock.now() + RETRY_MS : Infinity,
-            note: noteOf(round),
+            note: noteOf(round, request),
           };
         }
         tell({ note: last.note });
@@ -317,9 +317,15 @@ function keyOf(request: Request): string {
 }
 
 /** How a followed folder stands: up to date only if an owner is there and all are heard. */
-function noteOf({ done: { failed, kept = [], partial }, looking, hasOwner }: Round): string {
+function noteOf(
+  { done: { failed, kept = [], partial }, looking, hasOwner }: Round,
+  { holder }: FolderRequest,
+): string {
+  const nobody = holder === undefined
+    ? "no peer that shares it is there"
+    : `${holder} is not there, or does not share it`;
   const notes = [
-    ...(hasOwner ? [] : ["no peer that shares it is there"]),
+    ...(hasOwner ? [] : [nobody]),
     ...(partial === true ? ["not all peers have told what they share"] : []),
     ...(looking.length > 0 ? [`waiting for ${counted(looking.length, "file")}`] : []),
     ...(failed.length > 0 ? [`${counted(failed.length, "file")} did not come`] : []),

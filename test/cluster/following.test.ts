@@ -215,6 +215,68 @@ test("a file that comes under a number is told so, and not called edited, missin
   assert.deepEqual(gone, []);
 });
 
+for (
+  const [remover, left, away] of [
+    [1, { "d/c (2)": "second" }, "d/c: first"],
+    [3, { "d/c": "first" }, "d/c (2): second"],
+  ] as const
+) {
+  test(`of two owners of a name, what peer-${remover} removes goes, and not while it is only away`, async () => {
+    await using world = await FoldersWorld.start({ "d/c": "first" }, { peers: 5 });
+    const { cluster } = world;
+    await cluster.peer(2).downloadFolder("d", { follow: true });
+    cluster.disk(3).put(world.own("d/c", 3), new TextEncoder().encode("second"));
+    await world.pass(10_000);
+    await cluster.crash(remover, "terminate", { hold: true });
+    await world.pass(20_000);
+    assert.deepEqual(world.downloads(), { "d/c": "first", "d/c (2)": "second" });
+    await cluster.restart(remover);
+    await world.pass(10_000);
+    await cluster.disk(remover).direct.remove(world.own("d/c", remover));
+    await world.pass(10_000);
+    assert.deepEqual([world.downloads(), world.deleted()], [left, [away]]);
+  });
+}
+
+test("who follows one peer's folder loses what that removes, and hears when it is away", async () => {
+  const files = { "d/a": "a", "d/b": "b", "d/sub/c": "c" };
+  await using world = await FoldersWorld.start(files, { peers: 5 });
+  const { cluster } = world;
+  const peer = cluster.peer(2);
+  const note = async (): Promise<unknown> => (await peer.status()).transfers[0]?.note;
+  for (const name of ["d/b", "d/more"]) {
+    cluster.disk(3).put(world.own(name, 3), new TextEncoder().encode("other"));
+  }
+  await world.pass(5_000);
+  await peer.downloadFolder("d", { follow: true, holder: "peer-1" });
+  await peer.download("d/b", { holder: "peer-3" });
+  await cluster.disk(1).direct.remove(world.own("d/a"));
+  await world.rename("d/sub", "d/moved");
+  await world.pass(10_000);
+  assert.deepEqual([world.downloads(), world.deleted(), await note()], [
+    { "d/b": "b", "d/b (2)": "other", "d/moved/c": "c" },
+    ["d/a: a"],
+    "up to date",
+  ]);
+  await cluster.crash(1, "terminate", { hold: true });
+  await world.pass(20_000);
+  assert.equal(await note(), "peer-1 is not there, or does not share it");
+});
+
+test("who follows a peer's copies keeps what that peer keeps", async () => {
+  await using world = await FoldersWorld.start({ "d/a": "a", "d/b": "b" });
+  const { cluster } = world;
+  await cluster.peer(3).downloadFolder("d");
+  await world.pass(3_000);
+  await cluster.peer(2).downloadFolder("d", { follow: true, holder: "peer-3" });
+  await cluster.disk(1).direct.remove(world.own("d/a"));
+  await world.pass(10_000);
+  assert.deepEqual([world.downloads(), world.deleted()], [{ "d/a": "a", "d/b": "b" }, []]);
+  await cluster.disk(3).direct.remove(world.got("d/a", 3));
+  await world.pass(10_000);
+  assert.deepEqual([world.downloads(), world.deleted()], [{ "d/b": "b" }, ["d/a: a"]]);
+});
+
 test("who removes an edit and the version beside it gets the owner's under its name", async () => {
   await using world = await FoldersWorld.start({ "d/plan": "1" });
   const peer = world.cluster.peer(2);

@@ -41,7 +41,7 @@ const isFile = (what: string): boolean => /^[0-9a-f]{64}$/.test(what);
 
 /**
  * Each peer shares `p<n>/`, with a disk mounted on `p<n>/stick`, and follows the folder of the next
- * one.
+ * one; every second takes it from that peer alone.
  */
 class People {
   readonly #world: FoldersWorld;
@@ -76,7 +76,9 @@ class People {
     }
     await this.#world.pass(12_000);
     for (const peer of PEERS) {
-      await cluster.peer(peer).downloadFolder(`p${peer % 5 + 1}`, { follow: true });
+      const next = peer % 5 + 1;
+      const from = peer % 2 === 0 && { holder: `peer-${next}` };
+      await cluster.peer(peer).downloadFolder(`p${next}`, { follow: true, ...from });
     }
   }
 

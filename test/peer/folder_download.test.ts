@@ -29,7 +29,14 @@ test("a large folder that is here already is looked through without keeping ever
   clock.setTimeout(() => void (lookedBefore = looked), 0);
   const { signal } = new AbortController();
   const request = { folder: "d", transfer: "t" };
-  const job = { request, manner: "keep both", prefix: "d/", found, onProgress: () => {} } as const;
+  const job = {
+    request,
+    manner: "keep both",
+    prefix: "d/",
+    found,
+    gone: [],
+    onProgress: () => {},
+  } as const;
   const { done } = await clock.run(downloadFolder(context, job, signal));
   assert.equal(done.already, 5_000);
   assert.ok(lookedBefore! < 1_000, `${lookedBefore} files in one turn`);
@@ -77,7 +84,7 @@ test("the progress of a folder moves while a large file comes, and tells how lon
   await clock.run(
     downloadFolder(
       context,
-      { request, manner: "keep both", prefix: "d/", found, onProgress },
+      { request, manner: "keep both", prefix: "d/", found, gone: [], onProgress },
       signal,
     ),
   );
