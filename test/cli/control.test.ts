@@ -202,7 +202,10 @@ describe("the control socket", () => {
     const other = new FakeCluster({ seed: 8 });
     const more = { env: host.env, name: "two", runtime: "", cluster: other, startedAt: 0 };
     await using _second = await openControl({ ...more, down: () => {} });
-    await assert.rejects(connectTo(host.env, undefined), /2 clusters run.*: one-otter, two/);
+    await assert.rejects(
+      connectTo(host.env, undefined),
+      /2 clusters run.*: one-otter \(in .+\), two \(in \/nowhere\)$/,
+    );
   });
 });
 

@@ -210,11 +210,13 @@ describe("commands on a running cluster", () => {
       assert.equal(code, 2);
       return stderr.replace("error: 2 clusters run, expected the name of one: ", "").trim();
     };
+    const either = (one: string, two: string) =>
+      `${one} (in ${host.cluster.folder}), ${two} (in /nowhere)`;
     for (const command of [["heal"], ["crash", "tracker"], ["logs"], ["partition", "1"]]) {
-      assert.equal(await told(...command), "--cluster one-otter, --cluster two");
+      assert.equal(await told(...command), either("--cluster one-otter", "--cluster two"));
     }
-    assert.equal(await told("status"), "one-otter, two");
-    assert.equal(await told("attach", "3"), "one-otter/3, two/3");
+    assert.equal(await told("status"), either("one-otter", "two"));
+    assert.equal(await told("attach", "3"), either("one-otter/3", "two/3"));
     const { stderr } = await host.troupe(["status", "one-oter"]);
     assert.match(stderr, /did you mean "one-otter"\?/);
 

@@ -4,7 +4,6 @@
 import { relative } from "node:path";
 import { createInterface } from "node:readline/promises";
 import { type Command, Option } from "commander";
-import { printable } from "../../actor/words.ts";
 import type { Done } from "../breaking/verbs.ts";
 import { asTyped } from "../called.ts";
 import type { RemoteCluster } from "../control/remote_cluster.ts";
@@ -12,6 +11,7 @@ import {
   byOption,
   clusterOfEnvironment,
   connectTo,
+  homeOf,
   type Naming,
   socketNames,
   whereOf,
@@ -172,8 +172,7 @@ export async function tellWhose(
   const isNamed = clusterOfEnvironment(io.env) !== undefined;
   const isHere = isBelow(folder, io) || isBelow(startedIn, io);
   if (isHere && (!isNamed || socketNames(io.env).length < 2)) return;
-  const home = printable(folder.replace(/[\\/]\.troupe[\\/].*$/s, ""));
-  const whose = `${name} runs in ${home}${isNamed ? ", TROUPE_CLUSTER names it" : ""}`;
+  const whose = `${name} runs in ${homeOf(info)}${isNamed ? ", TROUPE_CLUSTER names it" : ""}`;
   const asks = effect === "ends" || (effect === "changes" && !isNamed);
   if (asks && !json && isLive(io.stdin, io.env) && isLive(io.stderr, io.env)) {
     if (await agrees(`${whose}. Go on?`, io, signal)) return;

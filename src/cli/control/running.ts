@@ -6,6 +6,7 @@ import { codeOf, errorText, NoClusterError, UsageError } from "../errors.ts";
 import { nearest, printable } from "../../actor/words.ts";
 import { controlFolder, isStale, socketPath } from "./place.ts";
 import { RemoteCluster } from "./remote_cluster.ts";
+import type { ClusterInfo } from "./shown_cluster.ts";
 
 type Env = Readonly<Record<string, string | undefined>>;
 
@@ -67,6 +68,11 @@ export function clusterOfEnvironment(env: Env): string | undefined {
   return env["TROUPE_CLUSTER"] || undefined;
 }
 
+/** The folder in which a cluster runs, for people: the one that has its `.troupe`. */
+export function homeOf({ folder }: ClusterInfo): string {
+  return printable(folder.replace(/[\\/]\.troupe[\\/].*$/s, ""));
+}
+
 /** The words that name a cluster: its name alone, or as `--cluster brisk-otter`. */
 export type Naming = (cluster: string) => string;
 
@@ -124,7 +130,9 @@ async function connectToOnly(env: Env, naming: Naming): Promise<RemoteCluster> {
   if (first !== undefined && others.length === 0) return first;
   await Promise.all(clusters.map((cluster) => cluster[Symbol.asyncDispose]()));
   if (first !== undefined) {
-    const names = clusters.map(({ info }) => naming(info.name)).join(", ");
+    const names = clusters.map(({ info }) => `${naming(info.name)} (in ${homeOf(info)})`).join(
+      ", ",
+    );
     throw new UsageError(`${clusters.length} clusters run, expected the name of one: ${names}`);
   }
   const [mute] = silent;
