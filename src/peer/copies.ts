@@ -64,6 +64,17 @@ export class Copies {
     return this.#sharedFiles.index.cameAs(name).map(({ entry }) => entry);
   }
 
+  /** The name as which `copy` came; undefined if it does not lie here. */
+  cameAs(root: string, { name, fileId }: Found): string | undefined {
+    const came = this.#sharedFiles.index.get(joinName(root, name))?.entry.came;
+    return came?.fileId === fileId ? came.name : undefined;
+  }
+
+  /** Whether one of those that came as its name has the content of `found`. */
+  has(found: Found): boolean {
+    return this.of(found.name).some((entry) => has(entry, found));
+  }
+
   /**
    * The files here that may have chunks of `found`: its content under another name, and what has
    * its name.
@@ -217,7 +228,7 @@ export class Copies {
     } else if (kind === "folder") await disk.makeDirectory(path);
     else if (disk.makeLink === undefined) throw new DiskError("EINVAL", "make link", path);
     else await disk.makeLink(path, text);
-    if (there === undefined || !this.of(name).some((entry) => has(entry, wanted))) {
+    if (there === undefined || !this.has(wanted)) {
       await this.#take(wanted, name, path, undefined, there === undefined);
     }
     return there === undefined;

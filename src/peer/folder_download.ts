@@ -12,7 +12,6 @@ import type { Downloaded, FailedFile, FolderDownloaded, TransferStatus } from ".
 import {
   actionFor,
   goingOf,
-  has,
   isEdited,
   type Manner,
   meaningOf,
@@ -133,7 +132,7 @@ class FolderRun {
     }
     const isHere = (file: Found): boolean =>
       sharedFiles.holder.find(file.fileId, file.name) !== undefined ||
-      copies.of(file.name).some((entry) => has(entry, file));
+      copies.has(file);
     for (const [name, versions] of byName) {
       await this.#pass();
       const meaning = meaningOf(versions, isHere);

@@ -13,7 +13,6 @@ import {
   SmallLog,
   spelled,
   whyUnsafe,
-  withoutNumber,
 } from "../sharing/mod.ts";
 import {
   aborted,
@@ -62,7 +61,7 @@ interface Listed {
 export interface Round extends FolderOutcome {
   /** What {@linkcode FolderTransfers.changes} gave before. */
   readonly changes: string;
-  /** Whether a peer has any of it of its own, or the holder that was named has any at all. */
+  /** Whether somebody is there from whom it is to come. */
   readonly hasOwner: boolean;
 }
 
@@ -195,14 +194,11 @@ export class FolderTransfers {
     };
     const outcome = await this.#round({ request, manner: "follow", onProgress }, stop, list);
     const { complete, changes } = listed;
-    const hasOwner = heldBy(request.holder, inside(listed)).some(({ copy, kind }) =>
-      (copy !== true || request.holder !== undefined) && kind !== "refused"
-    );
     return {
       ...outcome,
       done: { ...outcome.done, ...(!complete && { partial: true }) },
       changes,
-      hasOwner,
+      hasOwner: isShared(listed, request.holder),
     };
   }
 
@@ -225,15 +221,25 @@ export class FolderTransfers {
     if (manner === "replace") await this.#lookHere(request.folder, stop);
     const listed = await list();
     const { prefix, found } = listed;
-    const cameAs = (name: string): string =>
-      this.#context.copies.of(name).length > 0 ? name : withoutNumber(name);
     return await downloadFolder(this.#context, {
       ...job,
       log: this.#context.args.sameDownloads === true ? this.#log : undefined,
       prefix,
       found: chosenBy(request, prefix, heldBy(request.holder, found)),
-      gone: chosenBy(request, prefix, goneOf(inside(listed), request.holder, cameAs)),
+      gone: manner === "keep both" ? [] : await this.#gone(request, listed),
     }, stop);
+  }
+
+  /** The copies here that their owners have no more, under the names that they have here. */
+  async #gone(request: FolderRequest, listed: Listed): Promise<Found[]> {
+    const { copies, sharedFiles } = this.#context;
+    const { holder } = request;
+    // Nobody knows what a peer keeps that is away, or has yet to tell.
+    if (holder !== undefined && !(listed.complete && isShared(listed, holder))) return [];
+    const root = await sharedFiles.downloads();
+    const cameAs = (copy: Found): string | undefined => copies.cameAs(root, copy);
+    const gone = goneOf(inside(listed), holder, cameAs, (file) => copies.has(file));
+    return chosenBy(request, listed.prefix, gone).map((copy) => ({ ...copy, name: copy.as }));
   }
 
   /** Finds what was edited or removed here a moment ago. */
@@ -359,12 +365,19 @@ function inside({ found, prefix }: Listed): Found[] {
   return found.filter(({ name }) => `${name}/`.startsWith(prefix));
 }
 
+/** Whether a peer has any of the folder as its own, or `holder` has any of it at all. */
+function isShared(listed: Listed, holder: string | undefined): boolean {
+  return heldBy(holder, inside(listed)).some(({ copy, kind }) =>
+    (copy !== true || holder !== undefined) && kind !== "refused"
+  );
+}
+
 /** Those of `found` whose names the request asks for. */
-function chosenBy(
+function chosenBy<T extends Found>(
   { matching, ignore = [] }: FolderRequest,
   prefix: string,
-  found: readonly Found[],
-): readonly Found[] {
+  found: readonly T[],
+): readonly T[] {
   let chosen = found;
   if (ignore.length > 0) {
     const isIgnored = ignoring(ignore);

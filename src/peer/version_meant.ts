@@ -94,30 +94,41 @@ function holds(holder: string, { holders, partial }: Found): boolean {
   return holders.includes(holder) || partial?.[holder] !== undefined;
 }
 
+/** A copy under the name as which it came; it lies here `as` that, or under a number. */
+export interface Copy extends Found {
+  readonly as: string;
+}
+
 /**
- * The copies that their owners have no more. The tracker knows a copy only by the name that it has:
- * one that got a number is not gone while its owner may have the name under which it came.
+ * The copies here that their owners have no more. The tracker knows a copy only by the name that it
+ * has: one that got a number is not gone while its owner may have the name as which it came.
  *
  * @param holder whose copies count as its own
- * @param cameAs the name under which a copy came
+ * @param cameAs the name as which a copy came; undefined if it does not lie here
  */
 export function goneOf(
   found: readonly Found[],
   holder: string | undefined,
-  cameAs: (name: string) => string,
-): Found[] {
+  cameAs: (copy: Found) => string | undefined,
+  isHere: (file: Found) => boolean,
+): Copy[] {
   const isGone = (file: Found): boolean =>
     file.gone === true && (holder === undefined || !holds(holder, file));
-  const gone = found.filter(isGone);
-  const left = new Map(gone.map(({ name }): [string, Found[]] => [cameAs(name), []]));
+  const gone = found.filter(isGone).flatMap((copy) => {
+    const name = cameAs(copy);
+    return name === undefined ? [] : { ...copy, name, as: copy.name };
+  });
+  const left = new Map(gone.map(({ name }): [string, Found[]] => [name, []]));
   for (const file of found) if (!isGone(file)) left.get(file.name)?.push(file);
-  return gone.filter((copy) => !left.get(cameAs(copy.name))!.some((file) => mayBeOf(copy, file)));
-}
-
-/** Whether `file` may be what the owner of `copy` has now; of several owners one origin is told. */
-function mayBeOf(copy: Found, { fileId, origin, owners = [] }: Found): boolean {
-  if (fileId === copy.fileId || owners.length > 1) return true;
-  return owners.length === 1 && (origin === undefined || origin.by === copy.origin?.by);
+  const mayBeOf = (copy: Copy, file: Found): boolean => {
+    const { fileId, origin, owners = [] } = file;
+    if (fileId === copy.fileId) return true;
+    if (owners.length === 0) return false;
+    // Of several owners the origin of one is told.
+    const isUntraced = origin === undefined || owners.length > 1;
+    return origin?.by === copy.origin?.by || isUntraced && !isHere(file);
+  };
+  return gone.filter((copy) => !left.get(copy.name)!.some((file) => mayBeOf(copy, file)));
 }
 
 /** Why a name cannot be had, in words that follow it. */

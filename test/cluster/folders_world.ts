@@ -52,9 +52,9 @@ export class FoldersWorld implements AsyncDisposable {
     return `${this.cluster.folders(peer).downloads}/${name}`;
   }
 
-  /** The first peer saves a file. */
-  save(name: string, content: Content): void {
-    this.cluster.disk(1).put(this.own(name), bytesOf(content));
+  /** A peer saves a file of its own. */
+  save(name: string, content: Content, peer: number = 1): void {
+    this.cluster.disk(peer).put(this.own(name, peer), bytesOf(content));
   }
 
   /** Somebody writes among the downloads of a peer. */

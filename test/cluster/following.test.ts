@@ -205,7 +205,7 @@ test("a file that comes under a number is told so, and not called edited, missin
     cluster.on(kind, ({ data }) => void told.push(`${data["name"]}: ${data["as"] ?? data["why"]}`));
   }
   await cluster.peer(2).downloadFolder("d", { follow: true });
-  cluster.disk(3).put(world.own("d/c", 3), new TextEncoder().encode("second"));
+  world.save("d/c", "second", 3);
   await world.pass(10_000);
   world.edit("d/clash", "mine");
   world.save("d/clash", "theirs");
@@ -225,7 +225,7 @@ for (
     await using world = await FoldersWorld.start({ "d/c": "first" }, { peers: 5 });
     const { cluster } = world;
     await cluster.peer(2).downloadFolder("d", { follow: true });
-    cluster.disk(3).put(world.own("d/c", 3), new TextEncoder().encode("second"));
+    world.save("d/c", "second", 3);
     await world.pass(10_000);
     await cluster.crash(remover, "terminate", { hold: true });
     await world.pass(20_000);
@@ -238,15 +238,46 @@ for (
   });
 }
 
+for (
+  const [what, name, more] of [
+    ["that an owner has a file of, too", "d/c", ["d/c (2)"]],
+    ["for which the name is cut", `d/${"c".repeat(253)}`, []],
+  ] as const
+) {
+  test(`a copy is left in peace under a number ${what}`, async () => {
+    await using world = await FoldersWorld.start({ [name]: "first" });
+    await world.cluster.peer(2).downloadFolder("d", { follow: true });
+    world.save(name, "second", 3);
+    await world.pass(10_000);
+    for (const other of more) world.save(other, other);
+    await world.pass(20_000);
+    assert.deepEqual([Object.values(world.downloads()).sort(), world.deleted()], [
+      [...more, "first", "second"],
+      [],
+    ]);
+  });
+}
+
+test("a numbered copy goes by the name as which it came, also beside two owners of another content", async () => {
+  await using world = await FoldersWorld.start({ "d/c.txt": "first" }, { peers: 5 });
+  await world.cluster.peer(2).downloadFolder("d", { follow: true, matching: "*c.txt" });
+  world.save("d/c.txt", "first", 4);
+  world.save("d/c.txt", "second", 3);
+  await world.pass(10_000);
+  await world.cluster.disk(3).direct.remove(world.own("d/c.txt", 3));
+  await world.pass(10_000);
+  assert.deepEqual([world.downloads(), world.deleted()], [{ "d/c.txt": "first" }, [
+    "d/c (2).txt: second",
+  ]]);
+});
+
 test("who follows one peer's folder loses what that removes, and hears when it is away", async () => {
   const files = { "d/a": "a", "d/b": "b", "d/sub/c": "c" };
   await using world = await FoldersWorld.start(files, { peers: 5 });
   const { cluster } = world;
   const peer = cluster.peer(2);
   const note = async (): Promise<unknown> => (await peer.status()).transfers[0]?.note;
-  for (const name of ["d/b", "d/more"]) {
-    cluster.disk(3).put(world.own(name, 3), new TextEncoder().encode("other"));
-  }
+  for (const name of ["d/b", "d/more"]) world.save(name, "other", 3);
   await world.pass(5_000);
   await peer.downloadFolder("d", { follow: true, holder: "peer-1" });
   await peer.download("d/b", { holder: "peer-3" });
@@ -270,6 +301,11 @@ test("who follows a peer's copies keeps what that peer keeps", async () => {
   await world.pass(3_000);
   await cluster.peer(2).downloadFolder("d", { follow: true, holder: "peer-3" });
   await cluster.disk(1).direct.remove(world.own("d/a"));
+  await world.pass(10_000);
+  await cluster.crash(3, "terminate", { hold: true });
+  await world.pass(20_000);
+  assert.deepEqual(world.deleted(), [], "while it is away");
+  await cluster.restart(3);
   await world.pass(10_000);
   assert.deepEqual([world.downloads(), world.deleted()], [{ "d/a": "a", "d/b": "b" }, []]);
   await cluster.disk(3).direct.remove(world.got("d/a", 3));
