@@ -104,7 +104,9 @@ describe("ours: threads", () => {
       skip: name === "spins_at_import.ts" &&
         caseHost().skip("a module that does not yield at import"),
     }, async () => {
-      const threads = async (): Promise<number> => (await system().inspect()).threads.length;
+      const threads = async (): Promise<string[]> =>
+        (await system().inspect()).threads.map(({ node }) => node);
+      // By name, not by number: the thread of the test before may be on its way out.
       const before = await threads();
       const began = system().now();
       const spawned = system().spawn(fromModule(fixture(name)), undefined as never, {
@@ -118,7 +120,10 @@ describe("ours: threads", () => {
       assert.ok(error.cause instanceof Error);
       assert.ok(system().now() - began < 30_000);
       assert.equal(await system().registry.whereis("unlucky"), undefined);
-      await eventually("its thread to be gone", async () => await threads() === before);
+      await eventually(
+        "its thread to be gone",
+        async () => (await threads()).every((node) => before.includes(node)),
+      );
     });
   }
 });
