@@ -98,7 +98,11 @@ export class NameFinder {
     }
     if (stale !== undefined) this.#cache.drop(name, stale);
     if (waitOptions === undefined) return await this.#lookUp(name);
-    if (this.#stash.has(name)) return await this.#stash.wait(name, stale, waitOptions, life);
+    if (this.#stash.awaits(name)) {
+      // That nobody comes may have been decided before this was asked, and be so no more.
+      return await this.#stash.wait(name, stale, waitOptions, life) ??
+        await this.#lookUpFor(name, waitOptions);
+    }
     const found = this.#cache.get(name) ?? await this.#lookUpFor(name, waitOptions);
     const holder = found ?? stale;
     const dead = holder !== undefined && nodeOf(holder) !== this.#client.node &&

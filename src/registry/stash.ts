@@ -23,6 +23,8 @@ interface Absence {
   /** Settles with the actor that has it next; with undefined when it is not expected any more. */
   readonly end: Promise<ActorId | undefined>;
   waiting: number;
+  /** Whether `end` is settled: it answers nobody who comes later. */
+  isOver: boolean;
 }
 
 /**
@@ -47,9 +49,14 @@ export class Stash {
     return this.#absences.has(name);
   }
 
+  /** Whether it is still open who has `name` next. */
+  awaits(name: string): boolean {
+    return this.#absences.get(name)?.isOver === false;
+  }
+
   /** Whether `name` is expected back. */
   async expected(name: string): Promise<boolean> {
-    if (this.#absences.has(name)) return true;
+    if (this.awaits(name)) return true;
     return (await this.#calls.call("members", [expectingGroup(name)])).length > 0;
   }
 
@@ -67,7 +74,9 @@ export class Stash {
     life: Abortable | undefined,
     unheard: () => number = () => 0,
   ): Promise<ActorId | undefined> {
-    const absence = this.#absences.get(name) ?? this.#open(name, stale, unheard);
+    const absence = this.awaits(name)
+      ? this.#absences.get(name)!
+      : this.#open(name, stale, unheard);
     if (signal?.aborted || life?.aborted) {
       const why = signal?.aborted ? signal.reason : life?.reason;
       return Promise.reject(new AskAbortedError(name, method, why, "no"));
@@ -106,15 +115,18 @@ export class Stash {
   #open(name: string, stale: ActorId | undefined, unheard: () => number): Absence {
     let settle!: (id: ActorId | undefined) => void;
     const end = new Promise<ActorId | undefined>((resolve) => (settle = resolve));
-    const absence: Absence = { end, waiting: 0 };
+    const absence: Absence = { end, waiting: 0, isOver: false };
     this.#absences.set(name, absence);
     const close = (id: ActorId | undefined): void => {
       patience?.[Symbol.dispose]();
       names[Symbol.dispose]();
       expecting[Symbol.dispose]();
+      absence.isOver = true;
       settle(id);
       // Messages that are sent until the waiting ones are on their way go behind them.
-      this.#clock.setTimeout(() => this.#absences.delete(name), 0);
+      this.#clock.setTimeout(() => {
+        if (this.#absences.get(name) === absence) this.#absences.delete(name);
+      }, 0);
     };
     const expectations = new Set<string>();
     let synced = false;

@@ -22,6 +22,28 @@ test("a name never means an actor whose thread has ended: its next life is waite
   }
 });
 
+for (const placement of ["local", "thread"] as const) {
+  test(`a name that was waited for in vain is found as soon as it is taken (${placement})`, async () => {
+    const counter = actor((_ctx, start: number) => ({ add: (n: number) => start + n }));
+    for (let seed = 1; seed <= 30; seed++) {
+      for (const waitsForRefusal of [true, false]) {
+        await using world = await simulate({ seed });
+        const { registry } = world;
+        const ref = await world.spawn(counter, 1, { placement });
+        const via = registry.via<{ add(n: number): number }>("w");
+        const expected = await registry.expect("w", ref);
+        const early = via.ask.add(1).catch(() => {});
+        await world.world.advance(100);
+        const left = expected.leave();
+        if (waitsForRefusal) await early;
+        await registry.register("w", ref);
+        assert.equal(await via.ask.add(2), 3, `seed ${seed}`);
+        await Promise.all([early, left]);
+      }
+    }
+  });
+}
+
 test("who is asked by name right after its thread has ended answers in its next life", async () => {
   await using world = await simulate({ seed: 1 });
   const counter = actor((_ctx, start: number) => ({ add: (n: number) => start + n }));
