@@ -12,6 +12,7 @@ import {
   Slots,
   SmallLog,
   spelled,
+  Turns,
   whyUnsafe,
 } from "../sharing/mod.ts";
 import {
@@ -232,13 +233,15 @@ export class FolderTransfers {
 
   /** The copies here that their owners have no more, under the names that they have here. */
   async #gone(request: FolderRequest, listed: Listed): Promise<Found[]> {
-    const { copies, sharedFiles } = this.#context;
+    const { ctx, copies, sharedFiles } = this.#context;
     const { holder } = request;
     // Nobody knows what a peer keeps that is away, or has yet to tell.
     if (holder !== undefined && !(listed.complete && isShared(listed, holder))) return [];
     const root = await sharedFiles.downloads();
     const cameAs = (copy: Found): string | undefined => copies.cameAs(root, copy);
-    const gone = goneOf(inside(listed), holder, cameAs, (file) => copies.has(file));
+    const isHere = (file: Found): boolean => copies.has(file);
+    const turns = new Turns(ctx.clock);
+    const gone = await goneOf(inside(listed), holder, cameAs, isHere, () => turns.pass());
     return chosenBy(request, listed.prefix, gone).map((copy) => ({ ...copy, name: copy.as }));
   }
 

@@ -105,20 +105,26 @@ export interface Copy extends Found {
  *
  * @param holder whose copies count as its own
  * @param cameAs the name as which a copy came; undefined if it does not lie here
+ * @param pass is awaited for each copy: tens of thousands at once would keep the peer from voting
  */
-export function goneOf(
+export async function goneOf(
   found: readonly Found[],
   holder: string | undefined,
   cameAs: (copy: Found) => string | undefined,
   isHere: (file: Found) => boolean,
-): Copy[] {
+  pass: () => Promise<void> | undefined,
+): Promise<Copy[]> {
   const isGone = (file: Found): boolean =>
     file.gone === true && (holder === undefined || !holds(holder, file));
-  const gone = found.filter(isGone).flatMap((copy) => {
+  const gone: Copy[] = [];
+  const left = new Map<string, Found[]>();
+  for (const copy of found.filter(isGone)) {
+    await pass();
     const name = cameAs(copy);
-    return name === undefined ? [] : { ...copy, name, as: copy.name };
-  });
-  const left = new Map(gone.map(({ name }): [string, Found[]] => [name, []]));
+    if (name === undefined) continue;
+    gone.push({ ...copy, name, as: copy.name });
+    left.set(name, []);
+  }
   for (const file of found) if (!isGone(file)) left.get(file.name)?.push(file);
   const mayBeOf = (copy: Copy, file: Found): boolean => {
     const { fileId, origin, owners = [] } = file;
