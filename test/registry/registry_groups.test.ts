@@ -121,6 +121,7 @@ test("names can be listed and watched by metadata", async (t) => {
   await spawnEcho(system, { ...CREW, name: "m/1", meta: { role: "db", primary: true } });
   const watch = registry.watch({ meta: { role: "db" } }, follow);
   t.after(() => watch[Symbol.dispose]());
+  await eventually("the watch to know what is there", () => told.includes("synced"));
   const two = await spawnEcho(system, {
     ...CREW,
     name: "m/2",
