@@ -334,15 +334,6 @@ interface PartialLinearization {
   readonly state: number;
 }
 
-/**
- * Returns a key for detecting duplicate search nodes, from the applied operations and the model
- * state. The key is a number if it fits, because numbers hash faster than strings.
- */
-function keyOf({ taken, state }: PartialLinearization): number | string {
-  const fitsNumber = taken < 0x1000_0000n && state < 0x200_0000;
-  return fitsNumber ? Number(taken) * 0x200_0000 + state : `${taken} ${state}`;
-}
-
 /** The cached result of applying one call to one model state. */
 interface ModelTransition {
   readonly state: number;
@@ -368,6 +359,8 @@ class LinearizationSearch<State> {
    * Prevents visiting a node twice.
    */
   readonly #seen: Set<number | string>[] = [];
+  /** The number of possible values of `PartialLinearization.taken`. */
+  readonly #takenValues: number;
   /** The partial orders that remain to be extended. */
   readonly #pending: PartialLinearization[];
   /** The partial orders that explain the most replies so far. */
@@ -381,6 +374,8 @@ class LinearizationSearch<State> {
     });
     this.#operations = operations.toSorted((a, b) => a.begin - b.begin);
     this.#arrivals = this.#arrivalsOf(this.#operations);
+    this.#takenValues = 2 **
+      this.#arrivals.reduce((max, { open }) => Math.max(max, open.length), 0);
     this.#pending = [{ at: 0, taken: 0n, state: this.#states.of(model.initial) }];
   }
 
@@ -398,11 +393,7 @@ class LinearizationSearch<State> {
       const ahead = progress.at - (this.#furthest[0]?.at ?? -1);
       if (ahead > 0) this.#furthest = [progress];
       else if (ahead === 0) this.#furthest.push(progress);
-      for (const further of this.#successors(progress)) {
-        const seen = this.#seen[further.at] ??= new Set();
-        const { size } = seen;
-        if (seen.add(keyOf(further)).size > size) this.#pending.push(further);
-      }
+      this.#queueSuccessors(progress);
     }
     return this.#violation(this.#furthest);
   }
@@ -429,12 +420,12 @@ class LinearizationSearch<State> {
   }
 
   /**
-   * Returns the partial orders that result from applying one more operation in flight. The
+   * Queues the new partial orders that result from applying one more operation in flight. The
    * operation with the earliest reply comes last, so that the stack explores it first.
    */
-  #successors({ at, taken, state }: PartialLinearization): PartialLinearization[] {
-    const further: PartialLinearization[] = [];
-    const triedUnansweredCalls = new Set<number>();
+  #queueSuccessors({ at, taken, state }: PartialLinearization): void {
+    const seen = this.#seen[at] ??= new Set();
+    let triedUnansweredCalls: Set<number> | undefined;
     for (const { bit, call, answer } of this.#arrivals[at]!.open) {
       if ((taken & bit) !== 0n) continue;
       this.#budget.trials--;
@@ -443,12 +434,22 @@ class LinearizationSearch<State> {
         // This operation got no reply, so it may or may not have taken effect. Skip it if it would
         // not change the model's state. Also skip it if this loop has already tried an identical
         // call that got no reply.
-        if (step.state === state || triedUnansweredCalls.has(call)) continue;
-        triedUnansweredCalls.add(call);
+        if (step.state === state || triedUnansweredCalls?.has(call)) continue;
+        (triedUnansweredCalls ??= new Set()).add(call);
       } else if (step.answer !== undefined && step.answer !== answer) continue;
-      further.push({ at, taken: taken | bit, state: step.state });
+      const further = { at, taken: taken | bit, state: step.state };
+      const { size } = seen;
+      if (seen.add(this.#keyOf(further)).size > size) this.#pending.push(further);
     }
-    return further;
+  }
+
+  /**
+   * Returns a key for detecting duplicate search nodes. The key is the smallest possible number,
+   * because small integers hash faster than large numbers and strings.
+   */
+  #keyOf({ taken, state }: PartialLinearization): number | string {
+    const key = state * this.#takenValues + Number(taken);
+    return Number.isSafeInteger(key) ? key : `${taken} ${state}`;
   }
 
   /**

@@ -122,7 +122,8 @@ export function queue<T>(initial: readonly T[] = []): Model<readonly T[]> {
   return {
     initial,
     operations: {
-      enqueue: (values, value: T) => ({ state: [...values, value] }),
+      // The checker keeps every state. Unlike a spread, `concat()` allocates no spare capacity.
+      enqueue: (values, value: T) => ({ state: values.concat([value]) }),
       dequeue: (values) => ({
         state: values.length === 0 ? values : values.slice(1),
         answer: values[0],
@@ -202,10 +203,15 @@ export function toCanonicalString(value: unknown): string {
   if (typeof value === "number") return String(value);
   if (typeof value === "string") return JSON.stringify(value);
   if (Array.isArray(value)) {
-    const items = value.every((item) => typeof item === "number")
-      ? value
-      : value.map(toCanonicalString);
-    return `[${items.join()}]`;
+    return hasOnlyFiniteNumbers(value)
+      ? JSON.stringify(value)
+      : `[${value.map(toCanonicalString).join()}]`;
   }
   return formatValue(cloneAsMessage(value));
+}
+
+/** Returns whether every item is a finite number. Unlike `every()`, rejects sparse arrays. */
+function hasOnlyFiniteNumbers(items: readonly unknown[]): boolean {
+  for (const item of items) if (!Number.isFinite(item)) return false;
+  return true;
 }

@@ -180,6 +180,22 @@ describe("assertLinearizable()", () => {
     assert.deepEqual([judge(false), judge(true)], [true, false]);
   });
 
+  it("distinguishes arrays that JSON cannot distinguish", () => {
+    const values = [[NaN], [Infinity], [null], new Array(1), [1], ["1"]];
+    for (const written of values) {
+      for (const read of values) {
+        const history = [op("x", "write", [written], 0, 1), op("x", "read", [], 2, 3, read)];
+        assert.equal(isLinearizable(history, register()), written === read, `${written}, ${read}`);
+      }
+    }
+  });
+
+  it("checks more concurrent operations than a number has bits", () => {
+    const adds = Array.from({ length: 70 }, (_, i) => op(`c${i}`, "add", [], 0, 1 + i, 70 - i));
+    assert.ok(isLinearizable(adds, counter()));
+    assert.ok(!isLinearizable([...adds, op("x", "read", [], 80, 81, 69)], counter()));
+  });
+
   it("throws HistoryTooHardError at the trial limit", () => {
     const adds = Array.from({ length: 40 }, (_, i) => op("x", "add", [2 ** i], 0));
     const operations = [...adds, op("y", "read", [], 1, 2, 0.5)];
