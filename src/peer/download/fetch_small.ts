@@ -139,11 +139,13 @@ async function fetchAndSave(
   /** Indexes the saved files, and removes them from `pending`. */
   const index = (saved: readonly SavedFile[], pending: Map<Manifest, ReceivedFile>): void => {
     if (saved.length === 0) return;
+    sharedFiles.addDownloads(saved.map(({ file, manifest }) => (
+      { file, manifest, source: provenanceOf(pending.get(manifest)!.found) }
+    )));
     let bytes = 0;
     for (const { file, manifest, already } of saved) {
       const received = pending.get(manifest)!;
       pending.delete(manifest);
-      sharedFiles.addDownload(file, manifest, provenanceOf(received.found));
       bytes += file.size;
       if (already) outcome.already++;
       else {
