@@ -45,6 +45,13 @@ test("fault schedules include retirements, simultaneous stops, renames and machi
   assert.ok(schedules.some(({ oneAddress = [] }) => oneAddress.length > 0));
 });
 
+test("the last machine keeps its folder if all other machines never return", async () => {
+  const schedule = planMachineFaults(582, { machines: 3 });
+  const retired = schedule.actions.flatMap((each) => each.does === "retire" ? [each.machine] : []);
+  assert.deepEqual(retired, ["m1", "m3"]);
+  assert.deepEqual((await runMachineFaults(582, schedule)).failures, []);
+});
+
 test("a first machine that restarts during a join does not wait for the joining machine's peers", async () => {
   const actions = [
     { at: 900, does: "crash peer", machine: "m1", peer: "m1-1" },

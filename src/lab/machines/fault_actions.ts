@@ -218,7 +218,31 @@ export function planMachineFaults(
     ? names.slice(1).filter(() => addressRandom.next() < ONE_ADDRESS_SHARE)
     : [];
   const mutant = plan.mutant !== undefined && { mutant: plan.mutant };
-  return { machines, latency, oneAddress, actions, ...mutant };
+  const survivable = keepOneMember(actions, names, environment.open);
+  return { machines, latency, oneAddress, actions: survivable, ...mutant };
+}
+
+/**
+ * Removes the folder losses of `reachableMachine` if the network would otherwise cease to exist. That
+ * happens if the first machine retires and no other machine stays a member. The remaining machines
+ * would then correctly wait forever, because only the first machine may create a network.
+ */
+function keepOneMember(
+  actions: readonly MachineFaultAction[],
+  names: readonly string[],
+  reachableMachine: string,
+): readonly MachineFaultAction[] {
+  const targetsOf = (...kinds: readonly MachineFaultAction["does"][]): string[] =>
+    actions.flatMap((action) =>
+      "machine" in action && kinds.includes(action.does) ? [action.machine] : []
+    );
+  const transient = targetsOf("retire", "lose folder", "join");
+  const survives = !targetsOf("retire").includes(names[0]!) ||
+    names.some((name) => !transient.includes(name));
+  if (survives) return actions;
+  return actions.filter((action) =>
+    action.does !== "lose folder" || action.machine !== reachableMachine
+  );
 }
 
 /**
