@@ -8,8 +8,8 @@ import { ROOT } from "../docs/troupe.ts";
 const LIB = new URL("dist/lib/", ROOT);
 
 /**
- * Errors are told by the names of their classes, which a bundler changes where two classes of one
- * file share a name.
+ * Threads identify errors by class name. A bundler renames a class if two classes in one file have
+ * the same name.
  */
 test("bundling preserves the names of error classes", { skip: RUNTIME === "deno" }, async () => {
   const parts = (await readdir(LIB)).filter((file) => /^part-.*\.js$/.test(file));
@@ -20,7 +20,31 @@ test("bundling preserves the names of error classes", { skip: RUNTIME === "deno"
   for (const [place, { name }] of classes) assert.equal(name, place.split(" ").at(-1));
 });
 
-/** The modules that are loaded with `file` of the library, before anything asks for more. */
+test(
+  "no bundle adds a number to the name of an error class",
+  { skip: RUNTIME === "deno" },
+  async () => {
+    for (const file of (await readdir(LIB)).filter((name) => name.endsWith(".js"))) {
+      // A comment with the path of each module precedes its code.
+      for (const code of readFileSync(new URL(file, LIB), "utf8").split(/^\/\/ (?=\S+$)/m)) {
+        if (code.startsWith("src/")) assert.doesNotMatch(code, /\b\w+Error\d+ = class\b/, file);
+      }
+    }
+  },
+);
+
+test("troupe up loads its startup code from one file", { skip: RUNTIME === "deno" }, () => {
+  const entry = readFileSync(new URL("up.js", LIB), "utf8");
+  const files = [...entry.matchAll(/(?:from|import) "\.\/([^"]+)"/g)].map(([, file]) => file!);
+  const needed = ["cli/run", "cli/commands/cluster/up", "cluster/network", "runtime/core/system"];
+  assert.ok(files.length <= 2, files.join(" "));
+  assert.ok(files.some((file) => {
+    const text = readFileSync(new URL(file, LIB), "utf8");
+    return needed.every((module) => text.includes(`\n// src/${module}.ts\n`));
+  }));
+});
+
+/** Returns the modules that the bundle `file` imports statically. */
 function modulesWith(file: string): ReadonlySet<string> {
   const files = new Set([file]);
   const modules = new Set<string>();
@@ -32,7 +56,7 @@ function modulesWith(file: string): ReadonlySet<string> {
   return modules;
 }
 
-// The thread of a user's actor does so, too, and starts neither.
+// The thread of a user's actor also imports troupe, and needs none of this code.
 test("importing troupe does not load the system, cluster, peer or election code", {
   skip: RUNTIME === "deno",
 }, () => {
@@ -41,7 +65,7 @@ test("importing troupe does not load the system, cluster, peer or election code"
   for (const heart of ["runtime/core/system", "cluster/cluster", "peer/peer", "election/step"]) {
     assert.ok(!modules.has(`src/${heart}.ts`), heart);
   }
-  // A command is there at once.
+  // CLI commands must start quickly.
   const ofCommands = modulesWith("src-cli-main.js");
   assert.ok(
     ofCommands.has("src/cli/run.ts") && !ofCommands.has("src/runtime/threads/disk/disk.ts"),
