@@ -142,6 +142,13 @@ export class PeerComponents {
       withdrawn: (name, why) => emit("file.withdrawn", { name, why }),
       stale: (path) => this.#folderWatch.markChanged(path),
       hashing: (progress) => emit("files.hashing", { ...progress }),
+      downloadFolderReplaced: () => {
+        this.#folderWatch.restartWatchers();
+        this.transfers.jobs.reload();
+        // The write-ahead log is still in the old download folder, where crash recovery would not
+        // find it. Sync the logged files to disk now, and remove the log.
+        void this.transfers.folders.settleLog();
+      },
       followed: () => this.transfers.jobs.followed(),
     });
     const watched = (): string[] => args.watch === true ? this.files.folders.paths : [];

@@ -76,6 +76,7 @@ export class IndexNotes implements AsyncDisposable {
    */
   #downloads: { readonly buffer: NoteBuffer; readonly folder: string } | undefined;
   readonly #all: (store: StoreName) => Promise<readonly StoreEntry[]>;
+  readonly #prepareDownloads: () => Promise<unknown>;
   /**
    * The error from the last attempt to write the `downloads` store, or `undefined` if the write
    * succeeded.
@@ -84,20 +85,21 @@ export class IndexNotes implements AsyncDisposable {
   #savedAt = -Infinity;
   #saving: Promise<void> = Promise.resolve();
 
-  /** @param all returns all current index records of a store, for rewriting that store */
+  /**
+   * @param all returns all current index records of a store, for rewriting that store
+   * @param prepareDownloads called before each write of the `downloads` store. If the download
+   * folder was replaced, the function must load the new store, which would otherwise be overwritten.
+   */
   constructor(
     ctx: ActorContext,
     own: ManifestStore,
     all: (store: StoreName) => Promise<readonly StoreEntry[]>,
+    prepareDownloads: () => Promise<unknown>,
   ) {
     this.#ctx = ctx;
+    this.#prepareDownloads = prepareDownloads;
     this.#own = new NoteBuffer(own);
     this.#all = all;
-  }
-
-  /** Whether the `downloads` store has been read. Until then, that store is never written. */
-  get hasDownloads(): boolean {
-    return this.#downloads !== undefined;
   }
 
   /** Reads the stored index of the peer's own files. Call this method once, before any other. */
@@ -107,7 +109,7 @@ export class IndexNotes implements AsyncDisposable {
 
   /**
    * Reads the `downloads` store. An unreadable store does not count as empty, because it is the only
-   * record of which files are downloads.
+   * record of which files are downloads. The store is never written before it has been read.
    *
    * @param root the download folder, absolute and without symlinks
    * @throws DiskError; the method may then be called again
@@ -129,6 +131,9 @@ export class IndexNotes implements AsyncDisposable {
     // If the download folder has moved, rewrite the store with the new paths. Removals are recorded
     // by path, so records with the old paths could never be removed.
     buffer.needsRewrite = moved.length > 0;
+    // Also rewrite the store if the previous download folder's buffer has unsaved records. That
+    // buffer is discarded here, and a rewrite saves those records from the index in memory.
+    buffer.needsRewrite ||= this.#downloads?.buffer.isDirty === true;
     this.#downloads = { buffer, folder };
     return { known: moved.concat(inPlace), tombstones };
   }
@@ -165,6 +170,7 @@ export class IndexNotes implements AsyncDisposable {
     return this.#saving = this.#saving.then(async () => {
       if (this.#own.isDirty) await this.#own.flush(() => this.#all("own")).catch(ignoreRefusal);
       if (this.#downloads?.buffer.isDirty !== true) return;
+      await this.#prepareDownloads();
       // Recreate the store's folder, because the user may have emptied the download folder.
       await this.#ctx.disk.makeDirectory(this.#downloads.folder);
       await this.#downloads.buffer.flush(() => this.#all("downloads"));

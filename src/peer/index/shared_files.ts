@@ -36,8 +36,8 @@ import {
   type SharedFilesChange,
   type StartScanOptions,
 } from "./scan/scan_queue.ts";
-import { DOWNLOAD_FOLDER_NUMBER, SharedFolders } from "./shared_folders.ts";
-import { listStoreEntries, restoreIndex } from "./stored_index.ts";
+import { DOWNLOAD_FOLDER_NUMBER, identityOf, SharedFolders } from "./shared_folders.ts";
+import { listStoreEntries, resolveConflicts, restoreIndex } from "./stored_index.ts";
 import { Tombstones } from "./tombstones.ts";
 
 /**
@@ -81,7 +81,12 @@ interface SharedFilesOptions {
   readonly stale?: (path: string) => void;
   /** Called periodically with the progress of hashing. */
   readonly hashing?: (progress: HashingProgress) => void;
-  /** Returns a predicate that checks whether a name is inside a followed folder. */
+  /** Called when the download folder was replaced, such as by mounting a disk on it. */
+  readonly downloadFolderReplaced?: () => void;
+  /**
+   * Returns a predicate that checks whether a file name is inside a folder that this peer keeps in
+   * sync.
+   */
   readonly followed?: () => Promise<(name: string) => boolean>;
 }
 
@@ -107,7 +112,12 @@ export class SharedFiles implements AsyncDisposable {
   readonly #downloadListeners = new Set<(name: string) => void>();
   readonly #scans: ScanQueue;
   #loading: Promise<void> | undefined;
-  /** The running attempt to load an index of downloads that was unavailable at startup. */
+  /** The identity of the download folder whose stored index is loaded. */
+  #loadedIdentity: string | undefined;
+  /**
+   * The running attempt to load the stored index of the download folder after startup. That is
+   * necessary if the folder was unavailable at startup, or has since been replaced.
+   */
   #lateLoading: Promise<void> | undefined;
   /**
    * Whether the first scan has found all file names. Until then, a file is announced only after it
@@ -123,7 +133,12 @@ export class SharedFiles implements AsyncDisposable {
     this.#ctx = ctx;
     this.#options = options;
     this.listed = new Promise((resolve) => void (this.#settleListed = resolve));
-    this.#notes = new IndexNotes(ctx, store, (name) => this.#listStoreEntries(name));
+    this.#notes = new IndexNotes(
+      ctx,
+      store,
+      (name) => this.#listStoreEntries(name),
+      () => this.downloads(),
+    );
     this.tombstones = new Tombstones(ctx.clock, {
       added: (tombstone, isOwn) => {
         this.#notes.add(isOwn ? "own" : "downloads", tombstone);
@@ -343,13 +358,25 @@ export class SharedFiles implements AsyncDisposable {
   async downloads(): Promise<string> {
     await this.loaded();
     const root = await this.folders.ensureDownloadRoot(this.#ctx.disk);
-    if (!this.#notes.hasDownloads) {
+    if (this.#loadedIdentity !== this.folders.downloadIdentity) {
       this.#lateLoading ??= this.#loadDownloadsLate(root).finally(() => {
         this.#lateLoading = undefined;
       });
     }
     await this.#lateLoading;
     return root;
+  }
+
+  /**
+   * Loads the stored index of the download folder if a disk was mounted on the folder, which no
+   * watcher reports. Does not create a missing folder, and ignores disk errors.
+   */
+  async checkDownloadFolder(): Promise<void> {
+    const { disk } = this.#ctx;
+    const stat = await disk.realPath(this.folders.path(DOWNLOAD_FOLDER_NUMBER))
+      .then((real) => disk.stat(real)).catch(ignoreDiskError);
+    if (stat === undefined || identityOf(stat) === this.#loadedIdentity) return;
+    await this.downloads().catch(ignoreDiskError);
   }
 
   /**
@@ -481,16 +508,23 @@ export class SharedFiles implements AsyncDisposable {
    */
   async #loadDownloads(): Promise<boolean> {
     const root = this.folders.root(DOWNLOAD_FOLDER_NUMBER);
+    const identity = this.folders.downloadIdentity;
     const stored = await this.#notes.loadDownloads(root);
-    await this.#restore("downloads", stored);
+    const isReplaced = this.#loadedIdentity !== undefined;
+    this.#loadedIdentity = identity;
+    const known = isReplaced
+      ? await resolveConflicts(this.#ctx, this.index, stored.known, () => this.#notes.invalidate())
+      : stored.known;
+    await this.#restore("downloads", { ...stored, known });
     // Restore small files from the write-ahead log before a scan can hash their incomplete contents.
     await restoreFromLogs(this.#ctx, root).catch(ignoreDiskError);
+    if (isReplaced) this.#options.downloadFolderReplaced?.();
     return stored.known.length > 0;
   }
 
   /**
-   * Loads the index of a download folder that was missing or unreadable at startup, and scans the
-   * downloads.
+   * Loads the index of a download folder that was missing or unreadable at startup or was replaced
+   * since, and scans the downloads.
    *
    * @throws DiskError
    */

@@ -2,6 +2,7 @@
 
 import type { Disk, FileStat } from "../../actor/mod.ts";
 import { DiskError } from "../../actor/mod.ts";
+import { ignoreDiskError } from "../../actor/disk.ts";
 import { pathBelow, splitPath } from "../../sharing/mod.ts";
 
 /** The folder number of the download folder. */
@@ -41,10 +42,11 @@ export class SharedFolders {
   /** The numbers of unshared folders whose files must still be removed from the index. */
   #unshared: number[] = [];
   /**
-   * The mount point of the download folder's disk when the folder was first found. An empty string
-   * means the root file system.
+   * The mount point of the download folder's disk, or an empty string for the root file system.
+   * `undefined` until the mount point has been looked up.
    */
   #mount: string | undefined;
+  #downloadIdentity: string | undefined;
 
   /**
    * @param downloads the absolute path of the download folder
@@ -155,6 +157,13 @@ export class SharedFolders {
   }
 
   /**
+   * The identity of the download folder when it was last found. The identity changes if a disk is mounted on the download folder, or if the folder is replaced.
+   */
+  get downloadIdentity(): string | undefined {
+    return this.#downloadIdentity;
+  }
+
+  /**
    * Returns the real path of the download folder, and creates the folder if it is missing.
    *
    * @throws DiskError, with the code `ENODEV` while the folder's disk is unmounted, because files
@@ -162,15 +171,37 @@ export class SharedFolders {
    */
   async ensureDownloadRoot(disk: Disk): Promise<string> {
     const folder = this.#all[DOWNLOAD_FOLDER_NUMBER]!;
-    if (this.#mount && await findMountPoint(disk, this.#mount) !== this.#mount) {
+    const mount = this.#mount;
+    if (mount && await findMountPoint(disk, mount, await disk.stat(mount)) !== mount) {
       throw new DiskError("ENODEV", "save to", folder.path);
+    }
+    // A path that was not a symlink and still names the same directory needs no new lookup.
+    if (this.#mount !== undefined && folder.root === folder.path) {
+      const current = await disk.stat(folder.root).catch(ignoreDiskError);
+      if (current !== undefined && this.#isKnownDownloadRoot(current)) {
+        return folder.root;
+      }
     }
     folder.root = await disk.realPath(folder.path).catch(async () => {
       await disk.makeDirectory(folder.path);
       return await disk.realPath(folder.path);
     });
-    this.#mount ??= await findMountPoint(disk, folder.root).catch(() => "");
+    const stat = await disk.stat(folder.root);
+    if (stat === undefined) return folder.root;
+    const isKnown = this.#isKnownDownloadRoot(stat);
+    if (this.#mount === undefined || !isKnown) {
+      this.#mount = await findMountPoint(disk, folder.root, stat).catch(() => "");
+    }
+    if (!isKnown) this.#downloadIdentity = identityOf(stat);
     return folder.root;
+  }
+
+  /** Returns whether `stat` describes the directory that was last found as the download folder. */
+  #isKnownDownloadRoot(stat: FileStat): boolean {
+    // Without creation times, Node.js may report the time of the last change instead.
+    return stat.born === stat.ctime
+      ? this.#downloadIdentity?.startsWith(`${stat.device} ${stat.inode} `) === true
+      : this.#downloadIdentity === identityOf(stat);
   }
 
   /**
@@ -178,14 +209,13 @@ export class SharedFolders {
    * folder exists.
    */
   async find(disk: Disk): Promise<boolean> {
-    let hasDownloadFolder = false;
     for (const number of this.#numbers) {
       const { path } = this.#all[number]!;
-      const folder = await resolveShare(disk, path).catch(() => undefined);
+      const { folder, stat } = await resolveShare(disk, path).catch(() => undefined) ?? {};
       this.#all[number] = folder ?? { path, root: path };
-      if (number === DOWNLOAD_FOLDER_NUMBER) hasDownloadFolder = folder !== undefined;
+      if (number === DOWNLOAD_FOLDER_NUMBER) this.#downloadIdentity = stat && identityOf(stat);
     }
-    return hasDownloadFolder;
+    return this.#downloadIdentity !== undefined;
   }
 
   /**
@@ -194,7 +224,7 @@ export class SharedFolders {
    * @throws DiskError if the path does not exist
    */
   async add(disk: Disk, path: string): Promise<boolean> {
-    const folder = await resolveShare(disk, path);
+    const { folder } = await resolveShare(disk, path);
     if (this.#numberOf(path) !== undefined || this.#numberOf(realPathOf(folder)) !== undefined) {
       return false;
     }
@@ -294,19 +324,29 @@ export function identityOf({ device, inode, born }: FileStat): string {
  *
  * @throws DiskError if the path does not exist
  */
-async function resolveShare(disk: Disk, path: string): Promise<Folder> {
+async function resolveShare(
+  disk: Disk,
+  path: string,
+): Promise<{ readonly folder: Folder; readonly stat: FileStat | undefined }> {
   const real = await disk.realPath(path);
-  if ((await disk.stat(real))?.kind !== "file") return { path, root: real };
-  const { folder, name } = splitPath(real);
-  return { path, root: folder, only: { name, path: real } };
+  const stat = await disk.stat(real);
+  if (stat?.kind !== "file") return { folder: { path, root: real }, stat };
+  const { folder: root, name } = splitPath(real);
+  return { folder: { path, root, only: { name, path: real } }, stat };
 }
 
 /**
  * Returns the nearest mount point at or above `path`. Returns an empty string if `path` is on the
  * root file system or does not exist.
+ *
+ * @param stat the metadata of `path`
  */
-async function findMountPoint(disk: Disk, path: string): Promise<string> {
-  const device = (await disk.stat(path))?.device;
+async function findMountPoint(
+  disk: Disk,
+  path: string,
+  stat: FileStat | undefined,
+): Promise<string> {
+  const device = stat?.device;
   for (
     let end;
     device !== undefined && (end = lastSeparator(path)) >= 0;

@@ -1,8 +1,10 @@
 // Loads a peer's whole file index from disk, and lists its entries so that the index files can be
 // rewritten.
 
-import type { Clock } from "../../actor/mod.ts";
+import { ignoreDiskError } from "../../actor/disk.ts";
+import type { ActorContext, Clock } from "../../actor/mod.ts";
 import {
+  type KnownPath,
   type StoreContents,
   type StoreEntry,
   TimeSlicer,
@@ -41,6 +43,41 @@ export async function restoreIndex(
     if (tombstones.restore(tombstone, store === "own")) onTombstone(tombstone);
     if (turns.isDue()) await turns.next();
   }
+}
+
+/**
+ * Reconciles two indexes after the download folder was replaced, such as by mounting a disk: the
+ * index in memory, and the records `stored` in the new folder.
+ *
+ * If both list a path, the entry in memory is kept only if it describes the same download or
+ * matches the file on disk. Returns the stored records that the caller must add to the index.
+ *
+ * @param onRemoved called after an entry was removed from the index
+ */
+export async function resolveConflicts(
+  { disk, clock }: Pick<ActorContext, "disk" | "clock">,
+  index: FileIndex,
+  stored: readonly KnownPath[],
+  onRemoved: () => void,
+): Promise<KnownPath[]> {
+  const turns = new TimeSlicer(clock);
+  const wanted: KnownPath[] = [];
+  for (const known of stored) {
+    if (turns.isDue()) await turns.next();
+    const indexed = index.get(known.file.path);
+    if (indexed !== undefined) {
+      const { source, content } = indexed.entry;
+      if (source !== undefined && source.fileId === known.source?.fileId) continue;
+      if (content !== undefined && content.manifest.fileId === source?.fileId) {
+        const stat = await disk.stat(known.file.path).catch(ignoreDiskError);
+        if (stat?.size === content.file.size && stat.mtime === content.file.mtime) continue;
+      }
+      index.remove(indexed);
+      onRemoved();
+    }
+    wanted.push(known);
+  }
+  return wanted;
 }
 
 /**

@@ -262,7 +262,7 @@ export class FolderTransfers {
       log: args.sameDownloads === true ? this.#log : undefined,
       [Symbol.dispose]: () => {
         if (--this.#logLeases > 0 || signal.aborted || !this.#log.isOpen) return;
-        this.#settleTimer = clock.setTimeout(() => void this.#settleLog(1), LOG_SETTLE_DELAY_MS);
+        this.#settleTimer = clock.setTimeout(() => void this.settleLog(1), LOG_SETTLE_DELAY_MS);
       },
     };
   }
@@ -270,14 +270,14 @@ export class FolderTransfers {
   /** Resolves when no folder is being downloaded and all saved files are on disk. */
   async ended(): Promise<void> {
     await Promise.allSettled(this.#runs);
-    await this.#settleLog();
+    await this.settleLog();
   }
 
   /**
    * Syncs the logged small files and removes the log. Never rejects: a file that cannot be synced
    * stays in the log, which the next start reads.
    */
-  async #settleLog(concurrency?: number): Promise<void> {
+  async settleLog(concurrency?: number): Promise<void> {
     await this.#log.checkpoint(concurrency).catch(ignoreRefusal);
   }
 }

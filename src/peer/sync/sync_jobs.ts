@@ -2,6 +2,7 @@
 // unfinished downloads.
 
 import { sleep, withTimeout } from "../../actor/clock.ts";
+import { ignoreDiskError } from "../../actor/disk.ts";
 import { DiskError, type Refusal, toError } from "../../actor/mod.ts";
 import { normalizeName, PARTIAL_DOWNLOAD_RETENTION_MS, PRIVATE_FOLDER } from "../../sharing/mod.ts";
 import {
@@ -68,6 +69,8 @@ export class SyncJobs {
   readonly #context: DownloadContext;
   /** The current jobs, by the key that {@linkcode keyOf} returns for their request. */
   readonly #jobs = new Map<string, SyncJob>();
+  /** The keys of ended jobs that may still be on disk. Loading must not start these jobs again. */
+  readonly #unsavedRemovals = new Set<string>();
   #loaded: Promise<void> | undefined;
   /** Why the stored jobs could not be read. The file must not be overwritten while this is set. */
   #readError: DiskError | undefined;
@@ -91,6 +94,21 @@ export class SyncJobs {
     });
   }
 
+  /**
+   * Reads the stored jobs again and starts them. Call this method after the download folder was
+   * replaced, because the new folder may have its own stored jobs.
+   */
+  reload(): void {
+    this.#loaded = undefined;
+    void this.load();
+  }
+
+  /** Like {@linkcode load}, but first checks whether the download folder was replaced. */
+  async #loadCurrent(): Promise<void> {
+    await this.#context.sharedFiles.downloads().catch(ignoreDiskError);
+    await this.load();
+  }
+
   /** Reports the first failure to read the stored jobs, and schedules another attempt. */
   #retryLoad(error: DiskError): void {
     const { ctx: { clock, signal }, emit } = this.#context;
@@ -110,7 +128,7 @@ export class SyncJobs {
     const stored = await readLines<StoredJob>(ctx, await sharedFiles.downloads(), JOBS_FILE);
     this.#readError = undefined;
     for (const { request, since } of stored) {
-      if (this.#jobs.has(keyOf(request))) continue;
+      if (this.#jobs.has(keyOf(request)) || this.#unsavedRemovals.has(keyOf(request))) continue;
       const job: SyncJob = { request, since, controller: new AbortController() };
       this.#jobs.set(keyOf(request), job);
       if (isFollow(request)) job.stopped = this.#follow(job, request);
@@ -154,7 +172,7 @@ export class SyncJobs {
    * @throws DiskError if the stored jobs are unreadable
    */
   async unfollow(folder: string): Promise<boolean> {
-    await this.load();
+    await this.#loadCurrent();
     if (this.#readError !== undefined) throw this.#readError;
     const wasFollowed = this.#end(({ request }) =>
       isFollow(request) &&
@@ -187,7 +205,7 @@ export class SyncJobs {
     if (request.follow !== true) {
       return await this.#resumable(request, signal, () => folders.download(request, signal));
     }
-    await this.load();
+    await this.#loadCurrent();
     const previous = this.#jobs.get(keyOf(request));
     const job = this.#add(request);
     const result = new Promise<FolderDownloaded>((resolve, reject) => {
@@ -357,6 +375,7 @@ export class SyncJobs {
   async #forget(job: SyncJob): Promise<void> {
     if (this.#jobs.get(keyOf(job.request)) !== job) return;
     this.#jobs.delete(keyOf(job.request));
+    this.#unsavedRemovals.add(keyOf(job.request));
     await this.#save().catch(ignoreRefusal);
   }
 
@@ -368,13 +387,16 @@ export class SyncJobs {
   #save(): Promise<void> {
     const { ctx, sharedFiles } = this.#context;
     const saving = this.#saving.then(async () => {
-      if (this.#readError !== undefined) throw this.#readError;
       const root = await sharedFiles.downloads();
+      await this.load();
+      if (this.#readError !== undefined) throw this.#readError;
+      const removed = [...this.#unsavedRemovals];
       const stored = [...this.#jobs.values()].map(({ request, since }): StoredJob => ({
         request: { ...request, transfer: "" },
         since,
       }));
       await writeLines(ctx, root, JOBS_FILE, stored);
+      for (const key of removed) this.#unsavedRemovals.delete(key);
     });
     this.#saving = saving.catch(ignoreRefusal);
     return saving;

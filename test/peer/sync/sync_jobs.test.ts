@@ -60,3 +60,77 @@ for (const [situation, injectFault] of Object.entries(FAULTS)) {
     assert.deepEqual(world.downloads(), { "d/a": "2" });
   });
 }
+
+/** Follows `d` and downloads `e` to a removable disk, and restarts the peer without that disk. */
+async function startOnEmptyMountPoint(watch: boolean = true): Promise<FoldersWorld> {
+  const files = { "d/a": "1", "d/b": "1", "e/a": "1", "f/a": "1" };
+  const world = await FoldersWorld.start(files, { watch });
+  const { cluster } = world;
+  mountDownloads(world, "stick");
+  await restart(world);
+  await cluster.peer(2).downloadFolder("d", { follow: true });
+  await cluster.peer(2).downloadFolder("e");
+  await cluster.stop(2);
+  mountDownloads(world, undefined);
+  await restart(world);
+  return world;
+}
+
+function mountDownloads({ cluster }: FoldersWorld, device: string | undefined): void {
+  cluster.disk(2).mount(cluster.folders(2).downloads, device);
+}
+
+async function restart(world: FoldersWorld): Promise<void> {
+  await world.cluster.restart(2);
+  await world.pass(4_000);
+}
+
+async function listFollows({ cluster }: FoldersWorld): Promise<string[]> {
+  return (await cluster.peer(2).status()).transfers.map(({ id }) => id).sort();
+}
+
+async function listShared({ cluster }: FoldersWorld): Promise<string[]> {
+  return (await cluster.peer(2).files()).map(({ name }) => name);
+}
+
+test("a followed folder resumes when its disk is mounted after the start", async () => {
+  await using world = await startOnEmptyMountPoint();
+  mountDownloads(world, "stick");
+  world.save("d/a", "2");
+  await world.cluster.disk(1).direct.remove(world.own("d/b"));
+  await world.pass(15_000);
+  assert.deepEqual(world.downloads(), { "d/a": "2", "e/a": "1" });
+  mountDownloads(world, undefined);
+  await assert.rejects(world.cluster.peer(2).download("f/a"), /The disk is not mounted/);
+});
+
+test("a download keeps the follows and records of a disk that was mounted after the start", async () => {
+  await using world = await startOnEmptyMountPoint(false);
+  mountDownloads(world, "stick");
+  await world.cluster.peer(2).downloadFolder("f", { follow: true });
+  await restart(world);
+  assert.deepEqual(await listFollows(world), ["follow:d/", "follow:f/"]);
+  assert.deepEqual(await listShared(world), ["d/a", "d/b", "e/a", "f/a"]);
+});
+
+test("the records of a mounted disk replace the records of the files that it hides", async () => {
+  await using world = await startOnEmptyMountPoint();
+  world.save("d/a", "second");
+  await world.pass(3_000);
+  await world.cluster.peer(2).download("d/a");
+  mountDownloads(world, "stick");
+  await world.pass(15_000);
+  assert.deepEqual(world.downloads(), { "d/a": "second", "d/b": "1", "e/a": "1" });
+});
+
+test("a follow that ended while its disk was absent does not resume with the disk", async () => {
+  await using world = await startOnEmptyMountPoint();
+  await world.cluster.peer(2).downloadFolder("d", { follow: true });
+  mountDownloads(world, "other");
+  await world.pass(12_000);
+  mountDownloads(world, undefined);
+  assert.equal(await world.cluster.peer(2).unfollow("d"), true);
+  mountDownloads(world, "stick");
+  await world.pass(12_000);
+  assert.deepEqual(await listFollows(world), []);
+});

@@ -94,7 +94,7 @@ export class FolderWatch {
 
   /** Starts the watchers, the first scan and the periodic check for missed changes. */
   start(): void {
-    this.#restartWatchers();
+    this.restartWatchers();
     this.#changed = undefined;
     this.#startScan();
     if (this.#folders().length > 0) void this.#checkMissedChangesForever();
@@ -131,8 +131,9 @@ export class FolderWatch {
       if (signal.aborted) return;
       const began = clock.now();
       try {
+        await this.#files.checkDownloadFolder();
         if (await this.#files.missed.detect((path) => this.markChanged(path))) {
-          this.#restartWatchers();
+          this.restartWatchers();
         }
       } catch (error) {
         this.#reportFailure(error);
@@ -146,7 +147,7 @@ export class FolderWatch {
    * folder may have been replaced. Waits briefly for files that were just written.
    */
   async refresh(signal: AbortSignal | undefined): Promise<SharedFilesChange> {
-    this.#restartWatchers();
+    this.restartWatchers();
     const scan = await this.#files.startScan({ signal });
     this.#pollSingleFiles();
     // This method waits for the files that are still being modified, and scans them again below.
@@ -206,7 +207,7 @@ export class FolderWatch {
    * Stops all file system watchers and starts a new one for each folder. Falls back to polling if a
    * folder cannot be watched.
    */
-  #restartWatchers(): void {
+  restartWatchers(): void {
     this.#stop?.abort();
     this.#polling?.[Symbol.dispose]();
     this.#polling = undefined;
