@@ -444,8 +444,8 @@ class LinearizationSearch<State> {
   }
 
   /**
-   * Returns a key for detecting duplicate search nodes. The key is the smallest possible number,
-   * because small integers hash faster than large numbers and strings.
+   * Returns a key for detecting duplicate search nodes. The key is a string only if no safe integer
+   * can hold it, because small integers hash faster.
    */
   #keyOf({ taken, state }: PartialLinearization): number | string {
     const key = state * this.#takenValues + Number(taken);

@@ -205,7 +205,7 @@ export function toCanonicalString(value: unknown): string {
   if (Array.isArray(value)) {
     return hasOnlyFiniteNumbers(value)
       ? JSON.stringify(value)
-      : `[${value.map(toCanonicalString).join()}]`;
+      : `[${Array.from(value, toCanonicalString).join()}]`;
   }
   return formatValue(cloneAsMessage(value));
 }

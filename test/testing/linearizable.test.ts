@@ -181,7 +181,7 @@ describe("assertLinearizable()", () => {
   });
 
   it("distinguishes arrays that JSON cannot distinguish", () => {
-    const values = [[NaN], [Infinity], [null], new Array(1), [1], ["1"]];
+    const values = [[], [NaN], [Infinity], [null], new Array(1), [1], ["1"]];
     for (const written of values) {
       for (const read of values) {
         const history = [op("x", "write", [written], 0, 1), op("x", "read", [], 2, 3, read)];
