@@ -1,6 +1,6 @@
-// Bundles the CLI a second time for `troupe up`. The ordinary bundle is split so that small commands
-// load little code, which spreads the code of `up` over about 90 files. Node needs almost twice as
-// much CPU time to load those files as to load one.
+// Bundles the CLI a second time for `troupe up`. The ordinary bundle is split so that small
+// commands load little code, which spreads the code of `up` over about 90 files. Node needs almost
+// twice as much CPU time to load those files as to load one.
 import { join } from "node:path";
 import { fromRoot, root } from "../files.mjs";
 

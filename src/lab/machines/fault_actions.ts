@@ -223,9 +223,10 @@ export function planMachineFaults(
 }
 
 /**
- * Removes the folder losses of `reachableMachine` if the network would otherwise cease to exist. That
- * happens if the first machine retires and no other machine stays a member. The remaining machines
- * would then correctly wait forever, because only the first machine may create a network.
+ * Removes the `lose folder` actions of `reachableMachine` if the network would otherwise cease to
+ * exist. That happens if the first machine retires and no other machine stays a member. The
+ * remaining machines would then correctly wait forever, because only the first machine may create a
+ * network.
  */
 function keepOneMember(
   actions: readonly MachineFaultAction[],
