@@ -145,9 +145,7 @@ export class PeerComponents {
       downloadFolderReplaced: () => {
         this.#folderWatch.restartWatchers();
         this.transfers.jobs.reload();
-        // The write-ahead log is still in the old download folder, where crash recovery would not
-        // find it. Sync the logged files to disk now, and remove the log.
-        void this.transfers.folders.settleLog();
+        this.transfers.folders.abandonLog();
       },
       followed: () => this.transfers.jobs.followed(),
     });

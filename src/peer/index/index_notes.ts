@@ -88,7 +88,8 @@ export class IndexNotes implements AsyncDisposable {
   /**
    * @param all returns all current index records of a store, for rewriting that store
    * @param prepareDownloads called before each write of the `downloads` store. If the download
-   * folder was replaced, the function must load the new store, which would otherwise be overwritten.
+   * folder was replaced, the function must load the new store, so that the write does not
+   * overwrite that store.
    */
   constructor(
     ctx: ActorContext,
@@ -131,9 +132,6 @@ export class IndexNotes implements AsyncDisposable {
     // If the download folder has moved, rewrite the store with the new paths. Removals are recorded
     // by path, so records with the old paths could never be removed.
     buffer.needsRewrite = moved.length > 0;
-    // Also rewrite the store if the previous download folder's buffer has unsaved records. That
-    // buffer is discarded here, and a rewrite saves those records from the index in memory.
-    buffer.needsRewrite ||= this.#downloads?.buffer.isDirty === true;
     this.#downloads = { buffer, folder };
     return { known: moved.concat(inPlace), tombstones };
   }

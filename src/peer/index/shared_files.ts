@@ -14,8 +14,6 @@ import {
   MAX_RESULTS,
   NO_CONTENT,
   type Provenance,
-  restoreFromLogs,
-  type StoreContents,
   type StoreEntry,
   toFileVersion,
   type Tombstone,
@@ -26,6 +24,7 @@ import type * as reports from "../reports.ts";
 import { SharedParts } from "../uploads.ts";
 import { addDownloads } from "./add_downloads.ts";
 import { FileIndex, type NewFile } from "./file_index.ts";
+import { IndexLoader } from "./index_loader.ts";
 import { IndexNotes, type StoreName } from "./index_notes.ts";
 import { matchesIndexEntry } from "./indexed_path.ts";
 import type { HashingProgress } from "./scan/hash_queue.ts";
@@ -36,8 +35,8 @@ import {
   type SharedFilesChange,
   type StartScanOptions,
 } from "./scan/scan_queue.ts";
-import { DOWNLOAD_FOLDER_NUMBER, identityOf, SharedFolders } from "./shared_folders.ts";
-import { listStoreEntries, resolveConflicts, restoreIndex } from "./stored_index.ts";
+import { SharedFolders } from "./shared_folders.ts";
+import { listStoreEntries, restoreIndex } from "./stored_index.ts";
 import { Tombstones } from "./tombstones.ts";
 
 /**
@@ -111,14 +110,7 @@ export class SharedFiles implements AsyncDisposable {
   readonly #notes: IndexNotes;
   readonly #downloadListeners = new Set<(name: string) => void>();
   readonly #scans: ScanQueue;
-  #loading: Promise<void> | undefined;
-  /** The identity of the download folder whose stored index is loaded. */
-  #loadedIdentity: string | undefined;
-  /**
-   * The running attempt to load the stored index of the download folder after startup. That is
-   * necessary if the folder was unavailable at startup, or has since been replaced.
-   */
-  #lateLoading: Promise<void> | undefined;
+  readonly #loader: IndexLoader;
   /**
    * Whether the first scan has found all file names. Until then, a file is announced only after it
    * is hashed. Otherwise, every file would be announced twice: before and after hashing.
@@ -164,6 +156,16 @@ export class SharedFiles implements AsyncDisposable {
       downloadChanged: (name) => this.#downloadListeners.forEach((listener) => listener(name)),
       note: (name, note) => this.#notes.add(name, note),
       deleted: (tombstone) => void this.tombstones.add(tombstone, true),
+    });
+    this.#loader = new IndexLoader({
+      ctx,
+      folders: this.folders,
+      index: this.index,
+      notes: this.#notes,
+      restore: (name, stored) =>
+        restoreIndex(ctx.clock, this, name, stored, options.deleted ?? (() => {})),
+      scan: (path) => this.startScan({ paths: new Set([path]) }),
+      onReplaced: options.downloadFolderReplaced ?? (() => {}),
     });
     this.missed = new MissedChangeDetector(ctx, this.folders, this.index);
     this.#scans = new ScanQueue({
@@ -355,28 +357,13 @@ export class SharedFiles implements AsyncDisposable {
    *
    * @throws DiskError if the download folder or its index is unavailable
    */
-  async downloads(): Promise<string> {
-    await this.loaded();
-    const root = await this.folders.ensureDownloadRoot(this.#ctx.disk);
-    if (this.#loadedIdentity !== this.folders.downloadIdentity) {
-      this.#lateLoading ??= this.#loadDownloadsLate(root).finally(() => {
-        this.#lateLoading = undefined;
-      });
-    }
-    await this.#lateLoading;
-    return root;
+  downloads(): Promise<string> {
+    return this.#loader.downloads();
   }
 
-  /**
-   * Loads the stored index of the download folder if a disk was mounted on the folder, which no
-   * watcher reports. Does not create a missing folder, and ignores disk errors.
-   */
-  async checkDownloadFolder(): Promise<void> {
-    const { disk } = this.#ctx;
-    const stat = await disk.realPath(this.folders.path(DOWNLOAD_FOLDER_NUMBER))
-      .then((real) => disk.stat(real)).catch(ignoreDiskError);
-    if (stat === undefined || identityOf(stat) === this.#loadedIdentity) return;
-    await this.downloads().catch(ignoreDiskError);
+  /** See {@linkcode IndexLoader.checkDownloadFolder}. */
+  checkDownloadFolder(): Promise<void> {
+    return this.#loader.checkDownloadFolder();
   }
 
   /**
@@ -400,8 +387,8 @@ export class SharedFiles implements AsyncDisposable {
   }
 
   /**
-   * Indexes and shares a batch of downloaded files with distinct paths. Announcements are throttled,
-   * so call {@linkcode flush} after the last batch.
+   * Indexes and shares a batch of downloaded files. Announcements are throttled, so call
+   * {@linkcode flush} after the last batch.
    */
   addDownloads(files: readonly NewFile[]): void {
     const { index, folders } = this;
@@ -494,47 +481,7 @@ export class SharedFiles implements AsyncDisposable {
 
   /** Loads the index that was persisted before the restart. Later calls return the same promise. */
   loaded(): Promise<void> {
-    return this.#loading ??= (async () => {
-      const hasDownloadFolder = await this.folders.find(this.#ctx.disk);
-      await this.#restore("own", await this.#notes.loadOwn());
-      if (hasDownloadFolder) await this.#loadDownloads().catch(ignoreDiskError);
-    })();
-  }
-
-  /**
-   * Loads the stored index of the download folder. Returns whether it lists any download.
-   *
-   * @throws DiskError
-   */
-  async #loadDownloads(): Promise<boolean> {
-    const root = this.folders.root(DOWNLOAD_FOLDER_NUMBER);
-    const identity = this.folders.downloadIdentity;
-    const stored = await this.#notes.loadDownloads(root);
-    const isReplaced = this.#loadedIdentity !== undefined;
-    this.#loadedIdentity = identity;
-    const known = isReplaced
-      ? await resolveConflicts(this.#ctx, this.index, stored.known, () => this.#notes.invalidate())
-      : stored.known;
-    await this.#restore("downloads", { ...stored, known });
-    // Restore small files from the write-ahead log before a scan can hash their incomplete contents.
-    await restoreFromLogs(this.#ctx, root).catch(ignoreDiskError);
-    if (isReplaced) this.#options.downloadFolderReplaced?.();
-    return stored.known.length > 0;
-  }
-
-  /**
-   * Loads the index of a download folder that was missing or unreadable at startup or was replaced
-   * since, and scans the downloads.
-   *
-   * @throws DiskError
-   */
-  async #loadDownloadsLate(root: string): Promise<void> {
-    if (await this.#loadDownloads()) await this.startScan({ paths: new Set([root]) });
-  }
-
-  /** Adds the records and tombstones of one store to the index in memory. */
-  #restore(store: StoreName, stored: StoreContents): Promise<void> {
-    return restoreIndex(this.#ctx.clock, this, store, stored, this.#options.deleted ?? (() => {}));
+    return this.#loader.loaded();
   }
 
   /** Returns all current entries that belong in `store`, so that the store can be rewritten. */

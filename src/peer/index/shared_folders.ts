@@ -28,6 +28,13 @@ interface Folder {
   readonly only?: { readonly name: string; readonly path: string };
 }
 
+/** The directory that serves as the download folder. */
+export interface DownloadRoot {
+  /** The real path. */
+  readonly path: string;
+  readonly stat: FileStat;
+}
+
 /**
  * A peer's download folder and its shared folders. Each folder has a number that is never reused.
  * An individually shared file counts as a folder that contains only that file.
@@ -46,7 +53,7 @@ export class SharedFolders {
    * `undefined` until the mount point has been looked up.
    */
   #mount: string | undefined;
-  #downloadIdentity: string | undefined;
+  #downloadRoot: { readonly path: string; stat: FileStat } | undefined;
 
   /**
    * @param downloads the absolute path of the download folder
@@ -157,10 +164,11 @@ export class SharedFolders {
   }
 
   /**
-   * The identity of the download folder when it was last found. The identity changes if a disk is mounted on the download folder, or if the folder is replaced.
+   * The directory that was last found as the download folder. The value is a new object if and only
+   * if the folder was replaced or moved, or a disk was mounted on it.
    */
-  get downloadIdentity(): string | undefined {
-    return this.#downloadIdentity;
+  get downloadRoot(): DownloadRoot | undefined {
+    return this.#downloadRoot;
   }
 
   /**
@@ -177,31 +185,32 @@ export class SharedFolders {
     }
     // A path that was not a symlink and still names the same directory needs no new lookup.
     if (this.#mount !== undefined && folder.root === folder.path) {
-      const current = await disk.stat(folder.root).catch(ignoreDiskError);
-      if (current !== undefined && this.#isKnownDownloadRoot(current)) {
-        return folder.root;
-      }
+      const stat = await disk.stat(folder.root).catch(ignoreDiskError);
+      if (stat !== undefined && this.confirmDownloadRoot(folder.root, stat)) return folder.root;
     }
-    folder.root = await disk.realPath(folder.path).catch(async () => {
+    const root = folder.root = await disk.realPath(folder.path).catch(async () => {
       await disk.makeDirectory(folder.path);
       return await disk.realPath(folder.path);
     });
-    const stat = await disk.stat(folder.root);
-    if (stat === undefined) return folder.root;
-    const isKnown = this.#isKnownDownloadRoot(stat);
+    const stat = await disk.stat(root);
+    if (stat === undefined) return root;
+    const isKnown = this.confirmDownloadRoot(root, stat);
+    if (!isKnown) this.#downloadRoot = { path: root, stat };
     if (this.#mount === undefined || !isKnown) {
-      this.#mount = await findMountPoint(disk, folder.root, stat).catch(() => "");
+      this.#mount = await findMountPoint(disk, root, stat).catch(() => "");
     }
-    if (!isKnown) this.#downloadIdentity = identityOf(stat);
-    return folder.root;
+    return root;
   }
 
-  /** Returns whether `stat` describes the directory that was last found as the download folder. */
-  #isKnownDownloadRoot(stat: FileStat): boolean {
-    // Without creation times, Node.js may report the time of the last change instead.
-    return stat.born === stat.ctime
-      ? this.#downloadIdentity?.startsWith(`${stat.device} ${stat.inode} `) === true
-      : this.#downloadIdentity === identityOf(stat);
+  /**
+   * Returns whether the directory at the real path `path` is still {@linkcode downloadRoot}. If so,
+   * records its current metadata.
+   */
+  confirmDownloadRoot(path: string, stat: FileStat): boolean {
+    const known = this.#downloadRoot;
+    if (known?.path !== path || !isSameDirectory(known.stat, stat)) return false;
+    known.stat = stat;
+    return true;
   }
 
   /**
@@ -213,9 +222,11 @@ export class SharedFolders {
       const { path } = this.#all[number]!;
       const { folder, stat } = await resolveShare(disk, path).catch(() => undefined) ?? {};
       this.#all[number] = folder ?? { path, root: path };
-      if (number === DOWNLOAD_FOLDER_NUMBER) this.#downloadIdentity = stat && identityOf(stat);
+      if (number === DOWNLOAD_FOLDER_NUMBER) {
+        this.#downloadRoot = stat && { path: this.root(number), stat };
+      }
     }
-    return this.#downloadIdentity !== undefined;
+    return this.#downloadRoot !== undefined;
   }
 
   /**
@@ -317,6 +328,13 @@ export class SharedFolders {
  */
 export function identityOf({ device, inode, born }: FileStat): string {
   return `${device} ${inode} ${born}`;
+}
+
+/** Returns whether two results of `stat` describe the same directory. */
+function isSameDirectory(a: FileStat, b: FileStat): boolean {
+  // On a file system without creation times, Node.js may report the time of the last change.
+  const lacksCreationTime = a.born === a.ctime && b.born === b.ctime;
+  return a.device === b.device && a.inode === b.inode && (a.born === b.born || lacksCreationTime);
 }
 
 /**

@@ -46,19 +46,37 @@ export async function restoreIndex(
 }
 
 /**
+ * Removes the downloads that exist only in the former download folder, such as files that a mounted
+ * disk now hides. Otherwise, a followed folder would treat them as deleted by the user.
+ *
+ * @param stored the records in the new download folder
+ */
+export async function forgetHiddenDownloads(
+  { disk, clock }: Pick<ActorContext, "disk" | "clock">,
+  index: FileIndex,
+  stored: readonly KnownPath[],
+): Promise<void> {
+  const turns = new TimeSlicer(clock);
+  const storedPaths = new Set(stored.map(({ file }) => file.path));
+  for (const indexed of [...index.values()]) {
+    if (turns.isDue()) await turns.next();
+    const { source, file: { path } } = indexed.entry;
+    if (source === undefined || storedPaths.has(path)) continue;
+    if (await disk.stat(path).catch(ignoreDiskError) === undefined) index.remove(indexed);
+  }
+}
+
+/**
  * Reconciles two indexes after the download folder was replaced, such as by mounting a disk: the
  * index in memory, and the records `stored` in the new folder.
  *
  * If both list a path, the entry in memory is kept only if it describes the same download or
  * matches the file on disk. Returns the stored records that the caller must add to the index.
- *
- * @param onRemoved called after an entry was removed from the index
  */
 export async function resolveConflicts(
   { disk, clock }: Pick<ActorContext, "disk" | "clock">,
   index: FileIndex,
   stored: readonly KnownPath[],
-  onRemoved: () => void,
 ): Promise<KnownPath[]> {
   const turns = new TimeSlicer(clock);
   const wanted: KnownPath[] = [];
@@ -73,7 +91,6 @@ export async function resolveConflicts(
         if (stat?.size === content.file.size && stat.mtime === content.file.mtime) continue;
       }
       index.remove(indexed);
-      onRemoved();
     }
     wanted.push(known);
   }

@@ -262,22 +262,27 @@ export class FolderTransfers {
       log: args.sameDownloads === true ? this.#log : undefined,
       [Symbol.dispose]: () => {
         if (--this.#logLeases > 0 || signal.aborted || !this.#log.isOpen) return;
-        this.#settleTimer = clock.setTimeout(() => void this.settleLog(1), LOG_SETTLE_DELAY_MS);
+        this.#settleTimer = clock.setTimeout(() => void this.#settleLog(1), LOG_SETTLE_DELAY_MS);
       },
     };
+  }
+
+  /** Stops using the write-ahead log of a download folder that was replaced. */
+  abandonLog(): void {
+    void this.#log.abandon().catch(ignoreRefusal);
   }
 
   /** Resolves when no folder is being downloaded and all saved files are on disk. */
   async ended(): Promise<void> {
     await Promise.allSettled(this.#runs);
-    await this.settleLog();
+    await this.#settleLog();
   }
 
   /**
    * Syncs the logged small files and removes the log. Never rejects: a file that cannot be synced
    * stays in the log, which the next start reads.
    */
-  async settleLog(concurrency?: number): Promise<void> {
+  async #settleLog(concurrency?: number): Promise<void> {
     await this.#log.checkpoint(concurrency).catch(ignoreRefusal);
   }
 }

@@ -30,8 +30,8 @@ const JOBS_FILE = "wanted";
 /** The delay before a download is resumed again. It doubles each time. */
 const RESUME_DELAY_MS = { min: 1_000, max: 30_000 };
 
-/** The delay before {@linkcode JOBS_FILE} is read again after a disk error. */
-const RELOAD_DELAY_MS = 10_000;
+/** The delay before the stored jobs are read or written again after a disk error. */
+const DISK_RETRY_DELAY_MS = 10_000;
 
 /** The error codes that mean only that no peer with the file is available yet. */
 const UNAVAILABLE_CODES: readonly string[] = [
@@ -77,6 +77,8 @@ export class SyncJobs {
   /** The scheduled attempt to read the stored jobs again. */
   #reload: Promise<void> | undefined;
   #saving: Promise<void> = Promise.resolve();
+  /** The scheduled attempt to save the removal of ended jobs. */
+  #saveRetry: Promise<void> | undefined;
   #resumed = 0;
 
   constructor(context: DownloadContext) {
@@ -95,12 +97,12 @@ export class SyncJobs {
   }
 
   /**
-   * Reads the stored jobs again and starts them. Call this method after the download folder was
-   * replaced, because the new folder may have its own stored jobs.
+   * Merges the stored jobs with the running jobs, and saves the result. Call this method after the
+   * download folder was replaced, because the new folder may have its own stored jobs.
    */
   reload(): void {
     this.#loaded = undefined;
-    void this.load();
+    void this.load().then(() => this.#save()).catch(ignoreRefusal);
   }
 
   /** Like {@linkcode load}, but first checks whether the download folder was replaced. */
@@ -117,7 +119,7 @@ export class SyncJobs {
     if (this.#readError === undefined) emit("file.left_out", { name, why });
     this.#readError = error;
     this.#loaded = undefined;
-    this.#reload ??= sleep(clock, RELOAD_DELAY_MS, signal).then(() => {
+    this.#reload ??= sleep(clock, DISK_RETRY_DELAY_MS, signal).then(() => {
       this.#reload = undefined;
       return signal.aborted ? undefined : this.load();
     }).catch(ignoreRefusal);
@@ -376,7 +378,21 @@ export class SyncJobs {
     if (this.#jobs.get(keyOf(job.request)) !== job) return;
     this.#jobs.delete(keyOf(job.request));
     this.#unsavedRemovals.add(keyOf(job.request));
+    await this.#saveRemovals();
+  }
+
+  /**
+   * Saves the jobs, and retries in the background after a disk error. Otherwise, a job that ended
+   * while its disk was unmounted would resume after a restart.
+   */
+  async #saveRemovals(): Promise<void> {
+    const { clock, signal } = this.#context.ctx;
     await this.#save().catch(ignoreRefusal);
+    if (this.#unsavedRemovals.size === 0) return;
+    this.#saveRetry ??= sleep(clock, DISK_RETRY_DELAY_MS, signal).then(() => {
+      this.#saveRetry = undefined;
+      return signal.aborted || this.#unsavedRemovals.size === 0 ? undefined : this.#saveRemovals();
+    }).catch(ignoreRefusal);
   }
 
   /**

@@ -165,11 +165,23 @@ export class WriteAheadLog {
     try {
       await syncFiles(disk, log.root, log.names, concurrency);
       await log.file.close();
-      await disk.remove(log.path);
+      if (this.#log === log) await disk.remove(log.path);
     } finally {
       await log.file.close();
       if (this.#log === log) this.#log = undefined;
     }
+  }
+
+  /**
+   * Closes the log without removing it. Call this method if another folder has replaced the
+   * download folder, because the log's path may then name a different log. The next append starts a
+   * new log.
+   */
+  async abandon(): Promise<void> {
+    const log = this.#log;
+    this.#log = undefined;
+    await this.#last;
+    await log?.file.close();
   }
 }
 

@@ -14,24 +14,26 @@ const ROOT: FileStat = {
 };
 
 /** Returns whether the download folder counts as replaced after its metadata has changed. */
-async function isReplacedBy(change: Partial<FileStat>): Promise<boolean> {
-  let stat = ROOT;
+async function isReplacedBy(change: Partial<FileStat>, first = ROOT): Promise<boolean> {
+  let stat = first;
   const disk = {
     realPath: (path: string) => Promise.resolve(path),
     stat: () => Promise.resolve(stat),
   } as unknown as Disk;
   const folders = new SharedFolders("/downloads", []);
   await folders.ensureDownloadRoot(disk);
-  const before = folders.downloadIdentity;
+  const before = folders.downloadRoot;
   stat = { ...ROOT, ...change };
   await folders.ensureDownloadRoot(disk);
-  return folders.downloadIdentity !== before;
+  return folders.downloadRoot !== before;
 }
 
 test("another disk or directory replaces the download folder", async () => {
   assert.equal(await isReplacedBy({ device: "9" }), true);
   assert.equal(await isReplacedBy({ inode: "3" }), true);
   assert.equal(await isReplacedBy({ born: 5, ctime: 7 }), true);
+  // A new, empty directory has reused the inode.
+  assert.equal(await isReplacedBy({ born: 7, ctime: 7 }, { ...ROOT, ctime: 3 }), true);
 });
 
 test("a new file does not replace the download folder, even without creation times", async () => {

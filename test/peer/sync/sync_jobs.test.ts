@@ -133,4 +133,41 @@ test("a follow that ended while its disk was absent does not resume with the dis
   mountDownloads(world, "stick");
   await world.pass(12_000);
   assert.deepEqual(await listFollows(world), []);
+  await restart(world);
+  assert.deepEqual(await listFollows(world), []);
+});
+
+test("a followed folder downloads the files that a mounted disk hides, and is saved there", async () => {
+  await using world = await startOnEmptyMountPoint();
+  await world.cluster.peer(2).downloadFolder("f", { follow: true });
+  mountDownloads(world, "stick");
+  await world.pass(15_000);
+  assert.deepEqual(world.downloads(), { "d/a": "1", "d/b": "1", "e/a": "1", "f/a": "1" });
+  await restart(world);
+  assert.deepEqual(await listFollows(world), ["follow:d/", "follow:f/"]);
+});
+
+test("a follow survives a restart after the user has moved the download folder away", async () => {
+  await using world = await FoldersWorld.start({ "d/a": "1" });
+  const { cluster } = world;
+  await cluster.peer(2).downloadFolder("d", { follow: true });
+  const { downloads } = cluster.folders(2);
+  await cluster.disk(2).direct.rename(downloads, `${downloads}.old`);
+  world.save("d/b", "2");
+  await world.pass(30_000);
+  await restart(world);
+  assert.deepEqual(await listFollows(world), ["follow:d/"]);
+});
+
+test("a follow that ended while its disk was unmounted stays ended after a restart", async () => {
+  await using world = await startOnEmptyMountPoint();
+  mountDownloads(world, "stick");
+  await world.pass(15_000);
+  mountDownloads(world, undefined);
+  assert.equal(await world.cluster.peer(2).unfollow("d"), true);
+  await world.pass(25_000);
+  mountDownloads(world, "stick");
+  await world.pass(12_000);
+  await restart(world);
+  assert.deepEqual(await listFollows(world), []);
 });

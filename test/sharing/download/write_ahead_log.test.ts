@@ -63,6 +63,15 @@ function logsOn(disk: MemoryDisk): string[] {
 }
 
 describe("WriteAheadLog", () => {
+  it("never removes a log that it has abandoned", async () => {
+    const { disk, log, save } = world();
+    await save();
+    const checkpoint = log.checkpoint();
+    await log.abandon();
+    await checkpoint;
+    assert.deepEqual(logsOn(disk), [`${ROOT}/.troupe/1.log`]);
+  });
+
   it("keeps files intact after a crash at any point, and restores every file that was reported as saved", async () => {
     let survived = 0;
     for (let at = 1; at < 500; at += 4) {
