@@ -68,7 +68,8 @@ export class HistoryTooHardError extends TroupeError {
  * `everyCrash` fail if no operation has a reply in any of their runs.
  *
  * @param options `trials` limits the number of search steps. Default: 2,000,000, which takes a few
- * seconds. A step that produces a large state counts as several trials.
+ * seconds. A step that produces an object as its state counts as several trials, depending on
+ * the object's size.
  * @throws NotLinearizableError if no valid order exists. The message contains a timeline.
  * @throws HistoryTooHardError if the search reaches the `trials` limit.
  * @throws InvalidOptionError if the model lacks an operation or returns something other than
@@ -230,10 +231,11 @@ function findViolation<State>(
 const TRIALS_PER_TURN = 1_000;
 
 /**
- * The number of characters of a serialized model state that cost one trial (search step) of the
- * budget. Charging for large states lets the `trials` option limit time and memory for every model.
+ * The cost of a model state that is an object: `trials` search steps for storing the state, and one
+ * more for every `charsPerTrial` characters of its serialized form. These costs let the `trials`
+ * option limit time and memory for every model.
  */
-const STATE_CHARS_PER_TRIAL = 4;
+const OBJECT_STATE_COST = { trials: 2, charsPerTrial: 4 } as const;
 
 /**
  * Finds the first reply at which the history stops being linearizable, by binary search over
@@ -370,7 +372,8 @@ class LinearizationSearch<State> {
     this.#model = model;
     this.#budget = budget;
     this.#states = new Interner((chars) => {
-      budget.trials -= Math.floor(chars / STATE_CHARS_PER_TRIAL);
+      const { trials, charsPerTrial } = OBJECT_STATE_COST;
+      budget.trials -= trials + Math.floor(chars / charsPerTrial);
     });
     this.#operations = operations.toSorted((a, b) => a.begin - b.begin);
     this.#arrivals = this.#arrivalsOf(this.#operations);
