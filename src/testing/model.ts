@@ -210,7 +210,7 @@ export function toCanonicalString(value: unknown): string {
   return formatValue(cloneAsMessage(value));
 }
 
-/** Returns whether every item is a finite number. Unlike `every()`, rejects sparse arrays. */
+/** Returns whether every item is a finite number. Returns `false` for a sparse array. */
 function hasOnlyFiniteNumbers(items: readonly unknown[]): boolean {
   for (const item of items) if (!Number.isFinite(item)) return false;
   return true;

@@ -183,7 +183,7 @@ export class SharedFolders {
     if (mount && await findMountPoint(disk, mount, await disk.stat(mount)) !== mount) {
       throw new DiskError("ENODEV", "save to", folder.path);
     }
-    // A path that was not a symlink and still names the same directory needs no new lookup.
+    // Skip resolving the path if it had no symlinks and still names the same directory.
     if (this.#mount !== undefined && folder.root === folder.path) {
       const stat = await disk.stat(folder.root).catch(ignoreDiskError);
       if (stat !== undefined && this.confirmDownloadRoot(folder.root, stat)) return folder.root;
