@@ -25,11 +25,11 @@ import { GroupLists, Watches } from "./watches.ts";
 import {
   type Claim,
   claimKey,
-  isSameClaim,
   type JoinRecord,
   type NameRecord,
   type NodeClaims,
   type RegistryListener,
+  supersedes,
   type WatchNotification,
 } from "./wire.ts";
 
@@ -396,8 +396,10 @@ export class LocalClaims {
     return possessions;
   }
 
-  /** Records that a local actor owns the name in `record`. */
+  /** Records that a local actor owns the name in `record`, unless a known rank supersedes it. */
   addName(record: NameRecord): void {
+    const highest = this.#ranks.get(record.name);
+    if (highest !== undefined && supersedes(highest, record)) return;
     this.#names.set(record.name, record);
     this.trackOwner(record.id).names.add(record.name);
   }
@@ -428,7 +430,7 @@ export class LocalClaims {
 
   /**
    * Stores `record` as the highest-ranked registration of its name (see `registry.raise()`), and
-   * removes any other local registration of that name. Does nothing if a higher rank is already
+   * removes an earlier local registration of that name. Does nothing if a higher rank is already
    * known.
    */
   overtake(record: NameRecord): void {
@@ -436,7 +438,7 @@ export class LocalClaims {
     if (highest !== undefined && highest.rank > record.rank) return;
     this.#ranks.set(record.name, record);
     const held = this.#names.get(record.name);
-    if (held !== undefined && !isSameClaim(held, record)) this.dropName(held.name, held.id);
+    if (held !== undefined && supersedes(record, held)) this.dropName(held.name, held.id);
   }
 
   /** Removes all names and group memberships of the exited actor `id`. */

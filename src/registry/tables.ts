@@ -58,7 +58,8 @@ export class NameTable {
   /** Registers `record` if its name is free. Otherwise, changes nothing. */
   claim(record: NameRecord): NameChange[] {
     if (this.#records.has(record.name)) return [];
-    return [this.#put(record)];
+    const afterRank = this.#highest.get(record.name)?.rank;
+    return [this.#put(afterRank === undefined ? record : { ...record, afterRank })];
   }
 
   /**

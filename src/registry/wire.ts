@@ -20,6 +20,11 @@ export interface NameRecord extends Claim {
    * highest rank. The rank is 0 for a name from `registry.register()`.
    */
   readonly rank: number;
+  /**
+   * For a name from `registry.register()`, the highest rank that the name had before this
+   * registration. The registry sets this field only if the name was ever raised.
+   */
+  readonly afterRank?: number;
 }
 
 /** One membership in a group. An actor that joined twice has two records. */
@@ -166,4 +171,13 @@ export function claimKey(item: Claim): string {
  */
 export function isSameClaim(a: Claim, b: Claim): boolean {
   return a.mark === b.mark && a.id === b.id;
+}
+
+/**
+ * Returns whether the ranked registration `raised` was made after the registration `record` of the
+ * same name, and therefore ended it. The result does not depend on the order in which a node
+ * learns of the two, because a reply can overtake a notification that waits in a mailbox.
+ */
+export function supersedes(raised: NameRecord, record: NameRecord): boolean {
+  return raised.rank > (record.afterRank ?? record.rank);
 }

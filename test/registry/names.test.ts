@@ -314,6 +314,26 @@ describe("a node's claims", () => {
     assert.deepEqual(namesIn(world.take("reclaim")), ["y"]);
   });
 
+  it("keep a raised name if the notice of a lower rank arrives after the reply", async () => {
+    const world = await withRegistry();
+    const raised = world.client.raise("top", A, 7, {});
+    const request = world.take("raise");
+    request.resolve?.(request.args[0]);
+    await raised;
+    world.client.overtaken(named("top", B, 1, { rank: 5 }));
+    assert.deepEqual(namesIn(restart(world)), ["top"]);
+  });
+
+  it("omit a name if the notice of a higher rank arrives before the reply", async () => {
+    const world = await withRegistry();
+    const claim = world.client.claim("top", A, {});
+    const request = world.take("claim");
+    request.resolve?.(request.args[0]);
+    world.client.overtaken(named("top", B, 1, { rank: 5 }));
+    await claim;
+    assert.deepEqual(namesIn(restart(world)), []);
+  });
+
   it("stay unregistered if the registry crashes during unregister()", async () => {
     const world = await withRegistry();
     const claim = world.client.claim("x", A, {});

@@ -25,6 +25,10 @@ const step = fc.oneof(
   fc.record({ do: fc.constant("join" as const), owner }),
   fc.record({ do: fc.constant("unregister" as const), name, owner }),
   fc.record({ do: fc.constant("die" as const), owner }),
+  fc.record({
+    do: fc.constant("deliver" as const),
+    node: fc.constantFrom(...NODES),
+  }),
   {
     weight: 2,
     arbitrary: fc.record({
@@ -35,13 +39,18 @@ const step = fc.oneof(
 );
 
 describe("a restarted registry", () => {
-  it("recovers all live claims and ranks, regardless of the order in which nodes reclaim", () => {
+  it("recovers all live claims and ranks, regardless of the order of reclaims and notices", () => {
     fc.assert(
       fc.property(fc.array(step, { maxLength: 40 }), (steps) => {
         let names = new NameTable();
         let groups = new GroupTable();
         const holdings = new Map(NODES.map((node) => [node as string, new LocalClaims()]));
         const of = (id: ActorId): LocalClaims => holdings.get(nodeOf(id)) as LocalClaims;
+        // Rank notices wait in a node's mailbox, so the replies to later requests can overtake them.
+        const mailboxes = new Map(NODES.map((node) => [node, [] as NameRecord[]]));
+        const deliver = (node: typeof NODES[number]): void => {
+          for (const record of mailboxes.get(node)!.splice(0)) holdings.get(node)!.overtake(record);
+        };
         const keep = (record: NameRecord): void => {
           const standing = names.get(record.name);
           if (standing?.id === record.id) of(record.id).addName(standing);
@@ -57,7 +66,7 @@ describe("a restarted registry", () => {
             case "raise": {
               const record = named("top", now.owner, mark, { rank: now.rank });
               if (names.raise(record).length === 0) break;
-              for (const each of holdings.values()) each.overtake(record);
+              for (const mailbox of mailboxes.values()) mailbox.push(record);
               keep(record);
               break;
             }
@@ -76,7 +85,11 @@ describe("a restarted registry", () => {
               names.release(now.owner, KILLED);
               groups.release(now.owner, KILLED);
               break;
+            case "deliver":
+              deliver(now.node);
+              break;
             case "crash": {
+              NODES.forEach(deliver);
               const before = { names: names.list(), members: groups.members("g") };
               const highest = names.highest("top");
               names = new NameTable();

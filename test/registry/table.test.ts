@@ -46,7 +46,9 @@ class Model {
   }
 
   claim(record: NameRecord): void {
-    if (this.has(record.name) === undefined) this.records.push(record);
+    if (this.has(record.name) !== undefined) return;
+    const top = this.highest.find(({ name }) => name === record.name);
+    this.records.push({ ...record, ...top && { afterRank: top.rank } });
   }
 
   raise(record: NameRecord): void {
