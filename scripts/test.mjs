@@ -30,6 +30,8 @@ const selected = select(files);
 const totals = { ...none };
 /** @type {string[]} */
 const failures = [];
+/** The file and the first line of each failure. @type {string[]} */
+const headlines = [];
 let finished = 0;
 
 console.log(`${runtime.name}: ${selected.length} test files`);
@@ -44,6 +46,8 @@ console.log(`ℹ duration_ms ${Math.round(performance.now() - startedAt)}`);
 printOmitted(files.filter((path) => !selected.includes(path)));
 if (failures.length > 0) {
   console.log(`\n✖ failing files:\n\n${failures.join("\n\n")}`);
+  // A log viewer may show only the last lines, so name every failure again.
+  console.log(`\n✖ summary:\n\n${headlines.join("\n")}`);
   process.exitCode = 1;
 }
 
@@ -100,7 +104,10 @@ function report(paths, result) {
   console.log(`${result.ok ? "✔" : "✖"} ${names} (${progress})`);
   console.log(indent(result.output));
   for (const key of Object.keys(totals)) totals[key] += result.counts[key];
-  if (!result.ok) failures.push(`${names}\n${indent(result.failures.join("\n"))}`);
+  if (result.ok) return;
+  failures.push(`${names}\n${indent(result.failures.join("\n"))}`);
+  const place = paths.length > 1 ? dirname(paths[0]) : names;
+  for (const failure of result.failures) headlines.push(`${place}: ${failure.split("\n")[0]}`);
 }
 
 /** Lists the files that did not run by tier, with the commands that run them. @param {string[]} paths */
