@@ -89,19 +89,9 @@ export function compiledOf(file) {
   return file.replace(/\.ts$/, ".js");
 }
 
-/**
- * Returns a module that imports `tests` in order. Property tests get a fixed seed, so that the same
- * test kills a mutant in every run.
- *
- * @param {readonly string[]} tests
- */
+/** Returns a module that imports `tests` in order. @param {readonly string[]} tests */
 function renderTestEntry(tests) {
-  const seed = `(await import("fast-check")).default.configureGlobal({ seed: 1 });\n`;
-  /** @param {string} test */
-  const drawing = (test) => readFileSync(join(root, test), "utf8").includes(`from "fast-check"`);
-  return tests
-    .map((test) => `${drawing(test) ? seed : ""}await import("./${compiledOf(test)}");\n`)
-    .join("");
+  return tests.map((test) => `await import("./${compiledOf(test)}");\n`).join("");
 }
 
 /** The URL of the test reporter that stops at the first failure. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import fc from "../support/fast_check.ts";
 import { parseScenario, runSchedule, type TraceLine } from "../../src/lab.ts";
 import { renderVotesSection } from "../../src/lab/report/cluster_run.ts";
 import { describeCauses } from "../../src/page/history/causes.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import fc from "fast-check";
+import fc from "../support/fast_check.ts";
 import type { ActorContext, ActorId } from "../../src/actor/mod.ts";
 import { KILLED } from "../../src/actor/mod.ts";
 import type { NodeClaims, RegistryProtocol } from "../../src/registry/mod.ts";

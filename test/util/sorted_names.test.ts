@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import fc from "../support/fast_check.ts";
 import { SortedNames } from "../../src/util/large_collections.ts";
 
 test("SortedNames stays sorted under runs of insertions and deletions", () => {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import fc from "../../support/fast_check.ts";
 import { transfer } from "../../../src/actor.ts";
 import { decode } from "../../../src/actor/codec/decode.ts";
 import { encode } from "../../../src/actor/codec/encode.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import fc from "../../support/fast_check.ts";
 import { CLEAR } from "../../../src/runtime/mod.ts";
 import type { LinkFault } from "../../../src/cluster/mod.ts";
 import {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import fc from "fast-check";
+import fc from "../../support/fast_check.ts";
 import type { ActorId, AnyRef, ExitReason } from "../../../src/actor/mod.ts";
 import type { Restart, Strategy } from "../../../src/supervision/mod.ts";
 import { decide } from "../../../src/supervision/decide.ts";

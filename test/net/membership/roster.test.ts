@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import fc from "../../support/fast_check.ts";
 import { MEMBER_LIST_SCHEMA } from "../../../src/net/messages.ts";
 import type { MemberList } from "../../../src/net/membership/roster.ts";
 import {

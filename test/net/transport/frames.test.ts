@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { inspect } from "node:util";
 import * as cborg from "cborg";
 import * as taglib from "cborg/taglib";
-import fc from "fast-check";
+import fc from "../../support/fast_check.ts";
 import { NoTrackerError } from "../../../src/peer/mod.ts";
 import { NetworkError } from "../../../src/net/errors.ts";
 import { frame, FrameReader, MAX_HEAD_BYTES } from "../../../src/net/transport/transport.ts";

@@ -4,7 +4,7 @@ import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
 import { tcp } from "@libp2p/tcp";
 import { multiaddr } from "@multiformats/multiaddr";
-import fc from "fast-check";
+import fc from "../../support/fast_check.ts";
 import { createLibp2p } from "libp2p";
 import { connectMachines, createSystem } from "../../../src/mod.ts";
 import { resolveAddress } from "../../../src/net/transport/address.ts";

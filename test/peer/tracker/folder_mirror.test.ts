@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import fc from "../../support/fast_check.ts";
 import { Tombstones } from "../../../src/peer/index/tombstones.ts";
 import { CatalogueQueries } from "../../../src/peer/tracker/catalogue_queries.ts";
 import { FolderMirror, type MirrorContext } from "../../../src/peer/tracker/folder_mirror.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import fc from "fast-check";
+import fc from "../../support/fast_check.ts";
 import { Offers } from "../../../src/runtime/tasks/offers.ts";
 
 function pair(): { pool: Offers; thread: Offers } {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import fc from "fast-check";
+import fc from "../../support/fast_check.ts";
 import type { Envelope } from "../../../src/actor/codec/envelope.ts";
 import type { ActorId } from "../../../src/actor/mod.ts";
 import { isPlain, Packer, unpack } from "../../../src/runtime/threads/packing.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import fc from "fast-check";
+import fc from "../../support/fast_check.ts";
 import { Journal, parseJournal, readJournal } from "../../../src/sharing/download/journal.ts";
 import { formatRanges, parseRanges } from "../../../src/sharing/encodings.ts";
 import { hashing, manifestOf } from "../download_world.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { describe, it } from "node:test";
-import fc from "fast-check";
+import fc from "../../support/fast_check.ts";
 import type { DiskFile } from "../../../src/actor/mod.ts";
 import { platformHashing } from "../../../src/runtime/core/platform.ts";
 import type { FileVersion, Manifest } from "../../../src/sharing/mod.ts";
