@@ -15,7 +15,7 @@ export interface ThreadData {
   readonly port: MessagePort;
   /**
    * The zero point of the clock that all threads of the system share, in milliseconds since the
-   * Unix epoch (see `threadClock`).
+   * Unix epoch (see `threadClock` and `timeOriginError`).
    */
   readonly start: number;
   readonly seed: string;

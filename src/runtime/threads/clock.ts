@@ -59,33 +59,40 @@ function pollUntilDue(fn: () => void, due: number): Disposable {
 }
 
 /**
- * Returns the origin of the system's clock (`start`), corrected for a thread that is created now.
- * The correction is needed only on Deno, where a new thread derives its time origin from the wall
- * clock. If the wall clock has jumped, for example after system sleep, the new thread's time would
- * otherwise differ from that of older threads.
+ * Returns the milliseconds by which the wall clock is ahead of this thread's
+ * `performance.timeOrigin + performance.now()`. The main thread adds its value to the `start` that
+ * it sends to a new thread, and that thread subtracts its own value.
+ *
+ * On Deno, each thread derives its time origin from the wall clock. Two origins differ if the wall
+ * clock has jumped in between, or if a thread was descheduled while Deno computed its origin. On
+ * Node.js, all threads share one origin, so the result is 0.
  */
-export function clockStartForNewThread(start: number): number {
-  if (RUNTIME !== "deno") return start;
-  const moved = measureWallClockOffset(() => performance.timeOrigin + performance.now(), Date.now);
-  // Ignore differences below 2 ms, because the wall clock has only millisecond resolution.
-  return Math.abs(moved) < 2 ? start : start + moved;
+export function timeOriginError(): number {
+  if (RUNTIME !== "deno") return 0;
+  return measureWallClockOffset(clockStart, Date.now);
 }
 
-/** The maximum number of attempts to read both clocks without being interrupted. */
-const MAX_CLOCK_READINGS = 10;
+/** The precision of {@linkcode measureWallClockOffset}, in milliseconds. */
+const OFFSET_PRECISION_MS = 0.1;
+/** Ends the measurement if both clocks stand still, such as under fake timers. */
+const MAX_CLOCK_READINGS = 100_000;
 
 /**
  * Returns the milliseconds by which the `wall` clock is ahead of the monotonic `steady` clock.
- * Retries if the thread was descheduled between the two readings.
+ *
+ * The wall clock counts whole milliseconds, so one reading gives only a lower and an upper bound.
+ * The bounds meet when the wall clock advances, which takes at most about 1 ms. A pause between two
+ * readings delays the result but cannot falsify it.
  */
 export function measureWallClockOffset(steady: () => number, wall: () => number): number {
-  let moved = 0;
-  for (let i = 0; i < MAX_CLOCK_READINGS; i++) {
+  let [lower, upper] = [-Infinity, Infinity];
+  for (let i = 0; i < MAX_CLOCK_READINGS && upper - lower > OFFSET_PRECISION_MS; i++) {
     const before = steady();
-    moved = wall() - before;
-    if (steady() - before < 1) break;
+    const reading = wall();
+    lower = Math.max(lower, reading - steady());
+    upper = Math.min(upper, reading + 1 - before);
   }
-  return moved;
+  return lower;
 }
 
 /**

@@ -7,7 +7,7 @@ import type { NodeId } from "../../actor/mod.ts";
 import { fromModule, InvalidOptionError, keyedRandom } from "../../actor/mod.ts";
 import { checkOptions, checkSpelling } from "../../actor/validate.ts";
 import type { registry } from "../../registry/mod.ts";
-import { clockStart, clockStartForNewThread, threadClock } from "./clock.ts";
+import { clockStart, threadClock, timeOriginError } from "./clock.ts";
 import { FaultBoard } from "../core/faults/fault_board.ts";
 import type {
   MainHost,
@@ -110,7 +110,7 @@ class WorkerBackend implements ThreadBackend {
     const place = this.#faults?.assign(options);
     const faults = place === undefined ? undefined : this.#faults?.board.view(place);
     const data = {
-      start: clockStartForNewThread(this.#start),
+      start: this.#start + timeOriginError(),
       seed: `${this.#seed}/${node}`,
       beatMs: this.#beatMs,
       ...(faults && { faults }),

@@ -23,7 +23,7 @@ import { MAIN, mainKernel, spawnElsewhere, toSpawnRequest, wireNode } from "../c
 import { IDLE_BEATS, idleDelayMs } from "../core/liveness/liveness.ts";
 import { ASYNC_CONTEXTS } from "../core/platform.ts";
 import type { MainKernelProtocol, ThreadData } from "../core/wire.ts";
-import { threadClock } from "./clock.ts";
+import { threadClock, timeOriginError } from "./clock.ts";
 import { ThreadHost } from "./host.ts";
 import { createHeapMonitor, currentOsThreadId, setAdaptiveInterval } from "./platform.ts";
 import { sleepOnRequest } from "./sleep_before_end.ts";
@@ -50,7 +50,7 @@ export function runThread(own?: ActorDefinition<never, Protocol>): void {
  */
 function becomeNode(data: ThreadData): void {
   const { node: id, port, start, seed, heartbeat: memory, beatMs, heap } = data;
-  const clock = threadClock(start);
+  const clock = threadClock(start - timeOriginError());
   const heartbeat = new HeartbeatWriter(memory);
   heartbeat.setOsThreadId(currentOsThreadId());
   const checkHeap = createHeapMonitor();
