@@ -400,6 +400,8 @@ export class LocalClaims {
   addName(record: NameRecord): void {
     const highest = this.#ranks.get(record.name);
     if (highest !== undefined && supersedes(highest, record)) return;
+    const former = this.#names.get(record.name);
+    if (former !== undefined) this.dropName(former.name, former.id);
     this.#names.set(record.name, record);
     this.trackOwner(record.id).names.add(record.name);
   }

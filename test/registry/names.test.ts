@@ -324,6 +324,18 @@ describe("a node's claims", () => {
     assert.deepEqual(namesIn(restart(world)), ["top"]);
   });
 
+  it("keep a raised name when its previous local owner exits", async () => {
+    const world = await withRegistry();
+    for (const [id, rank] of [[A, 5], [actorOf("n1", 2), 7]] as const) {
+      const raised = world.client.raise("top", id, rank, {});
+      const request = world.take("raise");
+      request.resolve?.(request.args[0]);
+      await raised;
+    }
+    void world.client.release(A);
+    assert.deepEqual(namesIn(restart(world)), ["top"]);
+  });
+
   it("omit a name if the notice of a higher rank arrives before the reply", async () => {
     const world = await withRegistry();
     const claim = world.client.claim("top", A, {});
