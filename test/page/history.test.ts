@@ -119,7 +119,7 @@ test("Pace converts between run time and playback time consistently in both dire
         assert.ok(Math.abs(pace.before(then, ms) - t) < 1e-6);
       },
     ),
-    { seed: 1, numRuns: 300 },
+    { numRuns: 300 },
   );
   const slow = new Pace([{ from: 10, to: 12 }], 1, 0.01);
   assert.equal(slow.after(0, 10), 10);

@@ -110,7 +110,7 @@ describe("assertLinearizable()", () => {
           seen[right ? "yes" : "no"]++;
           return isLinearizable(operations, model as Model<unknown>) === right;
         }),
-        { seed: 7, numRuns: 300 },
+        { numRuns: 300 },
       );
       assert.ok(seen.yes > 30 && seen.no > 30, JSON.stringify(seen));
     });

@@ -23,6 +23,6 @@ test("LargeMap behaves like a Map under random insertions and deletions", () => 
       assert.deepEqual([...large.keys()].sort(), [...plain.keys()].sort());
       assert.deepEqual(new Set(large.values()), new Set(plain.values()));
     }),
-    { seed: 1, numRuns: 20 },
+    { numRuns: 20 },
   );
 });

@@ -25,6 +25,6 @@ test("SortedNames stays sorted under runs of insertions and deletions", () => {
       }
       assert.deepEqual([...sorted.from("")].map(({ name }) => name), [...plain].sort());
     }),
-    { seed: 1, numRuns: 20 },
+    { numRuns: 20 },
   );
 });

@@ -5,8 +5,6 @@ import { transfer } from "../../../src/actor.ts";
 import { decode } from "../../../src/actor/codec/decode.ts";
 import { encode } from "../../../src/actor/codec/encode.ts";
 
-const SEED = 20_240_101;
-
 /** What an actor gets of `value`, without a thread between. */
 const carried = (value: unknown, moved?: readonly ArrayBuffer[]) =>
   decode(encode(value, "value", undefined, moved), undefined as never);
@@ -68,7 +66,7 @@ test("encode() and decode() copy values exactly as structuredClone does", () => 
       const beside = carried({ sent, error: new Error("no") }) as { sent: unknown };
       assert.deepEqual(seen(beside.sent), seen(structuredClone(sent)));
     }),
-    { seed: SEED, numRuns: 300 },
+    { numRuns: 300 },
   );
 });
 
