@@ -46,8 +46,9 @@ export async function restoreIndex(
 }
 
 /**
- * Removes the downloads that exist only in the former download folder, such as files that a mounted
- * disk now hides. Otherwise, a followed folder would treat them as deleted by the user.
+ * Removes the downloads of the former download folder that can no longer be found at their paths,
+ * such as files that a mounted disk now hides. Otherwise, a followed folder would treat them as
+ * deleted by the user. A file whose `stat` fails is removed from the index for the same reason.
  *
  * @param stored the records in the new download folder
  */

@@ -71,13 +71,15 @@ export class SyncJobs {
   readonly #jobs = new Map<string, SyncJob>();
   /** The keys of ended jobs that may still be on disk. Loading must not start these jobs again. */
   readonly #unsavedRemovals = new Set<string>();
+  /** The number of download folder replacements whose merged jobs have not been saved. */
+  #unsavedMerges = 0;
   #loaded: Promise<void> | undefined;
   /** Why the stored jobs could not be read. The file must not be overwritten while this is set. */
   #readError: DiskError | undefined;
   /** The scheduled attempt to read the stored jobs again. */
   #reload: Promise<void> | undefined;
   #saving: Promise<void> = Promise.resolve();
-  /** The scheduled attempt to save the removal of ended jobs. */
+  /** The scheduled attempt to save the jobs again. */
   #saveRetry: Promise<void> | undefined;
   #resumed = 0;
 
@@ -102,7 +104,8 @@ export class SyncJobs {
    */
   reload(): void {
     this.#loaded = undefined;
-    void this.load().then(() => this.#save()).catch(ignoreRefusal);
+    this.#unsavedMerges++;
+    void this.load().then(() => this.#saveWithRetries());
   }
 
   /** Like {@linkcode load}, but first checks whether the download folder was replaced. */
@@ -378,21 +381,25 @@ export class SyncJobs {
     if (this.#jobs.get(keyOf(job.request)) !== job) return;
     this.#jobs.delete(keyOf(job.request));
     this.#unsavedRemovals.add(keyOf(job.request));
-    await this.#saveRemovals();
+    await this.#saveWithRetries();
   }
 
   /**
    * Saves the jobs, and retries in the background after a disk error. Otherwise, a job that ended
-   * while its disk was unmounted would resume after a restart.
+   * while its disk was unmounted would resume after a restart, and a merged job would be lost.
    */
-  async #saveRemovals(): Promise<void> {
+  async #saveWithRetries(): Promise<void> {
     const { clock, signal } = this.#context.ctx;
     await this.#save().catch(ignoreRefusal);
-    if (this.#unsavedRemovals.size === 0) return;
+    if (!this.#hasUnsavedChanges) return;
     this.#saveRetry ??= sleep(clock, DISK_RETRY_DELAY_MS, signal).then(() => {
       this.#saveRetry = undefined;
-      return signal.aborted || this.#unsavedRemovals.size === 0 ? undefined : this.#saveRemovals();
+      return signal.aborted || !this.#hasUnsavedChanges ? undefined : this.#saveWithRetries();
     }).catch(ignoreRefusal);
+  }
+
+  get #hasUnsavedChanges(): boolean {
+    return this.#unsavedRemovals.size > 0 || this.#unsavedMerges > 0;
   }
 
   /**
@@ -404,6 +411,7 @@ export class SyncJobs {
     const { ctx, sharedFiles } = this.#context;
     const saving = this.#saving.then(async () => {
       const root = await sharedFiles.downloads();
+      const merges = this.#unsavedMerges;
       await this.load();
       if (this.#readError !== undefined) throw this.#readError;
       const removed = [...this.#unsavedRemovals];
@@ -413,6 +421,7 @@ export class SyncJobs {
       }));
       await writeLines(ctx, root, JOBS_FILE, stored);
       for (const key of removed) this.#unsavedRemovals.delete(key);
+      this.#unsavedMerges -= merges;
     });
     this.#saving = saving.catch(ignoreRefusal);
     return saving;

@@ -30,6 +30,8 @@ interface OpenLog {
   readonly root: string;
   readonly path: string;
   readonly file: DiskFile;
+  /** The file system that holds the log, if the disk reports one. */
+  readonly device: string | undefined;
   readonly names: string[];
   /** The length of the log in bytes, up to the end of its last complete record. */
   length: number;
@@ -137,6 +139,7 @@ export class WriteAheadLog {
     const used = (await disk.list(folder)).filter(({ name }) => LOG_NAME.test(name))
       .map(({ name }) => parseInt(name));
     const path = `${folder}/${Math.max(0, ...used) + 1}.log`;
+    const device = (await disk.stat(folder))?.device;
     const file = await disk.open(path, "create");
     try {
       // Restrict the log to its owner, because it may contain copies of private files.
@@ -147,7 +150,16 @@ export class WriteAheadLog {
       await file.close();
       throw error;
     }
-    return { root, path, file, names: [], length: 0, isBlocked: false, isCheckpointing: false };
+    return {
+      root,
+      path,
+      file,
+      device,
+      names: [],
+      length: 0,
+      isBlocked: false,
+      isCheckpointing: false,
+    };
   }
 
   /**
@@ -165,7 +177,9 @@ export class WriteAheadLog {
     try {
       await syncFiles(disk, log.root, log.names, concurrency);
       await log.file.close();
-      if (this.#log === log) await disk.remove(log.path);
+      // If a disk was mounted in the meantime, the path can name that disk's unread log.
+      const device = (await disk.stat(`${log.root}/${PRIVATE_FOLDER}`))?.device;
+      if (this.#log === log && device === log.device) await disk.remove(log.path);
     } finally {
       await log.file.close();
       if (this.#log === log) this.#log = undefined;

@@ -171,3 +171,43 @@ test("a follow that ended while its disk was unmounted stays ended after a resta
   await restart(world);
   assert.deepEqual(await listFollows(world), []);
 });
+
+test("follows are saved on a mounted disk after its stored jobs were briefly unreadable", async () => {
+  await using world = await startOnEmptyMountPoint();
+  let isFailing = false;
+  using _patch = patchDisk(
+    world,
+    "readFile",
+    (original, path, limit) =>
+      isFailing && path.endsWith("/wanted")
+        ? Promise.reject(new DiskError("EIO", "read", path))
+        : original(path, limit),
+  );
+  await restart(world);
+  await world.cluster.peer(2).downloadFolder("f", { follow: true });
+  isFailing = true;
+  mountDownloads(world, "stick");
+  await world.pass(15_000);
+  isFailing = false;
+  await world.pass(15_000);
+  await restart(world);
+  assert.deepEqual(await listFollows(world), ["follow:d/", "follow:f/"]);
+});
+
+test("a checkpoint keeps the unread write-ahead log of a disk that was just mounted", async () => {
+  const files = Object.fromEntries(Array.from({ length: 80 }, (_, i) => [`d/${i}`, `${i}`]));
+  await using world = await FoldersWorld.start(files, { watch: false });
+  const { cluster } = world;
+  const logs = () => cluster.disk(2).files().filter((path) => path.endsWith("/1.log"));
+  await cluster.stop(2);
+  mountDownloads(world, "stick");
+  world.edit(".troupe/1.log", "left by a crash");
+  mountDownloads(world, undefined);
+  await restart(world);
+  await cluster.peer(2).downloadFolder("d");
+  assert.equal(logs().length, 1, "the peer has its own log with the same name");
+  await world.pass(15_000);
+  mountDownloads(world, "stick");
+  await world.pass(60_000);
+  assert.equal(logs().length, 1);
+});
