@@ -154,8 +154,9 @@ describe("a rename across file systems", { skip: !fs.existsSync(OTHER_DISK) }, (
       if (fs.statSync(other).dev === fs.statSync(dir.path).dev) return t.skip("one file system");
       const [from, saved] = [await dir.write("a.txt", "old"), await dir.write("a.tmp", "my edit")];
       const moving = threadDisk().rename(from, join(other, "a.txt"));
-      // The copy starts within a few microtasks, and cannot finish before the event loop turns.
-      for (let i = 0; i < 100; i++) await Promise.resolve();
+      // Save the file in the first microtask after the copy has started. On Deno, the copy can finish
+      // before the event loop turns.
+      for (let i = 0; i < 100 && fs.readdirSync(other).length === 0; i++) await Promise.resolve();
       fs.renameSync(saved, from);
       await assert.rejects(moving, { code: "EBUSY" });
       assert.equal(fs.readFileSync(from, "utf8"), "my edit");
