@@ -117,7 +117,7 @@ export async function runTestFiles(files, timeoutMs) {
     : code !== 0 && counts.fail + counts.cancelled === 0
     ? `failed outside of its tests (exit code ${code})`
     : undefined;
-  const ok = code === 0 && failure === undefined;
+  const ok = failure === undefined && counts?.fail === 0 && counts.cancelled === 0;
   const shown = ok ? text : runtime.withSourcePlaces(text);
   const failures = failure === undefined ? [] : [`✖ ${files.join(", ")} ${failure}`];
   return {

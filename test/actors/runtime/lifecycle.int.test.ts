@@ -624,10 +624,11 @@ test("a system whose root gives up shuts down, and rejects later lookups and spa
     return {};
   });
   const root = supervisor({ intensity: 0 }, [child({ id: "hopeless", start: hopeless })]);
+  const { exitCode } = process;
   const system = await createSystem({ root });
   await system.down(system.root);
-  // A tree that gives up fails the process, which is the one of the tests here.
-  process.exitCode = undefined;
+  // A root that gives up sets the exit code of this test process.
+  process.exitCode = exitCode;
   await assert.rejects(system.registry.lookup("anybody"), { code: "system_closed" });
   await assert.rejects(system.spawn(hopeless, undefined), { code: "system_closed" });
 });
