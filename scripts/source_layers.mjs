@@ -9,6 +9,7 @@ export const LAYERS = [
   ["src/actors/util"],
   ["src/actors"],
   ["src/actors/supervision"],
+  ["src/actors/keyed"],
   ["src/actors/registry"],
   ["src/actors/runtime/core"],
   ["src/actors/runtime/threads", "src/actors/runtime/simulation"],
@@ -35,6 +36,8 @@ export const LAYERS = [
  * @param {string} path
  */
 export function findLayer(path) {
+  // The core and the registry need the conventions for addressing a key.
+  if (path.startsWith("src/actors/keyed/keys.")) return "src/actors";
   return LAYERS.flat().filter((layer) => path.startsWith(`${layer}/`))
     .sort((a, b) => b.length - a.length)[0];
 }

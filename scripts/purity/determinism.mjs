@@ -7,6 +7,7 @@ const PURE_LAYERS = [
   "src/actors/util",
   "src/actors",
   "src/actors/supervision",
+  "src/actors/keyed",
   "src/actors/registry",
   "src/distributed/election",
   "src/distributed/voter",

@@ -3,7 +3,7 @@ import { findLayer } from "../source_layers.mjs";
 import { descendants, violation } from "./source.mjs";
 
 /** Matches the layers whose objects are created for each actor, message or simulated world. */
-const HOT_LAYERS = /\/(actors|supervision|registry|election|peer|runtime|core|simulation)$/;
+const HOT_LAYERS = /\/(actors|supervision|keyed|registry|election|peer|runtime|core|simulation)$/;
 
 /**
  * Reports functions that V8 retains, with everything they reference, until a full garbage

@@ -8,7 +8,7 @@ const TASKS = /** @type {const} */ ([
     "Start a system",
     /^src\/actors\/runtime\/(create_system\.ts|threads\/|core\/(?!inspect|fault))/,
   ],
-  ["Supervise actors", /^src\/actors\/(supervision\/|exit_reason\.ts)/],
+  ["Supervise actors", /^src\/actors\/(supervision\/|keyed\/|exit_reason\.ts)/],
   ["Find actors by name", /^src\/actors\/(registry\/|naming\.ts)/],
   ["Run tasks in a worker pool", /^src\/actors\/runtime\/tasks\//],
   ["Inspect a running system", /^src\/actors\/(observer\/|runtime\/core\/inspect|host\.ts)/],

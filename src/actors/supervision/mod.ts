@@ -19,7 +19,6 @@ export type {
 } from "./spec.ts";
 export type { ChildCounts, ChildInfo, ChildSpecInfo } from "./events.ts";
 export * from "./errors.ts";
-export { keyed, type KeyedSpec } from "./keyed.ts";
 export { child } from "./spec.ts";
 export type {
   ChildrenOf,

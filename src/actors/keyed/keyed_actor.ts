@@ -5,7 +5,7 @@ import { NO_META, type Request } from "../cell/request.ts";
 import { settledWithin } from "../clock.ts";
 import { encodeArgs } from "../codec/encode.ts";
 import type { AskEnvelope } from "../codec/envelope.ts";
-import { FORWARDED_TELL, KEY_META } from "../keys.ts";
+import { FORWARDED_TELL, KEY_META } from "./keys.ts";
 import {
   type ActorContext,
   ActorError,

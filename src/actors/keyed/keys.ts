@@ -1,6 +1,6 @@
 // The conventions by which a name such as `cart/ada` addresses one key of a `keyed()` child.
 
-import type { ActorId } from "./ids.ts";
+import type { ActorId } from "../ids.ts";
 
 /** The spawn option with which a router starts the actor of a key. */
 export interface KeyedSpawnOptions {

@@ -3,11 +3,11 @@
 
 import { type ContextInternals, internalsOf } from "../cell/context_impl.ts";
 import type { Request } from "../cell/request.ts";
-import { FIND_KEY_METHOD, KEY_META } from "../keys.ts";
+import { FIND_KEY_METHOD, KEY_META } from "./keys.ts";
 import { type ActorContext, type ActorId, type ExitReason, refuse } from "../mod.ts";
 import type { Forward } from "../proxy.ts";
 import { LinkedQueue } from "../util/linked_queue.ts";
-import { MaxActiveError } from "./errors.ts";
+import { MaxActiveError } from "../supervision/errors.ts";
 import type { KeyedSettings } from "./keyed.ts";
 import { KeyedActor, type KeyOwner } from "./keyed_actor.ts";
 

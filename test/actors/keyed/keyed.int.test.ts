@@ -3,10 +3,12 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { createSystem, fromModule, keyed, moduleUrl, supervisor } from "../../../src/actor.ts";
 import { tempDir } from "../../support/temp_dir.ts";
-import type journalActor from "./fixtures/journal.ts";
-import type { Journal } from "./fixtures/journal.ts";
+import type journalActor from "../supervision/fixtures/journal.ts";
+import type { Journal } from "../supervision/fixtures/journal.ts";
 
-const start = fromModule<typeof journalActor>(moduleUrl("./fixtures/journal.ts", import.meta.url));
+const start = fromModule<typeof journalActor>(
+  moduleUrl("../supervision/fixtures/journal.ts", import.meta.url),
+);
 
 test("keyed() keeps order and state on real threads, across stops and a thread's exit", async () => {
   await using temp = await tempDir();

@@ -1,11 +1,16 @@
 // `keyed()`: the specification of a child that runs an actor for each key.
 
-import { ROUTER_META } from "../keys.ts";
+import { ROUTER_META } from "./keys.ts";
 import { type ActorDefinition, InvalidOptionError, type Methods } from "../mod.ts";
 import { proxyActor } from "../proxy.ts";
 import { checkFunction, checkKeys, checkNumber, TIMEOUT } from "../validate.ts";
-import { startRouter } from "./keyed_router.ts";
-import { type AnyChildSpec, checkSpec, type ChildOptions, type CompleteSpec } from "./spec.ts";
+import { startRouter } from "./router.ts";
+import {
+  type AnyChildSpec,
+  checkSpec,
+  type ChildOptions,
+  type CompleteSpec,
+} from "../supervision/spec.ts";
 
 /** The options of {@linkcode child} that {@linkcode keyed} applies to the actor of each key. */
 const ACTOR_OPTIONS = [
