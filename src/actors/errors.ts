@@ -4,6 +4,7 @@ import { brandClassHierarchy } from "./util/package_copies.ts";
 import type { ExitReason } from "./exit_reason.ts";
 import { describeReason } from "./exit_reason.ts";
 import { formatMs } from "./util/text.ts";
+import { errorMessage } from "./util/is_error.ts";
 
 /**
  * For a failed call, indicates whether the target actor may have started to process the call. If
@@ -186,7 +187,7 @@ export class AskAbortedError extends ActorError {
   readonly code = "aborted";
 
   constructor(target: string, method: string, why: unknown, delivered: Delivered) {
-    const reason = why instanceof Error ? why.message : String(why);
+    const reason = errorMessage(why);
     super(`Call to "${method}" on ${target} was aborted: ${reason}`, delivered, { cause: why });
   }
 }
@@ -303,7 +304,7 @@ export class StartFailedError extends ActorError {
 
   constructor(what: string, cause: unknown) {
     super(
-      `${what} did not start: ${cause instanceof Error ? cause.message : String(cause)}`,
+      `${what} did not start: ${errorMessage(cause)}`,
       "no",
       { cause },
     );

@@ -1,6 +1,7 @@
 // Exit reasons of actors, modelled on OTP, and their formatting for logs.
 
 import type { NodeId } from "./ids.ts";
+import { isError } from "./util/is_error.ts";
 
 /**
  * Why an actor exited.
@@ -56,11 +57,9 @@ export function errorReason(thrown: unknown): ExitReason {
 export function toError(thrown: unknown): Error {
   let what = "A non-Error value";
   try {
-    if (thrown instanceof Error) what = "An Error";
+    if (isError(thrown)) what = "An Error";
     const text = String(thrown);
-    return thrown instanceof Error
-      ? thrown
-      : new Error(`${what} was thrown: ${text}`, { cause: thrown });
+    return isError(thrown) ? thrown : new Error(`${what} was thrown: ${text}`, { cause: thrown });
   } catch {
     // `String()` throws for an object without a prototype, and for an Error whose message is such
     // an object.

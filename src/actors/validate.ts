@@ -6,6 +6,7 @@ import { nearest } from "./util/text.ts";
 import type { ExitReason } from "./exit_reason.ts";
 import type { CallOptions } from "./options.ts";
 import { checkBuffers } from "./codec/transfer.ts";
+import { isError } from "./util/is_error.ts";
 
 /** @throws InvalidOptionError unless `id` is an actor ID */
 export function checkId(id: unknown): void {
@@ -266,7 +267,7 @@ export function checkReason(reason: unknown): asserts reason is ExitReason | und
       `an object whose kind is one of ${EXIT_REASON_KINDS.join(", ")}`,
     );
   }
-  if (kind === "error" && !((reason as { readonly error?: unknown }).error instanceof Error)) {
+  if (kind === "error" && !isError((reason as { readonly error?: unknown }).error)) {
     throw new InvalidOptionError("reason", reason, 'an Error in its "error" property');
   }
 }

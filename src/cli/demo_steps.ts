@@ -18,6 +18,7 @@ import {
   MIN_PROGRESS_BYTES,
 } from "./text/files.ts";
 import { pause, unlessAborted } from "./waiting.ts";
+import { isError } from "../actors/util/is_error.ts";
 
 /** The cluster, files and output functions that the demo steps share. */
 interface DemoContext {
@@ -128,7 +129,7 @@ async function waitForFullCatalogue(
   checks.check(
     `${peerId} sees all ${wanted} files shared by ${cluster.peers.length} peers`,
     seen.length === wanted,
-    seen.length === 0 && problem instanceof Error ? problem.message : `it sees ${seen.length}`,
+    seen.length === 0 && isError(problem) ? problem.message : `it sees ${seen.length}`,
   );
   return seen;
 }

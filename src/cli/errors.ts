@@ -4,6 +4,7 @@
 import { TroupeError } from "../actors/mod.ts";
 import { EXIT } from "./exit_codes.ts";
 import { codeOf } from "../actors/control/errors.ts";
+import { isError } from "../actors/util/is_error.ts";
 
 export * from "../actors/control/errors.ts";
 
@@ -36,7 +37,7 @@ export function exitCodeOf(error: unknown): number {
   if (code !== undefined && USAGE_ERROR_CODES.has(code)) return EXIT.usage;
   if (code !== undefined && /^E[A-Z]{2,}$/.test(code)) return EXIT.usage;
   // Deno denied a permission, and its message names the missing flag.
-  if (error instanceof Error && error.name === "NotCapable") return EXIT.usage;
+  if (isError(error) && error.name === "NotCapable") return EXIT.usage;
   return error instanceof TroupeError ? EXIT.failed : EXIT.internal;
 }
 
@@ -46,7 +47,7 @@ export function exitCodeOf(error: unknown): number {
  */
 export function unwrapSuppressed(error: unknown): unknown {
   let first = error;
-  while (first instanceof Error && first.name === "SuppressedError" && "suppressed" in first) {
+  while (isError(first) && first.name === "SuppressedError" && "suppressed" in first) {
     first = first.suppressed;
   }
   return first;

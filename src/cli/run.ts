@@ -10,6 +10,7 @@ import type { Io, StopReason } from "./io.ts";
 import type { ScenarioError } from "../lab/scenario/problem.ts";
 import { makeProgram, wantsJson } from "./program.ts";
 import { errorLine } from "./text/json.ts";
+import { isError } from "../actors/util/is_error.ts";
 
 const STOP_CODES: Readonly<Record<StopReason, number>> = {
   SIGINT: EXIT.interrupted,
@@ -88,7 +89,7 @@ async function reportError(
     io.stderr.write(errorLine(error));
     return code;
   }
-  if (codeOf(error) === "scenario" && error instanceof Error && "problems" in error) {
+  if (codeOf(error) === "scenario" && isError(error) && "problems" in error) {
     // Imported lazily, to keep the startup of other commands fast.
     const { problemsText } = await import("./lab/problems.ts");
     io.stderr.write(problemsText((error as ScenarioError).problems, io));
@@ -99,7 +100,7 @@ async function reportError(
   if (hint !== undefined) io.stderr.write(`  ${applyInvocationToText(hint, io.called)}\n`);
   if (code === EXIT.internal) {
     io.stderr.write("This is a bug in troupe. Please report it with this output.\n");
-    if (error instanceof Error && error.stack !== undefined) io.stderr.write(`${error.stack}\n`);
+    if (isError(error) && error.stack !== undefined) io.stderr.write(`${error.stack}\n`);
   }
   return code;
 }

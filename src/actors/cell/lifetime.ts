@@ -4,6 +4,7 @@
 import { brandClass } from "../util/package_copies.ts";
 import type { ExitReason } from "../exit_reason.ts";
 import type { ActorId } from "../ids.ts";
+import { isError } from "../util/is_error.ts";
 
 /** A standard abort signal, or the runtime's cheaper lazy variant. */
 export type Abortable = AbortSignal | LazyAbortSignal;
@@ -185,7 +186,7 @@ export function isAfterExit(error: unknown): boolean {
  */
 export function suppressUnhandled<T>(promise: Promise<T>): Promise<T> {
   promise.catch((error) => {
-    if (error instanceof Error) markAfterExit(error);
+    if (isError(error)) markAfterExit(error);
   });
   return promise;
 }

@@ -1,5 +1,7 @@
 // Recognizes and closes the async iterables that methods return.
 
+import { isError } from "../util/is_error.ts";
+
 /**
  * The methods of a Node.js `Readable` that are needed in addition to its async iterator, to handle
  * errors and to close the stream.
@@ -49,7 +51,7 @@ export async function closeSource(
  * when its stream is destroyed.
  */
 export function isPrematureClose(thrown: unknown): boolean {
-  return thrown instanceof Error && "code" in thrown &&
+  return isError(thrown) && "code" in thrown &&
     thrown.code === "ERR_STREAM_PREMATURE_CLOSE";
 }
 

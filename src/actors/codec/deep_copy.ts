@@ -8,6 +8,7 @@ import type { ActorId } from "../ids.ts";
 import { isForeign, isRef, type Sender } from "../refs/make_ref.ts";
 import { isNameRef } from "../refs/name_refs.ts";
 import { isDetached, isNodeBuffer, lengthOf, viewOf, type ViewRange } from "./buffers.ts";
+import { isError } from "../util/is_error.ts";
 
 /**
  * The property that marks an object as a placeholder for a value that structured clone does not
@@ -238,7 +239,7 @@ export class Encoder {
       this.#checkNotForeign(value);
       return this.#tag(value, "via", { name: value.name });
     }
-    if (!(value instanceof Error)) return undefined;
+    if (!isError(value)) return undefined;
     const tagged = this.#tag(value, "error", {});
     return Object.assign(
       tagged,

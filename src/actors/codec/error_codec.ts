@@ -3,6 +3,7 @@
 import * as actorErrors from "../errors.ts";
 import { sharedAcrossCopies } from "../util/package_copies.ts";
 import { DiskError } from "../disk.ts";
+import { errorClassNames } from "../util/is_error.ts";
 
 type ErrorClass =
   & { readonly prototype: Error; readonly name: string }
@@ -101,7 +102,7 @@ export function encodeError(error: Error, encodeField: EncodeField): Record<stri
     if (encoded !== undefined) fields[key] = encoded.value;
   }
   return {
-    classes: unknownClasses.get(error) ?? classNamesOf(error),
+    classes: unknownClasses.get(error) ?? errorClassNames(error),
     name: readString(() => error.name),
     message: readString(() => error.message),
     stack: readString(() => error.stack ?? "") || undefined,
@@ -116,12 +117,6 @@ export function encodeError(error: Error, encodeField: EncodeField): Record<stri
 export function markDelivered(encoded: unknown): void {
   const { fields } = encoded as { readonly fields: Record<string, unknown> };
   fields["delivered"] = "yes";
-}
-
-/** Returns the names of the error's class and base classes, most derived first. */
-function classNamesOf(error: Error): string[] {
-  const type = Object.getPrototypeOf(error);
-  return type instanceof Error ? [String(type.constructor?.name), ...classNamesOf(type)] : [];
 }
 
 /**

@@ -5,6 +5,7 @@ import { existsSync } from "node:fs";
 import { TroupeError } from "../mod.ts";
 import { printable } from "../util/text.ts";
 import type { WireError } from "./connection.ts";
+import { isError } from "../util/is_error.ts";
 
 /** Options for errors that the user can fix. */
 interface HintOptions extends ErrorOptions {
@@ -38,7 +39,7 @@ export class ConsoleError extends TroupeError {
 
 /** Returns the message of `error` as one line that is safe to print to a terminal. */
 export function errorText(error: unknown): string {
-  const text = error instanceof Error ? error.message || error.name : String(error);
+  const text = isError(error) ? error.message || error.name : String(error);
   return printable(text.replace(/\s*\n\s*/g, " "));
 }
 

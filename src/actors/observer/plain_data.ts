@@ -1,6 +1,7 @@
 // Copies errors and event data into bounded JSON values that are safe to keep and to send.
 
 import { foldOwnFrames } from "../runtime/core/stack_frames.ts";
+import { isError } from "../util/is_error.ts";
 
 /** Longer strings are truncated. */
 const MAX_STRING_LENGTH = 8_000;
@@ -32,7 +33,7 @@ export function toPlainData(data: object): Record<string, unknown> {
     if (ArrayBuffer.isView(value)) return `[${value.byteLength} bytes]`;
     if (value instanceof Date) return value.toJSON();
     if (Array.isArray(value)) return value.slice(0, budget).map((item) => copy(item, depth + 1));
-    const fields = Object.entries(value instanceof Error ? errorFields(value) : value);
+    const fields = Object.entries(isError(value) ? errorFields(value) : value);
     return Object.fromEntries(
       fields.slice(0, budget).map(([key, item]) => [key, copy(item, depth + 1)]),
     );
@@ -50,7 +51,7 @@ export function toPlainData(data: object): Record<string, unknown> {
  * message data.
  */
 function errorFields({ name, message, code, stack, cause }: Error & { code?: unknown }): object {
-  return { name, message, code, stack, cause: cause instanceof Error ? cause : undefined };
+  return { name, message, code, stack, cause: isError(cause) ? cause : undefined };
 }
 
 /** Returns a one-line summary of `error`, and the stack traces of `error` and of its causes. */
@@ -58,7 +59,7 @@ export function describeError(error: unknown): { summary: string; stack: string 
   try {
     const stacks: string[] = [];
     let link = error;
-    for (; link instanceof Error && stacks.length < MAX_CAUSES; link = link.cause) {
+    for (; isError(link) && stacks.length < MAX_CAUSES; link = link.cause) {
       stacks.push(foldOwnFrames(truncate(String(link.stack ?? link))));
     }
     return {

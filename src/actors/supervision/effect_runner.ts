@@ -32,6 +32,7 @@ import type {
   SupervisorReply,
 } from "./events.ts";
 import { isStoppingForRestart, type SupervisorState } from "./state.ts";
+import { isError } from "../util/is_error.ts";
 
 /** The resolve and reject functions of a pending request. */
 interface PendingReply {
@@ -334,6 +335,6 @@ export class EffectRunner {
 
 /** Unwraps the child's own error from the `StartFailedError` of the spawn. */
 function unwrapStartError(thrown: unknown): Error {
-  if (thrown instanceof StartFailedError && thrown.cause instanceof Error) return thrown.cause;
+  if (thrown instanceof StartFailedError && isError(thrown.cause)) return thrown.cause;
   return toError(thrown);
 }

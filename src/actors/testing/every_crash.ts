@@ -19,6 +19,7 @@ import type {
   TraceEntry,
 } from "../runtime/simulation/mod.ts";
 import { WORLD_OPTIONS } from "../runtime/simulation/system.ts";
+import { errorMessage } from "../util/is_error.ts";
 
 /** Maximum number of failing crash points that the error message lists. */
 const MAX_LISTED_CRASHES = 10;
@@ -462,7 +463,7 @@ class CrashRun {
  * errors, joins the following lines to it.
  */
 function summarizeError(error: unknown): string {
-  const message = (error instanceof Error ? error.message : String(error)).trim();
+  const message = errorMessage(error).trim();
   const [first = ""] = message.split("\n", 1);
   const text = first.endsWith(":") ? message.replace(/\s+/g, " ") : first;
   return text.length > MAX_ERROR_CHARS ? `${text.slice(0, MAX_ERROR_CHARS)}...` : text;

@@ -9,6 +9,7 @@ import type { Style } from "../io.ts";
 import type { LiveRegion } from "../terminal/live_region.ts";
 import type { NoticeLevel } from "./notices.ts";
 import type { TypedWord } from "./words.ts";
+import { isError } from "../../actors/util/is_error.ts";
 
 /** A numbered result of the last search: one version of a file at one of its holders. */
 export interface SearchChoice {
@@ -193,7 +194,7 @@ export function printCommandError(session: ConsoleSession, error: unknown): void
   const message = codeOf(error) === "noproc" && hint !== undefined ? [] : [errorText(error)];
   session.printError([...message, ...(hint === undefined ? [] : [hint])].join("\n  "));
   // An error without a code is unexpected, so print its stack trace.
-  if (error instanceof Error && codeOf(error) === undefined) session.printError(error.stack ?? "");
+  if (isError(error) && codeOf(error) === undefined) session.printError(error.stack ?? "");
 }
 
 /** How tab completion fills in an argument: with a kind of name, or from a fixed list of words. */

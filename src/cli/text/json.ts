@@ -1,6 +1,7 @@
 // Formats the output of `--json`.
 
 import { codeOf, errorText, hintOf } from "../errors.ts";
+import { isError } from "../../actors/util/is_error.ts";
 
 /** The format version of all `--json` output, which docs/control_socket.md documents. */
 const JSON_VERSION = 1;
@@ -23,6 +24,6 @@ export function errorLine(error: unknown): string {
 
 /** A `JSON.stringify` replacer that converts an error to its name, code and message. */
 function replaceErrors(_key: string, value: unknown): unknown {
-  if (!(value instanceof Error)) return value;
+  if (!isError(value)) return value;
   return { name: value.name, code: codeOf(value), message: value.message };
 }

@@ -1,6 +1,7 @@
 // The result of a run: its verdict, checks, injected faults, statistics and trace lines.
 
 import type { FaultVerb } from "../../p2p/cluster/mod.ts";
+import { isError } from "../../actors/util/is_error.ts";
 
 /** How a scenario runs: `sim` in deterministic simulation, or `live` on real worker threads. */
 export type Mode = "sim" | "live";
@@ -232,7 +233,7 @@ export function lineText(line: TraceLine): string {
  * `{}`.
  */
 function errorReplacer(_key: string, value: unknown): unknown {
-  return value instanceof Error ? { name: value.name, message: value.message } : value;
+  return isError(value) ? { name: value.name, message: value.message } : value;
 }
 
 /**

@@ -3,6 +3,7 @@
 import type { ExitReason, NodeId, SystemEvent } from "../../actors/mod.ts";
 import { REGISTRY_NAME } from "../../actors/registry/mod.ts";
 import { formatTraceValue } from "../../actors/runtime/simulation/trace/format_value.ts";
+import { isError } from "../../actors/util/is_error.ts";
 
 /**
  * Returns a listener that passes events on to `emit` with the actor's name in `data.actor`. The
@@ -34,9 +35,9 @@ function toJson(key: string, value: unknown): unknown {
   const { kind, error, cause } = Object(value) as Partial<Record<string, unknown>>;
   if (key === "reason" && typeof kind === "string") {
     const why = error ?? cause;
-    return why instanceof Error ? `${kind as ExitReason["kind"]}: ${why.message}` : kind;
+    return isError(why) ? `${kind as ExitReason["kind"]}: ${why.message}` : kind;
   }
-  if (value instanceof Error) return value.message;
+  if (isError(value)) return value.message;
   try {
     JSON.stringify(value);
     return value;

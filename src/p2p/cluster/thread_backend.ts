@@ -53,6 +53,7 @@ import {
 import { hideFromGit } from "./folders/private_folder.ts";
 import { peerIds } from "./targets.ts";
 import { timeOf } from "../../actors/observer/time_of_day.ts";
+import { isError } from "../../actors/util/is_error.ts";
 
 /** A cluster backend that runs each peer on a worker thread and uses the real file system. */
 export class ThreadBackend implements ClusterBackend {
@@ -318,7 +319,7 @@ function logLine(event: SystemEvent): string {
 
 /** A `JSON.stringify` replacer that reduces an error to its name, code and message. */
 function serializeErrors(_key: string, value: unknown): unknown {
-  if (value instanceof Error) {
+  if (isError(value)) {
     const error = toError(value) as Error & { readonly code?: unknown };
     return { name: error.name, code: error.code, message: error.message };
   }

@@ -4,6 +4,7 @@ import { reviveError, show } from "../../actors/mod.ts";
 import { reviveErrorsOf } from "../../actors/codec/error_codec.ts";
 import * as sharingErrors from "../sharing/errors.ts";
 import { PeerError } from "../../distributed/voter/errors.ts";
+import { errorMessage } from "../../actors/util/is_error.ts";
 
 export { ElectorateError } from "../../distributed/voter/errors.ts";
 
@@ -127,7 +128,7 @@ export class FailedError extends PeerError {
   readonly code = "failed";
 
   constructor(what: string, cause: unknown) {
-    super(`${what}: ${cause instanceof Error ? cause.message : String(cause)}`, { cause });
+    super(`${what}: ${errorMessage(cause)}`, { cause });
   }
 }
 

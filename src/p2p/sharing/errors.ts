@@ -2,6 +2,7 @@
 
 import { Refusal, show } from "../../actors/mod.ts";
 import { pluralize } from "../../actors/util/text.ts";
+import { errorMessage } from "../../actors/util/is_error.ts";
 
 /**
  * The base class of file sharing errors. These errors reject a request without crashing the actor.
@@ -307,9 +308,7 @@ export class DownloadAbortedError extends SharingError {
 
   constructor(name: string, why: unknown) {
     super(
-      `The download of ${escapeName(name)} was aborted: ${
-        why instanceof Error ? why.message : String(why)
-      }`,
+      `The download of ${escapeName(name)} was aborted: ${errorMessage(why)}`,
     );
   }
 }

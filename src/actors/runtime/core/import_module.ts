@@ -3,6 +3,7 @@
 import { sharedAcrossCopies } from "../../util/package_copies.ts";
 import { type ActorDefinition, isDefinition, type ModuleSource, type Protocol } from "../../mod.ts";
 import { checkSyntax, RUNTIME } from "./platform.ts";
+import { isError, isErrorOf } from "../../util/is_error.ts";
 
 /** The exports of a module, by name. */
 export type ModuleExports = Readonly<Record<string, unknown>>;
@@ -27,7 +28,7 @@ const SYNTAX_CHECK_TIMEOUT_MS = 5_000;
  * to add.
  */
 async function explainLoadError(url: string, error: unknown): Promise<unknown> {
-  if (RUNTIME === "deno" || !(error instanceof Error)) return error;
+  if (RUNTIME === "deno" || !isError(error)) return error;
   const { code } = error as { readonly code?: unknown };
   const typed = code === "ERR_UNKNOWN_FILE_EXTENSION" && /"\.[cm]?ts"/.test(error.message);
   if (typed || code === "ERR_UNSUPPORTED_TYPESCRIPT_SYNTAX") {
@@ -37,7 +38,7 @@ async function explainLoadError(url: string, error: unknown): Promise<unknown> {
       { cause: error },
     );
   }
-  if (!(error instanceof SyntaxError) || !isLoaderError(error)) return error;
+  if (!isErrorOf(error, SyntaxError) || !isLoaderError(error)) return error;
   const location = parseErrorLocation(error.stack ?? "") ?? await locateSyntaxError(url, error);
   if (location === undefined) return error;
   return new SyntaxError(`${error.message} at ${location}`, { cause: error });

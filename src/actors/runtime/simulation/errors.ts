@@ -1,6 +1,7 @@
 // Errors for simulations that deadlock, livelock, time out or break an invariant.
 
 import { TroupeError } from "../../mod.ts";
+import { errorMessage } from "../../util/is_error.ts";
 
 /** The maximum number of waiting actors that an error message lists. */
 const MAX_LISTED_WAITS = 20;
@@ -95,7 +96,7 @@ export class StrayError extends TroupeError {
   readonly code = "stray_error";
 
   constructor(threadName: string, at: number, cause: unknown) {
-    const what = cause instanceof Error ? cause.message : String(cause);
+    const what = errorMessage(cause);
     super(`Unhandled error in ${threadName} at ${at.toFixed(3)} ms: ${what}`, { cause });
   }
 }

@@ -29,6 +29,7 @@ import { World } from "./world.ts";
 import { Controls, DISK_RULES, FaultTargetNames } from "./world_controls.ts";
 import { CallbackEvent, type ThreadLoop } from "./thread_loop.ts";
 import { createFaultBackend } from "./simulated_faults.ts";
+import { isError } from "../../util/is_error.ts";
 
 const DEFAULT_DISK_RULES: DiskRules = {
   latency: uniform(0.1, 1),
@@ -417,7 +418,7 @@ function micros(ms: number): number {
  * engine.
  */
 function traceReplacer(_key: string, value: unknown): unknown {
-  if (value instanceof Error) {
+  if (isError(value)) {
     const error = toError(value) as Error & { readonly code?: unknown };
     // Omit the message of an error without a code, because it can differ between engines.
     return error.code === undefined ? error.name : { code: error.code, message: error.message };

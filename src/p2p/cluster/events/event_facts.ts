@@ -4,6 +4,7 @@ import { compareNatural, printable } from "../../../actors/util/text.ts";
 import { formatDuration } from "../../../actors/util/units.ts";
 import { detailsOfType } from "../faults/fault_table.ts";
 import { describeRecordProblem, findRecordProblem } from "../voters/voter_outlook.ts";
+import { isError } from "../../../actors/util/is_error.ts";
 
 type Data = Readonly<Record<string, unknown>>;
 
@@ -99,7 +100,7 @@ function listOf(value: unknown): string[] {
  */
 function textOf(value: unknown): string | undefined {
   if (typeof value === "string") return printable(value);
-  if (value instanceof Error) return printable(value.message);
+  if (isError(value)) return printable(value.message);
   if (typeof value !== "object" || value === null) return undefined;
   if ("kind" in value) {
     return reasonText(value as { readonly kind: unknown; readonly [key: string]: unknown });

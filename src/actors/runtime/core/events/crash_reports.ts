@@ -6,6 +6,7 @@ import type { HostedActor } from "../thread_management/owned_thread.ts";
 import { errorText } from "../platform.ts";
 import { foldOwnFrames } from "../stack_frames.ts";
 import { pluralize } from "../../../util/text.ts";
+import { isError } from "../../../util/is_error.ts";
 
 /**
  * The ID under which the system's built-in top supervisor lists the actor that the user passed as
@@ -364,7 +365,7 @@ function rootCauseKey(error: unknown): string {
   try {
     for (const link of chain) {
       const { cause } = link as Error;
-      if (cause instanceof Error) chain.add(cause);
+      if (isError(cause)) chain.add(cause);
     }
     const first = [...chain].at(-1) as Error;
     return `${first} ${first.stack}`;

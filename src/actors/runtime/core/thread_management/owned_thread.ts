@@ -5,6 +5,7 @@ import type { Abortable } from "../../../cell/lifetime.ts";
 import type { ActorId, Clock, ExitReason, HeapLimits, NodeId } from "../../../mod.ts";
 import type { Heartbeat } from "../liveness/heartbeat.ts";
 import type { ThreadOptions } from "./thread_backend.ts";
+import { isError } from "../../../util/is_error.ts";
 
 /** The main thread's handle to a worker thread, real or simulated. */
 export abstract class OwnedThread {
@@ -187,5 +188,5 @@ export async function diagnoseStartFailure(
 
 /** Returns whether `error` is an `Error` whose `code` is one of `codes`. */
 export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
-  return error instanceof Error && "code" in error && codes.includes(String(error.code));
+  return isError(error) && "code" in error && codes.includes(String(error.code));
 }

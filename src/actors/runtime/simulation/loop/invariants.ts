@@ -2,6 +2,7 @@
 
 import { InvariantError } from "../errors.ts";
 import type { WorldEvent } from "../thread_loop.ts";
+import { errorMessage } from "../../../util/is_error.ts";
 
 /**
  * A check that runs after every simulated event. Returns `undefined` if the check passes. To fail,
@@ -41,7 +42,7 @@ export class Invariants {
         reason = invariant();
       } catch (thrown) {
         cause = thrown;
-        reason = thrown instanceof Error ? thrown.message : String(thrown);
+        reason = errorMessage(thrown);
       }
       if (reason === undefined) continue;
       this.#invariants.clear();

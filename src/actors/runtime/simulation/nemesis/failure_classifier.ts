@@ -4,6 +4,7 @@
 import { ActorError, type ExitReason, type SystemEvent } from "../../../mod.ts";
 import { NotReachedError, StalledError } from "../errors.ts";
 import type { Nemesis } from "./nemesis.ts";
+import { isError } from "../../../util/is_error.ts";
 
 /** The codes with which the runtime reports that an actor could not be reached in time. */
 const UNAVAILABLE: ReadonlySet<string> = new Set([
@@ -16,7 +17,7 @@ const UNAVAILABLE: ReadonlySet<string> = new Set([
 
 /** Returns whether `error`, or an error that caused it, reports an unavailable actor. */
 export function stemsFromUnavailability(error: unknown): boolean {
-  for (let depth = 0; error instanceof Error && depth < 10; error = error.cause, depth++) {
+  for (let depth = 0; isError(error) && depth < 10; error = error.cause, depth++) {
     if (error instanceof ActorError && UNAVAILABLE.has(error.code)) return true;
   }
   return false;

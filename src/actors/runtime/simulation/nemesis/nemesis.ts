@@ -6,6 +6,7 @@ import type { WorldMonitor } from "../loop/hooks.ts";
 import { CallbackEvent, type ThreadLoop, type WorldEvent } from "../thread_loop.ts";
 import { FaultTriggers, type Profile } from "./profile.ts";
 import { describeScheduledFault, REAL_PEER, type ScheduledFault } from "./schedule.ts";
+import { isError } from "../../../util/is_error.ts";
 
 /**
  * The time that actors get for their timeouts, retries and restarts after all faults have ended.
@@ -121,7 +122,7 @@ export class Nemesis implements WorldMonitor {
   waitFailed(error: unknown, waitedMs: number): void {
     // Attribute the error to the faults only if the call waited less than `askGraceMs`, the total
     // duration of all faults plus a recovery time. A longer wait indicates a real hang.
-    if (this.isDisturbed && waitedMs < this.askGraceMs && error instanceof Error) {
+    if (this.isDisturbed && waitedMs < this.askGraceMs && isError(error)) {
       this.#disturbedErrors.add(error);
     }
   }

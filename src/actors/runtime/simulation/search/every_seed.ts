@@ -38,6 +38,7 @@ import {
 import { escapeTraceText, formatTraceValue } from "../trace/format_value.ts";
 import { formatEventCounts, type Happened, type TraceEntry } from "../trace/trace_recorder.ts";
 import { WORLD_OPTIONS } from "../system.ts";
+import { errorMessage } from "../../../util/is_error.ts";
 
 /**
  * The stop conditions of `everySeed` if the caller gives no number of seeds. It stops once fewer
@@ -128,7 +129,7 @@ export class SeedFailedError extends TroupeError {
     readonly more?: readonly string[];
   } = {}) {
     const traceLines = story.length === 0 ? [] : ["Event trace (times in virtual ms):", ...story];
-    const lines = [`Seed ${seed} failed: ${messageOf(cause)}`, ...traceLines, ...more];
+    const lines = [`Seed ${seed} failed: ${errorMessage(cause)}`, ...traceLines, ...more];
     super(lines.join("\n"), { cause });
     this.seed = seed;
     this.#story = story;
@@ -378,7 +379,7 @@ function createSeedError({ seed, trial, world, more }: Failure): SeedFailedError
 /** Explains how the replay `second` differs from the failed run `first`, if it does. */
 function findDifference(first: Trial, second: Trial): string | undefined {
   const [before, after] = [first, second].map(({ failure, story }) =>
-    [messageOf(failure?.error), ...story].join("\n")
+    [errorMessage(failure?.error), ...story].join("\n")
   );
   if (second.failure !== undefined && before === after) return undefined;
   const outcome = second.failure === undefined ? "passed" : "failed differently";
@@ -399,8 +400,4 @@ function replayOptions(seed: number, world: WorldOptions): string {
     4_000,
   );
   return root === undefined ? text : text.replace(/^\{ seed: \d+/, "$&, root");
-}
-
-function messageOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

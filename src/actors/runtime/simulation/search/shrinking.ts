@@ -3,6 +3,7 @@
 import { InvalidOptionError, TroupeError } from "../../../mod.ts";
 import { checkFunction } from "../../../validate.ts";
 import type { ScheduledFault } from "../nemesis/schedule.ts";
+import { isError } from "../../../util/is_error.ts";
 
 /** The maximum number of test runs for one minimization. */
 const MAX_SHRINK_RUNS = 500;
@@ -108,7 +109,7 @@ export async function minimizeAcrossSeeds(
  * change when a run shrinks. These are numbers, and the values after a colon in a test's own error.
  */
 export function failureSignature(error: unknown): string {
-  const { name, message } = error instanceof Error ? error : { name: "", message: String(error) };
+  const { name, message } = isError(error) ? error : { name: "", message: String(error) };
   return `${name} ${message.split(error instanceof TroupeError ? "\n" : /\n|: /, 1)[0]}`.replace(
     /\d+(\.\d+)?/g,
     "#",

@@ -17,6 +17,7 @@ import type { Happened, TraceEntry } from "../trace/trace_recorder.ts";
 import { describeUnfinished, NOT_SIMULATED } from "../waits.ts";
 import { type Coverage, HistoryObserver } from "./coverage.ts";
 import { withStallWatchdog } from "./stall_watchdog.ts";
+import { isError } from "../../../util/is_error.ts";
 
 /** A test function that receives a new simulated world. The test fails if the function throws. */
 export type SeedTest = (world: TestWorld) => Promise<void>;
@@ -107,7 +108,7 @@ export async function runTrial(
   if (failure === undefined) return passed;
   for (
     let error = failure.error, depth = 0;
-    error instanceof Error && depth < 9;
+    isError(error) && depth < 9;
     error = error.cause, depth++
   ) {
     Reflect.set(error, "stack", platformHooks?.mapToSources(error.stack ?? "") ?? error.stack);
@@ -166,6 +167,6 @@ function describePendingWork(error: unknown, waits: readonly string[]): readonly
 
 /** Returns whether `error` or one of its causes is a timeout. */
 function isTimeout(error: unknown): boolean {
-  if (!(error instanceof Error)) return false;
+  if (!isError(error)) return false;
   return (error as { readonly code?: unknown }).code === "timeout" || isTimeout(error.cause);
 }

@@ -1,6 +1,7 @@
 // Formats the arguments and replies in an event trace as short source text.
 
 import { TAG } from "../../../codec/deep_copy.ts";
+import { isError } from "../../../util/is_error.ts";
 
 /**
  * Formats `value` as source text, truncated with `...` at about `maxLength` characters. Control
@@ -50,7 +51,7 @@ function write(value: unknown, parts: string[], budget: Budget): void {
   if (value instanceof ArrayBuffer || ArrayBuffer.isView(value)) {
     return put(`<${value.byteLength} bytes>`);
   }
-  if (value instanceof Error) return put(escapeTraceText(`${value.name}: ${value.message}`));
+  if (isError(value)) return put(escapeTraceText(`${value.name}: ${value.message}`));
   if (value instanceof Date) return put(`<${Number(value)} ms>`);
   const fields = value as Readonly<Record<string, unknown>>;
   if (fields[TAG] === "buffer") return write(fields["bytes"], parts, budget);

@@ -5,6 +5,7 @@ import type { BigIntStats, Dirent } from "node:fs";
 import process from "node:process";
 import type { EntryKind, FileStat } from "../../../mod.ts";
 import { DiskError } from "../../../mod.ts";
+import { isError, isErrorOf } from "../../../util/is_error.ts";
 
 /** Whether files have real POSIX permissions. Windows reports synthetic values. */
 const HAS_MODES = process.platform !== "win32";
@@ -38,14 +39,14 @@ function diskError(error: unknown, operation: string, path: string): DiskError {
 
 /** Returns the POSIX error code for `error`, such as `ENOENT`. Unknown errors become `EIO`. */
 function systemCode(error: unknown): string {
-  if (!(error instanceof Error)) return "EIO";
+  if (!isError(error)) return "EIO";
   const code = "code" in error ? error.code : undefined;
   if (typeof code === "string" && /^E(?!RR_)[A-Z0-9]+$/.test(code)) return code;
   // Deno and Node report a missing runtime permission with these errors.
   if (error.name === "NotCapable" || code === "ERR_ACCESS_DENIED") return "EACCES";
   // The runtime rejects invalid arguments, such as a NUL in a path or a detached buffer, before the
   // system call.
-  return error instanceof TypeError || error instanceof RangeError ? "EINVAL" : "EIO";
+  return isErrorOf(error, TypeError) || isErrorOf(error, RangeError) ? "EINVAL" : "EIO";
 }
 
 /** Returns whether the system error code of `error` is one of `codes`. */

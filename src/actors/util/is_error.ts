@@ -1,0 +1,30 @@
+// Recognizes errors from any `vm` context. Jest runs modules in a context of its own, in which the
+// errors of Node.js fail `instanceof Error`.
+
+/** Like `value instanceof Error`, but also accepts an error from another context. */
+export function isError(value: unknown): value is Error {
+  if (value instanceof Error) return true;
+  if (typeof value !== "object") return false;
+  const tag = Object.prototype.toString.call(value);
+  return tag === "[object Error]" || tag === "[object DOMException]";
+}
+
+/** Like `value instanceof type` for a built-in subclass of `Error`, in any context. */
+export function isErrorOf(value: unknown, type: ErrorConstructor): boolean {
+  return isError(value) && errorClassNames(value).includes(type.name);
+}
+
+/** Returns the names of the error's class and base classes below `Error`, most derived first. */
+export function errorClassNames(error: Error): string[] {
+  const names: string[] = [];
+  for (let type = Object.getPrototypeOf(error); type !== null; type = Object.getPrototypeOf(type)) {
+    names.push(String(type.constructor?.name));
+  }
+  // Every chain ends with `Error` and `Object`.
+  return names.slice(0, -2);
+}
+
+/** Returns the message of an error, or any other thrown value as a string. */
+export function errorMessage(thrown: unknown): string {
+  return isError(thrown) ? thrown.message : String(thrown);
+}
