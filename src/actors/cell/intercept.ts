@@ -3,6 +3,7 @@
 
 import type { Disk, DiskFile } from "../disk.ts";
 import type { Registry } from "../naming.ts";
+import { NO_PROPERTIES } from "../refs/make_ref.ts";
 
 /** An async method that is bound to its object. */
 type Method = (...args: unknown[]) => Promise<unknown>;
@@ -175,18 +176,19 @@ type AnyMethod = (...args: unknown[]) => unknown;
  * Returns the methods of `object` by name, including methods inherited from its class and base
  * classes.
  */
-export function methodsOf(object: object): Map<string, AnyMethod> {
-  const methods = new Map<string, AnyMethod>();
+export function methodsOf(object: object): Record<string, AnyMethod> {
+  // Unlike maps, objects with the same method names share their table of names.
+  const methods: Record<string, AnyMethod> = Object.create(NO_PROPERTIES);
   for (const name of Object.keys(object)) {
     const own = (object as Record<string, unknown>)[name];
-    if (typeof own === "function") methods.set(name, own as AnyMethod);
+    if (typeof own === "function") methods[name] = own as AnyMethod;
   }
   let type = Object.getPrototypeOf(object);
   // Stop before `Object.prototype`, whose methods must not become callable.
   for (let above; type !== null && (above = Object.getPrototypeOf(type)) !== null; type = above) {
     for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(type))) {
-      if (typeof value !== "function" || name === "constructor" || methods.has(name)) continue;
-      methods.set(name, value);
+      if (typeof value !== "function" || name === "constructor" || name in methods) continue;
+      methods[name] = value;
     }
   }
   return methods;

@@ -25,6 +25,9 @@ const DATA_PROPERTY = { configurable: true, enumerable: true, writable: true } a
  */
 const MAX_NESTING_DEPTH = 1_000;
 
+/** The number of objects in a message that are kept in an array instead of a map. */
+const MAX_SEARCHED_OBJECTS = 16;
+
 /**
  * Above this length, an array of primitives is copied with `structuredClone`, which is faster than
  * checking it for extra properties.
@@ -88,7 +91,9 @@ export class Encoder {
   readonly #moved: ReadonlyMap<unknown, unknown>;
   /** The offset and length of each view, recorded before its buffer was detached. */
   readonly #viewRanges: Map<ArrayBufferView, ViewRange> | undefined;
-  readonly #copies = new Map<object, unknown>();
+  /** The first objects, each followed by its copy. Searching them is faster than hashing them. */
+  readonly #firstCopies: unknown[] = [];
+  #laterCopies: Map<object, unknown> | undefined;
   /** The path to the part that is being copied, for error messages. */
   readonly #path: (string | number)[] = [];
 
@@ -114,7 +119,9 @@ export class Encoder {
       }
       return value;
     }
-    const known = this.#copies.get(value);
+    const first = this.#firstCopies;
+    for (let i = 0; i < first.length; i += 2) if (first[i] === value) return first[i + 1];
+    const known = this.#laterCopies?.get(value);
     if (known !== undefined) return known;
     if (Array.isArray(value)) return this.#list(value);
     const prototype = Object.getPrototypeOf(value);
@@ -134,6 +141,10 @@ export class Encoder {
    * to the path that error messages show. Throws if the nesting is too deep.
    */
   #copyNested(value: unknown, step: string | number): unknown {
+    if (typeof value === "number" || typeof value === "string") {
+      if (typeof value === "string") this.bytes += value.length;
+      if (this.#path.length < MAX_NESTING_DEPTH) return value;
+    }
     if (this.#path.push(step) > MAX_NESTING_DEPTH) {
       throw new NotCloneableError(this.#where, `nested more than ${MAX_NESTING_DEPTH} levels deep`);
     }
@@ -147,7 +158,8 @@ export class Encoder {
    * `copy`.
    */
   #keep<T>(value: object, copy: T): T {
-    this.#copies.set(value, copy);
+    if (this.#firstCopies.length < 2 * MAX_SEARCHED_OBJECTS) this.#firstCopies.push(value, copy);
+    else (this.#laterCopies ??= new Map()).set(value, copy);
     return copy;
   }
 
