@@ -19,7 +19,7 @@ export const LAYERS = [
   ["src/actors/testing"],
   ["src/distributed/election"],
   ["src/distributed/voter"],
-  ["src/distributed/net"],
+  ["src/distributed/net", "src/distributed/database"],
   ["src/distributed/singleton"],
   ["src/p2p/sharing"],
   ["src/p2p/peer"],

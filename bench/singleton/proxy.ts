@@ -7,7 +7,9 @@ export interface StallingProxy extends Disposable {
   readonly port: number;
   /** Holds back all data in both directions. Connections stay open. */
   stall(): void;
-  /** Delivers the data that was held back, and all further data. */
+  /** Silences the open connections for good, and also those that are opened before `resume()`. */
+  hang(): void;
+  /** Ends a stall or a hang, and delivers the data that was held back. */
   resume(): void;
 }
 
@@ -15,9 +17,17 @@ export interface StallingProxy extends Disposable {
 export async function startProxy(target: number): Promise<StallingProxy> {
   const sockets = new Set<Socket>();
   let heldBack: (() => void)[] | undefined;
-  const pass = (step: () => void): unknown => heldBack ? heldBack.push(step) : step();
+  let hangs = 0;
+  let isHung = false;
   const server = createServer((client) => {
+    if (isHung) return void sockets.add(client.on("error", () => {}).resume());
     const upstream = connect(target, "127.0.0.1");
+    const hangsAtStart = hangs;
+    const pass = (step: () => void): void => {
+      if (hangs > hangsAtStart) upstream.destroy();
+      else if (heldBack) heldBack.push(step);
+      else step();
+    };
     for (const [from, to] of [[client, upstream], [upstream, client]] as const) {
       sockets.add(from.setNoDelay());
       from.on("data", (chunk) => pass(() => to.write(chunk))).on("error", () => {});
@@ -31,7 +41,12 @@ export async function startProxy(target: number): Promise<StallingProxy> {
   return {
     port: (server.address() as AddressInfo).port,
     stall: () => void (heldBack ??= []),
+    hang() {
+      hangs++;
+      isHung = true;
+    },
     resume() {
+      isHung = false;
       for (const step of heldBack ?? []) step();
       heldBack = undefined;
     },

@@ -5,9 +5,9 @@ import { type DatabaseKind, whyMissing } from "../../../../bench/singleton/datab
 
 /**
  * Returns the options of a test that needs `kind`. If the server is not installed, the test is
- * skipped, except that with `CI=true` it runs and fails. PgBouncer is optional in CI too.
+ * skipped, except that with `CI=true` it runs and fails.
  */
 export function needs(kind: DatabaseKind): { readonly skip: string | false } {
-  const isRequired = process.env["CI"] === "true" && kind !== "pgbouncer";
+  const isRequired = process.env["CI"] === "true";
   return { skip: !isRequired && (whyMissing(kind) ?? false) };
 }

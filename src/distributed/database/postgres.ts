@@ -1,0 +1,240 @@
+// Runs requests on PostgreSQL, with a time limit for every step.
+//
+// A request is one message of the simple query protocol, which the server runs as one transaction
+// and commits without waiting for the client. So a paused client holds no locks, results are never
+// binary, and a transaction pooler works.
+
+import { awaitReply, describeFailure, ignoreErrorEvents, type Timers } from "./clients.ts";
+import {
+  borrowConnection,
+  isLendingPool,
+  type LendingPool,
+  type PostgresPool,
+} from "./postgres_pool.ts";
+import { inlineValues, type SqlValue } from "./sql.ts";
+
+/** A row in PostgreSQL's text format. */
+export type Row = Readonly<Record<string, string | null>>;
+
+/** The limits of one request, in milliseconds. */
+export interface RequestLimits {
+  /** The limit for obtaining a connection, and then the limit for the reply. */
+  readonly timeout: number;
+  /** The limit for each wait for a lock. Default: the limit of the statement. */
+  readonly lockTimeout?: number;
+}
+
+/** The error codes of PostgreSQL that troupe handles or generates. */
+export const SQLSTATE = {
+  invalidCharacter: "22021",
+  activeTransaction: "25001",
+  readOnly: "25006",
+  serializationFailure: "40001",
+  insufficientPrivilege: "42501",
+  syntaxError: "42601",
+  undefinedTable: "42P01",
+} as const;
+
+/** A failed request. Unless the server has rejected the request, it may still be committed. */
+export class PostgresFailure extends Error {
+  /** The SQLSTATE, or a system error code such as `ECONNREFUSED`. */
+  readonly code: string | undefined;
+  /** The step that timed out on the client. After `"connection"`, nothing has been sent. */
+  readonly timedOut: "connection" | "reply" | undefined;
+
+  constructor(message: string, details: Partial<Pick<PostgresFailure, "code" | "timedOut">> = {}) {
+    super(message);
+    this.code = details.code;
+    this.timedOut = details.timedOut;
+  }
+}
+
+/** The object with a `query` method adapts another driver, and runs only single statements. */
+export class SingleStatementsOnly extends PostgresFailure {
+  constructor() {
+    super('the pool cannot run several statements in one query. Use a Pool from the "pg" package');
+  }
+}
+
+/** The request has joined a transaction of the application, which may yet be rolled back. */
+export class InsideTransaction extends PostgresFailure {
+  constructor() {
+    super("the connection is inside an open transaction. Use a separate pool", {
+      code: SQLSTATE.activeTransaction,
+    });
+  }
+}
+
+/** The server cancels a statement after this fraction of `timeout`, so that its error arrives. */
+export const SERVER_FRACTION = 0.8;
+/** A connection attempt may outlast its request by this factor, and then serves the next one. */
+const ATTEMPT_FACTOR = 2;
+const MAX_TIMEOUT_MS = 2 ** 30 - 1;
+const MAX_SERIALIZATION_RETRIES = 3;
+
+const TEXT_PARSERS = { getTypeParser: () => (text: string) => text };
+const READ_ONLY_COLUMN = "current_setting('transaction_read_only') AS read_only";
+/** The timestamps are equal only in the message that has started the transaction. */
+const IF_OWN_TRANSACTION = "WHERE transaction_timestamp() = statement_timestamp()";
+/** Matches the SQLSTATE of a rejected statement that leaves its connection usable. */
+const STATEMENT_ERROR = /^(?!08|25|57P)\d\w{4}$/;
+/** Matches the errors that `pg` reports for its option `connectionTimeoutMillis`. */
+const CONNECTION_TIMEOUT = /timeout exceeded when trying|due to connection timeout|timeout expired/;
+
+interface Result {
+  readonly rows: Row[];
+}
+
+/** Runs one request at a time, in order. Lanes that share a pool are independent. */
+export class PostgresLane {
+  readonly #pool: PostgresPool;
+  readonly #timers: Timers;
+  /** Resolves when all requests so far have ended. */
+  #idle: Promise<unknown> = Promise.resolve();
+
+  constructor(pool: PostgresPool, timers: Timers) {
+    this.#pool = pool;
+    this.#timers = timers;
+  }
+
+  /**
+   * Runs the statements in `sql` as one transaction, and resolves to the rows of the last one once
+   * a writable server has committed durably. The server sends rows before it commits, so a request
+   * that locks rows must return no more than a socket buffers.
+   *
+   * @throws PostgresFailure
+   */
+  async query(sql: string, values: readonly SqlValue[], limits: RequestLimits): Promise<Row[]> {
+    const timeout = roundLimit(limits.timeout);
+    const text = `${selectSettings(limits)}; ${inlineValues(sql, values)}`;
+    if (text.includes("\0")) {
+      const code = SQLSTATE.invalidCharacter;
+      throw new PostgresFailure("PostgreSQL cannot store the character U+0000", { code });
+    }
+    const pool = this.#pool;
+    return await this.#enqueue((turn) =>
+      isLendingPool(pool)
+        ? this.#runOnPool(pool, turn, text, timeout)
+        : this.#runOnClient(turn, text, timeout)
+    );
+  }
+
+  /** Runs one statement after {@linkcode SingleStatementsOnly}, with only the client's limit. */
+  queryUnguarded(text: string, values: readonly SqlValue[], limits: RequestLimits): Promise<Row[]> {
+    const timeout = roundLimit(limits.timeout);
+    return this.#enqueue(async (turn) => {
+      await this.#limit("connection", turn, timeout);
+      return (await this.#send<Result>(this.#pool, text, timeout, values))?.rows ?? [];
+    });
+  }
+
+  #enqueue(run: (turn: Promise<unknown>) => Promise<Row[]>): Promise<Row[]> {
+    const turn = this.#idle;
+    const rows = run(turn).catch((error) => Promise.reject(toFailure(error)));
+    this.#idle = rows.then(() => turn, () => turn);
+    return rows;
+  }
+
+  async #runOnPool(
+    pool: LendingPool,
+    turn: Promise<unknown>,
+    text: string,
+    timeout: number,
+  ): Promise<Row[]> {
+    let isAbandoned = false;
+    const borrowed = turn.then(() =>
+      isAbandoned ? Promise.reject() : borrowConnection(pool, ATTEMPT_FACTOR * timeout)
+    );
+    const connection = await this.#limit("connection", borrowed, timeout).catch((error) => {
+      isAbandoned = true;
+      borrowed.then((late) => late.release(), () => {});
+      throw error;
+    });
+    ignoreErrorEvents(connection);
+    let shouldClose = false;
+    try {
+      const isolated = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ${text}`;
+      return committedRows((await this.#send(connection, isolated, timeout)).slice(1));
+    } catch (error) {
+      shouldClose = !STATEMENT_ERROR.test(Object(error).code);
+      throw error;
+    } finally {
+      connection.release(shouldClose);
+    }
+  }
+
+  /**
+   * The application may use the same connection. A probe keeps requests out of its transactions,
+   * where they would hold locks. A transaction can still begin after the probe, so the isolation
+   * level is left alone, and a request that fails because of that level is repeated.
+   */
+  async #runOnClient(turn: Promise<unknown>, text: string, timeout: number): Promise<Row[]> {
+    await this.#limit("connection", turn, timeout);
+    const probe = `SELECT 1 ${IF_OWN_TRANSACTION}; SELECT 1`;
+    const results = await this.#send(this.#pool, probe, timeout).catch((error) => {
+      if (error?.code !== SQLSTATE.syntaxError && !/multiple commands/.test(error)) throw error;
+    });
+    if (!Array.isArray(results)) throw new SingleStatementsOnly();
+    committedRows(results);
+    return committedRows(await this.#send(this.#pool, text, timeout));
+  }
+
+  async #send<Reply = Result[]>(
+    connection: PostgresPool,
+    text: string,
+    timeout: number,
+    values: readonly SqlValue[] = [],
+  ): Promise<Reply> {
+    // The lane closes a borrowed connection itself, and 0 leaves the pool's own limit in force.
+    const query_timeout = connection === this.#pool ? timeout : 0;
+    for (let retries = 0;; retries++) {
+      const query = { text, values: [...values], query_timeout, types: TEXT_PARSERS };
+      try {
+        return await this.#limit(
+          "reply",
+          Promise.resolve(connection.query(query)),
+          timeout,
+        ) as Reply;
+      } catch (error) {
+        const isConflict = Object(error).code === SQLSTATE.serializationFailure;
+        if (!isConflict || retries === MAX_SERIALIZATION_RETRIES) throw error;
+      }
+    }
+  }
+
+  #limit<T>(step: "connection" | "reply", work: Promise<T>, ms: number): Promise<T> {
+    const error = () => new PostgresFailure(`no ${step} within ${ms} ms`, { timedOut: step });
+    return awaitReply(this.#timers, work, ms, error);
+  }
+}
+
+function roundLimit(ms: number): number {
+  return Math.min(Math.ceil(ms), MAX_TIMEOUT_MS);
+}
+
+/** Returns a statement that configures its transaction, or returns no row in the application's. */
+function selectSettings({ timeout, lockTimeout = 0 }: RequestLimits): string {
+  return `SELECT ${READ_ONLY_COLUMN}, set_config('synchronous_commit', 'on', true),
+    set_config('statement_timeout', '${roundLimit(SERVER_FRACTION * timeout)}', true),
+    set_config('lock_timeout', '${roundLimit(lockTimeout)}', true) ${IF_OWN_TRANSACTION}`;
+}
+
+/** Checks the result of {@linkcode selectSettings}, and returns the rows of the last statement. */
+function committedRows(results: readonly Result[]): Row[] {
+  const settings = results[0]?.rows[0];
+  if (settings === undefined) throw new InsideTransaction();
+  if (settings["read_only"] === "on") {
+    throw new PostgresFailure("the server is read-only", { code: SQLSTATE.readOnly });
+  }
+  return results.at(-1)?.rows ?? [];
+}
+
+function toFailure(error: unknown): PostgresFailure {
+  if (error instanceof PostgresFailure) return error;
+  const message = describeFailure(error);
+  if (CONNECTION_TIMEOUT.test(message)) {
+    return new PostgresFailure(message, { timedOut: "connection" });
+  }
+  if (message === "Query read timeout") return new PostgresFailure(message, { timedOut: "reply" });
+  return new PostgresFailure(message, { code: Object(error).code });
+}

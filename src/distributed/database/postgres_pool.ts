@@ -1,0 +1,83 @@
+// The objects of the `pg` package that troupe uses, and the time limit for their connections.
+
+import { InvalidOptionError } from "../../actors/mod.ts";
+import { ignoreErrorEvents } from "./clients.ts";
+
+/** A `Pool` or `Client` from the `pg` package, or another object with the same `query` method. */
+export interface PostgresPool {
+  /** Runs one query. */
+  query(
+    query: { text: string; values: unknown[]; query_timeout: number },
+  ): Promise<{ rows: Record<string, unknown>[] }>;
+  /** Adds a listener for lost connections. */
+  on?(event: "error", listener: () => void): unknown;
+}
+
+/** A connection that has been taken from a pool. */
+export interface PooledConnection extends PostgresPool {
+  release(shouldClose?: boolean): void;
+}
+
+interface PoolOptions {
+  readonly max: number;
+  connectionTimeoutMillis?: number | undefined;
+}
+
+/** A real `Pool`, which lends its connections. */
+export interface LendingPool extends PostgresPool {
+  readonly options: PoolOptions;
+  readonly totalCount: number;
+  Client?: new (options: PoolOptions) => object;
+  connect(): Promise<PooledConnection>;
+}
+
+/**
+ * Checks the user's `pool` argument, and adds an `error` listener to the pool.
+ *
+ * @throws InvalidOptionError if `pool` has no `query` method
+ */
+export function acceptPool(pool: PostgresPool): void {
+  if (typeof pool?.query !== "function") {
+    // The value is hidden, because it may be a connection string with a password.
+    throw new InvalidOptionError("pool", pool && "(hidden)", 'a Pool from the "pg" package');
+  }
+  ignoreErrorEvents(pool);
+}
+
+/** Returns whether `pool` is a `Pool`, as opposed to a `Client` or an object with only `query`. */
+export function isLendingPool(pool: PostgresPool): pool is LendingPool {
+  return "connect" in pool && "totalCount" in pool && "options" in pool;
+}
+
+/**
+ * Takes a connection from `pool`. The pool abandons the attempt after `ms` milliseconds, so that
+ * hung attempts cannot fill it. The application's own queries can still wait longer for their turn.
+ */
+export function borrowConnection(pool: LendingPool, ms: number): Promise<PooledConnection> {
+  limitLaterAttempts(pool, ms);
+  return withConnectionTimeout(pool.options, ms, () => pool.connect());
+}
+
+const attemptLimits = new WeakMap<LendingPool, number>();
+
+/** Limits the attempts that a full pool starts after `connect()` has returned. */
+function limitLaterAttempts(pool: LendingPool, ms: number): void {
+  if (pool.options.connectionTimeoutMillis || pool.Client === undefined) return;
+  if (!attemptLimits.has(pool)) {
+    pool.Client = new Proxy(pool.Client, {
+      construct: (Client, [options]) =>
+        withConnectionTimeout(options, attemptLimits.get(pool) ?? ms, () => new Client(options)),
+    });
+  }
+  attemptLimits.set(pool, ms);
+}
+
+function withConnectionTimeout<T>(options: PoolOptions, ms: number, start: () => T): T {
+  const original = options.connectionTimeoutMillis;
+  options.connectionTimeoutMillis = Math.min(original || Infinity, ms);
+  try {
+    return start();
+  } finally {
+    options.connectionTimeoutMillis = original;
+  }
+}
