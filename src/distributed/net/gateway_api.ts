@@ -111,8 +111,11 @@ export type GatewayProtocol = {
   /**
    * Tries once to connect to a machine, unless it is connected already or is this machine.
    * `addresses` is the `addresses` field that the machine registered with `MACHINE_NAME`.
+   *
+   * Does not wait for the attempt. Returns why the previous attempt failed, or undefined if the
+   * machine is connected or no attempt has failed yet.
    */
-  dial(addresses: string): void;
+  dial(addresses: string): string | undefined;
   absent(): readonly AbsentMachine[];
   /** Replaces the ban list on all machines with `machines`, and disconnects the banned machines. */
   refuse(machines: readonly RefusedMachine[]): void;

@@ -31,6 +31,10 @@ const RELAY_DELAY_MS = 3_000;
  * host on the LAN can announce any number of addresses.
  */
 const MAX_DISCOVERED_DIALS = 32;
+/** The number of discovered addresses whose latest error is kept. */
+const MAX_DIAL_ERRORS = 256;
+/** How long an attempt may be unanswered before that counts as the address's error. */
+const SILENT_DIAL_MS = 3_000;
 
 /** The interval at which the host names in `join` are resolved again. */
 const RESOLVE_INTERVAL_MS = 10_000;
@@ -90,6 +94,8 @@ export class Discovery {
   readonly #relayAttempts = new Set<string>();
   /** The discovered addresses that are being tried or were tried a moment ago. */
   readonly #discovered = new Set<string>();
+  /** The errors of discovered addresses, oldest first, each with the time from which it applies. */
+  readonly #dialErrors = new Map<string, { readonly error: NetworkError; readonly from: number }>();
   #discoveredRejection: NetworkError | undefined;
   readonly #stopped = new AbortController();
 
@@ -203,10 +209,15 @@ export class Discovery {
 
   /** Tries to connect to an address that was found on the local network or in a lease store. */
   async dialDiscovered(address: string): Promise<void> {
-    if (this.#isReached(address)) return;
+    if (this.#isReached(address)) return this.#recordDial(address, undefined);
     if (this.#discovered.has(address) || this.#discovered.size >= MAX_DISCOVERED_DIALS) return;
     this.#discovered.add(address);
+    if (!this.#dialErrors.has(address)) {
+      const silence = `Cannot reach ${address}: no response. Check the address and the firewall`;
+      this.#recordDial(address, unreachableError(silence), SILENT_DIAL_MS);
+    }
     const why = await this.#dial(address, () => {});
+    this.#recordDial(address, why);
     if (isRefusal(why)) this.#discoveredRejection = why;
     this.#onAttempt();
     await sleep(
@@ -215,6 +226,23 @@ export class Discovery {
       this.#stopped.signal,
     );
     this.#discovered.delete(address);
+  }
+
+  /** Returns why the machine with the discovered `addresses` is not connected, if that is known. */
+  lastErrorAt(addresses: readonly string[]): NetworkError | undefined {
+    if (addresses.some((each) => this.#connections.linkTo(this.#keyAt(each)))) return undefined;
+    const errors = addresses.map((address) => {
+      const { error, from = Infinity } = this.#dialErrors.get(address) ?? {};
+      return from <= this.#ctx.clock.now() ? error : undefined;
+    });
+    return errors.find(isRefusal) ?? (errors.includes(undefined) ? undefined : errors[0]);
+  }
+
+  #recordDial(address: string, error: NetworkError | undefined, delayMs: number = 0): void {
+    const errors = this.#dialErrors;
+    errors.delete(address);
+    if (error !== undefined) errors.set(address, { error, from: this.#ctx.clock.now() + delayMs });
+    if (errors.size > MAX_DIAL_ERRORS) errors.delete(errors.keys().next().value!);
   }
 
   /**

@@ -223,11 +223,12 @@ export class Membership {
     checkNoCopy(discovery.results);
   }
 
-  /** Tries once to connect to each of the space-separated `addresses`. */
-  dial(addresses: string): void {
-    for (const each of addresses.match(/\S+/g) ?? []) {
-      void this.#parts?.discovery.dialDiscovered(each);
-    }
+  /** Tries once to connect to each of the space-separated `addresses`. Returns the last failure. */
+  dial(addresses: string): string | undefined {
+    const list = addresses.match(/\S+/g) ?? [];
+    for (const each of list) void this.#parts?.discovery.dialDiscovered(each);
+    // The advice about a command-line flag does not apply to a machine that has announced itself.
+    return this.#parts?.discovery.lastErrorAt(list)?.message.replace(/\. [^.]*--listen$/, "");
   }
 
   /** Wakes the startup loop, so that it reevaluates the connection attempts at once. */

@@ -33,6 +33,8 @@ const MAX_CONNECTIONS = 1_000;
  * handshakes time out before they can fill all `MAX_CONNECTIONS` slots.
  */
 const MAX_CONNECTS_PER_SECOND = 40;
+/** Passed to `server.listen()`. Without `exclusive`, the workers of `node:cluster` share a port. */
+const LISTEN_OPTIONS: object = { exclusive: true };
 
 /**
  * Adds `Promise.withResolvers` if it is missing. Node 20 lacks it, and the libp2p packages need it.
@@ -94,7 +96,7 @@ export async function createLibp2pTransport(
   });
   const node = await createLibp2p({
     privateKey,
-    transports: [tcp()],
+    transports: [tcp({ listenOpts: LISTEN_OPTIONS })],
     // Older versions support only Noise. Accept it, so that they can report the version mismatch.
     connectionEncrypters: [(parts) => tls(lazyNoiseEncrypter(parts)), lazyNoiseEncrypter],
     streamMuxers: [yamux({ streamOptions: { initialStreamWindowSize: INITIAL_WINDOW_BYTES } })],
