@@ -10,6 +10,7 @@ import type { ArgsAndOptions, ChildSpawnOptions, StopOptions } from "./options.t
 import type { Methods } from "./protocol.ts";
 import type { Random } from "./random.ts";
 import type { ActorRef, AnyRef } from "./ref.ts";
+import type { State } from "./state/key_state.ts";
 import type { Store } from "./store.ts";
 
 /**
@@ -132,6 +133,33 @@ export interface ActorContext {
    * ```
    */
   store<T>(path: string, initial: T): Promise<Store<T>>;
+  /**
+   * Opens the durable value and alarm of this actor's key, in the `storage` of its `keyed()` child.
+   * The value is `initial`, and nothing is stored, until the first `set()`.
+   *
+   * @throws StoreError if the key's row cannot be read or does not contain valid JSON
+   * @throws InvalidOptionError if there is no storage, or `initial` is not JSON of at most 4 MiB
+   *
+   * @example
+   * ```ts
+   * import { actor } from "troupe/actor";
+   * const order = actor(async (ctx) => {
+   *   const state = await ctx.state("new");
+   *   ctx.onAlarm(() => state.set("expired"));
+   *   return { place: () => state.set("placed", { alarm: ctx.clock.wall() + 60_000 }) };
+   * });
+   * ```
+   */
+  state<T>(initial: T): Promise<State<T>>;
+  /**
+   * Sets the handler of the alarm that `state.set()` saves, and replaces any earlier handler. Call
+   * this method in `init`. A due alarm starts the key's actor, and runs `fn` like a method, at
+   * least once and never early. If `fn` succeeds, the alarm is cleared unless it was set again.
+   * Failures are retried without end, after a delay that doubles from 1 to 60 seconds.
+   *
+   * @throws InvalidOptionError if there is no storage
+   */
+  onAlarm(fn: () => unknown): void;
   /** SHA-256 hashing that works on every runtime and in a simulation. */
   readonly hashing: Hashing;
   /** The registry, which maps names and groups to actors. */

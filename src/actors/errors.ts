@@ -384,21 +384,27 @@ export class SystemClosedError extends TroupeError {
 }
 
 /**
- * A store from `ctx.store()` could not load or save its file, so the actor crashes. Check the
- * directory's permissions and the free disk space. If the file does not contain valid JSON, repair
- * it, or delete it to start again from the initial value. If another actor writes to the file,
- * give each actor its own path.
+ * `ctx.store()` or `ctx.state()` could not load or save a value, or a database could not be opened,
+ * so the actor crashes. Check the permissions and the free disk space. If a file or row does not
+ * contain valid JSON, repair it, or delete it to start again from the initial value. If another
+ * actor writes to a store's file, give each actor its own path.
  */
 export class StoreError extends TroupeError {
   readonly code = "store_failed";
-  /** The path of the store's file. */
+  /** The path of the store's file or of the database, or the name of a key, such as `cart/ada`. */
   readonly path: string;
 
-  constructor(operation: "load" | "save", path: string, cause: Error) {
+  constructor(
+    operation: "load" | "save" | "open",
+    path: string,
+    cause: Error,
+    subject: "store" | "state" | "database" = "store",
+  ) {
+    const holder = subject === "state" ? "its row in troupe_state" : "the file";
     const why = cause instanceof SyntaxError
-      ? "the file is not valid JSON. Repair it, or delete it to use the initial value."
+      ? `${holder} is not valid JSON. Repair it, or delete it to use the initial value.`
       : cause.message;
-    super(`Could not ${operation} the store ${JSON.stringify(path)}: ${why}`, { cause });
+    super(`Could not ${operation} the ${subject} ${JSON.stringify(path)}: ${why}`, { cause });
     this.path = path;
   }
 }

@@ -4,8 +4,10 @@ import type { ActorCell } from "./cell/actor_cell.ts";
 import type { ActorNode } from "./node/node.ts";
 import { type Disk, DiskError } from "./disk.ts";
 import { InvalidOptionError, StoreError } from "./errors.ts";
-import { toJson } from "./codec/json.ts";
+import { decodeUtf8, parseFrozen, toJson } from "./codec/json.ts";
 import { replaceFile } from "./replace_file.ts";
+
+const TEMPORARY_SUFFIX = ".troupe-tmp";
 
 /**
  * A JSON value that survives actor crashes, process restarts and power failures. Create a store
@@ -31,6 +33,13 @@ export interface Store<T> {
    * running actor has written to the file, or if the file has changed since it was opened.
    */
   set(value: T): Promise<void>;
+  /**
+   * Removes the file, if it exists, and resets `value` to the initial value. The removal is ordered
+   * and durable like a write. A later `set()` creates the file again.
+   *
+   * @throws StoreError in the same cases as `set()`
+   */
+  delete(): Promise<void>;
 }
 
 /** The parts of an actor that its stores use. */
@@ -88,6 +97,7 @@ class FileStore<T> implements Store<T> {
   readonly #file: StoreFile;
   readonly #opened: OpenedPath;
   #value!: T;
+  #initialText!: string;
   /** The content of the file when it was loaded. Kept until the path is claimed. */
   #loadedText: string | undefined;
 
@@ -102,6 +112,7 @@ class FileStore<T> implements Store<T> {
   }
 
   async load(initialText: string): Promise<void> {
+    this.#initialText = initialText;
     const lastWrite = this.#opened.lastWrite;
     if (lastWrite !== undefined) await lastWrite;
     const text = await this.#file.read();
@@ -112,26 +123,32 @@ class FileStore<T> implements Store<T> {
   }
 
   set(value: T): Promise<void> {
-    let text: string;
     try {
-      text = toJson(value, "value");
+      return this.#enqueue(toJson(value, "value"));
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  delete(): Promise<void> {
+    return this.#enqueue(undefined);
+  }
+
+  #enqueue(text: string | undefined): Promise<void> {
     const write = (this.#opened.lastWrite ?? Promise.resolve()).then(() => this.#save(text));
     this.#owner.cell.trackWrite(this.#opened.lastWrite = write);
     return write;
   }
 
-  /** Writes the JSON `text` to the file, and updates `value` once the write is durable. */
-  async #save(text: string): Promise<void> {
+  /** Writes the JSON `text` or removes the file, and updates `value` once that is durable. */
+  async #save(text: string | undefined): Promise<void> {
     try {
       if (!this.#opened.isClaimed) await this.#claim();
-      await this.#file.replace(text);
+      await (text === undefined ? this.#file.remove() : this.#file.replace(text));
     } catch (cause) {
       throw cause instanceof DiskError ? new StoreError("save", this.#file.path, cause) : cause;
     }
-    this.#value = parseFrozen(text);
+    this.#value = parseFrozen(text ?? this.#initialText);
   }
 
   /** @throws StoreError if another actor writes to the file, or has changed it since the load */
@@ -154,23 +171,6 @@ class FileStore<T> implements Store<T> {
     }
     this.#opened.isClaimed = true;
     this.#loadedText = undefined;
-  }
-}
-
-/** Parses JSON and deeply freezes the result. */
-function parseFrozen<T>(text: string): T {
-  return JSON.parse(text, (_key, value) => Object.freeze(value));
-}
-
-/**
- * Decodes `bytes` as UTF-8, and throws a `SyntaxError` for invalid input. Lenient decoding would
- * garble characters, and the next write would save them.
- */
-function decodeUtf8(bytes: Uint8Array): string {
-  try {
-    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
-  } catch (cause) {
-    throw new SyntaxError("JSON must be encoded as UTF-8", { cause });
   }
 }
 
@@ -231,10 +231,22 @@ class StoreFile {
     const paths = {
       folder: this.#directory,
       path: this.path,
-      temporary: `${this.path}.troupe-tmp`,
+      temporary: this.path + TEMPORARY_SUFFIX,
     };
     await replaceFile(disk, paths, (file) => file.write(new TextEncoder().encode(`${text}\n`), 0));
     this.#exists = true;
+  }
+
+  /** Removes the file durably, together with any copy that an interrupted write has left. */
+  async remove(): Promise<void> {
+    this.#exists = false;
+    try {
+      await this.#disk.remove(this.path + TEMPORARY_SUFFIX);
+      await this.#disk.remove(this.path);
+      await this.#disk.syncDirectory(this.#directory);
+    } catch (error) {
+      if (!(error instanceof DiskError && error.code === "ENOENT")) throw error;
+    }
   }
 }
 

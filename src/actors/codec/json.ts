@@ -49,3 +49,20 @@ function describeNonJson(value: unknown): string | undefined {
   const isPlain = prototype === null || Object.getPrototypeOf(prototype) === null;
   return isPlain || Array.isArray(value) ? undefined : `an instance of ${value.constructor.name}`;
 }
+
+/** Parses JSON and deeply freezes the result. */
+export function parseFrozen<T>(text: string): T {
+  return JSON.parse(text, (_key, value) => Object.freeze(value));
+}
+
+/**
+ * Decodes `bytes` as UTF-8, and throws a `SyntaxError` for invalid input. Lenient decoding would
+ * garble characters, and the next write would save them.
+ */
+export function decodeUtf8(bytes: Uint8Array): string {
+  try {
+    return new TextDecoder("utf-8", { fatal: true }).decode(bytes);
+  } catch (cause) {
+    throw new SyntaxError("JSON must be encoded as UTF-8", { cause });
+  }
+}

@@ -1,10 +1,11 @@
 // `keyed()`: the specification of a child that runs an actor for each key.
 
 import { ROUTER_META } from "./keys.ts";
-import { type ActorDefinition, InvalidOptionError, type Methods } from "../mod.ts";
+import { type ActorDefinition, type ActorId, InvalidOptionError, type Methods } from "../mod.ts";
 import { proxyActor } from "../proxy.ts";
 import { checkFunction, checkKeys, checkNumber, TIMEOUT } from "../validate.ts";
 import { startRouter } from "./router.ts";
+import type { KeyedStorage } from "./storage.ts";
 import {
   type AnyChildSpec,
   checkSpec,
@@ -46,6 +47,11 @@ export interface KeyedSpec<A, P extends Methods<P>>
    * `MailboxFullError`. Default: unbounded.
    */
   readonly mailbox?: { readonly capacity?: number };
+  /**
+   * Where `ctx.state()` keeps each key's value and alarm, such as `sqliteStorage("shop.db")`.
+   * Several `keyed()` children can share one storage. Default: none, so `ctx.state()` throws.
+   */
+  readonly storage?: KeyedStorage | undefined;
 }
 
 /** A validated {@linkcode KeyedSpec} with all defaults applied. */
@@ -55,6 +61,8 @@ export interface KeyedSettings extends Pick<CompleteSpec, "start" | "options" | 
   readonly idleTimeout: number;
   readonly maxActive: number;
   readonly capacity: number;
+  /** The actor that loads and saves the state of the keys. The storage sets this field. */
+  readonly keeper?: ActorId;
 }
 
 /**
@@ -84,12 +92,13 @@ export function keyed<A, P extends Methods<P>>(
 ): AnyChildSpec {
   const settings = checkKeyed(spec);
   const { name } = settings;
-  const start = { ...proxyActor((ctx) => startRouter(ctx, settings)), kind: "supervisor" };
+  const { storage = { startRouter } } = spec;
+  const start = { ...proxyActor((ctx) => storage.startRouter(ctx, settings)), kind: "supervisor" };
   return { id: name, name, meta: { [ROUTER_META]: true }, start };
 }
 
 function checkKeyed<A, P extends Methods<P>>(spec: KeyedSpec<A, P>): KeyedSettings {
-  const own = ["name", "start", "args", "idleTimeout", "maxActive", "mailbox"];
+  const own = ["name", "start", "args", "idleTimeout", "maxActive", "mailbox", "storage"];
   checkKeys(spec, [...own, ...ACTOR_OPTIONS]);
   const {
     name,
@@ -97,10 +106,16 @@ function checkKeyed<A, P extends Methods<P>>(spec: KeyedSpec<A, P>): KeyedSettin
     idleTimeout = Infinity,
     maxActive = Infinity,
     mailbox = {},
+    storage,
     ...actorOptions
   } = spec;
   if (typeof name !== "string" || name === "" || name.includes("/")) {
     throw new InvalidOptionError("name", name, "a non-empty string without a slash");
+  }
+  if (storage !== undefined && typeof storage?.startRouter !== "function") {
+    // The value is not shown, because it may contain a password.
+    const message = "storage must be the result of sqliteStorage() or postgresStorage()";
+    throw new InvalidOptionError("storage", undefined, "a storage", { message });
   }
   checkFunction(args, "args");
   checkNumber(idleTimeout, "idleTimeout", TIMEOUT);

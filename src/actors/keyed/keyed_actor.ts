@@ -292,7 +292,7 @@ export class KeyedActor {
 
   /** Starts an actor, and passes messages to it until it exits. Never rejects. */
   async run(): Promise<void> {
-    const { ctx, settings: { name, start, options, args } } = this.#owner;
+    const { ctx, settings: { name, start, options, args, keeper } } = this.#owner;
     this.#state = "starting";
     this.#hold = "none";
     try {
@@ -300,6 +300,7 @@ export class KeyedActor {
         ...options,
         name: this.#name,
         keyed: name,
+        home: keeper && { keeper, key: this.key },
         link: "with_parent",
         signal: ctx.signal,
       } as object);

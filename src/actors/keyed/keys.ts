@@ -1,11 +1,14 @@
 // The conventions by which a name such as `cart/ada` addresses one key of a `keyed()` child.
 
 import type { ActorId } from "../ids.ts";
+import type { StateHome } from "../state/protocol.ts";
 
 /** The spawn option with which a router starts the actor of a key. */
 export interface KeyedSpawnOptions {
   /** The name of the `keyed()` child. The actor's own name is then not registered. */
   readonly keyed?: string;
+  /** Set if the `keyed()` child has a storage. */
+  readonly home?: StateHome | undefined;
 }
 
 /** The field of a name's metadata that marks the name's owner as the router of a `keyed()` child. */

@@ -111,6 +111,8 @@ export class CrashReports {
         return this.#write(escapeControls(String(data["message"])));
       case "actor.stop_timeout":
         return this.#stopTimedOut(who(), Number(data["timeout"]), data["shutdown"] === true);
+      case "alarm.failed":
+        return this.#alarmFailed(data);
       case "tell.refused":
         return this.#tellFailed(who(), data["method"], data["error"]);
       case "deadletter":
@@ -229,6 +231,19 @@ export class CrashReports {
     this.#write(
       `${who} failed to handle the tell ${quote(method)} and keeps running. ` +
         `Use ask to receive the error: ${formatError(error)}`,
+    );
+  }
+
+  /** Reports a failed alarm, or a failed search for alarms, once a minute for each kind of error. */
+  #alarmFailed({ keyed, key, error, delay }: SystemEvent["data"]): void {
+    const { name, code } = error as { name?: string; code?: unknown };
+    const period = Math.floor(this.#lastEventAt / DUPLICATE_WINDOW_MS);
+    if (!this.#recordIfNew(`alarm ${period} ${keyed} ${name} ${code}`)) return;
+    const what = key === undefined
+      ? `Reading the alarms of ${quote(keyed)}`
+      : `The alarm of ${quote(`${keyed}/${key}`)}`;
+    this.#write(
+      `${what} failed and is retried${formatDelay(delay)}: ${escapeControls(String(error))}`,
     );
   }
 
