@@ -88,7 +88,7 @@ async function main(args: readonly string[]): Promise<void> {
   if (args.includes("--update-docs")) return await updatePerformancePage(names, options);
   console.log(describeMachine());
   console.log(
-    "Values are medians of interleaved rounds. Each ratio is value / reference within one round.",
+    "Values are medians of interleaved rounds. A ratio is value / reference, and its spread is over the rounds.",
   );
   for (const section of SECTIONS) {
     if (names.length > 0 && !names.includes(section.name)) continue;

@@ -2,7 +2,6 @@ import { availableParallelism, cpus } from "node:os";
 import process from "node:process";
 import { RUNTIME, RUNTIME_VERSION } from "../src/actor.ts";
 import type { Row, Unit } from "./section.ts";
-import { median } from "./statistics.ts";
 
 const HEADINGS = ["", "value", "reference", "", "ratio", "spread", "aim"];
 /** Whether each column is right-aligned. */
@@ -52,7 +51,7 @@ function formatCells(row: Row): string[] {
     formatValue(row.value, row.unit),
     reference === undefined ? "" : formatValue(reference.value, row.unit),
     reference?.name ?? "",
-    ratios.length > 0 ? `${formatNumber(median(ratios))} x` : "",
+    reference && ratios.length > 0 ? `${formatNumber(row.value / reference.value)} x` : "",
     ratios.length > 1
       ? formatRange(ratios, formatNumber)
       : formatRange(samples, (value) => formatValue(value, row.unit)),

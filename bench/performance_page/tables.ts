@@ -3,7 +3,6 @@
 
 import { formatNumber, formatValue } from "../report.ts";
 import type { Row } from "../section.ts";
-import { median } from "../statistics.ts";
 
 /** The part of a section's results that the page shows. */
 export interface Table {
@@ -77,7 +76,7 @@ export function formatResults(rows: readonly Row[]): string {
       ? ["", ""]
       : [name.charAt(0).toUpperCase() + name.slice(1), formatValue(value, unit)],
     reference ? `${reference.name}: ${formatValue(reference.value, unit)}` : "",
-    formatRatios(ratios),
+    reference ? formatRatio(value / reference.value, ratios) : "",
   ]);
   const columns = rows.some((row) => row.reference) ? 4 : 2;
   return formatMarkdownTable(
@@ -87,10 +86,11 @@ export function formatResults(rows: readonly Row[]): string {
   );
 }
 
-function formatRatios(ratios: readonly number[]): string {
+/** Formats the ratio of the two values in a row, and the range of the ratios of the rounds. */
+function formatRatio(ratio: number, ratios: readonly number[]): string {
   if (ratios.length === 0) return "";
   const range = [Math.min(...ratios), Math.max(...ratios)].map(formatNumber).join("–");
-  return `${formatNumber(median(ratios))}×${ratios.length > 1 ? ` (${range})` : ""}`;
+  return `${formatNumber(ratio)}×${ratios.length > 1 ? ` (${range})` : ""}`;
 }
 
 /** Formats a heading line and rows, padded like the output of `npm run fmt`. */

@@ -13,7 +13,7 @@ import { root } from "../root.ts";
 
 const ROWS: readonly Row[] = [
   { name: "ask", value: 2, unit: "µs", reference: { name: "a", value: 4 }, ratios: [0.5] },
-  { name: "", value: 2, unit: "µs", reference: { name: "b", value: 1 }, ratios: [3, 1, 2] },
+  { name: "", value: 2, unit: "µs", reference: { name: "b", value: 1 }, ratios: [3, 1, 1.5] },
   { name: "", value: 2, unit: "µs", reference: { name: "c", value: 2 }, ratios: [1] },
   { name: "tell", value: 1, unit: "µs" },
 ];
