@@ -31,7 +31,7 @@ const room: ActorDefinition<void, Room> = actor((ctx): Room => {
 });
 
 await using system = await createSystem({ onCrash: false });
-const lobby = await system.spawn(room, undefined);
+const lobby = await system.spawn(room);
 const ada = await system.spawn(
   actor(() => ({ hear: (line: string) => console.log(line) })),
   undefined,

@@ -211,7 +211,7 @@ function threadsOf(
  * const session = actor((_ctx, user: string) => ({ user: () => user }));
  * const sessions = dynamicSupervisor({ maxChildren: 100 }, { start: session, restart: "temporary" });
  * await using system = await createSystem();
- * const ref = await system.spawn(sessions, undefined);
+ * const ref = await system.spawn(sessions);
  * const ada = await ref.ask.startChild("ada", { name: "sessions/ada" });
  * ```
  */

@@ -58,7 +58,7 @@ const MIN_TIME_STEP_MS = 1e-6;
  * const ref = await system.spawn(actor(() => {
  *   let n = 0;
  *   return { add: (by: number) => n += by };
- * }), undefined);
+ * }));
  * const history = new History();
  * await Promise.all([history.client("Ada", ref).add(1), history.client("Bob", ref).add(2)]);
  * assertLinearizable(history.operations, counter());
