@@ -1,12 +1,13 @@
 import { readFileSync } from "node:fs";
-import { dirname, join, posix } from "node:path";
-import { build, transform } from "esbuild";
-import { fromRoot, root } from "../files.mjs";
+import { join } from "node:path";
+import { build } from "esbuild";
+import { root } from "../files.mjs";
 import { findLayer } from "../source_layers.mjs";
 import { OPTIONS } from "./compile.mjs";
 import { graphOf, loading } from "./layers.mjs";
 import { bundleLibp2p, LIBP2P_MODULES, libp2pAsFile } from "./libp2p.mjs";
 import { addLicences } from "./licences.mjs";
+import { createModuleUrlPlugin, findLoadedFiles } from "./module_urls.mjs";
 import { ALIAS, packages } from "./packages.mjs";
 import { put } from "./put.mjs";
 
@@ -125,10 +126,7 @@ function findEntryModules(modules) {
   const { bin, exports } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const named = [...JSON.stringify({ bin, exports }).matchAll(/dist\/([^"]+)\.js"/g)]
     .map(([, path]) => `${path}.ts`);
-  const loaded = [...modules].flatMap(([path, text]) =>
-    [...text.matchAll(/moduleUrl\("([^"]+)", import\.meta\.url\)/g)]
-      .map(([, url = ""]) => posix.join(dirname(path), url))
-  );
+  const loaded = [...modules].flatMap(([path, text]) => findLoadedFiles(path, text));
   const programs = [...modules.keys()].filter((path) => /^workers\/|\/main\.ts$/.test(path));
   return new Set([...named, ...loaded, ...programs].filter((path) => modules.has(path)));
 }
@@ -196,46 +194,6 @@ function rewriteDynamicImports(modules) {
   const change = (/** @type {string} */ text) =>
     text.replace(/\bawait import\((?!"\.)/g, "await scriptImport(");
   return new Map([...modules].map(([path, text]) => [path, change(text)]));
-}
-
-/**
- * Returns an esbuild plugin that loads `modules` and rewrites `import.meta.url`, so that each
- * module still sees the URL that it would have without bundling.
- * @param {Modules} modules
- * @returns {import("esbuild").Plugin}
- */
-function createModuleUrlPlugin(modules) {
-  return {
-    name: "places",
-    setup(build) {
-      build.onLoad({ filter: /\.ts$/ }, async ({ path }) => {
-        const module = fromRoot(path);
-        const text = modules.get(module);
-        if (text === undefined) return { loader: "ts" };
-        const url = `new URL("../${module.replace(/\.ts$/, ".js")}", import.meta.url).href`;
-        return { loader: "ts", contents: await replaceModuleUrl(text, url) };
-      });
-    },
-  };
-}
-
-/**
- * Replaces the expression `import.meta.url` in the source `text` with `expression`. The same words
- * in a string, such as an error message, stay unchanged. To distinguish the two, each occurrence
- * gets a unique name, and esbuild's `define` renames the occurrences that are code.
- *
- * @param {string} text
- * @param {string} expression
- */
-async function replaceModuleUrl(text, expression) {
-  const pattern = /\bimport\.meta\.url\b/g;
-  const offsets = [...text.matchAll(pattern)].map(({ index }) => index);
-  if (offsets.length === 0) return text;
-  const { code } = await transform(text.replace(pattern, (_, at) => `$text${at}$`), {
-    loader: "ts",
-    define: Object.fromEntries(offsets.map((at) => [`$text${at}$`, `$code${at}$`])),
-  });
-  return text.replace(pattern, (words, at) => code.includes(`$code${at}$`) ? expression : words);
 }
 
 /**

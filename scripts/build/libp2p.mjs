@@ -16,7 +16,7 @@ export const LIBP2P_MODULES = [
 
 /** Some of the packages are CommonJS, and load Node's built-in modules with `require`. */
 const DEFINE_REQUIRE = `import { createRequire as createRequireOfBundle } from "node:module";
-const require = createRequireOfBundle(import.meta.url);`;
+const require = createRequireOfBundle(import.meta.url ?? __filename);`;
 
 /** Many of the packages name the Apache License 2.0 without its text. TypeScript ships the text. */
 const APACHE_LICENCE = join(root, "node_modules", "typescript", "LICENSE.txt");

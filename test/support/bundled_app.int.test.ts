@@ -8,30 +8,39 @@ import { RUNTIME } from "../../src/actor.ts";
 import { ROOT } from "../docs/troupe.ts";
 import { tempDir } from "./temp_dir.ts";
 
-test("an application that bundles troupe gets an error that says to keep troupe external", {
-  skip: RUNTIME === "deno",
-}, async () => {
-  await using folder = await tempDir();
-  const { build } = await import("esbuild");
-  const outfile = join(folder.path, "app.mjs");
-  await build({
-    stdin: {
-      contents: `import { createSystem } from "./dist/src/actor.js";
-        const system = await createSystem();
-        await system.registry.list().catch((error) => console.log(error.message));
-        await system.shutdown();`,
-      resolveDir: fileURLToPath(ROOT),
-    },
-    bundle: true,
-    platform: "node",
-    format: "esm",
-    // Some packages are not modules yet.
-    banner: {
-      js:
-        `import { createRequire } from "node:module"; const require = createRequire(import.meta.url);`,
-    },
-    outfile,
+for (const format of ["esm", "cjs"] as const) {
+  test(`an application that bundles troupe as ${format} is advised to keep it external`, {
+    skip: RUNTIME === "deno",
+  }, async () => {
+    await using folder = await tempDir();
+    const { build } = await import("esbuild");
+    const outfile = join(folder.path, format === "esm" ? "app.mjs" : "app.cjs");
+    await build({
+      stdin: {
+        contents: `import { createSystem } from "./dist/src/actor.js";
+        const print = (error) => console.log(error.message);
+        createSystem().then(async (system) => {
+          await system.registry.list().catch(print);
+          await system.shutdown();
+          await createSystem({ observe: true }).catch(print);
+        });`,
+        resolveDir: fileURLToPath(ROOT),
+      },
+      bundle: true,
+      platform: "node",
+      format,
+      // Some packages are not modules yet.
+      banner: format === "cjs" ? {} : {
+        js:
+          `import { createRequire } from "node:module"; const require = createRequire(import.meta.url);`,
+      },
+      outfile,
+    });
+    const { stdout } = spawnSync(process.execPath, [outfile], {
+      encoding: "utf8",
+      timeout: 30_000,
+    });
+    assert.match(stdout, /worker thread.*keep troupe external/);
+    assert.match(stdout, /observer.*keep troupe external/);
   });
-  const { stdout } = spawnSync(process.execPath, [outfile], { encoding: "utf8", timeout: 30_000 });
-  assert.match(stdout, /keep troupe external/);
-});
+}

@@ -8,6 +8,7 @@ import { checkSpelling } from "../validate.ts";
 import { importModule } from "./core/import_module.ts";
 import type { SystemOptions } from "./threads/mod.ts";
 import { moduleUrl } from "./threads/platform.ts";
+import { explainStartError } from "./threads/thread_entry.ts";
 
 /**
  * Returns the settings that the `observe` option selects, or `undefined` if the system is not
@@ -45,5 +46,8 @@ function readEnvironment(): boolean {
  */
 export async function loadObserver(): Promise<StartObserved> {
   const url = moduleUrl("../control/system_server.ts", import.meta.url);
-  return (await importModule(url.href))["startObserved"] as StartObserved;
+  const server = await importModule(url.href).catch((error) => {
+    throw explainStartError(error, "the observer");
+  });
+  return server["startObserved"] as StartObserved;
 }

@@ -10,10 +10,13 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { TroupeError } from "../../actors/mod.ts";
 import { RUNTIME } from "../../actors/runtime/core/platform.ts";
+import { moduleUrl } from "../../actors/runtime/threads/platform.ts";
 
 const FROM_SOURCES = import.meta.url.endsWith(".ts");
 const ROOT = new URL("../../../", import.meta.url);
-const ASSETS_URL = new URL(FROM_SOURCES ? "dist/lib/page/" : "lib/page/", ROOT);
+const ASSETS_URL = FROM_SOURCES
+  ? new URL("dist/lib/page/", ROOT)
+  : moduleUrl("../../../lib/page/", import.meta.url);
 /**
  * The file that the bundler creates last. Its modification time is used as the build time of the
  * whole bundle.

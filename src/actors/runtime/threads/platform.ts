@@ -50,6 +50,7 @@ export const WRITES_IN_BACKGROUND: boolean = RUNTIME === "node";
  *
  * @param path the path of the module, relative to `base`
  * @param base the URL of the calling module, usually `import.meta.url`
+ * @throws TypeError if `base` is not an absolute URL
  *
  * @example
  * ```ts
@@ -58,6 +59,12 @@ export const WRITES_IN_BACKGROUND: boolean = RUNTIME === "node";
  * ```
  */
 export function moduleUrl(path: string, base: string): URL {
+  if (base === undefined) {
+    throw new TypeError(
+      "The base of moduleUrl() is undefined. A CommonJS bundle has no import.meta.url, so pass " +
+        "pathToFileURL(__filename).href, or bundle as an ES module.",
+    );
+  }
   const url = new URL(path, base);
   const compiled = !/\.(mts|tsx?)$/.test(new URL(base).pathname);
   if (compiled) url.pathname = url.pathname.replace(/\.(m?)ts$/, ".$1js");

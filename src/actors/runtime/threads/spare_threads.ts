@@ -1,17 +1,15 @@
 // Starts worker threads in advance, so that an actor does not have to wait for one.
 
-import { existsSync } from "node:fs";
 import { clearTimeout, setTimeout } from "node:timers";
-import { fileURLToPath } from "node:url";
 import { isDeepStrictEqual } from "node:util";
 import { Worker } from "node:worker_threads";
 import type { ThreadNeeds } from "../../definition.ts";
 import { RUNTIME } from "../core/platform.ts";
 import { CORES, environmentSnapshot, moduleUrl, workerEntry } from "./platform.ts";
+import { THREAD_ENTRY } from "./thread_entry.ts";
 import type { ThreadStart } from "./thread_script.ts";
 import { collectCodeCache, scriptOf } from "./thread_script.ts";
 
-const ENTRY = moduleUrl("../../../../workers/thread.ts", import.meta.url);
 /**
  * Some of troupe's built-in actors have their own entry point for a worker thread. This maps the
  * URL of such an actor's module to the URL of that entry point.
@@ -30,17 +28,17 @@ const DEDICATED_ENTRIES: ReadonlyMap<string | undefined, URL> = new Map([
  * The URL of a small worker entry point that loads the thread's real, bundled CommonJS script,
  * using the V8 code cache to skip compilation.
  */
-const RUN_SCRIPT = new URL("compiled.cjs", ENTRY);
+const RUN_SCRIPT = moduleUrl("../../../../workers/compiled.cjs", import.meta.url);
 /**
  * Whether bundled entry scripts are used. They exist only in the compiled package, and only Node
  * runs them.
  */
-const USES_ENTRY_SCRIPTS = RUNTIME === "node" && ENTRY.pathname.endsWith(".js");
+const USES_ENTRY_SCRIPTS = RUNTIME === "node" && THREAD_ENTRY.pathname.endsWith(".js");
 /**
  * The URL prefix of troupe's own actor modules, which are safe to preload. A user's module may have
  * side effects, which must not run before its actor is started.
  */
-const BUILT_IN_MODULES_URL = new URL(".", ENTRY).href;
+const BUILT_IN_MODULES_URL = new URL(".", THREAD_ENTRY).href;
 
 /**
  * The maximum number of threads that are started in advance at once. More would only slow each
@@ -190,8 +188,8 @@ function start(needs: ThreadNeeds): Worker {
   const { oldMb, youngMb } = needs.heap ?? {};
   const { name, env, execArgv } = needs.worker ?? {};
   const module = preloadableModule(needs);
-  const entry = DEDICATED_ENTRIES.get(module) ?? ENTRY;
-  const script = USES_ENTRY_SCRIPTS && entry !== ENTRY ? scriptOf(entry) : undefined;
+  const entry = DEDICATED_ENTRIES.get(module) ?? THREAD_ENTRY;
+  const script = USES_ENTRY_SCRIPTS && entry !== THREAD_ENTRY ? scriptOf(entry) : undefined;
   const given: ThreadStart = { ...(module && { module }), ...(script && { script }) };
   const worker = new Worker(workerEntry(script ? RUN_SCRIPT : entry), {
     workerData: given,
@@ -224,17 +222,4 @@ function preloadableModule({ module }: ThreadNeeds): string | undefined {
 function haveSameNeeds(a: ThreadNeeds, b: ThreadNeeds): boolean {
   return a.heap?.oldMb === b.heap?.oldMb && a.heap?.youngMb === b.heap?.youngMb &&
     preloadableModule(a) === preloadableModule(b) && isDeepStrictEqual(a.worker, b.worker);
-}
-
-/**
- * Returns a more helpful error if a thread failed to start because a bundler left out troupe's
- * worker files. Otherwise returns `error`.
- */
-export function explainStartError(error: Error): Error {
-  if (ENTRY.protocol !== "file:" || existsSync(fileURLToPath(ENTRY))) return error;
-  return new Error(
-    "Cannot start a worker thread, because the bundled application lacks troupe's worker files. " +
-      "In your bundler, keep troupe external (esbuild: --external:troupe; Vite: ssr.external).",
-    { cause: error },
-  );
 }

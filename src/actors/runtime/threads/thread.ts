@@ -15,7 +15,7 @@ import {
 } from "./platform.ts";
 import { allocateHeartbeat, HeartbeatReader } from "../core/liveness/heartbeat.ts";
 import type { SpareThreads } from "./spare_threads.ts";
-import { explainStartError } from "./spare_threads.ts";
+import { explainStartError } from "./thread_entry.ts";
 import { SLEEP } from "./sleep_before_end.ts";
 import type { ThreadData } from "../core/wire.ts";
 

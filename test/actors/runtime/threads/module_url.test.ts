@@ -18,3 +18,7 @@ test("moduleUrl maps a TypeScript extension only if the calling module is compil
     assert.equal(moduleUrl(`./${path}`, `file:///app/${base}`).href, `file:///app/${expected}`);
   }
 });
+
+test("moduleUrl explains an undefined base", () => {
+  assert.throws(() => moduleUrl("./a.ts", undefined as never), /CommonJS bundle.*pathToFileURL/);
+});
