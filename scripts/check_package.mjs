@@ -2,8 +2,10 @@
 // and the sources for JSR. Worker threads must start in each case. Run `node
 // scripts/check_package.mjs` after a build. With `--demo`, only the installed tarball's demo runs.
 // With `--bun COMMAND...`, only a threaded program runs, on the Bun that COMMAND starts.
+// With `--tools`, troupe runs under Jest and from traced output instead.
 import { execFileSync } from "node:child_process";
 import {
+  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -12,6 +14,7 @@ import {
   statSync,
   writeFileSync,
 } from "node:fs";
+import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import process from "node:process";
@@ -19,6 +22,7 @@ import { pathToFileURL } from "node:url";
 import { filesUnder, root } from "./files.mjs";
 
 const DENO = ["npx", "--yes", "deno@2.9.6"];
+const TOOLS = ["jest@30.5.2", "@vercel/nft@1.11.23"];
 const MAX_INSTALLED_MIB = 25;
 const work = mkdtempSync(join(tmpdir(), "troupe-package-"));
 const app = join(work, "app");
@@ -204,6 +208,9 @@ function checkInstallations(tarball) {
   // escaping.
   const clone = "Zoë's clone";
   run("clone", ["git", "-c", "core.autocrlf=true", "clone", "--quiet", root, clone], work);
+  run("install for production", ["npm", "ci", "--omit=dev"], join(work, clone));
+  run("demo in production", [process.execPath, "dist/src/cli/main.js", "demo"], join(work, clone));
+  for (const made of ["node_modules", "dist"]) rmSync(join(work, clone, made), { recursive: true });
   for (
     const [from, source] of [["git", `git+${pathToFileURL(root)}`], ["a clone", `../${clone}`]]
   ) {
@@ -238,6 +245,31 @@ function checkInstallations(tarball) {
   console.log(`troupe ${version}: the package works`);
 }
 
+/** Checks troupe under Jest, and in traced output such as the standalone output of Next.js. */
+async function checkTools() {
+  cpSync(join(root, "scripts", "package"), app, { recursive: true });
+  run("install tools", ["npm", "install", "--ignore-scripts", "--no-audit", ...TOOLS]);
+  const jest = [process.execPath, "--experimental-vm-modules", "node_modules/jest/bin/jest.js"];
+  run("Jest", [...jest, "--transform={}", "--testTimeout=60000"]);
+
+  const { nodeFileTrace } = createRequire(join(app, "package.json"))("@vercel/nft");
+  /** @param {string} entry @returns {Promise<Set<string>>} */
+  const trace = async (entry) => (await nodeFileTrace([join(app, entry)], { base: app })).fileList;
+  const traced = join(work, "traced");
+  const files = await trace("traced.js");
+  for (const path of files) cpSync(join(app, path), join(traced, path));
+  run("traced output", [process.execPath, "traced.js"], traced);
+
+  // The program does not load every file. Nothing loads compiled.js, only compiled.cjs.
+  const dist = "node_modules/troupe/dist";
+  const labFiles = await trace(`${dist}/src/lab.js`);
+  const untraced = [
+    ...filesUnder(`${dist}/workers`, app).filter((path) => !files.has(path)),
+    ...filesUnder(`${dist}/lib/page`, app).filter((path) => !labFiles.has(path)),
+  ].filter((path) => !/(\.map|\.d\.ts|\/compiled\.js)$/.test(path));
+  if (untraced.length > 0) throw new Error(`The tracer misses:\n${untraced.join("\n")}`);
+}
+
 /** @param {string[]} bun the command that starts Bun */
 function checkBun(bun) {
   writeFileSync(join(app, "threaded.js"), THREADED_PROGRAM);
@@ -250,6 +282,7 @@ try {
   const [mode, ...command] = process.argv.slice(2);
   const tarball = installTarball();
   if (mode === "--bun") checkBun(command);
+  else if (mode === "--tools") await checkTools();
   else console.log(run("demo", ["npx", "--no-install", "troupe", "demo"]));
   if (mode === undefined) checkInstallations(tarball);
 } finally {

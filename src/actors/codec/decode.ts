@@ -2,7 +2,7 @@
 
 import { fromModule } from "../definition.ts";
 import { toNodeBuffer } from "./buffers.ts";
-import { isObject, kindOf, TAG } from "./deep_copy.ts";
+import { isMap, isObject, isSet, kindOf, TAG } from "./deep_copy.ts";
 import { decodeError } from "./error_codec.ts";
 import { NotCloneableError } from "../errors.ts";
 import type { ActorId } from "../ids.ts";
@@ -30,12 +30,12 @@ function restore(value: unknown, sender: Sender, visited: Map<object, unknown>):
   const keep = <T>(result: T): T => (visited.set(value, result), result);
   const part = (inner: unknown): unknown => restore(inner, sender, visited);
 
-  if (value instanceof Map) {
+  if (isMap(value)) {
     keep(value);
     const entries = [...value];
     value.clear();
     for (const [key, inner] of entries) value.set(part(key), part(inner));
-  } else if (value instanceof Set) {
+  } else if (isSet(value)) {
     keep(value);
     const items = [...value];
     value.clear();

@@ -65,6 +65,16 @@ export function isObject(value: unknown): value is object {
   return typeof value === "object" && value !== null;
 }
 
+/** Returns whether `value` is a Map. Under Jest, a received Map is from another `vm` context. */
+export function isMap(value: object): value is Map<unknown, unknown> {
+  return value instanceof Object ? value instanceof Map : kindOf(value) === "Map";
+}
+
+/** Like {@linkcode isMap}, but for a Set. */
+export function isSet(value: object): value is Set<unknown> {
+  return value instanceof Object ? value instanceof Set : kindOf(value) === "Set";
+}
+
 /** Throws a `NotCloneableError` if `value` is a function or a symbol. */
 export function checkPrimitive(value: unknown, where: string): void {
   if (typeof value === "function") {
@@ -126,8 +136,8 @@ export class Encoder {
     if (Array.isArray(value)) return this.#list(value);
     const prototype = Object.getPrototypeOf(value);
     if (prototype === Object.prototype || prototype === null) return this.#plain(value);
-    if (value instanceof Map) return this.#map(value);
-    if (value instanceof Set) return this.#set(value);
+    if (isMap(value)) return this.#map(value);
+    if (isSet(value)) return this.#set(value);
     return this.#tagged(value) ?? this.#native(value) ?? this.#plain(value);
   }
 
