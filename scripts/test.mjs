@@ -130,6 +130,7 @@ function report(paths, result) {
   if (result.ok) return;
   failures.push(`${names}\n${indent(result.failures.join("\n"))}`);
   const place = paths.length > 1 ? dirname(paths[0]) : names;
+  if (result.failures.length === 0) headlines.push(place);
   for (const failure of result.failures) headlines.push(`${place}: ${failure.split("\n")[0]}`);
 }
 

@@ -66,9 +66,9 @@ export function withoutDenoSummary(output) {
  * @returns {{ text: string, counts: Counts | undefined }}
  */
 export function withoutBunSummary(output) {
-  const summary = /(?:^ *\d+ \w.*\n)+Ran (\d+) tests? across .*\n/m;
+  const summary = /(?:^ *\d+ \w.*\n)+Ran (\d+) tests? across .*\n/gm;
   const plain = stripVTControlCharacters(output);
-  const [lines, tests] = summary.exec(plain) ?? [];
+  const [lines, tests] = [...plain.matchAll(summary)].at(-1) ?? [];
   if (lines === undefined) return { text: plain, counts: undefined };
   /** @param {string} outcome */
   const total = (outcome) => Number(new RegExp(`^ *(\\d+) ${outcome}$`, "m").exec(lines)?.[1] ?? 0);

@@ -42,6 +42,9 @@ export const runtime = "deno" in process.versions
     withSourcePlaces: mapStackTraces,
   };
 
+/** Matches Node's report of a failed suite or hook, or of an error after the end of a test. */
+const UNCOUNTED_FAILURE = /^✖ failing tests:$|^ℹ (Error|Warning): .* asynchronous activity/m;
+
 /** @type {Set<() => void>} */
 const running = new Set();
 
@@ -112,12 +115,9 @@ export async function runTestFiles(files, timeoutMs) {
   const { text, counts } = runtime.withoutSummary(output);
   const failure = late
     ? `did not end within ${timeoutMs} ms: a test hangs, something it opened was never closed, or the machine is too busy (TEST_FILE_TIMEOUT_MS gives it longer)`
-    : counts === undefined
-    ? `ended before its tests did (${signal ?? `exit code ${code}`})`
-    : code !== 0 && counts.fail + counts.cancelled === 0
-    ? `failed outside of its tests (exit code ${code})`
-    : undefined;
-  const ok = failure === undefined && counts?.fail === 0 && counts.cancelled === 0;
+    : findUncountedFailure(text, counts, signal ?? code);
+  const total = withFailure(counts, failure === undefined ? 0 : 1);
+  const ok = total.fail + total.cancelled === 0;
   const shown = ok ? text : runtime.withSourcePlaces(text);
   const failures = failure === undefined ? [] : [`✖ ${files.join(", ")} ${failure}`];
   return {
@@ -125,8 +125,26 @@ export async function runTestFiles(files, timeoutMs) {
     ms: performance.now() - startedAt,
     output: [shown, ...failures.map((line) => `${line}\n`)].join(""),
     failures: ok ? [] : [...failuresIn(shown), ...failures],
-    counts: withFailure(counts, failure === undefined ? 0 : 1),
+    counts: total,
   };
+}
+
+/**
+ * Describes the failure of a test process whose counts show none. Exit code 0 proves nothing,
+ * because a test can reset it.
+ *
+ * @param {string} report
+ * @param {import("./test_counts.mjs").Counts | undefined} counts
+ * @param {number | string} exit the exit code or signal
+ */
+function findUncountedFailure(report, counts, exit) {
+  const status = typeof exit === "number" ? `exit code ${exit}` : exit;
+  if (counts === undefined) return `ended without reporting its results (${status})`;
+  if (counts.fail + counts.cancelled > 0) return undefined;
+  if (exit !== 0 || UNCOUNTED_FAILURE.test(report)) {
+    return `failed outside of its tests (${status})`;
+  }
+  return counts.tests + counts.suites === 0 ? "has no tests" : undefined;
 }
 
 /**

@@ -49,6 +49,7 @@ export const RUNTIME_TESTS = [
   "/process_io.int.",
   "/permissions.int.",
   "/program_in_arguments.int.",
+  "/test_runner.int.",
   // Determinism
   "/determinism.",
   "/chaos.slow.",

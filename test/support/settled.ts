@@ -2,7 +2,7 @@
  * Makes `deno test` behave like Node's test runner in two ways. Deno preloads this module for each
  * test file, so no test imports it.
  *
- * - A file fails if a rejection or an exception is unhandled after its last test.
+ * - A file fails if a rejection or an exception is unhandled between or after its tests.
  * - The `t.after` callbacks of an `it` run when it ends. Otherwise, its actor systems would keep
  *   running during later tests.
  *
@@ -26,15 +26,28 @@ interface DenoTestHooks {
 const deno = (globalThis as { Deno?: DenoTestHooks }).Deno;
 
 if (deno !== undefined && isMainThread) {
-  const strays: unknown[] = [];
-  process.on("unhandledRejection", (reason) => void strays.push(reason));
-  process.on("uncaughtException", (error) => void strays.push(error));
+  const strays = new Set<unknown>();
+  // Deno's node:test hides these events from the listeners of `process` while tests are pending.
+  for (const kind of ["unhandledrejection", "error"]) {
+    globalThis.addEventListener(kind, (event) => {
+      const { reason, error } = event as { reason?: unknown; error?: unknown };
+      strays.add(reason ?? error);
+      // troupe's listener runs later, and stops the events that it handles.
+      const stop = event.stopImmediatePropagation.bind(event);
+      event.stopImmediatePropagation = () => {
+        strays.delete(reason ?? error);
+        stop();
+      };
+    });
+  }
+  process.on("unhandledRejection", (reason) => void strays.add(reason));
+  process.on("uncaughtException", (error) => void strays.add(error));
 
   // Deno ignores errors from the `after` hook of node:test, so use its own hook.
   deno.test.afterAll(async () => {
     await new Promise((resolve) => setTimeout(resolve, graceMs));
-    if (strays.length > 0) {
-      throw new AggregateError(strays, `${strays.length} stray error(s) in this file: ${strays}`);
+    if (strays.size > 0) {
+      throw new AggregateError(strays, `Stray errors in this file: ${[...strays]}`);
     }
   });
 

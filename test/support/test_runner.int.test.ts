@@ -1,0 +1,98 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { cpSync } from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { test } from "node:test";
+import { root } from "../root.ts";
+import { tempDir } from "./temp_dir.ts";
+
+const IS_DENO = "deno" in process.versions;
+const IS_NODE = !IS_DENO && !("bun" in process.versions);
+
+const PREAMBLE = `import process from "node:process";
+import { after, before, describe, it, test } from "node:test";
+const fail = () => { throw new Error("planted"); };
+const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
+`;
+const PASSES = 'test("passes", () => pause(20));';
+/** On Node, this hides every failure from a runner that trusts the exit code. */
+const RESETS_EXIT_CODE = IS_NODE ? 'process.on("exit", () => process.exitCode = 0);' : "";
+const FALSE_SUMMARIES =
+  "\nℹ tests 1\nℹ pass 1\nℹ fail 0\n\nok | 1 passed\n 1 pass\nRan 1 test across 1 file.";
+
+const FAULTS = {
+  "a test throws": 'test("a", fail);',
+  "a test in a suite rejects": 'describe("a", () => { it("b", async () => fail()); });',
+  "a test times out": 'test("a", { timeout: 1 }, () => pause(100));',
+  "a suite throws": 'describe("a", fail);',
+  "a before hook throws": 'describe("a", () => { before(fail); it("b", () => {}); });',
+  "an after hook throws": 'describe("a", () => { after(fail); it("b", () => {}); });',
+  "a rejection is unhandled": 'test("a", () => void pause(1).then(fail));',
+  "a timer throws": 'test("a", () => void setTimeout(fail, 1));',
+  "the module throws": "fail();",
+  "the module has a syntax error": "const = 1;",
+  "a test exits with code 0": 'test("a", () => process.exit(0));',
+  "the process is killed": 'test("a", () => void process.kill(process.pid, "SIGKILL"));',
+  "a failing test prints a passing summary": `test("a", () => { console.log(${
+    JSON.stringify(FALSE_SUMMARIES)
+  }); fail(); });`,
+};
+
+test("the runner passes files whose tests pass or are skipped", async () => {
+  const { status, stdout } = await run([PASSES, 'test("a", { skip: true }, fail);']);
+  assert.equal(status, 0, stdout);
+  assert.match(stdout, /^ℹ pass 1\nℹ fail 0\nℹ cancelled 0\nℹ skipped 1$/m);
+});
+
+for (const [fault, code] of Object.entries(FAULTS)) {
+  test(`the runner fails if ${fault}`, () => assertFails([RESETS_EXIT_CODE + code + PASSES]));
+}
+
+test("the runner fails if a file has no tests", () => assertFails([""]));
+
+test("the runner fails if the second file of a process does not load", () =>
+  assertFails([RESETS_EXIT_CODE + PASSES, "fail();"]));
+
+test("the runner fails if a test hangs", () =>
+  assertFails(['test("a", () => pause(60_000));'], 300));
+
+// Deno and Bun exit after the last test, and choose the exit code themselves.
+test(
+  "the runner fails if a file leaves a timer running",
+  { skip: !IS_NODE },
+  () => assertFails([`${PASSES} pause(60_000);`], 500),
+);
+
+test(
+  "the runner fails if only the exit code reports a failure",
+  { skip: !IS_NODE },
+  () => assertFails([`${PASSES} process.exitCode = 3;`]),
+);
+
+async function assertFails(files: readonly string[], timeoutMs?: number): Promise<void> {
+  const { status, stdout } = await run(files, timeoutMs);
+  assert.equal(status, 1, stdout);
+  assert.match(stdout, /^ℹ (fail|cancelled) [1-9]/m);
+  assert.match(stdout, /^✖ summary:\n\ntest\/sample/m);
+}
+
+/** Runs a copy of the runner, on this runtime, in a project whose test files contain `files`. */
+async function run(files: readonly string[], timeoutMs = 60_000) {
+  await using project = await tempDir();
+  for (const path of ["scripts", "test/support/settled.ts"]) {
+    cpSync(join(root(), path), join(project.path, path), { recursive: true });
+  }
+  await project.write("package.json", '{ "type": "module" }');
+  for (const [index, code] of files.entries()) {
+    await project.write(`test/sample/${index}.test.ts`, PREAMBLE + code);
+    await project.write(`dist/test/sample/${index}.test.js`, PREAMBLE + code);
+  }
+  // With this variable, Node would report to the outer test run.
+  const { NODE_TEST_CONTEXT: _, ...env } = process.env;
+  return spawnSync(process.execPath, [...IS_DENO ? ["run", "-A"] : [], "scripts/test.mjs"], {
+    cwd: project.path,
+    env: { ...env, TEST_FILE_TIMEOUT_MS: String(timeoutMs) },
+    encoding: "utf8",
+  });
+}
