@@ -66,7 +66,7 @@ export class InsideTransaction extends PostgresFailure {
 }
 
 /** The server cancels a statement after this fraction of `timeout`, so that its error arrives. */
-export const SERVER_FRACTION = 0.8;
+const SERVER_FRACTION = 0.8;
 /** A connection attempt may outlast its request by this factor, and then serves the next one. */
 const ATTEMPT_FACTOR = 2;
 const MAX_TIMEOUT_MS = 2 ** 30 - 1;

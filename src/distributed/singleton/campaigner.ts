@@ -15,13 +15,14 @@ import {
   type ActorDefinition,
   type ActorRef,
   type AnyRef,
-  toError,
 } from "../../actors/mod.ts";
+import { describeFailure } from "../database/clients.ts";
 import type { StoreView } from "./leaders.ts";
 import type { CandidateProtocol, MemberProtocol } from "./member.ts";
-import { type Connection, type MachineInfo, watchConnection } from "./own_machine.ts";
+import { type Connection, watchConnection } from "./own_machine.ts";
 import type { InstanceLimits } from "./spec.ts";
-import { AccessDenied, type LeaseStore } from "./stores/lease_store.ts";
+import { type Holder, type HolderInfo, parseClaim, parseHolder } from "./store_replies.ts";
+import { AccessDenied, type CheckedLeaseStore } from "./stores/lease_store.ts";
 import { emitWarning } from "./warnings.ts";
 import { CHECK_INTERVAL_MS, Watchdog } from "./watchdog.ts";
 
@@ -34,6 +35,10 @@ export const REQUESTS_PER_TTL = 10;
  * instead of time, so that a pause of this process does not look like an outage.
  */
 const MAX_PENDING_INTERVALS = 3;
+/** A number of requests that clearly outlasts the lease of a crashed holder. */
+const PERSISTENT_REQUESTS = 1.5 * REQUESTS_PER_TTL;
+/** The number of renewals between two searches for a second lease of the same name. */
+const SPLIT_CHECK_RENEWALS = 100;
 /** How long a stopping campaigner waits for the store to free the lease. */
 const RELEASE_TIMEOUT_MS = 1_000;
 
@@ -45,7 +50,7 @@ interface CampaignerOptions extends InstanceLimits {
   readonly ttl: number;
   /** The time before the first request. */
   readonly startDelayMs: number;
-  readonly store: LeaseStore;
+  readonly store: CheckedLeaseStore;
   /** Receives what the campaigner learns from the store. */
   readonly view: StoreView;
   readonly member: ActorRef<MemberProtocol>;
@@ -88,6 +93,10 @@ class Campaigner {
   #released: Promise<void> = Promise.resolve();
   /** The kind of failure that has been reported since the last successful request. */
   #reported: "outage" | "denial" | undefined;
+  #claims = 0;
+  #renewalsUntilSplitCheck = 0;
+  /** Another process's term, and for how many requests it has been unrenewed or unreachable. */
+  #observed: { holder: Holder; unrenewed: number; unreachable: number } | undefined;
 
   constructor(ctx: ActorContext, options: CampaignerOptions) {
     this.#ctx = ctx;
@@ -136,7 +145,8 @@ class Campaigner {
       // The reply to a request that has been replaced is too slow to end the outage.
       if (this.#pending?.done === done) this.#options.view.failure = this.#reported = undefined;
     }, (error) => {
-      if (this.#pending?.done === done) this.#report(toError(error));
+      // The error of a replaced request still explains an outage that continues.
+      if (this.#pending?.done === done || this.#reported !== undefined) this.#report(error);
     }).finally(() => {
       if (this.#pending?.done === done) this.#pending = undefined;
     });
@@ -154,23 +164,42 @@ class Campaigner {
     const { store, name, ttl, view, newId } = this.#options;
     const { clock, signal } = this.#ctx;
     const until = clock.now() + ttl;
-    const holder = await store.read(name);
+    const holder = parseHolder(await store.read(name, ttl));
     if (signal.aborted || this.#lease !== undefined) return;
     if (holder === undefined) {
-      view.holder = undefined;
+      view.holder = view.staleHolder = undefined;
       if (this.#isStanding) this.#id ??= newId();
       return;
     }
     // The store still shows this machine's previous term if the release has not arrived.
     if (holder.epoch === view.ownEpoch) return;
-    const { machine, addresses } = parseInfo(holder.info);
-    view.holder = {
-      machine,
-      epoch: holder.epoch,
-      isLocal: false,
-      holds: () => clock.now() < until,
-    };
-    if (addresses !== "") this.#connection?.gateway.tell.dial(addresses);
+    this.#follow(holder, () => clock.now() < until);
+  }
+
+  /** Records another process as the holder, and dials it. Warns if it stays unreachable. */
+  #follow(holder: Holder, holds: () => boolean): void {
+    const { view } = this.#options;
+    const { machine, epoch, addresses, renewal } = holder;
+    if (this.#observed?.holder.epoch !== epoch) {
+      this.#observed = { holder, unrenewed: 0, unreachable: 0 };
+      view.dialFailure = undefined;
+    }
+    const observed = this.#observed;
+    const isUnrenewed = renewal !== undefined && renewal === observed.holder.renewal;
+    observed.unrenewed = isUnrenewed ? observed.unrenewed + 1 : 0;
+    observed.holder = holder;
+    const isStale = observed.unrenewed > PERSISTENT_REQUESTS;
+    view.staleHolder = isStale ? machine : undefined;
+    view.holder = isStale ? undefined : { machine, epoch, isLocal: false, holds };
+    view.lastFailure = undefined;
+    if (addresses === "") return;
+    this.#connection?.gateway.with({ background: true }).ask.dial(addresses).then((failure) => {
+      if (observed !== this.#observed) return;
+      view.dialFailure = failure;
+      observed.unreachable = failure === undefined ? 0 : observed.unreachable + 1;
+      if (observed.unreachable !== PERSISTENT_REQUESTS) return;
+      this.#warn(`this process cannot call the leader, ${machine}. ${failure}`);
+    }, () => {});
   }
 
   async #claim(id: string): Promise<void> {
@@ -180,11 +209,8 @@ class Campaigner {
     // Count from before the request, because the store counts from some time after it.
     const usable = ttl * USABLE_FRACTION;
     const [deadline, wallDeadline] = [clock.now() + usable, clock.wall() + usable];
-    const epoch = await store.claim(
-      name,
-      { id, info: JSON.stringify({ machine, addresses }) },
-      ttl,
-    );
+    const info: HolderInfo = { machine, addresses, renewal: this.#claims++ };
+    const epoch = parseClaim(await store.claim(name, { id, info: JSON.stringify(info) }, ttl));
     if (id !== this.#id) return epoch === undefined ? undefined : this.#release(id);
     if (epoch === undefined && this.#lease === undefined) return this.#id = undefined;
     if (epoch === undefined) return this.#endTerm();
@@ -193,11 +219,26 @@ class Campaigner {
     if (!isWanted || lease.epoch !== epoch || !leaseHolds(lease, clock)) return this.#endTerm();
     if (deadline > this.#deadline) setDeadline(lease, this.#deadline = deadline, wallDeadline);
     view.holder = { machine, epoch, isLocal: true, holds: () => leaseHolds(lease, clock) };
-    if (lease === this.#lease) return;
+    view.lastFailure = view.staleHolder = undefined;
+    if (lease === this.#lease) return this.#checkForSplit();
     this.#lease = lease;
     view.ownEpoch = epoch;
     member.tell.begin(lease, machine);
     this.#watchTerm(lease);
+  }
+
+  /** Warns once if the store finds a second lease of the same name. */
+  #checkForSplit(): void {
+    if (this.#renewalsUntilSplitCheck-- > 0) return;
+    this.#renewalsUntilSplitCheck = SPLIT_CHECK_RENEWALS;
+    const { store, name, ttl } = this.#options;
+    // A ref to the simulated store has every method, but no own properties.
+    if (!Object.hasOwn(store, "findSplitLease")) return;
+    store.findSplitLease?.(name, ttl).then((problem) => {
+      if (problem === undefined) return;
+      this.#renewalsUntilSplitCheck = Infinity;
+      this.#warn(problem);
+    }, () => {});
   }
 
   /** Ends the term of `lease` as soon as the lease expires or the instance hangs. */
@@ -226,29 +267,24 @@ class Campaigner {
 
   /** Frees the lease in the store. If that fails, the lease expires instead. */
   #release(id: string): void {
-    const { store, name } = this.#options;
-    this.#released = (async () => await store.release(name, id))().catch(() => {});
+    const { store, name, ttl } = this.#options;
+    this.#released = (async () => await store.release(name, id, ttl))().catch(() => {});
   }
 
   /** Warns about the first failure of an outage, and again if the store then denies access. */
-  #report(error: Error & { readonly code?: unknown }): void {
+  #report(error: unknown): void {
     if (this.#ctx.signal.aborted) return;
-    const { name, view, machine } = this.#options;
-    // A failed connection to a host with several addresses has an empty message.
-    view.failure = `the lease store failed: ${error.message || (error.code ?? error.name)}`;
+    const { view } = this.#options;
+    view.failure = view.lastFailure = `the lease store failed: ${describeFailure(error)}`;
     const kind = error instanceof AccessDenied ? "denial" : "outage";
     if (this.#reported === kind || this.#reported === "denial") return;
     this.#reported = kind;
-    emitWarning(this.#ctx, name, this.#connection?.machine ?? machine, view.failure);
+    this.#warn(view.failure);
   }
-}
 
-/** Reads the `info` of another process. An unknown format counts as a machine without addresses. */
-function parseInfo(info: string): MachineInfo {
-  try {
-    const { machine, addresses } = JSON.parse(info);
-    return { machine: String(machine), addresses: String(addresses ?? "") };
-  } catch {
-    return { machine: "unknown", addresses: "" };
+  #warn(problem: string): void {
+    if (this.#ctx.signal.aborted) return;
+    const { name, machine } = this.#options;
+    emitWarning(this.#ctx, name, this.#connection?.machine ?? machine, problem);
   }
 }

@@ -10,11 +10,19 @@ import type { ActorContext, AnyRef, Registry, RegistryEvent } from "../../actors
 import { parseSingletonName, SINGLETON_PREFIX } from "../net/singleton_names.ts";
 import { type Connection, watchConnection } from "./own_machine.ts";
 import type { CompleteSingleton } from "./spec.ts";
-import { emitWarning, LeaderlessTimer, NO_LEADER } from "./warnings.ts";
+import { emitWarning, LeaderlessTimer } from "./warnings.ts";
 import type { HealthProtocol } from "./watchdog.ts";
 
 const HEALTH_CHECK_TIMEOUT_MS = 2_000;
 const LEADER_CHECK_INTERVAL_MS = 1_000;
+/** After this multiple of `ttl`, neither a failover nor a first start explains a missing leader. */
+const OVERDUE_FACTOR = 2;
+
+interface Instance {
+  readonly ref: AnyRef;
+  readonly machine: string;
+  readonly epoch: number;
+}
 
 /**
  * Resolves to the leader of the singleton `name`, or to undefined if this machine knows of none.
@@ -40,6 +48,12 @@ export interface StoreView {
   ownEpoch?: number;
   /** A description of the latest request's failure. */
   failure?: string | undefined;
+  /** The latest failure since a holder was last seen, even if a request has succeeded since. */
+  lastFailure?: string | undefined;
+  /** Why this machine cannot connect to the holder. */
+  dialFailure?: string | undefined;
+  /** The machine whose lease has gone unrenewed for longer than `ttl`, and has not expired. */
+  staleHolder?: string | undefined;
   isAbstaining?: boolean;
 }
 
@@ -49,7 +63,26 @@ export function checkHealth(instance: AnyRef): Promise<unknown> {
   return instance.as<HealthProtocol>().with(options).ask[HEALTH_CHECK]();
 }
 
-/** One actor system's knowledge of a singleton's leader. Warns if there is no leader. */
+async function filterLive(instances: readonly Instance[]): Promise<Instance[]> {
+  const checks = await Promise.allSettled(instances.map(({ ref }) => checkHealth(ref)));
+  return instances.filter((_, index) => checks[index]?.status === "fulfilled");
+}
+
+/** Returns why a store has no holder. Guesses only if a holder `isOverdue`. */
+function explainNoHolder(view: StoreView, isOverdue: boolean): string | undefined {
+  if (view.failure !== undefined) return view.failure;
+  if (view.staleHolder !== undefined) {
+    return `${view.staleHolder} has stopped renewing its lease, which has not expired. ` +
+      "Check whether that process had a longer ttl";
+  }
+  if (view.isAbstaining) return "the instance has stopped and not restarted";
+  if (!isOverdue) return undefined;
+  return view.lastFailure ??
+    "the lease store replies but grants no lease. Check whether a process had a longer ttl, " +
+      "the store's clock moved backward, or the store keeps losing or evicting the record";
+}
+
+/** One actor system's knowledge of a singleton's leader. Warns if there is none, or several. */
 export class Leaders {
   readonly view: StoreView = {};
   /** Called when an instance is registered or has exited. */
@@ -57,9 +90,11 @@ export class Leaders {
   readonly #ctx: ActorContext;
   readonly #spec: CompleteSingleton;
   readonly #isLocal: boolean;
-  /** The registered instances by epoch. Only the instance with the highest epoch is current. */
-  readonly #instances = new Map<number, { readonly ref: AnyRef; readonly machine: string }>();
+  /** The registered instances by name. Only the instance with the highest epoch is current. */
+  readonly #instances = new Map<string, Instance>();
   readonly #leaderless = new LeaderlessTimer();
+  /** Whether a check for several live instances is running, or has warned about the current ones. */
+  #isOverlapChecked = false;
   #connection: Connection | undefined;
 
   /** @param isLocal whether all candidates run in this actor system */
@@ -80,7 +115,7 @@ export class Leaders {
 
   /** The instance that receives calls, if one is registered on a connected machine. */
   get instance(): AnyRef | undefined {
-    return this.#instances.get(this.#highestEpoch)?.ref;
+    return this.#newest?.ref;
   }
 
   /** The leader as far as this machine knows, without asking the leader. */
@@ -90,9 +125,9 @@ export class Leaders {
       if (!holder?.holds()) return undefined;
       return { machine: holder.machine, epoch: holder.epoch, isLocal: holder.isLocal };
     }
-    const epoch = this.#highestEpoch;
-    const machine = this.#instances.get(epoch)?.machine;
-    if (machine === undefined) return undefined;
+    const newest = this.#newest;
+    if (newest === undefined) return undefined;
+    const { machine, epoch } = newest;
     return { machine, epoch, isLocal: this.#isLocal || machine === this.#connection?.machine };
   }
 
@@ -111,7 +146,11 @@ export class Leaders {
     if (leadership.kind === "election") return "Check that a majority of its voters is connected";
     const leader = this.current;
     if (this.#followsStore && leader?.isLocal === false) {
-      return `Its leader is ${leader.machine}. Check that both processes call connectMachines()`;
+      const { dialFailure } = this.view;
+      const advice = dialFailure === undefined
+        ? "Check that both processes call connectMachines()"
+        : `${dialFailure}. Try again`;
+      return `Its leader is ${leader.machine}. ${advice}`;
     }
     const cause = this.#explainNoLeader();
     return cause === undefined
@@ -123,8 +162,8 @@ export class Leaders {
     return this.#spec.leadership.kind === "store" && !this.#isLocal;
   }
 
-  get #highestEpoch(): number {
-    return Math.max(...this.#instances.keys());
+  get #newest(): Instance | undefined {
+    return [...this.#instances.values()].sort((a, b) => a.epoch - b.epoch).at(-1);
   }
 
   #onRegistryEvent(event: RegistryEvent): void {
@@ -132,8 +171,10 @@ export class Leaders {
     const { name, ref } = event.entry;
     const { machine = "", role, detail } = parseSingletonName(name) ?? {};
     if (role !== "instance") return;
-    if (event.type === "registered") this.#instances.set(Number(detail), { ref, machine });
-    else this.#instances.delete(Number(detail));
+    if (event.type === "registered") {
+      this.#instances.set(name, { ref, machine, epoch: Number(detail) });
+    } else this.#instances.delete(name);
+    if (this.#instances.size < 2) this.#isOverlapChecked = false;
     this.#leaderless.reset();
     this.onChange();
   }
@@ -141,14 +182,35 @@ export class Leaders {
   #checkLeaderLater(): void {
     this.#ctx.after(LEADER_CHECK_INTERVAL_MS, () => {
       this.#checkLeaderLater();
+      if (!this.#isLocal && this.#instances.size > 1) void this.#checkOverlap();
       if (this.current !== undefined) return this.#leaderless.reset();
       const cause = this.#leaderless.advance(
         LEADER_CHECK_INTERVAL_MS,
         () => this.#explainNoLeader(),
       );
       if (cause === undefined) return;
-      emitWarning(this.#ctx, this.#spec.name, undefined, `${NO_LEADER}, because ${cause}`);
+      emitWarning(
+        this.#ctx,
+        this.#spec.name,
+        undefined,
+        `${this.#leaderless.summary}, because ${cause}`,
+      );
     });
+  }
+
+  /** Warns if several instances hold leases. One round of checks could span a regular handover. */
+  async #checkOverlap(): Promise<void> {
+    if (this.#isOverlapChecked) return;
+    this.#isOverlapChecked = true;
+    const live = await filterLive(await filterLive([...this.#instances.values()]));
+    this.#isOverlapChecked = live.length > 1;
+    if (live.length < 2 || this.#ctx.signal.aborted) return;
+    const problem = `${live.length} instances run at once, in the epochs ` +
+      `${
+        live.map(({ epoch }) => epoch).join(" and ")
+      }. Use the same lease store or voters in all ` +
+      "processes, and stop all processes before you change them";
+    emitWarning(this.#ctx, this.#spec.name, undefined, problem);
   }
 
   /**
@@ -158,8 +220,8 @@ export class Leaders {
   #explainNoLeader(): string | undefined {
     const { leadership } = this.#spec;
     if (leadership.kind === "store") {
-      const { failure, isAbstaining } = this.view;
-      return failure ?? (isAbstaining ? "the instance has stopped and not restarted" : undefined);
+      const overdueMs = OVERDUE_FACTOR * Math.max(leadership.ttl, LEADER_CHECK_INTERVAL_MS);
+      return explainNoHolder(this.view, this.#leaderless.elapsedMs >= overdueMs);
     }
     const machine = this.#connection?.machine;
     if (machine === undefined) {

@@ -17,7 +17,7 @@ import {
   type CompleteBackoff,
   type CompleteSpec,
 } from "../../actors/supervision/spec.ts";
-import type { LeaseStore } from "./stores/lease_store.ts";
+import { DEFAULT_TTL_MS, type LeaseStore } from "./stores/lease_store.ts";
 
 /**
  * The argument of {@linkcode singleton}. Set either `lease`, or `voters` and `folder`. The child
@@ -148,7 +148,6 @@ const KEYS = Object.keys(
 const SINGLETON_NAME = /^[A-Za-z0-9][\w.-]{0,99}$/;
 const MACHINE_NAME = /^[a-z0-9][a-z0-9-]{0,62}$/;
 const MAX_VOTERS = 9;
-const DEFAULT_TTL_MS = 10_000;
 const TTL_RANGE = { unit: "milliseconds", whole: true, from: 100, to: 86_400_000 } as const;
 const DEFAULT_BACKOFF: Backoff = { min: 1_000, max: 30_000 };
 

@@ -24,7 +24,7 @@ import { LeaseKeeper } from "./lease_keeper.ts";
 import type { CandidateProtocol, MemberProtocol } from "./member.ts";
 import type { InstanceLimits } from "./spec.ts";
 import { type OpenRecord, openRecord, storeVoterSet } from "./vote_record.ts";
-import { emitWarning, LeaderlessTimer, NO_LEADER } from "./warnings.ts";
+import { emitWarning, LeaderlessTimer } from "./warnings.ts";
 import { CHECK_INTERVAL_MS, Watchdog } from "./watchdog.ts";
 
 /** How long a stopping leader waits for the other voters to receive its resignation. */
@@ -415,7 +415,7 @@ class SingletonVoter {
     const isIdle = leader === this.#args.machine && this.#leases.current === undefined;
     if (leader !== undefined && !isIdle) return this.#leaderless.reset();
     const cause = this.#leaderless.advance(CHECK_INTERVAL_MS, () => this.#explainNoLeader());
-    if (cause !== undefined) this.#warn(`${NO_LEADER}. ${cause}`);
+    if (cause !== undefined) this.#warn(`${this.#leaderless.summary}. ${cause}`);
   }
 
   #explainNoLeader(): string {

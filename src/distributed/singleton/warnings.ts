@@ -5,9 +5,6 @@ import type { ActorContext } from "../../actors/mod.ts";
 /** How long a singleton is without a leader before a machine warns. */
 const NO_LEADER_WARNING_MS = 10_000;
 
-/** The beginning of the warning about a missing leader. */
-export const NO_LEADER: string = `no leader for ${NO_LEADER_WARNING_MS / 1_000} s`;
-
 /** Emits `singleton.warning`. `machine` is the machine that the problem concerns, if there is one. */
 export function emitWarning(
   ctx: ActorContext,
@@ -23,6 +20,15 @@ export function emitWarning(
 export class LeaderlessTimer {
   #elapsedMs = 0;
   #hasWarned = false;
+
+  get elapsedMs(): number {
+    return this.#elapsedMs;
+  }
+
+  /** The beginning of the warning. */
+  get summary(): string {
+    return `no leader for ${Math.floor(this.#elapsedMs / 1_000)} s`;
+  }
 
   /** Starts a new period, because there is a leader or the circumstances have changed. */
   reset(): void {

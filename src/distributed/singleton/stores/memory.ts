@@ -35,7 +35,7 @@ export const memoryLeases: ActorDefinition<{ hasLostData: boolean }, MemoryLease
         const epoch = isRenewal
           ? record.epoch
           : Math.max(record.epoch + 1, Math.floor(clock.wall()));
-        records.set(name, { holder, epoch, expires });
+        records.set(name, { holder, epoch, expires: Math.max(record.expires, expires) });
         return epoch;
       },
       read(name) {
