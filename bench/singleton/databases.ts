@@ -7,6 +7,7 @@ import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import process from "node:process";
+import { setTimeout } from "node:timers/promises";
 import { freePort } from "../free_port.ts";
 import { type ClientKind, connectClient } from "./clients.ts";
 
@@ -21,6 +22,8 @@ export interface Database extends AsyncDisposable {
   restart(): Promise<void>;
   /** Runs an SQL statement, or a Redis command whose words are separated by spaces. */
   run(command: string): Promise<unknown>;
+  /** Blocks all writes to the leases for `ms` milliseconds, and resolves afterwards. */
+  lock(ms: number): Promise<void>;
   /** Deletes all leases. */
   wipe(): Promise<unknown>;
 }
@@ -73,6 +76,10 @@ export async function startDatabase(kind: DatabaseKind): Promise<Database> {
     client,
     run,
     wipe: () => run(kind === "redis" ? "FLUSHALL" : "DROP TABLE IF EXISTS troupe_leases"),
+    async lock(ms) {
+      if (kind === "redis") await run(`CLIENT PAUSE ${ms} WRITE`).then(() => setTimeout(ms));
+      else await run(`SELECT FROM troupe_leases FOR UPDATE; SELECT pg_sleep(${ms / 1_000})`);
+    },
     async restart() {
       await server.crash();
       await backend?.restart();

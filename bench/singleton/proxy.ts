@@ -9,6 +9,8 @@ export interface StallingProxy extends Disposable {
   stall(): void;
   /** Silences the open connections for good, and also those that are opened before `resume()`. */
   hang(): void;
+  /** Forwards new connections to another loopback port. */
+  redirect(port: number): void;
   /** Ends a stall or a hang, and delivers the data that was held back. */
   resume(): void;
 }
@@ -41,6 +43,7 @@ export async function startProxy(target: number): Promise<StallingProxy> {
   return {
     port: (server.address() as AddressInfo).port,
     stall: () => void (heldBack ??= []),
+    redirect: (port) => void (target = port),
     hang() {
       hangs++;
       isHung = true;

@@ -6,9 +6,12 @@ import { join } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { test } from "node:test";
+import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { startDatabase } from "../../bench/singleton/databases.ts";
+import { type Database, startDatabase } from "../../bench/singleton/databases.ts";
+import { type StallingProxy, startProxy } from "../../bench/singleton/proxy.ts";
 import { needs } from "../distributed/singleton/databases/requirement.ts";
+import { eventually } from "../support/eventually.ts";
 import { tempDir } from "../support/temp_dir.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
 import { tasksOf } from "./tutorial.ts";
@@ -26,20 +29,52 @@ async function saveScheduler(folder: string): Promise<string> {
   return join(folder, "scheduler.mjs");
 }
 
+const TTL_MS = 10_000;
+const FAULT_MS = 1.1 * TTL_MS;
+
+const FAULTS: Record<string, (database: Database, link: StallingProxy) => Promise<unknown>> = {
+  "a hang": (_, link) => (link.hang(), setTimeout(FAULT_MS).then(link.resume)),
+  "a partition": (_, link) => (link.stall(), setTimeout(FAULT_MS).then(link.resume)),
+  "a locked row": (database) => database.lock(FAULT_MS),
+  async "a crash that loses the table"(database) {
+    await database.wipe();
+    await database.restart();
+  },
+  async "read-only connections"(database) {
+    await database.run("ALTER ROLE postgres SET default_transaction_read_only = on");
+    await database.restart();
+    await setTimeout(FAULT_MS);
+    await database.run("SET TRANSACTION READ WRITE; ALTER ROLE postgres RESET ALL");
+  },
+};
+
 test("the singleton guide's scheduler leads with PostgreSQL, and exits on SIGTERM", {
   skip: ON_DENO || needs("postgres").skip,
-}, async () => {
+  concurrency: true,
+}, async (t) => {
   await using dir = await tempDir();
-  await using database = await startDatabase("postgres");
-  const login = { PGHOST: "127.0.0.1", PGPORT: `${database.port}`, PGUSER: "postgres" };
-  const child = spawn(process.execPath, [await saveScheduler(dir.path)], {
-    env: { ...process.env, ...login, PGDATABASE: "postgres" },
-    stdio: ["ignore", "pipe", "inherit"],
-  });
-  const exited = once(child, "exit");
-  const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
-  const { value: firstLine } = await lines.next();
-  child.kill("SIGTERM");
-  assert.deepEqual(await exited, [0, null]);
-  assert.match(firstLine, /^Running due jobs in epoch \d+$/);
+  const program = await saveScheduler(dir.path);
+  await Promise.all(
+    Object.entries(FAULTS).map(([name, inject]) =>
+      t.test(`after recovering from ${name} within two ttl`, async (t) => {
+        await using database = await startDatabase("postgres");
+        using link = await startProxy(database.port);
+        const login = { PGHOST: "127.0.0.1", PGPORT: `${link.port}`, PGUSER: "postgres" };
+        const child = spawn(process.execPath, [program], {
+          env: { ...process.env, ...login, PGDATABASE: "postgres" },
+          stdio: ["ignore", "pipe", "inherit"],
+        });
+        t.after(() => child.kill("SIGKILL"));
+        const exited = once(child, "exit");
+        let latest: string | undefined;
+        createInterface({ input: child.stdout }).on("line", (line) => latest = line);
+        const first = await eventually("the first term", () => latest);
+        assert.match(first, /^Running due jobs in epoch \d+$/);
+        await inject(database, link);
+        await eventually("the next term", () => latest !== first, { timeoutMs: 2 * TTL_MS });
+        child.kill("SIGTERM");
+        assert.deepEqual(await exited, [0, null]);
+      })
+    ),
+  );
 });

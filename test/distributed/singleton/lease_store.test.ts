@@ -174,6 +174,42 @@ test("a process that does not hold the lease names the holder, and explains fail
   assert.equal(await t.leader(), undefined);
 });
 
+for (const reply of [null, false, true, 0, -1, 1.5, NaN, "7", 2 ** 53]) {
+  test(`the ${typeof reply} ${reply} from a store counts as neither an epoch nor a holder`, async () => {
+    await using t = await startAlone();
+    t.store.claim = () => Promise.resolve(reply as never);
+    await t.sim.advance(3 * TTL);
+    assert.deepEqual([t.journal.terms.length, t.journal.holders], [1, []]);
+    assert.equal(/positive safe/.test(t.warnings().join()), reply !== null && reply !== false);
+    t.store.read = () => Promise.resolve({ epoch: reply as never, info: "" });
+    await assert.rejects(t.cron.ask.epoch(), /read\(\) returned the epoch/);
+  });
+}
+
+const WITHHELD = {
+  "replies but grants no lease": undefined,
+  "web-1 has stopped renewing": { epoch: 7, info: '{"machine":"web-1","renewal":3}' },
+};
+
+for (const [cause, holder] of Object.entries(WITHHELD)) {
+  test(`a withheld lease causes one warning: ${cause}`, async () => {
+    await using t = await startAlone();
+    t.store.claim = () => Promise.resolve(undefined);
+    t.store.read = () => Promise.resolve(holder);
+    await t.sim.advance(30_000);
+    assert.deepEqual(t.warnings().map((text) => text.includes(cause)), [true]);
+    await assert.rejects(t.cron.ask.epoch(), new RegExp(cause));
+  });
+}
+
+test("a failover with a long ttl causes no warning", async () => {
+  await using t = await start({ ttl: 20_000 });
+  const epoch = await t.cron.ask.epoch();
+  t.sim.world.crash(`cron/${(await t.leader())?.machine}`);
+  await t.sim.until("a successor", () => t.journal.highest > epoch);
+  assert.deepEqual(t.warnings(), []);
+});
+
 test("the lease options are checked without printing a password", () => {
   const base = { name: "cron", start: actor(() => ({})), lease: UNUSED_STORE };
   const url = "postgres://app:secret@db" as never;

@@ -88,7 +88,9 @@ export class RedisConnection {
       const message = failure.includes(event) ? failure : `${failure} (${event})`;
       if (duplicate === this.#duplicate) this.#closeDuplicate();
       if (this.#state !== "closed" && this.#canDuplicate) {
-        const isDenied = LOGIN_ERROR.test(message) || PERMISSION_ERROR.test(message);
+        // A duplicate lacks a login that the user made with a command.
+        const isDenied = LOGIN_ERROR.test(duplicate ? message : failure) ||
+          PERMISSION_ERROR.test(failure);
         this.#state = isDenied ? "usable" : "failed";
       }
       throw new Error(message, { cause });

@@ -1,5 +1,6 @@
 // Injects faults into real processes that share a lease in a database. By default, each kind of
-// fault is injected once. `TROUPE_FAULTS=100` sets the number of faults for each database.
+// fault is injected once. `TROUPE_FAULTS=100` sets the number of faults for each database, and
+// `TROUPE_SEED` selects their order and durations.
 
 import assert from "node:assert/strict";
 import process from "node:process";
@@ -7,14 +8,18 @@ import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { type Database, startDatabase } from "../../../../bench/singleton/databases.ts";
 import { type Entry, Fleet, type Replica, sendSignal } from "../../../../bench/singleton/fleet.ts";
+import { keyedRandom } from "../../../../src/actors/random.ts";
 import { needs } from "./requirement.ts";
 
 const TTL_MS = 800;
+const SEED = process.env["TROUPE_SEED"] ?? "1";
 
 interface Target {
   readonly database: Database;
   readonly fleet: Fleet;
   readonly leader: Replica;
+  /** The duration of a fault that ends by itself, in milliseconds. */
+  readonly duration: number;
   /** Starts another process. */
   add(): Promise<Replica>;
   /** Resolves when all processes are ready. */
@@ -44,10 +49,20 @@ const FAULTS = {
   async "restart the store"({ database }) {
     await database.restart();
   },
-  async "stall the store"({ fleet }) {
+  async "stall the store"({ fleet, duration }) {
     for (const { link } of fleet.running) link.stall();
-    await setTimeout(2 * TTL_MS * Math.random());
+    await setTimeout(duration);
     for (const { link } of fleet.running) link.resume();
+  },
+  async "hang the store"({ fleet, duration, allReady }) {
+    // A process whose first connection hangs never reaches `singleton()`.
+    await allReady();
+    for (const { link } of fleet.running) link.hang();
+    await setTimeout(TTL_MS + duration);
+    for (const { link } of fleet.running) link.resume();
+  },
+  async "lock the lease"({ database, duration }) {
+    await database.lock(TTL_MS / 2 + duration);
   },
   async "lose the data while the leader is cut off"({ database, leader, succeeded }) {
     leader.link.stall();
@@ -80,6 +95,7 @@ async function run(
   options: { readonly size: number; readonly calls: boolean; readonly ignoresLease?: boolean },
 ): Promise<readonly Entry[]> {
   await using fleet = new Fleet(database.port);
+  const durations = keyedRandom(SEED).stream("durations");
   const starts: Promise<Replica>[] = [];
   const allReady = () => Promise.all(starts);
   function add(): Promise<Replica> {
@@ -97,6 +113,7 @@ async function run(
       database,
       fleet,
       leader,
+      duration: durations.below(2 * TTL_MS),
       add,
       allReady,
       succeeded: () => fleet.nextAction(epoch),
@@ -155,19 +172,24 @@ function findViolations(entries: readonly Entry[]): string[] {
 }
 
 for (const kind of ["postgres", "redis"] as const) {
-  test(`processes with a lease in ${kind} survive ${COUNT} faults`, needs(kind), async (t) => {
-    await using database = await startDatabase(kind);
-    const faults = Array.from({ length: COUNT }, (_, index) => CYCLE[index % CYCLE.length]!)
-      .map((fault) => ({ fault, order: Math.random() })).sort((a, b) => a.order - b.order)
-      .map(({ fault }) => fault);
-    const entries = await run(database, faults, {
-      size: IS_LONG ? 3 : 2,
-      calls: true,
-    });
-    assert.deepEqual(findViolations(entries), [], `after these faults: ${faults.join(", ")}`);
-    const calls = entries.filter(({ kind }) => kind === "ran").length;
-    t.diagnostic(`${COUNT} faults, ${termsOf(entries).length} terms, ${calls} calls`);
-  });
+  test(
+    `processes with a lease in ${kind} survive ${COUNT} faults of seed ${SEED}`,
+    needs(kind),
+    async (t) => {
+      await using database = await startDatabase(kind);
+      const random = keyedRandom(SEED).stream("order");
+      const faults = Array.from({ length: COUNT }, (_, index) => CYCLE[index % CYCLE.length]!)
+        .map((fault) => ({ fault, order: random.next() })).sort((a, b) => a.order - b.order)
+        .map(({ fault }) => fault);
+      const entries = await run(database, faults, {
+        size: IS_LONG ? 3 : 2,
+        calls: true,
+      });
+      assert.deepEqual(findViolations(entries), [], `after these faults: ${faults.join(", ")}`);
+      const calls = entries.filter(({ kind }) => kind === "ran").length;
+      t.diagnostic(`${COUNT} faults, ${termsOf(entries).length} terms, ${calls} calls`);
+    },
+  );
 }
 
 test("a pause causes an overlap if the job ignores holds()", needs("redis"), async () => {

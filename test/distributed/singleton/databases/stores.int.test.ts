@@ -4,20 +4,11 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { connectClient } from "../../../../bench/singleton/clients.ts";
 import { startDatabase } from "../../../../bench/singleton/databases.ts";
-import type { LeaseStore } from "../../../../src/mod.ts";
+import { startProxy } from "../../../../bench/singleton/proxy.ts";
 import { root } from "../../../root.ts";
 import { eventually } from "../../../support/eventually.ts";
+import { createFree, holder, HOUR_MS, testStoreContract } from "../store_contract.ts";
 import { needs } from "./requirement.ts";
-
-const HOUR_MS = 3_600_000;
-
-const holder = (id: string) => ({ id, info: `about ${id}` });
-
-/** Creates the record of `name`, and waits until its lease is free. */
-async function createFree(store: LeaseStore, name: string): Promise<void> {
-  await eventually("a first claim", () => store.claim(name, holder("first"), 1));
-  await store.release(name, "first");
-}
 
 /** Returns the commands that write a lease as the first release with lease stores wrote it. */
 function readSample(file: string): string {
@@ -50,31 +41,7 @@ for (const [kind, clientKind] of SETUPS) {
       assert.equal(epochs.filter((epoch) => epoch !== undefined).length, 1);
     });
 
-    await t.test("renews, reads, expires and releases a lease of any name", async () => {
-      const name = `größe'); DROP TABLE troupe_leases; --"]]$1`;
-      await createFree(store, name);
-      assert.equal(await store.read(name), undefined);
-      const epoch = await store.claim(name, holder("a"), HOUR_MS) ?? assert.fail("not granted");
-      assert.equal(await store.claim(name, { id: "a", info: name }, HOUR_MS), epoch);
-      await store.release(name, "b");
-      assert.equal(await store.claim(name, holder("b"), HOUR_MS), undefined);
-      assert.deepEqual(await store.read(name), { epoch, info: name });
-      await store.claim(name, holder("a"), 1);
-      await eventually("the expiry", async () => await store.read(name) === undefined);
-      assert.ok((await store.claim(name, holder("b"), HOUR_MS))! > epoch);
-      assert.equal(await store.claim(name, holder("a"), HOUR_MS), undefined);
-    });
-
-    await t.test("after losing its data, waits for ttl and grants a higher epoch", async () => {
-      await createFree(store, "lost");
-      const epoch = await store.claim("lost", holder("a"), HOUR_MS) ?? assert.fail("not granted");
-      await database.wipe();
-      for (const id of ["b", "b", "a"]) {
-        assert.equal(await store.claim("lost", holder(id), HOUR_MS), undefined);
-      }
-      await database.wipe();
-      assert.ok(await eventually("a claim", () => store.claim("lost", holder("b"), 1)) > epoch);
-    });
+    await testStoreContract(t, store, database.wipe);
 
     await t.test("does not grant a held lease after a crash of the server", async () => {
       await createFree(store, "crash");
@@ -98,6 +65,19 @@ for (const [kind, clientKind] of SETUPS) {
       assert.equal(await store.claim("cron", holder("b"), HOUR_MS), epoch + 1);
     });
 
+    await t.test("replaces a silent connection, and names a refused one", async () => {
+      using link = await startProxy(database.port);
+      await using own = await connectClient(clientKind, link.port);
+      const read = () => own.store.read("cron", 100);
+      const expected = await own.store.read("cron");
+      link.hang();
+      for (let count = 0; count < 3; count++) await assert.rejects(read(), /no \w+ within/);
+      link.resume();
+      assert.deepEqual(await eventually("a reply", read), expected);
+      link[Symbol.dispose]();
+      await eventually("the cause", () => read().catch((error) => /ECONNREFUSED/.test(error)));
+    });
+
     if (kind === "pgbouncer") return;
     await t.test("names the missing permissions, and needs no others", async () => {
       const isRedis = kind === "redis";
@@ -107,11 +87,11 @@ for (const [kind, clientKind] of SETUPS) {
       const claim = () => restricted.store.claim("cron", holder("a"), 1);
       const needed = isRedis ? /needs the commands EVAL, / : /permission denied.*needs SELECT, /;
       await assert.rejects(claim(), needed);
-      if (isRedis) await database.run("ACL SETUSER app +eval +time +hmget +hset ~troupe:lease:*");
+      if (isRedis) await database.run("ACL SETUSER app +eval +time +hmget ~troupe:lease:*");
       else await store.read("cron");
       await assert.rejects(claim(), needed);
       await database.run(
-        isRedis ? "ACL SETUSER app +info" : "GRANT SELECT, INSERT, UPDATE ON troupe_leases TO app",
+        isRedis ? "ACL SETUSER app +hset" : "GRANT SELECT, INSERT, UPDATE ON troupe_leases TO app",
       );
       await eventually("a claim", claim);
     });
