@@ -4,6 +4,7 @@ import { decode } from "./decode.ts";
 import { encode } from "./encode.ts";
 import { type ExitReason, toError } from "../exit_reason.ts";
 import type { ActorId } from "../ids.ts";
+import { isStateMethod } from "../state/protocol.ts";
 import type { Sender } from "../refs/make_ref.ts";
 
 /** A request that waits for a reply. */
@@ -51,6 +52,8 @@ export interface ReplyEnvelope {
   readonly value: unknown;
   readonly coded: boolean;
   readonly failed: boolean;
+  /** Set for the reply to a load, a save or an alarm of a durable key. */
+  readonly reliable?: true;
 }
 
 /** Cancels the ask `id`, which its caller has abandoned. */
@@ -196,8 +199,10 @@ export type Envelope =
  * Returns whether `envelope` is a control signal that must always be delivered. Fault injection may
  * delay such an envelope between threads, but must not drop it.
  */
-export function isReliable({ kind }: Envelope): boolean {
-  return kind !== "ask" && kind !== "tell" && kind !== "reply";
+export function isReliable(envelope: Envelope): boolean {
+  // The messages of durable keys have no timeout, and a repeated save would undo a later save.
+  if (envelope.kind === "ask") return isStateMethod(envelope.method);
+  return envelope.kind === "reply" ? envelope.reliable === true : envelope.kind !== "tell";
 }
 
 /** The envelopes that are subject to flow control. All other envelopes are sent immediately. */

@@ -32,6 +32,7 @@ import { DEFAULT_ASK_TIMEOUT } from "../options.ts";
 import type { Request } from "../cell/request.ts";
 import { NO_META } from "../cell/request.ts";
 import type { NamedCallOptions, Sender } from "../refs/make_ref.ts";
+import { isStateMethod } from "../state/protocol.ts";
 import { transfersOfCall } from "../codec/transfer.ts";
 
 /** Sends the asks, tells and replies of a node, for its actors and for code outside actors. */
@@ -292,13 +293,13 @@ export class MessagesOut {
    * Returns false, and sends nothing, if the reply does not qualify.
    */
   replyUncopied(
-    { replyTo, ask, cancelledAt }: Request,
+    { replyTo, ask, cancelledAt, method }: Request,
     value: unknown,
     buffers: readonly ArrayBuffer[],
   ): boolean {
     const { id, host } = this.#base;
     if (replyTo === undefined || replyTo === id || cancelledAt !== undefined) return false;
-    if (host.sendNow === undefined) return false;
+    if (host.sendNow === undefined || isStateMethod(method)) return false;
     if (!(buffers.length === 0 ? isBulk(value) : canPostUncopied(value, buffers))) return false;
     return host.sendNow(
       replyTo,
@@ -333,10 +334,11 @@ export class MessagesOut {
       : encode(outcome.error, "error", outside);
   }
 
-  #postReply({ replyTo, ask }: Request, encoded: Encoded, outcome: Outcome): void {
+  #postReply({ replyTo, ask, method }: Request, encoded: Encoded, outcome: Outcome): void {
+    const reply = replyEnvelope(ask, encoded, "error" in outcome);
     this.#base.post(
       replyTo as NodeId,
-      replyEnvelope(ask, encoded, "error" in outcome),
+      replyTo !== this.#base.id && isStateMethod(method) ? { ...reply, reliable: true } : reply,
       encoded.transfer,
     );
   }

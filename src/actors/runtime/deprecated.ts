@@ -41,6 +41,8 @@ export {
   toError,
 } from "../mod.ts";
 export type {
+  /** @deprecated Use `ActorError["code"]`. */
+  ActorErrorCode,
   /** @deprecated Let TypeScript infer this type. */
   Answer,
   /** @deprecated Use `ActorRef<P>["ask"]`. */

@@ -39,3 +39,8 @@ export type SaveArgs = [
 export function isKeeperMethod(method: string): boolean {
   return method === LOAD_METHOD || method === SAVE_METHOD;
 }
+
+/** Returns whether `method` is one of the three methods of this protocol. */
+export function isStateMethod(method: string): boolean {
+  return isKeeperMethod(method) || method === ALARM_METHOD;
+}

@@ -39,8 +39,8 @@ const ASK = 1;
 const TELL = 2;
 /**
  * Marks a batch entry for a reply. It is followed by the request ID, the value, and bit flags: 1 if
- * the value needs decoding, 2 if it is an error, and 4 if it is `undefined`. JSON cannot represent
- * `undefined`, so that value is stored as null.
+ * the value needs decoding, 2 if it is an error, 4 if it is `undefined`, and 8 if the reply is
+ * reliable. JSON cannot represent `undefined`, so that value is stored as null.
  */
 const REPLY = 3;
 /** An entry for any other kind of envelope. These are rare, and are stored unchanged. */
@@ -71,9 +71,9 @@ export class Packer {
         this.#packed.push(TELL);
         return this.#writeArguments(envelope);
       case "reply": {
-        const { id, value, coded, failed } = envelope;
+        const { id, value, coded, failed, reliable } = envelope;
         const nothing = value === undefined;
-        const state = (nothing ? 4 : 0) + (failed ? 2 : 0) + (coded ? 1 : 0);
+        const state = (reliable ? 8 : 0) + (nothing ? 4 : 0) + (failed ? 2 : 0) + (coded ? 1 : 0);
         this.#packed.push(REPLY, id, nothing ? null : value, state);
         return;
       }
@@ -206,7 +206,9 @@ class Unpacker {
     const value = this.#next();
     const state = this.#next() as number;
     const [coded, failed] = [(state & 1) === 1, (state & 2) === 2];
-    return { kind: "reply", id, value: (state & 4) === 4 ? undefined : value, coded, failed };
+    const result = (state & 4) === 4 ? undefined : value;
+    const reply: ReplyEnvelope = { kind: "reply", id, value: result, coded, failed };
+    return (state & 8) === 8 ? { ...reply, reliable: true } : reply;
   }
 
   /** Returns the fields of the latest `TARGET` entry, and throws if there was none. */

@@ -1,0 +1,202 @@
+// The behavior that every storage of `keyed()` must have.
+
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { setTimeout } from "node:timers/promises";
+import {
+  child,
+  createSystem,
+  fromModule,
+  keyed,
+  moduleUrl,
+  supervisor,
+  type SupervisorProtocol,
+} from "../../../src/actor.ts";
+import type { KeyedStorage } from "../../../src/actors/keyed/storage.ts";
+import { simulate } from "../../../src/testing.ts";
+import { record, type RecordProtocol } from "./record.ts";
+
+export interface ContractOptions {
+  /** Returns an empty storage. The result is disposed of after the system has shut down. */
+  create(): Promise<{ storage: KeyedStorage } & Partial<AsyncDisposable>> | {
+    storage: KeyedStorage;
+  };
+  readonly isSimulated?: boolean;
+  readonly usesThreads?: boolean;
+}
+
+const YEAR_MS = 365 * 24 * 3_600_000;
+const FAR_FUTURE = 8e15;
+const EMPTY = { value: "initial", alarm: null };
+const ODD_KEYS = [
+  "",
+  "a",
+  "A",
+  "a ",
+  "a\0",
+  "a\0b",
+  "\ud800",
+  "\ud801",
+  "\ufffd",
+  "\\ud800",
+  "\ufeffa",
+  "'; --",
+  "😀",
+  "1",
+  "1.0",
+  "é".repeat(512),
+];
+
+/** Starts the `keyed()` children `a` and `b` on one storage. */
+export async function openRecords({ create, isSimulated, usesThreads }: ContractOptions) {
+  const created: { storage: KeyedStorage } & Partial<AsyncDisposable> = await create();
+  const start = usesThreads
+    ? {
+      start: fromModule<typeof record>(moduleUrl("./record.ts", import.meta.url), "record"),
+      placement: { pool: "keys" },
+    }
+    : { start: record };
+  const children = ["a", "b"].map((name) => keyed({ name, ...start, storage: created.storage }));
+  const options = {
+    root: supervisor({}, [child({ name: "app", id: "app", start: supervisor({}, children) })]),
+    threads: { keys: { size: 2 } },
+    onCrash: false,
+  } as const;
+  const world = isSimulated ? await simulate({ ...options, seed: 1 }) : undefined;
+  const system = world?.system ?? await createSystem(options);
+  const alarms: { key: string; value: unknown; late: number }[] = [];
+  const failures: Record<string, unknown>[] = [];
+  system.on("record.alarm", ({ data }) => alarms.push(data as never));
+  system.on("alarm.failed", ({ data }) => failures.push(data));
+  const sleep = (ms: number) => world?.advance(ms) ?? setTimeout(ms);
+  const key = (key: string, name = "a") =>
+    system.registry.via<RecordProtocol>(`${name}/${key}`).with({ timeout: 60_000 }).ask;
+  const until = async (holds: () => unknown) => {
+    for (let waited = 0; !await holds(); waited += 20) {
+      assert.ok(waited < 60_000, `Timed out: ${holds}`);
+      await sleep(20);
+    }
+  };
+  return {
+    system,
+    alarms,
+    failures,
+    key,
+    until,
+    untilCleared: (name: string) => until(async () => (await key(name).read()).alarm === null),
+    /** Stops the child `a` with all its keys, and starts it again after `ms`. */
+    async restart(ms = 0) {
+      const root = system.registry.via<SupervisorProtocol>("app").with({ timeout: 60_000 }).ask;
+      await root.terminateChild("a");
+      await sleep(ms);
+      await root.restartChild("a");
+    },
+    async [Symbol.asyncDispose]() {
+      await (world ?? system)[Symbol.asyncDispose]();
+      await created[Symbol.asyncDispose]?.();
+    },
+  };
+}
+
+export function describeStorageContract(title: string, options: ContractOptions): void {
+  const check = (
+    name: string,
+    test: (records: Awaited<ReturnType<typeof openRecords>>) => Promise<void>,
+  ) =>
+    it(name, async () => {
+      await using records = await openRecords(options);
+      await test(records);
+      assert.deepEqual(records.alarms.filter(({ late }) => late < 0), [], "early alarms");
+    });
+
+  describe(title, () => {
+    check(
+      "keeps values across a crash and a restart, separately for each name",
+      async ({ key, restart }) => {
+        const value = { z: ["\0\ud800😀", 1e21, null], a: false };
+        await Promise.all([key("k").set(value), key("k", "b").set("other"), key("null").set(null)]);
+        await key("ordered").setAll([1, 2, 3]);
+        await key("exit").setAtExit("last");
+        await assert.rejects(key("k").crash(), /bug/);
+        assert.deepEqual(await key("k").read(), { value, alarm: null });
+        await restart();
+        const rows = await Promise.all(
+          ["k", "null", "ordered", "exit", "new"].map((each) => key(each).read()),
+        );
+        assert.deepEqual(rows.map(({ value }) => value), [value, null, 3, "last", "initial"]);
+        assert.equal((await key("k", "b").read()).value, "other");
+      },
+    );
+
+    check("keeps, clears and deletes the alarm with the value", async ({ key, restart }) => {
+      const keys = ["kept", "cleared", "deleted"];
+      for (const each of keys) await key(each).set(1, { alarm: FAR_FUTURE });
+      await key("kept").set(2);
+      await key("cleared").set(2, { alarm: null });
+      await key("deleted").delete();
+      await key("missing").delete();
+      const expected = [{ value: 2, alarm: FAR_FUTURE }, { value: 2, alarm: null }, EMPTY];
+      assert.deepEqual(await Promise.all(keys.map((each) => key(each).read())), expected);
+      await restart();
+      assert.deepEqual(await Promise.all(keys.map((each) => key(each).read())), expected);
+    });
+
+    check("stores 4 MiB, and rejects a larger or invalid write", async ({ key, restart }) => {
+      const largest = "é".repeat(2 * 2 ** 20 - 1);
+      await key("k").set(largest);
+      assert.match(`${await key("k").trySet(`${largest}x`)}`, /larger than 4 MiB/);
+      assert.match(`${await key("k").trySet(new Map())}`, /cannot be stored as JSON/);
+      for (const alarm of [NaN, -1, Infinity, "1", new Date(0)]) {
+        assert.match(`${await key("k").trySet(1, { alarm })}`, /alarm is/);
+      }
+      assert.match(`${await key("k").trySet(1, { alarms: 1 })}`, /InvalidOptionError/);
+      await restart();
+      assert.ok((await key("k").read()).value === largest);
+    });
+
+    check(
+      "runs the alarms of any keys after an outage, without a call",
+      async ({ key, restart, alarms, until }) => {
+        await key("later").schedule("later", YEAR_MS);
+        await key(ODD_KEYS[0]!).schedule(ODD_KEYS[0], YEAR_MS);
+        const alarm = (await key(ODD_KEYS[0]!).read()).alarm! - YEAR_MS + 300;
+        await Promise.all(ODD_KEYS.map((each) => key(each).set(each, { alarm })));
+        await restart(300);
+        await until(() => ODD_KEYS.every((each) => alarms.some(({ key }) => key === each)));
+        assert.deepEqual(alarms.filter(({ key, value }) => key !== value || key === "later"), []);
+      },
+    );
+
+    check(
+      "runs an alarm again that its handler has set to the same time",
+      async ({ key, alarms, until, untilCleared }) => {
+        await key("k").schedule("repeat", 20);
+        await untilCleared("k");
+        await until(() => alarms.length >= 2);
+        assert.deepEqual(alarms.map(({ value }) => value), ["repeat", "repeated"]);
+      },
+    );
+
+    check(
+      "skips an alarm that was cancelled or moved while it waited",
+      async ({ key, alarms, until }) => {
+        await Promise.all([key("cancelled").reschedule(null), key("moved").reschedule(200)]);
+        await until(() => alarms.some(({ key }) => key === "moved"));
+        assert.deepEqual(alarms.map(({ key }) => key), ["moved"]);
+      },
+    );
+
+    check(
+      "reports and retries a failed alarm",
+      async ({ key, alarms, failures, until, untilCleared }) => {
+        await key("k").schedule("fail once", 0);
+        await until(() => alarms.length >= 2);
+        await untilCleared("k");
+        assert.deepEqual(alarms.map(({ value }) => value), ["fail once", "failed"]);
+        assert.deepEqual(failures.map(({ key, error }) => `${key} ${error}`), [
+          "k Error: the handler failed",
+        ]);
+      },
+    );
+  });
+}
