@@ -244,6 +244,9 @@ export interface ActorContext {
    * other actors can run. Because the simulation is paused, `work` must not wait
    * for an actor. Outside a simulation, `real()` just calls `work`.
    *
+   * @param options A simulation reorders overlapping calls, as a connection pool does. An actor's
+   * calls with `ordered: true` keep their order, as on a single connection. Default: `false`.
+   *
    * @example
    * ```ts
    * import { actor } from "troupe/actor";
@@ -252,7 +255,7 @@ export interface ActorContext {
    * }));
    * ```
    */
-  real<T>(work: () => T | PromiseLike<T>): Promise<T>;
+  real<T>(work: () => T | PromiseLike<T>, options?: { readonly ordered?: boolean }): Promise<T>;
   /**
    * Queues the function `fn` in this actor's mailbox, like a message. Use `post()` in external
    * callbacks, such as event listeners, to access the actor's state safely. If `fn` throws, the

@@ -1,6 +1,7 @@
 // The interfaces through which a node uses its environment (a real or simulated thread) and the
 // registry.
 
+import type { ActorCell } from "./cell/actor_cell.ts";
 import type { Clock } from "./clock.ts";
 import type { ActorDefinition, ModuleSource } from "./definition.ts";
 import type { Disk } from "./disk.ts";
@@ -148,8 +149,10 @@ export interface Host {
    * @param by the actor that sent the request
    */
   onPosting?(to: NodeId, envelope: Envelope, by: ActorId | undefined): void;
-  /** Pauses virtual time until `work` has finished. Absent if time is real. */
-  real?<T>(work: () => T | PromiseLike<T>): Promise<T>;
+  /** Implements `ctx.real` for the actor `cell`. Absent if time is real. */
+  real?<T>(work: () => T | PromiseLike<T>, cell?: ActorCell, isOrdered?: boolean): Promise<T>;
+  /** Called before an actor takes messages from its mailbox. Absent outside a simulation. */
+  beforeTurn?(cell: ActorCell): void;
   /**
    * How many milliseconds actors may run before the node yields to the event loop. Absent in a
    * simulation, in which work takes no time.

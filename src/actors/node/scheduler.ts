@@ -16,6 +16,7 @@ const RESOLVED = Promise.resolve();
 interface SchedulerHost {
   readonly clock: Clock;
   readonly meter?: Meter;
+  beforeTurn?(cell: ActorCell): void;
   /** Calls `fn` after yielding to the event loop. */
   yield(fn: () => void): void;
   /** How many milliseconds actors may run before the scheduler yields. Default: no limit. */
@@ -130,6 +131,7 @@ export class Scheduler {
       let done = 0;
       while (done < turn.length && now < until) {
         const cell = turn[done++] as ActorCell;
+        this.#host.beforeTurn?.(cell);
         cell.isScheduled = false;
         this.#messagesLeft -= cell.run(MESSAGES_PER_ACTOR_TURN, now, until);
         now = clock.now();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { ActorRef } from "../../../src/actor.ts";
-import { actor, child, supervisor } from "../../../src/actor.ts";
+import { actor, child, keyed, supervisor } from "../../../src/actor.ts";
 import type { ScheduledFault, SeedOptions, SeedTest, TestWorld } from "../../../src/testing.ts";
 import { everySeed, SeedFailedError, simulate, uniform } from "../../../src/testing.ts";
 import { retryWithoutKey } from "./services/faulty.ts";
@@ -72,6 +72,21 @@ describe("everySeed() with random faults", () => {
       /Injected faults: \d+ crash\.\n[^]*Never crashed, because unsupervised: loner\./,
     );
     assert.match(await summaryOf({ neverCrash: ["echo"] }), /: \d+ pause\.\n.*no actor crashed/);
+  });
+
+  it("names what never crashed after a message, and spares the keys in neverCrash", async (t) => {
+    const print = t.mock.method(console, "error", () => {});
+    const root = supervisor({ intensity: 9 }, [
+      child({ id: "unused", name: "unused", start: echo }),
+      ...["cart", "room", "user"].map((name) => keyed({ name, start: echo })),
+    ]);
+    await everySeed(30, async ({ registry }) => {
+      for (const name of ["cart/a", "room/a", "user/a"]) {
+        await registry.via<Echo>(name).ask.echo().catch(() => {});
+      }
+    }, { root, faults: { neverCrash: ["room/*", "user/a"] } });
+    const [summary] = print.mock.calls.at(-1)!.arguments;
+    assert.match(summary, /Never crashed after handling a message: room\/\*, unused, user\/\*\./);
   });
 
   it("fails if no fault can be injected, or if most seeds are inconclusive", async () => {

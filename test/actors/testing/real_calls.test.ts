@@ -44,6 +44,34 @@ describe("ctx.real() in simulation", () => {
     assert.deepEqual([...orders].sort(), ["aabb", "bbaa"]);
   });
 
+  it("says if it reordered an actor's calls, and keeps the order of ordered calls", async () => {
+    const saving = (ordered: boolean): SeedTest => async (world) => {
+      let [effects, results] = ["", ""];
+      const saver = actor((ctx) => ({
+        save: () =>
+          Promise.all(
+            [..."abc"].map((name) =>
+              ctx.real(() => effects += name, { ordered }).then(() => results += name)
+            ),
+          ),
+      }));
+      await (await world.spawn(saver, undefined, { name: "saver" })).ask.save();
+      assert.deepEqual([effects, results], ["abc", "abc"]);
+    };
+    assert.match(await failureOf(30, saving(false)), /reordered .* of saver.*ordered: true/);
+    await everySeed(30, saving(true), { faults: ["delay"], onDone() {} });
+    assert.doesNotMatch(await reportOf(() => 1), /reordered/);
+  });
+
+  it("runs a lazy query on the real platform, and traces results and errors", async () => {
+    let id = 0;
+    const query = () => ({ then: (resolve) => void setImmediate(() => resolve([{ id: ++id }])) });
+    const report = await reportOf(() => query());
+    assert.match(report, /actor 1: ctx\.real\(.*query\(\)\) returns \[\{ id: 1 \}\]/);
+    assert.doesNotMatch(report, /not reproducible/);
+    assert.match(await reportOf(() => BigInt("x")), /ctx\.real\(.*\) throws SyntaxError/);
+  });
+
   it("lets calls that wait for each other overlap, and says so", async () => {
     let partner: (() => void) | undefined;
     const meet = (): Promise<void> =>

@@ -45,22 +45,27 @@ export class StalledError extends TroupeError {
 
 /**
  * Virtual time cannot advance, because a test awaits something outside the simulation or a
- * `ctx.real` callback waits for an actor. In a test, wait with `world.advance`, `world.event` or
+ * `ctx.real` callback is blocked. In a test, wait with `world.advance`, `world.event` or
  * `world.until`.
  */
 export class TimeStandsError extends TroupeError {
   /** The error code, `time_stands`. */
   readonly code = "time_stands";
 
-  /** @param isReal Whether virtual time is paused for a `ctx.real` callback. */
-  constructor(isReal: boolean = false) {
+  /**
+   * @param isReal Whether virtual time is paused for a `ctx.real` callback.
+   * @param calls Descriptions of the unfinished callbacks.
+   */
+  constructor(isReal: boolean = false, calls: readonly string[] = []) {
     super(
       isReal
-        ? "Virtual time is paused for a ctx.real() callback that has not finished. The " +
-          "callback must not wait for an actor or an actor's timer."
+        ? `Virtual time is paused for ${calls.join(" and ") || "real work"}, which has not ` +
+          "finished. A ctx.real() callback must not wait for an actor, or for a lock that a later " +
+          "call releases. Put each transaction in one callback. If the work is only slow, " +
+          "increase stallTimeout."
         : "Virtual time cannot advance because the test awaits something outside the " +
           "simulation. Use world.event(kind) to wait for an event, or world.until(what, holds) " +
-          "to wait for a condition.",
+          "to wait for a condition. If the test awaits slow I/O, increase stallTimeout.",
     );
   }
 }

@@ -65,6 +65,8 @@ export class SharedResources {
   lastRestart: { readonly longestDelay: number } | undefined;
   /** A sentence for each thing that the actors did outside the control of the seed. */
   readonly unsimulated: Set<string> = new Set();
+  /** The actors whose `ctx.real` calls have finished out of order. */
+  readonly reorderedCallers: Set<string> = new Set();
   /**
    * Called for an actor's uncaught exceptions and unhandled rejections. If unset, such an error
    * goes to the process or crashes its simulated thread.

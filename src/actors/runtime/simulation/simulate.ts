@@ -11,14 +11,16 @@ import type {
 } from "../../mod.ts";
 import { InvalidOptionError } from "../../mod.ts";
 import { SharedGetters } from "../../cell/shared_getters.ts";
-import { checkKeys } from "../../validate.ts";
+import { checkKeys, checkNumber, TIMEOUT } from "../../validate.ts";
 import type { SystemFaults } from "../core/faults/api.ts";
+import type { HostedFaults } from "../core/faults/system_faults.ts";
 import type { SystemInfo } from "../core/inspect.ts";
 import type { SimulatedSystem, SimulationOptions, WorldControls } from "./api.ts";
 import { calm } from "./nemesis/calm.ts";
 import { Nemesis } from "./nemesis/nemesis.ts";
 import { checkSchedule } from "./nemesis/schedule.ts";
 import { TestSteps } from "./search/shrinking.ts";
+import type { StallWatchdog } from "./search/stall_watchdog.ts";
 import type { Happened, TraceEntry, TraceRecorder } from "./trace/trace_recorder.ts";
 import { formatTrace, selectCausalEntries } from "./trace/failure_trace.ts";
 import type { SimulatedWorld } from "./system.ts";
@@ -165,21 +167,32 @@ const GETTERS = new SharedGetters<Internals, Pick<TestWorld, GetterName>>({
  * console.log(await ref.ask.add(0)); // 2
  * ```
  */
-export async function simulate(options: SimulationOptions = {}): Promise<TestWorld> {
+export function simulate(options: SimulationOptions = {}): Promise<TestWorld> {
+  return createTestWorld(options);
+}
+
+/** Implements {@linkcode simulate}. If `watchdog` is set, a start that stalls is rejected. */
+export async function createTestWorld(
+  options: SimulationOptions,
+  watchdog?: StallWatchdog,
+): Promise<TestWorld> {
   checkKeys(options, WORLD_OPTIONS);
   if ((options.runtime ?? "simulation") !== "simulation") {
     throw new InvalidOptionError("runtime", options.runtime, '"simulation"', {
       hint: "To run actors on real threads, use createSystem().",
     });
   }
-  const { faultSchedule } = options;
+  const { faultSchedule, stallTimeout } = options;
+  if (stallTimeout !== undefined) checkNumber(stallTimeout, "stallTimeout", TIMEOUT);
   if (faultSchedule !== undefined) checkSchedule(faultSchedule);
   const steps = new TestSteps(options.steps);
   const simulated = createUserWorld(options, true);
   const recorder = simulated.recorder as TraceRecorder;
-  const system = await startSystem(simulated, options);
+  const starting = startSystem(simulated, options);
+  const system = await (watchdog?.watch(starting, simulated.resources) ?? starting);
   const { world, registry, seed } = system;
-  const nemesis = faultSchedule && new Nemesis(simulated.resources, system.faults, faultSchedule);
+  const nemesis = faultSchedule &&
+    new Nemesis(simulated.resources, system.faults as HostedFaults, faultSchedule, seed);
   const own: Omit<TestWorld, GetterName> = {
     system,
     world,

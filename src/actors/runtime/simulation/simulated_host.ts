@@ -14,6 +14,7 @@ import type {
 } from "../../mod.ts";
 import type { SimulatedStoreFile } from "../../store_claims.ts";
 import { keyedRandom } from "../../mod.ts";
+import type { ActorCell } from "../../cell/actor_cell.ts";
 import type { AsyncContext, AsyncContexts } from "../../cell/async_context.ts";
 import type { Sender } from "../../refs/make_ref.ts";
 import { warnOnce } from "../../validate.ts";
@@ -21,8 +22,10 @@ import { MAIN } from "../core/kernel.ts";
 import { ASYNC_CONTEXTS } from "../core/platform.ts";
 import type { SimulatedEnvironment } from "./ambient.ts";
 import { Draws } from "./draws.ts";
+import type { RealCall } from "./loop/real_work.ts";
+import { RealCaller } from "./real_caller.ts";
 import { timeAdvancingSender } from "./time_advancing_system.ts";
-import { formatTraceValue } from "./trace/format_value.ts";
+import { formatSource } from "./trace/format_value.ts";
 import type { Envelope } from "../../codec/envelope.ts";
 import type { RemoteSpawn, SystemEvent } from "../../host.ts";
 import type { ActorNode } from "../../node/node.ts";
@@ -62,6 +65,7 @@ export class SimulatedHost implements MainHost {
   readonly #closedNodes = new Set<NodeId>();
   readonly #seed: string;
   readonly #platform: SimulatedEnvironment | undefined;
+  readonly #realCallers = new WeakMap<ActorCell, RealCaller>();
   #realDraws: Draws | undefined;
   #realCalls = 0;
   #node!: ActorNode;
@@ -125,17 +129,40 @@ export class SimulatedHost implements MainHost {
    * Runs `work` in real time while virtual time is paused, and delivers the result after a random
    * virtual latency.
    */
-  real<T>(work: () => T | PromiseLike<T>): Promise<T> {
-    const { platformHooks, realLatency } = this.#resources;
+  real<T>(
+    work: () => T | PromiseLike<T>,
+    cell?: ActorCell,
+    isOrdered: boolean = false,
+  ): Promise<T> {
+    const { platformHooks, realLatency, recorder, reorderedCallers } = this.#resources;
     const draws = this.#realDraws ??= new Draws(`${this.#seed}/real`);
+    const dueAt = this.loop.world.now + realLatency(draws.at(this.#realCalls++, 0));
+    const source = String(work);
+    const run = () => platformHooks ? platformHooks.onBehalfOf(this.#platform!, work) : work();
+    if (cell === undefined) {
+      const description = `a platform call in thread ${this.loop.threadName}`;
+      return this.#startReal({ dueAt, source, description, work: run });
+    }
+    const who = recorder?.nameOf(cell.id) ?? cell.label;
+    const text = `ctx.real(${formatSource(source)})`;
+    const caller = this.#realCallers.get(cell) ?? new RealCaller(() => reorderedCallers.add(who));
+    this.#realCallers.set(cell, caller);
+    return caller.call(dueAt, isOrdered, (dueAt) =>
+      this.#startReal({
+        dueAt,
+        source,
+        description: `${who}'s ${text}`,
+        work: () => recorder?.recordRealCall(who, text, run) ?? run(),
+      }));
+  }
+
+  #startReal<T>(call: Omit<RealCall<T>, "loop" | "onOverlap">): Promise<T> {
     return this.loop.world.real({
+      ...call,
       loop: this.loop,
-      latency: realLatency(draws.at(this.#realCalls++, 0)),
-      source: String(work),
-      work: () => platformHooks ? platformHooks.onBehalfOf(this.#platform!, work) : work(),
       onOverlap: () =>
         this.#reportUnsimulated(
-          `has a real call that is slow or waits for another call: ${formatTraceValue(work)}. ` +
+          `has a real call that is slow or waits for another call: ${formatSource(call.source)}. ` +
             "The calls overlapped, so runs may not be reproducible. Put them in one ctx.real().",
         ),
     });
@@ -245,7 +272,14 @@ export class SimulatedHost implements MainHost {
 
   // ------------------------------------------------------------ method tracking
 
+  beforeTurn(cell: ActorCell): void {
+    this.loop.world.monitor?.beforeTurn?.(cell, this.loop);
+  }
+
   onWorkStarted(actor: ActorId, method: string, at: number): void {
+    const { monitor } = this.loop.world;
+    const cell = monitor && this.#node?.cell(actor);
+    if (cell !== undefined) monitor?.workStarted?.(cell, this.loop, method);
     this.#heartbeat?.began(actor, method, at);
     if (this.#resources.recorder !== undefined) {
       this.#traceStart(this.#resources.recorder, actor, method);

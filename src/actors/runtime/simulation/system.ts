@@ -61,6 +61,7 @@ export const WORLD_OPTIONS: readonly string[] = Object.keys(
     realLatency: 1,
     disk: 1,
     steps: 1,
+    stallTimeout: 1,
     faultSchedule: 1,
     sharedFolders: 1,
     freshModules: 1,
@@ -338,6 +339,7 @@ export class SimulatedWorld {
    * effect: no listeners, no pending work and no cleanup code.
    */
   async leave(): Promise<void> {
+    if (this.#world.isAbandoned) return;
     const arrived = (): boolean => this.recorder?.undelivered === 0;
     const watched = this.#onTrace !== undefined || this.#system?.listened !== false;
     if (!watched && !this.#world.awaited && arrived() && canSkipShutdown(this.resources.loops)) {

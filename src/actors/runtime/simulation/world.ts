@@ -7,7 +7,7 @@ import { type InvariantError, LivelockError, StalledError } from "./errors.ts";
 import { EventHeap } from "./heap.ts";
 import type { WorldMonitor, WorldOptions } from "./loop/hooks.ts";
 import { type Invariant, Invariants } from "./loop/invariants.ts";
-import { PendingResults } from "./loop/pending_results.ts";
+import { type PendingResult, PendingResults } from "./loop/pending_results.ts";
 import { type RealCall, RealWork } from "./loop/real_work.ts";
 import { TimedWaits } from "./loop/timed_waits.ts";
 import type { WorldEvent } from "./thread_loop.ts";
@@ -49,6 +49,7 @@ export class World {
   #isLoopRunning = false;
   #event: WorldEvent | undefined;
   #eventCount = 0;
+  #waitCount = 0;
   #turns = 0;
   #eventsThisInstant = 0;
   readonly #graceMs: number;
@@ -146,6 +147,16 @@ export class World {
     return this.#realWork.isPending;
   }
 
+  /** Descriptions of the real calls that have begun and not finished. */
+  get runningRealCalls(): string[] {
+    return [...this.#realWork.running].map(({ description }) => description);
+  }
+
+  /** The number of real calls that have finished. */
+  get realCallCount(): number {
+    return this.#realWork.finishedCalls;
+  }
+
   // ------------------------------------------------------------ invariants
 
   /**
@@ -186,9 +197,11 @@ export class World {
    */
   wait<T>(description: string, work: Promise<T>, survivesDeadlock: boolean = false): Promise<T> {
     const since = this.#now;
+    this.#waitCount++;
     const result = new Promise<T>((resolve, reject) => {
       const markHandled = (): void => void result.catch(() => {});
       const remove = this.#pendingResults.add({
+        since,
         description,
         survivesDeadlock,
         reject,
@@ -221,6 +234,7 @@ export class World {
   hold(): Disposable {
     const ignore = (): void => {};
     const remove = this.#pendingResults.add({
+      since: this.#now,
       description: "",
       survivesDeadlock: true,
       reject: ignore,
@@ -250,7 +264,7 @@ export class World {
    * @throws NotReachedError if events are still scheduled after `within` milliseconds
    */
   settle(within: number): Promise<void> {
-    return this.#waitTimed("all events to finish", within, () => !this.#isBusy());
+    return this.#waitTimed("all events to finish", within, () => !this.isBusy());
   }
 
   /**
@@ -260,6 +274,7 @@ export class World {
   #waitTimed(description: string, ms: number, holds: (() => boolean) | undefined): Promise<void> {
     if (this.#closed) return Promise.reject(shutDownError(description));
     if (this.broken !== undefined) return Promise.reject(this.broken);
+    this.#waitCount++;
     const grace = holds === undefined ? 0 : this.monitor?.conditionGraceMs ?? 0;
     const wait = this.#timedWaits.begin(description, this.#now, ms + grace, holds);
     this.#startLoop();
@@ -281,6 +296,20 @@ export class World {
   abandon(): void {
     this.close();
     this.#abandoned = true;
+  }
+
+  get isAbandoned(): boolean {
+    return this.#abandoned;
+  }
+
+  /** The number of waits that code outside the actors has begun. */
+  get waitCount(): number {
+    return this.#waitCount;
+  }
+
+  /** The result that the test awaits, unless it also waits for a virtual time or a condition. */
+  get untimedWait(): PendingResult | undefined {
+    return this.#timedWaits.size > 0 ? undefined : this.#pendingResults.likelyAwaited;
   }
 
   /** Whether code outside the actors is waiting for the simulation. */
@@ -373,14 +402,14 @@ export class World {
   }
 
   /** Returns whether any pending work or event would keep a real process alive. */
-  #isBusy(): boolean {
+  isBusy(): boolean {
     return this.isTimePaused || this.hasEvent((event) => !event.idle?.());
   }
 
   /** Returns whether only unreferenced timers keep firing, such as a library's periodic cleanup. */
   #hasOnlyIdleTimers(): boolean {
     return this.#idleTimerCount >= MAX_IDLE_TIMERS && this.#timedWaits.size === 0 &&
-      !this.#isBusy();
+      !this.isBusy();
   }
 
   /**

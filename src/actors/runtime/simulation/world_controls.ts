@@ -25,7 +25,7 @@ import type { SimulationBackend } from "./simulation_backend.ts";
 import { describeWaits } from "./waits.ts";
 
 /** The default timeout of a wait for a condition, in virtual time. */
-const DEFAULT_WITHIN_MS = 60_000;
+export const DEFAULT_WITHIN_MS = 60_000;
 
 const TIME: NumberRange = { unit: "a number of milliseconds", from: 0 };
 const CRASH_OPTIONS = ["unsynced", "draw"];

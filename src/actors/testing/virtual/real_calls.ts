@@ -72,7 +72,8 @@ export async function runRealCall<T>(
   const pending = new Map<RealTimer, string>();
   realTimers.set(caller, pending);
   try {
-    return await onBehalfOf(caller, work);
+    // A lazy query starts when it is awaited, which must happen on the real platform too.
+    return await onBehalfOf(caller, async () => await work());
   } finally {
     realTimers.delete(caller);
     for (const [{ _destroyed: isOver }, use] of pending) {

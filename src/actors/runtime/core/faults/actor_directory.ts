@@ -98,13 +98,25 @@ export class ActorDirectory {
 
   /** Lists the named actors, running or exited, except the root actor. */
   list(): FaultTarget[] {
-    return [...this.#entries.values()].filter(({ name }) => name !== ROOT_NAME).map((entry) => ({
+    return [...this.#entries.values()].filter(({ name }) => name !== ROOT_NAME).map((entry) =>
+      this.#toTarget(entry)
+    );
+  }
+
+  /** Returns the actor `id` if it is running, even if it has no name. */
+  findRunning(id: ActorId): FaultTarget | undefined {
+    const entry = this.#running.get(id);
+    return entry && this.#toTarget(entry);
+  }
+
+  #toTarget(entry: DirectoryEntry): FaultTarget {
+    return {
       name: entry.name,
       kind: entry.kind,
       up: this.isUp(entry),
       supervised: this.supervisorOf(entry) !== undefined,
       thread: entry.thread,
-    }));
+    };
   }
 
   /**

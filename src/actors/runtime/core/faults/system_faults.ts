@@ -81,6 +81,11 @@ export class HostedFaults implements SystemFaults {
     return this.#directory.list();
   }
 
+  /** Returns the actor `id` if it is running, even if it has no name. */
+  findRunning(id: ActorId): FaultTarget | undefined {
+    return this.#directory.findRunning(id);
+  }
+
   active(): readonly ActiveSystemFault[] {
     return this.#ledger.active.map(({ id, verb, targets, since }) => ({
       id,

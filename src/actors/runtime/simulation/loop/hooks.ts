@@ -1,5 +1,6 @@
 // The callbacks through which other code observes a simulation's event loop.
 
+import type { ActorCell } from "../../../cell/actor_cell.ts";
 import type { ThreadLoop, WorldEvent } from "../thread_loop.ts";
 
 /**
@@ -15,6 +16,10 @@ export interface WorldMonitor {
   upcoming?(event: WorldEvent, at: number): void;
   /** Called when `event` is due, before its thread handles it. */
   beforeEvent?(event: WorldEvent): void;
+  /** Called before an actor takes messages from its mailbox. */
+  beforeTurn?(cell: ActorCell, thread: ThreadLoop): void;
+  /** Called when an actor starts a method, `init` or a `callback`. */
+  workStarted?(cell: ActorCell, thread: ThreadLoop, method: string): void;
   timerSet(thread: ThreadLoop, ms: number): void;
   /** Called when work that the test has awaited for `waitedMs` fails. */
   waitFailed?(error: unknown, waitedMs: number): void;

@@ -1,7 +1,9 @@
 // The promises that code outside the actors awaits. Virtual time advances while any is pending.
 
 /** A result that code outside the actors is awaiting. */
-interface PendingResult {
+export interface PendingResult {
+  /** The virtual time at which the wait began. */
+  readonly since: number;
   /** Names the result in error messages. */
   readonly description: string;
   /**
@@ -20,6 +22,12 @@ export class PendingResults {
 
   get size(): number {
     return this.#pending.size;
+  }
+
+  /** The result that the test is most likely awaiting: the newest, but rather an ask than a `down`. */
+  get likelyAwaited(): PendingResult | undefined {
+    const all = [...this.#pending];
+    return all.findLast(({ survivesDeadlock }) => !survivesDeadlock) ?? all.at(-1);
   }
 
   /** Adds a pending result, and returns the function that removes it. */

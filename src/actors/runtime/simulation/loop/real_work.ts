@@ -16,8 +16,10 @@ const blockingSources = new Set<string>();
 /** A call that an actor makes outside the simulation. */
 export interface RealCall<T = unknown> {
   readonly loop: ThreadLoop;
-  /** The virtual milliseconds after which the actor receives the result. */
-  readonly latency: number;
+  /** The virtual time at which the actor receives the result. */
+  readonly dueAt: number;
+  /** Names the call and its actor in error messages. */
+  readonly description: string;
   /** The source text of the callback. */
   readonly source: string;
   work(): T | PromiseLike<T>;
@@ -30,6 +32,11 @@ export class RealWork {
   readonly #tasks = new Set<Promise<unknown>>();
   /** The calls of the current virtual instant. `run` resolves with the event for the result. */
   readonly #calls: (RealCall & { run(): Promise<WorldEvent> })[] = [];
+
+  /** The calls that have begun and not finished. */
+  readonly running: Set<RealCall> = new Set();
+  /** The number of calls that have finished. */
+  finishedCalls = 0;
 
   get isPending(): boolean {
     return this.#tasks.size > 0;
@@ -46,13 +53,16 @@ export class RealWork {
     await Promise.all(this.#tasks);
   }
 
-  /** Queues `call`. The promise settles in a simulated event, after the call's latency. */
+  /** Queues `call`. The promise settles in a simulated event, at the call's due time. */
   start<T>(call: RealCall<T>): Promise<T> {
     const context = ASYNC_CONTEXTS.current();
     return new Promise((resolve) => {
       const run = async (): Promise<WorldEvent> => {
         const result = context.runInAsyncScope(async () => await call.work());
+        this.running.add(call);
         await result.catch(() => {});
+        this.running.delete(call);
+        this.finishedCalls++;
         return new CallbackEvent(call.loop, REAL_RESULT, () => resolve(result));
       };
       if (this.#calls.push({ ...call, run }) === 1) this.track(this.#runCalls());
@@ -61,11 +71,11 @@ export class RealWork {
 
   /**
    * Runs the calls of one instant one at a time, so that the operating system cannot reorder them.
-   * They take effect in the order of their latencies, which the seed determines.
+   * They take effect in the order of their due times, which the seed determines.
    */
   async #runCalls(): Promise<void> {
     await new Promise<void>((resolve) => afterEvents(resolve));
-    const calls = this.#calls.splice(0).sort((a, b) => a.latency - b.latency);
+    const calls = this.#calls.splice(0).sort((a, b) => a.dueAt - b.dueAt);
     const results: Promise<WorldEvent>[] = [];
     for (const { run, source, onOverlap } of calls) {
       const result = run();
@@ -80,8 +90,8 @@ export class RealWork {
       onOverlap();
     }
     for (const [i, event] of (await Promise.all(results)).entries()) {
-      const { loop: { world }, latency } = calls[i]!;
-      world.at(world.now + latency, event);
+      const { loop: { world }, dueAt } = calls[i]!;
+      world.at(dueAt, event);
     }
   }
 }

@@ -1,7 +1,7 @@
 // Decides whether a test failure is an expected result of injected faults, and therefore not
 // evidence of a bug.
 
-import { ActorError, type ExitReason, type SystemEvent } from "../../../mod.ts";
+import { ActorError, type ActorId, type ExitReason, type SystemEvent } from "../../../mod.ts";
 import { NotReachedError, StalledError } from "../errors.ts";
 import type { Nemesis } from "./nemesis.ts";
 import { isError } from "../../../util/is_error.ts";
@@ -28,14 +28,14 @@ export function stemsFromUnavailability(error: unknown): boolean {
  */
 export class FailureClassifier {
   readonly #nemesis: Nemesis;
-  readonly #isSupervised: (name: string | undefined) => boolean;
+  readonly #isSupervised: (id: ActorId | undefined) => boolean;
   /** Whether an actor crashed or failed to start because of an error in its own code. */
   #hadOwnError = false;
   #gaveUp = false;
   /** An unsupervised actor that exited because of a fault, and therefore stays down. */
   #lostActor: string | undefined;
 
-  constructor(nemesis: Nemesis, isSupervised: (name: string | undefined) => boolean) {
+  constructor(nemesis: Nemesis, isSupervised: (id: ActorId | undefined) => boolean) {
     this.#nemesis = nemesis;
     this.#isSupervised = isSupervised;
   }
@@ -54,7 +54,7 @@ export class FailureClassifier {
       const reason = data["reason"] as ExitReason;
       if (reason.kind !== "error") return;
       if (!stemsFromUnavailability(reason.error)) this.#hadOwnError = true;
-      else if (isDisturbed && !this.#isSupervised(name)) this.#lostActor ??= name ?? String(actor);
+      else if (isDisturbed && !this.#isSupervised(actor)) this.#lostActor ??= name ?? String(actor);
     }
   }
 

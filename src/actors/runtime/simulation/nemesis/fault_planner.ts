@@ -6,7 +6,8 @@ import { DEFAULT_ASK_TIMEOUT } from "../../../options.ts";
 import type { FaultTarget } from "../../core/faults/api.ts";
 import { REAL_RESULT } from "../loop/real_work.ts";
 import { type Latency, stragglers, uniform } from "../network/latency.ts";
-import type { Profile, RecordedMoment } from "./profile.ts";
+import { formatNames } from "../trace/format_value.ts";
+import { ANY_MOMENT, type Profile, type RecordedMoment } from "./profile.ts";
 import {
   type RandomFaultKind,
   type RandomFaults,
@@ -89,7 +90,8 @@ export class FaultPlanner {
     const random = keyedRandom(`${seed}/nemesis real`);
     if (this.#realResults.isEmpty || random.next() >= SLOW_CALL_SHARE) return [];
     const position = this.#realResults.draw(random);
-    const [who, ms] = [this.#profile.moments[position]!.thread, this.#drawDuration(random, false)];
+    const who = this.#profile.moments[position]!.label.slice(0, -`: ${REAL_RESULT}`.length);
+    const ms = this.#drawDuration(random, false);
     return [{ do: "delay", who, peer: REAL_PEER, for: ms, ...this.#all.triggerAt(position) }];
   }
 
@@ -114,7 +116,9 @@ export class FaultPlanner {
       // while they retry or recover.
       const follows = position !== undefined && random.next() < 0.25;
       position = follows ? position! + 1 + random.below(12) : this.#drawPosition(random, kind);
-      const trigger = follows ? { nth: position + 1 } : this.#all.triggerAt(position);
+      const trigger = follows
+        ? { before: ANY_MOMENT, nth: position + 1 }
+        : this.#all.triggerAt(position);
       schedule.push({ ...this.#drawAction(random, kind, position, isJittery), ...trigger });
       if (schedule.filter((fault) => fault.do === "crash").length === MAX_CRASHES) {
         kinds = kinds.filter((kind) => kind !== "crash");
@@ -128,8 +132,7 @@ export class FaultPlanner {
     const { kinds, neverCrash } = this.#options;
     const line = (text: string, isAffected: (actor: FaultTarget) => boolean): string[] => {
       const names = this.#profile.actors.filter(isAffected).map(({ name }) => name);
-      const rest = names.length > 5 ? ` and ${names.length - 5} more` : "";
-      return names.length === 0 ? [] : [`${text}: ${names.slice(0, 5).join(", ")}${rest}.`];
+      return names.length === 0 ? [] : [`${text}: ${formatNames(names)}.`];
     };
     return [
       ...line(
@@ -177,9 +180,10 @@ export class FaultPlanner {
     isJittery: boolean,
   ): Omit<ScheduledFault, "before" | "nth"> {
     const { actors } = this.#candidates.get(kind)!;
-    const active = actors.filter(({ thread }) =>
-      thread === this.#profile.moments[position]?.thread
-    );
+    const { thread, actor } = this.#profile.moments[position] ?? {};
+    const neighbors = actors.filter((each) => each.thread === thread);
+    const stepping = neighbors.filter(({ name }) => name === actor);
+    const active = stepping.length > 0 && random.next() < 0.7 ? stepping : neighbors;
     const target = pick(random, active.length > 0 && random.next() < 0.9 ? active : actors);
     const who = target.name;
     // Half of the loss faults last only 1 ms, which drops a single message and lets the retry
@@ -187,9 +191,11 @@ export class FaultPlanner {
     const ms = kind === "loss" && random.next() < 0.5 ? 1 : this.#drawDuration(random, isJittery);
     if (kind === "pause") return { do: kind, who, for: ms };
     if (kind === "crash") {
+      const { neverCrash } = this.#options;
       return {
         do: kind,
         who,
+        ...(who.endsWith("/*") && neverCrash.length > 0 && { except: neverCrash }),
         ...(random.next() < 0.3 && { for: ms }),
         ...(random.next() < 0.5 && { unsynced: "lost" }),
       };

@@ -1,17 +1,25 @@
 // Injects the scheduled faults of one world while its test runs.
 
-import type { FaultTarget, SystemFaults } from "../../core/faults/api.ts";
+import type { ActorCell } from "../../../cell/actor_cell.ts";
+import { KILLED } from "../../../exit_reason.ts";
+import { keyedRandom } from "../../../mod.ts";
+import type { HostedFaults } from "../../core/faults/system_faults.ts";
+import { ASYNC_CONTEXTS } from "../../core/platform.ts";
 import type { SharedResources } from "../shared_resources.ts";
 import type { WorldMonitor } from "../loop/hooks.ts";
 import { CallbackEvent, type ThreadLoop, type WorldEvent } from "../thread_loop.ts";
 import { FaultTriggers, type Profile } from "./profile.ts";
 import { describeScheduledFault, REAL_PEER, type ScheduledFault } from "./schedule.ts";
+import { Targets, type Victim } from "./targets.ts";
 import { isError } from "../../../util/is_error.ts";
 
 /**
  * The time that actors get for their timeouts, retries and restarts after all faults have ended.
  */
 const RECOVERY_MS = 60_000;
+
+/** How often a fault on a group strikes its most recently active actor instead of a random one. */
+const ACTIVE_MEMBER_SHARE = 0.7;
 
 /** A fault that has begun. */
 export interface InjectedFault {
@@ -25,7 +33,9 @@ export interface InjectedFault {
 export class Nemesis implements WorldMonitor {
   readonly askGraceMs: number;
   readonly #resources: SharedResources;
-  readonly #faults: SystemFaults;
+  readonly #faults: HostedFaults;
+  readonly #seed: string;
+  readonly targets: Targets;
   readonly #triggers: FaultTriggers;
   #injected: InjectedFault[] = [];
   /** The events that deliver the held results of real calls. */
@@ -37,16 +47,24 @@ export class Nemesis implements WorldMonitor {
 
   constructor(
     resources: SharedResources,
-    faults: SystemFaults,
+    faults: HostedFaults,
     schedule: readonly ScheduledFault[],
+    seed: string,
   ) {
     this.#resources = resources;
     this.#faults = faults;
-    this.#triggers = new FaultTriggers(resources, schedule);
+    this.#seed = seed;
+    this.targets = new Targets(resources, faults);
+    this.#triggers = new FaultTriggers(resources, schedule, this.targets);
     this.askGraceMs = schedule.length === 0
       ? 0
       : schedule.reduce((sum, fault) => sum + (fault.for ?? 0), RECOVERY_MS);
     resources.world.monitor = this;
+    if (resources.recorder !== undefined) resources.recorder.showsUnnamed = true;
+  }
+
+  get #isInjecting(): boolean {
+    return this.#phase === "active" && this.#suspensions === 0;
   }
 
   get conditionGraceMs(): number {
@@ -67,7 +85,7 @@ export class Nemesis implements WorldMonitor {
 
   /** The events, actors and timers so far. Events are recorded only if the schedule is empty. */
   get profile(): Profile {
-    return this.#triggers.profile(this.#faults.actors());
+    return this.#triggers.profile(this.targets.list());
   }
 
   /**
@@ -107,11 +125,43 @@ export class Nemesis implements WorldMonitor {
 
   /** Counts `event`, and injects the faults that are scheduled to begin before it. */
   beforeEvent(event: WorldEvent): void {
-    if (this.#phase !== "active" || this.#suspensions > 0) return;
+    if (!this.#isInjecting) return;
+    if (event.loop !== undefined) this.targets.markThreadActive(event.loop);
     for (const fault of this.#triggers.reach(event)) {
-      const hasBegun = fault.peer === REAL_PEER ? this.#hold(fault, event) : this.#inject(fault);
-      if (hasBegun) this.#injected.push({ fault, at: this.#resources.world.now });
+      if (fault.peer === REAL_PEER) this.#hold(fault, event);
+      else this.#inject(fault);
     }
+  }
+
+  /** Injects the faults that begin while messages wait in the mailbox of `cell`. */
+  beforeTurn(cell: ActorCell, loop: ThreadLoop): void {
+    const actor = this.targets.markActive(cell, loop);
+    if (actor === undefined || !this.#isInjecting) return;
+    for (const fault of this.#triggers.reachStep(actor, "next message")) {
+      this.#injectAtStep(fault, loop);
+    }
+  }
+
+  /** Injects the faults that begin once `method` has returned or reached its first `await`. */
+  workStarted(cell: ActorCell, loop: ThreadLoop, method: string): void {
+    const actor = this.targets.markActive(cell, loop);
+    if (actor === undefined || cell.state === "starting" || !loop.alive) return;
+    actor.hasHandled = true;
+    if (!this.#isInjecting) return;
+    for (const fault of this.#triggers.reachStep(actor, `${method} yields`)) {
+      void Promise.resolve().then(() => this.#injectAtStep(fault, loop));
+    }
+  }
+
+  #injectAtStep(fault: ScheduledFault, loop: ThreadLoop): void {
+    if (!this.#isInjecting) return;
+    // The fault must not inherit the async context of the running actor.
+    ASYNC_CONTEXTS.empty().runInAsyncScope(() => {
+      const actor = this.#inject(fault)?.actor;
+      if (fault.do !== "crash" || fault.for !== undefined || actor?.loop !== loop) return;
+      // The main thread's kill request would reach a shared thread only after this step.
+      if (loop.alive) loop.within?.(() => actor.cell.kill(KILLED));
+    });
   }
 
   timerSet(thread: ThreadLoop, ms: number): void {
@@ -128,7 +178,7 @@ export class Nemesis implements WorldMonitor {
   }
 
   /** Postpones `event`, which delivers the result of a real call, for the duration of `fault`. */
-  #hold(fault: ScheduledFault, event: WorldEvent): boolean {
+  #hold(fault: ScheduledFault, event: WorldEvent): void {
     const { world, recorder } = this.#resources;
     const late = new CallbackEvent(event.loop, "held result", () => {
       late.cancelled = true;
@@ -138,22 +188,35 @@ export class Nemesis implements WorldMonitor {
     this.#heldResults.push(late);
     world.at(world.now + fault.for!, late);
     recorder?.recordAction(describeScheduledFault(fault), true);
-    return true;
+    this.#injected.push({ fault, at: world.now });
   }
 
-  /** Begins a scheduled fault if its target is running, and returns whether it did. */
-  #inject(fault: ScheduledFault): boolean {
-    const actors = this.#faults.actors();
-    const target = actors.find(({ name, up }) => up && name === fault.who);
-    if (target === undefined) return false;
-    return fault.do === "crash" ? this.#crash(fault, target) : this.#disturb(fault, target, actors);
+  /** Begins a scheduled fault if its target is running, and returns the actor that it struck. */
+  #inject(fault: ScheduledFault): Victim | undefined {
+    const running = this.targets.find(fault.who).filter(({ name }) =>
+      !fault.except?.includes(name)
+    );
+    if (running.length === 0) return undefined;
+    // The choice does not depend on the other faults, which shrinking removes.
+    const random = keyedRandom(`${this.#seed}/nemesis member/${fault.before}/${fault.nth}`);
+    const target = running.at(
+      random.next() < ACTIVE_MEMBER_SHARE ? -1 : random.below(running.length),
+    )!;
+    const hasBegun = fault.do === "crash"
+      ? this.#crash(fault, target)
+      : this.#disturb(fault, target);
+    if (!hasBegun) return undefined;
+    this.#injected.push({ fault: { ...fault, who: target.name }, at: this.#resources.world.now });
+    return target;
   }
 
   /** Begins to crash `target` if it is supervised, and returns whether it did. */
-  #crash({ who, for: ms, unsynced = "chance" }: ScheduledFault, target: FaultTarget): boolean {
-    if (!target.supervised) return false;
-    const withdraw = this.#resources.recorder?.expectRandomFault("crash", who);
-    const crash = this.#faults.crash(who, { unsynced, ...(ms !== undefined && { for: ms }) });
+  #crash({ for: ms, unsynced = "chance" }: ScheduledFault, target: Victim): boolean {
+    if (!target.supervised && target.actor?.cell.keyed === undefined) return false;
+    const withdraw = this.#resources.recorder?.expectRandomFault("crash", target.name);
+    // Only a supervisor can postpone the restart, and the parent of a key may be another actor.
+    const hold = ms !== undefined && target.supervised && { for: ms };
+    const crash = this.#faults.crash(addressOf(target), { unsynced, ...hold });
     // Injecting the crash fails if the actor or its supervisor exits first, or if the test ends.
     // Ignore that error. Call `withdraw`, so that the trace recorder does not label a later crash
     // as this random fault.
@@ -162,22 +225,21 @@ export class Nemesis implements WorldMonitor {
   }
 
   /** Begins a pause or a network fault on `target`, and returns whether that was possible. */
-  #disturb(fault: ScheduledFault, target: FaultTarget, actors: readonly FaultTarget[]): boolean {
-    const { who, peer, for: ms = 0 } = fault;
+  #disturb(fault: ScheduledFault, target: Victim): boolean {
+    const { peer, for: ms = 0 } = fault;
+    const who = addressOf(target);
     if (target.thread === undefined) return false;
     if (fault.do === "pause") {
-      this.#resources.recorder?.expectRandomFault("pause", who);
+      this.#resources.recorder?.expectRandomFault("pause", target.name);
       this.#faults.pause(who).after(ms);
       return true;
     }
-    const peers = actors.filter(({ name, kind, thread }) =>
-      thread !== undefined && thread !== target.thread &&
-      (peer === undefined ? kind === "worker" : name === peer)
-    ).map(({ name }) => name);
+    const peers = this.targets.findPeers(peer)
+      .filter(({ thread }) => thread !== undefined && thread !== target.thread).map(addressOf);
     if (peers.length === 0) return false;
     this.#resources.recorder?.expectRandomFault(
       fault.do === "partition" ? "partition" : "link",
-      who,
+      target.name,
     );
     const handle = fault.do === "partition"
       ? this.#faults.partition([[who], peers])
@@ -185,4 +247,9 @@ export class Nemesis implements WorldMonitor {
     handle.after(ms);
     return true;
   }
+}
+
+/** Prefers the ID, because keys on different simulated replicas can have the same name. */
+function addressOf({ actor, name }: Victim): string {
+  return actor?.cell.id ?? name;
 }

@@ -29,7 +29,7 @@ export type RandomFaultKind = "pause" | "delay" | "loss" | "partition" | "crash"
 export interface RandomFaults {
   /** The kinds of fault to inject. Default: all kinds. */
   readonly kinds?: readonly RandomFaultKind[];
-  /** Names of supervised actors that must not be crashed. Default: none. */
+  /** Supervised actors, or groups such as `cart/*`, that must not be crashed. Default: none. */
   readonly neverCrash?: readonly string[];
   /** Maximum duration of a fault in virtual milliseconds, at least 1. Default: 60,000. */
   readonly maxDuration?: number;
@@ -39,8 +39,13 @@ export interface RandomFaults {
 export interface ScheduledFault {
   /** The kind of fault. */
   readonly do: RandomFaultKind;
-  /** Name of the affected actor. If the actor is not running at that moment, nothing happens. */
+  /**
+   * Name of the affected actor, or a group such as `cart/*`, from which the seed chooses a running
+   * actor. If no such actor is running at that moment, nothing happens.
+   */
   readonly who: string;
+  /** Names of the group's actors that are never chosen. Default: none. */
+  readonly except?: readonly string[];
   /** For a network fault, the actor at the other end of the link. Default: all other actors. */
   readonly peer?: string;
   /**
@@ -96,10 +101,13 @@ export function checkSchedule(schedule: readonly ScheduledFault[]): void {
   }
   schedule.forEach((fault: ScheduledFault, i) => {
     const field = `faultSchedule[${i}]`;
-    checkKeys(fault, ["do", "who", "peer", "for", "unsynced", "before", "nth"]);
+    checkKeys(fault, ["do", "who", "except", "peer", "for", "unsynced", "before", "nth"]);
     checkKind(fault.do, `${field}.do`);
     if (typeof fault.who !== "string") {
       throw new InvalidOptionError(`${field}.who`, fault.who, "the name of an actor");
+    }
+    if (!Array.isArray(fault.except ?? [])) {
+      throw new InvalidOptionError(`${field}.except`, fault.except, "an array of actor names");
     }
     checkNumber(fault.nth, `${field}.nth`, COUNT);
     if (fault.do !== "crash" || fault.for !== undefined) {

@@ -3,6 +3,7 @@
 
 import { warnOnce } from "../../../validate.ts";
 import { FAULT_KINDS, type RandomFaultKind } from "../nemesis/schedule.ts";
+import { formatNames } from "../trace/format_value.ts";
 import type { Happened } from "../trace/trace_recorder.ts";
 import { InconclusiveError, NeverHappenedError, NoAnswersError } from "./errors.ts";
 
@@ -26,6 +27,8 @@ type Counts<Name extends string = string> = Readonly<Partial<Record<Name, number
 export interface Coverage {
   readonly happened: Happened;
   readonly counts: Counts<"worlds" | "pauses" | "cancelledAsks" | "inconclusive" | RandomFaultKind>;
+  /** For each supervised actor or group, how often it crashed after it had handled a message. */
+  readonly crashes: Counts;
   /**
    * An example reason for an inconclusive run, taken from the first such run. A run is inconclusive
    * if it failed only because an injected fault made an actor unavailable.
@@ -97,6 +100,7 @@ export function mergeCoverage(a: Coverage | undefined, b: Coverage): Coverage {
   return {
     happened: addCounts(a.happened, b.happened) as Happened,
     counts: addCounts(a.counts, b.counts),
+    crashes: addCounts(a.crashes, b.crashes),
     inconclusiveReason: a.inconclusiveReason ?? b.inconclusiveReason,
     histories: a.histories + b.histories,
     calls: addCounts(a.calls, b.calls),
@@ -136,8 +140,8 @@ function checkFaults(coverage: Coverage, limits: readonly string[]): Error | und
   if (worlds < MIN_CONCLUSIVE_WORLDS) return undefined;
   if (2 * inconclusive > worlds) return new InconclusiveError(describeInconclusive(coverage));
   if (FAULT_KINDS.some((kind) => coverage.counts[kind])) return undefined;
-  const advice = "No fault could be injected. Faults need actors that handle messages in threads " +
-    "of their own, and crashes need supervised actors.";
+  const advice = "No fault could be injected. Crashes need supervised actors, and other faults " +
+    "need actors that handle messages in worker threads.";
   return new InconclusiveError([advice, ...limits].join(" "));
 }
 
@@ -171,7 +175,8 @@ export function describeCoverage(
   coverage: Coverage,
   { faultLimits }: CoverageRequirements,
 ): string[] {
-  const { happened, counts } = coverage;
+  const { happened, counts, crashes } = coverage;
+  const spared = Object.keys(crashes).filter((name) => crashes[name] === 0).sort();
   const untried = Object.entries({
     "no message was lost": happened.lost,
     "no actor was paused": counts.pauses,
@@ -184,6 +189,9 @@ export function describeCoverage(
     ...(injected.length > 0 ? [`Injected faults: ${injected.join(", ")}.`] : []),
     ...(counts.inconclusive ? [describeInconclusive(coverage)] : []),
     ...(untried.length > 0 ? [`Not tested: ${untried.join(", ")}.${advice}`] : []),
+    ...(spared.length > 0
+      ? [`Never crashed after handling a message: ${formatNames(spared, Infinity)}.`]
+      : []),
     ...faultLimits ?? [],
   ];
 }

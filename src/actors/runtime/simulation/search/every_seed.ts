@@ -35,6 +35,7 @@ import {
   minimizeFaults,
   minimizeSteps,
 } from "./shrinking.ts";
+import { formatTrace } from "../trace/failure_trace.ts";
 import { escapeTraceText, formatTraceValue } from "../trace/format_value.ts";
 import { formatEventCounts, type Happened, type TraceEntry } from "../trace/trace_recorder.ts";
 import { WORLD_OPTIONS } from "../system.ts";
@@ -231,6 +232,7 @@ async function search(
       return runTrial(otherSeed, checkedTest, options);
     };
     const found: Failure = { seed, trial, world: options, more: [] };
+    if (trial.hasStalled) throw createSeedError(found);
     // State that the first run left behind can even keep the second world from starting.
     const again = replay === false
       ? trial
@@ -378,8 +380,12 @@ function createSeedError({ seed, trial, world, more }: Failure): SeedFailedError
 
 /** Explains how the replay `second` differs from the failed run `first`, if it does. */
 function findDifference(first: Trial, second: Trial): string | undefined {
-  const [before, after] = [first, second].map(({ failure, story }) =>
-    [errorMessage(failure?.error), ...story].join("\n")
+  // The results of real calls are left out, because they often contain generated IDs or times.
+  const [before, after] = [first, second].map(({ failure, entries }) =>
+    [
+      errorMessage(failure?.error),
+      ...formatTrace(entries.map(({ outcome: _outcome, ...entry }) => entry)),
+    ].join("\n")
   );
   if (second.failure !== undefined && before === after) return undefined;
   const outcome = second.failure === undefined ? "passed" : "failed differently";

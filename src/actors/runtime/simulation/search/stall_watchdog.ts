@@ -1,65 +1,116 @@
-// Detects a test that waits for something outside the simulation, so that time cannot advance.
+// Fails a run whose test can no longer make progress, so that a search never hangs.
 
 import process from "node:process";
 import timers from "node:timers";
-import { TimeStandsError } from "../errors.ts";
-import type { World } from "../world.ts";
+import { NotReachedError, StalledError, TimeStandsError } from "../errors.ts";
+import type { SharedResources } from "../shared_resources.ts";
+import { describeWaits } from "../waits.ts";
+import { DEFAULT_WITHIN_MS } from "../world_controls.ts";
 
 /** Captured at load time, because a test may mock these functions later. */
 const { clearInterval, setInterval } = timers;
 
 /** The interval, in real time, at which the watchdog checks a running test. */
 const CHECK_INTERVAL_MS = 500;
+/** The default of the `stallTimeout` option. */
+const STALL_TIMEOUT_MS = 30_000;
 /**
- * Virtual time is paused while a `ctx.real` callback runs. A warning is printed if a single
- * callback lasts for this many consecutive watchdog checks.
+ * That default for `down()` and `registry.changes()`. They cannot fail at once, because the test may
+ * have left them pending while it awaits real I/O.
  */
-const MAX_REAL_WORK_CHECKS = 6;
+const OPEN_WAIT_TIMEOUT_MS = 3_000;
+
+/** A state that fails the run if it lasts. Durations are real milliseconds. */
+interface Stall {
+  readonly error: Error;
+  /** Changes whenever the test makes progress. */
+  readonly progress: string;
+  readonly timeoutMs: number;
+  /** The time after which a warning is printed, and the process may exit. */
+  readonly warningMs?: number;
+}
 
 /** For each running test, a callback that fails the test if the process is about to exit. */
 const runningTests = new Set<() => void>();
 
-/**
- * Awaits the running test `work`. Rejects if the real event loop becomes empty first, which means
- * that the test can never finish.
- *
- * Also prints a warning to stderr if virtual time has not advanced for a while. The rejection alone
- * is not enough: a test runner may notice the empty event loop first and report no cause, or may
- * keep the event loop alive forever.
- *
- * @throws TimeStandsError
- */
-export async function withStallWatchdog(
-  work: Promise<void>,
-  seed: number,
-  world: World,
-): Promise<void> {
-  let stalledChecks = 0;
-  let pausedAtEvent: number | undefined;
-  const createError = (): TimeStandsError => new TimeStandsError(world.isTimePaused);
-  const timer = setInterval(() => {
-    const isPaused = world.isTimePaused && world.eventCount === pausedAtEvent;
-    pausedAtEvent = world.isTimePaused ? world.eventCount : undefined;
-    stalledChecks = world.awaited && !isPaused ? 0 : stalledChecks + 1;
-    if (stalledChecks < (isPaused ? MAX_REAL_WORK_CHECKS : 2)) return;
-    clearInterval(timer);
-    console.error(`Seed ${seed}: ${createError().message}`);
-  }, CHECK_INTERVAL_MS);
-  let failTest = (): void => {};
-  const stalled = new Promise<never>((_resolve, reject) => {
-    failTest = () => reject(createError());
-  });
-  if (runningTests.size === 0) process.prependListener("beforeExit", failRunningTests);
-  runningTests.add(failTest);
-  try {
-    await Promise.race([work, stalled]);
-  } finally {
-    clearInterval(timer);
-    runningTests.delete(failTest);
-    if (runningTests.size === 0) process.off("beforeExit", failRunningTests);
+/** Watches the start, the test and the shutdown of one run. */
+export class StallWatchdog {
+  /** Whether the watchdog has failed the run. */
+  hasFired = false;
+  readonly #seed: number;
+  readonly #timeoutMs: number | undefined;
+
+  constructor(seed: number, timeoutMs: number | undefined) {
+    this.#seed = seed;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  /**
+   * Awaits `work`. Rejects if a stall lasts too long, or if the real event loop becomes empty. A
+   * warning is printed first, because a test runner may give up earlier and report no cause.
+   *
+   * @throws TimeStandsError, StalledError, NotReachedError
+   */
+  async watch<T>(work: Promise<T>, resources: SharedResources): Promise<T> {
+    let fail!: () => void;
+    const stalled = new Promise<never>((_resolve, reject) => {
+      fail = () => {
+        this.hasFired = true;
+        reject(findStall(resources)?.error ?? new TimeStandsError());
+        // A shutdown would wait for the blocked work too.
+        if (resources.world.isTimePaused) resources.world.abandon();
+      };
+    });
+    const intervalMs = Math.min(CHECK_INTERVAL_MS, this.#timeoutMs ?? Infinity);
+    let progress: string | undefined;
+    let stalledMs = 0;
+    let hasWarned = false;
+    const timer = setInterval(() => {
+      const stall = findStall(resources);
+      stalledMs = stall?.progress === progress ? stalledMs + intervalMs : 0;
+      progress = stall?.progress;
+      if (stall === undefined) return;
+      if (stalledMs >= (this.#timeoutMs ?? stall.timeoutMs)) return fail();
+      if (hasWarned || stalledMs < (stall.warningMs ?? Infinity)) return;
+      hasWarned = true;
+      timer.unref();
+      console.error(`Seed ${this.#seed}: ${stall.error.message}`);
+    }, intervalMs);
+    if (runningTests.size === 0) process.prependListener("beforeExit", failRunningTests);
+    runningTests.add(fail);
+    try {
+      return await Promise.race([work, stalled]);
+    } finally {
+      clearInterval(timer);
+      runningTests.delete(fail);
+      if (runningTests.size === 0) process.off("beforeExit", failRunningTests);
+    }
   }
 }
 
+function findStall({ world, loops }: SharedResources): Stall | undefined {
+  const wait = world.untimedWait;
+  const within = DEFAULT_WITHIN_MS + (world.monitor?.askGraceMs ?? 0);
+  const isDeadlocked = !world.isBusy();
+  if (wait !== undefined && (isDeadlocked || world.now - wait.since > within)) {
+    const waits = [...describeWaits(loops), ...world.runningRealCalls];
+    return {
+      error: isDeadlocked
+        ? new StalledError(wait.description, world.now, waits)
+        : new NotReachedError(wait.description, Math.round(world.now - wait.since), waits),
+      progress: `wait ${world.waitCount}`,
+      timeoutMs: wait.survivesDeadlock ? OPEN_WAIT_TIMEOUT_MS : STALL_TIMEOUT_MS,
+    };
+  }
+  if (world.awaited && !world.isTimePaused) return undefined;
+  return {
+    error: new TimeStandsError(world.isTimePaused, world.runningRealCalls),
+    progress: `event ${world.eventCount} ${world.waitCount} ${world.realCallCount}`,
+    timeoutMs: STALL_TIMEOUT_MS,
+    warningMs: world.isTimePaused ? 3_000 : 500,
+  };
+}
+
 function failRunningTests(): void {
-  for (const failTest of runningTests) failTest();
+  for (const fail of runningTests) fail();
 }

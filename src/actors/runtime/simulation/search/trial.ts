@@ -10,13 +10,13 @@ import { FailureClassifier } from "../nemesis/failure_classifier.ts";
 import type { InjectedFault, Nemesis } from "../nemesis/nemesis.ts";
 import type { Profile } from "../nemesis/profile.ts";
 import { describeScheduledFault } from "../nemesis/schedule.ts";
-import { internalsOf, simulate, type TestWorld } from "../simulate.ts";
+import { createTestWorld, internalsOf, type TestWorld } from "../simulate.ts";
 import { buildFailureTrace } from "../trace/failure_trace.ts";
-import { escapeTraceText } from "../trace/format_value.ts";
+import { escapeTraceText, formatNames } from "../trace/format_value.ts";
 import type { Happened, TraceEntry } from "../trace/trace_recorder.ts";
 import { describeUnfinished, NOT_SIMULATED } from "../waits.ts";
 import { type Coverage, HistoryObserver } from "./coverage.ts";
-import { withStallWatchdog } from "./stall_watchdog.ts";
+import { StallWatchdog } from "./stall_watchdog.ts";
 import { isError } from "../../../util/is_error.ts";
 
 /** A test function that receives a new simulated world. The test fails if the function throws. */
@@ -26,6 +26,8 @@ export type SeedTest = (world: TestWorld) => Promise<void>;
 export interface Trial {
   /** Undefined if the test passed, or if injected faults explain its failure. */
   readonly failure: { readonly error: unknown } | undefined;
+  /** Whether the run failed because it made no progress. Each rerun would take as long to fail. */
+  readonly hasStalled: boolean;
   readonly happened: Happened;
   readonly story: readonly string[];
   readonly entries: readonly TraceEntry[];
@@ -51,7 +53,19 @@ export async function runTrial(
   test: SeedTest,
   options: Omit<SimulationOptions, "seed">,
 ): Promise<Trial> {
-  await using world = await simulate({ ...options, seed });
+  const watchdog = new StallWatchdog(seed, options.stallTimeout);
+  const world = await createTestWorld({ ...options, seed }, watchdog);
+  const trial = await runTest(world, test, watchdog);
+  try {
+    await watchdog.watch(world.close(), internalsOf(world).simulated.resources);
+    return trial;
+  } catch (error) {
+    if (!watchdog.hasFired) throw error;
+    return { ...trial, failure: trial.failure ?? { error }, hasStalled: true };
+  }
+}
+
+async function runTest(world: TestWorld, test: SeedTest, watchdog: StallWatchdog): Promise<Trial> {
   const { recorder, simulated: { resources }, nemesis } = internalsOf(world);
   const platformHooks = getPlatformHooks();
   let failure: Trial["failure"];
@@ -68,7 +82,7 @@ export async function runTrial(
   const strayInvariant = world.always(() => stray === undefined);
   try {
     const work = platformHooks ? platformHooks.observing(observer, () => test(world)) : test(world);
-    await withStallWatchdog(work, seed, resources.world);
+    await watchdog.watch(work, resources);
   } catch (error) {
     failure = { error };
   }
@@ -94,6 +108,7 @@ export async function runTrial(
   for (const { fault } of injected) counts[fault.do] = (counts[fault.do] ?? 0) + 1;
   const passed = {
     failure,
+    hasStalled: watchdog.hasFired,
     happened,
     story: [],
     entries: [],
@@ -102,7 +117,13 @@ export async function runTrial(
     steps,
     injected,
     profile: nemesis?.profile,
-    coverage: { happened, counts, inconclusiveReason, ...observer.totals },
+    coverage: {
+      happened,
+      counts,
+      crashes: nemesis?.targets.countCrashes() ?? {},
+      inconclusiveReason,
+      ...observer.totals,
+    },
     order: recorder.order,
   };
   if (failure === undefined) return passed;
@@ -116,14 +137,25 @@ export async function runTrial(
   const notes = [
     ...nemesis === undefined ? [] : describeFaults(nemesis, failure.error),
     ...describePendingWork(failure.error, describeUnfinished(resources.loops)),
+    ...describeReordering([...resources.reorderedCallers]),
   ];
   return { ...passed, ...buildFailureTrace(recorder.entries, failure.error), notes };
+}
+
+function describeReordering(callers: readonly string[]): string[] {
+  if (callers.length === 0) return [];
+  return [
+    `This seed reordered the ctx.real() calls of ${
+      formatNames(callers)
+    }, as a connection pool can. ` +
+    "If your client keeps the order of its calls, use ctx.real(work, { ordered: true }).",
+  ];
 }
 
 function watchExits(world: TestWorld, nemesis: Nemesis): FailureClassifier {
   const classifier = new FailureClassifier(
     nemesis,
-    (name) => world.faults.actors().some((actor) => actor.name === name && actor.supervised),
+    (id) => nemesis.targets.isSupervised(id),
   );
   internalsOf(world).simulated.observeEvents((event) => classifier.observe(event));
   return classifier;

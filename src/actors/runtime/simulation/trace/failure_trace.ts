@@ -64,7 +64,7 @@ const MIN_CYCLES = 4;
  * Returns the trace entries that may have caused the end of the trace, in their original order.
  * Starts with the actors that were active last, and walks backward through the trace. Keeps the
  * messages to those actors and their replies, and treats each sender as relevant from then on.
- * Faults are always kept.
+ * Faults and real calls are always kept, because they can affect any actor.
  */
 export function selectCausalEntries(entries: readonly TraceEntry[]): TraceEntry[] {
   const actors = lastActors(entries);
@@ -78,7 +78,8 @@ export function selectCausalEntries(entries: readonly TraceEntry[]): TraceEntry[
     const entry = entries[i]!;
     const { by, to, kind } = entry;
     const isOutcome = entry.lost !== undefined || kind === "answer" || kind === "refusal";
-    const isRelevant = kind === "act" || to === TEST || actors.has(to ?? by) ||
+    const isRelevant = kind === "act" || entry.outcome !== undefined || to === TEST ||
+      actors.has(to ?? by) ||
       (isOutcome && actors.has(by));
     if (!isRelevant) continue;
     causes.push(entry);
@@ -178,7 +179,7 @@ function formatTraceLine(entry: TraceEntry): string {
 
 /** Describes a trace entry in words, such as `client asks bank: pay(10)`. */
 export function describeEntry(
-  { kind, by, to, method, text, came: deliveredAt, lost, doubled, random }: TraceEntry,
+  { kind, by, to, method, text, came: deliveredAt, lost, doubled, random, outcome }: TraceEntry,
 ): string {
   const deliveryNote = lost !== undefined
     ? ` (message ${lost})`
@@ -197,6 +198,6 @@ export function describeEntry(
     case "refusal":
       return `${by} rejects ${to}'s ${method}: ${text}${deliveryNote}`;
     default:
-      return `${random ? "random fault" : by}: ${text}`;
+      return `${random ? "random fault" : by}: ${text}${outcome ? ` ${outcome}` : ""}`;
   }
 }

@@ -13,6 +13,18 @@ export function formatTraceValue(value: unknown, maxLength: number = 100): strin
   return parts.join("");
 }
 
+/** Lists the first `limit` names, and counts the others. */
+export function formatNames(names: readonly string[], limit: number = 5): string {
+  const rest = names.length > limit ? ` and ${names.length - limit} more` : "";
+  return escapeTraceText(names.slice(0, limit).join(", ")) + rest;
+}
+
+/** Returns the beginning of a function's source text, on one line. */
+export function formatSource(source: string, maxLength: number = 120): string {
+  const line = source.replace(/\s+/g, " ");
+  return escapeTraceText(line.length > maxLength ? `${line.slice(0, maxLength)}...` : line);
+}
+
 interface Budget {
   room: number;
   readonly depth: number;

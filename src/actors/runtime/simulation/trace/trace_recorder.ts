@@ -35,6 +35,8 @@ export interface TraceEntry {
   readonly method: string | undefined;
   /** The arguments, the reply or a description of the event, formatted as text. */
   readonly text: string;
+  /** For a `ctx.real` call, its result or error, such as `returns 7`. */
+  outcome?: string;
   /** Why the message was never delivered: `lost` or `blocked`. */
   lost?: string;
   /** Set if the message is a duplicate created by a link fault. */
@@ -61,6 +63,8 @@ const DISK_FAILURE_CODES: readonly string[] = ["EIO", "ENOSPC", "EROFS"];
 export class TraceRecorder {
   /** Called when a message is delivered or lost. */
   onMessage: ((entry: TraceEntry) => void) | undefined;
+  /** Whether the trace includes the unnamed workers of the main thread. */
+  showsUnnamed = false;
   /** The random faults that are about to begin, as `<event kind> <actor>`, and the IDs of others. */
   readonly #randomFaults = new Set<unknown>();
   readonly #now: () => number;
@@ -275,6 +279,25 @@ export class TraceRecorder {
     this.onMessage?.(entry);
   }
 
+  /** Returns the name under which `actor` appears in the trace. */
+  nameOf(actor: ActorId): string {
+    return this.#label(actor) ?? actor;
+  }
+
+  /** Runs `work`, and records it as the real call `text` of the actor `who`. */
+  async recordRealCall<T>(who: string, text: string, work: () => T | PromiseLike<T>): Promise<T> {
+    const entry = this.#add("event", who, undefined, undefined, text);
+    entry.outcome = "has not finished";
+    try {
+      const result = await work();
+      entry.outcome = `returns ${formatRealValue(result)}`;
+      return result;
+    } catch (error) {
+      entry.outcome = `throws ${formatRealValue(error)}`;
+      throw error;
+    }
+  }
+
   /** Adds a free-text trace entry about the actor or thread `who`. */
   note(who: string, text: string, kind: TraceEntry["kind"] = "event"): void {
     this.#add(kind, who, undefined, undefined, text);
@@ -366,14 +389,25 @@ export class TraceRecorder {
     const node = nodeOf(id);
     if (id === kernelId(node)) return undefined;
     const loop = this.#loop(node);
-    const name = loop?.actors?.cell(id)?.name;
-    if (name === REGISTRY_NAME || (name === undefined && node === "main")) return undefined;
+    const { name, kind } = loop?.actors?.cell(id) ?? {};
+    const isShown = name !== undefined || node !== "main" ||
+      (this.showsUnnamed && kind === "worker");
+    if (name === REGISTRY_NAME || !isShown) return undefined;
     const label = name === undefined ? `actor ${++this.#unnamed}` : escapeTraceText(name);
     this.#labels.set(id, label);
     if (loop !== undefined && !this.#threadLabels.has(loop.threadName)) {
       this.#threadLabels.set(loop.threadName, label);
     }
     return label;
+  }
+}
+
+/** Unlike a message, the result of a real call can be any object, with getters that throw. */
+function formatRealValue(value: unknown): string {
+  try {
+    return formatTraceValue(value);
+  } catch {
+    return "an object";
   }
 }
 

@@ -1,0 +1,60 @@
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { setTimeout as sleep } from "node:timers/promises";
+import { actor, child, supervisor } from "../../../src/actor.ts";
+import { everySeed, type SeedTest } from "../../../src/testing.ts";
+
+const lockRow = (): Promise<void> => new Promise(() => {});
+const idle = actor(() => ({ wait: lockRow }));
+const ticking = actor((ctx) => {
+  const tick = (): void => void ctx.after(10_000, tick);
+  tick();
+  return { wait: lockRow };
+});
+
+const assertFails = (test: SeedTest, message: RegExp): Promise<void> =>
+  assert.rejects(everySeed(3, test, { stallTimeout: 100 }), { code: "seed_failed", message });
+
+describe("a search that makes no progress", () => {
+  for (const [state, job] of Object.entries({ idle, ticking })) {
+    it(`names an endless wait while the actors are ${state}`, async () => {
+      await assertFails(async (world) => {
+        await world.system.down(await world.spawn(job, undefined, { name: "job" }));
+      }, /^Seed 1 .*waiting for .*job.* to exit/);
+      await assertFails(async (world) => {
+        await world.spawn(job);
+        for await (const _change of world.registry.changes({ prefix: "none" }));
+      }, /waiting for the next registry change/);
+      await assertFails(async (world) => {
+        await (await world.spawn(job)).with({ timeout: Infinity }).ask.wait();
+      }, /waiting for the reply to "wait"/);
+    });
+  }
+
+  it("names a blocked real call in a method, in onTerminate and in the root's start", async () => {
+    const message = /paused for teller's ctx\.real\(\(\) ?=> ?lockRow\(\)\)/;
+    const teller = actor((ctx) => {
+      ctx.onTerminate(() => ctx.real(() => lockRow()));
+      return { pay: () => ctx.real(() => lockRow()) };
+    });
+    const spawn = (world) => world.spawn(teller, undefined, { name: "teller" });
+    await assertFails(async (world) => await (await spawn(world)).ask.pay(), message);
+    await assertFails(spawn, message);
+    const start = actor((ctx) => ctx.real(() => lockRow()).then(() => ({})));
+    const root = supervisor({}, [child({ id: "teller", name: "teller", start })]);
+    await assert.rejects(everySeed(1, async () => {}, { root, stallTimeout: 100 }), { message });
+  });
+
+  it("fails a test that awaits a promise that never settles", () =>
+    assertFails(lockRow, /awaits something outside the simulation/));
+
+  it("ignores a down() that is pending while the test awaits real I/O", () =>
+    everySeed(1, async (world) => {
+      const ref = await world.spawn(idle);
+      const down = world.system.down(ref);
+      await sleep(20);
+      await world.advance(600_000);
+      await world.system.kill(ref);
+      assert.equal((await down).reason.kind, "killed");
+    }));
+});
