@@ -38,9 +38,9 @@ interface Duplicate {
 }
 
 /** Matches the errors for a rejected user name or password. */
-export const LOGIN_ERROR = /NOAUTH|WRONGPASS/;
+export const LOGIN_ERROR: RegExp = /NOAUTH|WRONGPASS/;
 /** Matches the errors for a missing permission. */
-export const PERMISSION_ERROR = /NOPERM|ACL failure|The user executing the script/;
+export const PERMISSION_ERROR: RegExp = /NOPERM|ACL failure|The user executing the script/;
 
 /** A duplicate closes after this time without a request. */
 const IDLE_TIMEOUT_MS = 30_000;
