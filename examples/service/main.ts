@@ -16,6 +16,7 @@ import {
   moduleUrl,
   supervisor,
 } from "../../src/actor.ts";
+import { Histogram } from "./histogram.ts";
 import type { Quota } from "./quota.ts";
 import { quota } from "./quota.ts";
 import type { Service } from "./routes.ts";
@@ -61,6 +62,7 @@ const service: Service = {
   maxBytes: setting("MAX_BYTES", 4 * 2 ** 20),
   timeout,
   responses: new Map(),
+  durations: new Histogram(),
   closing: false,
 };
 const server = createServer((request, response) => void handle(service, request, response));

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { ActorSystem, NameRef, Pool } from "../../src/actor.ts";
 import { NoProcError } from "../../src/actor.ts";
+import type { Histogram } from "./histogram.ts";
 import { metrics } from "./metrics.ts";
 import type { Quota } from "./quota.ts";
 import type { Thumbnailer } from "./thumbnailer.ts";
@@ -17,6 +18,7 @@ export interface Service {
   readonly timeout: number;
   /** The number of responses for each status code. */
   readonly responses: Map<number, number>;
+  readonly durations: Histogram;
   closing: boolean;
 }
 
@@ -41,6 +43,7 @@ export async function handle(
   request: IncomingMessage,
   response: ServerResponse,
 ): Promise<void> {
+  const startedAt = performance.now();
   const left = new AbortController();
   response.once(
     "close",
@@ -53,6 +56,8 @@ export async function handle(
   )
     .catch((error) => left.signal.aborted ? [LEFT, ""] as const : failure(error));
   service.responses.set(status, (service.responses.get(status) ?? 0) + 1);
+  // Health checks and scrapes would hide slow thumbnails.
+  if (request.method === "POST") service.durations.observe((performance.now() - startedAt) / 1_000);
   response.writeHead(status, {
     "content-type": type,
     "content-length": Buffer.byteLength(body),
@@ -75,7 +80,7 @@ async function route(
   left: AbortSignal,
 ): Promise<Reply> {
   const [path, query] = (request.url ?? "").split("?");
-  const { system, pool, responses, closing } = service;
+  const { system, pool, responses, durations, closing } = service;
   // The server omits the body from the response to a HEAD request.
   const method = request.method === "HEAD" ? "GET" : request.method;
   switch (`${method} ${path}`) {
@@ -88,7 +93,11 @@ async function route(
       return closing ? [503, "closing\n"] : [ready > 0 ? 200 : 503, `${kind}\n`];
     }
     case "GET /metrics":
-      return [200, metrics(await system.inspect(), pool, responses), "text/plain; version=0.0.4"];
+      return [
+        200,
+        metrics(await system.inspect(), pool, responses, durations),
+        "text/plain; version=0.0.4",
+      ];
     default:
       return [404, "Not found. Use POST /thumbnail, or GET /health, /ready or /metrics\n"];
   }

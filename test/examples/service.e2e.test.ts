@@ -45,6 +45,7 @@ test("the service answers every request while threads crash, and finishes open r
     await eventually("the thread is back", whole);
   }
   await loads;
+  assert.ok(await service.metric("http_request_duration_seconds_sum") > 0);
 
   const open = await begun(service);
   service.terminate();

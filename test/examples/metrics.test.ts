@@ -1,0 +1,34 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { Histogram } from "../../examples/service/histogram.ts";
+import { metrics } from "../../examples/service/metrics.ts";
+import { actor, keyed, supervisor } from "../../src/actor.ts";
+import { simulate } from "../../src/testing.ts";
+
+const POOL = { state: { ready: 1 }, waiting: 0, running: 0 };
+
+test("the example's metrics sum keys by group, and keep counting after keys stop", async () => {
+  const start = actor(async (ctx, key: string) => {
+    await ctx.spawn(actor(() => ({})), undefined, { name: `helper-${key}` });
+    return { add: () => ctx.sleep(1_000) };
+  });
+  const root = supervisor({}, [keyed({ name: "cart", start, idleTimeout: 10 })]);
+  await using world = await simulate({ seed: 1, root });
+  const scrape = async () => metrics(await world.inspect(), POOL, new Map(), new Histogram());
+  for (let i = 0; i < 10; i++) world.registry.via(`cart/user-${i % 2}`).tell.add();
+  await world.advance(100);
+  const busy = await scrape();
+  assert.doesNotMatch(busy, /user-/);
+  assert.match(busy, /^troupe_keys\{actor="cart"\} 2$/m);
+  assert.match(busy, /^troupe_mailbox_messages\{actor="cart"\} 8$/m);
+  await world.advance(60_000);
+  assert.match(await scrape(), /^troupe_handled_total\{actor="cart"\} 10$/m);
+});
+
+test("the example's histogram has cumulative buckets", () => {
+  const histogram = new Histogram();
+  for (const seconds of [0.25, 0.5, 60]) histogram.observe(seconds);
+  const text = histogram.format("t", "");
+  assert.match(text, /"0.1"\} 0\n.*"0.25"\} 1\n.*"0.5"\} 2\n/);
+  assert.match(text, /"\+Inf"\} 3\nt_sum 60.75\nt_count 3\n$/);
+});
