@@ -238,6 +238,12 @@ export interface ActorContext {
    */
   sleep(ms: number): Promise<void>;
   /**
+   * Keeps the actor of a key running until the result is disposed, despite `idleTimeout` and
+   * `maxActive`. Disposing of the last handle starts the idle time. A handle does not delay a
+   * shutdown or a move to another process, and has no effect outside `keyed()`.
+   */
+  keepAlive(): Disposable;
+  /**
    * Calls `work` and returns its result. Use this method for I/O that a simulation cannot control,
    * such as a socket or an embedded database. In a simulation, virtual time pauses while `work`
    * runs, and `work` sees the real clock. The result arrives after a short virtual delay, in which

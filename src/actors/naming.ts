@@ -182,6 +182,16 @@ export interface Registry {
    */
   via<P extends Methods<P>>(name: string): NameRef<P>;
   /**
+   * Returns a typed ref to one key of a `keyed()` child, like `via("<name>/<key>")`.
+   *
+   * @param keys the result of `keyed()`
+   * @throws InvalidOptionError unless `key` is a string of up to 512 characters
+   */
+  via<P extends Methods<P>>(
+    keys: { readonly name: string; readonly keyProtocol?: P },
+    key: string,
+  ): NameRef<P>;
+  /**
    * Adds `ref` to `group` until the actor leaves or exits. As in OTP's `pg`, an actor that joins
    * twice receives each published message twice and must leave twice.
    *

@@ -36,7 +36,10 @@ export type TellOrigin = Pick<ActorCell, "id" | "state" | "current">;
 
 /** The services of a node that one running actor (`ActorCell`) uses. */
 export interface CellHost {
-  readonly host: Pick<Host, "clock" | "meter" | "onWorkStarted" | "onWorkFinished">;
+  readonly host: Pick<
+    Host,
+    "clock" | "meter" | "onWorkStarted" | "onWorkFinished" | "setUnrefTimeout"
+  >;
   readonly names: Pick<NameService, "known" | "isKeyed" | "resolve" | "holds">;
   /** Sends envelopes and emits events. */
   readonly base: {

@@ -77,7 +77,7 @@ export class Inbox {
       this.#mailbox.countDropped();
       return { kind: "refused" };
     }
-    const offer = this.#mailbox.offer(request, isRequest);
+    const offer = this.#mailbox.offer(request, isDroppable);
     if (offer.kind === "dropped") this.#onDequeued(offer.message);
     if (offer.kind === "taken" || offer.kind === "dropped") {
       const source = request.source = this.#receiveCredits.sourceFor(request.origin);
@@ -87,9 +87,10 @@ export class Inbox {
     return offer;
   }
 
-  /** Appends `callback` to the queue, ignoring the capacity limit. */
-  post(callback: Callback): void {
-    this.#mailbox.pushExempt(callback);
+  /** Appends `message` to the queue, ignoring the capacity limit and flow control. */
+  post(message: Callback | Request): void {
+    this.#mailbox.pushExempt(message);
+    if (isRequest(message)) this.#asks?.add(message, this.#mailbox.last as QueueEntry<Message>);
   }
 
   /** Queues a stop request ahead of all other messages. */
@@ -114,9 +115,22 @@ export class Inbox {
     if (this.#mailbox.size === 0) return false;
     const entry = (this.#asks ??= this.#indexAsks()).find(node, ask);
     if (entry === undefined) return false;
-    this.#mailbox.remove(entry);
-    this.#onDequeued(entry.item);
+    this.#remove(entry);
     return true;
+  }
+
+  /** Removes and returns the queued requests that `matches` selects, oldest first. */
+  takeRequests(matches: (request: Request) => boolean): Request[] {
+    const entries = [...this.#mailbox.entries].filter(({ item }) =>
+      isRequest(item) && matches(item)
+    );
+    for (const entry of entries) this.#remove(entry);
+    return entries.map(({ item }) => item as Request);
+  }
+
+  #remove(entry: QueueEntry<Message>): void {
+    this.#mailbox.remove(entry, isExempt(entry.item));
+    this.#onDequeued(entry.item);
   }
 
   /** Builds an index of the asks that are currently queued. */
@@ -167,11 +181,15 @@ function isRequest(message: Message): message is Request {
 }
 
 /**
- * Returns whether `message` is exempt from the mailbox's capacity limit, as callbacks and stop
- * requests are.
+ * Returns whether `message` is exempt from the mailbox's capacity limit, as callbacks, stop
+ * requests and posted requests are.
  */
 function isExempt(message: Message): boolean {
-  return !isRequest(message);
+  return !isRequest(message) || message.source === undefined;
+}
+
+function isDroppable(message: Message): boolean {
+  return !isExempt(message);
 }
 
 /** Indexes the queued asks of a mailbox, so that a cancelled ask is found in constant time. */
@@ -336,11 +354,9 @@ class Mailbox<T> {
     return this.#user.last;
   }
 
-  /**
-   * Removes a queued user message. Use this method only for messages that count toward the capacity
-   * limit.
-   */
-  remove(entry: QueueEntry<T>): void {
+  /** Removes a queued user message. */
+  remove(entry: QueueEntry<T>, isExempt: boolean): void {
+    if (isExempt) this.#exempt--;
     this.#user.remove(entry);
   }
 

@@ -5,6 +5,7 @@ import { encode } from "./encode.ts";
 import { type ExitReason, toError } from "../exit_reason.ts";
 import type { ActorId } from "../ids.ts";
 import { isStateMethod } from "../state/protocol.ts";
+import type { KeyReport } from "../keyed/keys.ts";
 import type { Sender } from "../refs/make_ref.ts";
 
 /** A request that waits for a reply. */
@@ -32,6 +33,8 @@ export interface AskEnvelope {
    * otherwise identifies the caller.
    */
   readonly from?: ActorId | undefined;
+  /** Set if a `keyed()` router forwards the request. */
+  readonly indirect?: true;
 }
 
 /** A fire-and-forget message. */
@@ -43,6 +46,8 @@ export interface TellEnvelope {
   readonly coded: boolean;
   readonly cost: number;
   readonly meta: Readonly<Record<string, string>> | undefined;
+  /** Set if the message was published to a group, or if the actor sent it to itself. */
+  readonly indirect?: true;
 }
 
 /** The reply to an ask. If `failed` is true, `value` is an error. */
@@ -122,6 +127,31 @@ interface StopEnvelope {
   readonly coded?: true;
 }
 
+/** Asks the actor of a key to stop if it has no work. */
+export interface RetireEnvelope {
+  readonly kind: "retire";
+  readonly to: ActorId;
+  /** The number of reports that the router has received from the actor. */
+  readonly reports: number;
+  /** Whether the actor skips its cleanup. */
+  readonly kills: boolean;
+}
+
+/** Makes the actor of a key reject the router's messages that it has not started. */
+interface SealEnvelope {
+  readonly kind: "seal";
+  readonly to: ActorId;
+}
+
+/** A report from the actor of `key` to the router named `keyed` in the actor `to`. */
+interface ActivityEnvelope {
+  readonly kind: "activity";
+  readonly to: ActorId;
+  readonly keyed: string;
+  readonly key: string;
+  readonly state: KeyReport;
+}
+
 /** Requests flow control credits for more messages to the actor `to`. */
 export interface PollEnvelope {
   readonly kind: "poll";
@@ -190,6 +220,9 @@ export type Envelope =
   | LinkEnvelope
   | ExitEnvelope
   | StopEnvelope
+  | RetireEnvelope
+  | SealEnvelope
+  | ActivityEnvelope
   | PollEnvelope
   | CreditEnvelope
   | GoneEnvelope
@@ -207,6 +240,12 @@ export function isReliable(envelope: Envelope): boolean {
 
 /** The envelopes that are subject to flow control. All other envelopes are sent immediately. */
 export type RequestEnvelope = AskEnvelope | TellEnvelope;
+
+/** Sets the `indirect` field of a new envelope, and returns the envelope. */
+export function markIndirect(envelope: RequestEnvelope): RequestEnvelope {
+  (envelope as { indirect?: true }).indirect = true;
+  return envelope;
+}
 
 /** An exit reason, encoded for an envelope. */
 export interface EncodedReason {

@@ -33,8 +33,9 @@ export interface KeyedSpec<A, P extends Methods<P>>
   /** Returns the argument for the `init` function of a key's actor. Default: the key. */
   readonly args?: (key: string) => A;
   /**
-   * Milliseconds after which an idle actor stops. An actor is idle if it has finished all calls and
-   * streams that were addressed to its key. Default: `Infinity`.
+   * Milliseconds after which an idle actor stops. An actor is idle if it has no running or queued
+   * work, no open stream and no `ctx.keepAlive()` handle. Timers, published messages and calls to
+   * `ctx.self` do not restart the idle time. Default: `Infinity`.
    */
   readonly idleTimeout?: number;
   /**
@@ -42,6 +43,11 @@ export interface KeyedSpec<A, P extends Methods<P>>
    * room. If no actor is idle, the call rejects with a `MaxActiveError`. Default: `Infinity`.
    */
   readonly maxActive?: number;
+  /**
+   * Milliseconds for which a method or callback may block the mailbox before its actor is killed.
+   * The waiting messages go to a new actor. Default: `Infinity`, with a report after a minute.
+   */
+  readonly handlerTimeout?: number;
   /**
    * The maximum number of messages that may wait for one key. Further calls reject with a
    * `MailboxFullError`. Default: unbounded.
@@ -60,6 +66,7 @@ export interface KeyedSettings extends Pick<CompleteSpec, "start" | "options" | 
   readonly args: (key: string) => unknown;
   readonly idleTimeout: number;
   readonly maxActive: number;
+  readonly handlerTimeout: number;
   readonly capacity: number;
   /** The actor that loads and saves the state of the keys. The storage sets this field. */
   readonly keeper?: ActorId;
@@ -67,8 +74,8 @@ export interface KeyedSettings extends Pick<CompleteSpec, "start" | "options" | 
 
 /**
  * Creates a child specification that runs one actor for each key, such as a user or a room. The
- * first message to `registry.via("<name>/<key>")` starts the actor of that key. A key is any string
- * of up to 512 characters.
+ * first message to `registry.via(spec, key)` or `registry.via("<name>/<key>")` starts the actor of
+ * that key. A key is any string of up to 512 characters.
  *
  * One sender's messages to a key keep their order across starts and stops. A crash affects only one
  * key, and the next message starts a new actor. If the start fails, the waiting calls reject with a
@@ -78,18 +85,18 @@ export interface KeyedSettings extends Pick<CompleteSpec, "start" | "options" | 
  *
  * @example
  * ```ts
- * import { actor, createSystem, keyed, type ProtocolOf, supervisor } from "troupe/actor";
+ * import { actor, createSystem, keyed, supervisor } from "troupe/actor";
  * const cart = actor((_ctx, user: string) => ({ owner: () => user }));
- * const root = supervisor({}, [keyed({ name: "cart", start: cart, idleTimeout: 60_000 })]);
- * await using system = await createSystem({ root });
- * await system.registry.via<ProtocolOf<typeof cart>>("cart/ada").ask.owner();
+ * const carts = keyed({ name: "cart", start: cart, idleTimeout: 60_000 });
+ * await using system = await createSystem({ root: supervisor({}, [carts]) });
+ * await system.registry.via(carts, "ada").ask.owner();
  * ```
  */
 export function keyed<A, P extends Methods<P>>(
   spec:
     & KeyedSpec<A, P>
     & (string extends A ? unknown : undefined extends A ? unknown : { readonly args: unknown }),
-): AnyChildSpec {
+): AnyChildSpec & { readonly name: string; readonly keyProtocol?: P } {
   const settings = checkKeyed(spec);
   const { name } = settings;
   const { storage = { startRouter } } = spec;
@@ -98,13 +105,23 @@ export function keyed<A, P extends Methods<P>>(
 }
 
 function checkKeyed<A, P extends Methods<P>>(spec: KeyedSpec<A, P>): KeyedSettings {
-  const own = ["name", "start", "args", "idleTimeout", "maxActive", "mailbox", "storage"];
+  const own = [
+    "name",
+    "start",
+    "args",
+    "idleTimeout",
+    "maxActive",
+    "handlerTimeout",
+    "mailbox",
+    "storage",
+  ];
   checkKeys(spec, [...own, ...ACTOR_OPTIONS]);
   const {
     name,
     args = (key: string) => key,
     idleTimeout = Infinity,
     maxActive = Infinity,
+    handlerTimeout = Infinity,
     mailbox = {},
     storage,
     ...actorOptions
@@ -120,9 +137,10 @@ function checkKeyed<A, P extends Methods<P>>(spec: KeyedSpec<A, P>): KeyedSettin
   checkFunction(args, "args");
   checkNumber(idleTimeout, "idleTimeout", TIMEOUT);
   checkNumber(maxActive, "maxActive", { unit: "actors", whole: true, from: 1, orInfinity: true });
+  checkNumber(handlerTimeout, "handlerTimeout", TIMEOUT);
   checkKeys(mailbox, ["capacity"]);
   const { capacity = Infinity } = mailbox;
   checkNumber(capacity, "mailbox.capacity", { whole: true, from: 1, orInfinity: true });
   const { start, options, shutdown } = checkSpec({ id: name, ...actorOptions }, "never");
-  return { name, start, options, shutdown, args, idleTimeout, maxActive, capacity };
+  return { name, start, options, shutdown, args, idleTimeout, maxActive, handlerTimeout, capacity };
 }

@@ -1,27 +1,26 @@
 // One key of a `keyed()` child: its messages, and the actors that handle them one after another.
 
 import type { ContextInternals } from "../cell/context_impl.ts";
-import { NO_META, type Request } from "../cell/request.ts";
+import type { Request } from "../cell/request.ts";
 import { settledWithin } from "../clock.ts";
 import { encodeArgs } from "../codec/encode.ts";
 import type { AskEnvelope } from "../codec/envelope.ts";
-import { FORWARDED_TELL, KEY_META } from "./keys.ts";
+import type { Cohort } from "./cohort.ts";
+import { FORWARDED_TELL, KEY_META, type KeyReport, PROBE_METHOD } from "./keys.ts";
 import {
-  type ActorContext,
-  ActorError,
   type ActorId,
   AskTimeoutError,
+  DeadlockError,
   DEFAULT_ASK_TIMEOUT,
   describeReason,
   type ExitReason,
   MailboxFullError,
   NoProcError,
-  NoSuchMethodError,
   SHUTDOWN,
   StartFailedError,
 } from "../mod.ts";
 import { costOf } from "../node/credits.ts";
-import { RemoteStream } from "../refs/remote_stream.ts";
+import { nodeOf } from "../ids.ts";
 import { LinkedQueue, type QueueEntry } from "../util/linked_queue.ts";
 import type { KeyedSettings } from "./keyed.ts";
 
@@ -31,19 +30,22 @@ import type { KeyedSettings } from "./keyed.ts";
  */
 const BATCH_SIZE = 32;
 
-/** A method that no actor has. The rejection shows that the actor has reached it in its mailbox. */
-const PROBE_METHOD = "troupe.probe";
+/** Receives the result of `request`, or its error if that is defined. */
+export type Done = (request: Request, value: unknown, error?: unknown) => void;
 
 /** The router, as its keys see it. */
 export interface KeyOwner {
-  readonly ctx: ActorContext;
   readonly inside: ContextInternals;
   readonly settings: KeyedSettings;
-  readonly isClosing: boolean;
+  readonly isDead: boolean;
   /** Called when `isIdle` or `isLeaving` may have changed. */
   changed(actor: KeyedActor): void;
   /** Called when the key's actor has exited. */
-  exited(actor: KeyedActor, reason: ExitReason): void;
+  exited(actor: KeyedActor): void;
+  /** Called when an idle actor has accepted or declined the request to stop. */
+  answered(actor: KeyedActor, isStopping: boolean): void;
+  /** Called when a departing key is ready for `stop()`. */
+  dismissed(actor: KeyedActor): void;
   /** Called when the key has no actor, so that `run()` may be called if it needs one. */
   vacated(actor: KeyedActor): void;
 }
@@ -52,11 +54,9 @@ interface Message {
   readonly request: Request;
   /** The encoded arguments. */
   readonly args: unknown;
-  readonly resolve: (value: unknown) => void;
-  readonly reject: (error: unknown) => void;
+  readonly done: Done;
   /** The ID of the ask that carries the message to the actor, or 0 while the message waits. */
   ask: number;
-  isSettled: boolean;
 }
 
 /** The fields of an ask that its sender chooses. */
@@ -71,43 +71,85 @@ export class KeyedActor {
   readonly key: string;
   /** The key's position in the router's list of idle keys. */
   idleEntry: QueueEntry<KeyedActor> | undefined;
+  /** The key's position in the router's list of keys that wait for `maxActive`. */
+  waitingEntry: QueueEntry<KeyedActor> | undefined;
   idleSince = 0;
+  /** Whether the idle time restarts when the actor next becomes idle. */
+  wasUsed = true;
+  readonly cohort: Cohort<KeyedActor>;
   readonly #owner: KeyOwner;
-  /** `held` means that a crash fault postpones the next start. */
-  #state: "vacant" | "starting" | "running" | "stopping" | "held" = "vacant";
+  /**
+   * `retiring` means that the actor may still decline to stop. `held` means that a crash fault
+   * postpones the next start.
+   */
+  #state: "vacant" | "starting" | "running" | "retiring" | "stopping" | "exited" | "held" =
+    "vacant";
+  /**
+   * The progress of a shutdown or an eviction. The key waits for its tells (`draining`), or for the
+   * actor to return its unstarted messages (`sealing`) and then for the running ones (`sealed`).
+   */
+  #departure: "draining" | "sealing" | "sealed" | undefined;
+  /** Whether the departure waits only for the actor to stop. */
+  #isDismissed = false;
   #actor: ActorId | undefined;
+  /** Whether the actor has reported work other than the router's unanswered messages. */
+  #isBusy = false;
+  #reports = 0;
+  #tells = 0;
   readonly #messages = new LinkedQueue<Message>();
   /** The oldest message that has not been sent to the current actor. */
   #unsent: QueueEntry<Message> | undefined;
   /** The number of messages and probes that the current actor has not answered. */
   #unanswered = 0;
   #onAnswered: (() => void) | undefined;
-  #streams = 0;
-  /** `due` means that another probe must follow the probe that was sent. */
-  #probe: "none" | "sent" | "due" = "none";
   /** Whether the current actor was started for messages and has not begun to handle any. */
   #isUnproven = false;
   /** The state of a crash fault. After `released`, the actor starts without a message. */
   #hold: "none" | "held" | "released" = "none";
 
-  constructor(owner: KeyOwner, key: string) {
+  constructor(owner: KeyOwner, key: string, cohort: Cohort<KeyedActor>) {
+    this.cohort = cohort;
     this.#owner = owner;
     this.key = key;
   }
 
   /** The ID of the key's actor, unless it is starting or stopping. */
   get running(): ActorId | undefined {
-    return this.#state === "running" ? this.#actor : undefined;
+    return this.#state === "running" || this.isRetiring ? this.#actor : undefined;
   }
 
+  get id(): ActorId | undefined {
+    return this.#actor;
+  }
+
+  get isAlive(): boolean {
+    return this.#actor !== undefined && this.#state !== "exited";
+  }
+
+  get isRetiring(): boolean {
+    return this.#state === "retiring";
+  }
+
+  /** Whether the actor is not known to have work. Only the actor itself can be sure. */
   get isIdle(): boolean {
-    return this.#state === "running" &&
-      this.#messages.size + this.#unanswered + this.#streams === 0;
+    return this.#state === "running" && this.#messages.size + this.#unanswered === 0 &&
+      !this.#isBusy && this.#departure === undefined;
   }
 
   /** Whether the actor is stopping, and no message waits for another actor. */
   get isLeaving(): boolean {
-    return this.#state === "stopping" && this.#messages.size === 0;
+    if (this.#actor === undefined) return false;
+    return this.#isFinal || this.#state !== "running" && this.#messages.size === 0;
+  }
+
+  /** Whether the key passes no more messages to an actor. */
+  get #isFinal(): boolean {
+    return this.#isDismissed || this.#departure === "sealing" || this.#departure === "sealed";
+  }
+
+  /** The number of messages that the router holds back. The actor's mailbox has the others. */
+  get backlog(): number {
+    return this.#unsent === undefined ? 0 : Math.max(1, this.#messages.size - this.#unanswered);
   }
 
   get isNeeded(): boolean {
@@ -119,33 +161,63 @@ export class KeyedActor {
     return `${this.#owner.settings.name}/${this.key.replace(/\p{Cc}/gu, encodeURIComponent)}`;
   }
 
+  /** Stands for the starting actor in a call chain, because its ID is not known yet. */
+  get #startLink(): ActorId {
+    return `the start of ${this.#name}` as ActorId;
+  }
+
+  #changed(): void {
+    const isFinished = this.#departure === "draining"
+      ? this.#tells === 0
+      : this.#departure === "sealed" && this.#messages.size === 0 && !this.#isBusy;
+    if (isFinished) this.dismiss();
+    this.#owner.changed(this);
+  }
+
   // ------------------------------------------------------------ messages
 
-  /** Queues `request`, and returns a promise for the actor's reply. */
-  accept(request: Request, decoded: unknown[]): Promise<unknown> {
-    return new Promise((resolve, reject) => {
-      // Arguments that needed no decoding are still a private copy.
-      const { sender } = this.#owner.inside.cell;
-      const args = request.coded ? encodeArgs(decoded, sender).value : decoded;
-      const message: Message = { request, args, resolve, reject, ask: 0, isSettled: false };
-      const { capacity } = this.#owner.settings;
-      // The message that the actor is handling does not count toward the capacity.
-      if (this.#messages.size > capacity) {
-        return this.#fail(message, new MailboxFullError(this.#name, request.method, capacity));
-      }
-      const entry = this.#messages.push(message);
-      if (request.replyTo !== undefined) request.life.add(() => this.#cancel(entry));
-      if (this.#unsent === undefined) {
-        this.#unsent = entry;
-        this.#sendBatch();
-      }
-      this.#owner.changed(this);
-    });
+  /** Queues `request`, and calls `done` with its outcome. */
+  accept(request: Request, decoded: unknown[], done: Done): void {
+    const refusal = this.#findRefusal(request);
+    if (refusal !== undefined) return done(request, undefined, refusal);
+    // Arguments that needed no decoding are still a private copy.
+    const { sender } = this.#owner.inside.cell;
+    const args = request.coded ? encodeArgs(decoded, sender).value : decoded;
+    const entry = this.#messages.push({ request, args, done, ask: 0 });
+    const cancel = (): void => this.#cancel(entry);
+    if (request.replyTo === undefined) this.#tells++;
+    else request.onCancel = cancel;
+    this.wasUsed = true;
+    if (this.#unsent === undefined) {
+      this.#unsent = entry;
+      this.#sendBatch();
+    }
+    this.#changed();
+  }
+
+  #findRefusal(request: Request): unknown {
+    const { method, chain } = request;
+    if (request.cancelledAt !== undefined) return request.life.reason;
+    if (this.#departure === "sealed") return this.#undelivered(method);
+    if (this.#state === "starting" && chain.includes(this.#startLink)) {
+      return new DeadlockError(this.#name, method, chain);
+    }
+    // Without a backlog, the actor's mailbox enforces the capacity. With one, only the last batch
+    // can still be in that mailbox.
+    const { capacity } = this.#owner.settings;
+    if (this.#unsent === undefined || this.#isFinal) return undefined;
+    const waiting = this.backlog + Math.min(BATCH_SIZE, Math.max(0, this.#unanswered - 1));
+    return waiting < capacity ? undefined : new MailboxFullError(this.#name, method, capacity);
+  }
+
+  #undelivered(method: string): Error {
+    return new NoProcError(this.#name, method, SHUTDOWN, "no");
   }
 
   #sendBatch(): void {
+    if (this.#isFinal || this.#owner.isDead) return;
     for (let sent = 0; this.#state === "running" && this.#unsent !== undefined; sent++) {
-      if (sent === BATCH_SIZE) return this.#sendProbe();
+      if (sent === BATCH_SIZE) return this.#probe(() => this.#sendBatch());
       const entry = this.#unsent;
       this.#unsent = entry.next;
       const { context } = entry.item.request;
@@ -161,26 +233,19 @@ export class KeyedActor {
     const chain = message.request.chain.length > 0 ? message.request.chain : undefined;
     const from = replyTo === undefined ? FORWARDED_TELL : message.request.from;
     const { args } = message;
-    const left = Math.max(1, deadline - this.#owner.ctx.clock.now());
+    const left = Math.max(1, Math.ceil(deadline - this.#owner.inside.node.host.clock.now()));
     const call = { method, args, coded, cost, left, meta: withoutKey(meta), chain, from };
     this.#ask(call as Call, message, (value, error) => {
       message.ask = 0;
-      if (isUnstarted(error)) return;
-      this.#remove(entry);
-      if (error !== undefined) return this.#fail(message, error);
-      if (value instanceof RemoteStream) this.#addStream(value);
-      message.resolve(value);
+      if (!isUnstarted(error) || this.#departure === "sealed") this.#settle(entry, value, error);
     });
   }
 
   /**
-   * Asks the actor for a reply that arrives after it has started all earlier messages and finished
-   * those that do not interleave.
+   * Calls `then` when the actor has started or rejected all earlier messages, and has finished those
+   * that do not interleave.
    */
-  #sendProbe(): void {
-    if (this.#state !== "running") return;
-    if (this.#probe !== "none") return void (this.#probe = "due");
-    this.#probe = "sent";
+  #probe(then: () => void): void {
     const call = {
       method: PROBE_METHOD,
       args: [],
@@ -192,12 +257,9 @@ export class KeyedActor {
       chain: undefined,
     };
     this.#ask(call, undefined, (_value, error) => {
-      const isDue = this.#probe === "due" || error instanceof AskTimeoutError;
-      this.#probe = "none";
-      this.#sendBatch();
-      if (isDue && this.#probe === "none") this.#sendProbe();
+      if (!(error instanceof AskTimeoutError)) then();
+      else if (this.isAlive && !this.#owner.isDead) this.#probe(then);
     });
-    this.#owner.changed(this);
   }
 
   #ask(
@@ -210,11 +272,12 @@ export class KeyedActor {
     const settle = (value: unknown, error?: Error): void => {
       // An ask that was given up after its actor's exit must not affect the next actor.
       if (to !== this.#actor) return;
-      if (isUnstarted(error)) this.#state = "stopping";
-      else this.#isUnproven = false;
+      if (!isUnstarted(error)) this.#isUnproven = false;
+      else if (this.#state === "running") this.#state = "stopping";
+      this.#unanswered--;
       onReply(value, error);
-      if (--this.#unanswered === 0) this.#onAnswered?.();
-      this.#owner.changed(this);
+      if (this.#unanswered === 0) this.#onAnswered?.();
+      this.#changed();
     };
     this.#unanswered++;
     // The caller normally cancels a late ask. This timeout covers a caller whose thread has exited,
@@ -237,54 +300,45 @@ export class KeyedActor {
     if (message !== undefined) message.ask = id;
     const gone = node.base.endOf(to);
     if (gone !== undefined) return node.out.asks.fail(id, gone, "no");
-    const envelope = { kind: "ask", to, id, method, args, coded, cost, left, meta, chain, from };
+    const envelope = {
+      kind: "ask",
+      to,
+      id,
+      method,
+      args,
+      coded,
+      cost,
+      left,
+      meta,
+      chain,
+      from,
+      indirect: true,
+    };
     node.out.sendRequest(cell, envelope as AskEnvelope, []);
-  }
-
-  #addStream(stream: RemoteStream): void {
-    let isOpen = true;
-    this.#streams++;
-    stream.handTo(this.#owner.inside.cell.sender, () => {
-      if (isOpen) this.#streams--;
-      isOpen = false;
-      this.#owner.changed(this);
-    });
   }
 
   /** Withdraws a message whose caller has given up. */
   #cancel(entry: QueueEntry<Message>): void {
-    const { ask, isSettled, request, reject } = entry.item;
-    if (isSettled) return;
-    if (ask === 0) {
-      this.#remove(entry);
-      reject(request.life.reason);
-      return this.#owner.changed(this);
-    }
-    // A cancelled method sends no reply, but the actor is not idle until the method has returned.
-    this.#owner.inside.node.out.asks.abort(ask, request.life.reason);
-    this.#sendProbe();
+    const { ask, request: { life } } = entry.item;
+    if (ask !== 0) return this.#owner.inside.node.out.asks.abort(ask, life.reason);
+    this.#settle(entry, undefined, life.reason);
+    if (this.#state === "vacant" && !this.isNeeded) this.#vacate();
+    else this.#changed();
   }
 
-  #remove(entry: QueueEntry<Message>): void {
-    entry.item.isSettled = true;
+  #settle(entry: QueueEntry<Message>, value: unknown, error: unknown): void {
+    const { request, done } = entry.item;
+    if (request.replyTo === undefined) this.#tells--;
+    request.onCancel = undefined;
     if (this.#unsent === entry) this.#unsent = entry.next;
     this.#messages.remove(entry);
-  }
-
-  /** Rejects an ask. Reports the failure of a tell in the same way as for any other actor. */
-  #fail({ request, resolve, reject }: Message, error: Error): void {
-    if (request.replyTo !== undefined) return reject(error);
-    const why = deadLetterReason(error);
-    const { cell, node } = this.#owner.inside;
-    if (why !== undefined) node.base.deadLetter(this.#actor ?? cell.id, request.method, why);
-    resolve(undefined);
+    done(request, value, error);
   }
 
   /** Fails the oldest messages, up to the entry `end`. */
   #failUntil(end: QueueEntry<Message> | undefined, errorFor: (method: string) => Error): void {
     for (let first = this.#messages.first; first && first !== end; first = this.#messages.first) {
-      this.#remove(first);
-      this.#fail(first.item, errorFor(first.item.request.method));
+      this.#settle(first, undefined, errorFor(first.item.request.method));
     }
   }
 
@@ -292,63 +346,95 @@ export class KeyedActor {
 
   /** Starts an actor, and passes messages to it until it exits. Never rejects. */
   async run(): Promise<void> {
-    const { ctx, settings: { name, start, options, args, keeper } } = this.#owner;
+    const { inside: { cell, node }, settings } = this.#owner;
+    const { name, start, options, args, capacity, handlerTimeout, keeper } = settings;
+    const { key, cohort: { lease, signal } } = this;
     this.#state = "starting";
     this.#hold = "none";
+    this.#isBusy = false;
+    this.#reports = 0;
+    // The spreads are last, because V8 is slow to add fields after a spread.
+    const all = {
+      name: this.#name,
+      keyed: name,
+      home: keeper && { keeper, key },
+      route: { key, handlerTimeout: handlerTimeout === Infinity ? undefined : handlerTimeout },
+      chain: [...this.#messages.first?.item.request.chain ?? [], this.#startLink],
+      link: "with_parent" as const,
+      signal,
+      ...options,
+      ...(capacity !== Infinity && { mailbox: { capacity } }),
+      ...(lease && { lease, isInstance: true }),
+    };
     try {
-      const { ref, ended } = await ctx.spawnMonitored(start, args(this.key), {
-        ...options,
-        name: this.#name,
-        keyed: name,
-        home: keeper && { keeper, key: this.key },
-        link: "with_parent",
-        signal: ctx.signal,
-      } as object);
+      const { ref, ended } = await node.spawning.spawnMonitored(
+        cell,
+        start,
+        args(key) as never,
+        all,
+      );
       this.#actor = ref.id;
-      void ended.then((reason) => this.#exited(reason));
+      void ended.then(this.#exited.bind(this));
     } catch (thrown) {
       // The error may have been thrown synchronously, while the router is starting other keys.
       await Promise.resolve();
       // The `delivered` field of the spawn's own error describes the spawn, not the waiting calls.
       const cause = thrown instanceof StartFailedError ? thrown.cause : thrown;
       const error = new StartFailedError(this.#name, cause);
-      if (!this.#owner.isClosing) this.#failUntil(undefined, () => error);
+      if (!this.#isFinal) this.#failUntil(undefined, () => error);
       return this.#vacate();
     }
     this.#state = "running";
     this.#isUnproven = this.#messages.size > 0;
-    if (this.#owner.isClosing) this.stop();
+    this.wasUsed = true;
+    if (this.#isDismissed) this.#owner.dismissed(this);
     this.#sendBatch();
-    this.#owner.changed(this);
+    this.#changed();
   }
 
-  /** Stops the actor, if there is one. Messages that arrive from now on wait for the next actor. */
+  /**
+   * Stops a dismissed actor, or asks an idle actor to stop. Messages that arrive from now on wait for
+   * its answer or for the next actor.
+   */
   stop(): void {
-    const running = this.#actor;
-    if (running === undefined) return;
-    const { inside: { node: { termination } }, settings: { shutdown }, isClosing } = this.#owner;
-    this.#state = "stopping";
+    const to = this.#actor as ActorId;
+    const { inside: { node: { base, termination } }, settings } = this.#owner;
+    const kills = settings.shutdown === "brutal_kill";
+    this.#state = this.#isDismissed ? "stopping" : "retiring";
     this.#owner.changed(this);
-    if (shutdown === "brutal_kill") return void termination.kill(running);
-    const timeout = shutdown === "infinity" ? Infinity : shutdown;
-    // An idle actor may still have messages that were sent to its own ref.
-    void termination.stop(running, { timeout, drain: !isClosing });
+    if (this.isRetiring) {
+      base.post(nodeOf(to), { kind: "retire", to, reports: this.#reports, kills });
+    } else if (kills) void termination.kill(to);
+    else void termination.stop(to, { timeout: Infinity });
+  }
+
+  /** Handles a report from the actor. Any report but `stopping` declines a request to stop. */
+  reported(report: KeyReport): void {
+    const { isRetiring } = this;
+    this.#reports++;
+    this.#isBusy = report === "busy";
+    if (report === "used") this.wasUsed = true;
+    if (isRetiring) {
+      this.#state = report === "stopping" ? "stopping" : "running";
+      this.#sendBatch();
+      this.#owner.answered(this, report === "stopping");
+    }
+    this.#changed();
   }
 
   /** Waits for the exited actor's last replies, which say which messages it did not start. */
   async #exited(reason: ExitReason): Promise<void> {
-    const { ctx, inside: { node } } = this.#owner;
-    this.#state = "stopping";
+    this.#state = "exited";
     this.#owner.changed(this);
-    this.#owner.exited(this, reason);
+    this.#owner.exited(this);
     if (this.#unanswered > 0) {
       const answered = new Promise<void>((resolve) => (this.#onAnswered = resolve));
       // A link fault can lose a reply.
-      await settledWithin(ctx.clock, answered, DEFAULT_ASK_TIMEOUT);
-      for (const { item: { ask } } of [...this.#messages]) node.out.asks.fail(ask, reason, "maybe");
+      await settledWithin(this.#owner.inside.node.host.clock, answered, DEFAULT_ASK_TIMEOUT);
+      this.#failUnanswered(reason);
     }
     // An actor that always exits before its first message must not be started again and again.
-    if (this.#isUnproven && !this.#owner.isClosing) {
+    if (this.#isUnproven && !this.#isFinal) {
       const cause = reason.kind === "error"
         ? reason.error
         : new Error(`it exited before its first message (${describeReason(reason)})`);
@@ -356,21 +442,81 @@ export class KeyedActor {
     }
     this.#actor = this.#onAnswered = undefined;
     this.#unanswered = 0;
-    this.#probe = "none";
     this.#unsent = this.#messages.first;
     if (this.#hold !== "held") return this.#vacate();
     this.#state = "held";
     this.#owner.changed(this);
   }
 
+  #failUnanswered(reason: ExitReason): void {
+    const { asks } = this.#owner.inside.node.out;
+    for (const { item: { ask } } of [...this.#messages]) asks.fail(ask, reason, "maybe");
+  }
+
   #vacate(): void {
     this.#state = "vacant";
-    if (this.#owner.isClosing) {
+    if (this.#departure === "draining" && this.#tells === 0) this.#isDismissed = true;
+    if (this.#isFinal) {
       this.#hold = "none";
       // A ref by name sends these calls again if the router is restarted.
-      this.#failUntil(undefined, (method) => new NoProcError(this.#name, method, SHUTDOWN, "no"));
+      this.#failUntil(undefined, (method) => this.#undelivered(method));
     }
     this.#owner.vacated(this);
+  }
+
+  /** Fails the messages of a key that has no actor and cannot get one. */
+  turnAway(error: Error): void {
+    this.#hold = "none";
+    this.#failUntil(undefined, () => error);
+    this.#vacate();
+  }
+
+  // ------------------------------------------------------------ departure
+
+  /**
+   * Dismisses the key when it has handled its tells. Earlier asks are handled too, because the tells
+   * would otherwise overtake them.
+   */
+  drain(): void {
+    this.#departure = "draining";
+    this.release();
+    this.#changed();
+  }
+
+  /** Rejects the messages that have not started, and dismisses the key when the others have ended. */
+  evict(): void {
+    const to = this.#actor;
+    const rejectUnstarted = (): void => {
+      this.#departure = "sealed";
+      for (const entry of [...this.#messages]) {
+        const { ask, request } = entry.item;
+        if (ask === 0) this.#settle(entry, undefined, this.#undelivered(request.method));
+      }
+    };
+    this.#departure = "sealing";
+    this.release();
+    if (to === undefined) rejectUnstarted();
+    else if (this.isAlive) {
+      this.#owner.inside.node.base.post(nodeOf(to), { kind: "seal", to });
+      this.#probe(rejectUnstarted);
+    }
+    this.#changed();
+  }
+
+  /** Ends the wait of `drain()` or `evict()`. */
+  dismiss(): void {
+    if (this.#isDismissed) return;
+    this.#isDismissed = true;
+    if (this.#state === "vacant" || this.#state === "held") this.#vacate();
+    else if (this.isAlive) this.#owner.dismissed(this);
+  }
+
+  /** Fails all messages, because the router has exited with `reason`. */
+  abandon(reason: ExitReason): void {
+    this.#isDismissed = true;
+    this.#failUnanswered(reason);
+    this.#actor = undefined;
+    this.#vacate();
   }
 
   /** Postpones the start of the next actor until {@linkcode release} is called. */
@@ -389,15 +535,9 @@ function isUnstarted(error: Error | undefined): boolean {
   return error instanceof NoProcError && error.delivered === "no";
 }
 
-/** Returns why a tell that failed with `error` is a dead letter, unless its method has run. */
-function deadLetterReason(error: Error): string | undefined {
-  if (!(error instanceof ActorError) || error.delivered === "yes") return undefined;
-  if (error instanceof MailboxFullError) return "full";
-  return error instanceof NoSuchMethodError ? "no_method" : "noproc";
-}
-
-function withoutKey(meta: Request["meta"]): Request["meta"] {
+/** Returns undefined instead of an empty object, which would slow down a batch to a thread. */
+function withoutKey(meta: Request["meta"]): Request["meta"] | undefined {
   let rest: Record<string, string> | undefined;
   for (const field in meta) if (field !== KEY_META) (rest ??= {})[field] = meta[field] as string;
-  return rest ?? NO_META;
+  return rest;
 }

@@ -7,9 +7,35 @@ import type { StateHome } from "../state/protocol.ts";
 export interface KeyedSpawnOptions {
   /** The name of the `keyed()` child. The actor's own name is then not registered. */
   readonly keyed?: string;
+  readonly route?: KeyRoute;
+  /** The actors that are waiting for the start, which `init` must not ask. */
+  readonly chain?: readonly ActorId[];
   /** Set if the `keyed()` child has a storage. */
   readonly home?: StateHome | undefined;
 }
+
+/** What the actor of a key needs to report to its router. */
+export interface KeyRoute {
+  readonly key: string;
+  /** Undefined if there is no limit. */
+  readonly handlerTimeout: number | undefined;
+}
+
+/**
+ * A report from the actor of a key. `busy` is followed by `used`, which restarts the idle time, or
+ * by `free`, which does not. `stopping` accepts a request to stop.
+ */
+export type KeyReport = "busy" | "used" | "free" | "stopping";
+
+/** A router, as its node sees it. */
+export interface KeyListener {
+  reported(key: string, state: KeyReport): void;
+  /** Called when the router's actor has died, before its children are stopped. */
+  abandon(): void;
+}
+
+/** A method that no actor has. The rejection shows that the actor has reached it in its mailbox. */
+export const PROBE_METHOD = "troupe.probe";
 
 /** The field of a name's metadata that marks the name's owner as the router of a `keyed()` child. */
 export const ROUTER_META = "troupe.keyed";

@@ -2,75 +2,161 @@
 // actor of a key starts and stops.
 
 import { type ContextInternals, internalsOf } from "../cell/context_impl.ts";
-import type { Request } from "../cell/request.ts";
-import { FIND_KEY_METHOD, KEY_META } from "./keys.ts";
-import { type ActorContext, type ActorId, type ExitReason, refuse } from "../mod.ts";
+import { Request } from "../cell/request.ts";
+import type { AskEnvelope } from "../codec/envelope.ts";
+import { type Lease, leaseHolds } from "../lease.ts";
+import {
+  type ActorContext,
+  ActorError,
+  type ActorId,
+  type Clock,
+  DEFAULT_ASK_TIMEOUT,
+  MailboxFullError,
+  NoProcError,
+  NoSuchMethodError,
+  refuse,
+  SHUTDOWN,
+} from "../mod.ts";
+import { costOf } from "../node/credits.ts";
 import type { Forward } from "../proxy.ts";
-import { LinkedQueue } from "../util/linked_queue.ts";
 import { MaxActiveError } from "../supervision/errors.ts";
+import { LinkedQueue } from "../util/linked_queue.ts";
 import type { KeyedSettings } from "./keyed.ts";
-import { KeyedActor, type KeyOwner } from "./keyed_actor.ts";
+import { Cohort } from "./cohort.ts";
+import { type Done, KeyedActor, type KeyOwner } from "./keyed_actor.ts";
+import { FIND_KEY_METHOD, KEY_META, type KeyListener, type KeyReport } from "./keys.ts";
+import { StopWindow } from "./stop_window.ts";
 
-/**
- * The number of actors that stop concurrently after an idle timeout or at shutdown. Each actor's
- * `shutdown` limit would otherwise expire while it waits for the CPU, the disk or a database.
- */
-const MAX_CONCURRENT_STOPS = 1_000;
-
-/** Raises that number for each actor that is killed, so that hanging cleanups do not add up. */
+/** Each kill at shutdown admits this many more stops, so that hanging cleanups do not add up. */
 const EXTRA_STOPS_PER_KILL = 10;
+
+/** The minimum interval between two `keys.stopping` events. */
+const PROGRESS_INTERVAL_MS = 1_000;
+
+/** Keys that run under one lease and leave together. A group cannot be used after its eviction. */
+export interface KeyGroup {
+  readonly lease: Lease;
+}
 
 /** The `init` function of a router. */
 export async function startRouter(ctx: ActorContext, settings: KeyedSettings): Promise<Forward> {
   const router = new Router(ctx, settings);
-  ctx.onTerminate(() => router.close());
+  ctx.onTerminate(() => {
+    router.inside.cell.serveQueued();
+    return router.close();
+  });
   // This lookup makes the router's thread recognize the name, so that a burst of first calls does
   // not look up every key.
   await router.inside.node.names.resolve(settings.name);
   return (request, args) => router.route(request, args);
 }
 
-class Router implements KeyOwner {
+/** Runs the actors of keys as children of one actor. Routers in one actor need distinct names. */
+export class Router implements KeyOwner, KeyListener {
   readonly ctx: ActorContext;
   readonly inside: ContextInternals;
   readonly settings: KeyedSettings;
+  readonly #clock: Clock;
   readonly #keys = new Map<string, KeyedActor>();
+  readonly #ungrouped = new Cohort<KeyedActor>(undefined);
+  readonly #groups = new WeakMap<KeyGroup, Cohort<KeyedActor>>();
   /** The keys whose actors are idle, least recently used first. */
   readonly #idle = new LinkedQueue<KeyedActor>();
   /** The keys whose actors start as soon as fewer than `maxActive` actors exist. */
   readonly #waiting = new LinkedQueue<KeyedActor>();
   /** The keys whose actors are stopping and need no successor. Other keys may take their places. */
   readonly #leaving = new Set<KeyedActor>();
-  /** The keys whose actors count toward `#stopLimit`. */
-  readonly #stopping = new Set<KeyedActor>();
-  #stopLimit = MAX_CONCURRENT_STOPS;
-  /** The keys that `close()` has not reached yet. */
-  #unclosed: Iterator<KeyedActor, undefined> | undefined;
+  /** The keys whose actors must stop as soon as `#stops` has room. */
+  readonly #dismissed = new LinkedQueue<KeyedActor>();
+  readonly #stops: StopWindow<KeyedActor>;
+  readonly #stopTimeout: number;
+  #isBalancing = false;
   #idleTimer: Disposable | undefined;
-  #onEmpty: (() => void) | undefined;
+  #closed: Promise<void> | undefined;
+  #progressAt = -Infinity;
+  /** The number of tells that became dead letters because the router stopped. */
+  #undelivered = 0;
 
   constructor(ctx: ActorContext, settings: KeyedSettings) {
     this.ctx = ctx;
-    this.inside = internalsOf(ctx);
     this.settings = settings;
+    const { cell, node } = this.inside = internalsOf(ctx);
+    const { name, shutdown } = settings;
+    this.#clock = node.host.clock;
+    this.#stopTimeout = typeof shutdown === "number" ? shutdown : Infinity;
+    this.#stops = new StopWindow(this.#clock, this.#stopTimeout, (actor) => this.#expired(actor));
+    const routers = node.base.routers.get(cell.id) ?? new Map();
+    node.base.routers.set(cell.id, routers.set(name, this));
   }
 
-  get isClosing(): boolean {
-    const { cell } = this.inside;
-    return cell.isStopped || cell.lifetime.aborted;
-  }
+  // ------------------------------------------------------------ messages
 
+  /** Handles a message of the proxy, and replies to it. */
   route(request: Request, args: unknown[]): unknown {
     const key = request.meta[KEY_META];
     if (key === undefined) return this.#administer(request.method, args[0]);
+    const deferred = this.inside.cell.work.defer(request);
+    this.accept(key, request, args, this.#reply);
+    return deferred;
+  }
+
+  /** Replies to an ask. Reports the failure of a tell in the same way as for any other actor. */
+  readonly #reply: Done = (request, value, error) => {
+    const { cell, node } = this.inside;
+    if (request.replyTo !== undefined || error === undefined || error instanceof MaxActiveError) {
+      return cell.work.answer(request, value, error);
+    }
+    const why = deadLetterReason(error);
+    if (why !== undefined) {
+      const to = this.#keys.get(request.meta[KEY_META] as string)?.id ?? cell.id;
+      node.base.deadLetter(to, request.method, why);
+      if (why === "noproc" && cell.isStopped) this.#undelivered++;
+    }
+    cell.work.answer(request, undefined);
+  };
+
+  /**
+   * Delivers `request` to the actor of `key`, and takes over `request.onCancel`.
+   *
+   * @param args the decoded arguments
+   * @param done called once with the outcome, possibly before this method returns
+   */
+  accept(key: string, request: Request, args: unknown[], done: Done, group?: KeyGroup): void {
+    const { name, maxActive } = this.settings;
     const known = this.#keys.get(key);
-    if (known === undefined || known.isLeaving) this.#makeRoom();
-    if (known !== undefined) return known.accept(request, args);
-    const added = new KeyedActor(this, key);
+    const cohort = known?.cohort ?? this.#cohortOf(group);
+    if (cohort.left !== undefined || this.#closed !== undefined || this.isDead) {
+      // The key rejects this message after its earlier messages.
+      if (known !== undefined) return known.accept(request, args, done);
+      return done(request, undefined, new NoProcError(name, request.method, SHUTDOWN, "no"));
+    }
+    if (this.#busyKeys >= maxActive && (known === undefined || known.isLeaving || known.isIdle)) {
+      return done(request, undefined, new MaxActiveError(name, maxActive));
+    }
+    if (known !== undefined) return known.accept(request, args, done);
+    const added = new KeyedActor(this, key, cohort);
     this.#keys.set(key, added);
-    const reply = added.accept(request, args);
+    cohort.add(added);
+    added.accept(request, args, done);
     this.vacated(added);
-    return reply;
+  }
+
+  /** Asks the actor of `key` on the runtime's own behalf, without a timeout. */
+  call(key: string, method: string, args: unknown[], group?: KeyGroup): Promise<unknown> {
+    const envelope = { kind: "ask", id: 0, method, args, coded: true, cost: costOf(0) };
+    const request = new Request(envelope as AskEnvelope, this.inside.node.id, Infinity);
+    return new Promise((resolve, reject) => {
+      const done: Done = (_request, value, error) =>
+        error === undefined ? resolve(value) : reject(error);
+      this.accept(key, request, args, done, group);
+    });
+  }
+
+  #cohortOf(group: KeyGroup | undefined): Cohort<KeyedActor> {
+    if (group === undefined) return this.#ungrouped;
+    let cohort = this.#groups.get(group);
+    if (cohort === undefined) this.#groups.set(group, cohort = new Cohort(group.lease));
+    return cohort;
   }
 
   /** Serves `registry.whereis()`, `system.inspect()` and `system.faults`. */
@@ -98,48 +184,84 @@ class Router implements KeyOwner {
     }
   }
 
-  /** @throws MaxActiveError if the limit is reached and no actor is idle */
-  #makeRoom(): void {
-    const { name, maxActive } = this.settings;
-    if (this.#keys.size - this.#leaving.size < maxActive) return;
-    const oldest = this.#idle.first?.item;
-    if (oldest === undefined) throw new MaxActiveError(name, maxActive);
-    oldest.stop();
+  // ------------------------------------------------------------ starts and stops
+
+  get isDead(): boolean {
+    return this.inside.cell.state === "dead";
+  }
+
+  /** The number of keys that cannot give up their place. */
+  get #busyKeys(): number {
+    return this.#keys.size - this.#leaving.size - this.#idle.size;
+  }
+
+  get #needsRoom(): boolean {
+    return this.#keys.size - this.#leaving.size > this.settings.maxActive;
   }
 
   changed(actor: KeyedActor): void {
     if (actor.isLeaving) this.#leaving.add(actor);
     else if (this.#leaving.size > 0) this.#leaving.delete(actor);
-    if (actor.isIdle === (actor.idleEntry !== undefined)) return;
-    if (actor.idleEntry !== undefined) {
+    if (actor.isIdle) {
+      if (actor.idleEntry === undefined) this.#addIdle(actor);
+    } else if (actor.idleEntry !== undefined) {
       this.#idle.remove(actor.idleEntry);
       actor.idleEntry = undefined;
-      return;
     }
+    if (this.#waiting.size > 0) this.#balance();
+  }
+
+  #addIdle(actor: KeyedActor): void {
+    if (!actor.wasUsed) {
+      // The actor declined to stop when it was the oldest, and it keeps that position.
+      actor.idleEntry = this.#idle.unshift(actor);
+      this.#idleTimer?.[Symbol.dispose]();
+      this.#idleTimer = undefined;
+      return this.#balance();
+    }
+    actor.wasUsed = false;
     actor.idleEntry = this.#idle.push(actor);
-    actor.idleSince = this.ctx.clock.now();
-    // Older idle keys expire first, and `#stopNext()` sets the timer for each next key.
+    actor.idleSince = this.#clock.now();
+    // Older idle keys expire first, and `#findExpired()` sets the timer for each next key.
     if (this.#idle.size === 1) this.#checkIdleAfter(this.settings.idleTimeout);
   }
 
-  exited(actor: KeyedActor, reason: ExitReason): void {
-    if (!this.#stopping.delete(actor)) return;
-    if (reason.kind === "killed") this.#stopLimit += EXTRA_STOPS_PER_KILL;
-    this.#stopNext();
-    if (this.#stopping.size === 0) this.#stopLimit = MAX_CONCURRENT_STOPS;
+  reported(key: string, state: KeyReport): void {
+    this.#keys.get(key)?.reported(state);
+  }
+
+  answered(actor: KeyedActor, isStopping: boolean): void {
+    this.#stops.cancel(actor);
+    if (isStopping) this.#stops.begin(actor);
+    else this.#balance();
+  }
+
+  dismissed(actor: KeyedActor): void {
+    this.#dismissed.push(actor);
+    this.#balance();
+  }
+
+  exited(actor: KeyedActor): void {
+    this.#stops.finish(actor);
+    if (actor.cohort.left !== undefined) this.#reportProgress();
+    this.#balance();
   }
 
   vacated(actor: KeyedActor): void {
-    this.changed(actor);
-    if (actor.isNeeded) this.#waiting.push(actor);
-    else this.#keys.delete(actor.key);
-    while (this.#keys.size - this.#waiting.size < this.settings.maxActive) {
-      const next = this.#waiting.shift();
-      if (next === undefined) break;
-      if (!next.isNeeded) this.#keys.delete(next.key);
-      else this.#detached(() => void next.run());
+    if (actor.waitingEntry !== undefined) this.#waiting.remove(actor.waitingEntry);
+    actor.waitingEntry = actor.isNeeded ? this.#waiting.push(actor) : undefined;
+    if (this.#leaving.size > 0) this.#leaving.delete(actor);
+    if (!actor.isNeeded && this.#keys.get(actor.key) === actor) {
+      this.#keys.delete(actor.key);
+      actor.cohort.delete(actor);
     }
-    if (this.#keys.size === 0) this.#onEmpty?.();
+    while (this.#keys.size - this.#waiting.size < this.settings.maxActive && !this.isDead) {
+      const next = this.#waiting.shift();
+      if (next === undefined) return;
+      next.waitingEntry = undefined;
+      this.#detached(() => void next.run());
+    }
+    this.#balance();
   }
 
   /** Calls `fn` outside the current request's async context, which actors and timers outlive. */
@@ -147,43 +269,147 @@ class Router implements KeyOwner {
     return this.inside.node.base.contexts.empty().runInAsyncScope(fn);
   }
 
-  #checkIdleAfter(ms: number): void {
-    if (ms === Infinity || this.#idleTimer !== undefined || this.isClosing) return;
-    this.#idleTimer = this.#detached(() =>
-      this.ctx.after(ms, () => {
-        this.#idleTimer = undefined;
-        this.#stopNext();
-      })
-    );
+  /** Stops the actors that are due, and rejects the waiting keys for which no actor can stop. */
+  #balance(): void {
+    // An actor in this thread answers synchronously.
+    if (this.#isBalancing || this.isDead) return;
+    this.#isBalancing = true;
+    while (this.#stops.hasRoom && this.#stopNext());
+    this.#stops.resetIfEmpty();
+    const { name, maxActive } = this.settings;
+    while (this.#busyKeys > maxActive && this.#closed === undefined && this.#waiting.last) {
+      this.#waiting.last.item.turnAway(new MaxActiveError(name, maxActive));
+    }
+    this.#isBalancing = false;
   }
 
-  /** Stops the actors that are due, as far as `#stopLimit` allows. */
-  #stopNext(): void {
-    while (this.#stopping.size < this.#stopLimit) {
-      const next = this.#unclosed === undefined ? this.#findExpired() : this.#unclosed.next().value;
-      if (next === undefined) return;
-      if (next.running !== undefined) this.#stopping.add(next);
+  /** Returns false if no actor is due. */
+  #stopNext(): boolean {
+    // Callers are waiting for room, so a long eviction must not come first.
+    const surplus = this.#needsRoom ? this.#idle.first?.item : undefined;
+    const next = surplus ?? this.#dismissed.shift() ?? this.#findExpired();
+    if (next?.isAlive) {
+      this.#stops.begin(next);
       next.stop();
     }
+    return next !== undefined;
   }
 
   /** Returns a key whose idle timeout has expired, or else sets the timer for the next one. */
   #findExpired(): KeyedActor | undefined {
     const oldest = this.#idle.first?.item;
     if (oldest === undefined) return undefined;
-    const left = oldest.idleSince + this.settings.idleTimeout - this.ctx.clock.now();
+    const left = oldest.idleSince + this.settings.idleTimeout - this.#clock.now();
     if (left <= 0) return oldest;
     this.#checkIdleAfter(left);
   }
 
-  /** Stops all actors, and resolves when they have exited. */
+  #checkIdleAfter(ms: number): void {
+    if (ms === Infinity || this.#idleTimer !== undefined || this.inside.cell.isStopped) return;
+    this.#idleTimer = this.#detached(() =>
+      this.ctx.after(ms, () => {
+        this.#idleTimer = undefined;
+        this.#balance();
+      })
+    );
+  }
+
+  #expired(actor: KeyedActor): void {
+    // An actor that has not agreed to stop may be blocking its thread with work.
+    if (!actor.isRetiring) {
+      const { termination } = this.inside.node;
+      termination.reportTimeout(actor.id as ActorId, { timeout: this.#stopTimeout });
+      void termination.kill(actor.id as ActorId);
+      this.#stops.widen(actor.cohort.left === undefined ? 1 : EXTRA_STOPS_PER_KILL);
+    }
+    this.#balance();
+  }
+
+  // ------------------------------------------------------------ eviction and shutdown
+
+  /**
+   * Stops the actors of `group`, and resolves when they have exited. Messages that have not started
+   * fail in order with a `NoProcError` whose `delivered` is `"no"`. If the lease holds, running
+   * methods first get `shutdown` milliseconds to finish.
+   */
+  evict(group: KeyGroup): Promise<void> {
+    const cohort = this.#cohortOf(group);
+    const ms = leaseHolds(group.lease, this.#clock) ? this.#graceMs : 0;
+    return this.#windDown(cohort, ms, (actor) => actor.evict());
+  }
+
+  /**
+   * Delivers the queued tells for up to `shutdown` milliseconds, and stops all actors. Resolves when
+   * they have exited.
+   */
   close(): Promise<void> {
-    return new Promise((resolve) => {
-      this.#onEmpty = resolve;
-      if (this.#keys.size === 0) resolve();
-      for (const actor of this.#keys.values()) actor.release();
-      this.#unclosed = this.#keys.values();
-      this.#stopNext();
+    if (this.#closed !== undefined) return this.#closed;
+    const ms = Math.min(this.#graceMs, this.inside.node.base.drainDeadline - this.#clock.now());
+    const left = [...this.#cohorts()].map((cohort) =>
+      this.#windDown(cohort, ms, (actor) => actor.drain())
+    );
+    return this.#closed = Promise.all(left).then(() => {});
+  }
+
+  /** Finite even without a stop timeout, because a method may be waiting for `ctx.signal`. */
+  get #graceMs(): number {
+    if (this.settings.shutdown === "brutal_kill") return 0;
+    return this.#stopTimeout === Infinity ? DEFAULT_ASK_TIMEOUT : this.#stopTimeout;
+  }
+
+  #cohorts(): Set<Cohort<KeyedActor>> {
+    return new Set(Array.from(this.#keys.values(), ({ cohort }) => cohort));
+  }
+
+  /** Calls `begin` for each key of `cohort`, and dismisses the keys that remain after `ms`. */
+  #windDown(
+    cohort: Cohort<KeyedActor>,
+    ms: number,
+    begin: (actor: KeyedActor) => void,
+  ): Promise<void> {
+    if (cohort.left !== undefined) return cohort.left;
+    const left = cohort.leave();
+    const keys = [...cohort.keys ?? this.#keys.values()].filter((key) => key.cohort === cohort);
+    const dismiss = (): void => {
+      this.#reportProgress();
+      for (const actor of keys) actor.dismiss();
+      cohort.abortStarts();
+    };
+    for (const actor of keys) begin(actor);
+    if (ms <= 0) dismiss();
+    else {
+      const timer = this.#clock.setTimeout(dismiss, ms);
+      void left.then(() => timer[Symbol.dispose]());
+    }
+    return left;
+  }
+
+  /** Emits the event that extends the default timeout of a system's shutdown. */
+  #reportProgress(): void {
+    const now = this.#clock.now();
+    if (now - this.#progressAt < PROGRESS_INTERVAL_MS) return;
+    this.#progressAt = now;
+    const { cell, node } = this.inside;
+    node.base.event("keys.stopping", cell, { keyed: this.settings.name, count: this.#keys.size });
+  }
+
+  /** Accounts for the remaining messages after the router's actor has died. */
+  abandon(): void {
+    const { cell, node } = this.inside;
+    for (const cohort of this.#cohorts()) cohort.abortStarts();
+    for (const actor of this.#keys.values()) this.#stops.cancel(actor);
+    // By then, the keys' actors have exited and have said which messages they did not start.
+    void cell.ended.then((reason) => {
+      for (const actor of this.#keys.values()) actor.abandon(reason);
+      const data = { keyed: this.settings.name, count: this.#undelivered };
+      if (data.count > 0) node.base.event("keys.undelivered", cell, data);
     });
   }
+}
+
+/** Returns why a tell that failed with `error` is a dead letter, unless its method has run. */
+function deadLetterReason(error: unknown): string | undefined {
+  if (!(error instanceof ActorError) || error.delivered === "yes") return undefined;
+  if (error instanceof MailboxFullError) return "full";
+  return error instanceof NoSuchMethodError ? "no_method" : "noproc";
 }

@@ -77,6 +77,14 @@ export class MessagesIn {
       }
       case "kill":
         return cells.get(envelope.to)?.kill(this.#reasonOf(envelope));
+      case "retire":
+        return cells.get(envelope.to)?.activity?.retire(envelope);
+      case "seal":
+        return cells.get(envelope.to)?.activity?.seal();
+      case "activity": {
+        const { to, keyed, key, state } = envelope;
+        return this.#base.routers.get(to)?.get(keyed)?.reported(key, state);
+      }
       case "poll":
         return this.#poll(envelope, from);
       case "credit":

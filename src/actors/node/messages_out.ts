@@ -10,7 +10,12 @@ import { inlineDefinition } from "../codec/deep_copy.ts";
 import { canPostUncopied, isBulk } from "../codec/direct_post.ts";
 import { encode, encodeArgs, type EncodedArgs } from "../codec/encode.ts";
 import { costOf, SendCredits } from "./credits.ts";
-import type { Envelope, ReplyEnvelope, RequestEnvelope } from "../codec/envelope.ts";
+import {
+  type Envelope,
+  markIndirect,
+  type ReplyEnvelope,
+  type RequestEnvelope,
+} from "../codec/envelope.ts";
 import { markDelivered } from "../codec/error_codec.ts";
 import {
   ActorError,
@@ -121,7 +126,7 @@ export class MessagesOut {
     to: ActorId,
     method: string,
     args: unknown[] | EncodedArgs,
-    options: CallOptions,
+    options: NamedCallOptions,
   ): void {
     const base = this.#base;
     if (base.closed || by?.state === "dead") return base.deadLetter(to, method, "stopped");
@@ -129,7 +134,7 @@ export class MessagesOut {
     const encoded = this.#encodeFor(to, args, options);
     if (base.endOf(to) !== undefined) return base.deadLetter(to, method, "noproc");
     const meta = metaOf(by, options);
-    this.sendRequest(by, {
+    const envelope: RequestEnvelope = {
       kind: "tell",
       to,
       method,
@@ -137,7 +142,9 @@ export class MessagesOut {
       coded: encoded.coded,
       cost: costOf(encoded.bytes),
       meta,
-    }, encoded.transfer);
+    };
+    if (options.isPublished || by?.id === to) markIndirect(envelope);
+    this.sendRequest(by, envelope, encoded.transfer);
   }
 
   /**

@@ -8,6 +8,7 @@ import { NOPROC } from "../exit_reason.ts";
 import type { Host, NameService } from "../host.ts";
 import type { ActorId, NodeId } from "../ids.ts";
 import { isOn, nodeOf, NOWHERE } from "../ids.ts";
+import type { KeyListener } from "../keyed/keys.ts";
 import { RecentExits } from "./recent_exits.ts";
 import type { Sender } from "../refs/make_ref.ts";
 import type { BlockingWork } from "../cell/request_runner.ts";
@@ -33,6 +34,10 @@ export class NodeBase {
   readonly cells: Map<ActorId, ActorCell> = new Map();
   /** Recently exited actors on other nodes. Calls to these actors fail without sending a message. */
   readonly recentExits: RecentExits<ActorId> = new RecentExits();
+  /** The routers of keys on this node, by their actor and their name. */
+  readonly routers: Map<ActorId, Map<string, KeyListener>> = new Map();
+  /** The time after which routers deliver no more tells, because the system is shutting down. */
+  drainDeadline: number = Infinity;
   /** Whether the node has shut down. A closed node has no actors and cannot spawn any. */
   closed = false;
   readonly #receive: (envelope: Envelope, from: NodeId) => void;

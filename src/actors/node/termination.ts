@@ -119,7 +119,9 @@ export class Termination {
    * releases its names, notifies monitors and links, and finally notifies the host.
    */
   async finish(cell: ActorCell, reason: ExitReason): Promise<void> {
-    const { cells, host } = this.#base;
+    const { cells, host, routers } = this.#base;
+    routers.get(cell.id)?.forEach((router) => router.abandon());
+    routers.delete(cell.id);
     this.#out.asks.abandon(cell.id);
     this.#monitoring.removeMonitorsOf(cell.id);
     if (cell.children?.size) await this.#stopChildren(cell, reason);

@@ -105,14 +105,10 @@ export class NameResolver {
     if (waitOptions === undefined) return this.#find(name, stale, waitOptions, life);
     const cached = stale === undefined ? this.known(name) : undefined;
     if (cached !== undefined) return Promise.resolve(cached);
-    const isKey = this.#sorted.awaits(name) ||
-      this.routerOf(name) !== undefined && !this.#ordered.awaits(name);
     const found = this.#find(name, stale, waitOptions, life);
     const limit = (answer: Promise<ActorId | undefined>): Promise<ActorId | undefined> =>
       waitWithin(this.#client.clock, name, waitOptions, answer);
-    return isKey
-      ? this.#sorted.add(name, waitOptions.sequence ?? Infinity, found, limit)
-      : this.#ordered.add(name, found, limit);
+    return this.#sorted.add(name, waitOptions.sequence ?? Infinity, found, limit);
   }
 
   /**

@@ -12,6 +12,7 @@ import {
   toError,
 } from "../mod.ts";
 import { prefixOf } from "../keyed/keys.ts";
+import { warnOnce } from "../validate.ts";
 import { expectingGroup } from "./stash.ts";
 import { GroupTable, matchesQuery, NameTable } from "./tables.ts";
 import {
@@ -72,8 +73,21 @@ export const registry: ActorDefinition<void, RegistryProtocol> = actor(
         const { name } = item;
         if (isRouter(item)) routers.set(name, item);
         else routers.delete(name);
+        if (names.get(name) !== undefined) warnIfHidden(item);
         for (const node of cachingNodes.get(name) ?? []) listener(node).tell.registryChanged(name);
         cachingNodes.delete(name);
+      }
+    };
+
+    /** A key wins over a registered name, because an end user's key must not reach another actor. */
+    const warnIfHidden = (record: NameRecord): void => {
+      const records = isRouter(record) ? names.list({ prefix: `${record.name}/` }) : [record];
+      for (const { name } of records) {
+        if (routerFor(name) === undefined) continue;
+        warnOnce(
+          `Calls to "${name}" reach a key of the keyed() child "${prefixOf(name)}", ` +
+            "not the actor that is registered under that name. Rename that actor.",
+        );
       }
     };
 

@@ -22,7 +22,7 @@ import {
 import { decode } from "../codec/decode.ts";
 import { encode } from "../codec/encode.ts";
 import { FIND_KEY_METHOD, keyOf } from "../keyed/keys.ts";
-import { checkRef, makeRef, type Sender } from "../refs/make_ref.ts";
+import { checkRef, makeRef, type NamedCallOptions, type Sender } from "../refs/make_ref.ts";
 import { makeNameRef } from "../refs/name_refs.ts";
 import { transfersOfCall } from "../codec/transfer.ts";
 import { checkFunction, checkNumber, checkSignal, checkSpelling, TIMEOUT } from "../validate.ts";
@@ -210,7 +210,11 @@ export function registryView(client: RegistryClient, sender: Sender): Registry {
       checkSignal(signal);
       return nameChanges(watcher(signal), structuredClone(query), limit);
     },
-    via<P extends Methods<P>>(name: string): NameRef<P> {
+    via<P extends Methods<P>>(
+      target: string | { readonly name: string },
+      key?: string,
+    ): NameRef<P> {
+      const name = typeof target === "object" && target !== null ? nameOfKey(target, key) : target;
       checkNameOrKey(name);
       return makeNameRef<P>(sender, name);
     },
@@ -241,11 +245,21 @@ export function registryView(client: RegistryClient, sender: Sender): Registry {
           await client.groups.ready(group, calls.closing);
           continue;
         }
-        for (const member of members) sender.tell(member, method, copy ?? args, {});
+        const options: NamedCallOptions = { isPublished: true };
+        for (const member of members) sender.tell(member, method, copy ?? args, options);
         return members.length;
       }
     },
   };
+}
+
+/** @throws InvalidOptionError unless the arguments are a `keyed()` child and a string */
+function nameOfKey(keys: { readonly name: string }, key: unknown): string {
+  if (typeof keys.name !== "string") {
+    throw new InvalidOptionError("name", keys, "a string, or the result of keyed()");
+  }
+  if (typeof key !== "string") throw new InvalidOptionError("key", key, "a string");
+  return `${keys.name}/${key}`;
 }
 
 /** Creates a group membership handle that calls `leave` at most once. */

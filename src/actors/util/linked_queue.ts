@@ -37,6 +37,14 @@ export class LinkedQueue<T> {
     return entry;
   }
 
+  /** Inserts `item` before all other items and returns its entry. */
+  unshift(item: T): QueueEntry<T> {
+    const next = this.#first;
+    if (next === undefined) return this.push(item);
+    this.#size++;
+    return this.#first = next.previous = { item, previous: undefined, next };
+  }
+
   /** Removes and returns the oldest item. */
   shift(): T | undefined {
     const first = this.#first;

@@ -227,7 +227,7 @@ describe("keyed()", () => {
   });
 
   it("reports tells that are refused or cannot be delivered", async () => {
-    await using app = await open({ mailbox: { capacity: 2 } });
+    await using app = await open({ mailbox: { capacity: 3 } });
     app.cart("ada").tell.decline();
     app.world.registry.via<{ nothing(): void }>("cart/ada").tell.nothing();
     for (const item of [1, 2]) app.cart("ada").tell.add(item);

@@ -35,7 +35,7 @@ export class GracefulStop {
   readonly #manager: ThreadManager;
   readonly #events: Listeners;
   readonly #clock: Clock;
-  readonly #deadline: number;
+  #deadline: number;
   readonly #backlogEnd: number;
   readonly #inOrderEnd: number;
   #over = false;
@@ -49,6 +49,7 @@ export class GracefulStop {
     const now = this.#clock.now();
     this.#deadline = now + timeout;
     this.#backlogEnd = now + Math.min(BACKLOG_DRAIN_MS, timeout / 2);
+    node.base.drainDeadline = now + timeout / 2;
     this.#inOrderEnd = now + timeout * ORDERED_STOP_FRACTION;
   }
 
@@ -68,9 +69,24 @@ export class GracefulStop {
    *
    * @param spawned the actors that were spawned outside of any actor, oldest first
    * @param top the top supervisor, if it has started
+   * @param extensionMs the time that the shutdown still has whenever keys have made progress
    */
-  async run(spawned: readonly ActorId[], top: AnyRef | undefined): Promise<void> {
-    await this.wait(this.#stopAll(spawned, top));
+  async run(
+    spawned: readonly ActorId[],
+    top: AnyRef | undefined,
+    extensionMs: number,
+  ): Promise<void> {
+    using _progress = this.#events.add("keys.stopping", () => {
+      if (extensionMs === 0) return;
+      this.#deadline = Math.max(this.#deadline, this.#clock.now() + extensionMs);
+      this.#node.base.drainDeadline = this.#deadline - extensionMs / 2;
+    });
+    const stopped = this.#stopAll(spawned, top);
+    let awaited = -Infinity;
+    while (awaited < this.#deadline) {
+      awaited = this.#deadline;
+      await this.wait(stopped);
+    }
     this.#over = true;
   }
 

@@ -307,6 +307,7 @@ export class HostedSystem implements ActorSystem {
     this.#ending ??= this.#shutdown(
       options.timeout ??
         Math.max(SHUTDOWN_TIMEOUT_MS, this.#workers().length * SHUTDOWN_MS_PER_ACTOR),
+      options.timeout === undefined ? SHUTDOWN_TIMEOUT_MS : 0,
     );
     return this.endSeenFromHere(this.#ending);
   }
@@ -328,11 +329,11 @@ export class HostedSystem implements ActorSystem {
    * Stops all actors gracefully within `timeout` milliseconds, then kills the remaining actors and
    * terminates all threads.
    */
-  async #shutdown(timeout: number): Promise<void> {
+  async #shutdown(timeout: number, extensionMs: number): Promise<void> {
     this.faults.close();
     this.#manager.prepareShutdown();
     const graceful = new GracefulStop(this.#node, this.#manager, this.#listeners, timeout);
-    await graceful.run([...this.#spawned], this.#root);
+    await graceful.run([...this.#spawned], this.#root, extensionMs);
     for (const id of this.#workers()) {
       this.#node.termination.reportTimeout(id, { timeout, shutdown: true });
     }

@@ -1,6 +1,7 @@
 // Packs the envelopes of one event loop turn into a flat array, which is faster to clone than
 // separate objects.
 
+import { markIndirect } from "../../codec/envelope.ts";
 import type {
   AskEnvelope,
   Envelope,
@@ -45,6 +46,8 @@ const TELL = 2;
 const REPLY = 3;
 /** An entry for any other kind of envelope. These are rare, and are stored unchanged. */
 const OTHER = 4;
+/** Like `ASK` and `TELL`, for an envelope whose `indirect` field is set. */
+const [INDIRECT_ASK, INDIRECT_TELL] = [5, 6];
 
 /** The fields that consecutive requests share, which are written only once. */
 type Target = Pick<AskEnvelope, "to" | "method" | "meta" | "chain"> & {
@@ -64,11 +67,15 @@ export class Packer {
     switch (envelope.kind) {
       case "ask":
         this.#aim(envelope, envelope.chain, envelope.from);
-        this.#packed.push(ASK, envelope.id, envelope.left === Infinity ? null : envelope.left);
+        this.#packed.push(
+          envelope.indirect ? INDIRECT_ASK : ASK,
+          envelope.id,
+          envelope.left === Infinity ? null : envelope.left,
+        );
         return this.#writeArguments(envelope);
       case "tell":
         this.#aim(envelope, this.#target?.chain, this.#target?.from);
-        this.#packed.push(TELL);
+        this.#packed.push(envelope.indirect ? INDIRECT_TELL : TELL);
         return this.#writeArguments(envelope);
       case "reply": {
         const { id, value, coded, failed, reliable } = envelope;
@@ -173,6 +180,10 @@ class Unpacker {
         return this.#ask();
       case TELL:
         return this.#tell();
+      case INDIRECT_ASK:
+        return markIndirect(this.#ask());
+      case INDIRECT_TELL:
+        return markIndirect(this.#tell());
       case REPLY:
         return this.#reply();
       case OTHER:

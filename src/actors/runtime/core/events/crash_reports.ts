@@ -113,6 +113,19 @@ export class CrashReports {
         return this.#stopTimedOut(who(), Number(data["timeout"]), data["shutdown"] === true);
       case "alarm.failed":
         return this.#alarmFailed(data);
+      case "key.stuck":
+        return this.#write(
+          `${who()} has been blocked in ${quote(data["method"])} for ${data["ms"]} ms` +
+            (data["killed"] === true
+              ? " and is killed. Make the method interleaving, or raise handlerTimeout"
+              : ". Its other messages are waiting. To kill such an actor, set handlerTimeout"),
+        );
+      case "keys.undelivered":
+        return this.#write(
+          `${quote(data["keyed"])} stopped before its keys had handled ${
+            pluralize(Number(data["count"]), "tell")
+          }. A graceful stop delivers tells for as long as the shutdown option of keyed() allows`,
+        );
       case "tell.refused":
         return this.#tellFailed(who(), data["method"], data["error"]);
       case "deadletter":

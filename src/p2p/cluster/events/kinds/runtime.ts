@@ -27,6 +27,19 @@ export const RUNTIME: Rows = {
     when:
       "An actor did not stop within `timeout` milliseconds and is killed. `shutdown` is true if the whole system was shutting down and exceeded its timeout.",
   },
+  "key.stuck": {
+    fields: { method: "text", ms: "number", killed: "flag" },
+    when:
+      "A method blocked a key's mailbox for a minute, or for `handlerTimeout` if `killed` is true.",
+  },
+  "keys.stopping": {
+    fields: { keyed: "text", count: "number" },
+    when: "Keys are stopping, and `count` remain.",
+  },
+  "keys.undelivered": {
+    fields: { keyed: "text", count: "number" },
+    when: "A `keyed()` child exited with `count` unhandled tells.",
+  },
   "node.down": {
     fields: { reason: "object" },
     when: "A thread exited. The monitors of its actors are notified.",

@@ -1,0 +1,151 @@
+// Reports to a `keyed()` router what the actor of a key is doing, and decides whether it may stop.
+
+import type { ActorCell } from "./actor_cell.ts";
+import type { CellHost } from "./cell_host.ts";
+import type { RetireEnvelope } from "../codec/envelope.ts";
+import { KILLED, SHUTDOWN } from "../exit_reason.ts";
+import { type ActorId, nodeOf } from "../ids.ts";
+import type { KeyReport, KeyRoute } from "../keyed/keys.ts";
+import type { Request } from "./request.ts";
+
+/** A method or callback that blocks the mailbox for this long is reported. */
+const STUCK_AFTER_MS = 60_000;
+
+/** A stream that is not read within this time no longer keeps its key running. */
+const UNREAD_STREAM_MS = 60_000;
+
+/**
+ * The part of a key's actor that talks to the router. The router knows only its own unanswered
+ * messages. It hears of other work if that work restarts the idle time or prevents a stop.
+ */
+export class KeyActivity {
+  /** Whether the key is moving elsewhere, so that the actor starts no more routed messages. */
+  isSealed = false;
+  readonly #node: CellHost;
+  readonly #cell: ActorCell;
+  readonly #key: string;
+  readonly #handlerTimeout: number | undefined;
+  #reports = 0;
+  /** The report that is due when the actor has no more work. */
+  #owed: "used" | "free" | undefined;
+  #holds = 0;
+  #stuckTimer: Disposable | undefined;
+
+  constructor(node: CellHost, cell: ActorCell, { key, handlerTimeout }: KeyRoute) {
+    this.#node = node;
+    this.#cell = cell;
+    this.#key = key;
+    this.#handlerTimeout = handlerTimeout;
+  }
+
+  get #isBusy(): boolean {
+    const { work, inbox, isWriting } = this.#cell;
+    return work.busy || !this.isSealed && (isWriting || inbox.size + this.#holds > 0);
+  }
+
+  /** Restarts the idle time when the actor has finished its work. */
+  use(): void {
+    this.#owe("used");
+  }
+
+  /** Counts a queued request as use if another caller sent it to the actor's own ref. */
+  queued({ isIndirect, from, method }: Request): void {
+    const { id, kind } = this.#cell;
+    const isInspection = kind === "supervisor" && method === "whichChildren";
+    if (!isIndirect && from !== id && !isInspection) this.use();
+  }
+
+  /** Keeps the actor running until the result is disposed. */
+  hold(): Disposable {
+    let isHeld = true;
+    this.#holds++;
+    this.use();
+    return {
+      [Symbol.dispose]: () => {
+        if (!isHeld) return;
+        isHeld = false;
+        this.#holds--;
+        this.use();
+        this.update();
+      },
+    };
+  }
+
+  /** Like {@linkcode hold}, for a stream that its caller may never read. */
+  holdUntilRead(): Disposable {
+    const hold = this.hold();
+    const timer = this.#setTimeout(() => hold[Symbol.dispose](), UNREAD_STREAM_MS);
+    return {
+      [Symbol.dispose]: () => {
+        timer[Symbol.dispose]();
+        hold[Symbol.dispose]();
+      },
+    };
+  }
+
+  /** Called whenever the actor may have finished its work. */
+  update(): void {
+    const owed = this.#owed;
+    if (owed === undefined || this.#isBusy) return;
+    this.#owed = undefined;
+    this.#report(owed);
+  }
+
+  /** Stops the actor unless it has work. In either case, the router receives a report. */
+  retire({ reports, kills }: RetireEnvelope): void {
+    // The router takes the report that is on its way as the refusal.
+    if (reports !== this.#reports) return;
+    const cell = this.#cell;
+    if (!cell.isStopped && this.#isBusy) return this.#owe("free");
+    this.#report("stopping");
+    if (kills) cell.kill(KILLED);
+    else cell.requestEnd(SHUTDOWN);
+  }
+
+  /** Rejects the router's messages from now on. Only running code still counts as work. */
+  seal(): void {
+    this.isSealed = true;
+    this.#cell.refuseRouted();
+    this.#owe("free");
+    this.update();
+  }
+
+  #owe(report: "used" | "free"): void {
+    if (this.#cell.state !== "running") return;
+    const before = this.#owed;
+    if (before !== "used") this.#owed = report;
+    if (before === undefined) this.#report("busy");
+  }
+
+  #report(state: KeyReport): void {
+    const to = this.#cell.parent as ActorId;
+    const keyed = this.#cell.keyed as string;
+    this.#reports++;
+    this.#node.base.post(nodeOf(to), { kind: "activity", to, keyed, key: this.#key, state });
+  }
+
+  /** Starts timing `method`, which blocks the mailbox while it awaits. */
+  blocked(method: string, elapsed: number = 0): void {
+    const limit = this.#handlerTimeout ?? Infinity;
+    const ms = elapsed === 0 ? Math.min(limit, STUCK_AFTER_MS) : limit;
+    if (ms === Infinity || this.#cell.isStopped) return;
+    this.#stuckTimer = this.#setTimeout(() => {
+      const killed = ms === limit;
+      this.#node.base.event("key.stuck", this.#cell, { method, ms, killed });
+      if (killed) this.#cell.kill(KILLED);
+      else this.blocked(method, ms);
+    }, ms - elapsed);
+  }
+
+  unblocked(): void {
+    this.#stuckTimer?.[Symbol.dispose]();
+    this.#stuckTimer = undefined;
+  }
+
+  /** Sets a timer that keeps the process alive only if a caller may depend on `handlerTimeout`. */
+  #setTimeout(fn: () => void, ms: number): Disposable {
+    const { host } = this.#node;
+    const timer = this.#handlerTimeout === undefined ? host.setUnrefTimeout?.(fn, ms) : undefined;
+    return timer ?? host.clock.setTimeout(fn, ms);
+  }
+}
