@@ -10,6 +10,7 @@ import {
   mkdirSync,
   mkdtempSync,
   readFileSync,
+  renameSync,
   rmSync,
   statSync,
   writeFileSync,
@@ -22,12 +23,17 @@ import { pathToFileURL } from "node:url";
 import { filesUnder, root } from "./files.mjs";
 
 const DENO = ["npx", "--yes", "deno@2.9.6"];
-const TOOLS = ["jest@30.5.2", "@vercel/nft@1.11.23"];
+const TOOLS = ["jest@30.5.2", "@vercel/nft@1.11.23", "next@16.5.3"];
 const MAX_INSTALLED_MIB = 25;
 const work = mkdtempSync(join(tmpdir(), "troupe-package-"));
 const app = join(work, "app");
 // Use a short, private runtime folder, because the path of a Unix socket is limited to 103 bytes.
-const env = { ...process.env, XDG_RUNTIME_DIR: mkdtempSync(join(tmpdir(), "tp-")), NO_COLOR: "1" };
+const env = {
+  ...process.env,
+  XDG_RUNTIME_DIR: mkdtempSync(join(tmpdir(), "tp-")),
+  NO_COLOR: "1",
+  NEXT_TELEMETRY_DISABLED: "1",
+};
 
 const PROGRAM = `import { createCluster } from "troupe";
 import { actor, createSystem } from "troupe/actor";
@@ -253,21 +259,31 @@ async function checkTools() {
   run("Jest", [...jest, "--transform={}", "--testTimeout=60000"]);
 
   const { nodeFileTrace } = createRequire(join(app, "package.json"))("@vercel/nft");
-  /** @param {string} entry @returns {Promise<Set<string>>} */
-  const trace = async (entry) => (await nodeFileTrace([join(app, entry)], { base: app })).fileList;
-  const traced = join(work, "traced");
-  const files = await trace("traced.js");
-  for (const path of files) cpSync(join(app, path), join(traced, path));
-  run("traced output", [process.execPath, "traced.js"], traced);
+  const { fileList } = await nodeFileTrace([join(app, "app", "route.js")], { base: app });
+  for (const path of fileList) cpSync(join(app, path), join(work, "nft", path));
+  checkTracedCopy("@vercel/nft", join(work, "nft"));
 
-  // The program does not load every file. Nothing loads compiled.js, only compiled.cjs.
-  const dist = "node_modules/troupe/dist";
-  const labFiles = await trace(`${dist}/src/lab.js`);
-  const untraced = [
-    ...filesUnder(`${dist}/workers`, app).filter((path) => !files.has(path)),
-    ...filesUnder(`${dist}/lib/page`, app).filter((path) => !labFiles.has(path)),
-  ].filter((path) => !/(\.map|\.d\.ts|\/compiled\.js)$/.test(path));
-  if (untraced.length > 0) throw new Error(`The tracer misses:\n${untraced.join("\n")}`);
+  // Next.js builds with Turbopack, whose tracer follows other rules.
+  run("build with Next.js", ["npx", "--no-install", "next", "build"]);
+  renameSync(join(app, ".next", "standalone"), join(work, "next"));
+  checkTracedCopy("Next.js", join(work, "next"));
+}
+
+/**
+ * Checks that troupe runs in `folder`, which has only the files that a tracer found.
+ *
+ * @param {string} tracer
+ * @param {string} folder
+ */
+function checkTracedCopy(tracer, folder) {
+  for (const name of ["traced.js", "worker.js"]) cpSync(join(app, name), join(folder, name));
+  run(`output of ${tracer}`, [process.execPath, "traced.js"], folder);
+  // That program does not load every file. Nothing loads compiled.js, only compiled.cjs.
+  const missing = ["workers", "lib/page"]
+    .flatMap((part) => filesUnder(`node_modules/troupe/dist/${part}`, app))
+    .filter((path) => !/(\.map|\.d\.ts|\/compiled\.js)$/.test(path))
+    .filter((path) => !existsSync(join(folder, path)));
+  if (missing.length > 0) throw new Error(`${tracer} did not find:\n${missing.join("\n")}`);
 }
 
 /** @param {string[]} bun the command that starts Bun */

@@ -58,7 +58,7 @@ async function rewriteUrls(module, text) {
     if (!code.includes(`$code${at}$`)) return words;
     if (path === undefined) return `${renderUrl(module)}.href`;
     // Keep the line breaks, so that the source map stays correct.
-    return renderUrl(posix.join(module, "..", path)) + words.replace(/[^\n]/g, "");
+    return renderLoadedUrl(posix.join(module, "..", path)) + words.replace(/[^\n]/g, "");
   });
 }
 
@@ -70,7 +70,24 @@ async function rewriteUrls(module, text) {
  * @param {string} path
  */
 function renderUrl(path) {
-  const file = JSON.stringify(`../${path.replace(/\.ts$/, ".js")}`);
+  const file = quoteBuiltPath(path);
   const script = 'globalThis.process.getBuiltinModule("node:url").pathToFileURL(__filename)';
   return `(import.meta.url ? new URL(${file}, import.meta.url) : new URL(${file}, ${script}))`;
+}
+
+/**
+ * Like {@linkcode renderUrl}, but for a module, adds an `import()` that never runs. Without it,
+ * Turbopack would trace the module but not its imports. The argument is not a string, so that
+ * esbuild does not add the module to an application's bundle.
+ *
+ * @param {string} path
+ */
+function renderLoadedUrl(path) {
+  if (!path.endsWith(".ts")) return renderUrl(path);
+  return `[${renderUrl(path)}, () => import(new URL(${quoteBuiltPath(path)}, import.meta.url))][0]`;
+}
+
+/** Returns a string literal of the built file's path, relative to a bundle. @param {string} path */
+function quoteBuiltPath(path) {
+  return JSON.stringify(`../${path.replace(/\.ts$/, ".js")}`);
 }
