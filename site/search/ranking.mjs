@@ -4,7 +4,7 @@
 // it covers more of the query, if one paragraph covers the query, and if it has the query's words
 // next to each other. Among similar matches, the common case ranks above special cases.
 
-import { synonymsOf } from "./synonyms.mjs";
+import { synonymsOf, withManualWords } from "./synonyms.mjs";
 import { isVague, termsOf } from "./terms.mjs";
 
 /**
@@ -42,6 +42,10 @@ const EARLY_BONUS = 0.25;
 const HEADING_BONUS = 0.3;
 /** The factor for a section that explains a symptom ("Why ...?") if the query asks "how". */
 const SYMPTOM_WEIGHT = 0.7;
+/** A query of this many words describes a task, which a guide answers better than a reference. */
+const SENTENCE_WORDS = 5;
+/** The factor for a section of a guide if the query is a sentence. */
+const SENTENCE_GUIDE_WEIGHT = 1.25;
 
 /** @param {number[]} values */
 const sum = (values) => values.reduce((total, value) => total + value, 0);
@@ -115,7 +119,7 @@ export function createSearch(sections) {
   function expand(term) {
     // Only unknown words are treated as incomplete or misspelled, or "lease" would find "least".
     const synonyms = synonymsOf(term);
-    const isKnown = frequencies.has(term) || synonyms.length > 0;
+    const isKnown = frequencies.has(term) || synonyms.length > 0 || isVague(term);
     const guesses = isKnown
       ? []
       : [...frequencies.keys()].filter((known) =>
@@ -144,12 +148,13 @@ export function createSearch(sections) {
   }
 
   return (query) => {
-    const typed = termsOf(query);
+    const typed = termsOf(withManualWords(query));
     const words = [...new Set(typed)].map(expand).filter(({ forms }) => forms.length > 0);
     const terms = new Set(words.flatMap(({ forms }) => forms.map(({ term }) => term)));
     const pairs = pairsOf(typed);
     const name = query.trim().replace(/\(\)$/, "");
     const asksHow = /^\s*how\b/i.test(query);
+    const isSentence = query.trim().split(/\s+/).length >= SENTENCE_WORDS;
     /** The mean of `value` over the query's words, weighted by their rarity. */
     const mean = (value) =>
       sum(words.map((word) => word.rarity * value(word.forms))) /
@@ -177,6 +182,7 @@ export function createSearch(sections) {
       const score = bm25 * (0.5 + best) * (1 + adjacent / 2) * weights[i] *
         (1 + HEADING_BONUS * onTopic) *
         (asksHow && section.head.startsWith("Why ") ? SYMPTOM_WEIGHT : 1) *
+        (isSentence && section.kind === "guide" ? SENTENCE_GUIDE_WEIGHT : 1) *
         (isNamed && /[A-Z]/.test(name) ? EXACT_NAME : 1);
       return [{ score, section, passage: lines[covered.indexOf(best)].text, terms }];
     }).sort((a, b) => b.score - a.score);

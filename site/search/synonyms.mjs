@@ -50,8 +50,9 @@ const GROUPS = [
   "remote distributed",
   "difference compare comparison differ versus vs",
   "hang freeze stuck unresponsive",
+  "health readiness liveness probe",
   "macos mac osx",
-  "docker container kubernetes",
+  "docker container kubernetes pod",
   "license licence",
   "cli terminal console",
   "find lookup look locate",
@@ -75,11 +76,63 @@ const GROUPS = [
 ].map((group) => group.split(" ").map(stem));
 
 /**
+ * The manual's words, each with the words that readers from other fields use instead. These match
+ * in one direction only: "component" finds "actor", but "actor" does not find "component".
+ */
+const EVERYDAY_WORDS = Object.entries({
+  actor: "object component entity grain agent service",
+  backpressure: "producer consumer",
+  conflict: "clash collide",
+  cpu: "compute computation calculation crunch",
+  crash: "exception panic",
+  deadlock: "hang circular",
+  edit: "change modify",
+  encrypt: "eavesdrop sniff intercept plaintext ssl",
+  file: "document photo video",
+  group: "topic channel",
+  idle: "inactive unused evict passivate",
+  intensive: "heavy expensive",
+  key: "id",
+  persist: "remember survive",
+  race: "flaky intermittent sporadic",
+  replace: "overwrite",
+  retry: "attempt",
+  stop: "evict unload dispose",
+  trace: "correlation",
+  user: "customer tenant account player",
+  worker: "offload",
+}).map(([term, words]) => ({ term: stem(term), words: words.split(" ").map(stem) }));
+
+/** Phrases whose meaning is not that of their words, each with the manual's word. */
+const PHRASES = Object.entries({
+  advance: /\b(fast.forward|skip ahead)\b/i,
+  backoff: /\b(back(s|ing)? off|longer and longer)\b/i,
+  deadlock: /\b(wait|block)\w* (on |for )?(each other|one another)\b/i,
+  intermittent: /\b((happen|fail|occur)s? (only )?(sometimes|occasionally)|now and then)\b/i,
+  periodic: /\b(every|once an?) (\w+ )?(second|minute|hour|day)s?\b/i,
+  restart: /\b(start\w* (over|again)|(com(e|es|ing)|bring\w*( \w+){0,2}) back( up)?)\b/i,
+  "main thread": /\bevent loop\b/i,
+});
+
+/**
+ * Returns the query, followed by the manual's words for the everyday phrases in it.
+ *
+ * @param {string} query
+ */
+export function withManualWords(query) {
+  const words = PHRASES.filter(([, phrase]) => phrase.test(query)).map(([word]) => word);
+  return [query, ...words].join(" ");
+}
+
+/**
  * Returns the terms that mean about the same as `term`.
  *
  * @param {string} term
  * @returns {string[]}
  */
 export function synonymsOf(term) {
-  return GROUPS.filter((group) => group.includes(term)).flat().filter((other) => other !== term);
+  return [
+    ...GROUPS.filter((group) => group.includes(term)).flat().filter((other) => other !== term),
+    ...EVERYDAY_WORDS.filter(({ words }) => words.includes(term)).map(({ term }) => term),
+  ];
 }

@@ -18,9 +18,12 @@ const IRREGULAR = new Map(Object.entries({
   chose: "choose",
   died: "die",
   dies: "die",
+  dying: "die",
   hung: "hang",
   kept: "keep",
   lost: "lose",
+  overwritten: "overwrite",
+  overwrote: "overwrite",
   ran: "run",
   sent: "send",
   thrown: "throw",
@@ -56,8 +59,9 @@ export function stem(word) {
 }
 
 const VAGUE_TERMS = new Set(
-  `add allow best current different first get give go going good handle let long look many never new open
-  people pass put right run same see separate support take try turn two work`.split(/\s+/).map(
+  `add allow app automatic back best bring come current different first five four get give go going
+  good handle keep let long look many never new open over part pass people per put right run same see
+  separate support sure take ten three try turn two up work`.split(/\s+/).map(
     stem,
   ),
 );
