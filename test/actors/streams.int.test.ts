@@ -4,6 +4,7 @@ import type { ActorRef } from "../../src/actor.ts";
 import { actor, createSystem, fromModule, refuse } from "../../src/actor.ts";
 import { simulate } from "../../src/testing.ts";
 import { eventually } from "../support/eventually.ts";
+import { spawningKeys } from "./conformance/keys/host.ts";
 import type readerActor from "./runtime/fixtures/reader.ts";
 import type { Reader, Wells } from "./runtime/fixtures/reader.ts";
 import { fixture, withSystem } from "./runtime/support.ts";
@@ -20,8 +21,9 @@ async function over(ref: ActorRef<Wells>, count: number): Promise<void> {
   await eventually("its finally", async () => (await ref.ask.state()).over === count);
 }
 
-test("an async generator method streams its items in order between threads", async (t) => {
-  const system = await withSystem(t);
+for (const [kind, view] of [["actor", <T>(system: T) => system], ["key", spawningKeys]] as const) {
+test(`an async generator method streams its items in order between threads (${kind})`, async (t) => {
+  const system = view(await withSystem(t));
   const ref = await system.spawn(module, undefined, { placement: "thread" });
   const numbers = await all(await ref.ask.count(1_000));
   assert.deepEqual(numbers, Array.from({ length: 1_000 }, (_, i) => i + 1));
@@ -29,8 +31,8 @@ test("an async generator method streams its items in order between threads", asy
   assert.deepEqual(chunks.map(({ bytes }) => bytes.byteLength), [10, 20, 30]);
 });
 
-test("the generator is closed when its reader breaks, aborts or exits", async (t) => {
-  const system = await withSystem(t);
+test(`the generator is closed when its reader breaks, aborts or exits (${kind})`, async (t) => {
+  const system = view(await withSystem(t));
   const placement = "thread";
   const ref = await system.spawn(module, undefined, { placement });
   for await (const n of await ref.ask.endless()) if (n === 20) break;
@@ -52,8 +54,8 @@ test("the generator is closed when its reader breaks, aborts or exits", async (t
   }
 });
 
-test("a stream rejects with noproc when its actor exits", async (t) => {
-  const system = await withSystem(t);
+test(`a stream rejects with noproc when its actor exits (${kind})`, async (t) => {
+  const system = view(await withSystem(t));
   const ref = await system.spawn(module, undefined, { placement: "thread" });
   const numbers = await ref.ask.endless();
   await numbers.next();
@@ -63,7 +65,7 @@ test("a stream rejects with noproc when its actor exits", async (t) => {
   assert.deepEqual(await numbers.next(), { done: true, value: undefined });
 });
 
-test("an actor handles messages while a stream waits, and produces at most 16 items ahead", async () => {
+test(`an actor handles messages while a stream waits, and produces at most 16 items ahead (${kind})`, async () => {
   await using world = await simulate({ seed: 1 });
   const waiting: ((line: string) => void)[] = [];
   const room = actor(() => {
@@ -79,7 +81,7 @@ test("an actor handles messages while a stream waits, and produces at most 16 it
       made: () => made,
     };
   });
-  const ref = await world.spawn(room, undefined, { placement: "thread" });
+  const ref = await view(world.system).spawn(room, undefined, { placement: "thread" });
   const lines = await ref.ask.lines();
   const first = lines.next();
   await ref.ask.made();
@@ -93,7 +95,7 @@ test("an actor handles messages while a stream waits, and produces at most 16 it
   assert.ok(made > 100 && made <= 116, `${made} were made`);
 });
 
-test("a generator's error reaches the reader, and crashes the actor unless it is a refusal", async () => {
+test(`a generator's error reaches the reader, and crashes the actor unless it is a refusal (${kind})`, async () => {
   await using world = await simulate({ seed: 1 });
   const wells = actor(() => ({
     async *dry() {
@@ -109,13 +111,15 @@ test("a generator's error reaches the reader, and crashes the actor unless it is
     },
     works: () => true,
   }));
-  const ref = await world.spawn(wells);
+  const ref = await view(world.system).spawn(wells);
   await assert.rejects(async () => await all(await ref.ask.dry()), { code: "refused" });
   await assert.rejects(async () => await all(await ref.ask.odd()), { code: "not_cloneable" });
   assert.equal(await ref.ask.works(), true);
   await assert.rejects(async () => await all(await ref.ask.broken()), /it broke/);
-  await assert.rejects(ref.ask.works(), { code: "noproc" });
+  if (kind === "actor") await assert.rejects(ref.ask.works(), { code: "noproc" });
 });
+
+}
 
 test("a draining stop waits for streams that are being read, and one second for an unread stream", async () => {
   await using system = await createSystem({ seed: 1, runtime: "simulation" });

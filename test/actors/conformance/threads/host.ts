@@ -25,6 +25,7 @@ export interface CaseHost {
 export type Unsimulated =
   | "a module that does not yield at import"
   | "refs in messages"
+  | "calls to a dead actor"
   | "createPool()";
 
 const threads: CaseHost = {
