@@ -19,6 +19,7 @@ import type { Linking } from "./linking.ts";
 import type { MessagesOut } from "./messages_out.ts";
 import type { Monitoring } from "./monitoring.ts";
 import type { NodeBase } from "./node_base.ts";
+import type { StartCycles } from "./start_cycles.ts";
 import { Request } from "../cell/request.ts";
 import { RemoteStream } from "../refs/remote_stream.ts";
 
@@ -31,6 +32,7 @@ export class MessagesIn {
   readonly #monitoring: Monitoring;
   readonly #linking: Linking;
   readonly #termination: Termination;
+  readonly #startCycles: StartCycles;
 
   constructor(
     base: NodeBase,
@@ -38,12 +40,14 @@ export class MessagesIn {
     monitoring: Monitoring,
     linking: Linking,
     termination: Termination,
+    startCycles: StartCycles,
   ) {
     this.#base = base;
     this.#out = out;
     this.#monitoring = monitoring;
     this.#linking = linking;
     this.#termination = termination;
+    this.#startCycles = startCycles;
   }
 
   receive(envelope: Envelope, from: NodeId): void {
@@ -113,7 +117,10 @@ export class MessagesIn {
     const { left } = envelope;
     const deadline = left === Infinity ? Infinity : this.#base.host.clock.now() + left;
     const request = new Request(envelope, from, deadline, context);
-    if (cell !== undefined) return cell.offer(request);
+    if (cell !== undefined) {
+      this.#startCycles.check(cell, request);
+      return cell.offer(request);
+    }
     const error = new NoProcError(envelope.to, envelope.method, NOPROC, "no");
     this.#out.reply(request, { error });
   }

@@ -18,6 +18,7 @@ import { NodeBase } from "./node_base.ts";
 import type { BlockingWork } from "../cell/request_runner.ts";
 import { Scheduler } from "./scheduler.ts";
 import { Spawning } from "./spawning.ts";
+import { StartCycles } from "./start_cycles.ts";
 import { StoreClaims } from "../store_claims.ts";
 import { Termination } from "./termination.ts";
 
@@ -37,6 +38,7 @@ export class ActorNode {
   readonly outside: Sender;
   readonly base: NodeBase;
   readonly spawning: Spawning;
+  readonly startCycles: StartCycles;
   readonly out: MessagesOut;
   readonly scheduler: Scheduler;
   readonly monitoring: Monitoring;
@@ -94,6 +96,7 @@ export class ActorNode {
     this.monitoring = new Monitoring(this.base, this.scheduler);
     this.linking = new Linking(this.base);
     this.termination = new Termination(this.base, this.out, this.monitoring, this.linking);
+    this.startCycles = new StartCycles(host.clock, this.out);
     this.spawning = new Spawning(this);
     this.#in = new MessagesIn(
       this.base,
@@ -101,6 +104,7 @@ export class ActorNode {
       this.monitoring,
       this.linking,
       this.termination,
+      this.startCycles,
     );
   }
 

@@ -71,9 +71,14 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
   }
 
   next(): Promise<IteratorResult<unknown, void>> {
+    if (this.#arrived === 0) this.#window = Math.min(2 * this.#window, MAX_PREFETCH_ITEMS);
+    return this.relay();
+  }
+
+  /** Like `next()`, but does not widen the window. For a proxy whose own reader prefetches. */
+  relay(): Promise<IteratorResult<unknown, void>> {
     if (this.#failure !== undefined) return this.#rejectWithFailure();
     if (!this.#done) {
-      if (this.#arrived === 0) this.#window = Math.min(2 * this.#window, MAX_PREFETCH_ITEMS);
       while (this.#prefetched.length < this.#window) this.#prefetched.push(this.#prefetch());
     }
     const next = this.#prefetched.shift();

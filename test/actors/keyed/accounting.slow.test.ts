@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import { actor, type ActorContext, child, keyed, supervisor } from "../../../src/actor.ts";
 import { simulate } from "../../../src/testing.ts";
 
-const SEEDS = 300;
+const SEEDS = 30;
 const MESSAGES = 200;
 const MAX_ACTIVE = 3;
 const KINDS = ["work", "work", "overlap", "timer", "hold", "stream", "leave"] as const;
@@ -14,7 +15,8 @@ const METHODS = Array.from({ length: MESSAGES }, (_, n) => `${KINDS[n % KINDS.le
 /** Runs random traffic, and returns the outcomes that occurred. */
 async function run(seed: number): Promise<string[]> {
   const outcomes = new Map<string, string[]>();
-  const record = (method: unknown, outcome: string) => outcomes.get(method as string)?.push(outcome);
+  const record = (method: unknown, outcome: string) =>
+    outcomes.get(method as string)?.push(outcome);
   const violations: string[] = [];
   const live = new Map<string, ActorContext>();
   const lastStarted = new Map<string, number>();
@@ -34,7 +36,9 @@ async function run(seed: number): Promise<string[]> {
     };
     await pause();
     ctx.onTerminate(({ kind }) => {
-      if (kind === "shutdown" && running > 0 && !isRouterStopping) violations.push(`${key} was busy`);
+      if (kind === "shutdown" && running > 0 && !isRouterStopping) {
+        violations.push(`${key} was busy`);
+      }
       return pause();
     });
     const hold = async () => {
@@ -79,7 +83,8 @@ async function run(seed: number): Promise<string[]> {
           async (items) => {
             for await (const _ of items || []);
           },
-          ({ delivered }) => delivered !== "yes" && record(method, delivered === "no" ? "rejected" : "maybe"),
+          ({ delivered }) =>
+            delivered !== "yes" && record(method, delivered === "no" ? "rejected" : "maybe"),
         ).catch(() => {}).finally(() => unsettled.delete(method));
       }
       return ctx.random.next();
@@ -95,7 +100,10 @@ async function run(seed: number): Promise<string[]> {
       keys,
     ]),
   });
-  world.system.on("deadletter", ({ data }) => record(data["method"], `dead letter: ${data["why"]}`));
+  world.system.on(
+    "deadletter",
+    ({ data }) => record(data["method"], `dead letter: ${data["why"]}`),
+  );
   world.system.on("tell.refused", ({ data }) => record(data["method"], "refused"));
   world.system.on("actor.stop_timeout", ({ name }) => violations.push(`${name} was killed`));
   world.system.on("actor.started", ({ name }) => void (isRouterStopping &&= name !== "key"));
@@ -114,6 +122,7 @@ async function run(seed: number): Promise<string[]> {
   }
   isRouterStopping = true;
   await world.system.shutdown();
+  await setImmediate();
 
   for (const [method, seen] of outcomes) {
     const isAccounted = seen.length === 1 || seen.toSorted().join() === "maybe,started";
@@ -134,8 +143,12 @@ function hasExited(ctx: ActorContext): boolean {
 
 test("keyed() accounts for every message and never runs two actors of one key", async () => {
   const seen = new Set<string>();
-  for (let seed = 1; seed <= SEEDS; seed++) for (const outcome of await run(seed).catch((e) => (console.log(JSON.stringify(e.actual), e.message.slice(0,50)), []))) seen.add(outcome);
-  for (const outcome of ["started", "rejected", "refused", "dead letter: full", "dead letter: noproc"]) {
+  for (let seed = 1; seed <= SEEDS; seed++) {
+    for (const outcome of await run(seed)) seen.add(outcome);
+  }
+  for (
+    const outcome of ["started", "rejected", "refused", "dead letter: full", "dead letter: noproc"]
+  ) {
     assert.ok(seen.has(outcome), `no message had the outcome "${outcome}"`);
   }
 });

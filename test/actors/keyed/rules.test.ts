@@ -144,11 +144,29 @@ describe("an actor that is not a key", () => {
       const stream = await ref.ask.count();
       ref.tell.work("blocking", 1_000);
       await world.advance(10);
-      await Promise.all([assert.rejects(stream.next(), { code: "noproc" }), world.system[exit](ref)]);
+      await Promise.all([
+        assert.rejects(stream.next(), { code: "noproc" }),
+        world.system[exit](ref),
+      ]);
     });
   }
 
   for (const placement of ["local", "thread"] as const) {
+    it(`detects a cycle through a ${placement} child's init only if it awaits the spawn`, async () => {
+      const start = actor((ctx) => ctx.refTo(ctx.parent).ask.ping().then(() => ({})));
+      await using world = await simulate({ seed: 1, onCrash: false });
+      const parent = await world.spawn(actor((ctx) => {
+        let started: Promise<string>;
+        const spawn = () =>
+          ctx.spawn(start, undefined, { placement }).then(() => "up", ({ cause }) => cause.code);
+        return { ping() {}, spawn, begin: () => void (started = spawn()), outcome: () => started };
+      }));
+      assert.equal(await parent.ask.spawn(), "deadlock");
+      await parent.ask.begin();
+      await world.advance(1_000);
+      assert.equal(await parent.ask.outcome(), "up");
+    });
+
     it(`receives a ${placement} sender's asks by name in order across a restart`, async () => {
       const numbers = Array.from({ length: 60 }, (_, n) => String(n));
       const sender = actor((ctx) => ({
@@ -176,9 +194,17 @@ describe("an actor that is not a key", () => {
     const warn = t.mock.method(process, "emitWarning", () => {});
     const start = defineRoom([]);
     const named = (name: string) => child({ id: name, name, start, args: "" });
-    const children = [named("hall/a"), keyed({ name: "hall", start }), named("hall/b"), named("halls/c")];
+    const children = [
+      named("hall/a"),
+      keyed({ name: "hall", start }),
+      named("hall/b"),
+      named("halls/c"),
+    ];
     await using _world = await simulate({ seed: 1, root: supervisor({}, children) });
-    assert.deepEqual(warn.mock.calls.map((call) => call.arguments[0].split('"')[1]), ["hall/a", "hall/b"]);
+    assert.deepEqual(warn.mock.calls.map((call) => call.arguments[0].split('"')[1]), [
+      "hall/a",
+      "hall/b",
+    ]);
     warn.mock.restore();
   });
 
@@ -187,7 +213,9 @@ describe("an actor that is not a key", () => {
     const ref = await world.spawn(actor((ctx) => {
       const { sleep } = ctx;
       const copy = { ...ctx };
-      return { run: () => sleep(1).then(() => [copy.selfAs().id, copy.self.id, ctx.request?.method]) };
+      return {
+        run: () => sleep(1).then(() => [copy.selfAs().id, copy.self.id, ctx.request?.method]),
+      };
     }));
     assert.deepEqual(await ref.ask.run(), [ref.id, ref.id, "run"]);
   });

@@ -178,7 +178,8 @@ export interface ActorSystem extends AsyncDisposable {
   /**
    * Shuts down the system gracefully: stops all actors, runs their `onTerminate` callbacks and
    * terminates all threads. Actors that are still running after `timeout` milliseconds (default:
-   * 10,000, or 5 for each actor if that is longer) are killed and reported to `onCrash`. If you
+   * 10,000, or 5 for each actor if that is longer, extended while the actors of keys keep stopping)
+   * are killed and reported to `onCrash`. If you
    * call `shutdown` again, the second call waits for the shutdown that is already in progress.
    *
    * An actor may await `shutdown` in a method or in `onTerminate`. The shutdown then does not wait
