@@ -21,6 +21,7 @@ export const LAYERS = [
   ["src/distributed/voter"],
   ["src/distributed/net", "src/distributed/database"],
   ["src/distributed/singleton"],
+  ["src/distributed/shards"],
   ["src/p2p/sharing"],
   ["src/p2p/peer"],
   ["src/p2p/cluster"],

@@ -156,9 +156,8 @@ export class KeyedActor {
     return this.#messages.size > 0 || this.#hold === "released";
   }
 
-  /** The actor's name in events and logs. Keys are often user input. */
   get #name(): string {
-    return `${this.#owner.settings.name}/${this.key.replace(/\p{Cc}/gu, encodeURIComponent)}`;
+    return keyLabel(this.#owner.settings.name, this.key);
   }
 
   /** Stands for the starting actor in a call chain, because its ID is not known yet. */
@@ -536,8 +535,13 @@ function isUnstarted(error: Error | undefined): boolean {
 }
 
 /** Returns undefined instead of an empty object, which would slow down a batch to a thread. */
-function withoutKey(meta: Request["meta"]): Request["meta"] | undefined {
+export function withoutKey(meta: Request["meta"]): Request["meta"] | undefined {
   let rest: Record<string, string> | undefined;
   for (const field in meta) if (field !== KEY_META) (rest ??= {})[field] = meta[field] as string;
   return rest;
+}
+
+/** Returns the name of a key's actor in events and logs. Keys are often user input. */
+export function keyLabel(name: string, key: string): string {
+  return `${name}/${key.replace(/\p{Cc}/gu, encodeURIComponent)}`;
 }

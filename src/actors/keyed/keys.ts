@@ -49,6 +49,26 @@ export const FORWARDED_TELL = "nowhere/tell" as ActorId;
 /** The router's method that returns the ID of the running actor of a key. */
 export const FIND_KEY_METHOD = "troupe.find";
 
+/** The router's method that returns its {@linkcode KeyedStatus}. */
+export const STATUS_METHOD = "troupe.status";
+
+/** The result of `keyedStatus()`. */
+export interface KeyedStatus {
+  /** Whether this process can serve calls. */
+  readonly ready: boolean;
+  /** Why the process is not ready. */
+  readonly cause?: string;
+  /**
+   * The replicas at the latest reading of the database, each with its machine name and the number of
+   * shards that it owns. Empty without `postgresStorage()`.
+   */
+  readonly members: readonly {
+    readonly machine: string;
+    readonly shards: number;
+    readonly isLocal: boolean;
+  }[];
+}
+
 /** Returns the part of `name` before its first slash, or undefined if it has no slash. */
 export function prefixOf(name: string): string | undefined {
   const slash = name.indexOf("/");

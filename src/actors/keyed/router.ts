@@ -7,13 +7,10 @@ import type { AskEnvelope } from "../codec/envelope.ts";
 import { type Lease, leaseHolds } from "../lease.ts";
 import {
   type ActorContext,
-  ActorError,
   type ActorId,
   type Clock,
   DEFAULT_ASK_TIMEOUT,
-  MailboxFullError,
   NoProcError,
-  NoSuchMethodError,
   refuse,
   SHUTDOWN,
 } from "../mod.ts";
@@ -24,7 +21,14 @@ import { LinkedQueue } from "../util/linked_queue.ts";
 import type { KeyedSettings } from "./keyed.ts";
 import { Cohort } from "./cohort.ts";
 import { type Done, KeyedActor, type KeyOwner } from "./keyed_actor.ts";
-import { FIND_KEY_METHOD, KEY_META, type KeyListener, type KeyReport } from "./keys.ts";
+import {
+  FIND_KEY_METHOD,
+  KEY_META,
+  type KeyListener,
+  type KeyReport,
+  STATUS_METHOD,
+} from "./keys.ts";
+import { Replies } from "./replies.ts";
 import { StopWindow } from "./stop_window.ts";
 
 /** Each kill at shutdown admits this many more stops, so that hanging cleanups do not add up. */
@@ -74,8 +78,7 @@ export class Router implements KeyOwner, KeyListener {
   #idleTimer: Disposable | undefined;
   #closed: Promise<void> | undefined;
   #progressAt = -Infinity;
-  /** The number of tells that became dead letters because the router stopped. */
-  #undelivered = 0;
+  readonly #replies: Replies;
 
   constructor(ctx: ActorContext, settings: KeyedSettings) {
     this.ctx = ctx;
@@ -83,6 +86,7 @@ export class Router implements KeyOwner, KeyListener {
     const { cell, node } = this.inside = internalsOf(ctx);
     const { name, shutdown } = settings;
     this.#clock = node.host.clock;
+    this.#replies = new Replies(this.inside, name, (key) => this.#keys.get(key)?.id);
     this.#stopTimeout = typeof shutdown === "number" ? shutdown : Infinity;
     this.#stops = new StopWindow(this.#clock, this.#stopTimeout, (actor) => this.#expired(actor));
     const routers = node.base.routers.get(cell.id) ?? new Map();
@@ -96,24 +100,9 @@ export class Router implements KeyOwner, KeyListener {
     const key = request.meta[KEY_META];
     if (key === undefined) return this.#administer(request.method, args[0]);
     const deferred = this.inside.cell.work.defer(request);
-    this.accept(key, request, args, this.#reply);
+    this.accept(key, request, args, this.#replies.done);
     return deferred;
   }
-
-  /** Replies to an ask. Reports the failure of a tell in the same way as for any other actor. */
-  readonly #reply: Done = (request, value, error) => {
-    const { cell, node } = this.inside;
-    if (request.replyTo !== undefined || error === undefined || error instanceof MaxActiveError) {
-      return cell.work.answer(request, value, error);
-    }
-    const why = deadLetterReason(error);
-    if (why !== undefined) {
-      const to = this.#keys.get(request.meta[KEY_META] as string)?.id ?? cell.id;
-      node.base.deadLetter(to, request.method, why);
-      if (why === "noproc" && cell.isStopped) this.#undelivered++;
-    }
-    cell.work.answer(request, undefined);
-  };
 
   /**
    * Delivers `request` to the actor of `key`, and takes over `request.onCancel`.
@@ -152,6 +141,10 @@ export class Router implements KeyOwner, KeyListener {
     });
   }
 
+  countKeys(group: KeyGroup): number {
+    return this.#groups.get(group)?.keys?.size ?? 0;
+  }
+
   #cohortOf(group: KeyGroup | undefined): Cohort<KeyedActor> {
     if (group === undefined) return this.#ungrouped;
     let cohort = this.#groups.get(group);
@@ -159,11 +152,13 @@ export class Router implements KeyOwner, KeyListener {
     return cohort;
   }
 
-  /** Serves `registry.whereis()`, `system.inspect()` and `system.faults`. */
+  /** Serves `registry.whereis()`, `keyedStatus()`, `system.inspect()` and `system.faults`. */
   #administer(method: string, subject: unknown): unknown {
     switch (method) {
       case FIND_KEY_METHOD:
         return this.#keys.get(subject as string)?.running;
+      case STATUS_METHOD:
+        return { ready: true, members: [] };
       case "whichChildren":
         // `inspect()` lists the actors anyway, and keys have no restart counts to add.
         return [];
@@ -330,11 +325,11 @@ export class Router implements KeyOwner, KeyListener {
   /**
    * Stops the actors of `group`, and resolves when they have exited. Messages that have not started
    * fail in order with a `NoProcError` whose `delivered` is `"no"`. If the lease holds, running
-   * methods first get `shutdown` milliseconds to finish.
+   * methods first get `graceMs` to finish.
    */
-  evict(group: KeyGroup): Promise<void> {
+  evict(group: KeyGroup, graceMs: number = this.graceMs): Promise<void> {
     const cohort = this.#cohortOf(group);
-    const ms = leaseHolds(group.lease, this.#clock) ? this.#graceMs : 0;
+    const ms = leaseHolds(group.lease, this.#clock) ? graceMs : 0;
     return this.#windDown(cohort, ms, (actor) => actor.evict());
   }
 
@@ -344,7 +339,7 @@ export class Router implements KeyOwner, KeyListener {
    */
   close(): Promise<void> {
     if (this.#closed !== undefined) return this.#closed;
-    const ms = Math.min(this.#graceMs, this.inside.node.base.drainDeadline - this.#clock.now());
+    const ms = Math.min(this.graceMs, this.inside.node.base.drainDeadline - this.#clock.now());
     const left = [...this.#cohorts()].map((cohort) =>
       this.#windDown(cohort, ms, (actor) => actor.drain())
     );
@@ -352,7 +347,7 @@ export class Router implements KeyOwner, KeyListener {
   }
 
   /** Finite even without a stop timeout, because a method may be waiting for `ctx.signal`. */
-  get #graceMs(): number {
+  get graceMs(): number {
     if (this.settings.shutdown === "brutal_kill") return 0;
     return this.#stopTimeout === Infinity ? DEFAULT_ASK_TIMEOUT : this.#stopTimeout;
   }
@@ -395,21 +390,13 @@ export class Router implements KeyOwner, KeyListener {
 
   /** Accounts for the remaining messages after the router's actor has died. */
   abandon(): void {
-    const { cell, node } = this.inside;
+    const { cell } = this.inside;
     for (const cohort of this.#cohorts()) cohort.abortStarts();
     for (const actor of this.#keys.values()) this.#stops.cancel(actor);
     // By then, the keys' actors have exited and have said which messages they did not start.
     void cell.ended.then((reason) => {
       for (const actor of this.#keys.values()) actor.abandon(reason);
-      const data = { keyed: this.settings.name, count: this.#undelivered };
-      if (data.count > 0) node.base.event("keys.undelivered", cell, data);
+      this.#replies.reportUndelivered();
     });
   }
-}
-
-/** Returns why a tell that failed with `error` is a dead letter, unless its method has run. */
-function deadLetterReason(error: unknown): string | undefined {
-  if (!(error instanceof ActorError) || error.delivered === "yes") return undefined;
-  if (error instanceof MailboxFullError) return "full";
-  return error instanceof NoSuchMethodError ? "no_method" : "noproc";
 }

@@ -2,6 +2,7 @@
 
 import { type Clock, toError } from "../../../actors/mod.ts";
 import {
+  checkMessageSize,
   frame,
   type FrameBodySink,
   FrameReader,
@@ -10,7 +11,7 @@ import {
   MAX_HEAD_BYTES,
   MAX_PENDING_BYTES,
 } from "../transport/transport.ts";
-import { FarError, NetworkError } from "../errors.ts";
+import { NetworkError } from "../errors.ts";
 import type { Message, MessageCodec } from "../messages.ts";
 
 /** The time limit for the other end to prove that it knows the passphrase. */
@@ -164,16 +165,7 @@ export class MachineSession {
       message = { ...message, known: { ...message.known, decodesNodeBuffers: true } };
     }
     const head = this.#codec.pack(message, this.#otherDecodesNodeBuffers);
-    if (head.length > MAX_HEAD_BYTES) {
-      const [size, most] = [head.length, MAX_HEAD_BYTES].map((bytes) =>
-        (bytes / 2 ** 20).toFixed(1)
-      );
-      throw new FarError(
-        "too_large",
-        `A message of ${size} MiB is too large to send to another machine. The limit is ` +
-          `${most} MiB`,
-      );
-    }
+    checkMessageSize(head.length, MAX_HEAD_BYTES);
     const large = message.k === "answer" && head.length + (body?.length ?? 0) > LARGE_REPLY_BYTES;
     const parts = frame(head, body);
     return () => {

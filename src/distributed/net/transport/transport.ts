@@ -1,6 +1,6 @@
 // The interface of a transport between machines, and the framing of messages.
 
-import { NetworkError } from "../errors.ts";
+import { FarError, NetworkError } from "../errors.ts";
 
 /**
  * One of the two byte streams of a link. Separate lanes keep small messages from waiting behind
@@ -103,6 +103,16 @@ export interface Transport {
  * the chunk hashes of a 1 TiB file take 2 MiB.
  */
 export const MAX_HEAD_BYTES: number = 8 * 2 ** 20;
+
+/** @throws FarError if `bytes` exceeds `limit` */
+export function checkMessageSize(bytes: number, limit: number): void {
+  if (bytes <= limit) return;
+  const [size, most] = [bytes, limit].map((each) => (each / 2 ** 20).toFixed(1));
+  throw new FarError(
+    "too_large",
+    `A message of ${size} MiB is too large to send to another machine. The limit is ${most} MiB`,
+  );
+}
 
 /**
  * The memory limit of one connection, in bytes. It applies separately to unanswered incoming calls

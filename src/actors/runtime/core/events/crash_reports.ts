@@ -108,6 +108,7 @@ export class CrashReports {
         return this.#reportCrash(who(), reason.error, data["starting"] === true);
       }
       case "singleton.warning":
+      case "storage.warning":
         return this.#write(escapeControls(String(data["message"])));
       case "actor.stop_timeout":
         return this.#stopTimedOut(who(), Number(data["timeout"]), data["shutdown"] === true);

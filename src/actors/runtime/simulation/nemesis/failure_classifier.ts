@@ -13,6 +13,7 @@ const UNAVAILABLE: ReadonlySet<string> = new Set([
   "aborted",
   "stash_full",
   "mailbox_full",
+  "owner_lost",
 ]);
 
 /** Returns whether `error`, or an error that caused it, reports an unavailable actor. */

@@ -131,6 +131,11 @@ export const RUNTIME: Rows = {
     fields: { singleton: "text", voter: "text", epoch: "number" },
     when: "The instance of a `singleton()` lost its lease, exited or was stopped.",
   },
+  "storage.warning": {
+    fields: { message: "text" },
+    when:
+      "A `postgresStorage()` needs attention, for example because the database or another replica is unreachable. The message is also printed to stderr.",
+  },
   "singleton.warning": {
     fields: { singleton: "text", voter: "text", message: "text" },
     when:

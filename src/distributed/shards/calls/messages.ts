@@ -1,0 +1,112 @@
+// The messages between replicas, and the form in which they carry users' values.
+
+import { type Delivered, toError } from "../../../actors/mod.ts";
+import { notSendableError } from "../../net/errors.ts";
+import type { MessageCodec } from "../../net/messages.ts";
+import { checkMessageSize, MAX_HEAD_BYTES } from "../../net/transport/transport.ts";
+
+/** A frame is sent once it has this size. It can exceed the size by one message. */
+export const FRAME_BYTES: number = 2 ** 18;
+
+const MAX_BODY_BYTES = MAX_HEAD_BYTES - 4 * FRAME_BYTES;
+const MAX_INLINE_SIZE = 2 ** 14;
+const MAX_INLINE_DEPTH = 16;
+const LONE_SURROGATE = /\p{Surrogate}/u;
+
+/** A user's value: the value itself if JSON preserves it, and otherwise a `Uint8Array` of CBOR. */
+export type Body = unknown;
+
+/** A call to a key. */
+export interface Call {
+  readonly name: string;
+  readonly key: string;
+  readonly method: string;
+  /** The arguments. */
+  readonly body: Body;
+  /** The size of the arguments in flow control credits. */
+  readonly cost: number;
+  /** `nested` is an ask from an actor, which may be a key whose shard is waiting to move. */
+  readonly mode: "tell" | "ask" | "nested";
+  readonly meta: Readonly<Record<string, string>> | undefined;
+  /** The actors that wait for the reply, each as `<machine>:<actor ID>`. */
+  readonly chain: readonly string[] | undefined;
+}
+
+/** A call whose sender believes that the receiver owns the key in `epoch`. */
+export interface CallMessage extends Call {
+  readonly k: "call";
+  /** The number by which later messages refer to the call. */
+  readonly n: number;
+  readonly epoch: number;
+  /** The milliseconds that remain of the timeout, if the call has one. */
+  readonly left: number | undefined;
+}
+
+/** `refused` means that the call was not started, and must be sent to the shard's next owner. */
+export interface ReplyMessage {
+  readonly k: "result" | "error" | "refused" | "stream" | "item" | "end";
+  readonly n: number;
+  readonly body?: Body;
+}
+
+export type Message =
+  | CallMessage
+  | ReplyMessage
+  /** `more` requests further items of a stream. */
+  | { readonly k: "cancel" | "more"; readonly n: number }
+  /** A hint to read the table. With `n`, the receiver replies once it has done so. */
+  | { readonly k: "changed"; readonly n?: number };
+
+/** Converts values to bodies. Local calls use it too, so that they behave like remote calls. */
+export class Bodies {
+  readonly #codec: MessageCodec;
+
+  constructor(codec: MessageCodec) {
+    this.#codec = codec;
+  }
+
+  /** @throws NotCloneableError or FarError if `value` cannot be sent to another machine */
+  pack(value: unknown, part: string, method: string, delivered: Delivered): Body {
+    if (value === undefined || spendOn(value, MAX_INLINE_SIZE, 0) >= 0) return value;
+    try {
+      const bytes = this.#codec.pack({ k: "answer", n: 0, value }, true);
+      checkMessageSize(bytes.length, MAX_BODY_BYTES);
+      return bytes;
+    } catch (cause) {
+      throw notSendableError(`The ${part} of ${method}`, toError(cause), delivered);
+    }
+  }
+
+  packError(error: Error, method: string): Body {
+    try {
+      return this.pack(error, "error", method, "maybe");
+    } catch (unsendable) {
+      return this.pack(unsendable, "error", method, "maybe");
+    }
+  }
+
+  unpack(body: Body): unknown {
+    return isBytes(body) ? (this.#codec.unpack(body) as { value?: unknown }).value : body;
+  }
+}
+
+export function isBytes(body: Body): body is Uint8Array {
+  return ArrayBuffer.isView(body);
+}
+
+/** Returns `budget` minus the size of `value`, or a negative number if JSON would change `value`. */
+function spendOn(value: unknown, budget: number, depth: number): number {
+  if (value === null || typeof value === "boolean") return budget - 4;
+  if (typeof value === "number") {
+    return Number.isFinite(value) && !Object.is(value, -0) ? budget - 4 : -1;
+  }
+  if (typeof value === "string") return LONE_SURROGATE.test(value) ? -1 : budget - value.length - 1;
+  if (typeof value !== "object" || depth === MAX_INLINE_DEPTH) return -1;
+  const isArray = Array.isArray(value);
+  if (!isArray && Object.getPrototypeOf(value) !== Object.prototype) return -1;
+  for (const part of isArray ? value : [...Object.keys(value), ...Object.values(value)]) {
+    budget = spendOn(part, budget, depth + 1);
+    if (budget < 0) break;
+  }
+  return budget - 1;
+}

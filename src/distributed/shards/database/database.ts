@@ -1,0 +1,71 @@
+// The operations that replicas need from PostgreSQL, or from its replacement in a simulation.
+
+import type { StateRow } from "../../../actors/state/protocol.ts";
+import type { KeyAlarm } from "../../../actors/state/table.ts";
+import type { Announcement, Move, Table } from "../table.ts";
+
+export interface RowAddress {
+  readonly name: string;
+  readonly key: string;
+}
+
+/** Replaces a row, or deletes it if `row` is undefined. */
+export interface Write extends RowAddress {
+  readonly shard: number;
+  readonly row: StateRow | undefined;
+}
+
+/** Every operation settles. A failed operation may still take effect later. */
+export interface Database {
+  /** Creates missing tables, checks their format and the privileges, and adds the member. */
+  join(id: string): Promise<void>;
+  /**
+   * Extends the lease, unless a renewal with a higher `serial` has arrived first. Returns false if
+   * the member has been removed.
+   */
+  renew(id: string, serial: number, announcement: Announcement): Promise<boolean>;
+  /** Reads the table, and creates the shards of a new name. */
+  read(names: readonly string[]): Promise<Table>;
+  /**
+   * Removes the member `id` and the expired members, which frees their shards. Returns whether it
+   * has removed an expired member.
+   */
+  remove(id: string | null): Promise<boolean>;
+  /**
+   * Assigns shards that are free or belong to the member `id`. A shard becomes free if its target
+   * is another member that does not serve its name.
+   */
+  move(id: string, moves: readonly Move[]): Promise<void>;
+  /** Returns the rows of the first addresses. If the values are large, it leaves out the rest. */
+  load(addresses: readonly RowAddress[]): Promise<(StateRow | undefined)[]>;
+  /**
+   * Applies all writes, which have different keys. Returns false and applies none unless the member
+   * `id` owns their shards and has not passed `generation`. This check is the fence.
+   */
+  save(id: string, generation: number, writes: readonly Write[]): Promise<boolean>;
+  /** Resolves when no save of an earlier generation can take effect anymore. */
+  advance(id: string, generation: number): Promise<void>;
+  listAlarms(
+    name: string,
+    shards: readonly number[],
+    from: KeyAlarm,
+    limit: number,
+  ): Promise<KeyAlarm[]>;
+}
+
+/**
+ * Why an operation failed. Only after `unavailable` is its outcome unknown. `busy` is a lock or a
+ * slow statement, `rejected` concerns some of the rows, and `denied` concerns all of them.
+ */
+export type FailureKind = "unavailable" | "busy" | "rejected" | "denied";
+
+/** Classifies an error by its SQLSTATE. */
+export function classifyFailure(error: unknown): FailureKind {
+  const code = String(Object(error).code);
+  if (/^(55P03|57014|40001|40P01)$/.test(code)) return "busy";
+  if (/^(22|23|54|P0)\w{3}$|^XX00[12]$/.test(code)) return "rejected";
+  return /^(42|3F)\w{3}$/.test(code) ? "denied" : "unavailable";
+}
+
+/** The time limit of one request as a fraction of `ttl`, which leaves time for another attempt. */
+export const REQUEST_FRACTION = 0.3;

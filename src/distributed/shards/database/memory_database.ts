@@ -1,0 +1,110 @@
+// The tables in memory, which replace PostgreSQL in a simulation.
+
+import type { Clock } from "../../../actors/mod.ts";
+import { MemoryRows } from "../../../actors/state/memory_rows.ts";
+import { type Announcement, type Assignment, NEWCOMER, shardOf } from "../table.ts";
+import type { Database } from "./database.ts";
+
+/** The `ask` of a ref to an actor with these methods is a {@linkcode Database}. */
+export type DatabaseProtocol = {
+  [Method in keyof Database]: (
+    ...args: Parameters<Database[Method]>
+  ) => Awaited<ReturnType<Database[Method]>>;
+};
+
+interface MemberRow {
+  announcement: Announcement;
+  expires: number;
+  renewal: number;
+  generation: number;
+}
+
+interface NameRows {
+  readonly shards: Assignment[];
+  readonly rows: MemoryRows;
+}
+
+/** The stored data, which survives a crash of the actor that serves it. */
+export class MemoryDatabase {
+  readonly #members = new Map<string, MemberRow>();
+  readonly #names = new Map<string, NameRows>();
+  readonly #shards: number;
+  readonly #ttl: number;
+
+  constructor(shards: number, ttl: number) {
+    this.#shards = shards;
+    this.#ttl = ttl;
+  }
+
+  #named(name: string): NameRows {
+    const found = this.#names.get(name) ??
+      { shards: new Array<Assignment>(this.#shards).fill([null, 0]), rows: new MemoryRows() };
+    this.#names.set(name, found);
+    return found;
+  }
+
+  #removeMember(id: string): void {
+    this.#members.delete(id);
+    for (const { shards } of this.#names.values()) {
+      shards.forEach(([owner, epoch], shard) => owner === id && (shards[shard] = [null, epoch]));
+    }
+  }
+
+  serve(clock: Pick<Clock, "wall">): DatabaseProtocol {
+    const members = this.#members;
+    return {
+      join: (id) => {
+        const expires = clock.wall() + this.#ttl;
+        if (members.has(id)) return;
+        members.set(id, { announcement: NEWCOMER, expires, renewal: 0, generation: 0 });
+      },
+      renew: (id, renewal, announcement) => {
+        const member = members.get(id);
+        if (member === undefined || member.renewal >= renewal) return false;
+        const expires = Math.max(member.expires, clock.wall() + this.#ttl);
+        Object.assign(member, { announcement, renewal, expires });
+        return true;
+      },
+      read: (names) => ({
+        members: [...members].map(([id, { announcement, expires }]) => (
+          { id, leftMs: expires - clock.wall(), ...announcement }
+        )),
+        shards: new Map(names.map((name) => [name, this.#named(name).shards])),
+      }),
+      remove: (own) => {
+        if (own !== null) this.#removeMember(own);
+        const expired = [...members].filter(([, { expires }]) => expires <= clock.wall());
+        for (const [id] of expired) this.#removeMember(id);
+        return expired.length > 0;
+      },
+      move: (id, moves) => {
+        for (const { name, shard, epoch, to } of moves) {
+          const { shards } = this.#named(name);
+          const [owner, current] = shards[shard]!;
+          if (current !== epoch || owner !== null && owner !== id) continue;
+          const target = members.get(to ?? "");
+          const accepts = target && (to === id || target.announcement.serves.includes(name));
+          shards[shard] = [accepts ? to : null, epoch + 1];
+        }
+      },
+      load: (addresses) => addresses.map(({ name, key }) => this.#named(name).rows.load(key)),
+      save: (id, generation, writes) => {
+        const passes = (members.get(id)?.generation ?? Infinity) <= generation &&
+          writes.every(({ name, shard }) => this.#named(name).shards[shard]?.[0] === id);
+        if (passes) {
+          for (const { name, key, row } of writes) {
+            this.#named(name).rows.save(key, row);
+          }
+        }
+        return passes;
+      },
+      advance: (id, generation) => {
+        const member = members.get(id);
+        if (member !== undefined) member.generation = Math.max(member.generation, generation);
+      },
+      listAlarms: (name, shards, from, limit) =>
+        this.#named(name).rows.listAlarms(from, Infinity)
+          .filter(({ key }) => shards.includes(shardOf(key, this.#shards))).slice(0, limit),
+    };
+  }
+}

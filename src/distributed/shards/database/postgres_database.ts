@@ -1,0 +1,239 @@
+// The statements of `postgresStorage()`. Each operation is one transaction.
+
+import type { StateRow } from "../../../actors/state/protocol.ts";
+import { escapeKey, type KeyAlarm, unescapeKey } from "../../../actors/state/table.ts";
+import type { Timers } from "../../database/clients.ts";
+import { PostgresFailure, PostgresLane, type Row, SQLSTATE } from "../../database/postgres.ts";
+import { isLendingPool, type PostgresPool } from "../../database/postgres_pool.ts";
+import type { SqlValue } from "../../database/sql.ts";
+import { type Announcement, type Assignment, type Move, NEWCOMER, type Table } from "../table.ts";
+import { type Database, REQUEST_FRACTION, type RowAddress, type Write } from "./database.ts";
+import { type Schema, SHARDS } from "./schema.ts";
+
+/** One each for the lease, for reads and for writes. */
+export const CONNECTIONS = 3;
+
+/** A save waits only briefly for a locked row, because the saves of all other keys wait too. */
+const ROW_LOCK_TIMEOUT_MS = 50;
+const MAX_LOAD_BYTES = 4 * 2 ** 20;
+
+const EXPIRY = "clock_timestamp() + $2::float8 * interval '1 millisecond'";
+
+// The statements without effect fail if a privilege is missing.
+const JOIN = `INSERT INTO troupe_state SELECT * FROM troupe_state WHERE false;
+  UPDATE troupe_state SET value = value WHERE false;
+  DELETE FROM troupe_state WHERE false;
+  UPDATE troupe_shards SET epoch = epoch WHERE false;
+  DELETE FROM troupe_members WHERE false;
+  INSERT INTO troupe_members (id, expires) VALUES ($1, ${EXPIRY})`;
+
+const RENEW = `UPDATE troupe_members
+  SET expires = greatest(expires, ${EXPIRY}), renewal = $3, info = $4
+  WHERE id = $1 AND renewal < $3 RETURNING 1`;
+
+const READ = `SELECT
+  (SELECT json_agg(info || jsonb_build_object('id', id,
+    'leftMs', 1000 * extract(epoch FROM expires - clock_timestamp()))) FROM troupe_members) AS members,
+  (SELECT json_agg(json_build_array(name, list)) FROM (
+    SELECT name, json_agg(json_build_array(owner, epoch) ORDER BY shard) AS list
+    FROM troupe_shards WHERE name = ANY($1) GROUP BY name HAVING count(*) = ${SHARDS}) s) AS shards`;
+
+const ADD_SHARDS = `INSERT INTO troupe_shards (name, shard)
+  SELECT * FROM unnest($1::text[]) name, generate_series(0, ${SHARDS - 1}) shard ORDER BY 1, 2
+  ON CONFLICT DO NOTHING`;
+
+// The row lock decides between this deletion and a last renewal or save.
+const REMOVE = `DELETE FROM troupe_members WHERE id = $1;
+  DELETE FROM troupe_members WHERE id IN (
+    SELECT id FROM troupe_members WHERE expires <= clock_timestamp() FOR UPDATE SKIP LOCKED)
+  RETURNING 1`;
+
+// The locks keep a target from withdrawing without seeing its new shards. An epoch is at least the
+// time, so that it also grows after the database has been restored from a backup.
+const MOVE = `SELECT count(*) FROM (
+    SELECT FROM troupe_members WHERE id = $1 OR id = ANY($5) ORDER BY id FOR SHARE) locked;
+  UPDATE troupe_shards s
+  SET owner = (SELECT id FROM troupe_members
+      WHERE id = m.target AND (id = $1 OR info -> 'serves' ? m.name)),
+    epoch = greatest(s.epoch + 1, (extract(epoch FROM clock_timestamp()) * 1000)::bigint)
+  FROM unnest($2::text[], $3::int[], $4::bigint[], $5::text[]) m (name, shard, epoch, target)
+  WHERE (s.name, s.shard, s.epoch) = (m.name, m.shard, m.epoch)
+    AND (s.owner IS NULL OR s.owner = $1)`;
+
+// The LIMIT keeps the planner from replacing the index lookups with a scan of the table.
+const LOAD = `SELECT value, alarm FROM (
+    SELECT position, value, alarm, sum(octet_length(value))
+      OVER (ORDER BY position ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS earlier
+    FROM unnest($1::text[], $2::text[]) WITH ORDINALITY a (name, key, position)
+    LEFT JOIN LATERAL (SELECT value, alarm FROM troupe_state s
+      WHERE s.name = a.name AND s.key = a.key LIMIT 1) s ON true) found
+  WHERE coalesce(earlier, 0) < ${MAX_LOAD_BYTES} ORDER BY position`;
+
+// Others can take a shard only by deleting its owner's row. Without the lock on that row, a save
+// could pass the fence, and commit after the next owner has loaded the key.
+const FENCE = (conditions: string): string =>
+  `fence AS (SELECT FROM troupe_members WHERE id = $1 AND generation <= $2 AND NOT EXISTS (
+    SELECT FROM troupe_shards WHERE (${conditions}) AND owner IS DISTINCT FROM $1) FOR KEY SHARE)`;
+
+const UPSERT = `saved AS (INSERT INTO troupe_state (name, key, shard, value, alarm)
+  SELECT * FROM unnest($3::text[], $4::text[], $5::int[], $6::text[], $7::bigint[])
+  WHERE EXISTS (SELECT FROM fence)
+  ON CONFLICT (name, key) DO UPDATE
+  SET shard = excluded.shard, value = excluded.value, alarm = excluded.alarm RETURNING 1)`;
+
+const DELETE = `deleted AS (DELETE FROM troupe_state s
+  USING unnest($8::text[], $9::text[]) a (name, key)
+  WHERE s.name = a.name AND s.key = a.key AND EXISTS (SELECT FROM fence))`;
+
+const ADVANCE = "UPDATE troupe_members SET generation = $2 WHERE id = $1 AND generation < $2";
+
+const LIST_ALARMS = `SELECT key, alarm FROM troupe_state
+  WHERE name = $1 AND alarm IS NOT NULL AND (alarm, key) >= ($3::bigint, $4) AND shard = ANY($2)
+  ORDER BY alarm, key LIMIT $5`;
+
+export interface PostgresSettings {
+  readonly pool: PostgresPool;
+  readonly schema: Schema;
+  readonly ttl: number;
+}
+
+export class PostgresDatabase implements Database {
+  readonly #settings: PostgresSettings;
+  readonly #timeout: number;
+  readonly #control: PostgresLane;
+  readonly #reads: PostgresLane;
+  readonly #writes: PostgresLane;
+
+  constructor(settings: PostgresSettings, timers: Timers) {
+    this.#settings = settings;
+    this.#timeout = REQUEST_FRACTION * settings.ttl;
+    this.#control = new PostgresLane(settings.pool, timers);
+    this.#reads = new PostgresLane(settings.pool, timers);
+    this.#writes = new PostgresLane(settings.pool, timers);
+  }
+
+  async join(id: string): Promise<void> {
+    const { schema, ttl } = this.#settings;
+    await schema.prepare(this.#control, { timeout: this.#timeout }).catch(this.#addAdvice);
+    await this.#query(this.#control, JOIN, [id, ttl]);
+  }
+
+  async renew(id: string, serial: number, announcement: Announcement): Promise<boolean> {
+    const info = JSON.stringify(mapNames(announcement, escapeKey));
+    const rows = await this.#query(this.#control, RENEW, [id, this.#settings.ttl, serial, info]);
+    return rows.length > 0;
+  }
+
+  async read(names: readonly string[]): Promise<Table> {
+    const table = await this.#read(names);
+    if (table.shards.size === names.length) return table;
+    await this.#query(this.#control, ADD_SHARDS, [names.map(escapeKey)]);
+    return await this.#read(names);
+  }
+
+  async #read(names: readonly string[]): Promise<Table> {
+    const [row] = await this.#query(this.#control, READ, [names.map(escapeKey)]);
+    const members: Table["members"] = JSON.parse(row?.["members"] ?? "[]");
+    const shards: [string, Assignment[]][] = JSON.parse(row?.["shards"] ?? "[]");
+    return {
+      members: members.map((member) => mapNames({ ...NEWCOMER, ...member }, unescapeKey)),
+      shards: new Map(shards.map(([name, list]) => [unescapeKey(name), list])),
+    };
+  }
+
+  async remove(id: string | null): Promise<boolean> {
+    return (await this.#query(this.#control, REMOVE, [id])).length > 0;
+  }
+
+  async move(id: string, moves: readonly Move[]): Promise<void> {
+    await this.#query(this.#control, MOVE, [
+      id,
+      moves.map(({ name }) => escapeKey(name)),
+      moves.map(({ shard }) => shard),
+      moves.map(({ epoch }) => epoch),
+      moves.map(({ to }) => to),
+    ]);
+  }
+
+  async load(addresses: readonly RowAddress[]): Promise<(StateRow | undefined)[]> {
+    const rows = await this.#query(this.#reads, LOAD, addressColumns(addresses));
+    return rows.map(({ value, alarm }) =>
+      typeof value === "string" ? { value, alarm: alarm ? Number(alarm) : null } : undefined
+    );
+  }
+
+  async save(id: string, generation: number, writes: readonly Write[]): Promise<boolean> {
+    const saved = writes.filter(({ row }) => row !== undefined);
+    const deleted = writes.filter(({ row }) => row === undefined);
+    const values: SqlValue[] = [
+      id,
+      generation,
+      ...addressColumns(saved),
+      saved.map(({ shard }) => shard),
+      saved.map(({ row }) => row!.value),
+      saved.map(({ row }) => row!.alarm),
+      ...addressColumns(deleted),
+    ];
+    const shards = new Map<string, Set<number>>();
+    for (const { name, shard } of writes) {
+      shards.set(name, (shards.get(name) ?? new Set()).add(shard));
+    }
+    const conditions = [...shards].map(([name, list]) =>
+      `name = $${values.push(escapeKey(name))} AND shard = ANY($${values.push([...list])})`
+    );
+    const steps = [FENCE(conditions.join(" OR ")), UPSERT, ...deleted.length > 0 ? [DELETE] : []];
+    const sql = `WITH ${steps.join()} SELECT (SELECT count(*) FROM saved) AS count FROM fence`;
+    const [row] = await this.#query(this.#writes, sql, values, ROW_LOCK_TIMEOUT_MS);
+    if (row === undefined || Number(row["count"]) === saved.length) return row !== undefined;
+    throw new PostgresFailure("a trigger on troupe_state skipped the write", { code: "P0001" });
+  }
+
+  async advance(id: string, generation: number): Promise<void> {
+    await this.#query(this.#writes, ADVANCE, [id, generation]);
+  }
+
+  async listAlarms(
+    name: string,
+    shards: readonly number[],
+    from: KeyAlarm,
+    limit: number,
+  ): Promise<KeyAlarm[]> {
+    const values = [escapeKey(name), shards, from.alarm, escapeKey(from.key), limit];
+    const rows = await this.#query(this.#reads, LIST_ALARMS, values);
+    return rows.map(({ key, alarm }) => ({
+      key: unescapeKey(key as string),
+      alarm: Number(alarm),
+    }));
+  }
+
+  #query(
+    lane: PostgresLane,
+    sql: string,
+    values: readonly SqlValue[],
+    lockTimeout: number = 0,
+  ): Promise<Row[]> {
+    const limits = { timeout: this.#timeout, lockTimeout };
+    return lane.query(this.#settings.schema.qualify(sql), values, limits).catch(this.#addAdvice);
+  }
+
+  readonly #addAdvice = (error: PostgresFailure): never => {
+    const { pool } = this.#settings;
+    if (error.code === SQLSTATE.insufficientPrivilege) {
+      error.message +=
+        ". Create the tables in advance, and grant SELECT, INSERT, UPDATE and DELETE";
+    } else if (error.timedOut === "connection" && isLendingPool(pool)) {
+      if (pool.totalCount >= pool.options.max) {
+        error.message += `, and the pool is full (max: ${pool.options.max}). Use a separate pool`;
+      }
+    }
+    throw error;
+  };
+}
+
+function addressColumns(addresses: readonly RowAddress[]): string[][] {
+  return [addresses.map(({ name }) => escapeKey(name)), addresses.map(({ key }) => escapeKey(key))];
+}
+
+function mapNames<T extends Announcement>(member: T, convert: (name: string) => string): T {
+  return { ...member, names: member.names.map(convert), serves: member.serves.map(convert) };
+}

@@ -1,0 +1,61 @@
+// The format of the tables of `postgresStorage()`.
+
+import { InvalidOptionError } from "../../../actors/mod.ts";
+import { type PostgresLane, type RequestLimits, SQLSTATE } from "../../database/postgres.ts";
+import { quoteIdentifier } from "../../database/sql.ts";
+
+export const FORMAT_VERSION = 1;
+
+/** The number of shards of each name. */
+export const SHARDS = 256;
+
+// The unique constraint on `generation` makes a change of that column wait for running saves, which
+// hold `FOR KEY SHARE`. A renewal changes no such column, and does not wait.
+export const CREATE_TABLES: string =
+  `CREATE TABLE IF NOT EXISTS troupe_format (version int PRIMARY KEY);
+CREATE TABLE IF NOT EXISTS troupe_members (
+  id text PRIMARY KEY, expires timestamptz NOT NULL, info jsonb NOT NULL DEFAULT '{}',
+  renewal bigint NOT NULL DEFAULT 0, generation bigint NOT NULL DEFAULT 0, UNIQUE (id, generation));
+CREATE TABLE IF NOT EXISTS troupe_shards (
+  name text COLLATE "C", shard int, owner text REFERENCES troupe_members ON DELETE SET NULL,
+  epoch bigint NOT NULL DEFAULT 0, PRIMARY KEY (name, shard));
+CREATE TABLE IF NOT EXISTS troupe_state (
+  name text COLLATE "C", key text COLLATE "C", shard int NOT NULL, value text NOT NULL,
+  alarm bigint CHECK (alarm BETWEEN 0 AND 8640000000000000), PRIMARY KEY (name, key));
+CREATE INDEX IF NOT EXISTS troupe_alarms ON troupe_state (name, alarm, key) WHERE alarm IS NOT NULL;
+INSERT INTO troupe_format VALUES (${FORMAT_VERSION}) ON CONFLICT DO NOTHING;`;
+
+/** The tables in one schema. They are named in full, so that `search_path` has no effect. */
+export class Schema {
+  readonly #quoted: string;
+
+  /** @throws InvalidOptionError unless `name` is a non-empty string */
+  constructor(name: string) {
+    if (typeof name !== "string" || name === "") {
+      throw new InvalidOptionError("schema", name, "a non-empty string");
+    }
+    this.#quoted = quoteIdentifier(name);
+  }
+
+  qualify(sql: string): string {
+    return sql.replace(
+      /troupe_(format|members|shards|state)/g,
+      (name) => `${this.#quoted}.${name}`,
+    );
+  }
+
+  /** Creates the tables if they are missing. Throws if they have another format. */
+  async prepare(lane: PostgresLane, limits: RequestLimits): Promise<void> {
+    const read = "SELECT max(version) AS version FROM troupe_format";
+    const [row] = await lane.query(this.qualify(read), [], limits).catch((error) => {
+      if (error.code !== SQLSTATE.undefinedTable) throw error;
+      const create = `SELECT pg_advisory_xact_lock(hashtext('troupe')); ${CREATE_TABLES} ${read}`;
+      return lane.query(this.qualify(create), [], limits);
+    });
+    const version = Number(row?.["version"]);
+    if (version === FORMAT_VERSION) return;
+    throw new Error(
+      `the tables have format ${version}, expected ${FORMAT_VERSION}. Upgrade troupe`,
+    );
+  }
+}

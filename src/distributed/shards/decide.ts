@@ -1,0 +1,115 @@
+// The decisions of one member after it has read the table, as a pure function. There is no
+// coordinator: each member moves only free shards and its own shards.
+
+import { type Member, type Move, placeAmong, type ShardEpoch, type Table } from "./table.ts";
+
+/** No further shard begins to close while the closing shards have this many active keys. */
+const MAX_CLOSING_KEYS = 1_000;
+
+/** The time that a member leaves to the other end before it dials that member itself. */
+const DIAL_GRACE_MS = 2_000;
+
+/**
+ * What a replica wants for the shards of one name. With `yield`, it keeps its shards only while no
+ * other member accepts them. With `release`, it gives them up in any case.
+ */
+export type Intent = "serve" | "yield" | "release";
+
+/** A `draining` shard waits for its running calls, and a `stopping` shard for its actors. */
+export type Phase = "open" | "draining" | "stopping" | "closed";
+
+/** The local state of one `keyed()` child. */
+export interface ChildView {
+  readonly name: string;
+  readonly intent: Intent;
+  readonly held: ReadonlyMap<number, { readonly phase: Phase; readonly activeKeys: number }>;
+}
+
+/** Everything that a member knows. */
+export interface View {
+  readonly id: string;
+  readonly ttl: number;
+  readonly table: Table;
+  readonly isAdmitted: boolean;
+  /** The members that this member cannot call, with the milliseconds for which that has held. */
+  readonly unreached: ReadonlyMap<string, number>;
+  readonly children: readonly ChildView[];
+}
+
+export interface Decision {
+  /** Whether the member is connected well enough to own shards. */
+  readonly isAdmitted: boolean;
+  readonly removesExpired: boolean;
+  readonly dial: readonly Member[];
+  readonly close: readonly ShardEpoch[];
+  readonly moves: readonly Move[];
+}
+
+export function decide(view: View): Decision {
+  const live = view.table.members.filter(({ leftMs }) => leftMs > 0);
+  const isAdmitted = decideAdmission(view, live);
+  return {
+    isAdmitted,
+    removesExpired: live.length < view.table.members.length,
+    dial: chooseDials(view, live),
+    ...planShards(view, live, isAdmitted),
+  };
+}
+
+/** A member that serves is senior to one that does not. The ID breaks ties. */
+function isSenior(other: Member, { id, isAdmitted }: View): boolean {
+  const serves = other.serves.length > 0;
+  return serves === isAdmitted ? other.id < id : serves;
+}
+
+/**
+ * Of two members that cannot call each other, only the better connected member may own shards. An
+ * admitted member withdraws only after `ttl`, when the lease of a crashed member would have expired.
+ */
+function decideAdmission(view: View, live: readonly Member[]): boolean {
+  const { id, unreached, isAdmitted, ttl } = view;
+  return !live.some((other) => {
+    const ms = unreached.get(other.id);
+    if (ms === undefined || isAdmitted && ms <= ttl) return false;
+    const missedBy = live.filter((each) => each.id === id || each.unreached.includes(other.id));
+    if (missedBy.length !== unreached.size) return missedBy.length < unreached.size;
+    return isSenior(other, view);
+  });
+}
+
+/** The junior member dials first, because simultaneous dials create duplicate connections. */
+function chooseDials(view: View, live: readonly Member[]): Member[] {
+  return live.filter((other) => {
+    const ms = view.unreached.get(other.id);
+    if (ms === undefined || other.addresses === "") return false;
+    return isSenior(other, view) || ms > DIAL_GRACE_MS;
+  });
+}
+
+function planShards(
+  { id, table, unreached, children }: View,
+  live: readonly Member[],
+  isAdmitted: boolean,
+): Pick<Decision, "close" | "moves"> {
+  const [close, moves]: [ShardEpoch[], Move[]] = [[], []];
+  let closingKeys = children.flatMap(({ held }) => [...held.values()])
+    .reduce((sum, { phase, activeKeys }) => phase === "open" ? sum : sum + activeKeys, 0);
+  for (const { name, intent, held } of children) {
+    const serving = live.filter(({ serves }) => serves.includes(name)).map((member) => member.id);
+    const others = serving.filter((member) => member !== id);
+    const stays = isAdmitted && (intent === "serve" || intent === "yield" && others.length === 0);
+    const reached = others.filter((member) => !unreached.has(member));
+    const place = placeAmong(stays ? [...reached, id] : reached);
+    for (const [shard, [owner, epoch]] of table.shards.get(name)?.entries() ?? []) {
+      if (owner !== null && owner !== id) continue;
+      const [state, to] = [held.get(shard), place(shard)];
+      if (owner === null ? to === id : state === undefined || state.phase === "closed") {
+        moves.push({ name, shard, epoch, to });
+      } else if (state?.phase === "open" && to !== id && closingKeys < MAX_CLOSING_KEYS) {
+        closingKeys += state.activeKeys;
+        close.push({ name, shard, epoch });
+      }
+    }
+  }
+  return { close, moves };
+}

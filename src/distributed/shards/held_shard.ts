@@ -1,0 +1,123 @@
+// A shard that this replica owns in one epoch, and the steps that close it before a move.
+
+import type { KeyGroup, Router } from "../../actors/keyed/router.ts";
+import type { Lease } from "../../actors/lease.ts";
+import { ALARM_METHOD, type StateRow } from "../../actors/state/protocol.ts";
+import type { ServedCall } from "./calls/served_call.ts";
+import type { Phase } from "./decide.ts";
+import type { Term } from "./term.ts";
+import { waitUntil } from "./wait_until.ts";
+
+/** How long a draining shard postpones an ask from an actor, for which it may itself be waiting. */
+const NESTED_DELAY_MS = 100;
+/** The fraction of its timeout for which a draining shard postpones any other ask. */
+const DELAY_FRACTION = 1 / 3;
+/** The time to finish for methods that have already had the whole drain. */
+const LAST_GRACE_MS = 1_000;
+
+export class HeldShard implements KeyGroup {
+  readonly lease: Lease;
+  readonly term: Term;
+  phase: Phase = "open";
+  readonly #shard: number;
+  readonly #router: Router;
+  /** The calls that arrived while the shard was closing. */
+  #postponed: ServedCall[] = [];
+  /** The unfinished calls and alarms, and those calls among them that began during the drain. */
+  #running = 0;
+  #runningLate = 0;
+  #saves = 0;
+  #stopped: Promise<void> | undefined;
+
+  constructor(router: Router, term: Term, shard: number, epoch: number) {
+    this.#router = router;
+    this.term = term;
+    this.#shard = shard;
+    this.lease = { epoch, memory: term.lease.memory };
+  }
+
+  get activeKeys(): number {
+    return this.#router.countKeys(this);
+  }
+
+  get isLeaving(): boolean {
+    return this.phase === "stopping" || this.phase === "closed" || this.#router.isDead;
+  }
+
+  /** Once a call has been refused, all later calls are refused too, which keeps their order. */
+  serve(call: ServedCall): void {
+    if (this.phase === "open") this.#start(call, 0);
+    else if (this.phase === "closed") call.refuse();
+    else this.#postponed.push(call);
+  }
+
+  #start(call: ServedCall, late: 0 | 1): void {
+    const { message: { key }, request } = call;
+    this.#running++;
+    this.#runningLate += late;
+    this.#router.accept(key, request, request.args as unknown[], (_request, value, error) => {
+      this.#running--;
+      this.#runningLate -= late;
+      call.finish(this, value, error);
+    }, this);
+  }
+
+  runAlarm(key: string): Promise<unknown> {
+    this.#running++;
+    return this.#router.call(key, ALARM_METHOD, [], this).finally(() => this.#running--);
+  }
+
+  save(key: string, row: StateRow | undefined): Promise<void> {
+    const write = { name: this.#router.settings.name, key, shard: this.#shard, row };
+    const saved = this.term.saves.add(write, row?.value.length ?? 0);
+    const count = (): void => void this.#saves--;
+    this.#saves++;
+    saved.then(count, count);
+    return saved;
+  }
+
+  /**
+   * Waits for a moment without running calls, and then stops the shard. New calls are postponed,
+   * but not for long, so that one slow method cannot fail the calls to the shard's other keys.
+   */
+  async drain(): Promise<void> {
+    const { ctx: { clock }, graceMs } = this.#router;
+    this.phase = "draining";
+    const isQuiet = await waitUntil(clock, graceMs, () => {
+      if (this.#running === 0 || this.isLeaving) return true;
+      this.#startOverdue(clock.now());
+      return false;
+    });
+    await this.stop(isQuiet || this.#runningLate > 0 ? graceMs : Math.min(graceMs, LAST_GRACE_MS));
+  }
+
+  #startOverdue(now: number): void {
+    const keys = new Set<string>();
+    for (const { arrivedAt, message: { key, mode, left = Infinity } } of this.#postponed) {
+      const limit = Math.min(mode === "nested" ? NESTED_DELAY_MS : Infinity, left * DELAY_FRACTION);
+      if (now - arrivedAt >= limit) keys.add(key);
+    }
+    if (keys.size === 0) return;
+    const overdue = this.#postponed.filter(({ message }) => keys.has(message.key));
+    this.#postponed = this.#postponed.filter(({ message }) => !keys.has(message.key));
+    for (const call of overdue) this.#start(call, 1);
+  }
+
+  /** Stops the actors. Resolves when none of their writes can take effect under this lease. */
+  stop(graceMs?: number): Promise<void> {
+    return this.#stopped ??= this.#stop(graceMs);
+  }
+
+  async #stop(graceMs: number | undefined): Promise<void> {
+    this.phase = "stopping";
+    await this.#router.evict(this, graceMs);
+    // The save of a killed actor may still be running. The end of the term bounds this wait.
+    await waitUntil(
+      this.#router.ctx.clock,
+      Infinity,
+      () => this.#saves === 0 || !this.term.check(),
+    );
+    this.phase = "closed";
+    for (const call of this.#postponed.splice(0)) call.refuse();
+  }
+}

@@ -1,0 +1,295 @@
+// Renews a replica's lease, reads the table, and carries out what `decide()` returns.
+
+import { internalsOf } from "../../actors/cell/context_impl.ts";
+import { sleep } from "../../actors/clock.ts";
+import type { KeyedStatus } from "../../actors/keyed/keys.ts";
+import type { ActorContext } from "../../actors/mod.ts";
+import { describeFailure } from "../database/clients.ts";
+import type { Peers } from "./calls/peers.ts";
+import { classifyFailure, type Database } from "./database/database.ts";
+import { type ChildView, decide } from "./decide.ts";
+import type { Announcement, Assignment, Member, Table } from "./table.ts";
+import { Term } from "./term.ts";
+
+const RENEWALS_PER_TTL = 5;
+const MIN_INTERVAL_MS = 10;
+/** The interval between readings after a failure, and while anything is waiting for a change. */
+const SHORT_INTERVAL_MS = 200;
+/** A warning is repeated only after its cause has been absent for this long. */
+const WARNING_RESET_MS = 60_000;
+
+export interface MembershipOptions {
+  /** A string that no other replica has ever used. */
+  readonly replica: string;
+  /** The replica's name unless it has called `connectMachines()`. */
+  readonly machine: string;
+  readonly database: Database;
+  readonly shards: number;
+  readonly ttl: number;
+}
+
+/** A `keyed()` child, as the membership drives it. */
+export interface Tenant extends ChildView {
+  readonly isBlocked: boolean;
+  observe(term: Term, assignments: readonly Assignment[]): void;
+  close(shard: number): Promise<void>;
+  /** Called when the database begins to fail. */
+  databaseFailed(): void;
+  /** Called when the term has ended. Resolves when all actors have exited. */
+  reset(): Promise<void>;
+}
+
+export class Membership {
+  readonly options: MembershipOptions;
+  readonly peers: Peers;
+  table: Table | undefined;
+  /** The current term, from its first table until its end. */
+  term: Term | undefined;
+  /** The latest failure of the database, until it responds again. */
+  failure: string | undefined;
+  failingSince: number = Infinity;
+  isAdmitted = false;
+  readonly #ctx: ActorContext;
+  readonly #tenants: ReadonlyMap<string, Tenant>;
+  readonly #stopped = new AbortController();
+  readonly #running: Promise<void>;
+  /** The latest term, whose row may exist. */
+  #latest: Term | undefined;
+  #terms = 0;
+  #reset: Promise<unknown> | undefined;
+  #announced = "";
+  #renewalDue = 0;
+  #unreached: readonly Member[] = [];
+  /** The callers of `refresh()` that wait for the next round. */
+  readonly #waiters: (() => void)[] = [];
+  readonly #wakeUps = new Set<() => void>();
+  readonly #warnedAt = new Map<string, number>();
+
+  constructor(
+    ctx: ActorContext,
+    options: MembershipOptions,
+    peers: Peers,
+    tenants: ReadonlyMap<string, Tenant>,
+  ) {
+    this.#ctx = ctx;
+    this.options = options;
+    this.peers = peers;
+    this.#tenants = tenants;
+    this.#running = this.#run();
+  }
+
+  get isStopped(): boolean {
+    return this.#stopped.signal.aborted;
+  }
+
+  /** Resolves after an attempt to read the table that began after this call. */
+  refresh(): Promise<void> {
+    for (const wake of this.#wakeUps) wake();
+    return new Promise((resolve) => this.isStopped ? resolve() : this.#waiters.push(resolve));
+  }
+
+  /** Ends the term without a handoff. */
+  halt(): void {
+    this.#stopped.abort();
+    this.#latest?.end();
+  }
+
+  /** Removes the member from the table. */
+  async leave(): Promise<void> {
+    this.halt();
+    await Promise.all([this.#running, this.#reset]);
+    if (this.#latest !== undefined) await this.options.database.remove(this.#latest.id);
+  }
+
+  async #run(): Promise<void> {
+    const [{ clock }, { signal }] = [this.#ctx, this.#stopped];
+    while (!signal.aborted) {
+      const waiters = this.#waiters.splice(0);
+      try {
+        await this.#round();
+        [this.failure, this.failingSince] = [undefined, Infinity];
+      } catch (error) {
+        this.#recordFailure(error);
+      }
+      for (const resolve of waiters) resolve();
+      await sleep(clock, this.failure === undefined ? MIN_INTERVAL_MS : SHORT_INTERVAL_MS, signal);
+      if (this.#waiters.length === 0) await sleep(clock, this.#idleMs(), signal, this.#wakeUps);
+    }
+    for (const resolve of this.#waiters) resolve();
+  }
+
+  #idleMs(): number {
+    if (this.term === undefined || this.failure !== undefined) return 0;
+    const isWaiting = this.#unreached.length > 0 ||
+      [...this.#tenants.values()].some(({ isBlocked }) => isBlocked);
+    const expiries = this.table!.members.map(({ leftMs }) =>
+      leftMs > 0 ? leftMs : SHORT_INTERVAL_MS
+    );
+    const renewal = Math.max(0, this.#renewalDue - this.#ctx.clock.now());
+    return Math.min(renewal, ...expiries, isWaiting ? SHORT_INTERVAL_MS : Infinity);
+  }
+
+  async #round(): Promise<void> {
+    const { database, ttl } = this.options;
+    const term = this.#latest?.check() ? this.#latest : await this.#join();
+    const announcement = this.#announcement();
+    const text = JSON.stringify([term.id, announcement]);
+    const [isNews, now] = [text !== this.#announced, this.#ctx.clock.now()];
+    if (isNews || now >= this.#renewalDue - MIN_INTERVAL_MS) {
+      // A renewal that fails may still replace the announcement.
+      this.#announced = "";
+      await term.renew(announcement);
+      [this.#announced, this.#renewalDue] = [text, now + ttl / RENEWALS_PER_TTL];
+    }
+    const table = await database.read(announcement.names);
+    if (!table.members.some(({ id }) => id === term.id)) term.end();
+    if (!term.check()) return;
+    [this.term, this.table] = [term, table];
+    this.peers.update(term.id, table.members);
+    for (const [name, list] of table.shards) {
+      if (term.check()) this.#tenants.get(name)?.observe(term, list);
+    }
+    if (isNews) this.#notify();
+    if (term.check()) await this.#act(term.id, table);
+  }
+
+  /** Frees the shards of the previous term once its actors have exited, and starts a new term. */
+  async #join(): Promise<Term> {
+    const { database, ttl, replica } = this.options;
+    await this.#reset;
+    // If this fails, the row expires.
+    if (this.#latest !== undefined) await database.remove(this.#latest.id).catch(() => {});
+    this.#stopped.signal.throwIfAborted();
+    const { host } = internalsOf(this.#ctx).node;
+    const warn = (error: unknown): void => void this.#warnOfFailure(error);
+    const term = this.#latest = new Term(`${replica}.${++this.#terms}`, {
+      database,
+      ttl,
+      host,
+      warn,
+    });
+    term.signal.addEventListener("abort", () => this.#endTerm());
+    await database.join(term.id).catch((error) => {
+      term.end();
+      throw error;
+    });
+    return term;
+  }
+
+  #endTerm(): void {
+    if (this.term === undefined) return;
+    this.term = undefined;
+    this.isAdmitted = false;
+    if (!this.isStopped) this.warn("lease", "this replica has lost its lease, and stops its keys");
+    this.#reset = Promise.all([...this.#tenants.values()].map((tenant) => tenant.reset()));
+    void this.refresh();
+  }
+
+  #announcement(): Announcement {
+    const { machine = this.options.machine, addresses = "" } = this.peers.connection ?? {};
+    const names = [...this.#tenants.keys()];
+    const serves = names.filter((name) =>
+      this.isAdmitted && this.#tenants.get(name)?.intent === "serve"
+    );
+    return {
+      machine,
+      addresses,
+      names,
+      serves,
+      unreached: this.#unreached.map(({ id }) => id).sort(),
+    };
+  }
+
+  async #act(id: string, table: Table): Promise<void> {
+    const { database, ttl } = this.options;
+    const related = table.members.filter(({ names, leftMs }) =>
+      leftMs > 0 && names.some((name) => this.#tenants.has(name))
+    );
+    const unreached = this.peers.measureUnreached(related);
+    this.#unreached = related.filter((member) => unreached.has(member.id));
+    // The lease of a crashed member expires before this warning.
+    const lost = this.#unreached.find((member) => unreached.get(member.id)! > ttl);
+    if (lost !== undefined) this.warn("unreached", this.peers.explainUnreached(lost));
+    const children = [...this.#tenants.values()];
+    const decision = decide({ id, ttl, table, isAdmitted: this.isAdmitted, unreached, children });
+    if (decision.isAdmitted !== this.isAdmitted) void this.refresh();
+    this.isAdmitted = decision.isAdmitted;
+    for (const member of decision.dial) this.peers.dial(member);
+    for (const { name, shard } of decision.close) {
+      void this.#tenants.get(name)!.close(shard).then(() => this.refresh());
+    }
+    if (decision.moves.length > 0) await database.move(id, decision.moves);
+    const hasRemoved = decision.removesExpired && await database.remove(null);
+    if (decision.moves.length === 0 && !hasRemoved) return;
+    this.#notify();
+    void this.refresh();
+  }
+
+  #notify(): void {
+    for (const peer of this.peers.reached) peer.send({ k: "changed" });
+  }
+
+  // ------------------------------------------------------------ causes
+
+  #recordFailure(error: unknown): void {
+    const isFirst = this.failure === undefined;
+    this.failure = this.#warnOfFailure(error);
+    if (!isFirst) return;
+    this.failingSince = this.#ctx.clock.now();
+    for (const tenant of this.#tenants.values()) tenant.databaseFailed();
+  }
+
+  #warnOfFailure(error: unknown): string {
+    const cause = `the database failed: ${describeFailure(error)}`;
+    this.warn(classifyFailure(error), cause);
+    return cause;
+  }
+
+  /** Emits one warning for as long as a problem of this kind keeps occurring. */
+  warn(kind: string, problem: string): void {
+    const [now, last = -Infinity] = [this.#ctx.clock.now(), this.#warnedAt.get(kind)];
+    this.#warnedAt.set(kind, now);
+    if (this.isStopped || now - last < Math.max(WARNING_RESET_MS, this.options.ttl)) return;
+    this.#ctx.emit("storage.warning", { message: `postgresStorage(): ${problem}` });
+  }
+
+  /** Returns whether another live member accepts the shards of `name`. */
+  hasSuccessor(name: string): boolean {
+    return this.table?.members.some(({ id, serves, leftMs }) =>
+      id !== this.#latest?.id && leftMs > 0 && serves.includes(name)
+    ) ?? false;
+  }
+
+  /** Returns why a call to `shard` cannot be sent. */
+  explainWait(name: string, shard: number): string {
+    const owner = this.table?.members.find(({ id }) =>
+      id === this.table?.shards.get(name)?.[shard]?.[0]
+    );
+    const peer = owner && this.peers.byId.get(owner.id);
+    return this.#explainAbsence(name) ??
+      (peer && !this.peers.responds(peer)
+        ? this.peers.explainUnreached(owner)
+        : "the key is moving to another replica");
+  }
+
+  #explainAbsence(name: string): string | undefined {
+    const hasJoined = this.term?.check() && this.table?.shards.has(name);
+    return this.failure ?? (hasJoined ? undefined : "this replica is waiting for its lease");
+  }
+
+  status(name: string): KeyedStatus {
+    const shards = this.table?.shards.get(name) ?? [];
+    const members = (this.table?.members ?? [])
+      .filter(({ names, leftMs }) => leftMs > 0 && names.includes(name))
+      .map(({ id, machine }) => ({
+        machine,
+        shards: shards.filter(([owner]) => owner === id).length,
+        isLocal: id === this.#latest?.id,
+      })).sort((a, b) => a.machine < b.machine ? -1 : 1);
+    const cause = this.#explainAbsence(name) ??
+      (this.isAdmitted
+        ? undefined
+        : this.#unreached[0] && this.peers.explainUnreached(this.#unreached[0]));
+    return cause === undefined ? { ready: true, members } : { ready: false, cause, members };
+  }
+}

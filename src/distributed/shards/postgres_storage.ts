@@ -1,0 +1,113 @@
+// `postgresStorage()`: runs the keys of `keyed()` children across the replicas of a service.
+
+import { randomBytes } from "node:crypto";
+import { internalsOf } from "../../actors/cell/context_impl.ts";
+import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
+import type { KeyedStorage } from "../../actors/keyed/storage.ts";
+import type { ActorContext } from "../../actors/mod.ts";
+import type { Forward } from "../../actors/proxy.ts";
+import { checkKeys, checkNumber } from "../../actors/validate.ts";
+import { acceptPool, isLendingPool, type PostgresPool } from "../database/postgres_pool.ts";
+import { processName } from "../singleton/own_machine.ts";
+import { Bodies } from "./calls/messages.ts";
+import {
+  CONNECTIONS,
+  PostgresDatabase,
+  type PostgresSettings,
+} from "./database/postgres_database.ts";
+import { Schema, SHARDS } from "./database/schema.ts";
+import { Replica, SharedReplica } from "./replica.ts";
+import { startShardedChild } from "./sharded_child.ts";
+import { startSimulatedReplicas } from "./simulation.ts";
+
+/** The options of {@linkcode postgresStorage}. */
+export interface PostgresStorageOptions {
+  /**
+   * The duration of a replica's lease in milliseconds, from 1,000 to 3,600,000. The keys of a
+   * crashed replica move after this time. A replica that cannot reach the database for three
+   * quarters of it may stop its keys. Default: 10,000.
+   */
+  readonly ttl?: number;
+  /** The existing schema that contains the tables. Default: `"public"`. */
+  readonly schema?: string;
+}
+
+/**
+ * Returns a `storage` for `keyed()` that runs each key on one of the replicas that use the
+ * database, and keeps its state and alarm in the table `troupe_state`. Several replicas must also
+ * call `connectMachines()`. A simulation runs three replicas, and does not use the pool.
+ *
+ * Missing tables are created. The system starts even if the database is down, and calls wait for it
+ * within their timeouts. `keyedStatus()` returns whether this replica can serve.
+ *
+ * @param pool a `Pool` from the `pg` package. All children of the storage share three connections.
+ * @throws InvalidOptionError if `pool` or an option is invalid
+ *
+ * @example
+ * ```ts
+ * import { actor, keyed, type PostgresPool, postgresStorage } from "troupe";
+ * const counter = actor(async (ctx) => {
+ *   const count = await ctx.state(0);
+ *   return { add: () => count.set(count.value + 1) };
+ * });
+ * const counters = (pool: PostgresPool) =>
+ *   keyed({ name: "counter", start: counter, storage: postgresStorage(pool) });
+ * ```
+ */
+export function postgresStorage(
+  pool: PostgresPool,
+  options: PostgresStorageOptions = {},
+): KeyedStorage {
+  acceptPool(pool);
+  checkKeys(options, ["ttl", "schema"]);
+  const { ttl = 10_000, schema = "public" } = options;
+  checkNumber(ttl, "ttl", { unit: "milliseconds", from: 1_000, to: 3_600_000 });
+  return new PostgresStorage({ pool, ttl, schema: new Schema(schema) });
+}
+
+export class PostgresStorage implements KeyedStorage {
+  readonly settings: PostgresSettings;
+  simulatedReplicas = 3;
+  /** The replica of each actor system that uses this storage. */
+  readonly #replicas = new WeakMap<object, SharedReplica>();
+
+  constructor(settings: PostgresSettings) {
+    this.settings = settings;
+  }
+
+  async startRouter(ctx: ActorContext, settings: KeyedSettings): Promise<Forward> {
+    const { node } = internalsOf(ctx);
+    const bodies = await ctx.real(loadBodies);
+    if (node.host.real !== undefined) {
+      const options = { bodies, ttl: this.settings.ttl, replicas: this.simulatedReplicas };
+      return await startSimulatedReplicas(ctx, settings, options);
+    }
+    const replica = this.#replicas.get(node) ?? new SharedReplica((own) => this.#startReplica(own));
+    this.#replicas.set(node, replica);
+    return (await startShardedChild(ctx, settings, { replica, bodies, intent: "serve" })).route;
+  }
+
+  async #startReplica(parent: ActorContext): Promise<Replica> {
+    const { pool, ttl } = this.settings;
+    const replica = await Replica.start(parent, ({ clock }) => ({
+      replica: randomBytes(8).toString("hex"),
+      machine: processName(),
+      database: new PostgresDatabase(this.settings, clock),
+      shards: SHARDS,
+      ttl,
+    }));
+    const size = isLendingPool(pool) ? pool.options.max : 1;
+    if (size < CONNECTIONS) {
+      const problem = `the pool is too small (max: ${size}), so a slow statement can cost this ` +
+        `replica its lease. Use a Pool with ${CONNECTIONS} free connections`;
+      replica.membership.warn("pool", problem);
+    }
+    return replica;
+  }
+}
+
+/** Programs that do not use this storage do not load the codec. */
+async function loadBodies(): Promise<Bodies> {
+  const { loadMessageCodec } = await import("../net/transport/load_codec.ts");
+  return new Bodies(await loadMessageCodec());
+}

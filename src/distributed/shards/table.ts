@@ -1,0 +1,87 @@
+// The members and shards as the database records them, and the hashes that place keys on members.
+
+/** What a member publishes with each renewal of its lease. */
+export interface Announcement {
+  readonly machine: string;
+  /** The addresses of `connectMachines()`, separated by spaces. Empty if it is not connected. */
+  readonly addresses: string;
+  /** The names of the member's `keyed()` children. */
+  readonly names: readonly string[];
+  /** The names for which the member accepts shards. */
+  readonly serves: readonly string[];
+  /** The IDs of the members that this member cannot call. */
+  readonly unreached: readonly string[];
+}
+
+/** The announcement of a member that has not renewed its lease yet. */
+export const NEWCOMER: Announcement = {
+  machine: "",
+  addresses: "",
+  names: [],
+  serves: [],
+  unreached: [],
+};
+
+/** A replica during one lease. After losing its lease, a replica joins again with a new ID. */
+export interface Member extends Announcement {
+  /** `<replica>.<number of the lease>` */
+  readonly id: string;
+  /** Milliseconds until the lease expires, on the database's clock. Negative if it has expired. */
+  readonly leftMs: number;
+}
+
+/** A shard's owner, and a number that grows with each assignment of the shard. */
+export type Assignment = readonly [owner: string | null, epoch: number];
+
+/** One consistent reading of the members, and of the shards of each requested name. */
+export interface Table {
+  readonly members: readonly Member[];
+  readonly shards: ReadonlyMap<string, readonly Assignment[]>;
+}
+
+/** A shard during one assignment. */
+export interface ShardEpoch {
+  readonly name: string;
+  readonly shard: number;
+  readonly epoch: number;
+}
+
+/** A change of owner, which applies only if the shard is still in `epoch`. */
+export interface Move extends ShardEpoch {
+  readonly to: string | null;
+}
+
+function hashText(text: string): number {
+  let value = 0x811c9dc5;
+  for (let at = 0; at < text.length; at++) {
+    value = Math.imul(value ^ text.charCodeAt(at), 0x1000193);
+  }
+  return value;
+}
+
+function mixBits(value: number): number {
+  value = Math.imul(value ^ value >>> 16, 0x85ebca6b);
+  value = Math.imul(value ^ value >>> 13, 0xc2b2ae35);
+  return (value ^ value >>> 16) >>> 0;
+}
+
+/** Returns the shard of `key`. The result is stored, so this function is part of the format. */
+export function shardOf(key: string, shards: number): number {
+  return mixBits(hashText(key)) % shards;
+}
+
+export function replicaOf(member: string): string {
+  return member.slice(0, member.lastIndexOf("."));
+}
+
+/**
+ * Returns a function that finds the member with the highest score for a shard (rendezvous hashing).
+ * A shard moves only to a higher score, so members whose views differ cannot pass it back and forth.
+ */
+export function placeAmong(members: readonly string[]): (shard: number) => string | null {
+  const hashes = members.map((id) => mixBits(hashText(replicaOf(id))));
+  return (shard) => {
+    const scores = hashes.map((hash) => mixBits(hash ^ Math.imul(shard + 1, 0x9e3779b1)));
+    return members[scores.indexOf(Math.max(...scores))] ?? null;
+  };
+}
