@@ -128,7 +128,11 @@ export class RedisConnection {
   }
 
   #recordErrors(client: FullClient): void {
-    client.on?.("error", (error) => this.#lastError = describeFailure(error));
+    client.on?.("error", (error) => {
+      // Closing a duplicate can cause errors that say nothing about the server.
+      const isInUse = client === this.#client || client === this.#duplicate?.client;
+      if (isInUse) this.#lastError = describeFailure(error);
+    });
     client.on?.("ready", () => this.#lastError = undefined);
   }
 
