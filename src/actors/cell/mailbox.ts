@@ -93,9 +93,9 @@ export class Inbox {
     if (isRequest(message)) this.#asks?.add(message, this.#mailbox.last as QueueEntry<Message>);
   }
 
-  /** Queues a stop request ahead of all other messages. */
-  end(reason: ExitReason): void {
-    this.#mailbox.pushSystem({ end: reason });
+  /** Queues a stop request ahead of all other messages. It can wait for interleaving methods. */
+  end(reason: ExitReason, awaitsMethods: boolean = false): void {
+    this.#mailbox.pushSystem(awaitsMethods ? { end: reason, last: true } : { end: reason });
   }
 
   /** Queues a stop request after all other messages. */

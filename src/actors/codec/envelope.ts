@@ -110,8 +110,11 @@ interface ExitEnvelope {
   readonly coded?: true;
 }
 
-/** The queued messages that an actor handles before it stops: all messages, or only tells. */
-export type DrainMode = "all" | "tells";
+/**
+ * The work that an actor finishes before it stops: all queued messages, only the queued tells, or,
+ * for a singleton's instance, only the methods that are running.
+ */
+export type DrainMode = "all" | "tells" | "running";
 
 /**
  * Terminates the actor `to`. With `stop`, the actor finishes its current message and runs its

@@ -1,5 +1,6 @@
 // Starts and stops the user's actor (the instance) on one machine.
 
+import { internalsOf } from "../../actors/cell/context_impl.ts";
 import { type Lease, type LeasedSpawnOptions, revokeLease } from "../../actors/lease.ts";
 import {
   type ActorContext,
@@ -13,6 +14,8 @@ import type { CompleteSingleton } from "./spec.ts";
 
 /** How long a hung instance may take to stop if its `shutdown` option sets no limit. */
 const HUNG_SHUTDOWN_MS = 5_000;
+/** The fraction of `shutdown` for interleaving methods. The rest is reserved for `onTerminate`. */
+const METHODS_FRACTION = 0.9;
 
 /** An instance that is starting or running. */
 interface Instance {
@@ -96,8 +99,16 @@ export class InstanceRunner {
     instance.startup.abort();
     const ref = await instance.ref;
     if (ref === undefined) return;
-    if (this.#spec.instance.shutdown === "brutal_kill") await this.#ctx.kill(ref);
-    else await this.#ctx.stopActor(ref, { reason, timeout });
+    const ctx = this.#ctx;
+    if (this.#spec.instance.shutdown === "brutal_kill") return void await ctx.kill(ref);
+    if (instance !== this.#current) return void await ctx.stopActor(ref, { reason, timeout });
+    const { termination } = internalsOf(ctx).node;
+    const exited = termination.stop(ref.id, { reason, timeout }, "running");
+    const stopWaiting = (): void => void termination.stop(ref.id, { reason, timeout: Infinity });
+    using _timer = timeout === Infinity
+      ? undefined
+      : ctx.clock.setTimeout(stopWaiting, METHODS_FRACTION * timeout);
+    await exited;
   }
 
   /** Ends the term of the current instance, without stopping the actor. */

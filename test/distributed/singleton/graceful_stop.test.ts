@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { actor, singleton, supervisor } from "../../../src/mod.ts";
+import { simulate } from "../../../src/testing.ts";
+import { UNUSED_STORE } from "./job.ts";
+
+/** Starts an interleaving call that lasts `ms`, queues another call, and retires the leader. */
+async function retireDuring(ms: number, placement: "local" | "thread") {
+  const log: string[] = [];
+  const start = actor((ctx) => {
+    ctx.onTerminate(() => void log.push(`cleanup ${ctx.term.holds()}`));
+    return {
+      async run() {
+        await new Promise<void>((resolve) => ctx.after(ms, resolve));
+        log.push(`run ${ctx.term.holds()}`);
+        return "done";
+      },
+      block: () => ctx.sleep(200),
+      epoch: () => ctx.term.epoch,
+    };
+  }, { interleaving: ["run"] });
+  const spec = { name: "cron", start, lease: UNUSED_STORE, ttl: 1_000, shutdown: 8_000, placement };
+  await using sim = await simulate({ seed: 1, root: supervisor({}, [singleton(spec)]) });
+  const { data } = await sim.event("singleton.elected");
+  const { ask } = sim.registry.via("cron").with({ timeout: 20_000 });
+  await ask.epoch();
+  const replies = Promise.all([ask.run().catch(({ code }) => code), ask.block(), ask.epoch()]);
+  await sim.advance(100);
+  await sim.system.stop((await sim.registry.whereis(`cron/${data["voter"]}`))!, { timeout: 9_000 });
+  const [reply, , epoch] = await replies;
+  assert.ok(epoch > data["epoch"], "the queued call moves to the successor");
+  return [reply, ...log];
+}
+
+for (const placement of ["local", "thread"] as const) {
+  test(`a graceful stop renews the lease until interleaving methods return (${placement})`, async () => {
+    assert.deepEqual(await retireDuring(6_000, placement), ["done", "run true", "cleanup true"]);
+  });
+
+  test(`onTerminate runs even if an interleaving method outlasts shutdown (${placement})`, async () => {
+    assert.deepEqual(await retireDuring(60_000, placement), ["noproc", "cleanup true"]);
+  });
+}
