@@ -148,6 +148,17 @@ describe("search ranking", () => {
     assert.deepEqual(headings("leader", ...all, leader), ["Elections", "Leases"]);
   });
 
+  it("finds the manual's word for an everyday word, but not the reverse", () => {
+    const sections = ["Actors", "Components"].map((head) => ({ head, text: "Text." }));
+    assert.deepEqual(headings("component", ...sections), ["Components", "Actors"]);
+    assert.deepEqual(headings("actor", ...sections), ["Actors"]);
+  });
+
+  it("finds the manual's word for a phrase", () => {
+    const periodic = { head: "Periodic work", text: "Text." };
+    assert.deepEqual(headings("once an hour", ...all, periodic), [periodic.head]);
+  });
+
   it("completes and corrects unknown words only", () => {
     for (const query of ["superv", "supervsor", "suprevisor", "supervisr"]) {
       assert.deepEqual(headings(query, ...all), ["Voters"], query);

@@ -1,0 +1,85 @@
+# Questions in the words of a reader who does not know troupe's terms, each with the sections that
+# answer it. The site's search must list one of them among its first five results.
+#
+# The questions are model-written and model-labelled. The search was tuned on them, so they detect
+# regressions and do not measure how well it answers new questions.
+#
+# A section is a page's file name and a heading's anchor. A name alone means the page's introduction.
+how do I add this library to my package.json:
+  - use_it_in_a_project#install-troupe-in-a-project
+deploy with Next.js standalone:
+  - use_it_in_a_project#bundle-with-esbuild-rollup-vite-or-webpack
+bring a component back automatically after an exception:
+  - supervision#restart-a-crashed-actor
+wait longer and longer between attempts to come back up:
+  - supervision#delay-restarts-with-exponential-backoff
+it keeps dying and starting over forever:
+  - supervision#restart-limits-and-crash-loops
+one object per customer id:
+  - an_actor_for_each_user#find-or-start-an-actor-on-demand
+  - an_actor_for_each_user
+  - README#run-an-actor-for-each-key
+evict inactive entries from memory:
+  - an_actor_for_each_user#stop-idle-sessions-with-a-timeout
+make sure a cron job does not run twice with several pods:
+  - singleton
+  - singleton#define-a-singleton
+  - README#run-an-actor-on-exactly-one-machine
+which SQL table and grants does the lock need:
+  - singleton#prepare-the-database
+offload heavy computation so the event loop is not blocked:
+  - threads_and_pools
+  - threads_and_pools#run-tasks-in-a-worker-pool
+  - threads_and_pools#run-an-actor-in-a-worker-thread
+  - README#run-tasks-in-a-worker-pool
+cap how much RAM a worker may use:
+  - threads_and_pools#memory-limits
+can I pass a function or class instance as an argument:
+  - threads_and_pools#data-types-that-you-can-send-between-threads
+show percent complete of a long job:
+  - threads_and_pools#stream-results-and-report-progress-from-a-worker
+send something without waiting for the response:
+  - timeouts_and_errors#ask-vs-tell-send-with-or-without-waiting-for-a-reply
+producer is faster than consumer:
+  - timeouts_and_errors#limit-the-mailbox-size-backpressure
+  - threads_and_pools#backpressure
+  - semantics#backpressure
+two services wait on each other and hang:
+  - timeouts_and_errors#avoid-deadlocks
+  - semantics#deadlock-detection
+reject invalid input without killing the service:
+  - timeouts_and_errors#return-an-error-without-crashing-the-actor
+remember a value after a reboot:
+  - write_an_actor#persist-state-with
+  - write_an_actor#keep-its-state
+do something every ten seconds:
+  - write_an_actor#timers-and-periodic-work
+notify all listeners of a topic:
+  - write_an_actor#publishsubscribe-with-groups
+finish in-flight requests before Kubernetes terminates the pod:
+  - run_a_service#graceful-shutdown-on-sigterm
+readiness probe endpoint:
+  - run_a_service#health-and-readiness-checks
+attach a correlation id to log lines:
+  - run_a_service#logging-and-tracing-with-asynclocalstorage
+dashboard of queue lengths in my app:
+  - observe_a_system
+  - observe_a_system#read-the-page
+  - observe_a_system#enable-the-observer
+  - README#watch-your-actors-live
+reproduce a bug that only happens sometimes:
+  - find_a_race
+  - README#find-race-conditions
+  - simulation#test-many-seeds
+fast-forward the clock in a test:
+  - simulation#virtual-time-advance-the-clock
+invoke a method on a different server:
+  - several_machines#call-remote-actors-on-another-machine
+can someone eavesdrop on the traffic:
+  - networking#encryption-and-authentication
+get back a document I overwrote by accident:
+  - share_a_folder#restore-a-deleted-or-replaced-file
+  - sync_rules#old-versions-of-files
+two people changed the same document:
+  - sync_rules#conflicts-and-local-edits
+  - sync_rules#folders-with-several-owners
