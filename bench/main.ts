@@ -10,6 +10,7 @@ import type { Section } from "./section.ts";
 import { actors } from "./actors.ts";
 import { classroom } from "./classroom.ts";
 import { gateway } from "./gateway.ts";
+import { durableKeys } from "./durable_keys.ts";
 import { keys } from "./keyed.ts";
 import { machines } from "./machines.ts";
 import { remoteAsks } from "./machines/remote_asks.ts";
@@ -33,6 +34,7 @@ const SECTIONS: readonly Section[] = [
   messages,
   actors,
   keys,
+  durableKeys,
   observer,
   tasks,
   idlePool,

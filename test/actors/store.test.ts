@@ -160,3 +160,24 @@ test("the value is a frozen copy, and values that JSON would change are rejected
   await using world = await simulate({ seed: 1 });
   assert.deepEqual(await (await world.spawn(checker)).ask.run(), { items: ["a"], again: ["a"] });
 });
+
+test("delete() is ordered with writes, resets the value and survives a power failure", async () => {
+  const eraser = actor(async (ctx) => {
+    const count = await ctx.store(PATH, 0);
+    return {
+      async run() {
+        await count.delete();
+        await count.set(1);
+        await Promise.all([count.set(2), count.delete()]);
+        return [count.value, await ctx.disk.list("/data/counters")];
+      },
+    };
+  });
+  await using world = await simulate({ seed: 1, onCrash: false });
+  const first = await world.spawn(eraser, undefined, { name: "c" });
+  assert.deepEqual(await first.ask.run(), [0, []]);
+  world.world.crash("c", { unsynced: "lost" });
+  await world.advance(100);
+  const second = await world.spawn(counter, undefined, { name: "c" });
+  assert.equal(await second.ask.add(5), 5);
+});

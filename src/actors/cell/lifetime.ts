@@ -165,7 +165,7 @@ export function onErrorAfterExit(fn: () => void): void {
  * Marks `error` as caused by an actor's exit, so that it is not treated as a crash. Returns
  * `error`.
  */
-export function markAfterExit<E extends Error>(error: E): E {
+export function markAfterExit<E extends Error | StopSignal>(error: E): E {
   errorsAfterExit.add(error);
   onMarked?.();
   return error;

@@ -1,7 +1,7 @@
 // `ctx.state()` and `ctx.onAlarm()`: the durable value and alarm of one key, inside its actor.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
-import { StopSignal } from "../cell/lifetime.ts";
+import { markAfterExit, StopSignal } from "../cell/lifetime.ts";
 import { parseFrozen, toJson } from "../codec/json.ts";
 import { InvalidOptionError, NoProcError, refuse, StoreError } from "../errors.ts";
 import { isAbnormal, toError } from "../exit_reason.ts";
@@ -138,6 +138,8 @@ export class KeyState {
     try {
       await handler();
     } catch (thrown) {
+      // The scheduler must not mistake the exit of an actor that the handler called for a move.
+      if (thrown instanceof NoProcError) throw new Error(thrown.message, { cause: thrown });
       if (!(thrown instanceof StopSignal) || isAbnormal(thrown.reason)) throw thrown;
       stop = thrown;
     }
@@ -155,7 +157,8 @@ export class KeyState {
       return new StoreError(operation, this.#cell.name as string, toError(cause), "state");
     }
     // A move is not a crash, which would be reported for thousands of keys.
-    return new StopSignal({ kind: "shutdown", detail: "the process no longer owns the key" });
+    const detail = "the process no longer owns the key";
+    return markAfterExit(new StopSignal({ kind: "shutdown", detail }));
   }
 }
 
