@@ -87,10 +87,17 @@ async function compareStartup(): Promise<Row[]> {
   return [{ name, unit: "ms", aim: "<= 1.5", ...compare(results, "full", "empty", "empty") }];
 }
 
-/** Returns the milliseconds until the first write, which follows the first search for alarms. */
+/** Returns the milliseconds until a first call has set an alarm, and that alarm has run. */
 async function measureStartup(database: string): Promise<number> {
   const startedAt = performance.now();
-  await using system = await startCarts(openState, database);
+  await using system = await startCarts(async (ctx) => {
+    const state = await ctx.state(CART);
+    ctx.onAlarm(() => ctx.emit("cart.alarm", {}));
+    await state.set(CART, { alarm: 0 });
+    return state;
+  }, database);
+  const fired = new Promise((resolve) => system.on("cart.alarm", resolve));
   await cartOf(system, 0).add();
+  await fired;
   return performance.now() - startedAt;
 }

@@ -37,6 +37,8 @@ export const RUNTIME_TESTS = [
   "/tasks/pool.int.",
   // Disks
   "/store.int.",
+  "/state/kills.int.",
+  "/state/sqlite.int.",
   "/scan.int.",
   "/folder_watch.int.",
   // Sockets

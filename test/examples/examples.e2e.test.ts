@@ -88,6 +88,10 @@ test("chat_room.ts reports members that join, leave, crash or are disconnected",
   ]);
 });
 
+test("wallets.ts loses no money under random crashes", async () => {
+  assert.match(await example("wallets.ts"), /No money was lost/);
+});
+
 test("bank.ts loses money in a crash with one file per account, but not with a single file", async () => {
   const output = await example("bank.ts");
   assert.match(output, /^filePerAccount: Crashing bank fails the test at \d+ of \d+ crash points/);

@@ -21,6 +21,7 @@ const MAX_RETRY_MS = 60_000;
 const MAX_TRACKED_KEYS = 10_000;
 /** How often the wall clock is read during a long wait, because it can jump. */
 const CLOCK_CHECK_MS = 10_000;
+const START_CHECK_MS = 10;
 
 export interface AlarmSchedulerOptions {
   /** The name of the `keyed()` child. */
@@ -110,6 +111,11 @@ export class AlarmScheduler {
     return context.runInAsyncScope(() => this.#ctx.after(ms, () => void fn()));
   }
 
+  /** Resolves after `ms`, or when the actor exits. */
+  #pause(ms: number): Promise<void> {
+    return this.#ctx.sleep(ms).catch(() => {});
+  }
+
   #setWakeTimer(): void {
     this.#wakeTimer?.[Symbol.dispose]();
     if (this.#earliest === Infinity) return;
@@ -124,10 +130,20 @@ export class AlarmScheduler {
     );
   }
 
+  /** Returns whether a supervisor on this thread is still starting actors that a handler may call. */
+  #isTreeStarting(): boolean {
+    const { cell, node } = internalsOf(this.#ctx);
+    for (let id = cell.parent; id !== undefined; id = node.cell(id)?.parent) {
+      if (node.cell(id)?.state === "starting") return true;
+    }
+    return false;
+  }
+
   async #wake(): Promise<void> {
     const from = this.#earliest;
     this.#earliest = Infinity;
     this.#isScanning = true;
+    while (!this.#isStopped && this.#isTreeStarting()) await this.#pause(START_CHECK_MS);
     await this.#scan(from, this.#firstAttempts);
     this.#isScanning = false;
     this.#setWakeTimer();
@@ -163,10 +179,9 @@ export class AlarmScheduler {
         this.#failedScans = 0;
         return page;
       } catch (error) {
-        if (this.#isStopped) break;
         // A scan is cheap, and all alarms wait for it, so its delay does not grow.
         if (!isMove(error)) this.#report(undefined, error, ++this.#failedScans, FIRST_RETRY_MS);
-        await this.#ctx.sleep(FIRST_RETRY_MS).catch(() => {});
+        if (!this.#isStopped) await this.#pause(FIRST_RETRY_MS);
       }
     }
     return [];

@@ -54,9 +54,11 @@ test("a lossy link drops no load, save or alarm", async () => {
   await using world = await simulate({ seed: 1, root: rootOf(PLACEMENTS.thread) });
   const { ask } = world.registry.via<RecordProtocol>("a/k");
   await ask.schedule("repeat", 100);
-  world.system.faults.link(["a/k"], ["a"], { loss: 1 }).after(1_000);
-  world.system.faults.link(["a"], ["a/k"], { loss: 1 }).after(1_000);
-  await world.advance(2_000);
+  for (const loss of [1, 0]) {
+    world.world.link("a/k", "main", { loss });
+    world.world.link("main", "a/k", { loss });
+    await world.advance(1_000);
+  }
   assert.deepEqual(await ask.read(), { value: "repeated", alarm: null });
 });
 

@@ -53,8 +53,8 @@ test("a database of format version 1 opens with every driver, and its alarm runs
   const path = join(folder.path, "state.db");
   copyFileSync(join(root(), "test/actors/state/version_1.db"), path);
   await using records = await open(path);
-  await records.until(() => records.alarms.length > 0);
-  assert.deepEqual(records.alarms.map(({ key, value }) => [key, value]), [["é\\", { n: 1 }]]);
+  await records.untilCleared("é\\");
+  assert.deepEqual((await records.key("é\\").read()).value, { n: 1 });
 });
 
 test("a damaged row fails only its key, and is not replaced", async () => {

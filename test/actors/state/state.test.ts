@@ -3,6 +3,7 @@ import { test } from "node:test";
 import {
   actor,
   type ActorContext,
+  child,
   keyed,
   type KeyedSpec,
   NoProcError,
@@ -181,7 +182,27 @@ test("alarms resume after their table could not be read", async () => {
 
 test("a disk fault on the keyed() child fails a write and keeps the old value", async () => {
   await using jobs = await open(() => {});
-  jobs.world.system.faults.disk("job", { full: true });
+  jobs.world.world.disk("job").change({ full: true });
   await assert.rejects(jobs.job("a").ask.schedule(0), /Could not save .* disk is full/);
   assert.deepEqual(await jobs.job("a").ask.read(), [0, false]);
+});
+
+test("an overdue alarm waits until the later children of the tree have started", async () => {
+  let mails = 0;
+  const storage = storageWith(() => ({
+    load: () => Promise.resolve({ value: "0", alarm: 0 }),
+    listAlarms: () => Promise.resolve([{ key: "a", alarm: 0 }]),
+  }));
+  const job = actor((ctx) => {
+    ctx.onAlarm(() => ctx.registry.via("mailer").tell.send());
+    return {};
+  });
+  const root = supervisor({}, [
+    child({ id: "jobs", start: supervisor({}, [keyed({ name: "job", start: job, storage })]) }),
+    child({ id: "slow", start: actor((ctx) => ctx.sleep(1_000).then(() => ({}))) }),
+    child({ id: "mailer", name: "mailer", start: actor(() => ({ send: () => mails++ })) }),
+  ]);
+  await using world = await simulate({ seed: 1, root });
+  await world.advance(1_000);
+  assert.equal(mails, 1);
 });
