@@ -5,6 +5,7 @@ import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
 import { ROUTER_META } from "../../actors/keyed/keys.ts";
 import { actor, type ActorContext } from "../../actors/mod.ts";
 import { type Forward, proxyActor } from "../../actors/proxy.ts";
+import { RECOVERY_CHECKS } from "../../actors/runtime/simulation/nemesis/calm.ts";
 import { child, supervisor } from "../../actors/supervision/mod.ts";
 import type { Bodies } from "./calls/messages.ts";
 import { type Database, REQUEST_FRACTION } from "./database/database.ts";
@@ -71,14 +72,19 @@ export async function startSimulatedReplicas(
   });
   const router = await startMember(ctx, name);
   ctx.onTerminate(async () => void await ctx.stopActor(tree, { timeout: Infinity }));
+  RECOVERY_CHECKS.set(internalsOf(ctx).cell, () => isBalanced(router, replicas));
+  // A test without faults should see no moves.
   await waitUntil(ctx.clock, BALANCE_TIMEOUT_MS, () => isBalanced(router, replicas));
   return router.route;
 }
 
-/** A test without faults should see no moves. */
-function isBalanced({ name, membership: { table } }: ShardedChild, replicas: number): boolean {
+function isBalanced(
+  { name, membership: { table, peers } }: ShardedChild,
+  replicas: number,
+): boolean {
   const ids = table?.members.filter(({ serves }) => serves.length > 0).map(({ id }) => id) ?? [];
   const place = placeAmong(ids);
-  return ids.length >= replicas &&
+  return ids.length === replicas &&
+    ids.every((id) => peers.reached.some((peer) => peer.id === id)) &&
     table?.shards.get(name)?.every(([owner], shard) => owner === place(shard)) === true;
 }

@@ -9,9 +9,9 @@ import { checkMessageSize, MAX_HEAD_BYTES } from "../../net/transport/transport.
 export const FRAME_BYTES: number = 2 ** 18;
 
 const MAX_BODY_BYTES = MAX_HEAD_BYTES - 4 * FRAME_BYTES;
-const MAX_INLINE_SIZE = 2 ** 14;
-const MAX_INLINE_DEPTH = 16;
-const LONE_SURROGATE = /\p{Surrogate}/u;
+/** The JSON of a larger value is measured, because escapes can multiply its size. */
+const UNMEASURED_SIZE = MAX_BODY_BYTES / 8;
+const MAX_INLINE_DEPTH = 100;
 
 /** A user's value: the value itself if JSON preserves it, and otherwise a `Uint8Array` of CBOR. */
 export type Body = unknown;
@@ -67,7 +67,7 @@ export class Bodies {
 
   /** @throws NotCloneableError or FarError if `value` cannot be sent to another machine */
   pack(value: unknown, part: string, method: string, delivered: Delivered): Body {
-    if (value === undefined || spendOn(value, MAX_INLINE_SIZE, 0) >= 0) return value;
+    if (value === undefined || fitsInline(value)) return value;
     try {
       const bytes = this.#codec.pack({ k: "answer", n: 0, value }, true);
       checkMessageSize(bytes.length, MAX_BODY_BYTES);
@@ -94,13 +94,19 @@ export function isBytes(body: Body): body is Uint8Array {
   return ArrayBuffer.isView(body);
 }
 
+function fitsInline(value: unknown): boolean {
+  const size = MAX_BODY_BYTES - spendOn(value, MAX_BODY_BYTES, 0);
+  return size <= UNMEASURED_SIZE || size <= MAX_BODY_BYTES &&
+      new TextEncoder().encode(JSON.stringify(value)).length <= MAX_BODY_BYTES;
+}
+
 /** Returns `budget` minus the size of `value`, or a negative number if JSON would change `value`. */
 function spendOn(value: unknown, budget: number, depth: number): number {
   if (value === null || typeof value === "boolean") return budget - 4;
   if (typeof value === "number") {
     return Number.isFinite(value) && !Object.is(value, -0) ? budget - 4 : -1;
   }
-  if (typeof value === "string") return LONE_SURROGATE.test(value) ? -1 : budget - value.length - 1;
+  if (typeof value === "string") return budget - value.length - 1;
   if (typeof value !== "object" || depth === MAX_INLINE_DEPTH) return -1;
   const isArray = Array.isArray(value);
   if (!isArray && Object.getPrototypeOf(value) !== Object.prototype) return -1;

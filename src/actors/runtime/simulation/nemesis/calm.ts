@@ -1,5 +1,6 @@
 // Implements `world.calm()`: ends all faults, and waits until the actors have recovered.
 
+import type { ActorCell } from "../../../cell/actor_cell.ts";
 import type { SystemFaults } from "../../core/faults/api.ts";
 import { NotReachedError, StalledError } from "../errors.ts";
 import type { SharedResources } from "../shared_resources.ts";
@@ -20,6 +21,9 @@ const RESTART_MS = 1_000;
  * (`look`). Such events occur even while all actors are idle, so they do not count as pending work.
  */
 const TIMER_EVENT = /^(timer|look)/;
+
+/** Maps an actor whose recovery depends on a timer to a function that says if it has recovered. */
+export const RECOVERY_CHECKS: WeakMap<ActorCell, () => boolean> = new WeakMap();
 
 /** Resolves when all faults have ended and the actors are idle, or after a time limit. */
 export async function calm(
@@ -64,7 +68,8 @@ function isWork(event: WorldEvent): boolean {
 function isThreadIdle({ actors }: ThreadLoop): boolean {
   if (actors === undefined) return false;
   for (const { by } of actors.out.asks.waiting) if (by !== undefined) return false;
-  return actors.cells.every(({ state, work, inbox }) =>
-    state === "running" && !work.busy && inbox.state.size === 0
+  return actors.cells.every((cell) =>
+    cell.state === "running" && !cell.work.busy && cell.inbox.state.size === 0 &&
+    RECOVERY_CHECKS.get(cell)?.() !== false
   );
 }
