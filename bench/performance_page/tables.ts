@@ -19,6 +19,7 @@ export interface Table {
 export const TABLES: readonly Table[] = [
   { section: "actors", references: ["nact", "XState", "Erlang"] },
   { section: "keyed" },
+  { section: "durable-keys" },
   { section: "tasks", references: ["piscina"] },
   { section: "idle-pool" },
   { section: "messages", rows: ["main to thread"], references: ["comlink", "raw"] },

@@ -63,6 +63,11 @@ export const RUNTIME: Rows = {
     when:
       "An actor rejected a message that was sent with `tell`. The sender does not receive the error, because `tell` has no reply.",
   },
+  "alarm.failed": {
+    fields: { keyed: "text", key: "text", error: "object", failures: "number", delay: "number" },
+    when:
+      "The alarm of a key failed, and is retried after `delay` milliseconds. Without `key`, the alarms could not be read.",
+  },
   "ask.late_reply": {
     fields: { to: "text", method: "text", lateBy: "number" },
     when: "A method finished after its caller had timed out.",
