@@ -84,8 +84,13 @@ export class Membership {
 
   /** Resolves after an attempt to read the table that began after this call. */
   refresh(): Promise<void> {
-    for (const wake of this.#wakeUps) wake();
+    this.reschedule();
     return new Promise((resolve) => this.isStopped ? resolve() : this.#waiters.push(resolve));
+  }
+
+  /** Shortens the current interval if a tenant has become blocked. */
+  reschedule(): void {
+    for (const wake of this.#wakeUps) wake();
   }
 
   /** Ends the term without a handoff. */
@@ -113,20 +118,24 @@ export class Membership {
       }
       for (const resolve of waiters) resolve();
       await sleep(clock, this.failure === undefined ? MIN_INTERVAL_MS : SHORT_INTERVAL_MS, signal);
-      if (this.#waiters.length === 0) await sleep(clock, this.#idleMs(), signal, this.#wakeUps);
+      for (const since = clock.now(); this.#waiters.length === 0 && !signal.aborted;) {
+        const left = this.#nextRoundAt(since) - clock.now();
+        if (left < 1) break;
+        await sleep(clock, left, signal, this.#wakeUps);
+      }
     }
     for (const resolve of this.#waiters) resolve();
   }
 
-  #idleMs(): number {
+  #nextRoundAt(since: number): number {
     if (this.term === undefined || this.failure !== undefined) return 0;
     const isWaiting = this.#unreached.length > 0 ||
       [...this.#tenants.values()].some(({ isBlocked }) => isBlocked);
     const expiries = this.table!.members.map(({ leftMs }) =>
       leftMs > 0 ? leftMs : SHORT_INTERVAL_MS
     );
-    const renewal = Math.max(0, this.#renewalDue - this.#ctx.clock.now());
-    return Math.min(renewal, ...expiries, isWaiting ? SHORT_INTERVAL_MS : Infinity);
+    const interval = Math.min(...expiries, isWaiting ? SHORT_INTERVAL_MS : Infinity);
+    return Math.min(this.#renewalDue, since + interval);
   }
 
   async #round(): Promise<void> {

@@ -148,7 +148,8 @@ describe("a failure", () => {
     const owner = await ownerOf("a");
     await world.advance(500);
     const slowClock = world.faults.clock(owner, { rate: 0.01 });
-    await world.advance(2 * TTL);
+    world.faults.partition([[owner], ["c.database"]]).after(TTL + 500);
+    await world.advance(TTL + 1_000);
     assert.equal(await via("a").ask.add(), 1);
     await assert.rejects(via("a", owner).ask.add(), OwnerLostError);
     await slowClock.undo();

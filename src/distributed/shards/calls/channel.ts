@@ -5,14 +5,22 @@ import type { Host } from "../../../actors/host.ts";
 import type { ActorRef } from "../../../actors/mod.ts";
 import { FRAME_BYTES, isBytes, type Message } from "./messages.ts";
 
-const CONFIRM_INTERVAL_MS = 50;
+/** Frames confirm the frames of the other direction. Without one, the sender asks after this time. */
+const CONFIRM_INTERVAL_MS = 100;
 const CONFIRM_TIMEOUT_MS = 1_000;
 /** The size of the frames that may be on their way. Further frames wait for a confirmation. */
 const WINDOW_BYTES = 2 ** 23;
 
 /** The methods that replicas call on each other. `from` and `to` are the IDs of members. */
 export type ChannelProtocol = {
-  frame(from: string, to: string, index: number, json: string, ...bodies: Uint8Array[]): void;
+  frame(
+    from: string,
+    to: string,
+    index: number,
+    received: number,
+    json: string,
+    ...bodies: Uint8Array[]
+  ): void;
   /** Returns the number of frames received, or undefined if the channel does not exist. */
   confirm(from: string, to: string): number | undefined;
 };
@@ -28,7 +36,7 @@ export interface ChannelPorts {
   /** Returns the other member's actor while it is connected. */
   target(): ActorRef<ChannelProtocol> | undefined;
   deliver(message: Message): void;
-  /** Called when the other member has confirmed frames. */
+  /** Called when the other member has ended its silence. */
   confirmed(): void;
 }
 
@@ -83,7 +91,8 @@ export class Channel {
   }
 
   /** Ignores a duplicate, and a frame after a gap. The sender repeats the missing frames. */
-  receive(index: number, json: string, bodies: readonly Uint8Array[]): void {
+  receive(index: number, received: number, json: string, bodies: readonly Uint8Array[]): void {
+    if (received > this.#confirmed) this.#acknowledge(received);
     if (index !== this.#received) return;
     this.#received++;
     for (const message of JSON.parse(json)) {
@@ -106,14 +115,26 @@ export class Channel {
       const { texts, bodies, bytes } = this.#frames[this.#sent]!;
       const index = this.#confirmed + this.#sent++;
       this.#sentBytes += bytes;
-      target.tell.frame(this.#from, this.#to, index, `[${texts.join()}]`, ...bodies);
+      target.tell.frame(
+        this.#from,
+        this.#to,
+        index,
+        this.#received,
+        `[${texts.join()}]`,
+        ...bodies,
+      );
     }
     this.#confirmLater();
   }
 
   #confirmLater(): void {
     const { clock } = this.#ports.host;
-    this.#confirmTimer ??= clock.setTimeout(() => void this.#confirm(), CONFIRM_INTERVAL_MS);
+    const before = this.#confirmed;
+    this.#confirmTimer ??= clock.setTimeout(() => {
+      if (this.#confirmed === before) return void this.#confirm();
+      this.#confirmTimer = undefined;
+      this.#transmit();
+    }, CONFIRM_INTERVAL_MS);
   }
 
   async #confirm(): Promise<void> {
@@ -126,14 +147,22 @@ export class Channel {
       .confirm(this.#from, this.#to).catch(() => undefined);
     this.#confirmTimer = undefined;
     if (this.#isClosed) return;
-    if (received === undefined || received < this.#confirmed) return this.#confirmLater();
-    this.#awaitedSince = undefined;
-    const count = received - this.#confirmed;
-    this.#frames.splice(0, count);
-    this.#confirmed = received;
-    this.#sent = received < expected ? 0 : Math.max(0, this.#sent - count);
-    this.#sentBytes = this.#frames.slice(0, this.#sent).reduce((sum, { bytes }) => sum + bytes, 0);
+    if (received !== undefined) {
+      this.#acknowledge(Math.max(received, this.#confirmed));
+      if (this.#confirmed < expected) this.#sent = this.#sentBytes = 0;
+    }
     this.#transmit();
-    this.#ports.confirmed();
+  }
+
+  #acknowledge(received: number): void {
+    const wasAwaited = this.#awaitedSince !== undefined;
+    for (const { bytes } of this.#frames.splice(0, received - this.#confirmed)) {
+      if (this.#sent === 0) break;
+      this.#sent--;
+      this.#sentBytes -= bytes;
+    }
+    this.#confirmed = received;
+    this.#awaitedSince = undefined;
+    if (wasAwaited) this.#ports.confirmed();
   }
 }

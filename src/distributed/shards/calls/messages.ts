@@ -28,7 +28,7 @@ export interface Call {
   /** `nested` is an ask from an actor, which may be a key whose shard is waiting to move. */
   readonly mode: "tell" | "ask" | "nested";
   readonly meta: Readonly<Record<string, string>> | undefined;
-  /** The actors that wait for the reply, each as `<machine>:<actor ID>`. */
+  /** The actors that wait for the reply, each as `@<machine>:<actor ID>`. */
   readonly chain: readonly string[] | undefined;
 }
 

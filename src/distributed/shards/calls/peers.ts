@@ -111,9 +111,9 @@ export class Peers {
 
   /** The methods that other replicas call. */
   readonly methods: ChannelProtocol = {
-    frame: (from, to, index, json, ...bodies) => {
+    frame: (from, to, index, received, json, ...bodies) => {
       const channel = this.#channel(from, to);
-      if (channel !== undefined) channel.receive(index, json, bodies);
+      if (channel !== undefined) channel.receive(index, received, json, bodies);
       else if (index === 0) this.#listener.changed();
     },
     confirm: (from, to) => this.#channel(from, to)?.received,
