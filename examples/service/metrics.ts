@@ -50,6 +50,7 @@ export function metrics(
   const queued = [...named, ...keys].map(({ keyed, name, mailbox }) =>
     [keyed ?? name, mailbox.size] as const
   );
+  const unrouted = actors.flatMap(({ keyBacklog = {} }) => Object.entries(keyBacklog));
   const byState = ["starting", "running", "unresponsive", "zombie"].map((state) =>
     [state, threads.filter((thread) => thread.state === state).length] as const
   );
@@ -62,7 +63,7 @@ export function metrics(
     metric("troupe_pool_waiting_tasks", "Tasks waiting for a thread.", pool.waiting),
     metric("troupe_actors", "Running actors.", actors.length),
     metric("troupe_keys", "Running keys.", sumByName(keys.map(({ keyed }) => [keyed, 1]))),
-    metric("troupe_mailbox_messages", "Queued messages.", sumByName(queued)),
+    metric("troupe_mailbox_messages", "Queued messages.", sumByName([...queued, ...unrouted])),
     metric("troupe_handled_total", "Requests started.", byName(({ handled }) => handled)),
     metric("troupe_failed_total", "Requests that threw an error.", byName(({ failed }) => failed)),
     metric("troupe_restarts_total", "Restarts by a supervisor.", [

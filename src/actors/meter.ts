@@ -18,11 +18,18 @@ export interface Meter {
   onReturned(now: number): void;
   /** The promise that blocked the mailbox of `cell` has settled. */
   onSettled(cell: ActorCell): void;
-  /** Messages to the actor `to`, which may run on another thread, were lost. */
-  onLost(to: ActorId, loss: Loss, count: number): void;
+  /**
+   * Messages to the actor `to`, which may run on another thread, were lost.
+   *
+   * @param keyed the name of a `keyed()` child, if the messages may have been for one of its keys
+   */
+  onLost(to: ActorId, loss: Loss, count: number, keyed?: string): void;
   /** Returns the label of the actor's group, if the actor is unnamed or keyed. */
   onExited(cell: ActorCell): string | undefined;
 }
+
+/** The labels of troupe's own unnamed actors, such as `storage`. */
+export const ACTOR_ROLES: WeakMap<ActorCell, string> = new WeakMap();
 
 /** The call of `actor()` that defined each `init` function, as a stack trace with one frame. */
 export const DEFINITION_SITES: WeakMap<object, { readonly stack?: string }> = new WeakMap();

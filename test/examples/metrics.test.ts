@@ -15,14 +15,14 @@ test("the example's metrics sum keys by group, and keep counting after keys stop
   const root = supervisor({}, [keyed({ name: "cart", start, idleTimeout: 10 })]);
   await using world = await simulate({ seed: 1, root });
   const scrape = async () => metrics(await world.inspect(), POOL, new Map(), new Histogram());
-  for (let i = 0; i < 10; i++) world.registry.via(`cart/user-${i % 2}`).tell.add();
+  for (let i = 0; i < 100; i++) world.registry.via(`cart/user-${i % 2}`).tell.add();
   await world.advance(100);
   const busy = await scrape();
   assert.doesNotMatch(busy, /user-/);
   assert.match(busy, /^troupe_keys\{actor="cart"\} 2$/m);
-  assert.match(busy, /^troupe_mailbox_messages\{actor="cart"\} 8$/m);
+  assert.match(busy, /^troupe_mailbox_messages\{actor="cart"\} 98$/m);
   await world.advance(60_000);
-  assert.match(await scrape(), /^troupe_handled_total\{actor="cart"\} 10$/m);
+  assert.match(await scrape(), /^troupe_handled_total\{actor="cart"\} 100$/m);
 });
 
 test("the example's histogram has cumulative buckets", () => {

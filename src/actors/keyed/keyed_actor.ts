@@ -38,6 +38,8 @@ export interface KeyOwner {
   readonly inside: ContextInternals;
   readonly settings: KeyedSettings;
   readonly isDead: boolean;
+  /** Counts a message that is turned away for lack of room, and causes no dead letter. */
+  countLoss(request: Request): void;
   /** Called when `isIdle` or `isLeaving` may have changed. */
   changed(actor: KeyedActor): void;
   /** Called when the key's actor has exited. */
@@ -206,7 +208,9 @@ export class KeyedActor {
     const { capacity } = this.#owner.settings;
     if (this.#unsent === undefined || this.#isFinal) return undefined;
     const waiting = this.backlog + Math.min(BATCH_SIZE, Math.max(0, this.#unanswered - 1));
-    return waiting < capacity ? undefined : new MailboxFullError(this.#name, method, capacity);
+    if (waiting < capacity) return undefined;
+    if (request.replyTo !== undefined) this.#owner.countLoss(request);
+    return new MailboxFullError(this.#name, method, capacity);
   }
 
   #undelivered(method: string): Error {
@@ -465,6 +469,7 @@ export class KeyedActor {
 
   /** Fails the messages of a key that has no actor and cannot get one. */
   turnAway(error: Error): void {
+    for (const { item } of this.#messages) this.#owner.countLoss(item.request);
     this.#hold = "none";
     this.#failUntil(undefined, () => error);
     this.#vacate();

@@ -27,9 +27,24 @@ export interface KeyRoute {
  */
 export type KeyReport = "busy" | "used" | "free" | "stopping";
 
+/** The messages that a router holds back for one key. */
+export interface KeyBacklog {
+  /** The name of the key's actor. */
+  readonly name: string;
+  readonly size: number;
+  readonly isRunning: boolean;
+}
+
+/** The messages that have not reached the mailboxes of a router's keys. */
+export interface RouterBacklog {
+  readonly total: number;
+  readonly keys: readonly KeyBacklog[];
+}
+
 /** A router, as its node sees it. */
 export interface KeyListener {
   reported(key: string, state: KeyReport): void;
+  readBacklog(): RouterBacklog;
   /** Called when the router's actor has died, before its children are stopped. */
   abandon(): void;
 }

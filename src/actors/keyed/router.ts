@@ -20,12 +20,14 @@ import { MaxActiveError } from "../supervision/errors.ts";
 import { LinkedQueue } from "../util/linked_queue.ts";
 import type { KeyedSettings } from "./keyed.ts";
 import { Cohort } from "./cohort.ts";
-import { type Done, KeyedActor, type KeyOwner } from "./keyed_actor.ts";
+import { type Done, KeyedActor, keyLabel, type KeyOwner } from "./keyed_actor.ts";
 import {
   FIND_KEY_METHOD,
   KEY_META,
+  type KeyBacklog,
   type KeyListener,
   type KeyReport,
+  type RouterBacklog,
   STATUS_METHOD,
 } from "./keys.ts";
 import { Replies } from "./replies.ts";
@@ -120,6 +122,7 @@ export class Router implements KeyOwner, KeyListener {
       return done(request, undefined, new NoProcError(name, request.method, SHUTDOWN, "no"));
     }
     if (this.#busyKeys >= maxActive && (known === undefined || known.isLeaving || known.isIdle)) {
+      this.countLoss(request);
       return done(request, undefined, new MaxActiveError(name, maxActive));
     }
     if (known !== undefined) return known.accept(request, args, done);
@@ -177,6 +180,22 @@ export class Router implements KeyOwner, KeyListener {
       actor.hold();
       return actor.key;
     }
+  }
+
+  // ------------------------------------------------------------ observer
+
+  readBacklog(): RouterBacklog {
+    const keys: KeyBacklog[] = [];
+    for (const { key, backlog: size, isAlive: isRunning } of this.#keys.values()) {
+      if (size > 0) keys.push({ name: keyLabel(this.settings.name, key), size, isRunning });
+    }
+    return { total: keys.reduce((sum, { size }) => sum + size, 0), keys };
+  }
+
+  countLoss({ replyTo }: Request): void {
+    const { cell, node } = this.inside;
+    const loss = replyTo === undefined ? "dropped" : "rejected";
+    node.host.meter?.onLost(cell.id, loss, 1, this.settings.name);
   }
 
   // ------------------------------------------------------------ starts and stops

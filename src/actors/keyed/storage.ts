@@ -1,6 +1,7 @@
 // The `storage` option of `keyed()`, and the start of a child whose rows only this process uses.
 
 import { internalsOf } from "../cell/context_impl.ts";
+import { ACTOR_ROLES } from "../meter.ts";
 import type { ActorContext } from "../mod.ts";
 import { type Forward, proxyActor } from "../proxy.ts";
 import { AlarmScheduler } from "../state/alarm_scheduler.ts";
@@ -31,10 +32,11 @@ export async function startDurableRouter(
   let alarms!: AlarmScheduler;
   // The keeper is a separate actor, because a stopping router rejects messages while its keys save.
   const definition = proxyActor((own) => {
-    const { sender } = internalsOf(own).cell;
+    const { cell } = internalsOf(own);
+    ACTOR_ROLES.set(cell, "storage");
     const deliver = (key: string): Promise<unknown> => {
       const options = { timeout: Infinity, background: true, meta: { [KEY_META]: key } };
-      return sender.ask(ctx.self.id, ALARM_METHOD, [], options);
+      return cell.sender.ask(ctx.self.id, ALARM_METHOD, [], options);
     };
     alarms = new AlarmScheduler(own, { name, maxActive, table, deliver });
     const keeper = new StateKeeper(table, alarms);

@@ -56,7 +56,7 @@ export class PendingAsks {
   readonly #abandoned = new Map<number, { readonly ask: PendingAsk; readonly at: number }>();
   readonly #clock: Clock;
   readonly #cancel: (id: number, ask: PendingAsk) => Delivered;
-  readonly #onTimeout: ((to: ActorId) => void) | undefined;
+  readonly #onTimeout: ((ask: PendingAsk) => void) | undefined;
   #last = 0;
 
   /**
@@ -66,7 +66,7 @@ export class PendingAsks {
   constructor(
     clock: Clock,
     cancel: (id: number, ask: PendingAsk) => Delivered,
-    onTimeout?: (to: ActorId) => void,
+    onTimeout?: (ask: PendingAsk) => void,
     afterHeldMessages: (fn: () => void) => void = (fn) => fn(),
   ) {
     this.#onTimeout = onTimeout;
@@ -92,7 +92,12 @@ export class PendingAsks {
 
   /** Returns the actors whose replies the actor `by` is waiting for. */
   targetsOf(by: ActorId): ActorId[] {
-    return [...this.#byCaller.listOwnedBy(by)].flatMap((id) => this.#find(id)?.to ?? []);
+    return this.openedBy(by).map(({ to }) => to);
+  }
+
+  /** Returns the pending asks of the actor `by`, oldest first. */
+  openedBy(by: ActorId): PendingAsk[] {
+    return [...this.#byCaller.listOwnedBy(by)].flatMap((id) => this.#find(id) ?? []);
   }
 
   /**
@@ -193,7 +198,7 @@ export class PendingAsks {
     this.#cancelAtTarget(
       id,
       (ask, delivered) => {
-        this.#onTimeout?.(ask.to);
+        this.#onTimeout?.(ask);
         return new AskTimeoutError(labelOf(ask.to, ask.name), ask.method, ask.timeout, delivered);
       },
     );

@@ -29,6 +29,7 @@ import {
 } from "../errors.ts";
 import { NOPROC } from "../exit_reason.ts";
 import type { ActorId, NodeId } from "../ids.ts";
+import { prefixOf, PROBE_METHOD } from "../keyed/keys.ts";
 import { isOn, labelOf, nodeOf, NOWHERE } from "../ids.ts";
 import { offAbort, onAbort, suppressUnhandled } from "../cell/lifetime.ts";
 import type { NodeBase } from "./node_base.ts";
@@ -57,7 +58,9 @@ export class MessagesOut {
         base.post(nodeOf(to), { kind: "cancel", to, id: askId });
         return "maybe";
       },
-      (to) => base.host.meter?.onLost(to, "timeouts", 1),
+      ({ to, name = "", method }) => {
+        if (method !== PROBE_METHOD) base.host.meter?.onLost(to, "timeouts", 1, prefixOf(name));
+      },
       base.host.afterHeldMessages?.bind(base.host),
     );
     this.sendCredits = new SendCredits(clock, {

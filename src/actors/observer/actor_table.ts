@@ -7,7 +7,7 @@ import { emptyUsage } from "../runtime/core/usage.ts";
 import { type Group, Groups } from "./groups.ts";
 import { truncate } from "./plain_data.ts";
 import type { ActorRow, ThreadRow } from "./protocol.ts";
-import { groupRow, type RestartingChild, restartingRow, runningRow } from "./rows.ts";
+import { backlogRows, groupRow, type RestartingChild, restartingRow, runningRow } from "./rows.ts";
 
 /**
  * The table remembers the row positions of exited children, so that a restarted child returns to
@@ -70,14 +70,20 @@ export class ActorTable {
       const stableKey = childId === undefined ? JSON.stringify(name) : childKey(parent, childId);
       const key = stableKey === undefined || rows.has(stableKey) ? id : stableKey;
       const place = { key, label, depth: parent.depth + 1 };
-      rows.set(key, runningRow(actor, measured, place, isMember));
+      rows.set(key, runningRow(actor, groups, place));
       addChildren(actor, place);
     };
     const addGroup = (group: Group, parent: Parent): void => {
       const place = { key: group.key, label: group.parts[0]!.label, depth: parent.depth + 1 };
       if (rows.has(place.key)) return;
       rows.set(place.key, groupRow(group, groups, place));
-      for (const member of group.members) addActor(member, place);
+      const queuedAt = (member: ActorTree | ActorRow): number =>
+        "queued" in member ? member.queued : groups.countQueued(member);
+      const members = [...group.members, ...backlogRows(group, place.depth + 1)];
+      for (const member of members.sort((a, b) => queuedAt(b) - queuedAt(a))) {
+        if (!("queued" in member)) addActor(member, place);
+        else if (!rows.has(member.key)) rows.set(member.key, member);
+      }
     };
     const top = { key: "", depth: -1 };
     for (const actor of tree) if (!groups.isMember(actor)) addActor(actor, top);
@@ -92,7 +98,8 @@ function labelActor(actor: ActorTree, definition: string | undefined): string {
   const { id, name, childId, module, pool } = actor;
   if (id === TOP_SUPERVISOR) return "system";
   const description = pool === undefined ? module ?? definition : "pool";
-  return name ?? childId ?? (description === undefined ? id : `${id} (${description})`);
+  return name ?? childId ?? actor.role ??
+    (description === undefined ? id : `${id} (${description})`);
 }
 
 /**

@@ -21,7 +21,10 @@ export function formatQuantity(count: number, noun: string, plural: string = `${
 
 /** Returns the running method and its duration, or else the state of the actor or group. */
 export function describeActivity(row: ActorRow): string {
-  const { state, current, kind, pool, group, singleton } = row;
+  const { state, current, kind, pool, group, singleton, replica } = row;
+  if (replica !== undefined) {
+    return replica.ready ? formatQuantity(replica.members.length, "replica") : "not ready";
+  }
   if (pool !== undefined) return `${pool.running} of ${pool.size} busy`;
   if (group !== undefined) return formatQuantity(group.running, "actor");
   if (singleton !== undefined) {
@@ -40,6 +43,8 @@ export function describeNote(row: ActorRow): string | undefined {
   const { state, kind, group, singleton, slowestMs } = row;
   if (state === "unresponsive") return "stale: its thread does not reply";
   if (singleton?.leader !== undefined) return `epoch ${singleton.leader.epoch}`;
+  if (row.replica !== undefined) return describeReplica(row.replica);
+  if (row.waitingFor !== undefined) return describeWait(row.waitingFor);
   if (group !== undefined) {
     return `${formatCount(group.running + group.exited)} started, ${
       formatCount(group.exited)
@@ -48,6 +53,30 @@ export function describeNote(row: ActorRow): string | undefined {
   return kind === "worker" && slowestMs >= NOTABLE_CALL_MS
     ? `slowest ${describeSlowest(row)}`
     : undefined;
+}
+
+function describeReplica(replica: NonNullable<ActorRow["replica"]>): string {
+  const { cause, waiting } = replica;
+  return [
+    cause && printable(cause),
+    waiting > 0 && `${formatQuantity(waiting, "call")} waiting for an owner`,
+    listShards(replica).map(([machine, shards]) => `${shards} on ${machine}`).join(", "),
+  ].filter(Boolean).join("; ");
+}
+
+/** Returns a pair such as `web-1 (here)` and `32 shards` for each replica. */
+export function listShards({ members }: NonNullable<ActorRow["replica"]>): string[][] {
+  return members.map((
+    { machine, isLocal, shards },
+  ) => [printable(machine) + (isLocal ? " (here)" : ""), formatQuantity(shards, "shard")]);
+}
+
+/** Returns a text such as `waiting for ledger.post()`. */
+export function describeWait(
+  { target, method, others }: NonNullable<ActorRow["waitingFor"]>,
+): string {
+  const call = method === undefined ? target : `${target}.${method}()`;
+  return `waiting for ${printable(call)}${others > 0 ? ` and ${formatCount(others)} more` : ""}`;
 }
 
 /** Returns the method of the longest call and its duration, such as `reprice() 61 ms`. */

@@ -17,6 +17,7 @@ export class Groups {
   readonly #measured = new Map<string, MeasuredActor>();
   readonly #groups = new Map<string, Group>();
   readonly #actors = new Map<string | undefined, ActorTree>();
+  readonly #backlogs = new Map<string | undefined, number>();
   readonly #members = new Set<ActorTree>();
   readonly #byParent = new Map<string | undefined, Group[]>();
 
@@ -31,6 +32,7 @@ export class Groups {
     tree.forEach(index);
     this.#merge(threads.flatMap(({ groups }) => groups));
     for (const group of this.all) {
+      this.#sortMembers(group);
       const { parent, ancestor } = group.parts[0]!;
       const above = [parent, ancestor].find((id) => this.#hasOwnRow(id));
       const siblings = this.#byParent.get(above) ?? [];
@@ -58,6 +60,20 @@ export class Groups {
     return this.#measured.get(id);
   }
 
+  /** Returns the number of messages that wait for `actor`, in its mailbox or in its router. */
+  countQueued({ mailbox, keyed, name }: ActorTree): number {
+    return mailbox.size + (keyed === undefined ? 0 : this.#backlogs.get(name) ?? 0);
+  }
+
+  /** Puts the longest running calls first, and then the most work. */
+  #sortMembers({ members }: Group): void {
+    members.sort((a, b) => {
+      const [first, second] = [this.#measured.get(a.id)!, this.#measured.get(b.id)!];
+      return second.blockedMs - first.blockedMs ||
+        second.usage.busyMs - first.usage.busyMs;
+    });
+  }
+
   #merge(parts: readonly MeasuredGroup[]): void {
     const hasChildIds = new Set<string | undefined>(
       [...this.#actors.values()]
@@ -70,6 +86,7 @@ export class Groups {
       const group = this.#groups.get(part.key) ?? { key: part.key, parts: [], members: [] };
       this.#groups.set(part.key, group);
       group.parts.push(part);
+      for (const { name, size } of part.backlogs) this.#backlogs.set(name, size);
     }
     for (const actor of this.#actors.values()) {
       const key = this.#measured.get(actor.id)?.group;

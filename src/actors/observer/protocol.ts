@@ -52,8 +52,11 @@ export interface ActorRow extends Readonly<Usage> {
   /** The number of times that the actor was restarted, or `undefined` if it has no supervisor. */
   readonly restarts: number | undefined;
   readonly current: ActorInfo["current"];
+  readonly waitingFor?: ActorInfo["waitingFor"];
+  readonly blockedMs?: number | undefined;
   readonly ageMs: number;
   readonly pool: PoolInfo | undefined;
+  readonly replica?: ActorInfo["replica"];
   readonly source?: MeasuredActor["source"];
   readonly singleton?: MeasuredActor["singleton"];
   /** Set for a group. Its usage includes the members that have exited. */

@@ -34,13 +34,10 @@ export function blankRow({ key, label, depth }: Place): ActorRow {
   );
 }
 
-/** Returns the row of a running actor. `measured` is `undefined` if the system is not observed. */
-export function runningRow(
-  actor: ActorTree,
-  measured: MeasuredActor | undefined,
-  place: Place,
-  isMember: boolean,
-): ActorRow {
+/** Returns the row of a running actor. */
+export function runningRow(actor: ActorTree, groups: Groups, place: Place): ActorRow {
+  const measured = groups.measurementsOf(actor.id);
+  const queued = groups.countQueued(actor);
   const { id, node, mailbox, restarts, current, pool } = actor;
   // Use `Object.assign`, because object spread would make a large snapshot several times slower.
   return Object.assign(blankRow(place), usageOf(actor, measured), {
@@ -49,15 +46,18 @@ export function runningRow(
     kind: pool === undefined ? actor.kind : "pool",
     state: actor.stale ? "unresponsive" : actor.state,
     thread: node,
-    queued: pool?.waiting ?? mailbox.size,
-    peak: mailbox.peak,
+    queued: pool?.waiting ?? queued + (actor.replica?.waiting ?? 0),
+    peak: actor.keyed === undefined ? mailbox.peak : Math.max(mailbox.peak, queued),
     capacity: Number.isFinite(mailbox.capacity) ? mailbox.capacity : undefined,
     current: current && { method: current.method, sinceMs: Math.round(current.sinceMs) },
+    waitingFor: actor.waitingFor,
+    blockedMs: Math.round(measured?.blockedMs ?? 0) || undefined,
     ageMs: Math.round(actor.ageMs),
     pool,
+    replica: actor.replica,
     source: measured?.source,
     singleton: measured?.singleton,
-    isMember: isMember || undefined,
+    isMember: groups.isMember(actor) || undefined,
   });
 }
 
@@ -79,15 +79,17 @@ export function groupRow({ parts, members }: Group, groups: Groups, place: Place
   for (const member of members) {
     addUsage(usage, usageOf(member, groups.measurementsOf(member.id)));
     queued += member.mailbox.size;
-    peak = Math.max(peak, member.mailbox.peak);
+    peak = Math.max(peak, member.mailbox.peak, groups.countQueued(member));
   }
-  const { node, source, spawnedBy } = parts[0]!;
+  // The thread of a router reports the group even if the keys run elsewhere.
+  const hosts = parts.filter(({ source }) => source !== undefined);
+  const { node, source, spawnedBy } = hosts[0] ?? parts[0]!;
   return {
     ...blankRow(place),
     ...usage,
     kind: "group",
     state: members.some(({ stale }) => stale) ? "unresponsive" : "idle",
-    thread: parts.length === 1 ? node : undefined,
+    thread: hosts.length === 1 ? node : undefined,
     queued,
     peak,
     source,
@@ -98,4 +100,17 @@ export function groupRow({ parts, members }: Group, groups: Groups, place: Place
 /** Returns the placeholder row of a child that is waiting to be restarted. */
 export function restartingRow({ kind, restarts }: RestartingChild, place: Place): ActorRow {
   return { ...blankRow(place), kind, restarts, state: "restarting" };
+}
+
+/** Returns the rows of the keys that have a backlog at their router, but no listed actor. */
+export function backlogRows({ parts, members }: Group, depth: number): ActorRow[] {
+  const listed = new Set(members.map(({ name }) => name));
+  return parts.flatMap(({ backlogs }) => backlogs).filter(({ name }) => !listed.has(name))
+    .map(({ name, size, isRunning }) => ({
+      ...blankRow({ key: JSON.stringify(name), label: name, depth }),
+      state: isRunning ? "busy" : "starting",
+      queued: size,
+      peak: size,
+      isMember: true,
+    }));
 }

@@ -1,7 +1,9 @@
 // Selects and orders the actors that the observer's table lists.
 
+import { countLosses } from "../runtime/core/usage.ts";
 import { matchesSearch, splitSearch } from "../util/search_words.ts";
 import { recentMean, type TrackedActor } from "./history.ts";
+import { findNotableMembers } from "./notable_members.ts";
 
 /** An actor with more children than this is collapsed until the user expands it. */
 const MAX_EXPANDED_CHILDREN = 100;
@@ -10,8 +12,7 @@ const MAX_EXPANDED_CHILDREN = 100;
 const RANKS: Readonly<Record<"busy" | "mailbox" | "problems", (actor: TrackedActor) => number>> = {
   busy: ({ series }: TrackedActor): number => recentMean(series.busy),
   mailbox: ({ series }: TrackedActor): number => series.queued.at(-1) ?? 0,
-  problems: ({ row }: TrackedActor): number =>
-    (row.restarts ?? row.crashes) + row.dropped + row.rejected + row.timeouts,
+  problems: ({ row }: TrackedActor): number => (row.restarts ?? row.crashes) + countLosses(row),
 };
 
 /** The user's choices for the table. */
@@ -42,35 +43,46 @@ export function listVisible(actors: readonly TrackedActor[], view: TableView): V
   const words = splitSearch(view.search);
   if (view.order === "tree" && words.length === 0) return listTree(actors, view.expanded);
   let listed = actors.filter(({ row }) =>
-    row.isMember
-      ? words.length > 0 && matchesSearch(`${row.label} ${row.id}`, words)
-      : matchesSearch(
-        `${row.label} ${row.id ?? ""} ${row.source?.replace(/^.*[\\/]/, "") ?? ""}`,
-        words,
-      )
+    row.isMember ? matchesSearch(`${row.label} ${row.id ?? ""}`, words) : matchesSearch(
+      `${row.label} ${row.id ?? ""} ${row.source?.replace(/^.*[\\/]/, "") ?? ""}`,
+      words,
+    )
   );
   if (view.order !== "tree") {
     const rank = RANKS[view.order];
     // Omit supervisors when sorting by time or mailbox size. Their mailboxes are sums over their
     // descendants, so they would always rank first.
-    listed = listed.filter(({ row }) => view.order === "problems" || row.kind !== "supervisor")
+    listed = listed.filter(({ row }) =>
+      view.order === "problems" || row.kind !== "supervisor" || row.replica?.waiting
+    )
+      .filter((actor) => !actor.row.isMember || words.length > 0 || rank(actor) > 0)
       .sort((a, b) => rank(b) - rank(a));
   }
   return listed.map((actor) => ({ actor, indent: 0, isExpanded: undefined }));
 }
 
-/** Returns the actors in tree order, without the descendants of collapsed actors. */
+/**
+ * Returns the actors in tree order, without the descendants of collapsed actors. A collapsed
+ * group still shows its notable members.
+ */
 function listTree(
   actors: readonly TrackedActor[],
   expanded: TableView["expanded"],
 ): VisibleActor[] {
   const visible: VisibleActor[] = [];
+  const notable = findNotableMembers(actors.map(({ row }) => row));
   for (let index = 0; index < actors.length; index++) {
     const actor = actors[index]!;
     const isExpanded = actor.descendants === 0 ? undefined : expanded.get(actor.row.key) ??
       (actor.row.kind !== "group" && !hasManyChildren(actors, index));
     visible.push({ actor, indent: actor.row.depth, isExpanded });
-    if (isExpanded === false) index += actor.descendants;
+    if (isExpanded !== false) continue;
+    const indent = actor.row.depth + 1;
+    for (const member of actors.slice(index + 1, index + 1 + actor.descendants)) {
+      if (member.row.depth !== indent || !notable.has(member.row)) continue;
+      visible.push({ actor: member, indent, isExpanded: undefined });
+    }
+    index += actor.descendants;
   }
   return visible;
 }

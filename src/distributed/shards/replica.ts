@@ -3,6 +3,7 @@
 
 import { internalsOf } from "../../actors/cell/context_impl.ts";
 import { settledWithin } from "../../actors/clock.ts";
+import { ACTOR_ROLES } from "../../actors/meter.ts";
 import { actor, type ActorContext } from "../../actors/mod.ts";
 import { REPLICA_GROUP } from "../net/singleton_names.ts";
 import type { CallMessage, Message } from "./calls/messages.ts";
@@ -47,6 +48,7 @@ export class Replica {
 
   private constructor(ctx: ActorContext, options: MembershipOptions) {
     this.ctx = ctx;
+    ACTOR_ROLES.set(internalsOf(ctx).cell, "membership");
     const peers = new Peers(ctx, {
       deliver: (from, message) => this.#deliver(from, message),
       responded: () => this.children.forEach((child) => child.resume()),

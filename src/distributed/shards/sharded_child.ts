@@ -5,8 +5,10 @@ import type { Request } from "../../actors/cell/request.ts";
 import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
 import { KEY_META, type KeyedStatus, STATUS_METHOD } from "../../actors/keyed/keys.ts";
 import { Replies } from "../../actors/keyed/replies.ts";
+import { ACTOR_ROLES } from "../../actors/meter.ts";
 import type { ActorContext } from "../../actors/mod.ts";
 import { proxyActor } from "../../actors/proxy.ts";
+import { REPLICA_READERS } from "../../actors/runtime/core/pool_info.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
 import type { Bodies, CallMessage } from "./calls/messages.ts";
 import type { Peer } from "./calls/peers.ts";
@@ -37,6 +39,7 @@ export async function startShardedChild(
   const { replica: { membership, children }, release } = await options.replica.use(ctx);
   let host!: ShardHost;
   const definition = proxyActor((own) => {
+    ACTOR_ROLES.set(internalsOf(own).cell, "local shards");
     host = new ShardHost(own, settings, membership);
     return (request, args) => host.forward(request, args);
   });
@@ -91,6 +94,10 @@ export class ShardedChild implements ReplicaChild {
     this.#host = host;
     const { done } = this.#replies = new Replies(inside, name);
     this.#dispatcher = new Dispatcher({ inside, name, shards, membership, bodies, done });
+    REPLICA_READERS.set(
+      inside.cell,
+      () => ({ ...this.status(), waiting: this.#dispatcher.waiting }),
+    );
     this.#server = {
       inside: host.router.inside,
       peers,

@@ -3,6 +3,7 @@
 import { internalsOf } from "../../actors/cell/context_impl.ts";
 import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
 import { ROUTER_META } from "../../actors/keyed/keys.ts";
+import { ACTOR_ROLES } from "../../actors/meter.ts";
 import { actor, type ActorContext } from "../../actors/mod.ts";
 import { type Forward, proxyActor } from "../../actors/proxy.ts";
 import { RECOVERY_CHECKS } from "../../actors/runtime/simulation/nemesis/calm.ts";
@@ -70,6 +71,7 @@ export async function startSimulatedReplicas(
   const tree = await ctx.spawn(supervisor({ intensity: 1_000 }, children), undefined, {
     link: "with_parent",
   });
+  ACTOR_ROLES.set(internalsOf(ctx).node.cell(tree.id)!, "simulated replicas");
   const router = await startMember(ctx, name);
   ctx.onTerminate(async () => void await ctx.stopActor(tree, { timeout: Infinity }));
   RECOVERY_CHECKS.set(internalsOf(ctx).cell, () => isBalanced(router, replicas));

@@ -4,6 +4,7 @@ import type { ActorSystem, SystemOptions } from "../../../src/actor.ts";
 import {
   actor,
   child,
+  createPool,
   dynamicSupervisor,
   fromModule,
   keyed,
@@ -16,6 +17,8 @@ import {
   describeNote,
   listLosses,
 } from "../../../src/actors/observer/describe.ts";
+import { History } from "../../../src/actors/observer/history.ts";
+import { listVisible } from "../../../src/actors/observer/visible_actors.ts";
 import type { ActorRow } from "../../../src/actors/observer/protocol.ts";
 import type { HostedSystem } from "../../../src/actors/runtime/core/system.ts";
 import { startThreadSystem } from "../../../src/actors/runtime/threads/worker_backend.ts";
@@ -173,4 +176,82 @@ test("the row of a singleton shows its leader and epoch", async (t) => {
   const row = await rowOf(system, "cron");
   await system.shutdown();
   assert.deepEqual([describeActivity(row), describeNote(row)], ["a leads", `epoch ${epoch}`]);
+});
+
+for (const placement of ["local", { pool: "shared" }] as const) {
+  const where = `with placement ${JSON.stringify(placement)}`;
+  const startKeys = (t: TestContext, options: object = {}) =>
+    startMeasured(t, {
+      root: supervisor({}, [
+        keyed({ name: "room", start: stuckModule, placement, shutdown: "brutal_kill", ...options }),
+      ]),
+      threads: { shared: { size: 1 } },
+    });
+
+  test(`the tree and the sorted view show a key's whole backlog ${where}`, async (t) => {
+    const system = await startKeys(t);
+    for (let i = 0; i < 30; i++) system.registry.via(`room/${i}`).tell.wait();
+    for (let i = 0; i < 500; i++) system.registry.via("room/lobby").tell.wait();
+    await eventually("the calls", async () => (await rowOf(system, "room/*")).handled === 31);
+    await eventually("the routing", async () => (await rowOf(system, "room")).queued === 0);
+    const history = new History();
+    history.add({ at: 0, actors: await listRows(system), threads: [] });
+    for (const order of ["tree", "mailbox"] as const) {
+      const rows = listVisible(history.actors, { order, search: "", expanded: new Map() })
+        .map(({ actor: { row } }) => `${row.label} ${row.queued}`).filter((row) =>
+          row.includes("room/")
+        );
+      assert.deepEqual(rows.slice(0, 2), ["room/* 499", "room/lobby 499"]);
+      assert.ok(rows.length <= 6);
+    }
+  });
+
+  test(`a group of keys counts each lost message once ${where}`, async (t) => {
+    const system = await startKeys(t, { mailbox: { capacity: 1 }, maxActive: 1 });
+    const room = system.registry.via("room/a");
+    room.tell.wait();
+    await eventually("the call", async () => (await rowOf(system, "room/*")).handled === 1);
+    await assert.rejects(room.with({ timeout: 1 }).ask.wait(), { code: "timeout" });
+    await eventually("the withdrawal", async () => (await rowOf(system, "room/*")).queued === 0);
+    for (let i = 0; i < 4; i++) room.tell.wait();
+    await assert.rejects(room.ask.wait(), { code: "mailbox_full" });
+    await assert.rejects(system.registry.via("room/b").ask.wait(), { code: "max_active" });
+    await eventually("the dead letters", async () => (await rowOf(system, "room/*")).dropped >= 3);
+    assert.deepEqual(listLosses(await rowOf(system, "room/*")), [
+      "3 dropped",
+      "2 rejected",
+      "1 timed out",
+    ]);
+    const router = await rowOf(system, "room");
+    assert.deepEqual([router.failed, listLosses(router)], [0, []]);
+  });
+}
+
+test("a pool counts its rejected and timed-out tasks", async (t) => {
+  const system = await startMeasured(t);
+  const pool = await createPool(system, stuckModule, undefined, {
+    name: "jobs",
+    size: 1,
+    maxQueue: 0,
+  });
+  await Promise.allSettled([1, 2, 3].map(() => pool.with({ timeout: 20 }).ask.wait()));
+  assert.deepEqual(listLosses(await rowOf(system, "jobs")), ["2 rejected", "1 timed out"]);
+});
+
+test("a row names the call that a method or init waits for", async (t) => {
+  const start = actor(async (ctx, key: string) => {
+    const pay = () => ctx.registry.via("ledger").with({ timeout: Infinity }).ask.wait();
+    if (key === "new") await pay();
+    return { pay };
+  });
+  const root = supervisor({}, [
+    child({ id: "ledger", name: "ledger", start: stuck }),
+    keyed({ name: "cart", start, startTimeout: Infinity, shutdown: "brutal_kill" }),
+  ]);
+  const system = await startMeasured(t, { root });
+  for (const name of ["cart/new", "cart/old"]) system.registry.via(name).tell.pay();
+  await eventually("both asks", async () => (await rowOf(system, "ledger")).queued === 1);
+  for (const name of ["cart/new", "cart/old"]) {
+    assert.equal(describeNote(await rowOf(system, name)), "waiting for ledger.wait()");
+  }
 });

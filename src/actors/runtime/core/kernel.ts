@@ -115,7 +115,7 @@ function kernelMethods(node: ActorNode, host: MainHost, names: RegistryClient): 
     ...registryListener(names),
     inspect: (searches) => reportThread(node, host, searches),
     countLosses(losses) {
-      for (const { to, loss, count } of losses) host.meter?.onLost(to, loss, count);
+      for (const { to, loss, count, keyed } of losses) host.meter?.onLost(to, loss, count, keyed);
     },
   };
 }

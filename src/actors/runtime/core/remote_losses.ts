@@ -18,11 +18,11 @@ export class RemoteLosses {
     this.#node = node;
   }
 
-  add(to: ActorId, loss: Loss, count: number): void {
+  add(to: ActorId, loss: Loss, count: number, keyed: string | undefined): void {
     if (this.#pending.size === 0) this.#node.host.setUnrefTimeout?.(() => this.#send(), BATCH_MS);
     const losses = this.#pending.get(nodeOf(to)) ?? new Map<string, LostMessages>();
-    const key = `${to} ${loss}`;
-    losses.set(key, { to, loss, count: count + (losses.get(key)?.count ?? 0) });
+    const key = `${to} ${loss} ${keyed}`;
+    losses.set(key, { to, loss, keyed, count: count + (losses.get(key)?.count ?? 0) });
     this.#pending.set(nodeOf(to), losses);
   }
 

@@ -1,19 +1,23 @@
 // Measures the actors of one thread of an observed system, and groups the unnamed and keyed actors.
 
 import type { ActorCell } from "../../cell/actor_cell.ts";
-import { DEFINITION_SITES, type Loss, type Meter } from "../../meter.ts";
+import type { RouterBacklog } from "../../keyed/keys.ts";
+import { ACTOR_ROLES, DEFINITION_SITES, type Loss, type Meter } from "../../meter.ts";
 import type { ActorDefinition, ActorId, Protocol } from "../../mod.ts";
 import { kernelId, nodeOf, NOWHERE } from "../../mod.ts";
 import type { ActorNode } from "../../node/node.ts";
 import { SUPERVISOR_READERS } from "../../supervision/child_readers.ts";
-import { matchesSearch, splitSearch } from "../../util/search_words.ts";
+import {
+  chooseMembers,
+  MAX_LISTED_MEMBERS,
+  measureBlockedMs,
+  selectFirst,
+} from "./listed_members.ts";
 import { LEADER_READERS, POOL_READERS } from "./pool_info.ts";
 import { RemoteLosses } from "./remote_losses.ts";
 import { isOwnLocation, listLocations } from "./stack_frames.ts";
 import { addUsage, emptyUsage, type Measurements, type Usage } from "./usage.ts";
 
-/** A group lists this many of its busiest members, and this many matches for each search. */
-const MAX_LISTED_MEMBERS = 20;
 /** A group without members is forgotten after this time. */
 const EMPTY_GROUP_TTL_MS = 60_000;
 /** Expired groups are removed when the number of groups has doubled, and is at least this. */
@@ -22,10 +26,10 @@ const MIN_GROUPS_TO_PRUNE = 256;
 interface Group {
   readonly key: string;
   readonly label: string;
-  readonly source: string | undefined;
+  source: string | undefined;
   readonly isKeyed: boolean;
   readonly members: Set<Account>;
-  /** The sum over the exited members. */
+  /** The sum over the exited members, and the messages that were lost at the router. */
   readonly past: Usage;
   exited: number;
   lastExitAt: number;
@@ -77,6 +81,7 @@ export class ThreadMeter implements Meter {
     this.#accounts.set(cell, account);
     if (group === undefined) return;
     group.members.add(account);
+    group.source = source;
     group.parent = cell.parent;
     group.ancestor = parent?.group === undefined ? cell.parent : parent.group.ancestor;
     group.spawnedBy = parent && describeSpawner(parent);
@@ -105,15 +110,45 @@ export class ThreadMeter implements Meter {
     if (account !== undefined) countUntil(account, this.#node.host.clock.now());
   }
 
-  onLost(to: ActorId, loss: Loss, count: number): void {
+  onLost(to: ActorId, loss: Loss, count: number, keyed?: string): void {
     const node = nodeOf(to);
     // The runtime's own messages, such as an inspection that timed out, are not the user's losses.
     if (to === kernelId(node)) return;
     if (node !== this.#node.id && node !== NOWHERE && this.#node.host.down(node) === undefined) {
-      return this.#remoteLosses.add(to, loss, count);
+      return this.#remoteLosses.add(to, loss, count, keyed);
     }
     const cell = this.#node.cell(to);
-    ((cell && this.#accounts.get(cell)?.usage) ?? this.#past)[loss] += count;
+    const group = cell?.keyed === undefined ? this.#routedGroup(keyed ?? cell?.name) : undefined;
+    const account = group === undefined ? cell && this.#accounts.get(cell) : undefined;
+    if (group !== undefined) group.past[loss] += count;
+    (account?.usage ?? this.#past)[loss] += count;
+  }
+
+  /** Returns the group of the `keyed()` child `name`, if a router on this thread serves it. */
+  #routedGroup(name: string | undefined): Group | undefined {
+    for (const [id, routers] of this.#node.base.routers) {
+      if (name === undefined || !routers.has(name)) continue;
+      const group = this.#keyGroup(name);
+      if (group.members.size === 0) group.parent = group.ancestor = id;
+      return group;
+    }
+  }
+
+  #keyGroup(name: string): Group {
+    const key = `\n${name}/*`;
+    return this.#groups.get(key) ??
+      this.#addGroup({ key, label: `${name}/*`, source: undefined, isKeyed: true });
+  }
+
+  /** Returns the backlogs of this thread's routers, by the key of their group. */
+  #readBacklogs(): Map<string, RouterBacklog> {
+    const backlogs = new Map<string, RouterBacklog>();
+    for (const routers of this.#node.base.routers.values()) {
+      for (const [name, router] of routers) {
+        backlogs.set(this.#routedGroup(name)!.key, router.readBacklog());
+      }
+    }
+    return backlogs;
   }
 
   onExited(cell: ActorCell): string | undefined {
@@ -151,17 +186,32 @@ export class ThreadMeter implements Meter {
       addUsage(total, update(account, now));
       if (account.group === undefined) listed.push(account);
     }
+    const routed = this.#readBacklogs();
     const groups = [...this.#groups.values()].map(({ members, past, lastExitAt: _, ...group }) => {
-      const chosen = chooseMembers(members, searches);
+      const held = routed.get(group.key);
+      const backlogs = selectFirst(held?.keys ?? [], MAX_LISTED_MEMBERS, (a, b) => b.size - a.size);
+      const chosen = chooseMembers(
+        members,
+        searches,
+        new Set(backlogs.map(({ name }) => name)),
+        now,
+      );
       listed.push(...chosen);
       const usage = { ...past };
-      let queued = 0;
+      let queued = held?.total ?? 0;
       for (const member of members) {
         if (chosen.has(member)) continue;
         addUsage(usage, member.usage);
         queued += member.cell.inbox.size;
       }
-      return { ...group, node: this.#node.id, unlisted: members.size - chosen.size, queued, usage };
+      return {
+        ...group,
+        node: this.#node.id,
+        unlisted: members.size - chosen.size,
+        queued,
+        backlogs,
+        usage,
+      };
     });
     const actors = listed.map(({ cell, usage, source, group }) => {
       const readLeader = LEADER_READERS.get(cell);
@@ -169,6 +219,7 @@ export class ThreadMeter implements Meter {
       return {
         id: cell.id,
         usage: { ...usage },
+        blockedMs: measureBlockedMs(cell, now),
         source,
         group: group?.key,
         label: group?.label,
@@ -185,18 +236,15 @@ export class ThreadMeter implements Meter {
     source: string | undefined,
     parent: ActorCell | undefined,
   ): Group | undefined {
-    const { keyed } = cell;
-    const isKeyed = keyed !== undefined;
-    const label = isKeyed
-      ? `${keyed}/*`
-      : cell.name === undefined && cell.kind === "worker" && source !== undefined
+    if (cell.keyed !== undefined) return this.#keyGroup(cell.keyed);
+    const label = cell.name === undefined && cell.kind === "worker" && source !== undefined
       ? cell.module ?? (initName || source.replace(/^.*[\\/]/, ""))
       : undefined;
     if (label === undefined || isStaticSupervisor(parent)) return undefined;
     // Two supervisors with the same definition each have their own group.
-    const supervisor = !isKeyed && parent?.kind === "supervisor" ? parent.name ?? parent.id : "";
+    const supervisor = parent?.kind === "supervisor" ? parent.name ?? parent.id : "";
     const key = `${supervisor}\n${label}\n${source}`;
-    return this.#groups.get(key) ?? this.#addGroup({ key, label, source, isKeyed });
+    return this.#groups.get(key) ?? this.#addGroup({ key, label, source, isKeyed: false });
   }
 
   #addGroup(identity: Pick<Group, "key" | "label" | "source" | "isKeyed">): Group {
@@ -217,8 +265,8 @@ export class ThreadMeter implements Meter {
 
   /** Forgets the groups that have been empty for long, or whose supervisor has exited. */
   #prune(now: number): void {
-    for (const { key, members, lastExitAt, parent } of this.#groups.values()) {
-      if (members.size > 0) continue;
+    for (const { key, members, lastExitAt, parent, isKeyed } of this.#groups.values()) {
+      if (members.size > 0 || (isKeyed && this.#node.base.routers.has(parent!))) continue;
       const isOrphaned = !key.startsWith("\n") && this.#node.cell(parent!) === undefined;
       if (isOrphaned || now - lastExitAt > EMPTY_GROUP_TTL_MS) this.#groups.delete(key);
     }
@@ -240,37 +288,12 @@ function countUntil(account: Account, now: number): void {
 function update(account: Account, now: number): Usage {
   const { cell, usage, method } = account;
   if (method !== "" && cell.state === "running" && cell.work.isBlocked) countUntil(account, now);
-  // Supervisors and pools only pass work on, and it is counted where it runs.
-  if (cell.kind === "worker" && !POOL_READERS.has(cell)) usage.handled = cell.work.handled;
-  usage.failed = cell.work.failed;
+  // Supervisors, pools and troupe's helpers only pass work on, and it is counted where it runs.
+  if (cell.kind === "worker" && !POOL_READERS.has(cell) && !ACTOR_ROLES.has(cell)) {
+    usage.handled = cell.work.handled;
+  }
+  if (cell.kind === "worker" || SUPERVISOR_READERS.has(cell)) usage.failed = cell.work.failed;
   return usage;
-}
-
-/** Returns the members with the longest mailboxes and the most work, and the search results. */
-function chooseMembers(members: ReadonlySet<Account>, searches: readonly string[]): Set<Account> {
-  const compare = (a: Account, b: Account): number =>
-    b.cell.inbox.size - a.cell.inbox.size || b.usage.busyMs - a.usage.busyMs;
-  const busiest: Account[] = [];
-  for (const member of members) {
-    const last = busiest[MAX_LISTED_MEMBERS - 1];
-    if (last !== undefined && compare(member, last) >= 0) continue;
-    busiest[Math.min(busiest.length, MAX_LISTED_MEMBERS - 1)] = member;
-    busiest.sort(compare);
-  }
-  const chosen = new Set(busiest);
-  for (const search of searches) {
-    const words = splitSearch(search);
-    let matches = 0;
-    for (const member of members) {
-      const { name = "", id } = member.cell;
-      const isExact = name === search || id === search || name.endsWith(`/${search}`);
-      if (isExact || matches < MAX_LISTED_MEMBERS && matchesSearch(`${name} ${id}`, words)) {
-        chosen.add(member);
-        matches++;
-      }
-    }
-  }
-  return chosen;
 }
 
 /** The children of a static supervisor have child IDs, so they need no group. */

@@ -1,10 +1,14 @@
 // Reads the state of this thread's actors, without sending them any message.
 
 import type { ActorCell } from "../../cell/actor_cell.ts";
+import type { KeyListener } from "../../keyed/keys.ts";
+import { ACTOR_ROLES } from "../../meter.ts";
 import type { ActorNode } from "../../node/node.ts";
+import { NEXT_ITEM_METHOD } from "../../refs/remote_stream.ts";
+import { isKeeperMethod } from "../../state/protocol.ts";
 import { listSupervised, SUPERVISOR_READERS } from "../../supervision/child_readers.ts";
 import { heapState } from "./platform.ts";
-import { POOL_READERS } from "./pool_info.ts";
+import { POOL_READERS, REPLICA_READERS } from "./pool_info.ts";
 import type { MainHost } from "./thread_management/thread_backend.ts";
 import { ThreadMeter } from "./thread_meter.ts";
 import type { ActorInfo, ThreadReport } from "./wire.ts";
@@ -54,6 +58,10 @@ function countUntimedAsks({ out }: ActorNode): Record<string, number> {
 function inspectCell(cell: ActorCell, node: ActorNode, now: number): ActorInfo {
   const { current, state, work, module } = cell;
   const pool = POOL_READERS.get(cell)?.();
+  const replica = REPLICA_READERS.get(cell)?.();
+  const role = ACTOR_ROLES.get(cell);
+  const routers = node.base.routers.get(cell.id);
+  const waitingFor = findWait(cell, node);
   return {
     id: cell.id,
     name: cell.name,
@@ -73,5 +81,30 @@ function inspectCell(cell: ActorCell, node: ActorNode, now: number): ActorInfo {
     ...(module !== undefined && { module }),
     ...(cell.keyed !== undefined && { keyed: cell.keyed }),
     ...(pool !== undefined && { pool }),
+    ...(replica !== undefined && { replica }),
+    ...(role !== undefined && { role }),
+    ...(routers !== undefined && { keyBacklog: sumBacklogs(routers) }),
+    ...(waitingFor !== undefined && { waitingFor }),
+  };
+}
+
+function sumBacklogs(routers: ReadonlyMap<string, KeyListener>): Record<string, number> {
+  return Object.fromEntries(
+    [...routers].map(([name, router]) => [name, router.readBacklog().total]),
+  );
+}
+
+/** Prefers the newest ask, because older ones often belong to a background loop. */
+function findWait({ id, kind, work, keyed }: ActorCell, node: ActorNode): ActorInfo["waitingFor"] {
+  if (kind !== "worker" || (!work.busy && keyed === undefined)) return undefined;
+  const asks = node.out.asks.openedBy(id).filter(({ method }) =>
+    work.busy || isKeeperMethod(method)
+  );
+  if (asks.length === 0) return undefined;
+  const { to, name, method } = asks.at(-1)!;
+  return {
+    target: name ?? node.cell(to)?.name ?? to,
+    method: isKeeperMethod(method) || method === NEXT_ITEM_METHOD ? undefined : method,
+    others: asks.length - 1,
   };
 }

@@ -1,7 +1,11 @@
 // The measurements of an observed system, and their sums.
 
+import type { KeyBacklog } from "../../keyed/keys.ts";
 import type { SingletonLeader } from "../../lease.ts";
 import type { ActorId, NodeId } from "../../mod.ts";
+
+/** An actor counts as stuck if one call has held up its mailbox for this long. */
+export const STUCK_MS = 1_000;
 
 /** The work of one or more actors since their start. */
 export interface Usage {
@@ -15,7 +19,7 @@ export interface Usage {
   blockingMs: number;
   /** The number of tells that were dropped. */
   dropped: number;
-  /** The number of asks that a full mailbox rejected. */
+  /** The number of asks that were rejected for lack of room. */
   rejected: number;
   /** The number of asks that timed out. */
   timeouts: number;
@@ -57,10 +61,17 @@ export function addUsage(sum: Usage, part: Readonly<Usage>): Usage {
   return sum;
 }
 
+/** Returns the number of messages that were dropped or rejected, or timed out. */
+export function countLosses({ dropped, rejected, timeouts }: Readonly<Usage>): number {
+  return dropped + rejected + timeouts;
+}
+
 /** The measurements of one running actor. */
 export interface MeasuredActor {
   readonly id: ActorId;
   readonly usage: Usage;
+  /** The time for which the current call, or `init`, has held up the mailbox. */
+  readonly blockedMs: number;
   /** The location at which the actor was defined, such as `file:///srv/cart.js:3`. */
   readonly source: string | undefined;
   /** The key of the actor's group, if the actor is unnamed or keyed. */
@@ -91,8 +102,10 @@ export interface MeasuredGroup {
   readonly exited: number;
   /** The number of running members that are not listed. */
   readonly unlisted: number;
-  /** The number of messages in the mailboxes of the unlisted members. */
+  /** The number of messages in the mailboxes of the unlisted members, and in the router. */
   readonly queued: number;
+  /** The keys for which a router on this thread holds the most messages. */
+  readonly backlogs: readonly KeyBacklog[];
   /** The sum over the exited and the unlisted members. */
   readonly usage: Usage;
 }

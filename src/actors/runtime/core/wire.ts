@@ -5,6 +5,7 @@ import type { ActorId, ExitReason, HeapLimits, NodeId, SpawnOptions } from "../.
 import type { Encoded } from "../../codec/encode.ts";
 import type { ModuleSource } from "../../definition.ts";
 import type { ParentLinks, SystemEvent } from "../../host.ts";
+import type { KeyedStatus } from "../../keyed/keys.ts";
 import type { Loss } from "../../meter.ts";
 import type { SupervisedChild } from "../../supervision/child_readers.ts";
 import type { Measurements } from "./usage.ts";
@@ -88,6 +89,27 @@ export interface ActorInfo {
   readonly module?: string;
   /** The name of the `keyed()` specification, if the actor serves one of its keys. */
   readonly keyed?: string;
+  /**
+   * For each `keyed()` specification that this actor routes, the number of messages that have not
+   * reached the mailboxes of its keys.
+   */
+  readonly keyBacklog?: Readonly<Record<string, number>>;
+  /** The purpose of an unnamed actor that troupe has started, such as `storage`. */
+  readonly role?: string;
+  /**
+   * For a `keyed()` child with `postgresStorage()`, the result of `keyedStatus()`, and the number of
+   * calls that are `waiting` for the owner of their key.
+   */
+  readonly replica?: KeyedStatus & { readonly waiting: number };
+  /** The newest pending ask of an actor that is not idle, or that waits for its storage. */
+  readonly waitingFor?: {
+    /** The name of the asked actor, or else its ID. `storage` for the state of a key. */
+    readonly target: string;
+    /** The method, or `undefined` for the storage and for the next item of a stream. */
+    readonly method: string | undefined;
+    /** The number of the actor's other pending asks. */
+    readonly others: number;
+  };
   /** The state of the worker pool that this actor manages, if it manages one. */
   readonly pool?: {
     /** The overall health of the pool, as in `pool.state.kind`. */
@@ -128,6 +150,7 @@ export interface NodeInfo {
 export interface LostMessages {
   readonly to: ActorId;
   readonly loss: Loss;
+  readonly keyed: string | undefined;
   readonly count: number;
 }
 

@@ -16,6 +16,7 @@ import { encodeArgs, type Encoded } from "../../codec/encode.ts";
 import type { AskEnvelope } from "../../codec/envelope.ts";
 import type { Delivered } from "../../errors.ts";
 import { offAbort, onAbort } from "../../cell/lifetime.ts";
+import type { Loss } from "../../meter.ts";
 import type { Sender } from "../../refs/make_ref.ts";
 import { RemoteStream } from "../../refs/remote_stream.ts";
 import { transfersOfCall } from "../../codec/transfer.ts";
@@ -185,7 +186,13 @@ export class Dispatcher {
     }
     if (maxQueue === Infinity || this.#assignments.free !== undefined) return;
     if (this.waiting < maxQueue + tasksPerThread * this.#events.spareThreads()) return;
+    this.#countLoss("rejected");
     throw new MailboxFullError(label, method, maxQueue, this.outage);
+  }
+
+  #countLoss(loss: Loss): void {
+    const { cell, node } = this.#inside;
+    node.host.meter?.onLost(cell.id, loss, 1);
   }
 
   /**
@@ -425,8 +432,10 @@ export class Dispatcher {
     const { label } = this.#settings;
     const abort = (): void =>
       this.#cancel(task, (begun) => new AskAbortedError(label, method, signal?.reason, begun));
-    const expire = (): void =>
+    const expire = (): void => {
+      this.#countLoss("timeouts");
       this.#cancel(task, (begun) => taskTimeoutError(label, method, timeout, begun, this.outage));
+    };
     // When the timeout expires, delay the cancellation with a 0 ms timer. If the task's reply has
     // already arrived, it is then handled first, and the task succeeds.
     let timer = timeout === Infinity

@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import { ActorTable, listThreads } from "../../../actors/observer/actor_table.ts";
 import { describeActivity, describeNote, listLosses } from "../../../actors/observer/describe.ts";
+import { findNotableMembers } from "../../../actors/observer/notable_members.ts";
 import type { ActorRow, Snapshot } from "../../../actors/observer/protocol.ts";
 import { RemoteSystem } from "../../control/remote_system.ts";
 import { EXIT } from "../../exit_codes.ts";
@@ -58,9 +59,10 @@ export const tree: CliCommand = {
 /** Formats the rows of the observer as a table, with each actor indented below its parent. */
 function formatTree({ actors, threads }: Pick<Snapshot, "actors" | "threads">): string {
   const right = "right" as const;
-  // The row of a group stands for its members, unless a member has children.
-  const rows = actors.filter(({ isMember, depth }, index) =>
-    !isMember || (actors[index + 1]?.depth ?? 0) > depth
+  // The row of a group stands for its members, unless a member is notable or has children.
+  const notable = findNotableMembers(actors);
+  const rows = actors.filter((row, index) =>
+    !row.isMember || notable.has(row) || (actors[index + 1]?.depth ?? 0) > row.depth
   );
   const table = formatTable(
     [

@@ -3,6 +3,7 @@
 import type { ContextInternals } from "../../../actors/cell/context_impl.ts";
 import type { Request } from "../../../actors/cell/request.ts";
 import { type Done, keyLabel, withoutKey } from "../../../actors/keyed/keyed_actor.ts";
+import type { Loss } from "../../../actors/meter.ts";
 import { AskTimeoutError, NoProcError, SHUTDOWN, StashFullError } from "../../../actors/mod.ts";
 import { OwnerLostError } from "../errors.ts";
 import type { Membership } from "../membership.ts";
@@ -70,6 +71,11 @@ export class Dispatcher {
     return this.#blocked.size > 0;
   }
 
+  /** The number of calls that wait for an owner. */
+  get waiting(): number {
+    return [...this.#blocked].reduce((sum, { waiting }) => sum + waiting.size, 0);
+  }
+
   get hasTells(): boolean {
     return this.#tells > 0;
   }
@@ -84,6 +90,7 @@ export class Dispatcher {
     const lane = this.#lanes[shardOf(key, shards)]!;
     const canSend = lane.waiting.size === 0 && this.#connect(lane);
     if (!canSend && this.#waitingCost >= MAX_WAITING_COST) {
+      this.#countLoss(request.replyTo === undefined ? "dropped" : "rejected");
       return done(request, undefined, new StashFullError(name, request.method, MAX_WAITING_COST));
     }
     const call: Call = {
@@ -184,6 +191,7 @@ export class Dispatcher {
       const label = this.#label(call);
       const message = `Call to "${method}" on ${label} timed out, because ${cause}`;
       const error = new AskTimeoutError(label, method, left, isSent ? "maybe" : "no", message);
+      this.#countLoss("timeouts");
       this.#withdraw(call, error);
     }, left - Math.min(DEADLINE_MARGIN_MS, left / 10));
   }
@@ -262,6 +270,11 @@ export class Dispatcher {
 
   #lostError(call: Call, isStream: boolean): Error {
     return new OwnerLostError(this.#label(call), call.request.method, isStream);
+  }
+
+  #countLoss(loss: Loss): void {
+    const { name, inside: { cell, node } } = this.#options;
+    node.host.meter?.onLost(cell.id, loss, 1, name);
   }
 
   #label({ key }: Call): string {

@@ -7,7 +7,9 @@ import { printable } from "../../../actors/util/text.ts";
 import {
   describeActivity,
   describeSlowest,
+  describeWait,
   formatCount,
+  listShards,
 } from "../../../actors/observer/describe.ts";
 import { recentMean, type TrackedActor } from "../../../actors/observer/history.ts";
 import type { ActorRow, Snapshot } from "../../../actors/observer/protocol.ts";
@@ -61,7 +63,10 @@ function Facts(
     <>
       <p class="subtitle" translate={false}>
         {thread && <ThreadBadge id={thread} />} {kind} {id} · {describeActivity(row)}
+        {row.waitingFor && ` · ${describeWait(row.waitingFor)}`}
       </p>
+      {row.replica?.cause && <p class="origin">Not ready, because {printable(row.replica.cause)}
+      </p>}
       {source && (
         <p class="origin">
           Defined at <code translate={false}>{printable(shortenPaths(source, folder))}</code>
@@ -124,6 +129,10 @@ function listFacts({ row, series }: TrackedActor): string[][] {
   const { kind, group, singleton, capacity, restarts, slowestMs } = row;
   const limit = capacity === undefined ? "" : ` of ${formatCount(capacity)}`;
   const blocking = recentMean(series.blocking);
+  const losses = [["Rejected", formatCount(row.rejected)], [
+    "Timed out",
+    formatCount(row.timeouts),
+  ]];
   const work = [
     ["Blocking", formatShare(blocking)],
     ["Awaiting", formatShare(Math.max(0, recentMean(series.busy) - blocking))],
@@ -131,8 +140,7 @@ function listFacts({ row, series }: TrackedActor): string[][] {
     ["Handled", formatCount(row.handled)],
     ["Failed", formatCount(row.failed)],
     ["Dropped", formatCount(row.dropped)],
-    ["Rejected", formatCount(row.rejected)],
-    ["Timed out", formatCount(row.timeouts)],
+    ...losses,
   ];
   if (group !== undefined) {
     return [...work, ["Exited", formatCount(group.exited)], ["Crashed", formatCount(row.crashes)]];
@@ -143,6 +151,10 @@ function listFacts({ row, series }: TrackedActor): string[][] {
       ["Epoch", String(singleton.leader.epoch)],
     ],
     ...kind === "worker" ? [...work, ["Mailbox peak", formatCount(row.peak) + limit]] : [],
+    ...row.replica === undefined
+      ? []
+      : [...listShards(row.replica), ["Awaiting owner", formatCount(row.replica.waiting)]],
+    ...kind === "pool" ? losses : [],
     ["Restarts", restarts === undefined ? "unsupervised" : formatCount(restarts)],
     ["Age", formatDuration(row.ageMs)],
   ];

@@ -2,6 +2,7 @@
 
 import type { JSX } from "preact";
 import { useMemo, useRef, useState } from "preact/hooks";
+import { STUCK_MS } from "../../../actors/runtime/core/usage.ts";
 import { printable } from "../../../actors/util/text.ts";
 import {
   describeActivity,
@@ -27,8 +28,6 @@ const ROW_HEIGHT_PX = 40;
 const MAX_VISIBLE_ROWS = 14;
 /** Rows that are rendered above and below the visible rows, so that Tab can reach them. */
 const OVERSCAN_ROWS = 8;
-/** A method that has run for this long is highlighted. */
-const SLOW_METHOD_MS = 1_000;
 /** An actor that blocks its thread for this fraction of the time is highlighted. */
 const HIGH_BLOCKING_SHARE = 0.1;
 /** An actor that is busy for less than this fraction of the time is dimmed. */
@@ -130,7 +129,7 @@ function Row({ store, line, index }: {
   const label = printable(row.label);
   const { times } = store.history;
   const isSelected = store.selected.value?.key === key;
-  const isSlow = kind === "worker" && (current?.sinceMs ?? 0) >= SLOW_METHOD_MS;
+  const isSlow = kind === "worker" && (current?.sinceMs ?? row.blockedMs ?? 0) >= STUCK_MS;
   const toggle = (event: Event): void => {
     event.stopPropagation();
     store.changeView({ expanded: new Map(store.view.value.expanded).set(key, !isExpanded) });
@@ -140,7 +139,7 @@ function Row({ store, line, index }: {
       role="row"
       aria-rowindex={index + 2}
       class={`row ${kind}`}
-      data-state={isSlow && state === "busy" ? "slow" : state}
+      data-state={(isSlow && state === "busy") || row.replica?.ready === false ? "slow" : state}
       data-selected={isSelected ? "" : undefined}
       onClick={() =>
         store.selected.value = isSelected

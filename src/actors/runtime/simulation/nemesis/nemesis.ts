@@ -146,7 +146,7 @@ export class Nemesis implements WorldMonitor {
   workStarted(cell: ActorCell, loop: ThreadLoop, method: string): void {
     const actor = this.targets.markActive(cell, loop);
     if (actor === undefined || cell.state === "starting" || !loop.alive) return;
-    actor.hasHandled = true;
+    this.targets.markHandling(actor);
     if (!this.#isInjecting) return;
     for (const fault of this.#triggers.reachStep(actor, `${method} yields`)) {
       void Promise.resolve().then(() => this.#injectAtStep(fault, loop));

@@ -65,6 +65,13 @@ export class Targets {
     return actor;
   }
 
+  /** Records that `actor` handles a message. A crash of its thread's owner would interrupt it too. */
+  markHandling(actor: KnownActor): void {
+    actor.hasHandled = true;
+    const owner = this.#threadOwners.get(actor.loop);
+    if (owner !== undefined) owner.hasHandled = true;
+  }
+
   /** Returns whether the worker `id`, which may have exited, was started by a supervisor. */
   isSupervised(id: ActorId | undefined): boolean {
     return this.#workers.get(id!)?.isSupervised === true;
@@ -84,7 +91,8 @@ export class Targets {
 
   #supervisorOf({ parent }: ActorCell): ActorCell | undefined {
     const cell = parent && this.#resources.loop(nodeOf(parent))?.actors?.cell(parent);
-    return cell?.kind === "supervisor" ? cell : undefined;
+    // A router has the kind of a supervisor too, but does not restart its internal helpers.
+    return cell !== undefined && SUPERVISOR_READERS.has(cell) ? cell : undefined;
   }
 
   #groupOf(cell: ActorCell): string | undefined {

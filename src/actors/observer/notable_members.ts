@@ -1,0 +1,30 @@
+// Decides which members of a group the tree shows without being asked.
+
+import { STUCK_MS } from "../runtime/core/usage.ts";
+import type { ActorRow } from "./protocol.ts";
+
+const MAX_NOTABLE_MEMBERS = 5;
+/** Shorter queues come and go in a healthy system. */
+const NOTABLE_QUEUE_LENGTH = 10;
+/** A member is a hot spot if it has worked for `HOT_MS`, and `HOT_FACTOR` times the group's mean. */
+const [HOT_MS, HOT_FACTOR] = [1_000, 10];
+
+/** Returns the first few members of each group that have a backlog, are stuck or are hot spots. */
+export function findNotableMembers(rows: readonly ActorRow[]): Set<ActorRow> {
+  const notable = new Set<ActorRow>();
+  const groupsByDepth: { readonly hotMs: number; room: number }[] = [];
+  for (const row of rows) {
+    const { group, depth, isMember, queued, blockedMs = 0, busyMs } = row;
+    if (group !== undefined) {
+      const hotMs = Math.max(HOT_MS, HOT_FACTOR * busyMs / (group.running + group.exited));
+      groupsByDepth[depth] = { hotMs, room: MAX_NOTABLE_MEMBERS };
+    }
+    const above = isMember ? groupsByDepth[depth - 1] : undefined;
+    if (above === undefined || above.room === 0) continue;
+    if (queued >= NOTABLE_QUEUE_LENGTH || blockedMs >= STUCK_MS || busyMs >= above.hotMs) {
+      notable.add(row);
+      above.room--;
+    }
+  }
+  return notable;
+}
