@@ -23,6 +23,7 @@ export class ShardHost implements StateTable {
   readonly #alarms: AlarmScheduler;
   readonly #keeper: StateKeeper;
   #assignments: readonly Assignment[] = [];
+  #observedAt = -Infinity;
   /** The calls whose senders have read a newer table. */
   readonly #early: ServedCall[] = [];
 
@@ -63,15 +64,17 @@ export class ShardHost implements StateTable {
     }
     if (hasGained) this.#alarms.rescan();
     for (const call of this.#early.splice(0)) this.serve(call);
+    this.#observedAt = this.router.ctx.clock.now();
   }
 
   serve(call: ServedCall): void {
-    const { message: { key, epoch }, request } = call;
+    const { message: { key, epoch }, arrivedAt } = call;
     const shard = this.#shardOf(key);
     const held = this.held.get(shard);
     if (held?.lease.epoch === epoch) return held.serve(call);
-    const isEarly = epoch > (this.#assignments[shard]?.[1] ?? 0);
-    if (!isEarly || !this.#membership.term || request.cancelledAt !== undefined) {
+    // An epoch that two readings have not shown was lost when the database was restored.
+    const isEarly = epoch > (this.#assignments[shard]?.[1] ?? 0) && arrivedAt >= this.#observedAt;
+    if (!isEarly || !this.#membership.term) {
       return call.refuse();
     }
     // After a refusal, the sender's next call could overtake this call.

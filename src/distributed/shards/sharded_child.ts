@@ -10,7 +10,7 @@ import type { ActorContext } from "../../actors/mod.ts";
 import { proxyActor } from "../../actors/proxy.ts";
 import { REPLICA_READERS } from "../../actors/runtime/core/pool_info.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
-import type { Bodies, CallMessage } from "./calls/messages.ts";
+import { type Bodies, type CallMessage, checkMetaSize } from "./calls/messages.ts";
 import type { Peer } from "./calls/peers.ts";
 import { ServedCall, type Server } from "./calls/served_call.ts";
 import type { Intent } from "./decide.ts";
@@ -113,6 +113,7 @@ export class ShardedChild implements ReplicaChild {
     if (key === undefined) {
       return method === STATUS_METHOD ? this.status() : this.#host.router.route(request, args);
     }
+    checkMetaSize(request.meta);
     const body = this.#server.bodies.pack(args, "arguments", method, "no");
     const deferred = this.#inside.cell.work.defer(request);
     this.#dispatcher.accept(key, request, body);

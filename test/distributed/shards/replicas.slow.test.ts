@@ -217,6 +217,8 @@ for (const place of ["local", "remote"]) {
       for (const value of [ref, new Float64Array(1)]) {
         await assert.rejects(ref.ask.echo(value), { code: "not_cloneable", delivered: "no" });
       }
+      const meta = { large: "x".repeat(2 ** 23) };
+      await assert.rejects(ref.with({ meta }).ask.read(), { code: "too_large" });
       await assert.rejects(ref.ask.self(), { code: "not_cloneable", delivered: "yes" });
       for (const value of [new Uint8Array(2 ** 23), "€".repeat(3_000_000)]) {
         await assert.rejects(ref.ask.echo(value), { code: "too_large" });

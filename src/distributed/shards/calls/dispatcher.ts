@@ -162,7 +162,7 @@ export class Dispatcher {
       const error = new NoProcError(this.#label(call), request.method, SHUTDOWN, "no");
       return this.#settle(call, undefined, error);
     }
-    if (!this.isBlocked) void this.#options.membership.refresh();
+    if (!this.isBlocked) this.#options.membership.reschedule();
     lane.waiting.add(call);
     this.#blocked.add(lane);
     this.#waitingCost += request.cost;

@@ -1,7 +1,7 @@
 // The messages between replicas, and the form in which they carry users' values.
 
 import { type Delivered, toError } from "../../../actors/mod.ts";
-import { notSendableError } from "../../net/errors.ts";
+import { FarError, notSendableError } from "../../net/errors.ts";
 import type { MessageCodec } from "../../net/messages.ts";
 import { checkMessageSize, MAX_HEAD_BYTES } from "../../net/transport/transport.ts";
 
@@ -11,7 +11,16 @@ export const FRAME_BYTES: number = 2 ** 18;
 const MAX_BODY_BYTES = MAX_HEAD_BYTES - 4 * FRAME_BYTES;
 /** The JSON of a larger value is measured, because escapes can multiply its size. */
 const UNMEASURED_SIZE = MAX_BODY_BYTES / 8;
+const MAX_META_SIZE = 2 ** 15;
 const MAX_INLINE_DEPTH = 100;
+
+/** @throws FarError if `meta` could make a frame too large */
+export function checkMetaSize(meta: Readonly<Record<string, string>>): void {
+  let size = 0;
+  for (const field in meta) size += field.length + meta[field]!.length;
+  if (size <= MAX_META_SIZE) return;
+  throw new FarError("too_large", `The meta of a call exceeds ${MAX_META_SIZE} characters`);
+}
 
 /** A user's value: the value itself if JSON preserves it, and otherwise a `Uint8Array` of CBOR. */
 export type Body = unknown;

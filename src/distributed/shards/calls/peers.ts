@@ -181,9 +181,9 @@ export class Peers {
     const isSimulated = internalsOf(this.#ctx).node.host.real !== undefined;
     if (isSimulated || this.#refs.has(replicaOf(id))) return `${subject} does not respond`;
     const cause = this.connection === undefined
-      ? "This process is not connected. Call connectMachines() in every replica"
+      ? "Unless it has crashed, this process must call connectMachines()"
       : addresses === ""
-      ? "It is not connected. Call connectMachines() in every replica"
+      ? "Unless it has crashed, it must call connectMachines()"
       : this.byId.get(id)?.dialFailure ?? "It may be starting, or may have crashed";
     return `${subject} is unreachable. ${cause}`;
   }
