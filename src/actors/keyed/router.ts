@@ -36,6 +36,9 @@ import { StopWindow } from "./stop_window.ts";
 /** Each kill at shutdown admits this many more stops, so that hanging cleanups do not add up. */
 const EXTRA_STOPS_PER_KILL = 10;
 
+/** A stopping router forwards this many messages from its mailbox in each event loop turn. */
+const MESSAGES_PER_TURN = 256;
+
 /** The minimum interval between two `keys.stopping` events. */
 const PROGRESS_INTERVAL_MS = 1_000;
 
@@ -47,10 +50,7 @@ export interface KeyGroup {
 /** The `init` function of a router. */
 export async function startRouter(ctx: ActorContext, settings: KeyedSettings): Promise<Forward> {
   const router = new Router(ctx, settings);
-  ctx.onTerminate(() => {
-    router.inside.cell.serveQueued();
-    return router.close();
-  });
+  ctx.onTerminate(() => router.close());
   // This lookup makes the router's thread recognize the name, so that a burst of first calls does
   // not look up every key.
   await router.inside.node.names.resolve(settings.name);
@@ -78,7 +78,7 @@ export class Router implements KeyOwner, KeyListener {
   readonly #stopTimeout: number;
   #isBalancing = false;
   #idleTimer: Disposable | undefined;
-  #closed: Promise<void> | undefined;
+  #isClosed = false;
   #progressAt = -Infinity;
   readonly #replies: Replies;
 
@@ -116,7 +116,7 @@ export class Router implements KeyOwner, KeyListener {
     const { name, maxActive } = this.settings;
     const known = this.#keys.get(key);
     const cohort = known?.cohort ?? this.#cohortOf(group);
-    if (cohort.left !== undefined || this.#closed !== undefined || this.isDead) {
+    if (cohort.left !== undefined || this.#isClosed || this.isDead) {
       // The key rejects this message after its earlier messages.
       if (known !== undefined) return known.accept(request, args, done);
       return done(request, undefined, new NoProcError(name, request.method, SHUTDOWN, "no"));
@@ -291,7 +291,7 @@ export class Router implements KeyOwner, KeyListener {
     while (this.#stops.hasRoom && this.#stopNext());
     this.#stops.resetIfEmpty();
     const { name, maxActive } = this.settings;
-    while (this.#busyKeys > maxActive && this.#closed === undefined && this.#waiting.last) {
+    while (this.#busyKeys > maxActive && !this.#isClosed && this.#waiting.last) {
       this.#waiting.last.item.turnAway(new MaxActiveError(name, maxActive));
     }
     this.#isBalancing = false;
@@ -354,15 +354,26 @@ export class Router implements KeyOwner, KeyListener {
 
   /**
    * Delivers the queued tells for up to `shutdown` milliseconds, and stops all actors. Resolves when
-   * they have exited.
+   * they have exited. Call it from `onTerminate`.
    */
-  close(): Promise<void> {
-    if (this.#closed !== undefined) return this.#closed;
-    const ms = Math.min(this.graceMs, this.inside.node.base.drainDeadline - this.#clock.now());
+  async close(): Promise<void> {
+    const { cell, node: { base, host } } = this.inside;
+    const deadline = Math.min(this.#clock.now() + this.graceMs, base.drainDeadline);
+    // Starting all keys of a long backlog at once would leave no time to handle their messages.
+    const forwardUntil = async (end: number): Promise<void> => {
+      while (cell.inbox.size > 0 && this.#clock.now() < end) {
+        cell.serveQueued(MESSAGES_PER_TURN);
+        await new Promise<void>((resolve) => host.yield(resolve));
+      }
+    };
+    await forwardUntil(deadline);
+    this.#isClosed = true;
     const left = [...this.#cohorts()].map((cohort) =>
-      this.#windDown(cohort, ms, (actor) => actor.drain())
+      this.#windDown(cohort, deadline - this.#clock.now(), (actor) => actor.drain())
     );
-    return this.#closed = Promise.all(left).then(() => {});
+    await Promise.all(left);
+    // The remaining messages are rejected and counted.
+    await forwardUntil(Infinity);
   }
 
   /** Finite even without a stop timeout, because a method may be waiting for `ctx.signal`. */

@@ -11,6 +11,9 @@ const INSTANT_STOP_MS = 1;
 /** More stops begin while they take less than this, or about as long as the fastest one. */
 const QUICK_STOP_MS = 1_000;
 
+/** A timer that is this late shows that the thread was blocked. */
+const LATE_TIMER_MS = 100;
+
 interface Stop {
   readonly beganAt: number;
   /** For an overdue stop, the time at which a competing stop last finished. */
@@ -87,7 +90,12 @@ export class StopWindow<T> {
 
   #checkAfter(ms: number, item: T, stop: Stop): void {
     stop.timer = this.#clock.setTimeout(() => {
-      if (!this.#overdue.has(stop)) stop.progressAt = this.#finishedAt;
+      if (!this.#overdue.has(stop)) {
+        const now = this.#clock.now();
+        // No stop could finish while this thread was blocked.
+        const wasBlocked = now - stop.beganAt - this.#timeout > LATE_TIMER_MS;
+        stop.progressAt = wasBlocked ? now : this.#finishedAt;
+      }
       this.#overdue.add(stop);
       const left = stop.progressAt + this.#timeout - this.#clock.now();
       if (left >= 1) return this.#checkAfter(left, item, stop);

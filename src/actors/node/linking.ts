@@ -68,7 +68,7 @@ export class Linking {
     }
     // If the actor has no `onTerminate` callbacks to run, kill it at once, even in the middle of a
     // message. Its registered names are then free before a replacement actor starts.
-    if (isAbnormal(reason) && trap === undefined && cell.terminateCallbacks.length === 0) {
+    if (isAbnormal(reason) && trap === undefined && cell.terminateCallbacks === undefined) {
       return cell.kill(reason);
     }
     if (!cell.isStopped && (trap !== undefined || reason.kind !== "normal")) {

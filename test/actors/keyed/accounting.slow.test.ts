@@ -28,19 +28,12 @@ async function run(seed: number): Promise<string[]> {
     if (live.has(key)) violations.push(`two actors of ${key}`);
     if (live.set(key, ctx).size > MAX_ACTIVE) violations.push("too many actors");
     const pause = () => ctx.sleep(ctx.random.next() * 30);
-    let running = 0;
     const work = async () => {
-      running++;
       await pause();
-      running--;
+      if (ctx.signal.aborted && !isRouterStopping) violations.push(`${key} was stopped while busy`);
     };
     await pause();
-    ctx.onTerminate(({ kind }) => {
-      if (kind === "shutdown" && running > 0 && !isRouterStopping) {
-        violations.push(`${key} was busy`);
-      }
-      return pause();
-    });
+    ctx.onTerminate(pause);
     const hold = async () => {
       using _awake = ctx.keepAlive();
       await work();

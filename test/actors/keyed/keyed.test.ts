@@ -339,6 +339,7 @@ describe("keyed()", () => {
         ada.tell.add(item);
         await world.advance(item % 3 * 70);
       }
+      await world.calm();
       await world.advance(10_000);
       const items = log.filter((line) => line.startsWith("ada")).map((line) =>
         Number(line.slice(4))
