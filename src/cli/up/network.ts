@@ -20,6 +20,7 @@ import {
   generatePassphrase,
   type PassphraseOptions,
   readPassphraseFile,
+  readPassphraseVariable,
   resolvePassphrase,
 } from "./passphrase.ts";
 
@@ -184,7 +185,7 @@ export async function resolveNetworkOptions(
   const given = await resolvePassphrase(options, io);
   const passphrase = given || await generatePassphrase();
   const oldPassphrase = oldPassphraseFile === undefined
-    ? io.env[OLD_PASSPHRASE_VARIABLE] || undefined
+    ? readPassphraseVariable(OLD_PASSPHRASE_VARIABLE, io)
     : await readPassphraseFile("--old-passphrase-file", oldPassphraseFile, io.cwd);
   if (oldPassphrase === undefined && oldPassphraseFor !== undefined) {
     throw new UsageError(

@@ -52,6 +52,19 @@ export async function readPassphraseFile(
   throw new UsageError(`${file} is not valid UTF-8. Save the file as UTF-8.`);
 }
 
+/** Reads a passphrase from the environment. Trimming it would change existing passphrases. */
+export function readPassphraseVariable(name: string, { env, stderr }: Io): string | undefined {
+  const passphrase = env[name] || undefined;
+  if (passphrase !== undefined && /^\s|\s$|\n/.test(passphrase)) {
+    const extra = /[\r\n]/.test(passphrase) ? "a line break" : "leading or trailing whitespace";
+    stderr.write(
+      `warning: ${name} contains ${extra}, which is part of the passphrase. ` +
+        "Remove it if other machines read the passphrase from a file or a prompt.\n",
+    );
+  }
+  return passphrase;
+}
+
 /**
  * Returns the passphrase from `--passphrase-file`, the environment or a prompt. Returns an empty
  * string if the user chooses to generate one.
@@ -65,7 +78,7 @@ export async function resolvePassphrase(
   if (passphraseFile !== undefined) {
     return await readPassphraseFile("--passphrase-file", passphraseFile, io.cwd);
   }
-  const passphrase = io.env[PASSPHRASE_VARIABLE];
+  const passphrase = readPassphraseVariable(PASSPHRASE_VARIABLE, io);
   if (passphrase) return passphrase;
   // Do not prompt for a background cluster, because the typed passphrase cannot be passed to its
   // process.

@@ -1,9 +1,13 @@
 // Resolves the `--share` options to the folders that each peer shares.
 
+import { existsSync, mkdirSync } from "node:fs";
 import { readdir, stat } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { PRIVATE_FOLDER } from "../../actors/disk.ts";
+import { hashCacheOf, writePrivateLine } from "../../p2p/cluster/folders/private_folder.ts";
 import type { ClusterOptions } from "../../p2p/cluster/api.ts";
 import { UsageError } from "../errors.ts";
-import { resolveExistingPath } from "../paths.ts";
+import { resolveExistingPath, resolveUserPath } from "../paths.ts";
 import { printable } from "../../actors/util/text.ts";
 
 /**
@@ -42,15 +46,16 @@ interface Shares extends SharedFolderOptions {
  * those peers. Any other path goes to the first peer.
  *
  * @param peers number of peers
- * @param machine prefix of the peer names
+ * @param member the machine's name, if it is part of a network
  * @throws UsageError
  */
 export async function resolveShares(
   share: readonly string[],
   cwd: string,
   peers: number,
-  machine: string = "peer",
+  member?: string,
 ): Promise<Shares> {
+  const machine = member ?? "peer";
   const owned = share.map((text) => peerSharePattern(machine).exec(text)).filter((match) =>
     match !== null
   );
@@ -59,7 +64,9 @@ export async function resolveShares(
       hint: "Name the peer in every --share option, such as --share peer-1=<dir>.",
     });
   }
-  if (owned.length === 0) return await resolveUnnamedShares(share, cwd, machine);
+  if (owned.length === 0) {
+    return await resolveUnnamedShares(share, cwd, machine, member !== undefined);
+  }
   const shares: ExtraShare[] = [];
   for (const [, number = "", path = ""] of owned) {
     const peer = `${machine}-${number}`;
@@ -80,6 +87,7 @@ async function resolveUnnamedShares(
   share: readonly string[],
   cwd: string,
   machine: string,
+  inNetwork: boolean,
 ): Promise<Shares> {
   const paths = new Set<string>();
   for (const text of share) paths.add(await resolveExistingPath("--share", text, cwd));
@@ -89,10 +97,11 @@ async function resolveUnnamedShares(
     const content = (await stat(path)).isDirectory()
       ? await countFolderEntries(path, machine)
       : undefined;
-    // A folder is divided among the peers if it has subfolders named after them. It is also divided
-    // if it is empty and is the only path given; each peer then gets a new subfolder.
-    const isRoot = content !== undefined &&
-      (content.peers > 0 || (content.files === 0 && paths.size === 1));
+    const was = (layout: Layout): boolean => existsSync(layoutFile(cwd, machine, path, layout));
+    // An empty folder that was shared before, or in a network, may be a bare mount point.
+    const dividesEmpty = paths.size === 1 && !inNetwork && !existsSync(hashCacheOf(path, cwd));
+    const isRoot = content !== undefined && !was("whole") &&
+      (was("divided") || content.peers > 0 || (content.files === 0 && dividesEmpty));
     if (isRoot) roots.push(path);
     else own.push({ peer: `${machine}-1`, path });
   }
@@ -105,6 +114,28 @@ async function resolveUnnamedShares(
     }`,
     { hint: `Name the peer of each subfolder, such as --share ${machine}-1=<dir>.` },
   );
+}
+
+/** Whether one peer shares a folder, or each peer shares its own subfolder. */
+type Layout = "whole" | "divided";
+
+/** Returns the file whose existence records that `path` was shared with `layout`. */
+function layoutFile(cwd: string, machine: string, path: string, layout: Layout): string {
+  return join(cwd, PRIVATE_FOLDER, "shares", `${machine}.${basename(hashCacheOf(path))}.${layout}`);
+}
+
+/** Records what the `--share` options meant, so that a folder's contents cannot change that. */
+export function saveShareLayouts(
+  share: readonly string[],
+  cwd: string,
+  { shared, machine = "peer" }: Pick<ClusterOptions, "shared" | "machine">,
+): void {
+  for (const text of share.filter((text) => !peerSharePattern(machine).test(text))) {
+    const path = resolveUserPath(cwd, text);
+    const file = layoutFile(cwd, machine, path, path === shared ? "divided" : "whole");
+    mkdirSync(dirname(file), { recursive: true });
+    if (!existsSync(file)) writePrivateLine(file, path);
+  }
 }
 
 /**
@@ -150,13 +181,17 @@ export async function describeShared(
   extra: readonly ExtraShare[],
 ): Promise<string[]> {
   const first = Object.entries(sharedBy).map(([peer, path]) => ({ peer, path }));
-  const lines = [...first, ...extra].map(({ peer, path }) =>
-    `shares  ${printable(path)}, by ${peer}`
-  );
+  const lines: string[] = [];
+  for (const { peer, path } of [...first, ...extra]) {
+    const isEmpty = await readdir(path).then(({ length }) => length === 0, () => false);
+    const note = isEmpty ? " (empty, so it is offline until you mount its disk or add files)" : "";
+    lines.push(`shares  ${printable(path)}, by ${peer}${note}`);
+  }
   if (shared === undefined) return lines;
   const { files } = await countFolderEntries(shared, machine);
-  if (files === 0) return lines;
   const path = printable(shared);
+  lines.push(`shares  ${path}, divided: each peer shares its subfolder, such as ${machine}-1`);
+  if (files === 0) return lines;
   return [
     ...lines,
     `files in ${path} outside the peer subfolders are not shared; to share everything, use --share ${machine}-1=${path}`,

@@ -21,6 +21,8 @@ export interface PeerFolders {
   readonly downloads: string;
   /** Whether later runs of the cluster use the same `downloads` folder as this run. */
   readonly sameDownloads?: boolean;
+  /** The download folder of the previous network, if the machine has just switched networks. */
+  readonly formerDownloads?: string;
   readonly state: string;
   /**
    * The folder in which the peer caches the manifests (lists of content hashes) of its shared
@@ -38,6 +40,8 @@ export interface NetworkFolders {
   readonly downloads?: string | undefined;
   /** The download folder that the user chose, if it holds the files of another network. */
   readonly taken?: string;
+  /** The download folder of the previous network, if the machine has just switched networks. */
+  readonly former?: string;
 }
 
 /** The peer that a backend is asked to crash. */

@@ -33,10 +33,12 @@ import { child } from "../../actors/supervision/mod.ts";
 import type { NetworkOptions, PeerView } from "./api.ts";
 import type { NetworkFolders } from "./cluster_backend.ts";
 import type { ClusterContext } from "./context.ts";
+import { DownloadClaim } from "./network/download_claim.ts";
 import { Identity, type MembershipStore } from "./network/identity.ts";
 import {
   fingerprintOf,
   NETWORKS,
+  NO_FINGERPRINT,
   type SavedNetwork,
   selectById,
   selectByOptions,
@@ -93,6 +95,8 @@ export interface NetworkSetup {
    * used it before.
    */
   readonly downloads?: { readonly path: string; readonly isUsed: boolean } | undefined;
+  /** The absolute path of the machine's folder. A simulated machine has none. */
+  readonly root?: string;
 }
 
 /**
@@ -136,6 +140,7 @@ export function createTcpSetup(
     identity,
     now: Date.now,
     wait,
+    root: folder,
     downloads: downloads === undefined
       ? undefined
       : { path: resolve(downloads), isUsed: existsSync(join(downloads, peerId(1, machine))) },
@@ -156,6 +161,7 @@ export class ClusterNetwork {
   #gateway: NameRef<GatewayProtocol> | undefined;
   #place: Place | undefined;
   #joined = false;
+  #claim: DownloadClaim | undefined;
 
   constructor(setup: NetworkSetup) {
     this.#setup = setup;
@@ -291,7 +297,16 @@ export class ClusterNetwork {
     if (!this.#joined || this.#saved === this.#current) return false;
     this.#setup.identity.keep([this.#current, ...this.#otherNetworks]);
     this.#saved = this.#current;
+    this.#markDownloads();
     return true;
+  }
+
+  #markDownloads(): void {
+    try {
+      this.#claim?.mark(marksOf(this.#current));
+    } catch {
+      // A full or read-only download disk must not stop the machine. The next save tries again.
+    }
   }
 
   get #otherNetworks(): SavedNetwork[] {
@@ -304,16 +319,34 @@ export class ClusterNetwork {
    */
   claimFolders(): NetworkFolders {
     const { folder, fingerprint, downloads = [] } = this.#current;
-    const path = this.#setup.downloads?.path;
-    if (path === undefined || downloads.includes(path)) return { folder, downloads: path };
-    const isTaken = this.#otherNetworks.some((other) =>
-      other.downloads?.includes(path) && other.fingerprint !== fingerprint
+    const { root: home, downloads: chosen, args: { machine, old } } = this.#setup;
+    if (home === undefined) return { folder };
+    const rootOf = (folder: string): string => chosen?.path ?? join(home, folder, "downloads");
+    const root = rootOf(folder);
+    const isListedByOther = !downloads.includes(root) &&
+      this.#otherNetworks.some((other) =>
+        other.downloads?.includes(root) && other.fingerprint !== fingerprint
+      );
+    const saved = this.#networks.filter((each) => each.folder === folder);
+    const marks = [this.#current, ...saved].flatMap(marksOf);
+    if (old !== undefined) marks.push(fingerprintOf(old.secret));
+    const subfolder = folder || `${NETWORKS}/first`;
+    const claim = this.#claim = new DownloadClaim(
+      { root, subfolder, machine },
+      marks,
+      isListedByOther,
     );
-    if (isTaken) {
-      return { folder, downloads: join(path, folder || `${NETWORKS}/first`), taken: path };
+    if (claim.path === chosen?.path && !downloads.includes(root)) {
+      this.#current = { ...this.#current, downloads: [...downloads, root] };
     }
-    this.#current = { ...this.#current, downloads: [...downloads, path] };
-    return { folder, downloads: path };
+    const previous = this.#networks[0]?.folder;
+    const former = rootOf(previous ?? folder);
+    return {
+      folder,
+      downloads: claim.path,
+      ...(claim.path !== root && claim.ownerOf(root) !== "unused" && { taken: root }),
+      ...(previous !== folder && former !== claim.path && { former }),
+    };
   }
 
   get spec(): ReturnType<typeof child> {
@@ -398,6 +431,8 @@ export class ClusterNetwork {
 
   /** Notifies the other machines that this machine is leaving, and closes the connections. */
   async leave(): Promise<void> {
+    // The user may have emptied the download folder since the last save.
+    this.#markDownloads();
     // Errors are ignored, because a gateway that has crashed has no connections to close.
     await this.#gateway?.with({ timeout: GOODBYE_TIMEOUT_MS }).ask.leave().catch(() => {});
   }
@@ -441,6 +476,13 @@ export class ClusterNetwork {
     if (newest !== undefined) return newest;
     throw new NoPeersError("No peer on the other machines of the network responds");
   }
+}
+
+/** Returns the values by which a download folder recognizes a network. */
+function marksOf({ known, formerId, fingerprint }: SavedNetwork): string[] {
+  return [known?.network ?? formerId, fingerprint].flatMap((mark) =>
+    mark === NO_FINGERPRINT ? [] : mark ?? []
+  );
 }
 
 /**

@@ -1,6 +1,5 @@
 // The backend of a cluster on worker threads and real folders.
 
-import { createHash } from "node:crypto";
 import {
   closeSync,
   existsSync,
@@ -50,7 +49,7 @@ import {
   lockHashCache,
   lockRun,
 } from "../../actors/runtime/threads/disk/folder_lock.ts";
-import { hideFromGit } from "./folders/private_folder.ts";
+import { hashCacheOf, hideFromGit } from "./folders/private_folder.ts";
 import { peerIds } from "./targets.ts";
 import { timeOf } from "../../actors/observer/time_of_day.ts";
 import { isError } from "../../actors/util/is_error.ts";
@@ -121,7 +120,8 @@ export class ThreadBackend implements ClusterBackend {
     return this.#system;
   }
 
-  useNetworkFolders({ folder, downloads }: NetworkFolders): void {
+  useNetworkFolders({ folder, downloads, former }: NetworkFolders): void {
+    this.#folders.formerDownloads = former;
     this.#folders.state = join(this.root, folder, "state");
     this.#folders.downloads = downloads ?? join(this.root, folder, "downloads");
   }
@@ -329,16 +329,11 @@ function serializeErrors(_key: string, value: unknown): unknown {
 /** The default parent folder of run folders, relative to the working directory. */
 const RUNS = join(PRIVATE_FOLDER, "runs");
 
-/**
- * The parent folder of the file hash caches that are kept between runs, relative to the working
- * directory.
- */
-const HASH_CACHE_ROOT = join(PRIVATE_FOLDER, "hashed");
-
 /** Computes and creates the folders of a run. All paths are absolute. */
 class RunFolders {
   readonly root: string;
   downloads: string;
+  formerDownloads: string | undefined;
   /** The parent of the peers' state folders. */
   state: string;
   readonly #sameDownloads: boolean;
@@ -374,7 +369,7 @@ class RunFolders {
 
   /** The hash cache folders that outlive the run, one for each shared folder. */
   get hashCaches(): string[] {
-    return [...new Set(this.#cachedSharedFolders.map(hashCacheOf))];
+    return [...new Set(this.#cachedSharedFolders.map((folder) => hashCacheOf(folder)))];
   }
 
   /** Returns the peers that have a state folder, including peers of earlier runs. */
@@ -399,19 +394,12 @@ class RunFolders {
       shared: own === undefined ? join(this.#shared, id) : resolve(own),
       downloads: join(this.downloads, id),
       ...(this.#sameDownloads && { sameDownloads: true }),
+      ...(this.formerDownloads && { formerDownloads: join(this.formerDownloads, id) }),
       state: join(this.state, id),
       log: join(this.root, "logs", `${id}.log`),
       ...(this.lockedHashCaches.has(notes) && { manifests: join(notes, id) }),
     };
   }
-}
-
-/** Returns the hash cache folder for the shared folder `shared`. */
-function hashCacheOf(shared: string): string {
-  return resolve(
-    HASH_CACHE_ROOT,
-    createHash("sha256").update(resolve(shared)).digest("hex").slice(0, 16),
-  );
 }
 
 /**

@@ -31,6 +31,8 @@ export interface PeerArgs {
    * lost in a power failure. Default: `false`.
    */
   readonly sameDownloads?: boolean;
+  /** The download folder of the previous network, if the machine has just switched networks. */
+  readonly formerDownloads?: string;
   /** The folder in which the peer stores its vote record and other state. */
   readonly state: string;
   /** The path of the file that caches file hashes. Default: a file in `state`. */

@@ -152,8 +152,9 @@ function createHandlers(ctx: ActorContext, peer: PeerComponents): PeerProtocol {
     share: (folder, confirmDeletions) => {
       const { signal } = ctx.request ?? {};
       return runCommand("share", async () => {
-        await files.addFolder(folder, confirmDeletions);
-        return await peer.refresh(signal);
+        const isAdded = await files.addFolder(folder, confirmDeletions);
+        const change = await peer.refresh(signal);
+        return confirmDeletions && !isAdded ? { ...change, onlyConfirmed: true } : change;
       }, folder);
     },
     unshare: (folder) => {

@@ -306,7 +306,9 @@ export class PeerComponents {
     const { disk } = this.election;
     const { service } = this.trackerRole;
     const askedDirectly = this.#direct?.peers;
-    const warnings = [...this.transfers.jobs.warnings, ...this.files.notes.warnings];
+    const warnings = [this.transfers.jobs, this.files.notes, this.files.folders].flatMap((each) =>
+      each.warnings
+    );
     return {
       id: this.#args.id,
       uri: this.election.uri,

@@ -256,8 +256,14 @@ export type PeerProtocol = {
   status(): PeerStatus;
   /** Rescans the peer's shared folders and announces the changes to the tracker. */
   refresh(): Promise<Omit<RefreshResult, "files">>;
-  /** Shares an additional folder or file, given by its absolute path, and returns the changes. */
-  share(folder: string, confirmDeletions?: boolean): Promise<Omit<RefreshResult, "files">>;
+  /**
+   * Shares an additional folder or file, given by its absolute path, and returns the changes.
+   * `onlyConfirmed` means that deletions were confirmed in a folder that was already shared.
+   */
+  share(
+    folder: string,
+    confirmDeletions?: boolean,
+  ): Promise<Omit<RefreshResult, "files"> & { readonly onlyConfirmed?: boolean }>;
   /**
    * Stops sharing a folder or file. The result's `folder` is the path as it was passed to `share`,
    * which may contain symlinks.

@@ -61,7 +61,7 @@ export interface PeerStatus {
   readonly askedDirectly?: readonly string[];
   /** The peer's active downloads and synced folders. */
   readonly transfers: readonly TransferStatus[];
-  /** Messages about lost followed folders and an unsaved file index. Absent if there are none. */
+  /** Why syncing has stopped or the file index cannot be saved. Absent if there is no problem. */
   readonly warnings?: readonly string[];
   /**
    * The number of times that the peer has started, as stored on its disk. It is 0 if the vote
@@ -289,6 +289,8 @@ export interface FolderDownloaded {
   readonly deleted?: number;
   /** Set if some peers had not announced their files yet, so the folder may contain more files. */
   readonly partial?: true;
+  /** Set if only downloaded copies of the folder were available, which may be outdated. */
+  readonly noOwner?: true;
   /** The duration of the download, in milliseconds. */
   readonly ms: number;
 }

@@ -48,6 +48,8 @@ class People {
   #state: number;
   #step = 0;
   readonly #isMounted = new Map<number, boolean>();
+  /** For each peer whose disk is absent, the disk's files that its follower must keep. */
+  readonly #mustKeep = new Map<number, [name: string, id: string][]>();
   /** What people wrote among the downloads, by `peer path`. */
   readonly #written = new Map<string, string>();
   /** Names that they edited or removed there, by `peer name`. */
@@ -71,8 +73,10 @@ class People {
   async begin(): Promise<void> {
     const { cluster } = this.#world;
     for (const peer of PEERS) {
-      cluster.disk(peer).makeDirectory(this.#world.own(`p${peer}/stick`, peer));
-      this.#mount(peer, true);
+      await this.#mount(peer, true);
+      for (const name of ["x", "sub/y"]) {
+        this.#world.save(`p${peer}/stick/${name}`, `${peer} ${name}`, peer);
+      }
     }
     await this.#world.pass(12_000);
     for (const peer of PEERS) {
@@ -82,13 +86,38 @@ class People {
     }
   }
 
-  #mount(peer: number, isIn: boolean): void {
+  /** Mounts or ejects a peer's disk. Ejecting usually removes the mount point too. */
+  async #mount(peer: number, isIn: boolean): Promise<void> {
     if ((this.#isMounted.get(peer) ?? false) === isIn) return;
-    this.#world.cluster.disk(peer).mount(
-      this.#world.own(`p${peer}/stick`, peer),
-      isIn ? "stick" : undefined,
-    );
+    const { cluster } = this.#world;
+    const [disk, stick, follower] = [cluster.disk(peer), `p${peer}/stick`, (peer + 3) % 5 + 1];
+    const point = this.#world.own(stick, peer);
+    const copies = await treeOf(cluster.disk(follower).direct, cluster.folders(follower).downloads);
+    if (isIn) {
+      for (const [name, id] of this.#mustKeep.get(peer) ?? []) {
+        if (this.#touched.has(`${follower} ${name}`)) continue;
+        assert.equal(copies.get(name), id, `peer-${follower} keeps ${name} of an absent disk`);
+      }
+      disk.makeDirectory(point);
+      disk.mount(point, "stick");
+    } else {
+      const files = await treeOf(disk.direct, cluster.folders(peer).shared, `${stick}/`);
+      this.#mustKeep.set(
+        peer,
+        [...files].filter(([name, id]) => isFile(id) && copies.get(name) === id),
+      );
+      disk.mount(point);
+      if (this.#below(3) > 0) await disk.direct.removeDirectory!(point);
+    }
     this.#isMounted.set(peer, isIn);
+  }
+
+  async #toggleDiskWhileStopped(peer: number): Promise<void> {
+    const { cluster } = this.#world;
+    if (!cluster.view()[peer - 1]!.up) return;
+    await cluster.stop(peer);
+    await this.#mount(peer, !this.#isMounted.get(peer));
+    await cluster.restart(peer);
   }
 
   async step(): Promise<void> {
@@ -140,7 +169,7 @@ class People {
     const other = this.#pick(PEERS.filter((each) => each !== peer))!;
     const deeds: readonly (readonly [weight: number, deed: () => unknown])[] = [
       [
-        20,
+        17,
         async () =>
           (await direct.stat(own(free)))?.kind === "directory" || disk.put(own(free), content),
       ],
@@ -153,6 +182,7 @@ class People {
       [4, () => direct.makeLink!(own(free), `a${this.#below(3)}`)],
       [2, () => link && direct.remove(own(link))],
       [4, () => this.#mount(peer, !this.#isMounted.get(peer))],
+      [3, () => this.#toggleDiskWhileStopped(peer)],
       [4, () => {
         if (copy === undefined) return;
         const name = this.#below(2) === 0 ? copy : `${copy}.mine`;
@@ -189,7 +219,7 @@ class People {
   }
 
   async end(): Promise<void> {
-    for (const peer of PEERS) this.#mount(peer, true);
+    for (const peer of PEERS) await this.#mount(peer, true);
     await this.#world.pass(60_000);
     await this.#world.cluster.time.wait("the downloads", Promise.all(this.#downloads));
     await this.#world.pass(5_000);

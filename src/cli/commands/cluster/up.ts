@@ -56,7 +56,7 @@ import {
   toClusterPlan,
   type UpOptions,
 } from "../../up/options.ts";
-import { describeShared } from "../../up/shared.ts";
+import { describeShared, saveShareLayouts } from "../../up/shared.ts";
 import { selectWindowOpener } from "../../up/windows.ts";
 import { unlessAborted } from "../../waiting.ts";
 import type { CliCommand, CommandContext } from "../command.ts";
@@ -158,12 +158,12 @@ async function runInForeground(
   const startedAt = Date.now();
   const watched = watchCluster(settings, alarm);
   /**
-   * The `files.*` events that arrive during startup. They are held back until the startup header
+   * The file scan events that arrive during startup. They are held back until the startup header
    * has been printed, and the variable is `undefined` from then on.
    */
   let startupEvents: SystemEvent[] | undefined = [];
   const onEvent = (event: SystemEvent): void => {
-    if (event.kind.startsWith("files.")) startupEvents?.push(event);
+    if (/^files\.|^file\.refused/.test(event.kind)) startupEvents?.push(event);
     // Print network events during startup immediately. Problems are printed even with --quiet.
     const narration = startupEvents && /^(network\.|machine\.up)/.test(event.kind)
       ? narrate(event)
@@ -181,6 +181,7 @@ async function runInForeground(
   let page: PageServer | undefined;
   try {
     if (machine !== undefined && options.name === undefined) saveMachineName(io.cwd, machine);
+    saveShareLayouts(share ?? [], io.cwd, settings);
     if (signal.aborted) return EXIT.ok;
     for (const { peer, path } of extra) {
       region.set("share", `scanning ${printable(path)}`);

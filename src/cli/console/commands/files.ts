@@ -102,15 +102,19 @@ export const share: ConsoleCommand = {
   aliases: [],
   usage: "<folder|file>",
   summary: "share a folder or a file",
-  more: `A shared folder goes offline if its directory is replaced and most files are missing. ` +
-    `"share ${CONFIRM_DELETIONS} <folder>" makes followers delete those files.`,
+  more: `A shared folder or a disk inside it goes offline if it is unmounted or replaced. ` +
+    `"share ${CONFIRM_DELETIONS} <folder>" makes followers delete its missing files.`,
   arity: [1, Infinity],
   flags: [CONFIRM_DELETIONS],
   async run(session, args, signal, typed = toTypedWords(args)) {
     const words = typed.filter(({ raw }) => raw !== CONFIRM_DELETIONS);
     if (words.length === 0) throw new ConsoleError(`Usage: ${formatCommandUsage(share)}`);
-    const path = await resolveExistingPath("the path", joinWords(words), session.cwd);
-    const sharing = session.handle.share(path, { confirmDeletions: words.length < typed.length });
+    const confirmDeletions = words.length < typed.length;
+    // The mount point of an ejected disk may no longer exist.
+    const path = confirmDeletions
+      ? resolveUserPath(session.cwd, joinWords(words))
+      : await resolveExistingPath("the path", joinWords(words), session.cwd);
+    const sharing = session.handle.share(path, { confirmDeletions });
     printSharedFiles(session, await unlessAborted(sharing, signal));
   },
 };

@@ -469,6 +469,9 @@ async function getFolder(
   session.print(
     `${formatFolderResult(name, done, session)} -> ${printable(join(downloads, done.folder))}`,
   );
+  if (done.noOwner) {
+    session.print(`${name} may be outdated, because no peer that shares the folder is available`);
+  }
   if (done.deleted !== undefined) {
     session.print(
       `${pluralize(done.deleted, "previous version")} moved to ` +

@@ -110,8 +110,8 @@ export interface PeerHandle {
    * name.
    *
    * @param folder The absolute path of the folder or file.
-   * @param options With `confirmDeletions`, a folder that is offline because its directory was
-   * replaced is shared as it is now, and followers delete the files that it lacks.
+   * @param options With `confirmDeletions`, followers delete the files that an offline folder lacks.
+   * A disk inside a shared folder needs its own confirmation, with the path of its mount point.
    */
   share(folder: string, options?: { readonly confirmDeletions?: boolean }): Promise<RefreshResult>;
   /**

@@ -1,8 +1,9 @@
 // Helpers for the `.troupe` folder: locating it, finding the latest logs, and writing private
 // files.
 
+import { createHash } from "node:crypto";
 import { existsSync, readdirSync, statSync, writeFileSync } from "node:fs";
-import { join, sep } from "node:path";
+import { join, resolve, sep } from "node:path";
 import { PRIVATE_FOLDER } from "../../../actors/disk.ts";
 import { replaceFileSync } from "../../../actors/runtime/threads/disk/replace_file_sync.ts";
 
@@ -38,6 +39,12 @@ export function writePrivate(file: string, value: unknown): void {
  */
 export function writePrivateLine(file: string, line: string): void {
   replaceFileSync({ path: file, temporary: `${file}~` }, `${line}\n`, { mode: 0o600, flush: true });
+}
+
+/** Returns the folder below `cwd` that keeps the file hashes of the folder `shared` between runs. */
+export function hashCacheOf(shared: string, cwd: string = "."): string {
+  const name = createHash("sha256").update(resolve(shared)).digest("hex").slice(0, 16);
+  return resolve(cwd, PRIVATE_FOLDER, "hashed", name);
 }
 
 /** The name of the log folder inside a run folder. */

@@ -97,8 +97,9 @@ export class NamedPeer implements PeerHandle {
     folder: string,
     options: { readonly confirmDeletions?: boolean } = {},
   ): Promise<RefreshResult> {
-    const change = await this.#refFor("share").ask.share(folder, options.confirmDeletions);
-    if (!this.#sharing.includes(folder)) this.#sharing.push(folder);
+    const { ask } = this.#refFor("share");
+    const { onlyConfirmed, ...change } = await ask.share(folder, options.confirmDeletions);
+    if (!onlyConfirmed && !this.#sharing.includes(folder)) this.#sharing.push(folder);
     return { files: await this.files(), ...change };
   }
 

@@ -101,6 +101,7 @@ export class PeerSpecs {
       downloads: folders.downloads,
       ...(reservations !== undefined && { room: reservations }),
       ...(folders.sameDownloads === true && { sameDownloads: true }),
+      ...(folders.formerDownloads !== undefined && { formerDownloads: folders.formerDownloads }),
       state: folders.state,
       ...(folders.manifests !== undefined && { manifests: folders.manifests }),
       election: electionChoices(this.#options),

@@ -78,8 +78,9 @@ function toUnavailableRecord(name: string, { state, file, content, why }: IndexE
   }
   // If the file looks unmodified since it was last hashed, announce its last known file ID. This
   // peer cannot serve the file, but the ID lets a download fetch the same content from another
-  // peer.
-  const isUnmodifiedSinceHashing = content !== undefined && !wasModified(content.file, file);
+  // peer. An absent disk gets no ID, because a copy of it may be incomplete.
+  const isUnmodifiedSinceHashing = content !== undefined && !file.mounted &&
+    !wasModified(content.file, file);
   return {
     ...(isUnmodifiedSinceHashing ? { name, size, fileId } : { name, size: 0, fileId: NO_CONTENT }),
     kind: "refused",

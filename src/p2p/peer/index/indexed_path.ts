@@ -68,7 +68,8 @@ export function isSameStoredRecord(before: IndexEntry, after: IndexEntry): boole
   if (before.source !== after.source) return false;
   if (a === b || a === undefined || b === undefined) return a === b;
   return a.n === b.n && a.damaged === b.damaged && isSameVersion(a.file, b.file) &&
-    a.file.mounted === b.file.mounted && isTrusted(a) === isTrusted(b);
+    a.file.mounted === b.file.mounted && isTrusted(a) === isTrusted(b) &&
+    (!a.file.mounted || a.file.device === b.file.device && a.file.born === b.file.born);
 }
 
 /**

@@ -289,7 +289,7 @@ export class SharedFiles implements AsyncDisposable {
 
   /**
    * Adds a folder or single file, which is shared from the next scan on. Returns `false` if the
-   * path was already shared.
+   * path was already shared. With `confirmDeletions`, a path inside a shared folder counts as shared.
    *
    * @throws MissingFolderError if the path is missing or unreadable
    */
@@ -297,8 +297,13 @@ export class SharedFiles implements AsyncDisposable {
     const { disk } = this.#ctx;
     // Following a symlink is safe here, because the user named the path explicitly.
     const real = await disk.realPath(path).catch(() => path);
-    if ((await disk.stat(real))?.kind !== "file") await checkFolder(disk, path);
-    return await this.folders.add(disk, path, confirmDeletions);
+    const stat = await disk.stat(real);
+    const confirm = (each: string): boolean => this.folders.confirm(each, stat !== undefined);
+    if (confirmDeletions && (confirm(path) || confirm(real))) return false;
+    if (stat?.kind !== "file") await checkFolder(disk, path);
+    const isAdded = await this.folders.add(disk, path);
+    if (confirmDeletions) confirm(path);
+    return isAdded;
   }
 
   // ------------------------------------------------------------ Scans

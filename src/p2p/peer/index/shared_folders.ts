@@ -8,6 +8,16 @@ import { type FileVersion, pathBelow, splitPath } from "../../sharing/mod.ts";
 /** The folder number of the download folder. */
 export const DOWNLOAD_FOLDER_NUMBER = 0;
 
+/** A shared folder, or a disk inside it, whose missing files do not count as deleted. */
+export interface OfflineFolder {
+  /** The cause and the remedy. */
+  readonly why: string;
+  /** A number that grows while the missing files are being restored. */
+  readonly progress?: number;
+  /** The time on the actor's clock at which the folder is shared again, unless `progress` grows. */
+  readonly until?: number;
+}
+
 interface Folder {
   readonly path: string;
   /** The folder's real path, with symlinks resolved at the last scan. */
@@ -22,6 +32,9 @@ interface Folder {
   identity?: string | undefined;
   /** Whether the last scan indexed the folder's entire contents. */
   isComplete?: boolean;
+  offline?: Map<string, OfflineFolder>;
+  /** The relative names whose missing files the next scan must treat as deleted. */
+  confirmed?: string[];
   /**
    * If `path` is a single file, that file's name and real path. Nothing else in `root` is shared.
    */
@@ -40,8 +53,6 @@ export interface DownloadRoot {
  * An individually shared file counts as a folder that contains only that file.
  */
 export class SharedFolders {
-  /** The numbers of the folders whose missing files the next scan must treat as deleted. */
-  readonly confirmed: Set<number> = new Set();
   /**
    * All folders, indexed by number. Unshared folders stay in the array, because a running scan may
    * still use them.
@@ -160,6 +171,47 @@ export class SharedFolders {
     return availableIdentity !== undefined && isComplete === true;
   }
 
+  /** Returns the offline parts of a folder by relative name. `""` is the folder itself. */
+  offline(number: number): Map<string, OfflineFolder> {
+    return this.#all[number]!.offline ??= new Map();
+  }
+
+  get warnings(): string[] {
+    return this.#numbers.flatMap((number) =>
+      [...this.offline(number)].map(([name, { why }]) =>
+        `does not share ${this.configuredPath(number, name)}: ${why}`
+      )
+    );
+  }
+
+  /** Like {@linkcode pathIn}, with symlinks unresolved. `""` is the folder itself. */
+  configuredPath(number: number, name: string): string {
+    const path = trimTrailingSeparators(this.path(number));
+    return name === "" ? this.path(number) : pathBelow(path, name);
+  }
+
+  /**
+   * Makes the next scan treat the files that `path` lacks as deleted, except those on other disks.
+   * Returns whether `path` is shared or inside a shared folder. A missing path must be offline.
+   */
+  confirm(path: string, exists: boolean): boolean {
+    path = trimTrailingSeparators(path);
+    let isFound = false;
+    for (const number of this.#numbers.slice(0, -1)) {
+      const name = number === this.#numberOf(path) ? "" : this.nameIn(number, path) ??
+        nameBelow(trimTrailingSeparators(this.path(number)), path);
+      if (name === undefined || !exists && !(name && this.offline(number).has(name))) continue;
+      (this.#all[number]!.confirmed ??= []).push(name);
+      isFound = true;
+    }
+    return isFound;
+  }
+
+  /** Returns the relative names that were confirmed since the last call. */
+  takeConfirmed(number: number): Set<string> {
+    return new Set(this.#all[number]!.confirmed?.splice(0));
+  }
+
   /** Returns the numbers of the folders that were unshared since the last call. */
   takeUnshared(): number[] {
     return this.#unshared.splice(0);
@@ -234,13 +286,11 @@ export class SharedFolders {
   /**
    * Adds a folder or a single file. Returns `false` if the path was already shared.
    *
-   * @param confirmDeletions whether to add the folder to {@linkcode confirmed}
    * @throws DiskError if the path does not exist
    */
-  async add(disk: Disk, path: string, confirmDeletions: boolean = false): Promise<boolean> {
+  async add(disk: Disk, path: string): Promise<boolean> {
     const { folder } = await resolveShare(disk, path);
     const known = this.#numberOf(path) ?? this.#numberOf(realPathOf(folder));
-    if (confirmDeletions) this.confirmed.add(known ?? this.#all.length);
     if (known !== undefined) return false;
     this.#numbers = this.#numbers.toSpliced(-1, 0, this.#all.push(folder) - 1);
     return true;

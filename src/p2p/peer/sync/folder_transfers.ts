@@ -170,6 +170,7 @@ export class FolderTransfers {
       ...(beside.length > 0 && { beside }),
       ...(deleted > 0 && { deleted }),
       ...(!listed && { partial: true }),
+      ...(!sync.view.hasSource() && { noOwner: true }),
       ms: clock.now() - startedAt,
     };
   }

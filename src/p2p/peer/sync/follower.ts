@@ -30,6 +30,8 @@ export class Follower {
    * message. `undefined` after a successful sync round.
    */
   #obstacle: string | undefined = "searching";
+  /** Why syncing has stopped, and the remedy. A change of tracker does not count. */
+  warning: string | undefined;
 
   constructor(context: DownloadContext, request: FolderRequest, sync: FolderSync) {
     this.#context = context;
@@ -47,11 +49,15 @@ export class Follower {
         await sync.refresh();
         await sync.runRound();
         this.#obstacle = undefined;
+        this.warning = sync.view.hasSource() || !sync.view.listed
+          ? undefined
+          : `${this.#noSource}. Check the owner's status, or unfollow the folder`;
         this.#emitEvents();
       } catch (error) {
         if (stop.aborted || !(error instanceof Refusal || error instanceof ActorError)) throw error;
         if (error.code !== "no_tracker") {
           delay = ERROR_DELAY_MS;
+          this.warning = `${error.message}. Syncing resumes once the error is fixed`;
           const name = sync.view.prefix;
           if (this.#obstacle !== error.message) emit("file.left_out", { name, why: error.message });
         }
@@ -68,18 +74,14 @@ export class Follower {
   status(): Partial<TransferStatus> {
     if (this.#obstacle !== undefined) return { note: this.#obstacle };
     const { view, differences, downloads, blocked, isOutdated, isApplying } = this.#sync;
-    const { holder } = this.#request;
     const hasSource = view.hasSource();
     const downloading = [...downloads.pending.keys(), ...blocked];
     const { phrases, listed } = differences.summarize(
       downloading,
       hasSource ? undefined : "no-owner",
     );
-    const noSource = holder === undefined
-      ? "no peer that shares the folder is available"
-      : `${holder} is unavailable or does not share the folder`;
     const notes = [
-      ...hasSource ? [] : [noSource],
+      ...hasSource ? [] : [this.#noSource],
       ...view.listed ? [] : ["some peers have not announced their files yet"],
       ...view.whyIncomplete === undefined ? [] : [view.whyIncomplete],
       ...phrases,
@@ -90,6 +92,13 @@ export class Follower {
       note: notes.length > 0 ? notes.join(", ") : isOutdated ? "updating" : "up to date",
       ...(listed.length > 0 && { differences: listed }),
     };
+  }
+
+  get #noSource(): string {
+    const { holder } = this.#request;
+    return holder === undefined
+      ? "no peer that shares the folder is available"
+      : `${holder} is unavailable or does not share the folder`;
   }
 
   /**

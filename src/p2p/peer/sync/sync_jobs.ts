@@ -57,6 +57,7 @@ interface SyncJob extends StoredJob {
    * request reports the status itself.
    */
   status?: () => TransferStatus;
+  follower?: Follower;
   /** Resolves when the continuous sync of the job's folder has stopped. Never rejects. */
   stopped?: Promise<void>;
 }
@@ -141,6 +142,15 @@ export class SyncJobs {
       if (isFollow(request)) job.stopped = this.#follow(job, request);
       else void this.#resume(job);
     }
+    const { formerDownloads } = this.#context.args;
+    if (formerDownloads === undefined || this.#jobs.size > 0) return;
+    const former = await readLines<StoredJob>(this.#context, formerDownloads, JOBS_FILE).catch(
+      ignoreDiskError,
+    );
+    // Do not name the folders, because this network's machines can read the warning.
+    if (former?.values.some(({ request }) => isFollow(request))) {
+      this.#losses.add("paused the folders that it followed in another network");
+    }
   }
 
   /**
@@ -157,10 +167,14 @@ export class SyncJobs {
     return (name) => prefixes.some((prefix) => normalizeName(`${name}/`).startsWith(prefix));
   }
 
-  /** The reasons why {@linkcode list} lacks jobs that the user has requested. */
+  /** The reasons why jobs that the user has requested are lost or have stopped. */
   get warnings(): string[] {
-    const losses = [...this.#losses].map((loss) => `${loss}. Repeat the get command`);
-    return this.#readError === undefined ? losses : [...losses, whyStalled(this.#readError)];
+    const warnings = [...this.#losses].map((loss) => `${loss}. Repeat the get command`);
+    for (const { request, follower } of this.#jobs.values()) {
+      if (!isFollow(request) || follower?.warning === undefined) continue;
+      warnings.push(`is not syncing ${prefixOf(request.folder) || "/"}: ${follower.warning}`);
+    }
+    return this.#readError === undefined ? warnings : [...warnings, whyStalled(this.#readError)];
   }
 
   /** Returns the status of each followed folder and each resumed download. */
@@ -297,7 +311,7 @@ export class SyncJobs {
       (stop) =>
         folders.withSync(request, stop, log, async (sync) => {
           if (first !== undefined && !await first(sync, stop)) return;
-          const follower = new Follower(this.#context, request, sync);
+          const follower = job.follower = new Follower(this.#context, request, sync);
           sync.requested.clear();
           const status = (): TransferStatus => ({
             ...createInitialStatus(id, request.folder),

@@ -94,6 +94,8 @@ export interface ScanOptions {
   readonly rules?: IgnoreRules | undefined;
   /** Returns whether to skip the subfolder at `path` without reporting it. */
   readonly excludes?: ((path: string) => boolean) | undefined;
+  /** Like `excludes`, but called with the subfolder's metadata just before it is listed. */
+  readonly skips?: ((folder: FileVersion) => Promise<boolean>) | undefined;
   /**
    * Returns the version that an earlier scan found at `path`, so that an unchanged file is not
    * opened again.
@@ -108,7 +110,7 @@ export interface ScanOptions {
   readonly takeContents?: TakeContents | undefined;
 }
 
-interface ScanState extends Pick<ScanOptions, "signal" | "rules" | "excludes"> {
+interface ScanState extends Pick<ScanOptions, "signal" | "rules" | "excludes" | "skips"> {
   readonly disk: Disk;
   readonly root: string;
   readonly maxFiles: number;
@@ -441,6 +443,7 @@ async function scanSubfolder(walk: ScanState, folder: NonFileEntry): Promise<str
   // Check the path again, because the folder may have been replaced by a symlink since it was
   // listed.
   if (await walk.disk.realPath(path) !== path) return "it points outside the shared folder";
+  if (await walk.skips?.(folder.file)) return undefined;
   await visitEntries(walk, name, await walk.disk.list(path), true);
   walk.others.push(folder);
   return undefined;

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { mkdir, readFile, stat, writeFile } from "node:fs/promises";
+import { mkdir, readFile, rm, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { describe, it } from "node:test";
@@ -424,6 +424,33 @@ describe("troupe up", () => {
       (await sharing("peer-1=music", "folders")).stderr,
       /Name the peer in every --share option/,
     );
+  });
+
+  it("keeps the meaning of --share when the folder's contents change", async () => {
+    await using dir = await tempDir();
+    const up = async (path: string) =>
+      (await run(["up", "--share", path], { cwd: dir.path })).stderr;
+    await dir.write("whole/a", "a");
+    await up("whole");
+    await rm(join(dir.path, "whole/a"));
+    assert.match(await up("whole"), /whole, by peer-1 \(empty, so it is offline/);
+    await dir.write("whole/peer-1/a", "a");
+    assert.match(await up("whole"), /whole, by peer-1\n/);
+    await mkdir(join(dir.path, "parts"));
+    assert.match(await up("parts"), /parts, divided/);
+    await dir.write("parts/private", "a");
+    assert.match(await up("parts"), /parts, divided/);
+  });
+
+  it("in a network, divides no empty folder and warns about a line break in the passphrase", async () => {
+    await using dir = await tempDir();
+    await mkdir(join(dir.path, "empty"));
+    const env = { TROUPE_PASSPHRASE: "the passphrase\n", XDG_RUNTIME_DIR: dir.path };
+    const argv = ["up", "--name", "desk", "--listen", "127.0.0.1:0", "--share", "empty"];
+    const { clusters, stderr } = await run(argv, { cwd: dir.path, env });
+    assert.deepEqual(clusters[0]?.options.sharedBy, { "desk-1": join(dir.path, "empty") });
+    assert.equal(clusters[0]?.options.network?.passphrase, "the passphrase\n");
+    assert.match(stderr, /TROUPE_PASSPHRASE contains a line break/);
   });
 
   it("prints neither colours nor a prompt in CI, even on a terminal", async () => {

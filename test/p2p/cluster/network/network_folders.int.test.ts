@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { SystemEvent } from "../../../../src/actors/mod.ts";
@@ -10,13 +11,22 @@ import { tempDir } from "../../../support/temp_dir.ts";
 async function run(
   folder: string,
   passphrase: string,
-  { anew = false, ...more }: { anew?: boolean; downloads?: string } = {},
+  { anew = false, oldPassphrase, ...more }: {
+    anew?: boolean;
+    oldPassphrase?: string;
+    downloads?: string;
+  } = {},
 ) {
   const warnings: unknown[] = [];
   const onEvent = (event: SystemEvent): void => {
     if (event.kind === "network.downloads") warnings.push(narrate(event)?.text);
   };
-  const network = { passphrase, listen: "127.0.0.1:0", anew };
+  const network = {
+    passphrase,
+    listen: "127.0.0.1:0",
+    anew,
+    ...(oldPassphrase && { oldPassphrase }),
+  };
   await using cluster = await createCluster({ peers: 1, folder, network, onEvent, ...more });
   return { downloads: cluster.folders(1).downloads, warnings };
 }
@@ -25,7 +35,8 @@ test("a new machine keeps its downloads only under the same passphrase", async (
   await using dir = await tempDir();
   const usual = join(dir.path, "downloads", "peer-1");
   assert.equal((await run(dir.path, "the first passphrase")).downloads, usual);
-  const { downloads } = await run(dir.path, "the second passphrase", { anew: true });
+  const { downloads, warnings } = await run(dir.path, "the second passphrase", { anew: true });
+  assert.match(`${warnings}`, /follows are paused/);
   assert.ok(downloads.startsWith(join(dir.path, "networks")), downloads);
   assert.equal((await run(dir.path, "the first passphrase", { anew: true })).downloads, usual);
 });
@@ -39,4 +50,54 @@ test("a second network uses a subfolder of the chosen download folder, and says 
   assert.ok(second.downloads.startsWith(join(downloads, "networks")), second.downloads);
   assert.match(`${second.warnings}`, /chosen holds another network's downloads/);
   assert.deepEqual(await run(folder, "the second passphrase", { downloads }), second);
+});
+
+test("a download folder knows its network after a move and in another machine folder", async () => {
+  await using dir = await tempDir();
+  const downloads = join(dir.path, "moved");
+  const usual = join(downloads, "peer-1");
+  const select = async (machine: string, passphrase: string) =>
+    (await run(join(dir.path, machine), passphrase, { downloads })).downloads;
+  await run(join(dir.path, "a"), "the first passphrase", { downloads: join(dir.path, "chosen") });
+  renameSync(join(dir.path, "chosen"), downloads);
+  const second = await select("b", "the second passphrase");
+  const third = await select("c", "the third passphrase");
+  assert.equal(new Set([usual, second, third]).size, 3);
+  assert.equal(await select("d", "the third passphrase"), third);
+  assert.equal(await select("e", "the first passphrase"), usual);
+  rmSync(downloads, { recursive: true });
+  assert.equal(await select("b", "the second passphrase"), usual);
+  assert.notEqual(await select("e", "the first passphrase"), usual);
+});
+
+test("an unmarked download folder stays in use, also after a change of passphrase", async () => {
+  await using dir = await tempDir();
+  await dir.write("chosen/peer-1/file", "from an earlier release");
+  const [folder, downloads] = [join(dir.path, "machine"), join(dir.path, "chosen")];
+  const usual = { downloads: join(downloads, "peer-1"), warnings: [] };
+  const oldPassphrase = "the first passphrase";
+  assert.deepEqual(await run(folder, oldPassphrase, { downloads }), usual);
+  assert.deepEqual(await run(folder, "the new passphrase", { downloads, oldPassphrase }), usual);
+  rmSync(folder, { recursive: true });
+  assert.deepEqual(await run(folder, "the new passphrase", { downloads }), usual);
+});
+
+test("status reports the follows that a switch of networks has paused", async () => {
+  await using dir = await tempDir();
+  await dir.write("shared/peer-1/docs/a", "a");
+  const start = (passphrase: string) =>
+    createCluster({
+      peers: 2,
+      folder: dir.path,
+      network: { passphrase, listen: "127.0.0.1:0", anew: true },
+    });
+  {
+    await using first = await start("the first passphrase");
+    await first.peer(2).downloadFolder("docs", { follow: true });
+  }
+  await using second = await start("the second passphrase");
+  assert.equal(await second.peer(2).unfollow("docs"), false);
+  assert.match(`${(await second.peer(2).status()).warnings}`, /paused .* in another network/);
+  await second.peer(2).downloadFolder("docs", { follow: true });
+  assert.equal((await second.peer(2).status()).warnings, undefined);
 });

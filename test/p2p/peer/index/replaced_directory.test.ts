@@ -90,7 +90,7 @@ test("stray files on a mount point inside a shared folder delete nothing", async
   for (const name of ["d/usb/1.log", "d/usb/2.log"]) world.save(name, "log");
   await world.pass(25_000);
   assert.equal(world.downloads()["d/usb/photo"], "photo");
-  await world.cluster.peer(1).share(world.cluster.folders(1).shared, { confirmDeletions: true });
+  await world.cluster.peer(1).share(point, { confirmDeletions: true });
   await world.pass(5_000);
   assert.deepEqual(world.deleted(), ["d/usb/photo: photo"]);
 });

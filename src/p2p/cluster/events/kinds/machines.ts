@@ -56,11 +56,11 @@ export const MACHINES: Rows = {
   },
   "network.downloads": {
     fields: { downloads: "text", taken: "text" },
-    when: "The chosen download folder (`taken`) belongs to another network.",
+    when: "The chosen or previous download folder (`taken`) belongs to another network.",
     message: ({ text }) =>
       `${text("taken")} holds another network's downloads, so this network uses ${
         text("downloads")
-      }`,
+      }. The other network's follows are paused`,
     level: "headline",
     tone: "bad",
   },

@@ -174,10 +174,12 @@ export class FolderWatch {
       why: "it is still being written",
     }));
     const added = new Set([...first.added, ...second.added]);
+    const reported = new Set(first.refused.map(({ name }) => name));
+    const further = [...second.refused, ...growing].filter(({ name }) => !reported.has(name));
     return await this.#sortChange({
       added: [...added],
       removed: first.removed.filter((name) => !added.has(name)),
-      refused: [...first.refused, ...second.refused, ...growing],
+      refused: [...first.refused, ...further],
     });
   }
 
@@ -392,7 +394,8 @@ export class FolderWatch {
   #reportRefused(refused: readonly RefusedEntry[], all: boolean): void {
     const reported = all ? new Set<string>() : this.#reportedRefusals;
     for (const entry of refused) {
-      const key = JSON.stringify([entry.name, entry.why]);
+      // A new count of missing files is not a new problem.
+      const key = JSON.stringify([entry.name, entry.why.replace(/\d+ of \d+/, "")]);
       if (!this.#reportedRefusals.has(key)) this.#emit("file.refused", { ...entry });
       reported.add(key);
     }

@@ -104,7 +104,8 @@ export class ScanRecorder {
     if (why !== undefined) return void index.apply(indexed, { kind: "refused", file, why });
     const { state, file: was } = indexed.entry;
     const same = ["kind", "inode", "device", "mounted", "mode", "target"] as const;
-    if (state === "known" && same.every((fact) => was[fact] === file[fact])) return;
+    const isSameDisk = !file.mounted || was.born === file.born;
+    if (state === "known" && isSameDisk && same.every((fact) => was[fact] === file[fact])) return;
     index.apply(indexed, {
       kind: "read",
       file,

@@ -5,12 +5,10 @@ import type { FileStat } from "../../../../actors/mod.ts";
 import { ignoreDiskError } from "../../../../actors/disk.ts";
 import {
   escapeName,
-  type FileVersion,
   IgnoreRules,
   MissingFolderError,
   NameCaseChecker,
   parentFoldersOf,
-  pathBelow,
   scanBelow,
   scanFolder,
   type ScanOptions,
@@ -19,15 +17,13 @@ import {
 } from "../../../sharing/mod.ts";
 import type { IndexedPath } from "../indexed_path.ts";
 import { DOWNLOAD_FOLDER_NUMBER, identityOf, isSameDirectory } from "../shared_folders.ts";
+import { MAX_MISSING_FRACTION, OfflineCheck } from "./offline_check.ts";
 import { scanDownloads } from "./scan_downloads.ts";
 import type { ScanContext, ScanRecorder } from "./scan_recorder.ts";
 import { isInScope, listCandidates, type Scope, toScope, WHOLE_FOLDER } from "./scan_scope.ts";
 
 /** The reason reported for files whose disk was unmounted or whose shared folder is missing. */
 const UNAVAILABLE_REASON = "its disk or shared folder is unavailable";
-
-/** A new directory is a copy of the shared folder if it lacks at most this fraction of the files. */
-const MAX_MISSING_FRACTION = 1 / 2;
 
 /** Runs a single scan of a peer's folders and collects its results. */
 export class Scanner {
@@ -41,8 +37,6 @@ export class Scanner {
   readonly #turns: TimeSlicer;
   readonly #rules: IgnoreRules;
   readonly #spellings: NameCaseChecker;
-  /** Caches, for the path of each mount point, whether a disk is still mounted there. */
-  readonly #mounts = new Map<string, boolean>();
 
   constructor(context: ScanContext, recorder: ScanRecorder, signal: AbortSignal | undefined) {
     this.#context = context;
@@ -69,6 +63,7 @@ export class Scanner {
       await (folder === DOWNLOAD_FOLDER_NUMBER
         ? scanDownloads({ context, recorder, turns: this.#turns, signal: this.#signal }, scope)
         : this.#scanSharedFolder(folder, scope));
+      this.#reportOffline(folder);
     }
     for (const [path, wait] of this.#rules.unsettled) {
       const { name } = folders.splitAtRoot(path);
@@ -76,6 +71,18 @@ export class Scanner {
         name,
         wait: Math.max(wait, recorder.unsettled.get(path)?.wait ?? 0),
       });
+    }
+  }
+
+  /** Reports the offline parts of a folder, and requests a scan for the end of each restore. */
+  #reportOffline(folder: number): void {
+    const { ctx: { clock }, folders } = this.#context;
+    for (const [part, { why, until }] of folders.offline(folder)) {
+      const name = folders.configuredPath(folder, part);
+      this.#recorder.refused.push({ name, why });
+      const path = part === "" ? folders.root(folder) : folders.pathIn(folder, part);
+      const wait = (until ?? -Infinity) - clock.now();
+      if (wait > 0) this.#recorder.unsettled.set(path, { name, wait });
     }
   }
 
@@ -89,16 +96,23 @@ export class Scanner {
     const wasIndexed = index.mayHaveNamesIn(folder);
     const stat = await this.#statOf(folder);
     const before = stat && identityOf(stat);
-    const isConfirmed = folders.confirmed.delete(folder);
+    const check = new OfflineCheck(this.#context, folder, this.#turns);
+    const offline = folders.offline(folder);
     const isUnchanged = before !== undefined && before === folders.availableIdentity(folder);
-    const scope = isUnchanged && !isConfirmed ? wanted : WHOLE_FOLDER;
+    const scope = isUnchanged && check.confirmed.size === 0
+      ? await this.#widen(folder, wanted, check)
+      : WHOLE_FOLDER;
     const stored = index.directories.get(folders.path(folder))?.file;
     const isNew = stat !== undefined && folders.only(folder) === undefined &&
       (stored === undefined || !isSameDirectory(stored, stat));
     // Do not scan a replaced directory, because its files would overwrite the followers' copies.
-    if (isNew && !isConfirmed && await this.#lacksFiles(folder, "", MAX_MISSING_FRACTION)) {
+    const isIncomplete = isNew
+      ? await check.lacksFiles("", MAX_MISSING_FRACTION, "its directory was replaced")
+      : offline.get("")?.progress !== undefined &&
+        await check.lacksFiles("", 1, "it is being restored");
+    if (isIncomplete) {
       folders.recordScan(folder, undefined, false);
-      return await this.#handleMissingPaths(folder, scope, false);
+      return await this.#handleMissingPaths(folder, scope, false, check);
     }
     let isAvailable = before !== undefined;
     // Record the directory's identity (device, inode and creation time) only if the disk reports a
@@ -107,10 +121,14 @@ export class Scanner {
     if (isAvailable) folders.setIdentity(folder, stat!.born === undefined ? undefined : before);
     let isTruncated = scope !== WHOLE_FOLDER && !folders.isCompletelyIndexed(folder);
     let hasAny = false;
+    const skips: ScanOptions["skips"] = (subfolder) => {
+      hasAny = true;
+      return check.isOffline(subfolder.name, subfolder);
+    };
     try {
       for (const name of scope) {
-        const scan = await this.#scan(folder, name);
-        await this.#indexScanResult(folder, scan, isConfirmed);
+        const scan = await this.#scan(folder, name, skips);
+        await this.#indexScanResult(folder, scan);
         hasAny ||= scan.files.length + scan.taken + scan.others.length > 0;
         isTruncated ||= scan.truncated;
         await this.#forgetOmitted(folder, scan.omitted);
@@ -120,40 +138,32 @@ export class Scanner {
       isAvailable = false;
       // An additional shared folder may be on an unplugged disk, which must not fail the scan.
       if (folder === folders.numbers[0]) this.failure = error;
-      else this.#recorder.refused.push({ name: folders.path(folder), why: error.message });
+      offline.set("", {
+        why: `${error.message}. Mount its disk or restore the folder, or unshare it`,
+      });
     }
     // Check that the directory is still the same after the scan. Unmounting a disk leaves a
     // different, empty directory at the path, which must not count as the deletion of all files.
     const after = await this.#statOf(folder);
-    isAvailable &&= (hasAny || isUnchanged || isConfirmed) &&
-      before === (after && identityOf(after));
-    if (isAvailable && isNew) index.setDirectory(folders.path(folder), stat);
-    if (wasIndexed) await this.#handleMissingPaths(folder, scope, isAvailable);
-    folders.recordScan(folder, isAvailable ? before : undefined, !isTruncated);
+    isAvailable &&= before === (after && identityOf(after));
+    const isEmpty = !hasAny && !isUnchanged && !check.confirmed.has("");
+    if (isAvailable && isEmpty) isAvailable = !await check.lacksFiles("", 0, "it is empty");
+    if (isAvailable) offline.delete("");
+    if (isAvailable && isNew && !isEmpty) index.setDirectory(folders.path(folder), stat);
+    if (wasIndexed) await this.#handleMissingPaths(folder, scope, isAvailable, check);
+    // The index may be lost, so an empty directory does not prove that unknown files were deleted.
+    folders.recordScan(folder, isAvailable && !isEmpty ? before : undefined, !isTruncated);
   }
 
-  /**
-   * Returns whether more than `maxFraction` of the indexed files whose names start with `prefix`
-   * are missing from disk. If so, reports the folder as offline.
-   */
-  async #lacksFiles(folder: number, prefix: string, maxFraction: number): Promise<boolean> {
-    const { ctx: { disk }, folders, index } = this.#context;
-    const path = folders.path(folder);
-    let [known, missing] = [0, 0];
-    for (const { names: { [folder]: name }, entry: { content } } of index.values()) {
-      if (this.#turns.isDue()) await this.#turns.next();
-      if (!name?.startsWith(prefix) || content === undefined || content.file.kind) continue;
-      known++;
-      if (await disk.stat(pathBelow(path, name)).catch(ignoreDiskError) === undefined) missing++;
+  /** Replaces each name that lies on an offline or newly mounted disk with the mount point. */
+  async #widen(folder: number, scope: Scope, check: OfflineCheck): Promise<Scope> {
+    const { folders } = this.#context;
+    const names = [...scope];
+    for (const above of new Set(names.flatMap(parentFoldersOf))) {
+      if (await check.needsRescan(above)) names.push(above);
     }
-    if (missing <= known * maxFraction) return false;
-    this.#recorder.refused.push({
-      name: prefix === "" ? path : pathBelow(path, prefix),
-      why: `it is offline, because its directory was replaced and lacks ${missing} of ${known} ` +
-        `files. Mount its disk, or delete the missing files from all followers with: ` +
-        `share --confirm-deletions ${path}`,
-    });
-    return true;
+    if (names.length === scope.size) return scope;
+    return toScope(folders, folder, new Set(names.map((name) => folders.pathIn(folder, name))));
   }
 
   /** Returns the metadata of the shared directory, or undefined if it is unavailable. */
@@ -167,11 +177,12 @@ export class Scanner {
    * Reads `name` and its descendants in one shared folder from disk. An empty `name` reads the
    * whole folder.
    */
-  async #scan(folder: number, name: string): Promise<ScanResult> {
+  async #scan(folder: number, name: string, skips: ScanOptions["skips"]): Promise<ScanResult> {
     const { ctx, folders, index, maxFiles } = this.#context;
     const options: ScanOptions = {
       signal: this.#signal,
       maxFiles,
+      skips,
       spellings: this.#spellings,
       excludes: (path) => folders.excludes(folder, path),
       known: (path) => index.get(path)?.entry.content?.file,
@@ -194,7 +205,6 @@ export class Scanner {
   async #indexScanResult(
     folder: number,
     { files, others, refused, privateFolders, unreadable }: ScanResult,
-    isConfirmed: boolean,
   ): Promise<void> {
     for (const each of refused) this.#recorder.refused.push(each);
     this.privateFolders.push(...privateFolders);
@@ -206,11 +216,7 @@ export class Scanner {
     // Index folders only after their files. Otherwise, other peers could see a folder become
     // available while its files are not announced yet, and would treat those files as deleted.
     for (const other of others) {
-      const isUnmounted = !isConfirmed && await this.#isUnmounted(folder, other.file);
-      this.#recorder.recordNonFile(
-        folder,
-        isUnmounted ? { ...other, why: UNAVAILABLE_REASON } : other,
-      );
+      this.#recorder.recordNonFile(folder, other);
       if (this.#turns.isDue()) await this.#turns.next();
     }
     // If an already shared entry is unreadable, record it as unavailable so that it does not count
@@ -239,20 +245,16 @@ export class Scanner {
     }
   }
 
-  /** Returns whether a subfolder is a mount point whose disk was unmounted or exchanged. */
-  async #isUnmounted(folder: number, now: FileVersion): Promise<boolean> {
-    const was = this.#context.index.get(now.path)?.entry.content?.file;
-    if (now.kind !== "folder" || was?.mounted !== true) return false;
-    if (now.mounted === true && now.device === was.device) return false;
-    // The files on a bare mount point are already indexed, so they must not outvote missing files.
-    return await this.#lacksFiles(folder, `${now.name}/`, now.mounted ? MAX_MISSING_FRACTION : 0);
-  }
-
   /**
    * Handles the indexed paths in `scope` that the scan did not find. Each path is recorded as
    * deleted, or as unavailable if its state is unknown.
    */
-  async #handleMissingPaths(folder: number, scope: Scope, isAvailable: boolean): Promise<void> {
+  async #handleMissingPaths(
+    folder: number,
+    scope: Scope,
+    isAvailable: boolean,
+    check: OfflineCheck,
+  ): Promise<void> {
     const { folders, index, queue } = this.#context;
     const checked = isAvailable ? scope : WHOLE_FOLDER;
     for (const indexed of listCandidates(index, folders, folder, checked)) {
@@ -264,14 +266,15 @@ export class Scanner {
         continue;
       }
       const why = isAvailable
-        ? await this.#findUnavailableReason(folder, name)
+        ? await this.#findUnavailableReason(folder, name, check)
         : UNAVAILABLE_REASON;
       if (this.#isKnownToExist(indexed, folder)) continue;
       const isElsewhere = indexed.names.some((other, at) => other !== undefined && at !== folder);
       if (!isElsewhere) queue.drop(indexed.entry.file.path);
       if (why === undefined) index.delete(indexed, folder);
-      else if (isElsewhere) index.setName(indexed, folder, undefined);
-      else index.apply(indexed, { kind: "refused", file: indexed.entry.file, why });
+      else if (isElsewhere && !folders.offline(folder).has(name)) {
+        index.setName(indexed, folder, undefined);
+      } else index.apply(indexed, { kind: "refused", file: indexed.entry.file, why });
     }
   }
 
@@ -288,21 +291,27 @@ export class Scanner {
    * Returns why the missing `name` cannot be treated as deleted: an ancestor folder is unreadable
    * or its disk was unmounted. Returns `undefined` if the name was really deleted.
    */
-  async #findUnavailableReason(folder: number, name: string): Promise<string | undefined> {
-    const { ctx: { disk }, folders, index } = this.#context;
-    for (const above of parentFoldersOf(name)) {
-      const path = pathBelow(folders.root(folder), above);
-      const indexed = index.get(path);
+  async #findUnavailableReason(
+    folder: number,
+    name: string,
+    check: OfflineCheck,
+  ): Promise<string | undefined> {
+    const { ctx, folders, index } = this.#context;
+    let isOnDisk = false;
+    for (const above of [...parentFoldersOf(name), name]) {
+      const indexed = index.get(folders.pathIn(folder, above));
       if (indexed?.names[folder] === undefined) continue;
-      const { state, why, file } = indexed.entry;
-      if (state === "refused") return why;
-      if (file.mounted !== true) continue;
-      if (!this.#mounts.has(path)) {
-        const now = await disk.stat(path).catch(ignoreDiskError);
-        this.#mounts.set(path, now === undefined || now.device === file.device);
-      }
-      if (this.#mounts.get(path) === false) return UNAVAILABLE_REASON;
+      if (await check.isOfflineAfterScan(above)) return UNAVAILABLE_REASON;
+      const { state, why, content } = indexed.entry;
+      if (above !== name && state === "refused" && why !== UNAVAILABLE_REASON) return why;
+      isOnDisk ||= content?.file.mounted === true;
     }
-    return undefined;
+    if (!isOnDisk) return undefined;
+    // Look again, because the disk may have returned after the scan passed its mount point.
+    const { files, others } = await scanBelow(ctx, folders.root(folder), name, {
+      rules: this.#rules,
+      spellings: this.#spellings,
+    });
+    return files.length + others.length > 0 ? UNAVAILABLE_REASON : undefined;
   }
 }

@@ -1,0 +1,132 @@
+// Files that the owner cannot see are offline, not deleted, and `status` says so.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { runLine } from "../../../../src/cli/console/run_line.ts";
+import { ConsoleSession, type SessionOptions } from "../../../../src/cli/console/session.ts";
+import { FoldersWorld } from "../../cluster/folders_world.ts";
+
+/** Starts an owner with `files` and one photo on each of `disks`, and a follower of everything. */
+async function follow(files: string[], disks: string[] = []): Promise<FoldersWorld> {
+  const world = await FoldersWorld.start(Object.fromEntries(files.map((name) => [name, name])));
+  for (const name of disks) {
+    mount(world, name);
+    world.save(`${name}/sub/photo`, name);
+  }
+  await world.pass(15_000);
+  await world.cluster.peer(2).downloadFolder("", { follow: true });
+  return world;
+}
+
+function mount(world: FoldersWorld, name: string, device: string = name): void {
+  world.cluster.disk(1).makeDirectory(world.own(name));
+  world.cluster.disk(1).mount(world.own(name), device);
+}
+
+async function eject(world: FoldersWorld, name: string): Promise<void> {
+  world.cluster.disk(1).mount(world.own(name));
+  await world.cluster.disk(1).direct.removeDirectory!(world.own(name));
+}
+
+async function warnings({ cluster }: FoldersWorld, peer: number = 1): Promise<string> {
+  return (await cluster.peer(peer).status()).warnings?.join("\n") ?? "";
+}
+
+for (const files of [["a"], []]) {
+  test(`the suggested command deletes only the disk that it names (${files.length} other files)`, async () => {
+    await using world = await follow(files, ["old 'usb", "usb"]);
+    const { cluster } = world;
+    for (const name of ["old 'usb", "usb"]) await eject(world, name);
+    await world.pass(15_000);
+    await cluster.peer(1).share(cluster.folders(1).shared, { confirmDeletions: true });
+    await cluster.restart(1);
+    await world.pass(15_000);
+    assert.deepEqual(world.deleted(), []);
+    const [command] = /share --confirm-deletions .*old.*/.exec(await warnings(world))!;
+    const options = { cluster, cwd: "/", print() {}, printError() {} } as unknown as SessionOptions;
+    await runLine(new ConsoleSession(options), command, new AbortController().signal);
+    await world.pass(15_000);
+    assert.deepEqual(world.deleted(), ["old 'usb/sub/photo: old 'usb"]);
+    await assert.rejects(cluster.peer(1).share(world.own("typo"), { confirmDeletions: true }));
+    await cluster.restart(1);
+    mount(world, "usb");
+    world.save("usb/new", "new");
+    await world.pass(25_000);
+    assert.equal(world.downloads()["usb/new"], "new");
+    assert.equal(await warnings(world), "");
+  });
+}
+
+test("a disk that hides or replaces files neither deletes nor overwrites them", async () => {
+  await using world = await follow(["plain/a", "plain/b"], ["usb"]);
+  const before = world.downloads();
+  mount(world, "plain");
+  world.save("plain/a", "stray");
+  await eject(world, "usb");
+  mount(world, "usb", "another");
+  for (const name of ["usb/x", "usb/y"]) world.save(name, "stray");
+  await world.pass(90_000);
+  assert.deepEqual(world.downloads(), before);
+  assert.equal((await warnings(world)).match(/another disk is mounted/g)?.length, 2);
+});
+
+test("a disk stays offline if its parent folder disappears, but ordinary files are deleted", async () => {
+  await using world = await follow(["a", "media/b"], ["media/usb"]);
+  await eject(world, "media/usb");
+  await world.cluster.disk(1).direct.rename(world.own("media"), "/trash");
+  await world.pass(25_000);
+  assert.deepEqual(world.deleted(), ["media/b: media/b"]);
+});
+
+test("a restore stays offline until files stop arriving", async () => {
+  const names = [..."abcdefgh"];
+  await using world = await follow(names);
+  const { cluster } = world;
+  let reports = 0;
+  cluster.on("file.refused", () => void reports++);
+  await cluster.disk(1).direct.rename(cluster.folders(1).shared, "/backup");
+  for (const name of names.slice(1)) {
+    world.save(name, name);
+    await world.pass(20_000);
+  }
+  assert.deepEqual(world.deleted(), []);
+  assert.equal(reports, 2);
+  await world.pass(60_000);
+  assert.deepEqual(world.deleted(), ["a: a"]);
+});
+
+test("the owner, the follower and a download report a share that is empty at startup", async () => {
+  await using world = await follow(["a", "b", "c"]);
+  const { cluster } = world;
+  await cluster.stop(1);
+  for (const name of "abc") await cluster.disk(1).direct.remove(world.own(name));
+  await cluster.restart(1);
+  await world.pass(25_000);
+  assert.match(await warnings(world), /offline, because it is empty.*--confirm-deletions/);
+  assert.match(await warnings(world, 2), /is not syncing \/: no peer that shares/);
+  assert.equal((await cluster.peer(3).downloadFolder("")).noOwner, true);
+  for (const name of "abc") {
+    world.save(name, name);
+    await world.pass(3_000);
+  }
+  await world.pass(15_000);
+  assert.deepEqual(world.deleted(), []);
+  assert.deepEqual([await warnings(world), await warnings(world, 2)], ["", ""]);
+  assert.equal((await cluster.peer(3).downloadFolder("")).noOwner, undefined);
+  await cluster.disk(1).direct.rename(cluster.folders(1).shared, "/elsewhere");
+  await world.pass(15_000);
+  assert.match(await warnings(world), /Mount its disk or restore the folder/);
+});
+
+test("a disk that returns during a scan loses no files", async () => {
+  await using world = await follow(["a", "z/b"], ["usb"]);
+  for (let ms = 0; ms < 4; ms += 0.1) {
+    await eject(world, "usb");
+    const refreshing = world.cluster.peer(1).ask.refresh();
+    await world.pass(ms);
+    mount(world, "usb");
+    await world.pass(12_000);
+    await refreshing;
+  }
+  assert.deepEqual(world.deleted(), []);
+});
