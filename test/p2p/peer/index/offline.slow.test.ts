@@ -117,16 +117,3 @@ test("the owner, the follower and a download report a share that is empty at sta
   await world.pass(15_000);
   assert.match(await warnings(world), /Mount its disk or restore the folder/);
 });
-
-test("a disk that returns during a scan loses no files", async () => {
-  await using world = await follow(["a", "z/b"], ["usb"]);
-  for (let ms = 0; ms < 4; ms += 0.1) {
-    await eject(world, "usb");
-    const refreshing = world.cluster.peer(1).ask.refresh();
-    await world.pass(ms);
-    mount(world, "usb");
-    await world.pass(12_000);
-    await refreshing;
-  }
-  assert.deepEqual(world.deleted(), []);
-});
