@@ -46,7 +46,10 @@ export class OfflineCheck {
     const was = this.#indexed(name);
     const maxFraction = was?.mounted && now?.mounted ? MAX_MISSING_FRACTION : 0;
     const cause = now?.mounted ? "another disk is mounted there" : "its disk is not mounted";
-    const isOffline = hasDiskChanged(was, now) && await this.lacksFiles(name, maxFraction, cause);
+    // If the disk returns during the count, its files must not be credited to the bare mount point.
+    const isOffline = hasDiskChanged(was, now) &&
+      (await this.lacksFiles(name, maxFraction, cause) ||
+        hasDiskChanged(now, await this.#read(name)));
     if (isOffline) this.#verdicts.set(name, true);
     else this.#offline.delete(name);
     return isOffline;
