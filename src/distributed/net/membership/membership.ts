@@ -68,6 +68,7 @@ export class Membership {
   #hasStarted = false;
   /** Whether this machine has stopped making and accepting connections. */
   #closed = false;
+  #selfCheckTimer: Disposable | undefined;
   /** Callbacks that wake the startup loop. */
   readonly #startupWakers = new Set<() => void>();
   /** The keys of the machines with which an outgoing handshake is in progress. */
@@ -254,6 +255,7 @@ export class Membership {
   #end(isGraceful: boolean): void {
     this.#broadcast();
     this.#closed = true;
+    this.#selfCheckTimer?.[Symbol.dispose]();
     this.#parts?.discovery.stop();
     for (const { session } of this.#connections.all) {
       session.send({ k: "bye", done: isGraceful });
@@ -600,7 +602,10 @@ export class Membership {
     this.#checkAddresses();
     this.#countAbsence();
     this.#roster.forgetAbsent(this.#connections.names, this.#ctx.clock.now());
-    this.#ctx.clock.setTimeout(() => this.#closed || this.#runSelfCheck(), SELF_CHECK_INTERVAL_MS);
+    this.#selfCheckTimer = this.#ctx.clock.setTimeout(
+      () => this.#closed || this.#runSelfCheck(),
+      SELF_CHECK_INTERVAL_MS,
+    );
   }
 
   /** Once per hour, increments the `absentHours` counter of each member that is not connected. */
