@@ -1,0 +1,93 @@
+import { everySeed, simulate, type TestWorld } from "../../src/testing.ts";
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { audit } from "../../bench/tickets/audit.ts";
+import { HOLD_MS, PRICE, type Show, show } from "../../examples/tickets/show.ts";
+import {
+  type Account,
+  OPENING_BALANCE,
+  type Wallet,
+  wallet,
+} from "../../examples/tickets/wallet.ts";
+import { actor, keyed, postgresStorage, sqliteStorage, supervisor } from "../../src/mod.ts";
+
+/** Deliberately broken: nothing completes or refunds a payment that fails after its debit. */
+const naiveWallet: typeof wallet = actor(async (ctx, buyer) => {
+  const account = await ctx.state<Account>({ balance: OPENING_BALANCE, outbox: [], tickets: [] });
+  return {
+    async pay(show, booking) {
+      const { balance, tickets } = account.value;
+      if (tickets.some((ticket) => ticket.booking === booking)) return "paid";
+      await account.set({ ...account.value, balance: balance - PRICE });
+      const seat = await ctx.registry.via<Show>(`show/${show}`).ask.sell(booking, buyer);
+      const change = seat === null
+        ? { balance }
+        : { tickets: [...tickets, { show, booking, seat }] };
+      await account.set({ ...account.value, ...change });
+      return seat === null ? "refunded" : "paid";
+    },
+    read: () => account.value,
+  };
+});
+
+/** Two buyers compete for seats, send each payment twice, and abandon one hold. */
+async function sellSeats(world: TestWorld): Promise<void> {
+  const hamlet = world.registry.via<Show>("show/hamlet").ask;
+  const walletOf = (buyer: string) => world.registry.via<Wallet>(`wallet/${buyer}`).ask;
+  const paid: string[] = [];
+
+  async function buy(buyer: string, seats: readonly number[]): Promise<void> {
+    for (const seat of seats) {
+      const booking = await hamlet.hold(seat, buyer).catch(() => undefined);
+      for (let attempt = 1; booking !== undefined && attempt <= 2; attempt++) {
+        const status = await walletOf(buyer).pay("hamlet", booking).catch(() => "unknown");
+        if (status === "paid") paid.push(booking);
+      }
+    }
+  }
+
+  await Promise.allSettled([buy("ada", [1, 2]), buy("bob", [1, 3, 2]), hamlet.hold(4, "cy")]);
+  await world.calm();
+  await world.advance(2 * HOLD_MS);
+  const accounts = [await walletOf("ada").read(), await walletOf("bob").read()];
+  audit(new Map([["hamlet", await hamlet.seats()]]), accounts, paid);
+}
+
+const SETUPS = [
+  { name: "SQLite", seeds: 100, storage: sqliteStorage("never_created.db") },
+  { name: "replicas", seeds: 25, storage: postgresStorage({ query: () => assert.fail() }) },
+];
+
+for (const { name, seeds, storage } of SETUPS) {
+  const shopWith = (start: typeof wallet) =>
+    supervisor({ intensity: 100 }, [
+      keyed({ name: "show", start: show, storage, idleTimeout: 10_000 }),
+      keyed({ name: "wallet", start, storage, idleTimeout: 10_000 }),
+    ]);
+
+  test(`the shop sells no seat twice and loses no money on ${name}`, async () => {
+    await everySeed(seeds, sellSeats, { root: shopWith(wallet), faults: true });
+  });
+
+  test(`the search finds that a wallet without an outbox loses money on ${name}`, async () => {
+    const root = shopWith(naiveWallet);
+    await everySeed(1, sellSeats, { root });
+    await assert.rejects(everySeed(300, sellSeats, { root, faults: true }), /money was lost/);
+  });
+
+  test(`a watcher sees a hold expire, and its late payment is refunded on ${name}`, async () => {
+    await using world = await simulate({ seed: 1, root: shopWith(wallet) });
+    const hamlet = world.registry.via<Show>("show/hamlet").ask;
+    const ada = world.registry.via<Wallet>("wallet/ada").ask;
+    const expired = await hamlet.hold(1, "ada");
+    const seen = [];
+    for await (const [first] of await hamlet.watch()) if (seen.push(first) === 2) break;
+    assert.deepEqual(seen, ["held", "free"]);
+    const renewed = await hamlet.hold(1, "ada");
+    assert.equal(await ada.pay("hamlet", expired), "refunded");
+    assert.equal(await ada.pay("hamlet", renewed), "paid");
+    assert.equal((await ada.read()).balance, OPENING_BALANCE - PRICE);
+    await world.advance(20_000);
+    assert.equal(await world.registry.whereis("show/hamlet"), undefined);
+  });
+}
