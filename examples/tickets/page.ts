@@ -10,6 +10,7 @@ export const PAGE: string = `<!doctype html>
   body { font: 1rem/1.5 system-ui, sans-serif; max-width: 34rem; margin: 2rem auto; padding: 0 1rem }
   #seats { display: grid; grid-template-columns: repeat(6, 1fr); gap: .3rem }
   button { font: inherit; padding: .5rem 0; white-space: pre; border: 1px solid; border-radius: .4rem }
+  button:focus-visible { outline: 2px solid #000; outline-offset: 2px }
   .free { background: #e6f5ea; color: #14532d; cursor: pointer }
   .held { background: #fde68a; color: #5c3506; cursor: pointer }
   .sold { background: #475569; color: #fff }
