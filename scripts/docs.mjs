@@ -90,6 +90,12 @@ async function exitCodes() {
   return table(["Exit code", "Meaning"], EXIT_CODES.map((row) => [String(row.code), row.means]));
 }
 
+async function postgresTables() {
+  /** @type {typeof import("../src/distributed/shards/database/schema.ts")} */
+  const { CREATE_TABLES, Schema } = await load("distributed/shards/database/schema");
+  return `\`\`\`sql\n${new Schema("public").qualify(CREATE_TABLES)}\n\`\`\`\n`;
+}
+
 function errorTable() {
   const rows = errorCodes().map((entry) => [code(entry.code), code(entry.name), entry.text]);
   return table(["Code", "Class", "Description"], rows);
@@ -201,6 +207,7 @@ const PARTS = {
   faults,
   glossary,
   invariants,
+  "postgres tables": postgresTables,
 };
 
 /**

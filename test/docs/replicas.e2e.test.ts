@@ -6,24 +6,23 @@ import process from "node:process";
 import { test } from "node:test";
 import { freePort } from "../../bench/free_port.ts";
 import { startDatabase } from "../../bench/singleton/databases.ts";
-import { CREATE_TABLES } from "../../src/distributed/shards/database/schema.ts";
 import { needs } from "../distributed/singleton/databases/requirement.ts";
 import { eventually } from "../support/eventually.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
 
-const guide = await readFile(new URL("docs/how-to/replicas.md", ROOT), "utf8");
-const [program = "", setup = "", listing = ""] = [...guide.matchAll(/^```\w+\n([^]*?)^```$/gm)]
-  .map(([, code]) => code);
+async function readBlocks(page: string): Promise<string[]> {
+  const text = await readFile(new URL(page, ROOT), "utf8");
+  return [...text.matchAll(/^```\w+\n([^]*?)^```$/gm)].map(([, code = ""]) => code);
+}
 
-test("the replicas guide shows the tables that troupe creates", () => {
-  assert.equal(setup.split("\nGRANT")[0], CREATE_TABLES);
-});
+const [program = "", grants, listing = ""] = await readBlocks("docs/how-to/replicas.md");
+const [tables] = await readBlocks("docs/postgres_tables.md");
 
 test("the replicas guide's program shares a count, with only the documented grants", {
   skip: ON_DENO || needs("postgres").skip,
 }, async (t) => {
   await using database = await startDatabase("postgres");
-  await database.run(`CREATE ROLE app LOGIN; ${setup}`);
+  await database.run(`CREATE ROLE app LOGIN; ${tables} ${grants}`);
 
   async function startReplica() {
     const env = {
