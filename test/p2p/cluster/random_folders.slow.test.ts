@@ -30,7 +30,10 @@ async function treeOf(
     else if (entry.kind === "symlink") tree.set(name, `-> ${await disk.readLink!(path)}`);
     else {
       const clock = virtualClock();
-      const file = toFileVersion(name, path, (await disk.stat(path))!);
+      // A running follower may have removed the file since the listing.
+      const stat = await disk.stat(path);
+      if (stat === undefined) continue;
+      const file = toFileVersion(name, path, stat);
       tree.set(name, (await clock.run(buildManifest({ disk, hashing, clock }, file))).fileId);
     }
   }
