@@ -71,6 +71,7 @@ export const CODES: Readonly<Record<string, string>> = {
   not_shared: "A peer was asked for a file that it does not share, or no longer shares. Search again to find the current holders.",
   not_tracker: "A request for the tracker reached a peer that is not the tracker of the requested epoch. This is normal during a failover. Retry with the current tracker.",
   out_of_memory: "A thread reached its heap limit and was terminated. Reduce the memory use of its actors, or raise the limits in the heap spawn option.",
+  owner_lost: "The replica that ran a key failed during a call, or the key moved while a stream was open. A call may or may not have taken effect, so repeat it only if it is idempotent. For a stream, call the method again to subscribe at the key's new owner.",
   quorum_left: "A request to force a new voter set was rejected, because enough voters may still have their vote records to elect a tracker. Start the peers that the error message lists, and let them elect a tracker.",
   refused: "An actor rejected the call with refuse() and is still running. The error message gives the actor's reason.",
   refused_fault: "A scenario contains a fault that the chosen mode does not support, such as a clock fault in a live run. Run the scenario in simulation, or remove the fault.",
