@@ -184,7 +184,8 @@ export class Peers {
       ? "Unless it has crashed, this process must call connectMachines()"
       : addresses === ""
       ? "Unless it has crashed, it must call connectMachines()"
-      : this.byId.get(id)?.dialFailure ?? "It may be starting, or may have crashed";
+      : this.byId.get(id)?.dialFailure ??
+        `It may be starting or have crashed, or a firewall may block ${addresses}`;
     return `${subject} is unreachable. ${cause}`;
   }
 

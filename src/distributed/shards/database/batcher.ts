@@ -37,6 +37,8 @@ export class Batcher<I, O> {
   readonly #run: (items: I[]) => Promise<readonly O[]>;
   readonly #fresh = new LinkedQueue<Job<I, O>>();
   readonly #retries = new LinkedQueue<Job<I, O>[]>();
+  /** The items that were busy on their own. The halves of a batch do not wait behind them. */
+  readonly #locked = new LinkedQueue<Job<I, O>[]>();
   #isRunning = false;
 
   /** @param run returns the results of the first items. The other items are sent again. */
@@ -54,10 +56,11 @@ export class Batcher<I, O> {
 
   async #drain(): Promise<void> {
     this.#isRunning = true;
-    while (this.#fresh.size + this.#retries.size > 0) {
+    while (this.#fresh.size + this.#retries.size + this.#locked.size > 0) {
       await new Promise<void>((resolve) => this.#options.host.yield(resolve));
       if (this.#fresh.size > 0) await this.#send(this.#takeBatch());
       if (this.#retries.size > 0) await this.#send(this.#retries.shift()!);
+      if (this.#locked.size > 0) await this.#send(this.#locked.shift()!);
     }
     this.#isRunning = false;
   }
@@ -97,7 +100,7 @@ export class Batcher<I, O> {
     if (!isAlone) this.#retries.push(jobs.splice(0, jobs.length >> 1));
     if (!isAlone || kind !== "busy") return void this.#retries.push(jobs);
     void sleep(clock, RETRY_DELAY_MS + failingMs / 8, signal).then(() => {
-      this.#retries.push(jobs);
+      this.#locked.push(jobs);
       if (!this.#isRunning) void this.#drain();
     });
   }

@@ -3,7 +3,7 @@
 import type { StateRow } from "../../../actors/state/protocol.ts";
 import { escapeKey, type KeyAlarm, unescapeKey } from "../../../actors/state/table.ts";
 import type { Timers } from "../../database/clients.ts";
-import { PostgresFailure, PostgresLane, type Row, SQLSTATE } from "../../database/postgres.ts";
+import { type PostgresFailure, PostgresLane, type Row, SQLSTATE } from "../../database/postgres.ts";
 import { isLendingPool, type PostgresPool } from "../../database/postgres_pool.ts";
 import type { SqlValue } from "../../database/sql.ts";
 import { type Announcement, type Assignment, type Move, NEWCOMER, type Table } from "../table.ts";
@@ -14,7 +14,7 @@ import { type Schema, SHARDS } from "./schema.ts";
 export const CONNECTIONS = 3;
 
 /** A save waits only briefly for a locked row, because the saves of all other keys wait too. */
-const ROW_LOCK_TIMEOUT_MS = 50;
+const ROW_LOCK_TIMEOUT_MS = 20;
 const MAX_LOAD_BYTES = 4 * 2 ** 20;
 
 const EXPIRY = "clock_timestamp() + $2::float8 * interval '1 millisecond'";
@@ -25,6 +25,7 @@ const JOIN = `INSERT INTO troupe_state SELECT * FROM troupe_state WHERE false;
   DELETE FROM troupe_state WHERE false;
   UPDATE troupe_shards SET epoch = epoch WHERE false;
   DELETE FROM troupe_members WHERE false;
+  SELECT troupe_save($1, 0, '{}', '{}', '{}', '{}', '{}');
   INSERT INTO troupe_members (id, expires) VALUES ($1, ${EXPIRY})`;
 
 const RENEW = `UPDATE troupe_members
@@ -69,21 +70,7 @@ const LOAD = `SELECT value, alarm FROM (
       WHERE s.name = a.name AND s.key = a.key LIMIT 1) s ON true) found
   WHERE coalesce(earlier, 0) < ${MAX_LOAD_BYTES} ORDER BY position`;
 
-// Others can take a shard only by deleting its owner's row. Without the lock on that row, a save
-// could pass the fence, and commit after the next owner has loaded the key.
-const FENCE = (conditions: string): string =>
-  `fence AS (SELECT FROM troupe_members WHERE id = $1 AND generation <= $2 AND NOT EXISTS (
-    SELECT FROM troupe_shards WHERE (${conditions}) AND owner IS DISTINCT FROM $1) FOR KEY SHARE)`;
-
-const UPSERT = `saved AS (INSERT INTO troupe_state (name, key, shard, value, alarm)
-  SELECT * FROM unnest($3::text[], $4::text[], $5::int[], $6::text[], $7::bigint[])
-  WHERE EXISTS (SELECT FROM fence)
-  ON CONFLICT (name, key) DO UPDATE
-  SET shard = excluded.shard, value = excluded.value, alarm = excluded.alarm RETURNING 1)`;
-
-const DELETE = `deleted AS (DELETE FROM troupe_state s
-  USING unnest($8::text[], $9::text[]) a (name, key)
-  WHERE s.name = a.name AND s.key = a.key AND EXISTS (SELECT FROM fence))`;
+const SAVE = "SELECT troupe_save($1, $2, $3, $4, $5, $6, $7) AS saved";
 
 const ADVANCE = "UPDATE troupe_members SET generation = $2 WHERE id = $1 AND generation < $2";
 
@@ -163,29 +150,15 @@ export class PostgresDatabase implements Database {
   }
 
   async save(id: string, generation: number, writes: readonly Write[]): Promise<boolean> {
-    const saved = writes.filter(({ row }) => row !== undefined);
-    const deleted = writes.filter(({ row }) => row === undefined);
-    const values: SqlValue[] = [
+    const [result] = await this.#query(this.#writes, SAVE, [
       id,
       generation,
-      ...addressColumns(saved),
-      saved.map(({ shard }) => shard),
-      saved.map(({ row }) => row!.value),
-      saved.map(({ row }) => row!.alarm),
-      ...addressColumns(deleted),
-    ];
-    const shards = new Map<string, Set<number>>();
-    for (const { name, shard } of writes) {
-      shards.set(name, (shards.get(name) ?? new Set()).add(shard));
-    }
-    const conditions = [...shards].map(([name, list]) =>
-      `name = $${values.push(escapeKey(name))} AND shard = ANY($${values.push([...list])})`
-    );
-    const steps = [FENCE(conditions.join(" OR ")), UPSERT, ...deleted.length > 0 ? [DELETE] : []];
-    const sql = `WITH ${steps.join()} SELECT (SELECT count(*) FROM saved) AS count FROM fence`;
-    const [row] = await this.#query(this.#writes, sql, values, ROW_LOCK_TIMEOUT_MS);
-    if (row === undefined || Number(row["count"]) === saved.length) return row !== undefined;
-    throw new PostgresFailure("a trigger on troupe_state skipped the write", { code: "P0001" });
+      ...addressColumns(writes),
+      writes.map(({ shard }) => shard),
+      writes.map(({ row }) => row?.value ?? null),
+      writes.map(({ row }) => row?.alarm ?? null),
+    ], ROW_LOCK_TIMEOUT_MS);
+    return result?.["saved"] === "t";
   }
 
   async advance(id: string, generation: number): Promise<void> {

@@ -9,6 +9,34 @@ export const FORMAT_VERSION = 1;
 /** The number of shards of each name. */
 export const SHARDS = 256;
 
+// A function keeps its plans between requests, also behind a transaction pooler. The settings keep a
+// plan from depending on the size that a table once had. A text of NULL deletes its row.
+//
+// The first statement is the fence. Others can take a shard only by deleting its owner's row. Without
+// the lock on that row, a save could commit after the next owner has loaded the key.
+const CREATE_SAVE = `CREATE OR REPLACE FUNCTION troupe_save(
+  member text, sent_in bigint, names text[], keys text[], shards int[], texts text[], alarms bigint[]
+) RETURNS boolean LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off AS $$
+DECLARE saved int; deleted int[] = array_positions(texts, NULL); i int;
+BEGIN
+  PERFORM FROM troupe_members WHERE id = member AND generation <= sent_in AND (
+    SELECT bool_and(member IS NOT DISTINCT FROM
+      (SELECT owner FROM troupe_shards WHERE name = n AND shard = s))
+    FROM unnest(names, shards) w (n, s)) FOR KEY SHARE;
+  IF NOT FOUND THEN RETURN false; END IF;
+  INSERT INTO troupe_state (name, key, shard, value, alarm)
+  SELECT * FROM unnest(names, keys, shards, texts, alarms) w (n, k, s, v, a) WHERE v IS NOT NULL
+  ON CONFLICT (name, key) DO UPDATE
+  SET shard = excluded.shard, value = excluded.value, alarm = excluded.alarm;
+  GET DIAGNOSTICS saved = ROW_COUNT;
+  IF saved + cardinality(deleted) < cardinality(keys) THEN RAISE 'a trigger skipped the write'; END IF;
+  FOREACH i IN ARRAY deleted LOOP
+    DELETE FROM troupe_state WHERE name = names[i] AND key = keys[i];
+  END LOOP;
+  RETURN true;
+END $$;`;
+
 // The unique constraint on `generation` makes a change of that column wait for running saves, which
 // hold `FOR KEY SHARE`. A renewal changes no such column, and does not wait.
 export const CREATE_TABLES: string =
@@ -23,23 +51,24 @@ CREATE TABLE IF NOT EXISTS troupe_state (
   name text COLLATE "C", key text COLLATE "C", shard int NOT NULL, value text NOT NULL,
   alarm bigint CHECK (alarm BETWEEN 0 AND 8640000000000000), PRIMARY KEY (name, key));
 CREATE INDEX IF NOT EXISTS troupe_alarms ON troupe_state (name, alarm, key) WHERE alarm IS NOT NULL;
+${CREATE_SAVE}
 INSERT INTO troupe_format VALUES (${FORMAT_VERSION}) ON CONFLICT DO NOTHING;`;
 
 /** The tables in one schema. They are named in full, so that `search_path` has no effect. */
 export class Schema {
   readonly #quoted: string;
 
-  /** @throws InvalidOptionError unless `name` is a non-empty string */
+  /** @throws InvalidOptionError unless `name` is a non-empty string that fits in a function body */
   constructor(name: string) {
-    if (typeof name !== "string" || name === "") {
-      throw new InvalidOptionError("schema", name, "a non-empty string");
+    if (typeof name !== "string" || name === "" || name.includes("$$")) {
+      throw new InvalidOptionError("schema", name, 'a non-empty string without "$$"');
     }
     this.#quoted = quoteIdentifier(name);
   }
 
   qualify(sql: string): string {
     return sql.replace(
-      /troupe_(format|members|shards|state)/g,
+      /troupe_(format|members|shards|state|save)/g,
       (name) => `${this.#quoted}.${name}`,
     );
   }
