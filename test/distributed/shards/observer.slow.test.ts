@@ -5,7 +5,7 @@ import { describeActivity, describeNote } from "../../../src/actors/observer/des
 import { everySeed, simulate } from "../../../src/testing.ts";
 import { counterTree, TTL } from "./simulated.ts";
 
-test("the observer shows the replicas, and what waits during a database outage", async (t) => {
+test("the observer shows the replicas, and what waits during a database outage", async () => {
   await using world = await simulate({ root: counterTree(), seed: 1 });
   const render = async (): Promise<string> =>
     new ActorTable().update(await world.inspect()).map((row) =>
@@ -14,7 +14,6 @@ test("the observer shows the replicas, and what waits during a database outage",
   const counter = world.registry.via("c/a");
   await counter.ask.add();
   const healthy = await render();
-  t.diagnostic(healthy);
   assert.match(healthy, / c\.1: 4 replicas; .*\d shards? on c\.1 \(here\)/);
   assert.match(healthy, /local shards: .*\n +c\/a: idle/);
 
@@ -34,4 +33,13 @@ test("the summary of a search does not mistake the helpers of replicas for keys"
     for (const key of "aba") await registry.via(`c/${key}`).ask.add().catch(() => {});
   }, { root: counterTree(1), faults: ["crash", "pause"] });
   assert.doesNotMatch(print.mock.calls.at(-1).arguments[0], /Never/);
+});
+
+test("a trace names the key and its replica, without the replicas' heartbeats", async () => {
+  await using world = await simulate({ root: counterTree(), seed: 1 });
+  await world.registry.via("c/a").ask.add();
+  await world.advance(TTL);
+  const story = world.story().join("\n");
+  assert.match(story, /test asks c\/a: add\(\)[^]*c\.\d local shards asks c\/a: add\(\)/);
+  assert.doesNotMatch(story, /asks c\.database/);
 });

@@ -145,6 +145,8 @@ export class SimulatedHost implements MainHost {
     }
     const who = recorder?.nameOf(cell.id) ?? cell.label;
     const text = `ctx.real(${formatSource(source)})`;
+    // The real calls of a router are troupe's own.
+    const tracer = cell.kind === "worker" ? recorder : undefined;
     const caller = this.#realCallers.get(cell) ?? new RealCaller(() => reorderedCallers.add(who));
     this.#realCallers.set(cell, caller);
     return caller.call(dueAt, isOrdered, (dueAt) =>
@@ -152,7 +154,7 @@ export class SimulatedHost implements MainHost {
         dueAt,
         source,
         description: `${who}'s ${text}`,
-        work: () => recorder?.recordRealCall(who, text, run) ?? run(),
+        work: () => tracer?.recordRealCall(who, text, run) ?? run(),
       }));
   }
 

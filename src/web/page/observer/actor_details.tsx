@@ -63,8 +63,10 @@ function Facts(
     <>
       <p class="subtitle" translate={false}>
         {thread && <ThreadBadge id={thread} />} {kind} {id} · {describeActivity(row)}
-        {row.waitingFor && ` · ${describeWait(row.waitingFor)}`}
       </p>
+      {row.waitingFor && (
+        <p class="origin" translate={false}>Currently {describeWait(row.waitingFor)}</p>
+      )}
       {row.replica?.cause && <p class="origin">Not ready, because {printable(row.replica.cause)}
       </p>}
       {source && (

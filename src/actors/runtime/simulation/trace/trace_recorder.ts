@@ -1,7 +1,9 @@
 // Records the event trace of a simulation, and counts its messages, faults and events.
 
-import type { Envelope } from "../../../codec/envelope.ts";
+import type { Envelope, RequestEnvelope } from "../../../codec/envelope.ts";
 import { kernelId, nodeOf } from "../../../ids.ts";
+import { KEY_META } from "../../../keyed/keys.ts";
+import { ACTOR_ROLES } from "../../../meter.ts";
 import type { ActorId, DiskError, NodeId, SystemEvent } from "../../../mod.ts";
 import { FNV_BASIS, hash } from "../../../random.ts";
 import { REGISTRY_NAME } from "../../../registry/mod.ts";
@@ -84,6 +86,8 @@ export class TraceRecorder {
    * describes a fault on the thread with that actor's name.
    */
   readonly #threadLabels = new Map<ThreadName, string>();
+  /** The actors whose messages are only counted, because their heartbeats would fill the trace. */
+  readonly #hidden = new Set<string | undefined>();
   #unnamed = 0;
   readonly #counts = new Map<string, number>();
   #undelivered = 0;
@@ -144,18 +148,13 @@ export class TraceRecorder {
   /** Records that `envelope` was sent, either to another thread or within the same thread. */
   sent(from: NodeId, to: NodeId, envelope: Envelope, tellingActor: ActorId | undefined): void {
     if (envelope.kind === "ask") {
-      const by = envelope.from ?? envelope.chain?.at(-1);
-      const entry = this.#recordRequest(
-        "ask",
-        from,
-        by,
-        envelope.to,
-        envelope.method,
-        envelope.args,
-      );
+      // A router forwards a call in the name of its original sender, who already has an entry.
+      const isRouted = this.#loop(from)?.actors?.base.routers.has(tellingActor!);
+      const by = isRouted ? tellingActor : envelope.from ?? envelope.chain?.at(-1);
+      const entry = this.#recordRequest(envelope, from, by);
       if (entry !== undefined) this.#pendingAsks.set(`${from}:${envelope.id}`, entry);
     } else if (envelope.kind === "tell") {
-      this.#recordRequest("tell", from, tellingActor, envelope.to, envelope.method, envelope.args);
+      this.#recordRequest(envelope, from, tellingActor);
     } else if (envelope.kind === "reply") {
       const pendingAsk = this.#takePendingAsk(to, envelope.id);
       if (pendingAsk?.to === undefined) return;
@@ -187,14 +186,12 @@ export class TraceRecorder {
    * receiver is an internal actor.
    */
   #recordRequest(
-    kind: "ask" | "tell",
+    { kind, to, method, args, meta }: RequestEnvelope,
     from: NodeId,
     by: ActorId | undefined,
-    to: ActorId,
-    method: string,
-    args: unknown,
   ): TraceEntry | undefined {
-    const target = this.#label(to);
+    const [receiver, key] = [this.#label(to), meta?.[KEY_META]];
+    const target = receiver && key !== undefined ? `${receiver}/${escapeTraceText(key)}` : receiver;
     const sender = by === undefined && from === "main" ? TEST : this.#label(by ?? kernelId(from));
     if (target === undefined || sender === undefined) return undefined;
     this.count("messages");
@@ -221,7 +218,8 @@ export class TraceRecorder {
    */
   recordActorCallback(actor: ActorId, trigger: string): void {
     const who = this.#label(actor);
-    if (who !== undefined) this.#recordCallback(who, trigger);
+    const isHelper = ACTOR_ROLES.has(this.#loop(nodeOf(actor))?.actors?.cell(actor)!);
+    if (who !== undefined && !isHelper) this.#recordCallback(who, trigger);
   }
 
   /** Records that a global timer, such as one from `setTimeout`, fires on a thread. */
@@ -367,6 +365,8 @@ export class TraceRecorder {
    * except for some faults.
    */
   #push(entry: TraceEntry): TraceEntry {
+    const isHidden = this.#hidden.has(entry.by) || this.#hidden.has(entry.to);
+    if (isHidden && entry.kind !== "event") return entry;
     this.#entries.push(entry);
     if (this.#entries.length > 2 * MIN_KEPT_ENTRIES) {
       // Keep old faults, because a fault can explain a failure that comes much later.
@@ -389,12 +389,15 @@ export class TraceRecorder {
     const node = nodeOf(id);
     if (id === kernelId(node)) return undefined;
     const loop = this.#loop(node);
-    const { name, kind } = loop?.actors?.cell(id) ?? {};
+    const cell = loop?.actors?.cell(id);
+    const role = cell && ACTOR_ROLES.get(cell);
+    const { name = role && `${this.#label(cell!.parent!)} ${role}`, kind } = cell ?? {};
     const isShown = name !== undefined || node !== "main" ||
       (this.showsUnnamed && kind === "worker");
     if (name === REGISTRY_NAME || !isShown) return undefined;
     const label = name === undefined ? `actor ${++this.#unnamed}` : escapeTraceText(name);
     this.#labels.set(id, label);
+    if (role === "membership") this.#hidden.add(label);
     if (loop !== undefined && !this.#threadLabels.has(loop.threadName)) {
       this.#threadLabels.set(loop.threadName, label);
     }
