@@ -381,6 +381,8 @@ export class MessageCodec {
   readonly #decodings: Parameters<Cbor["decode"]>[1];
   /** The argument of the running {@linkcode pack} call. */
   #keepsNodeBuffers = false;
+  /** The errors of the running {@linkcode pack} call. An unfinished error maps to null. */
+  #errors: WeakMap<Error, Uint8Array | null> | undefined;
 
   constructor(cbor: Cbor, tags: CborTags) {
     this.#cbor = cbor;
@@ -443,6 +445,7 @@ export class MessageCodec {
    */
   pack(message: Message, keepsNodeBuffers: boolean = false): Uint8Array {
     this.#keepsNodeBuffers = keepsNodeBuffers;
+    this.#errors = undefined;
     return this.#cbor.encode(message, this.#encodings);
   }
 
@@ -470,6 +473,11 @@ export class MessageCodec {
    * Encodes an error without its stack, which reveals local paths, and without unsupported fields.
    */
   #error(error: Error): Uint8Array {
+    const errors = this.#errors ??= new WeakMap<Error, Uint8Array | null>();
+    const known = errors.get(error);
+    if (known === null) throw new TypeError("an error is circular or cannot be encoded");
+    if (known !== undefined) return known;
+    errors.set(error, null);
     const encoded = encodeError(error, (read) => {
       try {
         const value = read();
@@ -479,7 +487,9 @@ export class MessageCodec {
         return undefined;
       }
     });
-    return this.#cbor.encode({ ...encoded, stack: "" }, this.#encodings);
+    const bytes = this.#cbor.encode({ ...encoded, stack: "" }, this.#encodings);
+    errors.set(error, bytes);
+    return bytes;
   }
 
   #readBigInt(content: unknown): bigint {
