@@ -15,8 +15,8 @@ export class OwnerLostError extends ActorError {
       isStream
         ? `The stream of "${method}" on ${target} ended because the key has left its replica. ` +
           "Call the method to subscribe again."
-        : `Call to "${method}" on ${target} may not have finished, because a replica has stopped ` +
-          "or lost its lease.",
+        : `Call to "${method}" on ${target} may not have finished, because a replica has stopped, ` +
+          "lost its lease or become unreachable.",
       "maybe",
     );
   }

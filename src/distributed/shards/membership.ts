@@ -217,8 +217,12 @@ export class Membership {
     const unreached = this.peers.measureUnreached(related);
     this.#unreached = related.filter((member) => unreached.has(member.id));
     // The lease of a crashed member expires before this warning.
-    const lost = this.#unreached.find((member) => unreached.get(member.id)! > ttl);
-    if (lost !== undefined) this.warn("unreached", this.peers.explainUnreached(lost));
+    for (const lost of this.#unreached.filter((member) => unreached.get(member.id)! > ttl)) {
+      this.warn("unreached", this.peers.explainUnreached(lost));
+      // An open call to a member that has withdrawn would block the calls to the next owner.
+      if (lost.serves.length > 0) continue;
+      for (const call of this.peers.byId.get(lost.id)!.outgoing.values()) call.lose();
+    }
     const children = [...this.#tenants.values()];
     const decision = decide({ id, ttl, table, isAdmitted: this.isAdmitted, unreached, children });
     if (decision.isAdmitted !== this.isAdmitted) void this.refresh();

@@ -75,6 +75,14 @@ describe("a rolling update", () => {
     },
   );
 
+  check("lets a queued method finish that starts late", async ({ world, via, ownerOf }) => {
+    const owner = await ownerOf("a");
+    for (const _ of range(3)) via("a").tell.slowAdd(4_000);
+    await world.advance(10);
+    await world.faults.restart(owner);
+    assert.equal(await via("a").ask.read(), 3);
+  });
+
   check("moves a key that is never idle", async ({ world, via, ownerOf }) => {
     const owner = await ownerOf("a");
     const { ask } = via("a").with({ timeout: 9_000 });
@@ -165,6 +173,21 @@ describe("a failure", () => {
     assert.deepEqual(await ref.ask.log(), range(length));
   }, 5);
 
+  check("to reach a former owner blocks no key or stream", async ({ world, via, ownerOf }) => {
+    const owner = await ownerOf("a");
+    const others = ["c.1", "c.2", "c.3"].filter((name) => name !== owner);
+    const ref = via("a", others[0]);
+    const stream = await ref.ask.quiet();
+    await stream.next();
+    const ended = stream.next().catch(({ code }) => code);
+    world.faults.partition([[owner], others]);
+    for (const entry of [owner, ...others]) for (const key of KEYS) via(key, entry).tell.read();
+    ref.tell.read();
+    await world.advance(2 * TTL);
+    assert.equal(await ref.ask.add(), 1);
+    assert.equal(await ended, "owner_lost");
+  });
+
   check(
     "to reach the others makes a replica give up its shards",
     async ({ world, via, events }) => {
@@ -211,6 +234,14 @@ for (const place of ["local", "remote"]) {
         "x".repeat(2 ** 20),
       ];
       assert.deepEqual(await Promise.all(values.map((value) => ask.echo(value))), values);
+    });
+
+    checkKey("returns an error with a circular field and many causes", async ({ ask }) => {
+      const error = range(40).reduce((cause, n) => new Error(`${n}`, { cause }), undefined);
+      const { message, cause, request } = await ask.echo(
+        Object.assign(error, { request: { error } }),
+      );
+      assert.deepEqual([message, cause.cause.message, request], ["39", "37", undefined]);
     });
 
     checkKey("rejects what cannot cross machines", async (ref) => {
@@ -269,6 +300,15 @@ for (const fault of ["restart", "crash"]) {
     assert.equal((await (await via("a").ask.numbers(1)).next()).value, 0);
   });
 }
+
+check("a move ends a stream that is waiting for an item", async ({ world, via, ownerOf }) => {
+  const stream = await via("a").ask.quiet();
+  await stream.next();
+  const [start, ended] = [world.now, stream.next().catch(({ code }) => code)];
+  await world.faults.restart(await ownerOf("a"));
+  assert.equal(await ended, "owner_lost");
+  assert.ok(world.now - start < 1_000);
+});
 
 it("30 replicas share the keys, and survive restarts and crashes", async () => {
   await using counters = await simulateCounters(1, 30);

@@ -41,6 +41,10 @@ export const counter = actor(async (ctx, key) => {
     refuse: () => refuse("no"),
     untilCancelled: () => new Promise((resolve) => ctx.request.signal.onabort = () => resolve(0)),
     streams: () => ({ produced, closed }),
+    async *quiet() {
+      yield "subscribed";
+      await new Promise((resolve) => ctx.signal.addEventListener("abort", resolve));
+    },
     async *numbers(count) {
       ctx.keepAlive();
       try {
