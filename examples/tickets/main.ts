@@ -25,7 +25,7 @@ if (PASSPHRASE) await connectMachines(system, { passphrase: PASSPHRASE, listen: 
 
 const stopping = new AbortController();
 setMaxListeners(Infinity, stopping.signal); // each open seat map listens
-for (const signal of ["SIGTERM", "SIGINT"]) process.once(signal, () => stopping.abort());
+for (const signal of ["SIGTERM", "SIGINT"]) process.on(signal, () => stopping.abort());
 const server = createServer((...exchange) => handle(system.registry, stopping.signal, ...exchange));
 server.listen(Number(PORT), HOST, () => {
   console.log(`Open http://${HOST}:${(server.address() as AddressInfo).port}`);
