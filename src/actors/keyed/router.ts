@@ -57,6 +57,20 @@ export async function startRouter(ctx: ActorContext, settings: KeyedSettings): P
   return (request, args) => router.route(request, args);
 }
 
+/**
+ * Lets a stopping proxy forward the messages in its mailbox until the time `end`. Starting all keys
+ * of a long backlog at once would leave no time to handle their messages.
+ */
+export async function forwardQueued(
+  { cell, node: { host } }: ContextInternals,
+  end: number,
+): Promise<void> {
+  while (cell.inbox.size > 0 && host.clock.now() < end) {
+    cell.serveQueued(MESSAGES_PER_TURN);
+    await new Promise<void>((resolve) => host.yield(resolve));
+  }
+}
+
 /** Runs the actors of keys as children of one actor. Routers in one actor need distinct names. */
 export class Router implements KeyOwner, KeyListener {
   readonly ctx: ActorContext;
@@ -357,23 +371,20 @@ export class Router implements KeyOwner, KeyListener {
    * they have exited. Call it from `onTerminate`.
    */
   async close(): Promise<void> {
-    const { cell, node: { base, host } } = this.inside;
-    const deadline = Math.min(this.#clock.now() + this.graceMs, base.drainDeadline);
-    // Starting all keys of a long backlog at once would leave no time to handle their messages.
-    const forwardUntil = async (end: number): Promise<void> => {
-      while (cell.inbox.size > 0 && this.#clock.now() < end) {
-        cell.serveQueued(MESSAGES_PER_TURN);
-        await new Promise<void>((resolve) => host.yield(resolve));
-      }
-    };
-    await forwardUntil(deadline);
+    const deadline = this.drainDeadline();
+    await forwardQueued(this.inside, deadline);
     this.#isClosed = true;
     const left = [...this.#cohorts()].map((cohort) =>
       this.#windDown(cohort, deadline - this.#clock.now(), (actor) => actor.drain())
     );
     await Promise.all(left);
     // The remaining messages are rejected and counted.
-    await forwardUntil(Infinity);
+    await forwardQueued(this.inside, Infinity);
+  }
+
+  /** Returns the time until which a stop that begins now may deliver queued messages. */
+  drainDeadline(): number {
+    return Math.min(this.#clock.now() + this.graceMs, this.inside.node.base.drainDeadline);
   }
 
   /** Finite even without a stop timeout, because a method may be waiting for `ctx.signal`. */

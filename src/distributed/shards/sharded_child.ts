@@ -5,6 +5,7 @@ import type { Request } from "../../actors/cell/request.ts";
 import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
 import { KEY_META, type KeyedStatus, STATUS_METHOD } from "../../actors/keyed/keys.ts";
 import { Replies } from "../../actors/keyed/replies.ts";
+import { forwardQueued } from "../../actors/keyed/router.ts";
 import { ACTOR_ROLES } from "../../actors/meter.ts";
 import type { ActorContext } from "../../actors/mod.ts";
 import { proxyActor } from "../../actors/proxy.ts";
@@ -55,7 +56,6 @@ export async function startShardedChild(
   void membership.refresh();
   void inside.cell.ended.then(detach);
   ctx.onTerminate(async () => {
-    inside.cell.serveQueued();
     await child.stop();
     detach();
     ctx.unlink(hostRef);
@@ -168,16 +168,17 @@ export class ShardedChild implements ReplicaChild {
 
   /** Delivers the accepted messages, and gives up the shards. */
   async stop(): Promise<void> {
-    const { base, host: { clock } } = this.#inside.node;
-    const graceMs = (): number =>
-      Math.min(this.#host.router.graceMs, base.drainDeadline - clock.now());
-    await this.#wait(graceMs(), () => !this.#dispatcher.hasTells);
+    const [{ clock }, { router }] = [this.#inside.node.host, this.#host];
+    const deadline = router.drainDeadline();
+    await forwardQueued(this.#inside, deadline);
+    await this.#wait(deadline - clock.now(), () => !this.#dispatcher.hasTells);
     this.intent = "release";
     await this.#waitForMoves(() => this.#hasWithdrawn);
     await this.#host.stopAll();
+    await forwardQueued(this.#inside, Infinity);
     const isDone = (): boolean =>
       this.#dispatcher.isIdle || !this.membership.hasSuccessor(this.name);
-    await this.#wait(Math.max(LEAVE_WAIT_MS, graceMs()), isDone);
+    await this.#wait(Math.max(LEAVE_WAIT_MS, router.drainDeadline() - clock.now()), isDone);
   }
 
   /** Ends the child's calls. Shards that it has not handed over are freed by a new term. */
