@@ -8,7 +8,10 @@ const TASKS = /** @type {const} */ ([
     "Start a system",
     /^src\/actors\/runtime\/(create_system\.ts|threads\/|core\/(?!inspect|fault))/,
   ],
-  ["Store the state of keys", /^src\/actors\/(state\/|runtime\/sqlite\/|keyed\/storage)/],
+  [
+    "Store the state of keys",
+    /^src\/(actors\/(state\/|runtime\/sqlite\/|keyed\/storage)|distributed\/(shards|database)\/)/,
+  ],
   ["Supervise actors", /^src\/actors\/(supervision\/|keyed\/|exit_reason\.ts)/],
   ["Find actors by name", /^src\/actors\/(registry\/|naming\.ts)/],
   ["Run tasks in a worker pool", /^src\/actors\/runtime\/tasks\//],

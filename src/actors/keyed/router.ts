@@ -271,7 +271,7 @@ export class Router implements KeyOwner, KeyListener {
 
   exited(actor: KeyedActor): void {
     this.#stops.finish(actor);
-    if (actor.cohort.left !== undefined) this.#reportProgress();
+    if (actor.cohort.left !== undefined) this.reportProgress();
     this.#balance();
   }
 
@@ -407,7 +407,7 @@ export class Router implements KeyOwner, KeyListener {
     const left = cohort.leave();
     const keys = [...cohort.keys ?? this.#keys.values()].filter((key) => key.cohort === cohort);
     const dismiss = (): void => {
-      this.#reportProgress();
+      this.reportProgress();
       for (const actor of keys) actor.dismiss();
       cohort.abortStarts();
     };
@@ -421,7 +421,7 @@ export class Router implements KeyOwner, KeyListener {
   }
 
   /** Emits the event that extends the default timeout of a system's shutdown. */
-  #reportProgress(): void {
+  reportProgress(): void {
     const now = this.#clock.now();
     if (now - this.#progressAt < PROGRESS_INTERVAL_MS) return;
     this.#progressAt = now;

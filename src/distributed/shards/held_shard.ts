@@ -14,6 +14,7 @@ const NESTED_DELAY_MS = 100;
 const DELAY_FRACTION = 1 / 3;
 /** The time to finish for methods that have already had the whole drain. */
 const LAST_GRACE_MS = 1_000;
+const SLOW_DRAIN_MS = 400;
 
 export class HeldShard implements KeyGroup {
   readonly lease: Lease;
@@ -27,6 +28,7 @@ export class HeldShard implements KeyGroup {
   #running = 0;
   #runningLate = 0;
   #saves = 0;
+  #slowAt = Infinity;
   #stopped: Promise<void> | undefined;
 
   constructor(router: Router, term: Term, shard: number, epoch: number) {
@@ -36,7 +38,9 @@ export class HeldShard implements KeyGroup {
     this.lease = { epoch, memory: term.lease.memory };
   }
 
+  /** A shard that waits for a slow method counts no keys, so that other shards can close. */
   get activeKeys(): number {
+    if (this.phase === "draining" && this.#router.ctx.clock.now() > this.#slowAt) return 0;
     return this.#router.countKeys(this);
   }
 
@@ -83,8 +87,10 @@ export class HeldShard implements KeyGroup {
   async drain(): Promise<void> {
     const { ctx: { clock }, graceMs } = this.#router;
     this.phase = "draining";
+    this.#slowAt = clock.now() + SLOW_DRAIN_MS;
     const isQuiet = await waitUntil(clock, graceMs, () => {
       if (this.#running === 0 || this.isLeaving) return true;
+      this.#router.reportProgress();
       this.#startOverdue(clock.now());
       return false;
     });

@@ -130,7 +130,9 @@ export class Membership {
   #nextRoundAt(since: number): number {
     if (this.term === undefined || this.failure !== undefined) return 0;
     const isWaiting = this.#unreached.length > 0 ||
-      [...this.#tenants.values()].some(({ isBlocked }) => isBlocked);
+      [...this.#tenants.values()].some(({ isBlocked, held }) =>
+        isBlocked || [...held.values()].some(({ phase }) => phase === "draining")
+      );
     const expiries = this.table!.members.map(({ leftMs }) =>
       leftMs > 0 ? leftMs : SHORT_INTERVAL_MS
     );
@@ -247,6 +249,9 @@ export class Membership {
   #recordFailure(error: unknown): void {
     const isFirst = this.failure === undefined;
     this.failure = this.#warnOfFailure(error);
+    // The others have removed this member by now, and will not answer its open calls and streams.
+    const isRemoved = this.#ctx.clock.now() - this.failingSince > 2 * this.options.ttl;
+    if (isRemoved && this.term === undefined) this.peers.update("", []);
     if (!isFirst) return;
     this.failingSince = this.#ctx.clock.now();
     for (const tenant of this.#tenants.values()) tenant.databaseFailed();

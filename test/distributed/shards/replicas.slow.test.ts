@@ -140,6 +140,16 @@ describe("a failure", () => {
     assert.equal((await keyedStatus(world.registry, owner)).ready, false);
   });
 
+  check(
+    "to reach the database ends a replica's open calls",
+    async ({ world, via, ownerOf, otherThan }) => {
+      const entry = otherThan(await ownerOf("a"));
+      const call = via("a", entry).with({ timeout: 6 * TTL }).ask.untilCancelled();
+      world.faults.partition([[entry], ["c.database"]]);
+      await assert.rejects(call, OwnerLostError);
+    },
+  );
+
   check("that suspends an owner leaves no stale read", async ({ world, via, ownerOf }) => {
     const owner = await ownerOf("a");
     await via("a", owner).ask.read();
