@@ -19,6 +19,7 @@ import { messages } from "./messages.ts";
 import { observer } from "./observer.ts";
 import { frames, page } from "./page.ts";
 import { updatePerformancePage } from "./performance_page/update.ts";
+import { replicaFaults, replicas } from "./replicas.ts";
 import { restarts } from "./restarts.ts";
 import { service } from "./service.ts";
 import { simulation } from "./simulation.ts";
@@ -52,6 +53,8 @@ const SECTIONS: readonly Section[] = [
   machines,
   singleton,
   singletonLeases,
+  replicas,
+  replicaFaults,
   gateway,
   remoteAsks,
   classroom,

@@ -20,6 +20,7 @@ export const TABLES: readonly Table[] = [
   { section: "actors", references: ["nact", "XState", "Erlang"] },
   { section: "keyed" },
   { section: "durable-keys" },
+  { section: "replicas", rows: ["writes", "3,000 keys", "lone caller"] },
   { section: "tasks", references: ["piscina"] },
   { section: "idle-pool" },
   { section: "messages", rows: ["main to thread"], references: ["comlink", "raw"] },

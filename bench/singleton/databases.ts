@@ -1,8 +1,8 @@
-// Starts PostgreSQL, PgBouncer and Redis on loopback, for the tests and the benchmark of leases.
+// Starts PostgreSQL, PgBouncer and Redis on loopback, for tests and benchmarks.
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { chownSync, existsSync, readdirSync, rmSync, writeFileSync } from "node:fs";
+import { chownSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { mkdtemp } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
@@ -19,7 +19,9 @@ export interface Database extends AsyncDisposable {
   /** The package with which to connect. */
   readonly client: ClientKind;
   /** Crashes the server and starts it again. Redis returns to its latest `SAVE`, if any. */
-  restart(): Promise<void>;
+  restart(whileDown?: () => Promise<unknown>): Promise<void>;
+  /** Returns the CPU time of the server and its child processes in microseconds. Needs Linux. */
+  cpuTime(): number;
   /** Runs an SQL statement, or a Redis command whose words are separated by spaces. */
   run(command: string): Promise<unknown>;
   /** Blocks all writes to the leases for `ms` milliseconds, and resolves afterwards. */
@@ -51,17 +53,20 @@ function findProgram(name: string): string | undefined {
 }
 
 /** Starts a server of `kind`. PgBouncer runs in transaction mode in front of its own PostgreSQL. */
-export async function startDatabase(kind: DatabaseKind): Promise<Database> {
+export async function startDatabase(
+  kind: DatabaseKind,
+  { fsync = false }: { fsync?: boolean } = {},
+): Promise<Database> {
   const missing = whyMissing(kind);
   if (missing !== undefined) throw new Error(missing);
-  const backend = kind === "pgbouncer" ? await startDatabase("postgres") : undefined;
+  const backend = kind === "pgbouncer" ? await startDatabase("postgres", { fsync }) : undefined;
   const folder = await mkdtemp(join(tmpdir(), "troupe-database-"));
   if (USER !== undefined) chownSync(folder, USER.uid, USER.gid);
   const port = await freePort();
   const server = backend !== undefined
     ? pgbouncer(folder, port, backend.port)
     : kind === "postgres"
-    ? await postgres(folder, port)
+    ? await postgres(folder, port, fsync)
     : redis(folder, port);
   await server.start();
   const client = kind === "redis" ? "redis" : "pg";
@@ -80,8 +85,10 @@ export async function startDatabase(kind: DatabaseKind): Promise<Database> {
       if (kind === "redis") await run(`CLIENT PAUSE ${ms} WRITE`).then(() => setTimeout(ms));
       else await run(`SELECT FROM troupe_leases FOR UPDATE; SELECT pg_sleep(${ms / 1_000})`);
     },
-    async restart() {
+    cpuTime: () => readCpuTime(`${server.pid}`),
+    async restart(whileDown) {
       await server.crash();
+      await whileDown?.();
       await backend?.restart();
       await server.start();
     },
@@ -93,11 +100,26 @@ export async function startDatabase(kind: DatabaseKind): Promise<Database> {
   };
 }
 
-async function postgres(folder: string, port: number): Promise<Server> {
+function readCpuTime(pid: string): number {
+  try {
+    // The user and system time of the process and of its ended children, in ticks of 10 ms.
+    const ticks = readFileSync(`/proc/${pid}/stat`, "utf8").split(") ")[1]!.split(" ").slice(
+      11,
+      15,
+    );
+    const children = readFileSync(`/proc/${pid}/task/${pid}/children`, "utf8").match(/\d+/g) ?? [];
+    return [...ticks.map((count) => Number(count) * 10_000), ...children.map(readCpuTime)]
+      .reduce((sum, time) => sum + time);
+  } catch {
+    return 0; // The process has just ended.
+  }
+}
+
+async function postgres(folder: string, port: number, fsync: boolean): Promise<Server> {
   const options = ["-D", folder, "-U", "postgres", "-A", "trust", "--locale=C", "--no-sync"];
   await new Server(folder, "initdb", options).start();
   // Without fsync, commits still survive a crash of the server, because the system keeps running.
-  const args = ["-D", folder, "-h", "127.0.0.1", "-p", `${port}`, "-k", "", "-c", "fsync=off"];
+  const args = ["-D", folder, "-h", "127.0.0.1", "-p", `${port}`, "-k", "", `--fsync=${fsync}`];
   // SIGQUIT ends all of the server's processes without a checkpoint.
   return new Server(folder, "postgres", args, /ready to accept connections/, "SIGQUIT");
 }
@@ -140,6 +162,10 @@ class Server {
     this.#spawn = () => spawn(findProgram(program) ?? program, args, { cwd, ...USER });
     this.#ready = ready;
     this.#signal = signal;
+  }
+
+  get pid(): number | undefined {
+    return this.#child?.pid;
   }
 
   start(): Promise<void> {

@@ -1,0 +1,122 @@
+import { runSelectedParts } from "./parts.ts";
+import { PHASES } from "./replicas/phases.ts";
+import type { Load } from "./replicas/replica.ts";
+import { ReplicaProcess, waitForOwners } from "./replicas/replica_process.ts";
+import { Trial } from "./replicas/trial.ts";
+import { compare, runRounds } from "./rounds.ts";
+import type { Row, Section } from "./section.ts";
+import { type Database, startDatabase } from "./singleton/databases.ts";
+
+const ROUNDS = 3;
+const KEYS = 3_000;
+const TROUPE = { ttl: 10_000, timeout: 5_000, placement: "local" } as const;
+const MANY_KEYS: Load = { method: "add", keys: KEYS, callers: 64, ms: 1_000 };
+const LOADS: Readonly<Record<string, Load>> = {
+  "3,000 keys": MANY_KEYS,
+  "lone caller": { ...MANY_KEYS, callers: 1 },
+  "one key": { ...MANY_KEYS, keys: 1 },
+  "one key, interleaving": { ...MANY_KEYS, keys: 1, method: "addTogether" },
+};
+/** The time for each replica to compile its code and load the keys. */
+const WARM_UP_MS = { troupe: 4_000, plain: 1_500 };
+
+type Contestant = keyof typeof WARM_UP_MS;
+type Fleets = Readonly<Record<Contestant, readonly ReplicaProcess[]>>;
+
+/** Compares `postgresStorage()` with one `UPDATE` for each call, on a server that flushes commits. */
+export const replicas: Section = {
+  name: "replicas",
+  title: "writes to keys across replicas, on PostgreSQL",
+  async run(report) {
+    const rows = await runSelectedParts(report, {
+      one: () => compareFleets(1, "1 replica", ">= 2"),
+      three: () => compareFleets(3, "3 replicas", ">= 1.2"),
+    });
+    return {
+      rows,
+      notes: ['Each replica has 64 callers or a lone caller, and placement "local".'],
+    };
+  },
+};
+
+/** Runs all phases of the trial, and fails if a guarantee does not hold. */
+export const replicaFaults: Section = {
+  name: "replica-faults",
+  title: "the longest call to three replicas during deployments and faults",
+  async run(report) {
+    await using database = await startDatabase("postgres", { fsync: true });
+    await using trial = new Trial(database, { ...TROUPE, keys: KEYS, callsPerSecond: 500 });
+    const rows: Row[] = [];
+    for (const [name, phase] of Object.entries(PHASES)) {
+      report(name);
+      const { calls, failed, longestMs, problems } = await trial.run(phase);
+      if (problems.length > 0) throw new Error(`${name}:\n${problems.slice(0, 10).join("\n")}`);
+      rows.push({
+        name: `${name}: ${failed} of ${calls} calls failed`,
+        value: longestMs,
+        unit: "ms",
+      });
+    }
+    return { rows };
+  },
+};
+
+async function compareFleets(size: number, label: string, aim: string): Promise<Row[]> {
+  await using database = await startDatabase("postgres", { fsync: true });
+  await database.run(`CREATE TABLE plain (key text PRIMARY KEY, count int NOT NULL);
+    INSERT INTO plain SELECT 'k' || n, 0 FROM generate_series(0, ${KEYS}) n; ANALYZE plain`);
+  const { port } = database;
+  const fleets: Fleets = {
+    troupe: Array.from({ length: size }, () => new ReplicaProcess({ port, troupe: TROUPE })),
+    plain: Array.from({ length: size }, () => new ReplicaProcess({ port })),
+  };
+  const all = Object.values(fleets).flat();
+  try {
+    await Promise.all(all.map((replica) => replica.ready()));
+    await waitForOwners(database, size);
+    for (const kind of ["plain", "troupe"] as const) {
+      await countCalls(fleets[kind], { ...MANY_KEYS, ms: size * WARM_UP_MS[kind] });
+    }
+    const rows: Row[] = [];
+    for (const [name, load] of Object.entries(LOADS)) {
+      const [rate, cpu] = await compareLoad(database, fleets, `${label}, ${name}`, load);
+      rows.push(
+        ...load === MANY_KEYS ? [{ ...rate, aim }, { ...cpu, aim: "<= 0.33" }] : [rate, cpu],
+      );
+    }
+    return rows;
+  } finally {
+    await Promise.all(all.map((replica) => replica[Symbol.asyncDispose]()));
+  }
+}
+
+async function compareLoad(
+  database: Database,
+  fleets: Fleets,
+  name: string,
+  load: Load,
+): Promise<[Row, Row]> {
+  const cpu: Record<Contestant, number[]> = { troupe: [], plain: [] };
+  const measure = (kind: Contestant) => async (): Promise<number> => {
+    await countCalls(fleets[kind], { ...load, ms: load.ms / 4 });
+    const [cpuBefore, startedAt] = [database.cpuTime(), performance.now()];
+    const calls = await countCalls(fleets[kind], load);
+    const ms = performance.now() - startedAt;
+    cpu[kind].push((database.cpuTime() - cpuBefore) / calls);
+    return calls * 1_000 / ms;
+  };
+  const rates = await runRounds(ROUNDS, { troupe: measure("troupe"), plain: measure("plain") }, 0);
+  return [
+    { name: `${name}: writes`, unit: "/s", ...compare(rates, "troupe", "plain", "UPDATE") },
+    { name: `${name}: database CPU`, unit: "µs", ...compare(cpu, "troupe", "plain", "UPDATE") },
+  ];
+}
+
+async function countCalls(fleet: readonly ReplicaProcess[], load: Load): Promise<number> {
+  let calls = 0;
+  for (const reply of await Promise.all(fleet.map((replica) => replica.send(load)))) {
+    if ("error" in reply) throw new Error(reply.error);
+    calls += reply.value;
+  }
+  return calls;
+}
