@@ -21,13 +21,15 @@ export function selectFirst<T>(
   compare: (a: T, b: T) => number,
 ): T[] {
   const first: T[] = [];
-  for (const item of items) {
-    const last = first[count - 1];
-    if (last !== undefined && compare(item, last) >= 0) continue;
-    first[Math.min(first.length, count - 1)] = item;
-    first.sort(compare);
-  }
+  for (const item of items) keepIfFirst(first, item, count, compare);
   return first;
+}
+
+function keepIfFirst<T>(first: T[], item: T, count: number, compare: (a: T, b: T) => number): void {
+  const last = first[count - 1];
+  if (last !== undefined && compare(item, last) >= 0) return;
+  first[Math.min(first.length, count - 1)] = item;
+  first.sort(compare);
 }
 
 /** Returns for how many milliseconds `init`, a method or a callback has held up the mailbox. */
@@ -47,23 +49,22 @@ export function chooseMembers<M extends Member>(
   backlogged: ReadonlySet<string | undefined>,
   now: number,
 ): Set<M> {
-  const all = [...members];
-  const worst = (measure: (member: M) => number, minimum: number): M[] =>
-    selectFirst(
-      all.filter((member) => measure(member) >= minimum),
-      MAX_TROUBLED_MEMBERS,
-      (a, b) => measure(b) - measure(a),
-    );
-  const chosen = new Set([
-    ...selectFirst(
-      all,
-      MAX_LISTED_MEMBERS,
-      (a, b) => b.cell.inbox.size - a.cell.inbox.size || b.usage.busyMs - a.usage.busyMs,
-    ),
-    ...backlogged.size === 0 ? [] : all.filter(({ cell }) => backlogged.has(cell.name)),
-    ...worst(({ cell }) => measureBlockedMs(cell, now), STUCK_MS),
-    ...worst(({ usage }) => countLosses(usage), 1),
-  ]);
+  const byLoad = (a: M, b: M): number =>
+    b.cell.inbox.size - a.cell.inbox.size || b.usage.busyMs - a.usage.busyMs;
+  const byBlockedMs = (a: M, b: M): number =>
+    measureBlockedMs(b.cell, now) - measureBlockedMs(a.cell, now);
+  const byLosses = (a: M, b: M): number => countLosses(b.usage) - countLosses(a.usage);
+  const [busiest, stuck, lossy, held]: [M[], M[], M[], M[]] = [[], [], [], []];
+  for (const member of members) {
+    const { cell, usage } = member;
+    keepIfFirst(busiest, member, MAX_LISTED_MEMBERS, byLoad);
+    if (measureBlockedMs(cell, now) >= STUCK_MS) {
+      keepIfFirst(stuck, member, MAX_TROUBLED_MEMBERS, byBlockedMs);
+    }
+    if (countLosses(usage) > 0) keepIfFirst(lossy, member, MAX_TROUBLED_MEMBERS, byLosses);
+    if (backlogged.size > 0 && backlogged.has(cell.name)) held.push(member);
+  }
+  const chosen = new Set([...busiest, ...held, ...stuck, ...lossy]);
   for (const search of searches) {
     const words = splitSearch(search);
     let matches = 0;

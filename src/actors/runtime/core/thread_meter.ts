@@ -289,7 +289,8 @@ function update(account: Account, now: number): Usage {
   const { cell, usage, method } = account;
   if (method !== "" && cell.state === "running" && cell.work.isBlocked) countUntil(account, now);
   // Supervisors, pools and troupe's helpers only pass work on, and it is counted where it runs.
-  if (cell.kind === "worker" && !POOL_READERS.has(cell) && !ACTOR_ROLES.has(cell)) {
+  const isHelper = account.group === undefined && (POOL_READERS.has(cell) || ACTOR_ROLES.has(cell));
+  if (cell.kind === "worker" && !isHelper) {
     usage.handled = cell.work.handled;
   }
   if (cell.kind === "worker" || SUPERVISOR_READERS.has(cell)) usage.failed = cell.work.failed;
