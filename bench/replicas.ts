@@ -10,7 +10,7 @@ import { type Database, startDatabase } from "./singleton/databases.ts";
 const ROUNDS = 3;
 const KEYS = 3_000;
 const TROUPE = { ttl: 10_000, timeout: 5_000, placement: "local" } as const;
-const MANY_KEYS: Load = { method: "add", keys: KEYS, callers: 64, ms: 1_000 };
+const MANY_KEYS: Load = { method: "add", keys: KEYS, callers: 64, ms: 800 };
 const LOADS: Readonly<Record<string, Load>> = {
   "3,000 keys": MANY_KEYS,
   "lone caller": { ...MANY_KEYS, callers: 1 },
