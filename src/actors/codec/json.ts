@@ -52,7 +52,14 @@ function describeNonJson(value: unknown): string | undefined {
 
 /** Parses JSON and deeply freezes the result. */
 export function parseFrozen<T>(text: string): T {
-  return JSON.parse(text, (_key, value) => Object.freeze(value));
+  const root = JSON.parse(text);
+  // A reviver would overflow the stack on deeply nested values that `toJson()` accepts.
+  for (const pending = [root]; pending.length > 0;) {
+    const value = pending.pop();
+    if (typeof value !== "object" || value === null) continue;
+    for (const item of Object.values(Object.freeze(value))) pending.push(item);
+  }
+  return root;
 }
 
 /**

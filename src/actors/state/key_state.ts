@@ -63,7 +63,8 @@ export class KeyState {
   #last: Promise<void> | undefined;
   /** The write that waits for its turn. Later changes are merged into it. */
   #queued: Change | undefined;
-  #alarmChanges = 0;
+  /** The latest change of the alarm, even if it is not saved yet. Each change is a new object. */
+  #alarmChange: { readonly alarm: number | null } | undefined;
 
   constructor(cell: ActorCell, home: StateHome) {
     this.#cell = cell;
@@ -94,7 +95,7 @@ export class KeyState {
   }
 
   write(text: Change["text"], alarm: Change["alarm"]): Promise<void> {
-    if (alarm !== undefined) this.#alarmChanges++;
+    if (alarm !== undefined) this.#alarmChange = { alarm };
     if (this.#queued === undefined) {
       this.#queued = { text, alarm };
       this.#cell.trackWrite(this.#last = (this.#last as Promise<void>).then(() => this.#save()));
@@ -126,14 +127,14 @@ export class KeyState {
   }
 
   async #runAlarm(): Promise<AlarmReply> {
-    // An unfinished write may cancel the alarm.
-    this.#last ??= this.#load();
-    for (let awaited; awaited !== this.#last;) await (awaited = this.#last);
+    const change = this.#alarmChange;
+    // Later writes are not awaited, because an interleaving method may never stop writing.
+    await (this.#last ??= this.#load());
     if (this.alarm === null) return undefined;
-    if (this.alarm > this.#cell.sender.clock.wall()) return this.alarm;
+    const latest = (this.#alarmChange ?? this).alarm ?? Infinity;
+    if (Math.max(this.alarm, latest) > this.#cell.sender.clock.wall()) return this.alarm;
     const handler = this.onAlarm ??
       refuse("The actor has no alarm handler. Call ctx.onAlarm() in init.");
-    const changes = this.#alarmChanges;
     let stop: StopSignal | undefined;
     try {
       await handler();
@@ -143,7 +144,7 @@ export class KeyState {
       if (!(thrown instanceof StopSignal) || isAbnormal(thrown.reason)) throw thrown;
       stop = thrown;
     }
-    await (changes === this.#alarmChanges ? this.write(undefined, null) : this.#last);
+    await (change === this.#alarmChange ? this.write(undefined, null) : this.#last);
     if (stop !== undefined) throw stop;
   }
 

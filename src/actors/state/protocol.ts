@@ -22,7 +22,7 @@ export const SAVE_METHOD = "troupe.save";
 /** The method of a key's actor that runs its alarm. It returns an {@linkcode AlarmReply}. */
 export const ALARM_METHOD = "troupe.alarm";
 
-/** The time of the alarm if it is not due by the actor's clock, and otherwise undefined. */
+/** The time of the saved alarm if it is being changed or is not due by the actor's clock. */
 export type AlarmReply = number | undefined;
 
 export type LoadArgs = [key: string, epoch: number | undefined];

@@ -13,6 +13,7 @@ import {
   supervisor,
 } from "../../../src/actor.ts";
 import { type KeyedStorage, startDurableRouter } from "../../../src/actors/keyed/storage.ts";
+import { MemoryRows } from "../../../src/actors/state/memory_rows.ts";
 import type { StateRow } from "../../../src/actors/state/protocol.ts";
 import type { StateTable } from "../../../src/actors/state/table.ts";
 import { simulate } from "../../../src/testing.ts";
@@ -155,6 +156,99 @@ test("a load waits for the save of a killed predecessor", async () => {
   await jobs.world.advance(500);
   await jobs.world.system.kill((await jobs.world.registry.whereis("job/a"))!);
   assert.deepEqual(await jobs.job("a").ask.read(), [1, true]);
+});
+
+test("a key is not idle during a slow write that no method awaits", async () => {
+  const storage = storageWith((ctx) => ({ save: () => ctx.sleep(20_000) }));
+  await using jobs = await open((_ctx, _key, state) => state.set(1), { storage });
+  await jobs.job("a").ask.read();
+  await jobs.world.advance(10_000);
+  assert.ok(await jobs.world.registry.whereis("job/a"));
+  await jobs.world.advance(11_000);
+  assert.equal(await jobs.world.registry.whereis("job/a"), undefined);
+});
+
+test("a write keeps the alarm of an overlapping write", async () => {
+  await using jobs = await open((
+    _ctx,
+    _key,
+    state,
+  ) => [state.set(1, { alarm: 8e15 }), state.set(2)]);
+  await jobs.job("a").ask.work(1_000);
+  assert.deepEqual(await jobs.job("a").ask.read(), [2, true]);
+});
+
+test("an alarm runs if its write has failed but took effect", async () => {
+  const rows = new MemoryRows();
+  const storage = storageWith(() => ({
+    load: (key) => Promise.resolve(rows.load(key)),
+    listAlarms: (from, limit) => Promise.resolve(rows.listAlarms(from, limit)),
+    save(key, row) {
+      rows.save(key, row);
+      return row?.value === "1" ? Promise.reject(new Error("no reply")) : Promise.resolve();
+    },
+  }));
+  await using jobs = await open((ctx, _key, state) => ctx.onAlarm(() => state.set(7)), { storage });
+  await jobs.world.advance(100);
+  await assert.rejects(jobs.job("a").ask.schedule(1_000), /no reply/);
+  await jobs.world.advance(2_000);
+  assert.deepEqual(await jobs.job("a").ask.read(), [7, false]);
+});
+
+/** Starts a key that runs `write` in the background, on a storage that takes 100 ms to save. */
+async function openWriter(write: (state: State<number>) => Promise<void>) {
+  const rows = new MemoryRows();
+  const storage = storageWith((ctx) => ({
+    listAlarms: (from, limit) => Promise.resolve(rows.listAlarms(from, limit)),
+    save: (key, row) => ctx.sleep(100).then(() => rows.save(key, row)),
+  }));
+  const valuesAtAlarm: number[] = [];
+  const jobs = await open((ctx, _key, state) => {
+    ctx.onAlarm(() => valuesAtAlarm.push(state.value));
+    void state.set(0, { alarm: 0 }).then(() => write(state));
+  }, { storage, idleTimeout: Infinity });
+  await jobs.job("a").ask.read();
+  await jobs.world.advance(1_000);
+  return { ...jobs, valuesAtAlarm };
+}
+
+for (const [verb, options] of [["keep", {}], ["set", { alarm: 0 }]] as const) {
+  test(`continuous writes that ${verb} a due alarm block neither it nor calls`, async () => {
+    await using jobs = await openWriter(async (state) => {
+      while (state.value < 30) await state.set(state.value + 1, options);
+    });
+    await jobs.job("a").with({ timeout: 1_000 }).ask.read();
+    await jobs.world.advance(5_000);
+    assert.ok(jobs.valuesAtAlarm[0]! < 5, `${jobs.valuesAtAlarm}`);
+    if (verb === "set") assert.equal(jobs.valuesAtAlarm.at(-1), 30);
+    assert.deepEqual(await jobs.job("a").ask.read(), [30, false]);
+  });
+}
+
+test("an alarm that is cancelled or moved while it waits for a write does not run", async () => {
+  for (const alarm of [null, 8e15]) {
+    await using jobs = await openWriter(async (state) => {
+      await state.set(1);
+      await state.set(2, { alarm });
+    });
+    assert.deepEqual(jobs.valuesAtAlarm, []);
+  }
+});
+
+test("a deeply nested value is either rejected or stays readable", async () => {
+  const start = actor(async (ctx) => {
+    const state = await ctx.state<unknown>([]);
+    return {
+      set: (json: string) => state.set(JSON.parse(json)),
+      isFrozen: () => Object.isFrozen(state.value),
+    };
+  });
+  await using jobs = await open(() => {}, { start });
+  for (let depth = 1_000; depth <= 6_000; depth += 500) {
+    await jobs.job("a").ask.set("[".repeat(depth) + "]".repeat(depth)).catch(() => {});
+    await jobs.world.advance(1_000);
+    assert.ok(await jobs.job("a").ask.isFrozen());
+  }
 });
 
 test("an actor whose process has lost the key stops without a crash", async () => {
