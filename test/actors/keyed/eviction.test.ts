@@ -17,7 +17,9 @@ async function open(options: object) {
       return () => {};
     },
   };
-  const root = supervisor({}, [keyed({ name: "room", start: defineRoom(log), storage, ...options })]);
+  const root = supervisor({}, [
+    keyed({ name: "room", start: defineRoom(log), storage, ...options }),
+  ]);
   const world = await simulate({ seed: 1, root, threads: { rooms: { size: 2 } }, onCrash: false });
   return {
     world,
@@ -58,6 +60,17 @@ for (const placement of ["local", { pool: "rooms" }] as const) {
       app.evict();
       await app.world.advance(500);
       assert.deepEqual(app.log, ["a noproc no", "b noproc no", "stop other", "stop a", "evicted"]);
+    });
+
+    it("is not needed to keep a queued call from starting without the lease", async () => {
+      await using app = await open({ placement });
+      for (const label of ["running", "queued"]) app.call("a", "work", label, 1_000);
+      await app.world.advance(500);
+      revokeLease(app.group.lease);
+      await app.world.advance(5_000);
+      app.evict();
+      await app.world.advance(100);
+      assert.deepEqual(app.log.toSorted(), ["evicted", "queued noproc no", "running", "stop a"]);
     });
 
     for (const [method, ms] of [["overlap", 5_100], ["work", 100]] as const) {

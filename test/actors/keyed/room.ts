@@ -7,6 +7,8 @@ export function defineRoom(log: string[]) {
     const call = (other: string) => ctx.registry.via<{ ping(): void }>(`room/${other}`).ask.ping();
     const keepAlive = (): void => {
       const handle = ctx.keepAlive();
+      using disposedTwice = ctx.keepAlive();
+      disposedTwice[Symbol.dispose]();
       ctx.after(10_000, () => handle[Symbol.dispose]());
     };
     await ctx.sleep(10);

@@ -127,6 +127,15 @@ for (const placement of ["local", { pool: "rooms" }] as const) {
       assert.deepEqual([app.log.length, app.deadLetters], [6, ["full"]]);
     });
 
+    it("enforces its capacity before it has started", async () => {
+      await using app = await open({ placement, mailbox: { capacity: 2 } });
+      for (const label of ["1", "2", "3"]) app.room("b").tell.work(label, 0);
+      await app.world.advance(5);
+      assert.deepEqual(app.deadLetters, ["full"]);
+      await app.world.advance(1_000);
+      assert.deepEqual([app.log, app.deadLetters], [["1", "2"], ["full"]]);
+    });
+
     it("detects a cycle through init", async () => {
       await using app = await open({ placement });
       const isDeadlock = (error: Error) => error.cause.code === "deadlock";

@@ -48,6 +48,14 @@ test("another connection can list the rows and take a backup, and reads store no
   assert.deepEqual(await restored.key("k\0").read(), { value: { n: 1 }, alarm: 8e15 });
 });
 
+test("commits are flushed to disk, whatever the connection's setting was", async () => {
+  const FULL = 2;
+  await using db = await createDatabase();
+  db.connection.exec("PRAGMA synchronous = OFF");
+  await using _records = await open(db.connection);
+  assert.deepEqual(db.query("PRAGMA synchronous"), [[FULL]]);
+});
+
 test("a database of format version 1 opens with every driver, and its alarm runs", async () => {
   await using folder = await tempDir();
   const path = join(folder.path, "state.db");

@@ -148,6 +148,13 @@ test("missing permissions are reported even during an outage", async () => {
   ]);
 });
 
+test("a renewal that returns another epoch ends the term", async () => {
+  await using t = await startAlone();
+  t.store.claim = async (...args) => 100 + (await t.healthy.claim(...args))!;
+  await t.sim.advance(3 * TTL);
+  assert.equal(await t.cron.ask.epoch(), 102);
+});
+
 test("a reply that arrives after the lease has expired starts no instance, and is released", async () => {
   await using t = await startAlone();
   const replies: (() => void)[] = [];
