@@ -48,7 +48,8 @@ export async function startShop(
       return { status: response.status, body: await response.json() as T };
     },
     async stop(signal) {
-      child.kill(signal);
+      // After `child.kill()`, Deno reports the signal instead of the exit code.
+      if (child.exitCode === null && child.signalCode === null) process.kill(shop.pid, signal);
       return (await exited)[0];
     },
     [Symbol.asyncDispose]: async () => void await shop.stop("SIGKILL"),
