@@ -172,7 +172,7 @@ export class Membership {
     if (this.#latest !== undefined) await database.remove(this.#latest.id).catch(() => {});
     this.#stopped.signal.throwIfAborted();
     const { host } = internalsOf(this.#ctx).node;
-    const warn = (error: unknown): void => void this.#warnOfFailure(error);
+    const warn = (error: unknown): void => void this.warnOfFailure(error);
     const term = this.#latest = new Term(`${replica}.${++this.#terms}`, {
       database,
       ttl,
@@ -248,7 +248,7 @@ export class Membership {
 
   #recordFailure(error: unknown): void {
     const isFirst = this.failure === undefined;
-    this.failure = this.#warnOfFailure(error);
+    this.failure = this.warnOfFailure(error);
     // The others have removed this member by now, and will not answer its open calls and streams.
     const isRemoved = this.#ctx.clock.now() - this.failingSince > 2 * this.options.ttl;
     if (isRemoved && this.term === undefined) this.peers.update("", []);
@@ -257,7 +257,7 @@ export class Membership {
     for (const tenant of this.#tenants.values()) tenant.databaseFailed();
   }
 
-  #warnOfFailure(error: unknown): string {
+  warnOfFailure(error: unknown): string {
     const cause = `the database failed: ${describeFailure(error)}`;
     this.warn(classifyFailure(error), cause);
     return cause;

@@ -106,7 +106,13 @@ export class ShardHost implements StateTable {
   async listAlarms(from: KeyAlarm, limit: number): Promise<readonly KeyAlarm[]> {
     const open = [...this.held].filter(([, { phase }]) => phase === "open").map(([shard]) => shard);
     if (open.length === 0) return [];
-    return await this.#membership.options.database.listAlarms(this.#name, open, from, limit);
+    return await this.#membership.options.database.listAlarms(this.#name, open, from, limit).catch(
+      (error) => {
+        // The scheduler then retries without a report of its own.
+        this.#membership.warnOfFailure(error);
+        throw notOwnerError();
+      },
+    );
   }
 
   #find(key: string, epoch: number | undefined): HeldShard | undefined {
