@@ -10,15 +10,15 @@ import { type Database, startDatabase } from "./singleton/databases.ts";
 const ROUNDS = 3;
 const KEYS = 3_000;
 const TROUPE = { ttl: 10_000, timeout: 5_000, placement: "local" } as const;
-const MANY_KEYS: Load = { method: "add", keys: KEYS, callers: 64, ms: 800 };
+const MANY_KEYS: Load = { method: "add", keys: KEYS, callers: 64, ms: 1_500 };
 const LOADS: Readonly<Record<string, Load>> = {
   "3,000 keys": MANY_KEYS,
-  "lone caller": { ...MANY_KEYS, callers: 1 },
-  "one key": { ...MANY_KEYS, keys: 1 },
-  "one key, interleaving": { ...MANY_KEYS, keys: 1, method: "addTogether" },
+  "lone caller": { ...MANY_KEYS, callers: 1, ms: 600 },
+  "one key": { ...MANY_KEYS, keys: 1, ms: 600 },
+  "one key, interleaving": { ...MANY_KEYS, keys: 1, method: "addTogether", ms: 600 },
 };
 /** The time for each replica to compile its code and load the keys. */
-const WARM_UP_MS = { troupe: 4_000, plain: 1_500 };
+const WARM_UP_MS = { troupe: 8_000, plain: 4_000 };
 
 type Contestant = keyof typeof WARM_UP_MS;
 type Fleets = Readonly<Record<Contestant, readonly ReplicaProcess[]>>;

@@ -27,6 +27,7 @@ export function quoteIdentifier(name: string): string {
 
 function quoteElement(value: Scalar): string {
   if (typeof value !== "string") return String(value);
+  if (!/["\\]/.test(value)) return `"${value}"`;
   return `"${value.replaceAll("\\", "\\\\").replaceAll('"', '\\"')}"`;
 }
 

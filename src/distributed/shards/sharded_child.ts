@@ -114,7 +114,7 @@ export class ShardedChild implements ReplicaChild {
       return method === STATUS_METHOD ? this.status() : this.#host.router.route(request, args);
     }
     checkMetaSize(request.meta);
-    const body = this.#server.bodies.pack(args, "arguments", method, "no");
+    const body = this.#server.bodies.packArguments(args, method);
     const deferred = this.#inside.cell.work.defer(request);
     this.#dispatcher.accept(key, request, body);
     return deferred;

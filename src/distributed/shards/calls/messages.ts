@@ -86,6 +86,18 @@ export class Bodies {
     }
   }
 
+  /** JSON has no `undefined`, so a list with an omitted argument travels as an array-like object. */
+  packArguments(args: readonly unknown[], method: string): Body {
+    if (!args.includes(undefined)) return this.pack(args, "arguments", method, "no");
+    const sparse: Record<string, unknown> = { length: args.length };
+    args.forEach((arg, index) => arg === undefined || (sparse[index] = arg));
+    return this.pack(sparse, "arguments", method, "no");
+  }
+
+  unpackArguments(body: Body): unknown[] {
+    return Array.from(this.unpack(body) as ArrayLike<unknown>);
+  }
+
   packError(error: Error, method: string): Body {
     try {
       return this.pack(error, "error", method, "maybe");

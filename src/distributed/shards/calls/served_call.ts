@@ -42,7 +42,7 @@ export class ServedCall implements Incoming {
       kind: mode === "tell" ? "tell" : "ask",
       id: n,
       method,
-      args: bodies.unpack(body),
+      args: bodies.unpackArguments(body),
       coded: isBytes(body),
       cost,
       meta,

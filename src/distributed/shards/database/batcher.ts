@@ -6,6 +6,10 @@ import { LinkedQueue } from "../../../actors/util/linked_queue.ts";
 import { classifyFailure } from "./database.ts";
 
 const MAX_ITEMS = 1_000;
+/** A batch of this size is sent before earlier results are handled, so that both ends keep busy. */
+const FULL_BATCH_ITEMS = 16;
+/** If requests take longer, an additional round trip costs more than that overlap gains. */
+const QUICK_REQUEST_MS = 5;
 const MAX_CHARACTERS = 2 ** 22;
 export const RETRY_DELAY_MS = 100;
 /** A shorter wait for a lock is not worth a warning. */
@@ -40,6 +44,7 @@ export class Batcher<I, O> {
   /** The items that were busy on their own. The halves of a batch do not wait behind them. */
   readonly #locked = new LinkedQueue<Job<I, O>[]>();
   #isRunning = false;
+  #wasQuick = false;
 
   /** @param run returns the results of the first items. The other items are sent again. */
   constructor(options: BatcherOptions, run: (items: I[]) => Promise<readonly O[]>) {
@@ -57,17 +62,24 @@ export class Batcher<I, O> {
   async #drain(): Promise<void> {
     this.#isRunning = true;
     while (this.#fresh.size + this.#retries.size + this.#locked.size > 0) {
-      await new Promise<void>((resolve) => this.#options.host.yield(resolve));
-      if (this.#fresh.size > 0) await this.#send(this.#takeBatch());
+      let limit = MAX_ITEMS;
+      if (this.#fresh.size < FULL_BATCH_ITEMS) {
+        await new Promise<void>((resolve) => this.#options.host.yield(resolve));
+        // In a single batch, all callers would wait together, while this thread has nothing to do.
+        if (this.#wasQuick && this.#fresh.size >= 2 * FULL_BATCH_ITEMS) {
+          limit = Math.min(limit, this.#fresh.size / 2);
+        }
+      }
+      if (this.#fresh.size > 0) await this.#send(this.#takeBatch(limit));
       if (this.#retries.size > 0) await this.#send(this.#retries.shift()!);
       if (this.#locked.size > 0) await this.#send(this.#locked.shift()!);
     }
     this.#isRunning = false;
   }
 
-  #takeBatch(): Job<I, O>[] {
+  #takeBatch(limit: number): Job<I, O>[] {
     const jobs: Job<I, O>[] = [];
-    for (let size = 0; this.#fresh.size > 0 && jobs.length < MAX_ITEMS && size < MAX_CHARACTERS;) {
+    for (let size = 0; this.#fresh.size > 0 && jobs.length < limit && size < MAX_CHARACTERS;) {
       jobs.push(this.#fresh.shift()!);
       size += jobs.at(-1)!.size;
     }
@@ -77,8 +89,13 @@ export class Batcher<I, O> {
   async #send(jobs: Job<I, O>[]): Promise<void> {
     try {
       this.#options.signal.throwIfAborted();
+      const { host } = this.#options;
+      const sentAt = host.clock.now();
       const results = await this.#run(jobs.map(({ item }) => item));
-      results.forEach((result, index) => jobs[index]!.resolve(result));
+      this.#wasQuick = host.clock.now() - sentAt < QUICK_REQUEST_MS;
+      const resolve = (): void => results.forEach((result, index) => jobs[index]!.resolve(result));
+      if (this.#fresh.size < FULL_BATCH_ITEMS) resolve();
+      else host.yield(resolve);
       if (results.length < jobs.length) this.#retries.push(jobs.slice(results.length));
     } catch (error) {
       await this.#recover(jobs, error);
