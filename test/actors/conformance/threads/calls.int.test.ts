@@ -58,14 +58,18 @@ describe("calls", () => {
       await system().kill(ref);
     });
 
-    it(`99 call, call_remote: an ask to a dead actor rejects with noproc (${where})`, staysDead, async () => {
-      const ref = await serve(placement);
-      await system().kill(ref);
-      const error = await rejection(ref.ask.echo("anyone?"));
-      assert.ok(error instanceof NoProcError);
-      assert.equal(error.delivered, "no");
-      ref.tell.echo("a cast to the dead is ok");
-    });
+    it(
+      `99 call, call_remote: an ask to a dead actor rejects with noproc (${where})`,
+      staysDead,
+      async () => {
+        const ref = await serve(placement);
+        await system().kill(ref);
+        const error = await rejection(ref.ask.echo("anyone?"));
+        assert.ok(error instanceof NoProcError);
+        assert.equal(error.delivered, "no");
+        ref.tell.echo("a cast to the dead is ok");
+      },
+    );
 
     for (const [how, kind, end] of endings) {
       it(`99 call: a pending ask reports the exit reason if the server ${how} (${where})`, async () => {
@@ -111,22 +115,26 @@ describe("calls", () => {
       await system().kill(ref);
     });
 
-    it(`100 V3: killing a blocked server rejects its five queued asks immediately (${where})`, staysDead, async () => {
-      const ref = await serve(placement);
-      const blocking = rejection(ref.ask.block());
-      const queued = [1, 2, 3, 4, 5].map((n) => rejection(ref.ask.echo(`${n}`)));
-      await eventually("all to be there", async () => {
-        const { nodes } = await system().inspect();
-        const actors = nodes.flatMap(({ actors }) => actors);
-        return actors.some(({ id, mailbox }) => id === ref.id && mailbox.size === 5);
-      });
-      const reason = await system().kill(ref);
-      assert.deepEqual(reason, { kind: "killed" });
-      for (const error of await Promise.all([blocking, ...queued])) {
-        assert.ok(error instanceof NoProcError);
-        assert.equal(error.code, "noproc");
-      }
-    });
+    it(
+      `100 V3: killing a blocked server rejects its five queued asks immediately (${where})`,
+      staysDead,
+      async () => {
+        const ref = await serve(placement);
+        const blocking = rejection(ref.ask.block());
+        const queued = [1, 2, 3, 4, 5].map((n) => rejection(ref.ask.echo(`${n}`)));
+        await eventually("all to be there", async () => {
+          const { nodes } = await system().inspect();
+          const actors = nodes.flatMap(({ actors }) => actors);
+          return actors.some(({ id, mailbox }) => id === ref.id && mailbox.size === 5);
+        });
+        const reason = await system().kill(ref);
+        assert.deepEqual(reason, { kind: "killed" });
+        for (const error of await Promise.all([blocking, ...queued])) {
+          assert.ok(error instanceof NoProcError);
+          assert.equal(error.code, "noproc");
+        }
+      },
+    );
 
     it(`101 T12: a late reply emits one ask.late_reply event and does not enter the mailbox (${where})`, async (t) => {
       const late = eventsOf(t, system(), "ask.late_reply");
@@ -178,14 +186,18 @@ describe("calls", () => {
       await system().kill(ref);
     });
 
-    it(`112 a transfer to a dead actor rejects with noproc and keeps the buffer (${where})`, staysDead, async () => {
-      const ref = await serve(placement);
-      const bytes = new ArrayBuffer(64);
-      await system().stop(ref);
-      const error = await rejection(ref.with({ transfer: [bytes] }).ask.size(bytes));
-      assert.equal(error.code, "noproc");
-      assert.equal(bytes.byteLength, 64);
-    });
+    it(
+      `112 a transfer to a dead actor rejects with noproc and keeps the buffer (${where})`,
+      staysDead,
+      async () => {
+        const ref = await serve(placement);
+        const bytes = new ArrayBuffer(64);
+        await system().stop(ref);
+        const error = await rejection(ref.with({ transfer: [bytes] }).ask.size(bytes));
+        assert.equal(error.code, "noproc");
+        assert.equal(bytes.byteLength, 64);
+      },
+    );
 
     it(`113 a cycle of two or three asks rejects with deadlock (${where})`, {
       skip: caseHost().skip("refs in messages"),
