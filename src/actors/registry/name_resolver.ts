@@ -14,7 +14,7 @@ import {
   nodeOf,
 } from "../mod.ts";
 import type { RegistryClient } from "./client.ts";
-import { OrderedLookups, SortedLookups } from "./lookup_order.ts";
+import { SortedLookups } from "./lookup_order.ts";
 import { Stash } from "./stash.ts";
 import { checkNameOrKey, isName, REGISTRY_NAME } from "./validate.ts";
 import { isRouter } from "./wire.ts";
@@ -39,8 +39,7 @@ export class NameResolver {
     (name) => this.#queryRegistry(name),
     (name) => this.#cache.get(name),
   );
-  readonly #ordered = new OrderedLookups();
-  readonly #sorted = new SortedLookups(this.#ordered);
+  readonly #sorted = new SortedLookups();
   readonly #stash: Stash;
   /** The names that belong to routers of `keyed()` children, as far as this node knows. */
   readonly #routers = new Set<string>();
@@ -77,9 +76,7 @@ export class NameResolver {
    */
   known(name: string): ActorId | undefined {
     const owned = this.routerOf(name) ?? name;
-    return this.#ordered.awaits(name) || this.#sorted.awaits(name) || this.#stash.has(owned)
-      ? undefined
-      : this.#cache.get(owned);
+    return this.#sorted.awaits(name) || this.#stash.has(owned) ? undefined : this.#cache.get(owned);
   }
 
   /** Returns the name of the router that serves `name`, if `name` is known to address a key. */
