@@ -16,6 +16,9 @@ import { backlogRows, groupRow, type RestartingChild, restartingRow, runningRow 
  */
 const MAX_ABSENT_CHILDREN = 100;
 
+/** A snapshot can lack an actor before the crash of its thread has been reported. */
+const MAX_FORMER_LABELS = 1_000;
+
 /** The built-in top supervisor is the first actor of every system. */
 const TOP_SUPERVISOR = "main/1";
 
@@ -34,11 +37,13 @@ export class ActorTable {
   #positions = new Map<string, Map<string, number>>();
   #rows: readonly ActorRow[] = [];
   #labels: ReadonlyMap<string | undefined, string> | undefined;
+  /** The labels of the children that have left the table, oldest first. */
+  readonly #formerLabels = new Map<string, string>();
 
-  /** Returns the label that the actor `id` had in the latest rows. */
+  /** Returns the label that the actor `id` has in the table, or recently had. */
   findLabel(id: string): string | undefined {
     this.#labels ??= new Map(this.#rows.map(({ id, label }) => [id, label]));
-    return this.#labels.get(id);
+    return this.#labels.get(id) ?? this.#formerLabels.get(id);
   }
 
   /** Returns the rows of a system in depth-first order. */
@@ -88,6 +93,12 @@ export class ActorTable {
     const top = { key: "", depth: -1 };
     for (const actor of tree) if (!groups.isMember(actor)) addActor(actor, top);
     for (const group of groups.all) addGroup(group, top);
+    for (const { id, key, label, isMember } of this.#rows) {
+      if (id && !isMember && rows.get(key)?.id !== id) this.#formerLabels.set(id, label);
+    }
+    for (const id of this.#formerLabels.keys()) {
+      if (this.#formerLabels.size > MAX_FORMER_LABELS) this.#formerLabels.delete(id);
+    }
     this.#labels = undefined;
     return this.#rows = [...rows.values()];
   }

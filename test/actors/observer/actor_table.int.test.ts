@@ -255,3 +255,12 @@ test("a row names the call that a method or init waits for", async (t) => {
     assert.equal(describeNote(await rowOf(system, name)), "waiting for ledger.wait()");
   }
 });
+
+test("the table remembers a child's label for a crash that is reported after the next snapshot", async (t) => {
+  const root = supervisor({}, [child({ id: "worker", start: actor(() => ({})) })]);
+  const survey = await (await startMeasured(t, { root }) as HostedSystem).survey([]);
+  const table = new ActorTable();
+  const { id } = table.update(survey).find(({ label }) => label === "worker");
+  table.update({ ...survey, tree: [] });
+  assert.equal(table.findLabel(id), "worker");
+});
