@@ -12,11 +12,20 @@ import { isBusy, type SqliteStatement, transact } from "./driver.ts";
 const MAX_COMMIT_ROWS = 2_000;
 const MAX_COMMIT_CHARS = 8 * 2 ** 20;
 
+/** A call into the driver costs more than a row. */
+const ROWS_PER_STATEMENT = 32;
+
+function upsert(rows: number): string {
+  return `INSERT INTO troupe_state (name, key, value, alarm)
+    VALUES ${new Array(rows).fill("(?, ?, ?, ?)").join()}
+    ON CONFLICT (name, key) DO UPDATE SET value = excluded.value, alarm = excluded.alarm`;
+}
+
 // Text is read as bytes, because drivers garble invalid UTF-8 or abort the process.
 const STATEMENTS = {
   load: "SELECT CAST(value AS BLOB) AS value, alarm FROM troupe_state WHERE name = ? AND key = ?",
-  save: `INSERT INTO troupe_state (name, key, value, alarm) VALUES (?, ?, ?, ?)
-    ON CONFLICT (name, key) DO UPDATE SET value = excluded.value, alarm = excluded.alarm`,
+  save: upsert(1),
+  saveMany: upsert(ROWS_PER_STATEMENT),
   delete: "DELETE FROM troupe_state WHERE name = ? AND key = ?",
   alarms: `SELECT CAST(key AS BLOB) AS bytes, alarm FROM troupe_state
     WHERE name = ? AND alarm IS NOT NULL AND (alarm, key) >= (?, ?) ORDER BY alarm, key LIMIT ?`,
@@ -117,10 +126,15 @@ export class SqliteTable implements StateTable {
     if (!this.#prepare("epoch").get(this.#name, this.#epoch)) {
       throw new Error("another process or system has taken over these keys");
     }
+    const values: (string | number | null)[] = [];
     for (const { key, row } of writes) {
       if (row === undefined) this.#prepare("delete").run(this.#name, key);
-      else this.#prepare("save").run(this.#name, key, row.value, row.alarm);
+      else values.push(this.#name, key, row.value, row.alarm);
+      if (values.length === 4 * ROWS_PER_STATEMENT) {
+        this.#prepare("saveMany").run(...values.splice(0));
+      }
     }
+    while (values.length > 0) this.#prepare("save").run(...values.splice(0, 4));
   }
 
   #prepare(name: keyof typeof STATEMENTS): SqliteStatement {
