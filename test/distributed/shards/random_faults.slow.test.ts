@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import process from "node:process";
 import { it } from "node:test";
 import { keyedRandom } from "../../../src/actors/mod.ts";
 import { assertLinearizable, counter, everySeed, History } from "../../../src/testing.ts";
 import { counterTree } from "./simulated.ts";
 
-const SEEDS = Number(process.env["TROUPE_SEEDS"] ?? 100);
+const SEEDS = 100;
 const KEYS = ["a", "b", "c"];
 
 it("keys on replicas are linearizable and miss no alarm under random faults", () =>
