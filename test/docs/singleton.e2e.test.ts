@@ -54,10 +54,16 @@ test("the singleton guide's scheduler leads with PostgreSQL, and exits on SIGTER
 }, async (t) => {
   await using dir = await tempDir();
   const program = await saveScheduler(dir.path);
+  // Creating or deleting a database can stall the disk, so neither overlaps a timed recovery.
+  const cases = [];
+  for (const [name, inject] of Object.entries(FAULTS)) {
+    const database = await startDatabase("postgres");
+    t.after(() => database[Symbol.asyncDispose]());
+    cases.push({ name, inject, database });
+  }
   await Promise.all(
-    Object.entries(FAULTS).map(([name, inject]) =>
+    cases.map(({ name, inject, database }) =>
       t.test(`after recovering from ${name} within two ttl`, async (t) => {
-        await using database = await startDatabase("postgres");
         using link = await startProxy(database.port);
         const login = { PGHOST: "127.0.0.1", PGPORT: `${link.port}`, PGUSER: "postgres" };
         const child = spawn(process.execPath, [program], {
