@@ -2,7 +2,6 @@
 
 import { internalsOf } from "../../actors/cell/context_impl.ts";
 import { sleep } from "../../actors/clock.ts";
-import type { KeyedStatus } from "../../actors/keyed/keys.ts";
 import type { ActorContext } from "../../actors/mod.ts";
 import { describeFailure } from "../database/clients.ts";
 import type { Peers } from "./calls/peers.ts";
@@ -49,6 +48,8 @@ export class Membership {
   failure: string | undefined;
   failingSince: number = Infinity;
   isAdmitted = false;
+  /** The live members that share a child with this member, and that it cannot call. */
+  unreached: readonly Member[] = [];
   readonly #ctx: ActorContext;
   readonly #tenants: ReadonlyMap<string, Tenant>;
   readonly #stopped = new AbortController();
@@ -59,7 +60,6 @@ export class Membership {
   #reset: Promise<unknown> | undefined;
   #announced = "";
   #renewalDue = 0;
-  #unreached: readonly Member[] = [];
   /** The callers of `refresh()` that wait for the next round. */
   readonly #waiters: (() => void)[] = [];
   readonly #wakeUps = new Set<() => void>();
@@ -76,6 +76,11 @@ export class Membership {
     this.peers = peers;
     this.#tenants = tenants;
     this.#running = this.#run();
+  }
+
+  /** This member's ID in its latest term. */
+  get id(): string | undefined {
+    return this.#latest?.id;
   }
 
   get isStopped(): boolean {
@@ -129,7 +134,7 @@ export class Membership {
 
   #nextRoundAt(since: number): number {
     if (this.term === undefined || this.failure !== undefined) return 0;
-    const isWaiting = this.#unreached.length > 0 ||
+    const isWaiting = this.unreached.length > 0 ||
       [...this.#tenants.values()].some(({ isBlocked, held }) =>
         isBlocked || [...held.values()].some(({ phase }) => phase === "draining")
       );
@@ -207,7 +212,7 @@ export class Membership {
       addresses,
       names,
       serves,
-      unreached: this.#unreached.map(({ id }) => id).sort(),
+      unreached: this.unreached.map(({ id }) => id).sort(),
     };
   }
 
@@ -217,9 +222,9 @@ export class Membership {
       leftMs > 0 && names.some((name) => this.#tenants.has(name))
     );
     const unreached = this.peers.measureUnreached(related);
-    this.#unreached = related.filter((member) => unreached.has(member.id));
+    this.unreached = related.filter((member) => unreached.has(member.id));
     // The lease of a crashed member expires before this warning.
-    for (const lost of this.#unreached.filter((member) => unreached.get(member.id)! > ttl)) {
+    for (const lost of this.unreached.filter((member) => unreached.get(member.id)! > ttl)) {
       this.warn("unreached", this.peers.explainUnreached(lost));
       // An open call to a member that has withdrawn would block the calls to the next owner.
       if (lost.serves.length > 0) continue;
@@ -243,8 +248,6 @@ export class Membership {
   #notify(): void {
     for (const peer of this.peers.reached) peer.send({ k: "changed" });
   }
-
-  // ------------------------------------------------------------ causes
 
   #recordFailure(error: unknown): void {
     const isFirst = this.failure === undefined;
@@ -274,40 +277,7 @@ export class Membership {
   /** Returns whether another live member accepts the shards of `name`. */
   hasSuccessor(name: string): boolean {
     return this.table?.members.some(({ id, serves, leftMs }) =>
-      id !== this.#latest?.id && leftMs > 0 && serves.includes(name)
+      id !== this.id && leftMs > 0 && serves.includes(name)
     ) ?? false;
-  }
-
-  /** Returns why a call to `shard` cannot be sent. */
-  explainWait(name: string, shard: number): string {
-    const owner = this.table?.members.find(({ id }) =>
-      id === this.table?.shards.get(name)?.[shard]?.[0]
-    );
-    const peer = owner && this.peers.byId.get(owner.id);
-    return this.#explainAbsence(name) ??
-      (peer && !this.peers.responds(peer)
-        ? this.peers.explainUnreached(owner)
-        : "the key is moving to another replica");
-  }
-
-  #explainAbsence(name: string): string | undefined {
-    const hasJoined = this.term?.check() && this.table?.shards.has(name);
-    return this.failure ?? (hasJoined ? undefined : "this replica is waiting for its lease");
-  }
-
-  status(name: string): KeyedStatus {
-    const shards = this.table?.shards.get(name) ?? [];
-    const members = (this.table?.members ?? [])
-      .filter(({ names, leftMs }) => leftMs > 0 && names.includes(name))
-      .map(({ id, machine }) => ({
-        machine,
-        shards: shards.filter(([owner]) => owner === id).length,
-        isLocal: id === this.#latest?.id,
-      })).sort((a, b) => a.machine < b.machine ? -1 : 1);
-    const cause = this.#explainAbsence(name) ??
-      (this.isAdmitted
-        ? undefined
-        : this.#unreached[0] && this.peers.explainUnreached(this.#unreached[0]));
-    return cause === undefined ? { ready: true, members } : { ready: false, cause, members };
   }
 }

@@ -14,6 +14,7 @@ import { Dispatcher } from "./calls/dispatcher.ts";
 import { type Bodies, type CallMessage, checkMetaSize } from "./calls/messages.ts";
 import type { Peer } from "./calls/peers.ts";
 import { ServedCall, type Server } from "./calls/served_call.ts";
+import { readStatus } from "./causes.ts";
 import type { Intent } from "./decide.ts";
 import type { Membership } from "./membership.ts";
 import { LEAVE_WAIT_MS, type ReplicaChild, type SharedReplica } from "./replica.ts";
@@ -121,7 +122,7 @@ export class ShardedChild implements ReplicaChild {
   };
 
   status(): KeyedStatus {
-    const status = this.membership.status(this.name);
+    const status = readStatus(this.membership, this.name);
     const isLeaving = this.intent === "yield" || this.#inside.cell.isStopped;
     return isLeaving ? { ...status, ready: false, cause: "this replica is leaving" } : status;
   }

@@ -5,6 +5,7 @@ import type { Request } from "../../../actors/cell/request.ts";
 import { type Done, keyLabel, withoutKey } from "../../../actors/keyed/keyed_actor.ts";
 import type { Loss } from "../../../actors/meter.ts";
 import { AskTimeoutError, NoProcError, SHUTDOWN, StashFullError } from "../../../actors/mod.ts";
+import { explainWait } from "../causes.ts";
 import { OwnerLostError } from "../errors.ts";
 import type { Membership } from "../membership.ts";
 import { shardOf } from "../table.ts";
@@ -186,7 +187,7 @@ export class Dispatcher {
     const left = Math.max(0, deadline - clock.now());
     call.timer = clock.setTimeout(() => {
       const isSent = lane.open.has(call);
-      const cause = isSent ? membership.failure : membership.explainWait(name, lane.shard);
+      const cause = isSent ? membership.failure : explainWait(membership, name, lane.shard);
       if (cause === undefined) return;
       const label = this.#label(call);
       const message = `Call to "${method}" on ${label} timed out, because ${cause}`;

@@ -1,0 +1,41 @@
+// Explains why a replica is not ready, or why a call is stuck.
+
+import type { KeyedStatus } from "../../actors/keyed/keys.ts";
+import type { Membership } from "./membership.ts";
+
+/** Returns why a call to `shard` cannot be sent. */
+export function explainWait(membership: Membership, name: string, shard: number): string {
+  return explainAbsence(membership, name) ??
+    explainSilence(membership, membership.table?.shards.get(name)?.[shard]?.[0]) ??
+    "the key is moving to another replica";
+}
+
+/** Returns the known reason, if any, why the member `owner` cannot answer a call. */
+export function explainSilence(
+  { failure, table, peers }: Membership,
+  owner: string | null | undefined,
+): string | undefined {
+  const member = table?.members.find(({ id }) => id === owner);
+  const peer = member && peers.byId.get(member.id);
+  return failure ?? (peer && !peers.responds(peer) ? peers.explainUnreached(member) : undefined);
+}
+
+function explainAbsence({ failure, table, term }: Membership, name: string): string | undefined {
+  const hasJoined = term?.check() && table?.shards.has(name);
+  return failure ?? (hasJoined ? undefined : "this replica is waiting for its lease");
+}
+
+export function readStatus(membership: Membership, name: string): KeyedStatus {
+  const { table, peers, isAdmitted, unreached: [lost] } = membership;
+  const shards = table?.shards.get(name) ?? [];
+  const members = (table?.members ?? [])
+    .filter(({ names, leftMs }) => leftMs > 0 && names.includes(name))
+    .map(({ id, machine }) => ({
+      machine,
+      shards: shards.filter(([owner]) => owner === id).length,
+      isLocal: id === membership.id,
+    })).sort((a, b) => a.machine < b.machine ? -1 : 1);
+  const cause = explainAbsence(membership, name) ??
+    (isAdmitted ? undefined : lost && peers.explainUnreached(lost));
+  return cause === undefined ? { ready: true, members } : { ready: false, cause, members };
+}
