@@ -12,7 +12,7 @@ import { formatMarkdownTable, formatResults, replacePart, selectRows, TABLES } f
 const ROOT = import.meta.url.endsWith(".ts") ? "../../" : "../../../";
 const PAGE = new URL(`${ROOT}docs/performance.md`, import.meta.url);
 const MAIN = fileURLToPath(moduleUrl("../main.ts", import.meta.url));
-const SECTION_TIMEOUT_MS = 240_000;
+const SECTION_TIMEOUT_MS = 600_000;
 const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 /**
