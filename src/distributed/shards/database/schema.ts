@@ -10,7 +10,7 @@ export const FORMAT_VERSION = 1;
 export const SHARDS = 256;
 
 // A function keeps its plans between requests, also behind a transaction pooler. The settings keep a
-// plan from depending on the size that a table once had. A text of NULL deletes its row.
+// plan from depending on the size that a table once had. A NULL value deletes its row.
 //
 // The first statement is the fence. Others can take a shard only by deleting its owner's row. Without
 // the lock on that row, a save could commit after the next owner has loaded the key.
@@ -33,6 +33,8 @@ BEGIN
   IF saved + cardinality(deleted) < cardinality(keys) THEN RAISE 'a trigger skipped the write'; END IF;
   FOREACH i IN ARRAY deleted LOOP
     DELETE FROM troupe_state WHERE name = names[i] AND key = keys[i];
+    IF NOT FOUND AND EXISTS (SELECT FROM troupe_state WHERE name = names[i] AND key = keys[i])
+    THEN RAISE 'a trigger or policy skipped the deletion'; END IF;
   END LOOP;
   RETURN true;
 END $$;`;
