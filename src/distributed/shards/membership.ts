@@ -17,11 +17,16 @@ const SHORT_INTERVAL_MS = 200;
 /** A warning is repeated only after its cause has been absent for this long. */
 const WARNING_RESET_MS = 60_000;
 
+const CONNECTED_TOO_EARLY = "this process connected before it had keys, so calls can fail when " +
+  "it stops. Call connectMachines() after the first keyed() child with this storage has started";
+
 export interface MembershipOptions {
   /** A string that no other replica has ever used. */
   readonly replica: string;
   /** The replica's name unless it has called `connectMachines()`. */
   readonly machine: string;
+  /** The name of the member that only routes calls in a simulation, and is not a replica. */
+  readonly router?: string;
   readonly database: Database;
   readonly shards: number;
   readonly ttl: number;
@@ -32,8 +37,8 @@ export interface Tenant extends ChildView {
   readonly isBlocked: boolean;
   observe(term: Term, assignments: readonly Assignment[]): void;
   close(shard: number): Promise<void>;
-  /** Called when the database begins to fail. */
-  databaseFailed(): void;
+  /** Called when the database begins to fail, or a member becomes unreachable. */
+  watchOpenCalls(): void;
   /** Called when the term has ended. Resolves when all actors have exited. */
   reset(): Promise<void>;
 }
@@ -60,6 +65,7 @@ export class Membership {
   #reset: Promise<unknown> | undefined;
   #announced = "";
   #renewalDue = 0;
+  #wasDenied = false;
   /** The callers of `refresh()` that wait for the next round. */
   readonly #waiters: (() => void)[] = [];
   readonly #wakeUps = new Set<() => void>();
@@ -148,6 +154,10 @@ export class Membership {
   async #round(): Promise<void> {
     const { database, ttl } = this.options;
     const term = this.#latest?.check() ? this.#latest : await this.#join();
+    // A replica that has lost a privilege stops renewing, so that other replicas take its keys.
+    if (this.#wasDenied) await database.checkPrivileges();
+    this.#wasDenied = false;
+    if (this.peers.connection?.movesKeys === false) this.warn("order", CONNECTED_TOO_EARLY);
     const announcement = this.#announcement();
     const text = JSON.stringify([term.id, announcement]);
     const [isNews, now] = [text !== this.#announced, this.#ctx.clock.now()];
@@ -222,7 +232,11 @@ export class Membership {
       leftMs > 0 && names.some((name) => this.#tenants.has(name))
     );
     const unreached = this.peers.measureUnreached(related);
+    const known = new Set(this.unreached.map((member) => member.id));
     this.unreached = related.filter((member) => unreached.has(member.id));
+    if (this.unreached.some((member) => !known.has(member.id))) {
+      for (const tenant of this.#tenants.values()) tenant.watchOpenCalls();
+    }
     // The lease of a crashed member expires before this warning.
     for (const lost of this.unreached.filter((member) => unreached.get(member.id)! > ttl)) {
       this.warn("unreached", this.peers.explainUnreached(lost));
@@ -257,12 +271,17 @@ export class Membership {
     if (isRemoved && this.term === undefined) this.peers.update("", []);
     if (!isFirst) return;
     this.failingSince = this.#ctx.clock.now();
-    for (const tenant of this.#tenants.values()) tenant.databaseFailed();
+    for (const tenant of this.#tenants.values()) tenant.watchOpenCalls();
   }
 
   warnOfFailure(error: unknown): string {
     const cause = `the database failed: ${describeFailure(error)}`;
-    this.warn(classifyFailure(error), cause);
+    const kind = classifyFailure(error);
+    if (kind === "denied" && !this.#wasDenied) {
+      this.#wasDenied = true;
+      void this.refresh();
+    }
+    this.warn(kind, cause);
     return cause;
   }
 

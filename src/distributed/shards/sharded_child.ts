@@ -11,7 +11,7 @@ import type { ActorContext } from "../../actors/mod.ts";
 import { proxyActor } from "../../actors/proxy.ts";
 import { REPLICA_READERS } from "../../actors/runtime/core/pool_info.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
-import { type Bodies, type CallMessage, checkMetaSize } from "./calls/messages.ts";
+import { type Bodies, type CallMessage, checkHeaderSize } from "./calls/messages.ts";
 import type { Peer } from "./calls/peers.ts";
 import { ServedCall, type Server } from "./calls/served_call.ts";
 import { readStatus } from "./causes.ts";
@@ -114,7 +114,7 @@ export class ShardedChild implements ReplicaChild {
     if (key === undefined) {
       return method === STATUS_METHOD ? this.status() : this.#host.router.route(request, args);
     }
-    checkMetaSize(request.meta);
+    checkHeaderSize(method, request.meta);
     const body = this.#server.bodies.packArguments(args, method);
     const deferred = this.#inside.cell.work.defer(request);
     this.#dispatcher.accept(key, request, body);
@@ -149,7 +149,7 @@ export class ShardedChild implements ReplicaChild {
     return this.membership.hasSuccessor(this.name) ? held.drain() : held.stop();
   }
 
-  databaseFailed(): void {
+  watchOpenCalls(): void {
     this.#dispatcher.watchOpenCalls();
   }
 

@@ -51,7 +51,7 @@ export async function startSimulatedReplicas(
         const database = registry.via<DatabaseProtocol>(`${name}.database`)
           .with({ timeout: REQUEST_FRACTION * ttl, background: true }).ask as Database;
         const replica = `${self.id.replace("/", "-")}-${random.below(1_000)}`;
-        return { replica, machine, database, shards, ttl };
+        return { replica, machine, router: name, database, shards, ttl };
       })
     );
     const intent = own === ctx ? "release" : "serve";

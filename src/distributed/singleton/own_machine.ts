@@ -16,6 +16,8 @@ export interface MachineInfo {
 /** This machine's connection to the network. */
 export interface Connection extends MachineInfo {
   readonly gateway: ActorRef<GatewayProtocol>;
+  /** Whether the keys of `postgresStorage()` move to other replicas before the gateway stops. */
+  readonly movesKeys: boolean;
 }
 
 /** Calls `changed` when this machine connects, and with undefined when it disconnects. */
@@ -31,6 +33,7 @@ export function watchConnection(
       machine: String(meta["machine"]),
       addresses: String(meta["addresses"] ?? ""),
       gateway: ref.as<GatewayProtocol>(),
+      movesKeys: meta["movesKeys"] === true,
     });
   });
 }

@@ -14,7 +14,7 @@ test("the observer shows the replicas, and what waits during a database outage",
   const counter = world.registry.via("c/a");
   await counter.ask.add();
   const healthy = await render();
-  assert.match(healthy, / c\.1: 4 replicas; .*\d shards? on c\.1 \(here\)/);
+  assert.match(healthy, / c\.1: 3 replicas; .*\d shards? on c\.1 \(here\)/);
   assert.match(healthy, /local shards: .*\n +c\/a: idle/);
 
   world.faults.pause("c.database");

@@ -96,6 +96,13 @@ describe("a rolling update", () => {
     assert.equal(await relayed, "end");
   }, 3);
 
+  check("delivers the tells that keys send from onTerminate", async ({ world, via, roll }) => {
+    await Promise.all(KEYS.map((key) => via(key).ask.tellAtStop("total")));
+    await roll();
+    await world.advance(2_000);
+    assert.equal(await via("total").ask.read(), KEYS.length);
+  }, 3);
+
   check("moves alarms with their keys", async ({ world, via, roll, events }) => {
     const alarms = events("counter.alarm");
     await Promise.all(KEYS.map((key, n) => via(key).ask.arm(20 * n)));
@@ -120,6 +127,21 @@ describe("a failure", () => {
     assert.equal(await moved, 1);
     assert.ok(await running instanceof OwnerLostError);
   });
+
+  check(
+    "of a replica is named by the calls that it had received",
+    async ({ world, via, ownerOf }) => {
+      const owner = await ownerOf("a");
+      const rejected = assert.rejects(via("a").ask.slowAdd(100), {
+        code: "timeout",
+        delivered: "maybe",
+        message: new RegExp(`because the replica ${owner} does not respond`),
+      });
+      await world.advance(10);
+      await world.faults.crash(owner, { hold: true });
+      await rejected;
+    },
+  );
 
   check("of the database for three seconds fails no call", async ({ world, via, events }) => {
     const warnings = events("storage.warning");
@@ -264,6 +286,12 @@ for (const place of ["local", "remote"]) {
       for (const value of [new Uint8Array(2 ** 23), "€".repeat(3_000_000)]) {
         await assert.rejects(ref.ask.echo(value), { code: "too_large" });
       }
+    });
+
+    checkKey("fails only the call whose method name cannot be sent", async ({ ask }) => {
+      await assert.rejects(ask["\ud800"](), { code: "not_cloneable" });
+      await assert.rejects(ask["x".repeat(2 ** 23)](), { code: "too_large", delivered: "no" });
+      assert.equal(await ask.add(), 1);
     });
 
     checkKey("supports errors, meta, timeouts and cancellation", async (ref, { world }) => {

@@ -35,6 +35,7 @@ export const counter = actor(async (ctx, key) => {
       if (next === undefined) return "end";
       return await ctx.registry.via(`c/${next}`).ask.relay(ms, rest).catch(({ code }) => code);
     },
+    tellAtStop: (other) => void ctx.onTerminate(() => ctx.registry.via(`c/${other}`).tell.add()),
     echo: (value) => value,
     self: () => ctx.self,
     meta: () => ctx.request.meta,

@@ -5,7 +5,7 @@ import type { Request } from "../../../actors/cell/request.ts";
 import { type Done, keyLabel, withoutKey } from "../../../actors/keyed/keyed_actor.ts";
 import type { Loss } from "../../../actors/meter.ts";
 import { AskTimeoutError, NoProcError, SHUTDOWN, StashFullError } from "../../../actors/mod.ts";
-import { explainWait } from "../causes.ts";
+import { explainSilence, explainWait } from "../causes.ts";
 import { OwnerLostError } from "../errors.ts";
 import type { Membership } from "../membership.ts";
 import { shardOf } from "../table.ts";
@@ -116,7 +116,7 @@ export class Dispatcher {
     for (const lane of [...this.#blocked]) this.#pump(lane);
   }
 
-  /** Makes the open calls name the database's failure if they time out. */
+  /** Makes the open calls name the cause if they time out. */
   watchOpenCalls(): void {
     for (const { open } of this.#lanes) for (const call of open) this.#watchDeadline(call);
   }
@@ -187,7 +187,9 @@ export class Dispatcher {
     const left = Math.max(0, deadline - clock.now());
     call.timer = clock.setTimeout(() => {
       const isSent = lane.open.has(call);
-      const cause = isSent ? membership.failure : explainWait(membership, name, lane.shard);
+      const cause = isSent
+        ? explainSilence(membership, lane.peer?.id)
+        : explainWait(membership, name, lane.shard);
       if (cause === undefined) return;
       const label = this.#label(call);
       const message = `Call to "${method}" on ${label} timed out, because ${cause}`;

@@ -11,15 +11,15 @@ export const FRAME_BYTES: number = 2 ** 18;
 const MAX_BODY_BYTES = MAX_HEAD_BYTES - 4 * FRAME_BYTES;
 /** The JSON of a larger value is measured, because escapes can multiply its size. */
 const UNMEASURED_SIZE = MAX_BODY_BYTES / 8;
-const MAX_META_SIZE = 2 ** 15;
+const MAX_HEADER_SIZE = 2 ** 15;
 const MAX_INLINE_DEPTH = 100;
 
-/** @throws FarError if `meta` could make a frame too large */
-export function checkMetaSize(meta: Readonly<Record<string, string>>): void {
-  let size = 0;
+/** @throws FarError if `method` and `meta` could make a frame too large */
+export function checkHeaderSize(method: string, meta: Readonly<Record<string, string>>): void {
+  let size = method.length;
   for (const field in meta) size += field.length + meta[field]!.length;
-  if (size <= MAX_META_SIZE) return;
-  throw new FarError("too_large", `The meta of a call exceeds ${MAX_META_SIZE} characters`);
+  if (size <= MAX_HEADER_SIZE) return;
+  throw new FarError("too_large", `The method name and meta exceed ${MAX_HEADER_SIZE} characters`);
 }
 
 /** A user's value: the value itself if JSON preserves it, and otherwise a `Uint8Array` of CBOR. */
@@ -82,7 +82,9 @@ export class Bodies {
       checkMessageSize(bytes.length, MAX_BODY_BYTES);
       return bytes;
     } catch (cause) {
-      throw notSendableError(`The ${part} of ${method}`, toError(cause), delivered);
+      // This error may have to be sent too.
+      const sendable = method.replace(/\p{Surrogate}/gu, "\ufffd");
+      throw notSendableError(`The ${part} of ${sendable}`, toError(cause), delivered);
     }
   }
 

@@ -19,6 +19,7 @@ export interface Write extends RowAddress {
 export interface Database {
   /** Creates missing tables, checks their format and the privileges, and adds the member. */
   join(id: string): Promise<void>;
+  checkPrivileges(): Promise<void>;
   /**
    * Extends the lease, unless a renewal with a higher `serial` has arrived first. Returns false if
    * the member has been removed.

@@ -58,6 +58,7 @@ export class MemoryDatabase {
         if (members.has(id)) return;
         members.set(id, { announcement: NEWCOMER, expires, renewal: 0, generation: 0 });
       },
+      checkPrivileges: () => {},
       renew: (id, renewal, announcement) => {
         const member = members.get(id);
         if (member === undefined || member.renewal >= renewal) return false;

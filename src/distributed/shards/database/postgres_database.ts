@@ -19,13 +19,15 @@ const MAX_LOAD_BYTES = 4 * 2 ** 20;
 
 const EXPIRY = "clock_timestamp() + $2::float8 * interval '1 millisecond'";
 
-// The statements without effect fail if a privilege is missing.
-const JOIN = `INSERT INTO troupe_state SELECT * FROM troupe_state WHERE false;
+// These statements have no effect, but fail if a privilege is missing.
+const CHECK_PRIVILEGES = `INSERT INTO troupe_state SELECT * FROM troupe_state WHERE false;
   UPDATE troupe_state SET value = value WHERE false;
   DELETE FROM troupe_state WHERE false;
   UPDATE troupe_shards SET epoch = epoch WHERE false;
   DELETE FROM troupe_members WHERE false;
-  SELECT troupe_save($1, 0, '{}', '{}', '{}', '{}', '{}');
+  SELECT troupe_save('', 0, '{}', '{}', '{}', '{}', '{}')`;
+
+const JOIN = `${CHECK_PRIVILEGES};
   INSERT INTO troupe_members (id, expires) VALUES ($1, ${EXPIRY})`;
 
 const RENEW = `UPDATE troupe_members
@@ -103,6 +105,10 @@ export class PostgresDatabase implements Database {
     const { schema, ttl } = this.#settings;
     await schema.prepare(this.#control, { timeout: this.#timeout }).catch(this.#addAdvice);
     await this.#query(this.#control, JOIN, [id, ttl]);
+  }
+
+  async checkPrivileges(): Promise<void> {
+    await this.#query(this.#control, CHECK_PRIVILEGES, []);
   }
 
   async renew(id: string, serial: number, announcement: Announcement): Promise<boolean> {

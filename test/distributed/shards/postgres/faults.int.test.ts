@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
 import { startProxy } from "../../../../bench/singleton/proxy.ts";
+import { keyed, postgresStorage, supervisor } from "../../../../src/mod.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { FORMAT_1_TABLES } from "./format_1.ts";
-import { describeOnServer, type Replica, untilShared } from "./service.ts";
+import { counter, describeOnServer, type Replica, untilShared } from "./service.ts";
 
 /** For tests that wait for a time limit. They must also pass if a lease expires. */
 const ttl = 3_000;
@@ -34,7 +35,23 @@ describeOnServer("postgresStorage() with a fault", (open) => {
     await replica.addAll(1);
     await service.sql("REVOKE UPDATE ON troupe_state FROM reader");
     await assert.rejects(replica.key("a/k").add(), /permission denied/);
+    await eventually(
+      "not ready",
+      async () => /permission denied/.test((await replica.status()).cause),
+    );
+    await service.sql("GRANT UPDATE ON troupe_state TO reader");
+    await untilShared([replica]);
+    await replica.addAll(2);
     assert.equal(replica.warnings.length, 1);
+  });
+
+  it("warns if connectMachines() was called before the child started", async () => {
+    await using service = await open();
+    const { system, warnings } = await service.start({ names: [], connect: {} });
+    const storage = postgresStorage(service.createPool(), { schema: service.schema, ttl: 60_000 });
+    await system.spawn(supervisor({}, [keyed({ name: "a", start: counter, storage })]));
+    await eventually("a warning", () => /Call connectMachines\(\) after/.test(warnings.join()));
+    await system.shutdown();
   });
 
   for (
@@ -98,14 +115,18 @@ describeOnServer("postgresStorage() with a fault", (open) => {
 
   it("fails only the writes that the database rejects or skips", async () => {
     await using service = await open();
-    await service.sql(`${FORMAT_1_TABLES}; ALTER TABLE troupe_state ADD CHECK (key <> 'invalid');
+    const replica = await service.start();
+    await replica.key("a/kept").add();
+    await service.sql(`ALTER TABLE troupe_state ADD CHECK (key <> 'invalid');
       CREATE FUNCTION skip() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN RETURN NULL; END';
       CREATE TRIGGER skip BEFORE INSERT ON troupe_state
-        FOR EACH ROW WHEN (NEW.key = 'skipped') EXECUTE FUNCTION skip()`);
-    const replica = await service.start();
+        FOR EACH ROW WHEN (NEW.key = 'skipped') EXECUTE FUNCTION skip();
+      CREATE TRIGGER keep BEFORE DELETE ON troupe_state FOR EACH ROW EXECUTE FUNCTION skip()`);
     await Promise.all([
       assert.rejects(replica.key("a/invalid").add(), /check constraint/),
       assert.rejects(replica.key("a/skipped").add(), /skipped the write/),
+      assert.rejects(replica.key("a/kept").delete(), /skipped the deletion/),
+      replica.key("a/absent").delete(),
       replica.addAll(1),
     ]);
     assert.deepEqual(replica.warnings, []);
