@@ -22,6 +22,7 @@ import {
   type Provenance,
   stepEntry,
   type StoreEntry,
+  type TimeSlicer,
   type Tombstone,
   whyUnsafe,
 } from "../../sharing/mod.ts";
@@ -318,6 +319,28 @@ export class FileIndex {
     if (this.#paths.get(this.names.pathOf(name) ?? "")?.names[folder] !== undefined) return;
     const origin = this.origins.originOf(folder, this.origins.nextSequence());
     this.#listener.deleted({ name, origin, deletedAt: Math.floor(this.#ctx.clock.wall()) });
+  }
+
+  /**
+   * Removes a folder's names. Keeps the records of the disks inside it, so that an absent disk is
+   * still recognized in an overlapping folder, or if the folder is shared again.
+   */
+  async unshare(folder: number, turns: TimeSlicer): Promise<void> {
+    const disks: FileVersion[] = [];
+    const removed: KnownPath[] = [];
+    for (const indexed of this.values()) {
+      const { content, source, file } = indexed.entry;
+      if (content?.file.mounted) disks.push(file);
+      this.setName(indexed, folder, undefined);
+      if (content && !source && !this.get(file.path)) removed.push(toStoredRecord(indexed));
+      if (turns.isDue()) await turns.next();
+    }
+    for (const known of removed) {
+      if (turns.isDue()) await turns.next();
+      if (!disks.some(({ path }) => known.file.path.startsWith(path))) continue;
+      this.restore(known);
+      this.#listener.note("own", known);
+    }
   }
 
   /** Records which directory the shared folder at `path` is. It is stored as the entry `.`. */

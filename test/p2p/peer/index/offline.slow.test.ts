@@ -117,3 +117,63 @@ test("the owner, the follower and a download report a share that is empty at sta
   await world.pass(15_000);
   assert.match(await warnings(world), /Mount its disk or restore the folder/);
 });
+
+for (const first of ["d/a", ".a.partial"]) {
+  test(`a restore into an empty share deletes nothing if it pauses after ${first}`, async () => {
+    const names = ["d/a", "d/b", "d/c"];
+    await using world = await follow(names);
+    await world.cluster.stop(1);
+    await world.cluster.disk(1).direct.rename(world.own("d"), "/backup");
+    await world.cluster.restart(1);
+    await world.pass(15_000);
+    world.save(first, first);
+    await world.pass(40_000);
+    assert.deepEqual(world.deleted(), []);
+    world.save("d/a", "d/a");
+    await world.pass(80_000);
+    assert.deepEqual(world.deleted(), ["d/b: d/b", "d/c: d/c"]);
+  });
+}
+
+test("a disk stays offline if it was ejected while its folder was not shared", async () => {
+  await using world = await follow(["a", "b"], ["usb"]);
+  const { cluster } = world;
+  const { shared } = cluster.folders(1);
+  await cluster.peer(1).unshare(shared);
+  await eject(world, "usb");
+  await cluster.disk(1).direct.remove(world.own("b"));
+  await cluster.restart(1);
+  await cluster.peer(1).share(shared);
+  await world.pass(25_000);
+  assert.deepEqual(world.deleted(), ["b: b"]);
+  assert.match(await warnings(world), /usb: it is offline/);
+});
+
+test("a disk stays offline while overlapping folders are shared and unshared", async () => {
+  await using world = await follow(["a", "media/b"], ["media/usb"]);
+  const [owner, media] = [world.cluster.peer(1), world.own("media")];
+  await owner.share(media);
+  await world.pass(15_000);
+  await eject(world, "media/usb");
+  for (
+    const step of [() => owner.refresh(), () => owner.unshare(media), () => owner.share(media)]
+  ) {
+    await step();
+    await world.pass(15_000);
+    assert.equal(world.downloads()["media/usb/sub/photo"], "media/usb");
+  }
+});
+
+test("a disk stays offline if a symlink or a file takes the place of its mount point", async () => {
+  await using world = await follow(["a"], ["link", "file"]);
+  for (const name of ["link", "file"]) await eject(world, name);
+  await world.pass(15_000);
+  await world.cluster.disk(1).direct.makeLink!(world.own("link"), "a");
+  world.save("file", "copied to the absent disk");
+  await world.pass(25_000);
+  assert.deepEqual(world.deleted(), []);
+  await world.cluster.peer(1).share(world.own("file"), { confirmDeletions: true });
+  await world.pass(15_000);
+  assert.deepEqual(world.deleted(), ["file/sub/photo: file"]);
+  assert.doesNotMatch(await warnings(world), /file: it is offline/);
+});

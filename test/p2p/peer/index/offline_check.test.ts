@@ -14,12 +14,15 @@ test("a bare mount point stays offline if its disk returns before the files are 
     "/share/usb/photo": { kind: "file", size: 1 },
   };
   const context = {
-    ctx: { disk: { stat: (path) => Promise.resolve(stats[path]) } },
+    ctx: {
+      disk: { stat: (path) => Promise.resolve(stats[path]), list: () => Promise.resolve([]) },
+    },
     index: new Map([indexed("usb", mounted), indexed("usb/photo", { size: 1 })]),
     folders: {
       offline: () => new Map(),
       takeConfirmed: () => new Set(),
       path: () => "/share",
+      configuredPath: (_folder, name) => `/share/${name}`,
       pathIn: (_folder, name) => `/share/${name}`,
     },
   };

@@ -76,10 +76,11 @@ export class OfflineCheck {
     const [now, last] = [clock.now(), this.#offline.get(name)];
     // Earlier releases did not record the directory, so it has probably not changed.
     const isUpgrade = last === undefined && !index.directories.has(folders.path(this.#folder));
-    let until = last?.until ?? now + (isUpgrade ? 0 : RESTORE_WAIT_MS.appeared);
-    if (last?.progress && progress > last.progress) until = now + RESTORE_WAIT_MS.grew;
+    let until = last?.until ?? now;
+    if (last?.progress === undefined) until += isUpgrade ? 0 : RESTORE_WAIT_MS.appeared;
+    else if (progress > last.progress) until = now + RESTORE_WAIT_MS.grew;
     const isCopy = missing <= known * maxFraction;
-    if (isCopy && (progress === 0 || now >= until)) return false;
+    if (isCopy && now >= until) return false;
     const path = quotePath(folders.configuredPath(this.#folder, name));
     const why = `it is offline, because ${cause} and it lacks ${missing} of ${known} files. ` +
       (isCopy ? "Wait until files stop arriving" : "Mount its disk or restore the files") +
@@ -107,7 +108,9 @@ export class OfflineCheck {
       if (stat === undefined) missing++;
       else progress += 1 + Math.min(stat.size, content.file.size);
     }
-    return { known, missing, progress };
+    // A restore can begin with a folder or a temporary file.
+    const entries = await disk.list(folders.configuredPath(folder, top)).catch(ignoreDiskError);
+    return { known, missing, progress: progress + Math.min(entries?.length ?? 0, known) };
   }
 
   #indexed(name: string): FileVersion | undefined {

@@ -5,6 +5,7 @@ import type { FileStat } from "../../../../actors/mod.ts";
 import { ignoreDiskError } from "../../../../actors/disk.ts";
 import {
   escapeName,
+  type FileVersion,
   IgnoreRules,
   MissingFolderError,
   NameCaseChecker,
@@ -51,12 +52,7 @@ export class Scanner {
   async run(paths: ReadonlySet<string> | undefined): Promise<void> {
     const [context, recorder] = [this.#context, this.#recorder];
     const { folders, index } = context;
-    for (const folder of folders.takeUnshared()) {
-      for (const indexed of index.values()) {
-        index.setName(indexed, folder, undefined);
-        if (this.#turns.isDue()) await this.#turns.next();
-      }
-    }
+    for (const folder of folders.takeUnshared()) await index.unshare(folder, this.#turns);
     for (const folder of folders.numbers) {
       const scope = paths === undefined ? WHOLE_FOLDER : toScope(folders, folder, paths);
       if (scope.size === 0) continue;
@@ -128,7 +124,7 @@ export class Scanner {
     try {
       for (const name of scope) {
         const scan = await this.#scan(folder, name, skips);
-        await this.#indexScanResult(folder, scan);
+        await this.#indexScanResult(folder, scan, check);
         hasAny ||= scan.files.length + scan.taken + scan.others.length > 0;
         isTruncated ||= scan.truncated;
         await this.#forgetOmitted(folder, scan.omitted);
@@ -205,10 +201,14 @@ export class Scanner {
   async #indexScanResult(
     folder: number,
     { files, others, refused, privateFolders, unreadable }: ScanResult,
+    check: OfflineCheck,
   ): Promise<void> {
+    const replacesDisk = ({ kind, path }: FileVersion): boolean =>
+      kind !== "folder" && this.#context.index.get(path)?.entry.content?.file.mounted === true;
     for (const each of refused) this.#recorder.refused.push(each);
     this.privateFolders.push(...privateFolders);
     for (const file of files) {
+      if (replacesDisk(file) && await check.isOfflineAfterScan(file.name)) continue;
       if (this.#recorder.needsOpenFiles(file)) await this.#recorder.loadOpenFiles();
       this.#recorder.recordFile(folder, file);
       if (this.#turns.isDue()) await this.#turns.next();
@@ -216,6 +216,7 @@ export class Scanner {
     // Index folders only after their files. Otherwise, other peers could see a folder become
     // available while its files are not announced yet, and would treat those files as deleted.
     for (const other of others) {
+      if (replacesDisk(other.file) && await check.isOfflineAfterScan(other.file.name)) continue;
       this.#recorder.recordNonFile(folder, other);
       if (this.#turns.isDue()) await this.#turns.next();
     }
