@@ -98,7 +98,7 @@ async function resolveUnnamedShares(
       ? await countFolderEntries(path, machine)
       : undefined;
     const was = (layout: Layout): boolean => existsSync(layoutFile(cwd, machine, path, layout));
-    // An empty folder that was shared before, or in a network, may be a bare mount point.
+    // An empty folder may be an unused mount point if it was shared before or is in a network.
     const dividesEmpty = paths.size === 1 && !inNetwork && !existsSync(hashCacheOf(path, cwd));
     const isRoot = content !== undefined && !was("whole") &&
       (was("divided") || content.peers > 0 || (content.files === 0 && dividesEmpty));
@@ -124,7 +124,7 @@ function layoutFile(cwd: string, machine: string, path: string, layout: Layout):
   return join(cwd, PRIVATE_FOLDER, "shares", `${machine}.${basename(hashCacheOf(path))}.${layout}`);
 }
 
-/** Records what the `--share` options meant, so that a folder's contents cannot change that. */
+/** Records the layout of each `--share` folder, so that later starts use the same layout. */
 export function saveShareLayouts(
   share: readonly string[],
   cwd: string,

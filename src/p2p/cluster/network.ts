@@ -331,11 +331,8 @@ export class ClusterNetwork {
     const marks = [this.#current, ...saved].flatMap(marksOf);
     if (old !== undefined) marks.push(fingerprintOf(old.secret));
     const subfolder = folder || `${NETWORKS}/first`;
-    const claim = this.#claim = new DownloadClaim(
-      { root, subfolder, machine },
-      marks,
-      isListedByOther,
-    );
+    const claim = new DownloadClaim({ root, subfolder, machine }, marks, isListedByOther);
+    this.#claim = claim;
     if (claim.path === chosen?.path && !downloads.includes(root)) {
       this.#current = { ...this.#current, downloads: [...downloads, root] };
     }
@@ -478,11 +475,10 @@ export class ClusterNetwork {
   }
 }
 
-/** Returns the values by which a download folder recognizes a network. */
+/** Returns the values that identify a network in a download folder. */
 function marksOf({ known, formerId, fingerprint }: SavedNetwork): string[] {
-  return [known?.network ?? formerId, fingerprint].flatMap((mark) =>
-    mark === NO_FINGERPRINT ? [] : mark ?? []
-  );
+  return [known?.network ?? formerId ?? [], fingerprint ?? []].flat()
+    .filter((mark) => mark !== NO_FINGERPRINT);
 }
 
 /**

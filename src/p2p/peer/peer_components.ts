@@ -306,9 +306,8 @@ export class PeerComponents {
     const { disk } = this.election;
     const { service } = this.trackerRole;
     const askedDirectly = this.#direct?.peers;
-    const warnings = [this.transfers.jobs, this.files.notes, this.files.folders].flatMap((each) =>
-      each.warnings
-    );
+    const { notes, folders } = this.files;
+    const warnings = [...this.transfers.jobs.warnings, ...notes.warnings, ...folders.warnings];
     return {
       id: this.#args.id,
       uri: this.election.uri,

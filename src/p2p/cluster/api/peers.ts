@@ -110,7 +110,7 @@ export interface PeerHandle {
    * name.
    *
    * @param folder The absolute path of the folder or file.
-   * @param options With `confirmDeletions`, followers delete the files that an offline folder lacks.
+   * @param options With `confirmDeletions`, followers delete an offline folder's missing files.
    * A disk inside a shared folder needs its own confirmation, with the path of its mount point.
    */
   share(folder: string, options?: { readonly confirmDeletions?: boolean }): Promise<RefreshResult>;

@@ -1,4 +1,4 @@
-// Records in each peer's download folder which network its files and follows belong to.
+// Records in each peer's download folder which network its files and sync jobs belong to.
 
 import { existsSync, mkdirSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -64,7 +64,7 @@ export class DownloadClaim {
     return marks.length > 0 && !marks.some((mark) => this.#marks.has(mark));
   }
 
-  /** The marks are in `.troupe`, which is never shared, and which moves with the follows. */
+  /** The marks are stored with the sync jobs in `.troupe`, which is never shared. */
   #markFiles(path: string): string[] {
     return listNames(path).filter((name) => this.#peerPattern.test(name))
       .map((name) => join(path, name, PRIVATE_FOLDER, "network"));

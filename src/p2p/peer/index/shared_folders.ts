@@ -179,7 +179,7 @@ export class SharedFolders {
   get warnings(): string[] {
     return this.#numbers.flatMap((number) =>
       [...this.offline(number)].map(([name, { why }]) =>
-        `does not share ${this.configuredPath(number, name)}: ${why}`
+        `is not sharing ${this.configuredPath(number, name)}: ${why}`
       )
     );
   }
@@ -191,7 +191,7 @@ export class SharedFolders {
   }
 
   /**
-   * Makes the next scan treat the files that `path` lacks as deleted, except those on other disks.
+   * Makes the next scan treat files missing from `path` as deleted, except on nested disks.
    * Returns whether `path` is shared or inside a shared folder. A missing path must be offline.
    */
   confirm(path: string, exists: boolean): boolean {

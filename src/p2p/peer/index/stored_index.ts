@@ -113,7 +113,7 @@ export async function listStoreEntries(
   const isOwn = store === "own";
   const entries: StoreEntry[] = isOwn ? [...index.directories.values()] : [];
   const turns = new TimeSlicer(clock);
-  // A folder may be shared again shortly after the start, and must still know its absent disks.
+  // Keep the records of nested disks, because their folder may be shared again.
   const disks = isOwn ? index.orphans.filter(({ file }) => file.mounted) : [];
   for (const orphan of index.orphans) {
     if (disks.some(({ file }) => orphan.file.path.startsWith(file.path))) entries.push(orphan);

@@ -8,6 +8,7 @@ import { InvalidOptionError } from "../../../../src/actors/mod.ts";
 import { checkElectionCapacity } from "../../../../src/cli/up/starting.ts";
 import type { StopReason } from "../../../../src/cli/io.ts";
 import type { RegistryRow } from "../../../../src/cli/registry_names.ts";
+import { hashCacheOf } from "../../../../src/p2p/cluster/folders/private_folder.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { tempDir } from "../../../support/temp_dir.ts";
 import type { RunOptions } from "../../fake_io.ts";
@@ -436,6 +437,10 @@ describe("troupe up", () => {
     assert.match(await up("whole"), /whole, by peer-1 \(empty, so it is offline/);
     await dir.write("whole/peer-1/a", "a");
     assert.match(await up("whole"), /whole, by peer-1\n/);
+    // Earlier releases left only a hash cache.
+    await mkdir(join(dir.path, "old"));
+    await mkdir(hashCacheOf(join(dir.path, "old"), dir.path), { recursive: true });
+    assert.match(await up("old"), /old, by peer-1/);
     await mkdir(join(dir.path, "parts"));
     assert.match(await up("parts"), /parts, divided/);
     await dir.write("parts/private", "a");

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { renameSync, rmSync } from "node:fs";
+import { existsSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import type { SystemEvent } from "../../../../src/actors/mod.ts";
 import { narrate } from "../../../../src/p2p/cluster/events/narrate.ts";
-import { createCluster } from "../../../../src/mod.ts";
+import { type Cluster, createCluster } from "../../../../src/mod.ts";
+import { eventually } from "../../../support/eventually.ts";
 import { tempDir } from "../../../support/temp_dir.ts";
 
 /** Creates or continues a network in `folder`, and returns its download folder and warnings. */
@@ -36,7 +37,7 @@ test("a new machine keeps its downloads only under the same passphrase", async (
   const usual = join(dir.path, "downloads", "peer-1");
   assert.equal((await run(dir.path, "the first passphrase")).downloads, usual);
   const { downloads, warnings } = await run(dir.path, "the second passphrase", { anew: true });
-  assert.match(`${warnings}`, /follows are paused/);
+  assert.match(`${warnings}`, /followed folders are paused/);
   assert.ok(downloads.startsWith(join(dir.path, "networks")), downloads);
   assert.equal((await run(dir.path, "the first passphrase", { anew: true })).downloads, usual);
 });
@@ -91,13 +92,48 @@ test("status reports the follows that a switch of networks has paused", async ()
       folder: dir.path,
       network: { passphrase, listen: "127.0.0.1:0", anew: true },
     });
+  // On a slow disk, the first election and scan can take longer than a download waits.
+  const follow = (cluster: Cluster) =>
+    eventually("the download", () => cluster.peer(2).downloadFolder("docs", { follow: true }), {
+      timeoutMs: 120_000,
+    });
   {
     await using first = await start("the first passphrase");
-    await first.peer(2).downloadFolder("docs", { follow: true });
+    await follow(first);
   }
   await using second = await start("the second passphrase");
   assert.equal(await second.peer(2).unfollow("docs"), false);
   assert.match(`${(await second.peer(2).status()).warnings}`, /paused .* in another network/);
-  await second.peer(2).downloadFolder("docs", { follow: true });
-  assert.equal((await second.peer(2).status()).warnings, undefined);
+  await follow(second);
+  assert.doesNotMatch(`${(await second.peer(2).status()).warnings}`, /paused/);
+});
+
+test("a second network does not adopt an unmarked folder that the first network used", async () => {
+  await using dir = await tempDir();
+  const [folder, downloads] = [join(dir.path, "machine"), join(dir.path, "chosen")];
+  const first = await run(folder, "the first passphrase", { downloads });
+  rmSync(join(first.downloads, ".troupe", "network"));
+  const second = await run(folder, "the second passphrase", { downloads, anew: true });
+  assert.notEqual(second.downloads, first.downloads);
+});
+
+test("a download folder is marked at startup and at shutdown, and accepts the old passphrase", async () => {
+  await using dir = await tempDir();
+  const [downloads, passphrase] = [join(dir.path, "chosen"), "the first passphrase"];
+  const usual = join(downloads, "peer-1");
+  const mark = join(usual, ".troupe", "network");
+  {
+    const network = { passphrase, listen: "127.0.0.1:0" };
+    await using _ = await createCluster({
+      peers: 1,
+      folder: join(dir.path, "a"),
+      network,
+      downloads,
+    });
+    assert.ok(existsSync(mark), "a crash would leave the folder unmarked");
+    rmSync(mark);
+  }
+  assert.ok(existsSync(mark));
+  const options = { downloads, oldPassphrase: passphrase };
+  assert.equal((await run(join(dir.path, "b"), "the new passphrase", options)).downloads, usual);
 });

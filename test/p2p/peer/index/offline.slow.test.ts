@@ -143,6 +143,11 @@ test("a disk stays offline if it was ejected while its folder was not shared", a
   await eject(world, "usb");
   await cluster.disk(1).direct.remove(world.own("b"));
   await cluster.restart(1);
+  // Sharing and unsharing many files compacts the stored index.
+  for (let i = 0; i < 150; i++) cluster.disk(1).put(`/other/${i}`, new Uint8Array());
+  await cluster.peer(1).share("/other");
+  await cluster.peer(1).unshare("/other");
+  await cluster.restart(1);
   await cluster.peer(1).share(shared);
   await world.pass(25_000);
   assert.deepEqual(world.deleted(), ["b: b"]);
@@ -176,4 +181,33 @@ test("a disk stays offline if a symlink or a file takes the place of its mount p
   await world.pass(15_000);
   assert.deepEqual(world.deleted(), ["file/sub/photo: file"]);
   assert.doesNotMatch(await warnings(world), /file: it is offline/);
+});
+
+test("a confirmation applies only once and adds no shared folder", async () => {
+  await using world = await follow(["a"], ["usb"]);
+  await world.cluster.peer(1).share(world.own("usb"), { confirmDeletions: true });
+  await eject(world, "usb");
+  await world.pass(25_000);
+  assert.deepEqual(world.deleted(), []);
+  mount(world, "usb");
+  await world.cluster.restart(1);
+  await world.pass(15_000);
+  assert.deepEqual(world.downloads(), { "a": "a", "usb/sub/photo": "usb" });
+});
+
+test("a follower warns while its download disk is unmounted", async () => {
+  await using world = await FoldersWorld.start({ a: "a" });
+  const { cluster } = world;
+  const mountDownloads = (device?: string) =>
+    cluster.disk(2).mount(cluster.folders(2).downloads, device);
+  mountDownloads("usb");
+  await cluster.restart(2);
+  await cluster.peer(2).downloadFolder("", { follow: true });
+  mountDownloads();
+  world.save("b", "b");
+  await world.pass(25_000);
+  assert.match(await warnings(world, 2), /is not syncing .* Syncing resumes/);
+  mountDownloads("usb");
+  await world.pass(25_000);
+  assert.equal(await warnings(world, 2), "");
 });

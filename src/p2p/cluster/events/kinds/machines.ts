@@ -60,7 +60,7 @@ export const MACHINES: Rows = {
     message: ({ text }) =>
       `${text("taken")} holds another network's downloads, so this network uses ${
         text("downloads")
-      }. The other network's follows are paused`,
+      }. The other network's followed folders are paused`,
     level: "headline",
     tone: "bad",
   },

@@ -1,4 +1,4 @@
-// Decides whether the files that a shared folder or a disk inside it lacks are offline or deleted.
+// Decides whether files that are missing from a shared folder or a nested disk count as deleted.
 
 import { ignoreDiskError } from "../../../../actors/disk.ts";
 import {
@@ -14,7 +14,7 @@ import type { ScanContext } from "./scan_recorder.ts";
 /** A new directory is a copy of the old directory if it lacks at most this fraction of the files. */
 export const MAX_MISSING_FRACTION = 0.5;
 
-/** How long an incomplete copy stays offline after it has appeared, and after it has last grown. */
+/** How long an incomplete copy stays offline after it first appears, and after each growth. */
 const RESTORE_WAIT_MS = { appeared: 5_000, grew: 60_000 };
 
 /** Checks one shared folder during one scan. Names are relative, and `""` is the folder itself. */
@@ -25,7 +25,7 @@ export class OfflineCheck {
   readonly #folder: number;
   readonly #turns: TimeSlicer;
   readonly #offline: Map<string, OfflineFolder>;
-  /** Whether each subfolder is offline, if that is final for this scan. */
+  /** Caches whether each subfolder is offline, for the rest of this scan. */
   readonly #verdicts = new Map<string, boolean>();
 
   constructor(context: ScanContext, folder: number, turns: TimeSlicer) {
@@ -65,8 +65,8 @@ export class OfflineCheck {
   }
 
   /**
-   * Returns whether `name` lacks more than `maxFraction` of its indexed files, or may still be
-   * regaining them. If so, records the folder as offline.
+   * Returns whether `name` lacks more than `maxFraction` of its indexed files, or may be in the
+   * middle of a restore. If so, records the folder as offline.
    */
   async lacksFiles(name: string, maxFraction: number, cause: string): Promise<boolean> {
     if (this.confirmed.has(name)) return false;
@@ -74,7 +74,7 @@ export class OfflineCheck {
     if (missing === 0) return false;
     const { ctx: { clock }, folders, index } = this.#context;
     const [now, last] = [clock.now(), this.#offline.get(name)];
-    // Earlier releases did not record the directory, so it has probably not changed.
+    // Earlier releases did not record the directory, so assume that it is unchanged.
     const isUpgrade = last === undefined && !index.directories.has(folders.path(this.#folder));
     let until = last?.until ?? now;
     if (last?.progress === undefined) until += isUpgrade ? 0 : RESTORE_WAIT_MS.appeared;
@@ -132,7 +132,7 @@ function hasDiskChanged(was: FileVersion | undefined, now: FileVersion | undefin
   return (["mounted", "device", "inode", "born"] as const).some((key) => was[key] !== now?.[key]);
 }
 
-/** Quotes an absolute path if the console would otherwise read another path. */
+/** Quotes an absolute path if the console would otherwise parse it incorrectly. */
 function quotePath(path: string): string {
   const escaped = path.startsWith("/") ? path.replace(/["\\]/g, "\\$&") : path;
   return escaped !== path || /\s/.test(path) ? `"${escaped}"` : path;

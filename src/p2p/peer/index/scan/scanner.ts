@@ -70,7 +70,7 @@ export class Scanner {
     }
   }
 
-  /** Reports the offline parts of a folder, and requests a scan for the end of each restore. */
+  /** Reports the offline parts of a folder, and schedules a rescan of each pending restore. */
   #reportOffline(folder: number): void {
     const { ctx: { clock }, folders } = this.#context;
     for (const [part, { why, until }] of folders.offline(folder)) {
@@ -151,7 +151,7 @@ export class Scanner {
     folders.recordScan(folder, isAvailable && !isEmpty ? before : undefined, !isTruncated);
   }
 
-  /** Replaces each name that lies on an offline or newly mounted disk with the mount point. */
+  /** Replaces each name that is on an offline or newly mounted disk with the mount point. */
   async #widen(folder: number, scope: Scope, check: OfflineCheck): Promise<Scope> {
     const { folders } = this.#context;
     const names = [...scope];
