@@ -57,7 +57,7 @@ export function metrics(
   const heap = threads.reduce((sum, { heapUsed }) => sum + heapUsed, 0);
   return [
     metric("http_responses_total", "HTTP responses by status code.", ["status", responses]),
-    durations.format("http_request_duration_seconds", "Time to answer a POST request."),
+    durations.format("http_request_duration_seconds", "Duration of POST requests."),
     metric("troupe_pool_ready_threads", "Pool threads that accept tasks.", pool.state.ready),
     metric("troupe_pool_running_threads", "Pool threads that are running a task.", pool.running),
     metric("troupe_pool_waiting_tasks", "Tasks waiting for a thread.", pool.waiting),

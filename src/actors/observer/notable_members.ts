@@ -1,10 +1,10 @@
-// Decides which members of a group the tree shows without being asked.
+// Decides which members of a group the tree shows while the group is collapsed.
 
 import { STUCK_MS } from "../runtime/core/usage.ts";
 import type { ActorRow } from "./protocol.ts";
 
 const MAX_NOTABLE_MEMBERS = 5;
-/** Shorter queues come and go in a healthy system. */
+/** Shorter queues are normal in a healthy system. */
 const NOTABLE_QUEUE_LENGTH = 10;
 /** A member is a hot spot if it has worked for `HOT_MS`, and `HOT_FACTOR` times the group's mean. */
 const [HOT_MS, HOT_FACTOR] = [1_000, 10];

@@ -39,7 +39,8 @@ export function measureBlockedMs({ state, work, startedAt }: ActorCell, now: num
 }
 
 /**
- * Returns the busiest members, the members in trouble, and the search results.
+ * Returns the busiest members, the members that are stuck or have lost messages, and the search
+ * results.
  *
  * @param backlogged the names of the keys for which a router holds the most messages
  */

@@ -19,7 +19,7 @@ export interface Usage {
   blockingMs: number;
   /** The number of tells that were dropped. */
   dropped: number;
-  /** The number of asks that were rejected for lack of room. */
+  /** The number of asks that were rejected because of a capacity limit. */
   rejected: number;
   /** The number of asks that timed out. */
   timeouts: number;

@@ -24,7 +24,7 @@ export class PendingResults {
     return this.#pending.size;
   }
 
-  /** The result that the test is most likely awaiting: the newest, but rather an ask than a `down`. */
+  /** The newest pending result. An ask takes precedence over a `down()`, which may not be awaited. */
   get likelyAwaited(): PendingResult | undefined {
     const all = [...this.#pending];
     return all.findLast(({ survivesDeadlock }) => !survivesDeadlock) ?? all.at(-1);

@@ -22,7 +22,7 @@ const RESTART_MS = 1_000;
  */
 const TIMER_EVENT = /^(timer|look)/;
 
-/** Maps an actor whose recovery depends on a timer to a function that says if it has recovered. */
+/** For each actor whose recovery depends on a timer, returns whether the actor has recovered. */
 export const RECOVERY_CHECKS: WeakMap<ActorCell, () => boolean> = new WeakMap();
 
 /** Resolves when all faults have ended and the actors are idle, or after a time limit. */

@@ -26,14 +26,14 @@ interface Moment {
    * arrives at `bank`. It contains no times or IDs, so it is the same across runs and restarts.
    */
   readonly label: string;
-  /** The thread that handles the event. As in `FaultTarget`, `undefined` means an actor of the main thread. */
+  /** The thread that handles the event, or `undefined` for an actor on the main thread. */
   readonly thread: ThreadName | undefined;
   /** The actor or group that takes the step, if the moment is a step. */
   readonly actor?: string;
 }
 
 const THREAD_ACTIONS = /^(ask|tell|reply|timer|disk|real)/;
-/** Requests to the main thread are mostly the runtime's. Those for the user's actors become steps. */
+/** Most requests to the main thread are internal. Requests to the user's actors count as steps. */
 const MAIN_THREAD_ACTIONS = /^(reply|disk|real)/;
 
 /** Describes the first request or reply in a batch of messages, such as `ask pay`. */

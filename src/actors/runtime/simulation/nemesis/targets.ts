@@ -1,5 +1,5 @@
-// Names the targets of random faults in a way that holds for every seed, and finds the running
-// actor that such a name stands for.
+// Assigns seed-independent names to the targets of random faults, and resolves these names to
+// running actors.
 
 import type { ActorCell } from "../../../cell/actor_cell.ts";
 import { type ActorId, kernelId, nodeOf } from "../../../ids.ts";

@@ -148,7 +148,7 @@ export class TraceRecorder {
   /** Records that `envelope` was sent, either to another thread or within the same thread. */
   sent(from: NodeId, to: NodeId, envelope: Envelope, tellingActor: ActorId | undefined): void {
     if (envelope.kind === "ask") {
-      // A router forwards a call in the name of its original sender, who already has an entry.
+      // A router forwards a call on behalf of the original sender, which already has an entry.
       const isRouted = this.#loop(from)?.actors?.base.routers.has(tellingActor!);
       const by = isRouted ? tellingActor : envelope.from ?? envelope.chain?.at(-1);
       const entry = this.#recordRequest(envelope, from, by);
