@@ -141,7 +141,8 @@ export interface EveryCrashOptions extends SimulationOptions {
  * @param test The test, which is called with a new world for each crash point.
  * @param options Simulation settings and the crash points to test. `seed` defaults to 1.
  * @returns The number of crash points tested.
- * @throws CrashFailedError if `test` fails at any crash point. The error lists all failing points.
+ * @throws CrashFailedError if `test` fails at any crash point. The error lists all failing points,
+ * up to the first point that exceeds `stallTimeout`.
  * @throws NoAnswersError if the test checks histories, but no operation received a reply.
  * @throws InvalidOptionError if the actor never starts, or `test` finishes before the requested
  * crash.
@@ -191,6 +192,8 @@ export async function everyCrash(
   let first: Trial | undefined;
   let coverage: Coverage | undefined;
   const progress = new SearchProgress("everyCrash");
+  const createError = (): Error =>
+    new CrashFailedError(where, fatal, tries, first?.story, first?.entries);
   /** Runs the test with the crashes that `crashPoint` specifies, and records any failure. */
   const attempt = async (crashPoint: CrashPoint): Promise<CrashRun> => {
     progress.update(() => `tested ${pluralize(tries, "crash point")}, ${fatal.length} failed`);
@@ -217,6 +220,8 @@ export async function everyCrash(
     if (fatal.push({ ...crashPoint, ...crashRun.finalCrash, error: trial.failure.error }) === 1) {
       first = trial;
     }
+    // Every later crash point could take just as long to fail.
+    if (trial.hasStalled) throw createError();
     return crashRun;
   };
   let last: CrashRun;
@@ -236,9 +241,7 @@ export async function everyCrash(
       for (let again = 1; again <= events; again++) await attempt({ crash, again });
     }
   }
-  if (fatal.length > 0) {
-    throw new CrashFailedError(where, fatal, tries, first?.story, first?.entries);
-  }
+  if (fatal.length > 0) throw createError();
   if (givenUp > 0) {
     warnOnce(
       `everyCrash: could not check ${pluralize(givenUp, "crash", "crashes")} during a start of ` +

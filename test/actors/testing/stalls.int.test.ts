@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { setTimeout as sleep } from "node:timers/promises";
 import { actor, child, supervisor } from "../../../src/actor.ts";
-import { everySeed, type SeedTest } from "../../../src/testing.ts";
+import { everyCrash, everySeed, type SeedTest } from "../../../src/testing.ts";
 
 const lockRow = (): Promise<void> => new Promise(() => {});
 const idle = actor(() => ({ wait: lockRow }));
@@ -20,7 +20,7 @@ describe("a search that makes no progress", () => {
     it(`names an endless wait while the actors are ${state}`, async () => {
       await assertFails(async (world) => {
         await world.system.down(await world.spawn(job, undefined, { name: "job" }));
-      }, /^Seed 1 .*waiting for .*job.* to exit/);
+      }, /^Seed 1 .*waiting for .*job.* to exit[^]*increase stallTimeout/);
       await assertFails(async (world) => {
         await world.spawn(job);
         for await (const _change of world.registry.changes({ prefix: "none" }));
@@ -48,11 +48,26 @@ describe("a search that makes no progress", () => {
   it("fails a test that awaits a promise that never settles", () =>
     assertFails(lockRow, /awaits something outside the simulation/));
 
+  it("ends everyCrash() at the first crash point that stalls", async () => {
+    const error = await everyCrash("job", async (world) => {
+      const job = await world.spawn(actor(() => ({ ping() {} })), undefined, { name: "job" });
+      for (let i = 0; i < 5; i++) await job.ask.ping().catch(lockRow);
+    }, { stallTimeout: 100 }).catch((error) => error);
+    assert.deepEqual(error.crashes.map(({ error }) => error.code), ["time_stands"]);
+  });
+
+  it("applies stallTimeout to each real call, and not to their sum", () =>
+    everySeed(1, async (world) => {
+      const client = actor((ctx) => ({ query: () => ctx.real(() => sleep(20)) }));
+      const { ask } = await world.spawn(client);
+      for (let i = 0; i < 40; i++) await ask.query();
+    }, { stallTimeout: 100 }));
+
   it("ignores a down() that is pending while the test awaits real I/O", () =>
     everySeed(1, async (world) => {
       const ref = await world.spawn(idle);
       const down = world.system.down(ref);
-      await sleep(20);
+      await sleep(4_000);
       await world.advance(600_000);
       await world.system.kill(ref);
       assert.equal((await down).reason.kind, "killed");

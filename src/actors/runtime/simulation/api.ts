@@ -40,7 +40,7 @@ export interface SimulationOptions
   readonly faultSchedule?: readonly ScheduledFault[];
   /**
    * Real milliseconds after which `everySeed` and `everyCrash` fail a run that makes no progress,
-   * such as a run with a blocked `ctx.real` call. Default: 30,000, or 3,000 if the test only waits
+   * such as a run with a blocked `ctx.real` call. Default: 30,000, or 10,000 if the test only waits
    * for `down()` or `registry.changes()`.
    */
   readonly stallTimeout?: number;

@@ -15,10 +15,10 @@ const CHECK_INTERVAL_MS = 500;
 /** The default of the `stallTimeout` option. */
 const STALL_TIMEOUT_MS = 30_000;
 /**
- * That default for `down()` and `registry.changes()`. They cannot fail at once, because the test may
- * have left them pending while it awaits real I/O.
+ * The default for `down()` and `registry.changes()`. These waits cannot fail immediately, because
+ * the test may have left them pending while it awaits real I/O.
  */
-const OPEN_WAIT_TIMEOUT_MS = 3_000;
+const OPEN_WAIT_TIMEOUT_MS = 10_000;
 
 /** A state that fails the run if it lasts. Durations are real milliseconds. */
 interface Stall {
@@ -27,7 +27,7 @@ interface Stall {
   readonly progress: string;
   readonly timeoutMs: number;
   /** The time after which a warning is printed, and the process may exit. */
-  readonly warningMs?: number;
+  readonly warningMs: number;
 }
 
 /** For each running test, a callback that fails the test if the process is about to exit. */
@@ -71,7 +71,7 @@ export class StallWatchdog {
       progress = stall?.progress;
       if (stall === undefined) return;
       if (stalledMs >= (this.#timeoutMs ?? stall.timeoutMs)) return fail();
-      if (hasWarned || stalledMs < (stall.warningMs ?? Infinity)) return;
+      if (hasWarned || stalledMs < stall.warningMs) return;
       hasWarned = true;
       timer.unref();
       console.error(`Seed ${this.#seed}: ${stall.error.message}`);
@@ -100,6 +100,7 @@ function findStall({ world, loops }: SharedResources): Stall | undefined {
         : new NotReachedError(wait.description, Math.round(world.now - wait.since), waits),
       progress: `wait ${world.waitCount}`,
       timeoutMs: wait.survivesDeadlock ? OPEN_WAIT_TIMEOUT_MS : STALL_TIMEOUT_MS,
+      warningMs: wait.survivesDeadlock ? 3_000 : Infinity,
     };
   }
   if (world.awaited && !world.isTimePaused) return undefined;

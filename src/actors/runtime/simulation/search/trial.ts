@@ -5,7 +5,7 @@ import { ActorError, TroupeError } from "../../../mod.ts";
 import { afterEvents } from "../../core/platform.ts";
 import { getPlatformHooks } from "../ambient.ts";
 import type { SimulationOptions } from "../api.ts";
-import { formatWaits, StrayError } from "../errors.ts";
+import { formatWaits, StrayError, TimeStandsError } from "../errors.ts";
 import { FailureClassifier } from "../nemesis/failure_classifier.ts";
 import type { InjectedFault, Nemesis } from "../nemesis/nemesis.ts";
 import type { Profile } from "../nemesis/profile.ts";
@@ -137,6 +137,9 @@ async function runTest(world: TestWorld, test: SeedTest, watchdog: StallWatchdog
   const notes = [
     ...nemesis === undefined ? [] : describeFaults(nemesis, failure.error),
     ...describePendingWork(failure.error, describeUnfinished(resources.loops)),
+    ...watchdog.hasFired && !(failure.error instanceof TimeStandsError)
+      ? ["If the test is only slow, or awaits real I/O, increase stallTimeout."]
+      : [],
     ...describeReordering([...resources.reorderedCallers]),
   ];
   return { ...passed, ...buildFailureTrace(recorder.entries, failure.error), notes };
