@@ -78,7 +78,7 @@ describe("everySeed() with random faults", () => {
     const print = t.mock.method(console, "error", () => {});
     const root = supervisor({ intensity: 9 }, [
       child({ id: "unused", name: "unused", start: echo }),
-      ...["cart", "room", "user"].map((name) => keyed({ name, start: echo })),
+      ...["cart", "idle", "room", "user"].map((name) => keyed({ name, start: echo })),
     ]);
     await everySeed(30, async ({ registry }) => {
       for (const name of ["cart/a", "room/a", "user/a"]) {
@@ -86,7 +86,10 @@ describe("everySeed() with random faults", () => {
       }
     }, { root, faults: { neverCrash: ["room/*", "user/a"] } });
     const [summary] = print.mock.calls.at(-1)!.arguments;
-    assert.match(summary, /Never crashed after handling a message: room\/\*, unused, user\/\*\./);
+    assert.match(
+      summary,
+      /Never crashed after handling a message: idle\/\*, room\/\*, unused, user\/\*\./,
+    );
   });
 
   it("fails if no fault can be injected, or if most seeds are inconclusive", async () => {
@@ -119,6 +122,31 @@ describe("everySeed() with random faults", () => {
 describe("a scheduled fault", () => {
   const run = (fault: ScheduledFault, test: SeedTest, options: SeedOptions = {}) =>
     everySeed(1, test, { root: supervised(echo), faultSchedule: [fault], ...options });
+
+  it("keeps its position in a schedule that was saved without groups and steps", async () => {
+    const root = supervisor({}, [
+      child({ id: "local", name: "local", start: echo }),
+      keyed({ name: "cart", start: echo, placement: "thread" }),
+    ]);
+    for (const trigger of [{ before: "cart/a: ask echo", nth: 3 }, { nth: 9 }]) {
+      await run({ do: "crash", who: "cart/a", ...trigger }, async ({ registry }) => {
+        const failed: number[] = [];
+        for (let call = 1; call <= 8; call++) {
+          await registry.via<Echo>("local").ask.echo();
+          await registry.via<Echo>("cart/a").ask.echo().catch(() => failed.push(call));
+        }
+        assert.deepEqual(failed, [3]);
+      }, { root });
+    }
+  });
+
+  it("can begin just before the timer of an actor on the main thread", async () => {
+    const start = actor((ctx) => ({ echo: () => ctx.sleep(50) }));
+    await run({ ...CRASH, before: "main: timer" }, async (world) => {
+      await assert.rejects(callEcho(world), /killed/);
+      assert.ok(world.now >= 50);
+    }, { root: supervisor({}, [child({ id: "echo", name: "echo", start })]) });
+  });
 
   it("is labeled as random in the trace, unlike a fault of the test on the same actor", async () => {
     for (const fault of [{ ...CRASH, for: 50 }, { ...PAUSE, for: 50 }]) {

@@ -72,6 +72,18 @@ describe("ctx.real() in simulation", () => {
     assert.match(await reportOf(() => BigInt("x")), /ctx\.real\(.*\) throws SyntaxError/);
   });
 
+  it("traces the call of an actor that affects the test only through the database", async () => {
+    const report = await failureOf(1, async (world) => {
+      const client = actor((ctx) => ({ query: (sql: string) => ctx.real(() => sql) }));
+      const [writer, reader] = [await world.spawn(client), await world.spawn(client)];
+      writer.tell.query("UPDATE");
+      await world.advance(100);
+      for (let i = 0; i < 3; i++) await reader.ask.query("SELECT");
+      assert.fail("the end");
+    });
+    assert.match(report, /returns "UPDATE"/);
+  });
+
   it("lets calls that wait for each other overlap, and says so", async () => {
     let partner: (() => void) | undefined;
     const meet = (): Promise<void> =>

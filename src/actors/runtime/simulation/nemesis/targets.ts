@@ -161,6 +161,12 @@ export class Targets {
   /** For each supervised actor or group, how often it crashed after it had handled a message. */
   countCrashes(): Record<string, number> {
     const counts = new Map<string, number>();
+    // A group of keys is listed even if none of its keys has run.
+    for (const { actors } of this.#resources.loops) {
+      for (const routers of actors?.base.routers.values() ?? []) {
+        for (const name of routers.keys()) counts.set(`${name}/*`, 0);
+      }
+    }
     for (
       const { name, isSupervised, hasHandled, cell: { reason }, loop } of this.#workers.values()
     ) {
