@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { Histogram } from "../../examples/service/histogram.ts";
 import { metrics } from "../../examples/service/metrics.ts";
+import { handle } from "../../examples/service/routes.ts";
 import { actor, keyed, supervisor } from "../../src/actor.ts";
 import { simulate } from "../../src/testing.ts";
 
@@ -31,4 +32,16 @@ test("the example's histogram has cumulative buckets", () => {
   const text = histogram.format("t", "");
   assert.match(text, /"0.1"\} 0\n.*"0.25"\} 1\n.*"0.5"\} 2\n/);
   assert.match(text, /"\+Inf"\} 3\nt_sum 60.75\nt_count 3\n$/);
+});
+
+test("the example times POST requests in seconds, and no health checks", async () => {
+  const seconds: number[] = [];
+  const service = { responses: new Map(), durations: { observe: (n: number) => seconds.push(n) } };
+  const response = { once() {}, writeHead: () => ({ end() {} }) };
+  const startedAt = performance.now();
+  await handle(service, { method: "POST", url: "/" }, response);
+  const elapsedMs = performance.now() - startedAt;
+  await handle(service, { method: "GET", url: "/health" }, response);
+  assert.equal(seconds.length, 1);
+  assert.ok(seconds[0]! <= elapsedMs / 1_000);
 });

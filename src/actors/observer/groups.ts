@@ -65,6 +65,12 @@ export class Groups {
     return mailbox.size + (keyed === undefined ? 0 : this.#backlogs.get(name) ?? 0);
   }
 
+  /** Returns the wait of `actor`. A target that is known only by its ID gets the label of its row. */
+  findWait({ waitingFor }: ActorTree): ActorTree["waitingFor"] {
+    const { name, childId } = this.#actors.get(waitingFor?.target) ?? {};
+    return waitingFor && { ...waitingFor, target: name ?? childId ?? waitingFor.target };
+  }
+
   /** Puts the longest running calls first, and then the most work. */
   #sortMembers({ members }: Group): void {
     members.sort((a, b) => {

@@ -50,7 +50,7 @@ export function runningRow(actor: ActorTree, groups: Groups, place: Place): Acto
     peak: actor.keyed === undefined ? mailbox.peak : Math.max(mailbox.peak, queued),
     capacity: Number.isFinite(mailbox.capacity) ? mailbox.capacity : undefined,
     current: current && { method: current.method, sinceMs: Math.round(current.sinceMs) },
-    waitingFor: actor.waitingFor,
+    waitingFor: groups.findWait(actor),
     blockedMs: Math.round(measured?.blockedMs ?? 0) || undefined,
     ageMs: Math.round(actor.ageMs),
     pool,

@@ -227,6 +227,18 @@ for (const placement of ["local", { pool: "shared" }] as const) {
   });
 }
 
+test("a group counts the backlog and the rejections of a key that is still starting", async (t) => {
+  const start = actor(() => new Promise(() => {}));
+  const options = { startTimeout: Infinity, shutdown: "brutal_kill", mailbox: { capacity: 2 } };
+  const root = supervisor({}, [keyed({ name: "room", start, ...options })]);
+  const system = await startMeasured(t, { root });
+  const room = system.registry.via("room/a");
+  for (let i = 0; i < 2; i++) room.tell.wait();
+  await assert.rejects(room.with({ timeout: Infinity }).ask.wait(), { code: "mailbox_full" });
+  const row = await rowOf(system, "room/*");
+  assert.deepEqual([row.queued, listLosses(row)], [2, ["1 rejected"]]);
+});
+
 test("a pool counts its rejected and timed-out tasks", async (t) => {
   const system = await startMeasured(t);
   const pool = await createPool(system, stuckModule, undefined, {
@@ -254,6 +266,16 @@ test("a row names the call that a method or init waits for", async (t) => {
   for (const name of ["cart/new", "cart/old"]) {
     assert.equal(describeNote(await rowOf(system, name)), "waiting for ledger.wait()");
   }
+});
+
+test("a wait for an unnamed child names its child ID", async (t) => {
+  const system = await startMeasured(t);
+  const tree = await system.spawn(supervisor({}, [child({ id: "mailer", start: stuck })]));
+  const [{ ref }] = await tree.ask.whichChildren();
+  const start = actor((_ctx, to) => ({ send: () => to.with({ timeout: Infinity }).ask.wait() }));
+  (await system.spawn(start, ref, { name: "shop" })).tell.send();
+  await eventually("the ask", async () => (await rowOf(system, "mailer")).current);
+  assert.equal(describeNote(await rowOf(system, "shop")), "waiting for mailer.wait()");
 });
 
 test("the table remembers a child's label for a crash that is reported after the next snapshot", async (t) => {

@@ -45,6 +45,15 @@ test("createSystem() rejects an invalid observe option", async () => {
   }
 });
 
+test("tree names a stuck key that has no backlog, and hides the idle keys", async () => {
+  await using sandbox = await createSandbox();
+  await (await sandbox.startSystem(SHOP)).command("blockKey");
+  await eventually("the stuck key", async () => {
+    const { stdout } = await sandbox.troupe("tree");
+    return stdout.match(/user\/\S+/g)?.join() === "user/*,user/stuck";
+  });
+});
+
 test("tree and events show an observed system without the contents of messages", async () => {
   await using sandbox = await createSandbox();
   const program = await sandbox.startSystem(SHOP);
