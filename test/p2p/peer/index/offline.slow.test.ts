@@ -211,3 +211,15 @@ test("a follower warns while its download disk is unmounted", async () => {
   await world.pass(25_000);
   assert.equal(await warnings(world, 2), "");
 });
+
+test("a file that is edited on a bare mount point does not overwrite the followers' copies", async () => {
+  await using world = await follow(["a"], ["usb"]);
+  world.save("usb/log", "original");
+  await world.pass(15_000);
+  world.cluster.disk(1).mount(world.own("usb"));
+  for (const text of ["stray", "stray again"]) {
+    world.save("usb/log", text);
+    await world.pass(25_000);
+    assert.equal(world.downloads()["usb/log"], "original");
+  }
+});
