@@ -6,18 +6,30 @@ import { InvalidOptionError } from "../errors.ts";
  * Returns `value` as JSON. Properties whose value is `undefined` are omitted.
  *
  * @param field the name of `value` in error messages
- * @throws InvalidOptionError with the path of the first part that would not survive a round trip
+ * @param maxMiB the limit for the JSON in UTF-8
+ * @throws InvalidOptionError if the value is too large, or with the path of the first part that
+ * would not survive a round trip
  */
-export function toJson(value: unknown, field: string): string {
-  checkJson(value, field, new Set());
-  return JSON.stringify(value);
+export function toJson(value: unknown, field: string, maxMiB: number = Infinity): string {
+  const maxBytes = maxMiB * 2 ** 20;
+  if (checkJson(value, field, new Set(), maxBytes) >= 0) {
+    const text = JSON.stringify(value);
+    // A UTF-16 code unit takes one to three bytes in UTF-8.
+    if (3 * text.length <= maxBytes || new TextEncoder().encode(text).length <= maxBytes) {
+      return text;
+    }
+  }
+  throw new InvalidOptionError(field, undefined, `at most ${maxMiB} MiB`, {
+    message: `${field} is larger than ${maxMiB} MiB as JSON`,
+    hint: "Split the data among several keys.",
+  });
 }
 
 /**
- * Recursively checks that `value` survives a JSON round trip. `parents` holds the enclosing
- * objects, to detect cycles.
+ * Recursively checks that `value` survives a JSON round trip. Returns `budget` minus a lower bound
+ * of its size, and stops once that is negative. `parents` holds the enclosing objects.
  */
-function checkJson(value: unknown, field: string, parents: Set<unknown>): void {
+function checkJson(value: unknown, field: string, parents: Set<unknown>, budget: number): number {
   const problem = parents.has(value) ? "a circular reference" : describeNonJson(value);
   if (problem !== undefined) {
     throw new InvalidOptionError(field, value, "a JSON value", {
@@ -25,16 +37,18 @@ function checkJson(value: unknown, field: string, parents: Set<unknown>): void {
       hint: "Use plain objects, arrays, strings, finite numbers, booleans and null.",
     });
   }
-  if (typeof value !== "object" || value === null) return;
+  if (typeof value === "string") return budget - value.length - 2;
+  if (typeof value !== "object" || value === null) return budget - 1;
   parents.add(value);
-  if (Array.isArray(value)) {
-    for (const [index, item] of value.entries()) checkJson(item, `${field}[${index}]`, parents);
-  } else {
-    for (const [key, item] of Object.entries(value)) {
-      if (item !== undefined) checkJson(item, `${field}.${key}`, parents);
+  for (const [key, item] of Array.isArray(value) ? value.entries() : Object.entries(value)) {
+    if (typeof key === "number") budget = checkJson(item, `${field}[${key}]`, parents, budget - 1);
+    else if (item !== undefined) {
+      budget = checkJson(item, `${field}.${key}`, parents, budget - key.length - 4);
     }
+    if (budget < 0) break;
   }
   parents.delete(value);
+  return budget - 1;
 }
 
 /** Describes `value` if JSON has no such type. Does not look inside arrays and objects. */

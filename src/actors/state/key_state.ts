@@ -18,7 +18,7 @@ import {
   type StateRow,
 } from "./protocol.ts";
 
-const MAX_VALUE_BYTES = 4 * 2 ** 20;
+const MAX_VALUE_MIB = 4;
 /** The range of a `Date` from the Unix epoch on. */
 const ALARM_RANGE = { unit: "milliseconds since the Unix epoch", from: 0, to: 8.64e15 } as const;
 const KEEPER_CALL = { name: "storage", timeout: Infinity, background: true } as const;
@@ -77,7 +77,7 @@ export class KeyState {
   }
 
   async open<T>(initial: T): Promise<State<T>> {
-    const state = new StateView<T>(this, toLimitedJson(initial, "initial"));
+    const state = new StateView<T>(this, toJson(initial, "initial", MAX_VALUE_MIB));
     await (this.#last ??= this.#load());
     return state;
   }
@@ -187,7 +187,7 @@ class StateView<T> implements State<T> {
       if (options !== undefined) checkKeys(options, ["alarm"]);
       const alarm = options?.alarm;
       checkNumber(alarm ?? 0, "alarm", ALARM_RANGE);
-      return this.#row.write(toLimitedJson(value, "value"), alarm && Math.ceil(alarm));
+      return this.#row.write(toJson(value, "value", MAX_VALUE_MIB), alarm && Math.ceil(alarm));
     } catch (error) {
       return Promise.reject(error);
     }
@@ -196,18 +196,6 @@ class StateView<T> implements State<T> {
   delete(): Promise<void> {
     return this.#row.write(null, null);
   }
-}
-
-function toLimitedJson(value: unknown, field: string): string {
-  const text = toJson(value, field);
-  // A UTF-16 code unit takes one to three bytes in UTF-8.
-  const fits = 3 * text.length <= MAX_VALUE_BYTES ||
-    text.length <= MAX_VALUE_BYTES && new TextEncoder().encode(text).length <= MAX_VALUE_BYTES;
-  if (fits) return text;
-  throw new InvalidOptionError(field, undefined, "at most 4 MiB", {
-    message: `${field} is larger than 4 MiB as JSON`,
-    hint: "Split the data among several keys.",
-  });
 }
 
 /** @throws InvalidOptionError unless `cell` is the actor of a key that has a storage */

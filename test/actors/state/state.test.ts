@@ -300,3 +300,12 @@ test("an overdue alarm waits until the later children of the tree have started",
   await world.advance(1_000);
   assert.equal(mails, 1);
 });
+
+test("rejects a huge value without serializing it", async () => {
+  let terabyte: unknown = "x".repeat(1_000);
+  for (let level = 0; level < 30; level++) terabyte = [terabyte, terabyte];
+  let outcome;
+  await using app = await open((_ctx, _key, state) => outcome = state.set(terabyte).catch(String));
+  assert.deepEqual(await app.world.registry.via("job/a").ask.read(), [0, false]);
+  assert.match(await outcome, /larger than 4 MiB/);
+});

@@ -283,7 +283,8 @@ for (const place of ["local", "remote"]) {
       const meta = { large: "x".repeat(2 ** 23) };
       await assert.rejects(ref.with({ meta }).ask.read(), { code: "too_large" });
       await assert.rejects(ref.ask.self(), { code: "not_cloneable", delivered: "yes" });
-      for (const value of [new Uint8Array(2 ** 23), "€".repeat(3_000_000)]) {
+      const terabyte = range(30).reduce((half) => [half, half], "x".repeat(1_000));
+      for (const value of [new Uint8Array(2 ** 23), "€".repeat(3_000_000), terabyte]) {
         await assert.rejects(ref.ask.echo(value), { code: "too_large" });
       }
     });

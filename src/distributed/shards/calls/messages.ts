@@ -11,6 +11,8 @@ export const FRAME_BYTES: number = 2 ** 18;
 const MAX_BODY_BYTES = MAX_HEAD_BYTES - 4 * FRAME_BYTES;
 /** The JSON of a larger value is measured, because escapes can multiply its size. */
 const UNMEASURED_SIZE = MAX_BODY_BYTES / 8;
+/** The estimated size of a value is at most four times its size in CBOR. */
+const HOPELESS_SIZE = 4 * MAX_BODY_BYTES;
 const MAX_HEADER_SIZE = 2 ** 15;
 const MAX_INLINE_DEPTH = 100;
 
@@ -76,8 +78,8 @@ export class Bodies {
 
   /** @throws NotCloneableError or FarError if `value` cannot be sent to another machine */
   pack(value: unknown, part: string, method: string, delivered: Delivered): Body {
-    if (value === undefined || fitsInline(value)) return value;
     try {
+      if (value === undefined || fitsInline(value)) return value;
       const bytes = this.#codec.pack({ k: "answer", n: 0, value }, true);
       checkMessageSize(bytes.length, MAX_BODY_BYTES);
       return bytes;
@@ -117,25 +119,32 @@ export function isBytes(body: Body): body is Uint8Array {
   return ArrayBuffer.isView(body);
 }
 
+/** @throws FarError if `value` is too large for any encoding, without encoding it */
 function fitsInline(value: unknown): boolean {
-  const size = MAX_BODY_BYTES - spendOn(value, MAX_BODY_BYTES, 0);
+  const size = HOPELESS_SIZE - spendOn(value, HOPELESS_SIZE, 0);
+  if (size > HOPELESS_SIZE) {
+    throw new FarError(
+      "too_large",
+      `A message of more than ${MAX_BODY_BYTES / 2 ** 20} MiB cannot be sent to another machine`,
+    );
+  }
   return size <= UNMEASURED_SIZE || size <= MAX_BODY_BYTES &&
       new TextEncoder().encode(JSON.stringify(value)).length <= MAX_BODY_BYTES;
 }
 
-/** Returns `budget` minus the size of `value`, or a negative number if JSON would change `value`. */
+/** Returns `budget` minus the estimated size of `value`, or NaN if JSON would change `value`. */
 function spendOn(value: unknown, budget: number, depth: number): number {
   if (value === null || typeof value === "boolean") return budget - 4;
   if (typeof value === "number") {
-    return Number.isFinite(value) && !Object.is(value, -0) ? budget - 4 : -1;
+    return Number.isFinite(value) && !Object.is(value, -0) ? budget - 4 : NaN;
   }
   if (typeof value === "string") return budget - value.length - 1;
-  if (typeof value !== "object" || depth === MAX_INLINE_DEPTH) return -1;
+  if (typeof value !== "object" || depth === MAX_INLINE_DEPTH) return NaN;
   const isArray = Array.isArray(value);
-  if (!isArray && Object.getPrototypeOf(value) !== Object.prototype) return -1;
+  if (!isArray && Object.getPrototypeOf(value) !== Object.prototype) return NaN;
   for (const part of isArray ? value : [...Object.keys(value), ...Object.values(value)]) {
     budget = spendOn(part, budget, depth + 1);
-    if (budget < 0) break;
+    if (!(budget >= 0)) break;
   }
-  return budget - 1;
+  return budget - 4;
 }
