@@ -18,7 +18,8 @@ export const none = { tests: 0, suites: 0, pass: 0, fail: 0, cancelled: 0, skipp
 export function withoutNodeSummary(output) {
   /** @type {Counts | undefined} */
   let counts;
-  const text = output.replace(/^ℹ tests \d+\n(?:ℹ \w+ [\d.]+\n)+/gm, (summary) => {
+  const plain = stripVTControlCharacters(output);
+  const text = plain.replace(/^ℹ tests \d+\n(?:ℹ \w+ [\d.]+\n)+/gm, (summary) => {
     const lines = summary.matchAll(/^ℹ (\w+) (\d+)$/gm);
     counts = /** @type {Counts} */ (Object.fromEntries(
       [...lines].map(([, key, count]) => [key, Number(count)]),

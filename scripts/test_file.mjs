@@ -1,4 +1,6 @@
 import { spawn } from "node:child_process";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
 import process from "node:process";
 import { root } from "./files.mjs";
 import { mapStackTraces } from "./source_places.mjs";
@@ -44,6 +46,9 @@ export const runtime = "deno" in process.versions
 
 /** Matches Node's report of a failed suite or hook, or of an error after the end of a test. */
 const UNCOUNTED_FAILURE = /^✖ failing tests:$|^ℹ (Error|Warning): .* asynchronous activity/m;
+
+/** Newer runtimes silently omit the other tests of a process that has such a test. */
+const FOCUSED_TEST = /^\s*(test|it|describe)\.only\(/m;
 
 /** @type {Set<() => void>} */
 const running = new Set();
@@ -115,6 +120,8 @@ export async function runTestFiles(files, timeoutMs) {
   const { text, counts } = runtime.withoutSummary(output);
   const failure = late
     ? `did not end within ${timeoutMs} ms: a test hangs, something it opened was never closed, or the machine is too busy (TEST_FILE_TIMEOUT_MS gives it longer)`
+    : files.some((path) => FOCUSED_TEST.test(readFileSync(join(root, path), "utf8")))
+    ? "uses .only(), which can hide other tests"
     : findUncountedFailure(text, counts, signal ?? code);
   const total = withFailure(counts, failure === undefined ? 0 : 1);
   const ok = total.fail + total.cancelled === 0;

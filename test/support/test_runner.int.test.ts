@@ -30,6 +30,7 @@ const FAULTS = {
   "an after hook throws": 'describe("a", () => { after(fail); it("b", () => {}); });',
   "a rejection is unhandled": 'test("a", () => void pause(1).then(fail));',
   "a timer throws": 'test("a", () => void setTimeout(fail, 1));',
+  "only() hides a failing test": '\ntest.only("a", () => {}); test("b", fail);',
   "the module throws": "fail();",
   "the module has a syntax error": "const = 1;",
   "a test exits with code 0": 'test("a", () => process.exit(0));',
@@ -43,6 +44,11 @@ test("the runner passes files whose tests pass or are skipped", async () => {
   const { status, stdout } = await run([PASSES, 'test("a", { skip: true }, fail);']);
   assert.equal(status, 0, stdout);
   assert.match(stdout, /^ℹ pass 1\nℹ fail 0\nℹ cancelled 0\nℹ skipped 1$/m);
+});
+
+test("the runner reads a colored report", async () => {
+  const { status, stdout } = await run([PASSES], undefined, { FORCE_COLOR: "1" });
+  assert.equal(status, 0, stdout);
 });
 
 for (const [fault, code] of Object.entries(FAULTS)) {
@@ -78,7 +84,7 @@ async function assertFails(files: readonly string[], timeoutMs?: number): Promis
 }
 
 /** Runs a copy of the runner, on this runtime, in a project whose test files contain `files`. */
-async function run(files: readonly string[], timeoutMs = 60_000) {
+async function run(files: readonly string[], timeoutMs = 60_000, variables: object = {}) {
   await using project = await tempDir();
   for (const path of ["scripts", "test/support/settled.ts"]) {
     cpSync(join(root(), path), join(project.path, path), { recursive: true });
@@ -92,7 +98,7 @@ async function run(files: readonly string[], timeoutMs = 60_000) {
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
   return spawnSync(process.execPath, [...IS_DENO ? ["run", "-A"] : [], "scripts/test.mjs"], {
     cwd: project.path,
-    env: { ...env, TEST_FILE_TIMEOUT_MS: String(timeoutMs) },
+    env: { ...env, ...variables, TEST_FILE_TIMEOUT_MS: String(timeoutMs) },
     encoding: "utf8",
   });
 }
