@@ -1,6 +1,7 @@
 // The TCP transport, based on js-libp2p. The library is loaded only when a network is used.
 
 import { randomBytes } from "node:crypto";
+import * as threads from "node:worker_threads";
 import type { Connection, Stream, Upgrader } from "@libp2p/interface";
 import type { Multiaddr } from "@multiformats/multiaddr";
 import type { Libp2p } from "libp2p";
@@ -48,6 +49,12 @@ export function polyfillWithResolvers(): void {
   };
 }
 
+/** Adds `unref()` to Deno's `BroadcastChannel`. Without it, libp2p keeps the thread alive forever. */
+function polyfillChannelUnref(): void {
+  const channel: { close(): void; unref?: unknown } = BroadcastChannel.prototype;
+  channel.unref ??= threads.BroadcastChannel.prototype.unref;
+}
+
 /** The options that identify this machine to other machines. */
 interface IdentityOptions {
   /** The network name for discovery by multicast DNS. If undefined, discovery is off. */
@@ -79,6 +86,7 @@ export async function createLibp2pTransport(
   { net, key }: IdentityOptions = {},
 ): Promise<Transport> {
   polyfillWithResolvers();
+  polyfillChannelUnref();
   const packages = await import("./libp2p_packages.ts");
   const { createLibp2p, multiaddr, peerIdFromPublicKey, tcp, utils, yamux } = packages;
   const multicast: Multicast | undefined = net === undefined

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
 import { once } from "node:events";
 import type { Socket } from "node:net";
 import process from "node:process";
 import { test } from "node:test";
+import { fileURLToPath } from "node:url";
 import { noise } from "@chainsafe/libp2p-noise";
 import { yamux } from "@chainsafe/libp2p-yamux";
 import type { MultiaddrConnection } from "@libp2p/interface";
@@ -10,7 +12,7 @@ import { tcp } from "@libp2p/tcp";
 import { multiaddr } from "@multiformats/multiaddr";
 import fc from "../../../support/fast_check.ts";
 import { createLibp2p } from "libp2p";
-import { connectMachines, createSystem } from "../../../../src/mod.ts";
+import { connectMachines, createSystem, moduleUrl, RUNTIME } from "../../../../src/mod.ts";
 import { resolveAddress } from "../../../../src/distributed/net/transport/address.ts";
 import type { Libp2pLink } from "../../../../src/distributed/net/transport/libp2p_link.ts";
 import type { Link } from "../../../../src/distributed/net/transport/transport.ts";
@@ -226,4 +228,12 @@ test("a connection that is aborted while it closes releases its socket", async (
     maConn.abort(new Error("the close timed out"));
     await closed;
   }
+});
+
+test("a process exits by itself after its main thread has run the transport", async () => {
+  const child = spawn(process.execPath, [
+    ...(RUNTIME === "deno" ? ["run", "-A", "--no-check"] : []),
+    fileURLToPath(moduleUrl("./local_gateway_process.ts", import.meta.url)),
+  ], { stdio: ["ignore", "ignore", "inherit"], timeout: 60_000 });
+  assert.deepEqual(await once(child, "exit"), [0, null]);
 });
