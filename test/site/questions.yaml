@@ -83,3 +83,29 @@ get back a document I overwrote by accident:
 two people changed the same document:
   - sync_rules#conflicts-and-local-edits
   - sync_rules#folders-with-several-owners
+keep each user's shopping cart after a restart:
+  - durable_keys#store-state
+  - durable_keys
+  - README#run-an-actor-for-each-key
+store session data in postgres:
+  - replicas
+  - replicas#start-several-instances
+send a reminder in 24 hours even if the server restarts:
+  - durable_keys#schedule-or-cancel-an-alarm
+cancel a scheduled job:
+  - durable_keys#schedule-or-cancel-an-alarm
+back up the database while the app is running:
+  - durable_keys#back-up-and-restore
+  - replicas#back-up-restore-and-fail-over
+restore from a backup:
+  - durable_keys#back-up-and-restore
+  - replicas#back-up-restore-and-fail-over
+run multiple instances behind a load balancer:
+  - replicas#start-several-instances
+  - replicas
+what happens to requests when a pod dies:
+  - replicas#guarantees-when-a-replica-crashes
+add a field to data that is already saved:
+  - durable_keys#change-the-shape-of-stored-state
+delete all data of one user:
+  - durable_keys#store-state

@@ -428,6 +428,21 @@ const ACTORS: readonly Row[] = [
     "how-to/an_actor_for_each_user",
   ],
   [
+    "durable key, alarm",
+    "A durable key has one JSON value and one timer, its alarm. Both are stored in a database and survive restarts.",
+    "how-to/durable_keys",
+  ],
+  [
+    "outbox",
+    "A list of unacknowledged messages that a key saves with its state, so that it can resend them after a crash.",
+    "how-to/durable_keys",
+  ],
+  [
+    "replica, shard",
+    "A replica is one process of a service. `postgresStorage()` divides keys into groups, called shards, and runs each shard on one replica.",
+    "how-to/replicas",
+  ],
+  [
     "singleton",
     "An actor that runs in only one process of a service at a time. If that process fails, another process starts a new instance.",
     "how-to/singleton",
