@@ -17,7 +17,6 @@ export const runtime = "deno" in process.versions
     /** @param {string} path */
     moduleOf: (path) => path,
     args: ["test", "-A", "--no-check", "--preload=test/support/settled.ts"],
-    together: [],
     withoutSummary: withoutDenoSummary,
     /** @param {string} text */
     withSourcePlaces: (text) => text,
@@ -29,7 +28,6 @@ export const runtime = "deno" in process.versions
     moduleOf: (path) => `./dist/${path.slice(0, -".ts".length)}.js`,
     // As on Node, only the deadline of the process limits a test.
     args: ["test", "--timeout=0"],
-    together: [],
     withoutSummary: withoutBunSummary,
     /** @param {string} text */
     withSourcePlaces: (text) => text,
@@ -38,17 +36,20 @@ export const runtime = "deno" in process.versions
     name: `Node ${process.versions.node}`,
     /** @param {string} path */
     moduleOf: (path) => `dist/${path.slice(0, -".ts".length)}.js`,
-    args: ["--test-reporter=spec"],
-    together: ["scripts/test_together.mjs"],
+    args: ["--test-reporter=spec", "scripts/test_together.mjs"],
     withoutSummary: withoutNodeSummary,
     withSourcePlaces: mapStackTraces,
   };
 
-/** Matches Node's report of a failed suite or hook, or of an error after the end of a test. */
-const UNCOUNTED_FAILURE = /^✖ failing tests:$|^ℹ (Error|Warning): .* asynchronous activity/m;
+/** Matches Node's report of a failed suite, hook or import, or of an error after the end of a test. */
+const UNCOUNTED_FAILURE =
+  /^✖ failing tests:$|^✖ did not finish loading: |^ℹ (Error|Warning): .* asynchronous activity/m;
 
 /** Newer runtimes silently omit the other tests of a process that has such a test. */
 const FOCUSED_TEST = /^\s*(test|it|describe)\.only\(/m;
+
+/** Matches the definition of a test or suite outside a comment. */
+const TEST_DEFINITION = /^(?!\s*[/*]).*(?<![.\w])(test|it|describe)(\.\w+)?\(/m;
 
 /** @type {Set<() => void>} */
 const running = new Set();
@@ -81,8 +82,7 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
 export async function runTestFiles(files, timeoutMs) {
   const startedAt = performance.now();
   const grouped = process.platform !== "win32";
-  const together = files.length > 1 ? runtime.together : [];
-  const args = [...runtime.args, ...together, ...files.map(runtime.moduleOf)];
+  const args = [...runtime.args, ...files.map(runtime.moduleOf)];
   const child = spawn(process.execPath, args, {
     cwd: root,
     stdio: ["ignore", "pipe", "pipe"],
@@ -120,9 +120,7 @@ export async function runTestFiles(files, timeoutMs) {
   const { text, counts } = runtime.withoutSummary(output);
   const failure = late
     ? `did not end within ${timeoutMs} ms: a test hangs, something it opened was never closed, or the machine is too busy (TEST_FILE_TIMEOUT_MS gives it longer)`
-    : files.some((path) => FOCUSED_TEST.test(readFileSync(join(root, path), "utf8")))
-    ? "uses .only(), which can hide other tests"
-    : findUncountedFailure(text, counts, signal ?? code);
+    : findMissingTests(files, text) ?? findUncountedFailure(text, counts, signal ?? code);
   const total = withFailure(counts, failure === undefined ? 0 : 1);
   const ok = total.fail + total.cancelled === 0;
   const shown = ok ? text : runtime.withSourcePlaces(text);
@@ -134,6 +132,24 @@ export async function runTestFiles(files, timeoutMs) {
     failures: ok ? [] : [...failuresIn(shown), ...failures],
     counts: total,
   };
+}
+
+/**
+ * Describes a file that hides tests or has none. Only Deno counts the tests of each file in a shared
+ * process, so such a file must call `test`, `it` or `describe` itself.
+ *
+ * @param {readonly string[]} files
+ * @param {string} report
+ */
+function findMissingTests(files, report) {
+  for (const path of files) {
+    const source = readFileSync(join(root, path), "utf8");
+    if (FOCUSED_TEST.test(source)) return "uses .only(), which can hide other tests";
+    const isEmpty = !TEST_DEFINITION.test(source) ||
+      report.includes(`running 0 tests from ./${path}`);
+    if (isEmpty && files.length > 1) return `has no test(), it() or describe() in ${path}`;
+  }
+  return undefined;
 }
 
 /**

@@ -57,6 +57,28 @@ for (const [fault, code] of Object.entries(FAULTS)) {
 
 test("the runner fails if a file has no tests", () => assertFails([""]));
 
+test("the runner fails if a file without tests shares a process", () =>
+  assertFails([PASSES, `// ${PASSES}`]));
+
+test(
+  "the runner fails if a file's loop generates no tests",
+  { skip: !IS_DENO },
+  () => assertFails([PASSES, `for (const _ of []) ${PASSES}`]),
+);
+
+test("the runner fails if a top-level await never settles", { skip: !IS_NODE }, async () => {
+  const unsettled = `${RESETS_EXIT_CODE}${PASSES} await new Promise(() => {});`;
+  await assertFails([unsettled]);
+  await assertFails([unsettled, PASSES]);
+});
+
+// Deno discards the error of such a hook.
+test(
+  "the runner fails if a top-level after hook throws",
+  { skip: !IS_NODE },
+  () => assertFails([`${RESETS_EXIT_CODE} after(fail); ${PASSES}`]),
+);
+
 test("the runner fails if the second file of a process does not load", () =>
   assertFails([RESETS_EXIT_CODE + PASSES, "fail();"]));
 
