@@ -21,6 +21,8 @@ const UNREAD_STREAM_MS = 60_000;
 export class KeyActivity {
   /** Whether the key is moving elsewhere, so that the actor starts no more routed messages. */
   isSealed = false;
+  /** Whether the actor was killed because it was idle and has `shutdown: "brutal_kill"`. */
+  wasKilledAsIdle = false;
   readonly #node: CellHost;
   readonly #cell: ActorCell;
   readonly #key: string;
@@ -98,6 +100,7 @@ export class KeyActivity {
     const cell = this.#cell;
     if (!cell.isStopped && this.#isBusy) return this.#owe("free");
     this.#report("stopping");
+    this.wasKilledAsIdle = kills && !cell.isStopped;
     if (kills) cell.kill(KILLED);
     else cell.requestEnd(SHUTDOWN);
   }

@@ -92,6 +92,27 @@ describe("everySeed() with random faults", () => {
     );
   });
 
+  it("does not count an idle stop with brutal_kill as a crash", async (t) => {
+    const print = t.mock.method(console, "error", () => {});
+    const spec = { start: echo, idleTimeout: 10, shutdown: "brutal_kill" } as const;
+    const root = supervisor({}, [
+      keyed({ ...spec, name: "crashed" }),
+      keyed({ ...spec, name: "local" }),
+      keyed({ ...spec, name: "threaded", placement: "thread" }),
+    ]);
+    await everySeed(1, async (world) => {
+      for (const name of ["local/a", "threaded/a", "crashed/a"]) {
+        await world.registry.via<Echo>(name).ask.echo();
+      }
+      await world.faults.crash("crashed/a");
+      await world.advance(60_000);
+    }, { root, faults: ["pause"] });
+    assert.match(
+      print.mock.calls.at(-1)!.arguments[0],
+      /Never crashed after handling a message: local\/\*, threaded\/\*\./,
+    );
+  });
+
   it("fails if no fault can be injected, or if most seeds are inconclusive", async () => {
     await assert.rejects(everySeed(10, (world) => world.advance(1), { faults: true }), {
       code: "search_inconclusive",

@@ -168,10 +168,11 @@ export class Targets {
       }
     }
     for (
-      const { name, isSupervised, hasHandled, cell: { reason }, loop } of this.#workers.values()
+      const { name, isSupervised, hasHandled, cell, loop } of this.#workers.values()
     ) {
       if (!isSupervised) continue;
-      const hasCrashed = reason === undefined ? !loop.alive : reason.kind === "killed";
+      const wasKilled = cell.reason === undefined ? !loop.alive : cell.reason.kind === "killed";
+      const hasCrashed = wasKilled && !cell.activity?.wasKilledAsIdle;
       counts.set(name, (counts.get(name) ?? 0) + Number(hasHandled && hasCrashed));
     }
     return Object.fromEntries(counts);
