@@ -31,6 +31,34 @@ describe("a search that makes no progress", () => {
     });
   }
 
+  for (const pauseMs of [0, 100]) {
+    it(`names an endless down() while the test retries a call every ${pauseMs} ms`, async () => {
+      let isSearching = true;
+      await assertFails(async (world) => {
+        const job = await world.spawn(actor(() => ({ ping() {} })), undefined, { name: "job" });
+        void (async () => {
+          while (isSearching) {
+            await job.ask.ping().catch(() => {});
+            if (pauseMs > 0) await world.advance(pauseMs).catch(() => {});
+          }
+        })();
+        await world.system.down(job);
+      }, /^Seed 1 .*waiting for job.* to exit[^]*increase stallTimeout/)
+        .finally(() => isSearching = false);
+    });
+  }
+
+  it("does not limit a long simulation that awaits its down() only at the end", () =>
+    everySeed(1, async (world) => {
+      const job = await world.spawn(ticking);
+      const down = world.system.down(job);
+      let isLongEnough = false;
+      void sleep(1_500).then(() => isLongEnough = true);
+      while (!isLongEnough) await world.advance(600_000);
+      await world.system.kill(job);
+      assert.equal((await down).reason.kind, "killed");
+    }, { stallTimeout: 100 }));
+
   it("names a blocked real call in a method, in onTerminate and in the root's start", async () => {
     const message = /paused for teller's ctx\.real\(\(\) ?=> ?lockRow\(\)\)/;
     const teller = actor((ctx) => {

@@ -41,7 +41,8 @@ export interface SimulationOptions
   /**
    * Real milliseconds after which `everySeed` and `everyCrash` fail a run that makes no progress,
    * such as a run with a blocked `ctx.real` call. Default: 30,000, or 10,000 if the test only waits
-   * for `down()` or `registry.changes()`.
+   * for `down()` or `registry.changes()`. While the test makes other calls, such a wait may last ten
+   * times as long.
    */
   readonly stallTimeout?: number;
   /**

@@ -7,7 +7,7 @@ import { type InvariantError, LivelockError, StalledError } from "./errors.ts";
 import { EventHeap } from "./heap.ts";
 import type { WorldMonitor, WorldOptions } from "./loop/hooks.ts";
 import { type Invariant, Invariants } from "./loop/invariants.ts";
-import { type PendingResult, PendingResults } from "./loop/pending_results.ts";
+import { type PendingResult, PendingResults, trackObservers } from "./loop/pending_results.ts";
 import { type RealCall, RealWork } from "./loop/real_work.ts";
 import { TimedWaits } from "./loop/timed_waits.ts";
 import type { WorldEvent } from "./thread_loop.ts";
@@ -62,6 +62,7 @@ export class World {
   #wake: (() => void) | undefined;
   #closed = false;
   #abandoned = false;
+  #delaysRejections = false;
 
   /**
    * @param graceMs how many virtual milliseconds the simulation keeps running after no caller is
@@ -196,17 +197,17 @@ export class World {
    * instead.
    */
   wait<T>(description: string, work: Promise<T>, survivesDeadlock: boolean = false): Promise<T> {
+    if (this.#delaysRejections) {
+      work.catch(() => {});
+      return rejectLater(description);
+    }
     const since = this.#now;
     this.#waitCount++;
+    let pending!: PendingResult;
     const result = new Promise<T>((resolve, reject) => {
       const markHandled = (): void => void result.catch(() => {});
-      const remove = this.#pendingResults.add({
-        since,
-        description,
-        survivesDeadlock,
-        reject,
-        markHandled,
-      });
+      pending = { since, description, survivesDeadlock, reject, markHandled };
+      const remove = this.#pendingResults.add(pending);
       work.then(
         (value) => {
           remove();
@@ -223,6 +224,7 @@ export class World {
       remove();
       reject(error);
     });
+    if (survivesDeadlock && this.runsUserActors) trackObservers(result, pending);
     if (this.broken !== undefined) result.catch(() => {});
     return result;
   }
@@ -272,6 +274,7 @@ export class World {
    * with `ms` as the timeout.
    */
   #waitTimed(description: string, ms: number, holds: (() => boolean) | undefined): Promise<void> {
+    if (this.#delaysRejections) return rejectLater(description);
     if (this.#closed) return Promise.reject(shutDownError(description));
     if (this.broken !== undefined) return Promise.reject(this.broken);
     this.#waitCount++;
@@ -298,6 +301,15 @@ export class World {
     this.#abandoned = true;
   }
 
+  /**
+   * Like {@linkcode abandon}, but later waits reject after a real delay. A loop of the test that
+   * retries failed calls would otherwise block the process.
+   */
+  abandonRunningTest(): void {
+    this.#delaysRejections = true;
+    this.abandon();
+  }
+
   get isAbandoned(): boolean {
     return this.#abandoned;
   }
@@ -310,6 +322,11 @@ export class World {
   /** The result that the test awaits, unless it also waits for a virtual time or a condition. */
   get untimedWait(): PendingResult | undefined {
     return this.#timedWaits.size > 0 ? undefined : this.#pendingResults.likelyAwaited;
+  }
+
+  /** See {@linkcode PendingResults.openWaits}. */
+  get openWaits(): PendingResult[] {
+    return this.#pendingResults.openWaits;
   }
 
   /** Whether code outside the actors is waiting for the simulation. */
@@ -482,6 +499,11 @@ export class World {
     this.#timedWaits.fail(() => error);
     this.#eventsThisInstant = 0;
   }
+}
+
+/** Rejects a wait in a later iteration of the real event loop, without keeping the process alive. */
+function rejectLater(description: string): Promise<never> {
+  return new Promise((_resolve, reject) => inPassing(() => reject(shutDownError(description))));
 }
 
 function shutDownError(description: string): Error {

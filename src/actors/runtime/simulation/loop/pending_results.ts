@@ -11,9 +11,24 @@ export interface PendingResult {
    * then rejects with a deadlock error.
    */
   readonly survivesDeadlock: boolean;
+  /** Whether the promise is awaited or has a handler. Set only with `survivesDeadlock`. */
+  isObserved?: boolean;
   readonly reject: (error: Error) => void;
   /** Suppresses the unhandled rejection of the wait's promise. */
   readonly markHandled: () => void;
+}
+
+/**
+ * Sets `result.isObserved` when `promise` is awaited or gets a handler. Both `await` and `then` read
+ * `constructor`. A subclass would add microtasks, which could change the run of a saved seed.
+ */
+export function trackObservers(promise: Promise<unknown>, result: PendingResult): void {
+  Object.defineProperty(promise, "constructor", {
+    get() {
+      result.isObserved = true;
+      return Promise;
+    },
+  });
 }
 
 /** The results that a test is awaiting, such as replies to its asks. */
@@ -28,6 +43,11 @@ export class PendingResults {
   get likelyAwaited(): PendingResult | undefined {
     const all = [...this.#pending];
     return all.findLast(({ survivesDeadlock }) => !survivesDeadlock) ?? all.at(-1);
+  }
+
+  /** The `down()` and `registry.changes()` waits that are awaited or have a handler. */
+  get openWaits(): PendingResult[] {
+    return [...this.#pending].filter(({ isObserved }) => isObserved);
   }
 
   /** Adds a pending result, and returns the function that removes it. */

@@ -3,6 +3,8 @@
 import process from "node:process";
 import timers from "node:timers";
 import { NotReachedError, StalledError, TimeStandsError } from "../errors.ts";
+import type { PendingResult } from "../loop/pending_results.ts";
+import { formatNames } from "../trace/format_value.ts";
 import type { SharedResources } from "../shared_resources.ts";
 import { describeWaits } from "../waits.ts";
 import { DEFAULT_WITHIN_MS } from "../world_controls.ts";
@@ -19,6 +21,11 @@ const STALL_TIMEOUT_MS = 30_000;
  * the test may have left them pending while it awaits real I/O.
  */
 const OPEN_WAIT_TIMEOUT_MS = 10_000;
+/**
+ * Such a wait may last this many times longer while the test makes other calls, because an endless
+ * background loop cannot be distinguished from a long simulation.
+ */
+const BUSY_TIMEOUT_FACTOR = 10;
 
 /** A state that fails the run if it lasts. Durations are real milliseconds. */
 interface Stall {
@@ -52,11 +59,11 @@ export class StallWatchdog {
    * @throws TimeStandsError, StalledError, NotReachedError
    */
   async watch<T>(work: Promise<T>, resources: SharedResources): Promise<T> {
-    let fail!: () => void;
+    let fail!: (error?: Error) => void;
     const stalled = new Promise<never>((_resolve, reject) => {
-      fail = () => {
+      fail = (error) => {
         this.hasFired = true;
-        reject(findStall(resources)?.error ?? new TimeStandsError());
+        reject(error ?? findStall(resources)?.error ?? new TimeStandsError());
         // A shutdown would wait for the blocked work too.
         if (resources.world.isTimePaused) resources.world.abandon();
       };
@@ -65,7 +72,15 @@ export class StallWatchdog {
     let progress: string | undefined;
     let stalledMs = 0;
     let hasWarned = false;
+    const openWaits = new OpenWaitTimer(resources, this.#timeoutMs ?? OPEN_WAIT_TIMEOUT_MS);
     const timer = setInterval(() => {
+      const overdue = openWaits.check(intervalMs);
+      if (overdue !== undefined) {
+        // An unhandled rejection in the test's loop could otherwise hide the cause.
+        console.error(`Seed ${this.#seed}: ${overdue.message}`);
+        fail(overdue);
+        return resources.world.abandonRunningTest();
+      }
       const stall = findStall(resources);
       stalledMs = stall?.progress === progress ? stalledMs + intervalMs : 0;
       progress = stall?.progress;
@@ -85,6 +100,32 @@ export class StallWatchdog {
       runningTests.delete(fail);
       if (runningTests.size === 0) process.off("beforeExit", failRunningTests);
     }
+  }
+}
+
+/** Limits how long `down()` and `registry.changes()` stay pending while the test makes other calls. */
+class OpenWaitTimer {
+  readonly #resources: SharedResources;
+  readonly #limitMs: number;
+  readonly #elapsedMs = new WeakMap<PendingResult, number>();
+  #waitCount = 0;
+
+  constructor(resources: SharedResources, timeoutMs: number) {
+    this.#resources = resources;
+    this.#limitMs = timeoutMs * BUSY_TIMEOUT_FACTOR;
+  }
+
+  /** Counts the last `ms` if the test made a call in that time. Returns an error at the limit. */
+  check(ms: number): Error | undefined {
+    const { world, loops } = this.#resources;
+    if (world.waitCount === this.#waitCount) return undefined;
+    this.#waitCount = world.waitCount;
+    const waits = world.openWaits;
+    for (const wait of waits) this.#elapsedMs.set(wait, (this.#elapsedMs.get(wait) ?? 0) + ms);
+    const overdue = waits.find((wait) => this.#elapsedMs.get(wait)! >= this.#limitMs);
+    if (overdue === undefined) return undefined;
+    const names = formatNames(waits.map(({ description }) => description));
+    return new NotReachedError(names, Math.round(world.now - overdue.since), describeWaits(loops));
   }
 }
 
