@@ -413,6 +413,7 @@ export class StoreError extends TroupeError {
 export function show(value: unknown): string {
   // `JSON.stringify` cannot represent NaN, Infinity or bigints.
   if (typeof value === "number" || typeof value === "bigint") return String(value);
+  if (value instanceof Date) return "a Date";
   let text: string | undefined;
   try {
     text = typeof value === "string"

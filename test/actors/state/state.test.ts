@@ -309,3 +309,13 @@ test("rejects a huge value without serializing it", async () => {
   assert.deepEqual(await app.world.registry.via("job/a").ask.read(), [0, false]);
   assert.match(await outcome, /larger than 4 MiB/);
 });
+
+test("explains a path for ctx.state(), and a Date for an alarm", async () => {
+  let outcome;
+  await using jobs = await open((ctx, _key, state) => {
+    outcome = state.set(1, { alarm: new Date(0) }).catch(String);
+    ctx.state("count", 0);
+  });
+  await assert.rejects(jobs.job("a").ask.read(), /takes only the initial value/);
+  assert.match(await outcome, /alarm is a Date, expected .*milliseconds/);
+});

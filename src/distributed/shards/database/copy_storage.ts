@@ -43,12 +43,14 @@ const COPY = `LOCK troupe_shards IN SHARE MODE;
  */
 export async function copyStorage(from: KeyedStorage, to: KeyedStorage): Promise<number> {
   if (!(to instanceof PostgresStorage)) {
-    throw new InvalidOptionError("to", typeof to, "the result of postgresStorage()");
+    throw new InvalidOptionError("to", undefined, "a storage", {
+      message: "The second argument of copyStorage() must be the result of postgresStorage()",
+    });
   }
   const { pool, schema } = to.settings;
   const lane = new PostgresLane(pool, threadClock(clockStart()));
   const fail = (cause: unknown): never => {
-    throw new StoreError("save", schema.qualify("troupe_state"), toError(cause), "database");
+    throw new StoreError("save", "troupe_state", toError(cause), "database");
   };
   await schema.prepare(lane, LIMITS).catch(fail);
   let count = 0;
@@ -64,7 +66,12 @@ export async function copyStorage(from: KeyedStorage, to: KeyedStorage): Promise
       fail(new Error(`a replica runs the keys of "${running}". Stop all replicas first.`));
     }
     if (different) {
-      fail(new Error(`it already has different state for ${JSON.stringify(different)}.`));
+      fail(
+        new Error(
+          `it already has different state for ${JSON.stringify(different)}. ` +
+            "Delete the outdated row from either database, and repeat the copy.",
+        ),
+      );
     }
     count += page.length;
   }

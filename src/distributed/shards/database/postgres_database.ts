@@ -204,6 +204,8 @@ export class PostgresDatabase implements Database {
       if (pool.totalCount >= pool.options.max) {
         error.message += `, and the pool is full (max: ${pool.options.max}). Use a separate pool`;
       }
+    } else if (error.timedOut !== undefined && !isLendingPool(pool)) {
+      error.message += ". A Client does not connect or reconnect by itself. Use a Pool";
     }
     throw error;
   };

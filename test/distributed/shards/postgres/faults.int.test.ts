@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
+import pg from "pg";
 import { startProxy } from "../../../../bench/singleton/proxy.ts";
 import { keyed, postgresStorage, supervisor } from "../../../../src/mod.ts";
 import { eventually } from "../../../support/eventually.ts";
@@ -91,6 +92,12 @@ describeOnServer("postgresStorage() with a fault", (open) => {
     await assertExplained(replica, /the pool is full \(max: 3\)/)
       .finally(() => taken.forEach((client) => client.release()));
     await untilShared([replica]);
+  });
+
+  it("explains a Client that has never connected", async () => {
+    await using service = await open();
+    const pool = new pg.Client({ host: "127.0.0.1", port: service.port });
+    await assertExplained(await service.start({ pool, ttl }), /A Client does not connect/);
   });
 
   it("warns once about a small pool, and serves several children with it", async () => {
