@@ -108,6 +108,7 @@ export class OfflineCheck {
       if (stat === undefined) missing++;
       else progress += 1 + Math.min(stat.size, content.file.size);
     }
+    if (missing === 0) return { known, missing, progress };
     // A restore can begin with a folder or a temporary file.
     const entries = await disk.list(folders.configuredPath(folder, top)).catch(ignoreDiskError);
     return { known, missing, progress: progress + Math.min(entries?.length ?? 0, known) };
