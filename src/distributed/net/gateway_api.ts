@@ -115,7 +115,7 @@ export type GatewayProtocol = {
    * Does not wait for the attempt. Returns why the previous attempt failed, or undefined if the
    * machine is connected or no attempt has failed yet.
    */
-  dial(addresses: string): string | undefined;
+  dial(addresses: string): DialFailure | undefined;
   absent(): readonly AbsentMachine[];
   /** Replaces the ban list on all machines with `machines`, and disconnects the banned machines. */
   refuse(machines: readonly RefusedMachine[]): void;
@@ -210,4 +210,11 @@ export interface RefusedMachine {
   readonly name: string;
   /** The machine's public key, if the machine was connected when it was banned. */
   readonly key?: string | undefined;
+}
+
+/** Why a connection attempt has failed. */
+export interface DialFailure {
+  readonly message: string;
+  /** Whether the other machine has responded with a rejection, such as for a wrong passphrase. */
+  readonly isRejection: boolean;
 }

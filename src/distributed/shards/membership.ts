@@ -239,10 +239,13 @@ export class Membership {
     }
     // The lease of a crashed member expires before this warning.
     for (const lost of this.unreached.filter((member) => unreached.get(member.id)! > ttl)) {
-      this.warn("unreached", this.peers.explainUnreached(lost));
+      const { dialFailure, outgoing } = this.peers.byId.get(lost.id)!;
+      // A slow handshake can reveal the real cause after the first warning.
+      const kind = dialFailure?.isRejection ? "handshake" : "unreached";
+      this.warn(kind, this.peers.explainUnreached(lost));
       // An open call to a member that has withdrawn would block the calls to the next owner.
       if (lost.serves.length > 0) continue;
-      for (const call of this.peers.byId.get(lost.id)!.outgoing.values()) call.lose();
+      for (const call of outgoing.values()) call.lose();
     }
     const children = [...this.#tenants.values()];
     const decision = decide({ id, ttl, table, isAdmitted: this.isAdmitted, unreached, children });

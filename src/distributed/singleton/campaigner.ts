@@ -96,7 +96,9 @@ class Campaigner {
   #claims = 0;
   #renewalsUntilSplitCheck = 0;
   /** Another process's term, and for how many requests it has been unrenewed or unreachable. */
-  #observed: { holder: Holder; unrenewed: number; unreachable: number } | undefined;
+  #observed:
+    | { holder: Holder; unrenewed: number; unreachable: number; wasRejected: boolean }
+    | undefined;
 
   constructor(ctx: ActorContext, options: CampaignerOptions) {
     this.#ctx = ctx;
@@ -181,7 +183,7 @@ class Campaigner {
     const { view } = this.#options;
     const { machine, epoch, addresses, renewal } = holder;
     if (this.#observed?.holder.epoch !== epoch) {
-      this.#observed = { holder, unrenewed: 0, unreachable: 0 };
+      this.#observed = { holder, unrenewed: 0, unreachable: 0, wasRejected: false };
       view.dialFailure = undefined;
     }
     const observed = this.#observed;
@@ -195,10 +197,14 @@ class Campaigner {
     if (addresses === "") return;
     this.#connection?.gateway.with({ background: true }).ask.dial(addresses).then((failure) => {
       if (observed !== this.#observed) return;
-      view.dialFailure = failure;
+      view.dialFailure = failure?.message;
       observed.unreachable = failure === undefined ? 0 : observed.unreachable + 1;
-      if (observed.unreachable !== PERSISTENT_REQUESTS) return;
-      this.#warn(`this process cannot call the leader, ${machine}. ${failure}`);
+      if (failure === undefined || observed.unreachable < PERSISTENT_REQUESTS) return;
+      // A slow handshake can reveal the real cause after the first warning.
+      const isNewCause = failure.isRejection && !observed.wasRejected;
+      if (observed.unreachable > PERSISTENT_REQUESTS && !isNewCause) return;
+      observed.wasRejected = failure.isRejection;
+      this.#warn(`this process cannot call the leader, ${machine}. ${failure.message}`);
     }, () => {});
   }
 

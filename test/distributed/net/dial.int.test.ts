@@ -26,7 +26,9 @@ test("dial() returns why a machine is not connected, until it is", async (t) => 
   await connectMachines(own, OPTIONS);
   const { place } = await connectMachines(other, { ...OPTIONS, passphrase: "another secret" });
   const dial = (address: string) =>
-    own.registry.via<GatewayProtocol>(MACHINE_NAME).ask.dial(address);
+    own.registry.via<GatewayProtocol>(MACHINE_NAME).ask.dial(address).then((failure) =>
+      failure?.message
+    );
   const failure = (address: string) => eventually("a failure", () => dial(address));
   await eventually(
     "the refusal",

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { startProxy } from "../../../bench/singleton/proxy.ts";
 import { memoryLeases } from "../../../src/distributed/singleton/stores/memory.ts";
 import { connectMachines, createSystem } from "../../../src/mod.ts";
 import { startReplica } from "./replica.ts";
@@ -10,19 +11,27 @@ const NETWORK = {
   placement: "local",
 } as const;
 
-test("a wrong passphrase is named in a warning and in the errors of calls", async () => {
+test("a wrong passphrase is named in a warning and in errors, even after a silence", async () => {
   await using host = await createSystem();
   const { ask: store } = await host.spawn(memoryLeases, { hasLostData: false });
   await using leader = await startReplica(store);
-  await connectMachines(leader.system, NETWORK);
+  const { place } = await connectMachines(leader.system, NETWORK);
+  using firewall = await startProxy(0);
+  firewall.hang();
+  let address = `127.0.0.1:${firewall.port}`;
   await leader.ping();
   // The follower must not take over if its startup blocks the shared thread for a whole `ttl`.
   const readOnly = {
-    read: store.read,
+    async read(name) {
+      const holder = await store.read(name);
+      return holder && { ...holder, info: holder.info.replace(place.addresses[0], address) };
+    },
     release: store.release,
     claim: () => Promise.resolve(undefined),
   };
   await using follower = await startReplica(readOnly, { ...NETWORK, passphrase: "another secret" });
+  await follower.warning(/cannot call the leader.*firewall/);
+  address = place.addresses[0];
   await follower.warning(/cannot call the leader.*Wrong passphrase/);
   await assert.rejects(follower.ping(500), /Its leader is .*Wrong passphrase/);
   assert.equal(follower.warnings.filter((text) => /passphrase/.test(text)).length, 1);

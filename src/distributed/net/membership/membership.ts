@@ -9,6 +9,7 @@ import { checkNoCopy, Discovery, explainNoConnection, nextStartupStep } from "./
 import type {
   AbsentMachine,
   ConnectedMachine,
+  DialFailure,
   GatewayArgs,
   Place,
   RefusedMachine,
@@ -225,11 +226,14 @@ export class Membership {
   }
 
   /** Tries once to connect to each of the space-separated `addresses`. Returns the last failure. */
-  dial(addresses: string): string | undefined {
+  dial(addresses: string): DialFailure | undefined {
     const list = addresses.match(/\S+/g) ?? [];
     for (const each of list) void this.#parts?.discovery.dialDiscovered(each);
+    const error = this.#parts?.discovery.lastErrorAt(list);
+    if (error === undefined) return undefined;
     // The advice about a command-line flag does not apply to a machine that has announced itself.
-    return this.#parts?.discovery.lastErrorAt(list)?.message.replace(/\. [^.]*--listen$/, "");
+    const message = error.message.replace(/\. [^.]*--listen$/, "");
+    return { message, isRejection: isRefusal(error) };
   }
 
   /** Wakes the startup loop, so that it reevaluates the connection attempts at once. */

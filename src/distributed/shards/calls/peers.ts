@@ -2,6 +2,7 @@
 
 import { internalsOf } from "../../../actors/cell/context_impl.ts";
 import type { ActorContext, ActorId, ActorRef } from "../../../actors/mod.ts";
+import type { DialFailure } from "../../net/gateway_api.ts";
 import { ANY_MACHINE, formatSingletonName } from "../../net/singleton_names.ts";
 import { type Connection, watchConnection } from "../../singleton/own_machine.ts";
 import { type Member, replicaOf } from "../table.ts";
@@ -39,7 +40,7 @@ export class Peer {
   readonly replica: string;
   channel: Channel | undefined;
   unreachedSince: number | undefined;
-  dialFailure: string | undefined;
+  dialFailure: DialFailure | undefined;
   readonly #deliver: PeerListener["deliver"];
   #lastNumber = 0;
 
@@ -184,7 +185,7 @@ export class Peers {
       ? "Unless it has crashed, this process must call connectMachines()"
       : addresses === ""
       ? "Unless it has crashed, it must call connectMachines()"
-      : this.byId.get(id)?.dialFailure ??
+      : this.byId.get(id)?.dialFailure?.message ??
         `It may be starting or have crashed, or a firewall may block ${addresses}`;
     return `${subject} is unreachable. ${cause}`;
   }

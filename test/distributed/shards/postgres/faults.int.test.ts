@@ -5,7 +5,7 @@ import { startProxy } from "../../../../bench/singleton/proxy.ts";
 import { keyed, postgresStorage, supervisor } from "../../../../src/mod.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { FORMAT_1_TABLES } from "./format_1.ts";
-import { counter, describeOnServer, type Replica, untilShared } from "./service.ts";
+import { counter, describeOnServer, type Replica, type Service, untilShared } from "./service.ts";
 
 /** For tests that wait for a time limit. They must also pass if a lease expires. */
 const ttl = 3_000;
@@ -21,6 +21,14 @@ async function assertExplained(replica: Replica, cause: RegExp): Promise<void> {
     return !status.ready;
   }, { intervalMs: 100 });
   assert.equal(warnings().length, 1);
+}
+
+/** Replaces the addresses that the replicas read from the table. */
+function redirectDials(service: Service, address: string): Promise<unknown> {
+  return service.sql(`${FORMAT_1_TABLES};
+    CREATE FUNCTION block() RETURNS trigger LANGUAGE plpgsql AS
+      $$BEGIN NEW.info = NEW.info || '{"addresses": "${address}"}'; RETURN NEW; END$$;
+    CREATE TRIGGER block BEFORE UPDATE ON troupe_members FOR EACH ROW EXECUTE FUNCTION block()`);
 }
 
 describeOnServer("postgresStorage() with a fault", (open) => {
@@ -70,18 +78,23 @@ describeOnServer("postgresStorage() with a fault", (open) => {
     });
   }
 
-  it("explains a blocked port", async () => {
+  it("explains a blocked port, and then a wrong passphrase", async () => {
     await using service = await open();
     using firewall = await startProxy(service.port);
     firewall.hang();
     const address = `127.0.0.1:${firewall.port}`;
-    // The replicas read each other's addresses from the table.
-    await service.sql(`${FORMAT_1_TABLES};
-      CREATE FUNCTION block() RETURNS trigger LANGUAGE plpgsql AS
-        $$BEGIN NEW.info = NEW.info || '{"addresses": "${address}"}'; RETURN NEW; END$$;
-      CREATE TRIGGER block BEFORE UPDATE ON troupe_members FOR EACH ROW EXECUTE FUNCTION block()`);
-    await untilShared([await service.start({ connect: {} })]);
-    await assertExplained(await service.start({ ttl, connect: {} }), new RegExp(address));
+    await redirectDials(service, address);
+    const first = await service.start({ connect: {} });
+    await untilShared([first]);
+    const blocked = await service.start({ ttl, connect: { passphrase: "another passphrase" } });
+    await assertExplained(blocked, new RegExp(address));
+    await service.sql("DROP TRIGGER block ON troupe_members");
+    await service.sql(
+      `UPDATE troupe_members SET info = info || '{"addresses": "${
+        first.connection!.place.addresses[0]
+      }"}'`,
+    );
+    await assertExplained(blocked, /passphrase/);
   });
 
   it("explains a pool that has no free connection, and recovers", async () => {
