@@ -32,7 +32,7 @@ import type { StoreName } from "./index_notes.ts";
 import { type IndexedPath, isSameStoredRecord, toStoredRecord } from "./indexed_path.ts";
 import { Origins } from "./origins.ts";
 import { RenameCache } from "./rename_cache.ts";
-import { DOWNLOAD_FOLDER_NUMBER, type SharedFolders } from "./shared_folders.ts";
+import { DOWNLOAD_FOLDER_NUMBER, nameBelow, type SharedFolders } from "./shared_folders.ts";
 import { SharedNames } from "./shared_names.ts";
 
 /** A hashed regular file that is about to be indexed. */
@@ -343,9 +343,31 @@ export class FileIndex {
     }
   }
 
-  /** Records which directory the shared folder at `path` is. It is stored as the entry `.`. */
-  setDirectory(path: string, stat: FileStat): void {
-    const file = { ...stat, name: ".", path: `${path}/.`, size: 0, kind: "folder" } as const;
+  /** Copies the records of nested disks from the folder's former real path, `from`. */
+  async copyDisks(from: string, folder: number, turns: TimeSlicer): Promise<void> {
+    const own = [...this.values()].filter(({ entry }) => entry.content && !entry.source);
+    const records = this.orphans.concat(own.map(toStoredRecord));
+    const disks = records.filter(({ file }) => file.mounted && nameBelow(from, file.path));
+    for (const known of records) {
+      if (turns.isDue()) await turns.next();
+      if (!disks.some(({ file }) => known.file.path.startsWith(file.path))) continue;
+      const name = nameBelow(from, known.file.path)!;
+      const file = { ...known.file, name, path: this.#folders.pathIn(folder, name) };
+      this.restore({ ...known, file });
+      this.#listener.note("own", { ...known, file });
+    }
+  }
+
+  /** Records the directory of the shared folder `path` as the entry `.`. `target` is its real path. */
+  setDirectory(path: string, stat: FileStat, target: string): void {
+    const file: FileVersion = {
+      ...stat,
+      name: ".",
+      path: `${path}/.`,
+      size: 0,
+      kind: "folder",
+      target,
+    };
     this.directories.set(path, { file, manifest: this.createSyntheticManifest(file) });
     this.#listener.note("own", this.directories.get(path)!);
   }

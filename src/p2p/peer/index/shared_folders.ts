@@ -461,7 +461,7 @@ function realPathOf({ root, only }: Folder): string {
 }
 
 /** Returns `path` relative to `folder`, with forward slashes. Undefined if it is not inside. */
-function nameBelow(folder: string, path: string): string | undefined {
+export function nameBelow(folder: string, path: string): string | undefined {
   // The root of a disk already ends with a separator.
   const prefix = pathBelow(folder, "");
   if (path.length <= prefix.length || !path.startsWith(prefix)) return undefined;

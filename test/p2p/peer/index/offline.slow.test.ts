@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runLine } from "../../../../src/cli/console/run_line.ts";
 import { ConsoleSession, type SessionOptions } from "../../../../src/cli/console/session.ts";
+import { SharedFolders } from "../../../../src/p2p/peer/index/shared_folders.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 
 /** Starts an owner with `files` and one photo on each of `disks`, and a follower of everything. */
@@ -223,3 +224,35 @@ test("a file that is edited on a bare mount point does not overwrite the followe
     assert.equal(world.downloads()["usb/log"], "original");
   }
 });
+
+for (const old of ["still shared", "unshared", "unshared before a restart"]) {
+  test(`a disk stays offline if its shared folder moves and the old path is ${old}`, async (t) => {
+    // Followers recognize a moved folder by its creation time, which simulated disks lack.
+    t.mock.method(SharedFolders.prototype, "identity", () => "the same directory");
+    await using world = await follow(["a", "b"], ["usb"]);
+    const { cluster } = world;
+    const [owner, disk, { shared }] = [cluster.peer(1), cluster.disk(1), cluster.folders(1)];
+    await eject(world, "usb");
+    if (old.startsWith("unshared")) await owner.unshare(shared);
+    await disk.direct.rename(shared, "/moved");
+    await disk.direct.remove("/moved/b");
+    if (old.endsWith("restart")) await cluster.restart(1);
+    // The scan fails while the first shared folder is missing, but the new path is added.
+    await owner.share("/moved").catch((error) => assert.equal(old, "still shared", error));
+    await world.pass(25_000);
+    assert.equal(world.downloads()["usb/sub/photo"], "usb");
+    await owner.unshare(shared).catch(() => {});
+    await owner.unshare("/moved").catch(() => {});
+    await disk.direct.rename("/moved", "/again");
+    await owner.share("/again");
+    await cluster.restart(1);
+    await world.pass(25_000);
+    assert.deepEqual(world.downloads(), { "a": "a", "usb/sub/photo": "usb" });
+    assert.match(await warnings(world), /again\/usb: it is offline/);
+    await owner.share("/again/usb", { confirmDeletions: true });
+    await cluster.restart(1);
+    await world.pass(25_000);
+    assert.deepEqual(world.downloads(), { a: "a" });
+    assert.equal(await warnings(world), "");
+  });
+}

@@ -89,7 +89,6 @@ export class Scanner {
       index.restore(known);
       if (this.#turns.isDue()) await this.#turns.next();
     }
-    const wasIndexed = index.mayHaveNamesIn(folder);
     const stat = await this.#statOf(folder);
     const before = stat && identityOf(stat);
     const check = new OfflineCheck(this.#context, folder, this.#turns);
@@ -110,6 +109,10 @@ export class Scanner {
       folders.recordScan(folder, undefined, false);
       return await this.#handleMissingPaths(folder, scope, false, check);
     }
+    if (stat && scope === WHOLE_FOLDER && !folders.only(folder)) {
+      await this.#detectMove(folder, stat);
+    }
+    const wasIndexed = index.mayHaveNamesIn(folder);
     let isAvailable = before !== undefined;
     // Record the directory's identity (device, inode and creation time) only if the disk reports a
     // creation time. Without it, a new directory that reuses an inode could be mistaken for the
@@ -145,10 +148,28 @@ export class Scanner {
     const isEmpty = !hasAny && !isUnchanged && !check.confirmed.has("");
     if (isAvailable && isEmpty) isAvailable = !await check.lacksFiles("", 0, "it is empty");
     if (isAvailable) offline.delete("");
-    if (isAvailable && isNew && !isEmpty) index.setDirectory(folders.path(folder), stat);
+    if (isAvailable && isNew && !isEmpty) {
+      index.setDirectory(folders.path(folder), stat, folders.root(folder));
+    }
     if (wasIndexed) await this.#handleMissingPaths(folder, scope, isAvailable, check);
     // The index may be lost, so an empty directory does not prove that unknown files were deleted.
     folders.recordScan(folder, isAvailable && !isEmpty ? before : undefined, !isTruncated);
+  }
+
+  /** If the directory was shared under another real path, recognizes its disks at the new path. */
+  async #detectMove(folder: number, stat: FileStat): Promise<void> {
+    const { ctx: { disk }, folders, index } = this.#context;
+    const root = await disk.realPath(folders.path(folder)).catch(() => folders.root(folder));
+    folders.setRoot(folder, root);
+    for (const [path, { file }] of index.directories) {
+      const from = file.target ?? path;
+      if (from === root || !isSameDirectory(file, stat)) continue;
+      // A bind mount shows one directory at two paths.
+      const remaining = await disk.stat(from).catch(ignoreDiskError);
+      if (file.target && remaining && isSameDirectory(remaining, stat)) continue;
+      await index.copyDisks(from, folder, this.#turns);
+      index.setDirectory(path, stat, root);
+    }
   }
 
   /** Replaces each name that is on an offline or newly mounted disk with the mount point. */
