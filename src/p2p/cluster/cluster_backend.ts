@@ -21,7 +21,7 @@ export interface PeerFolders {
   readonly downloads: string;
   /** Whether later runs of the cluster use the same `downloads` folder as this run. */
   readonly sameDownloads?: boolean;
-  /** The download folder of the previous network, if the machine has just switched networks. */
+  /** The download folder of the previous network, if the machine has switched networks. */
   readonly formerDownloads?: string;
   readonly state: string;
   /**
@@ -38,9 +38,9 @@ export interface NetworkFolders {
   readonly folder: string;
   /** The absolute path of the download folder. Default: `downloads` in the network's folder. */
   readonly downloads?: string | undefined;
-  /** The download folder that the user chose, if it holds the files of another network. */
+  /** Another network's download folder, if the user chose it or the previous run used it. */
   readonly taken?: string;
-  /** The download folder of the previous network, if the machine has just switched networks. */
+  /** The download folder of the previous network, if the machine has switched networks. */
   readonly former?: string;
 }
 

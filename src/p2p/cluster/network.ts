@@ -336,13 +336,13 @@ export class ClusterNetwork {
     if (claim.path === chosen?.path && !downloads.includes(root)) {
       this.#current = { ...this.#current, downloads: [...downloads, root] };
     }
-    const previous = this.#networks[0]?.folder;
-    const former = rootOf(previous ?? folder);
+    const former = rootOf(this.#otherNetworks[0]?.folder ?? folder);
+    const hasSwitched = this.#networks[0]?.folder !== folder;
     return {
       folder,
       downloads: claim.path,
+      ...(former !== claim.path && { former, ...(hasSwitched && { taken: former }) }),
       ...(claim.path !== root && claim.ownerOf(root) !== "unused" && { taken: root }),
-      ...(previous !== folder && former !== claim.path && { former }),
     };
   }
 

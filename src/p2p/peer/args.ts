@@ -31,7 +31,7 @@ export interface PeerArgs {
    * lost in a power failure. Default: `false`.
    */
   readonly sameDownloads?: boolean;
-  /** The download folder of the previous network, if the machine has just switched networks. */
+  /** The download folder of the previous network, if the machine has switched networks. */
   readonly formerDownloads?: string;
   /** The folder in which the peer stores its vote record and other state. */
   readonly state: string;

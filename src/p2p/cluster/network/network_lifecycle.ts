@@ -59,7 +59,7 @@ export class NetworkLifecycle {
     const entry = await this.#network.open(registry);
     const folders = this.#network.claimFolders();
     backend.useNetworkFolders(folders);
-    const { downloads, taken = folders.former } = folders;
+    const { downloads, taken } = folders;
     if (taken !== undefined) this.#cluster.announce("network.downloads", { downloads, taken });
     const why = this.#network.unconfirmed;
     if (why !== undefined) this.#cluster.announce("network.passphrase", { why });

@@ -39,6 +39,7 @@ test("a new machine keeps its downloads only under the same passphrase", async (
   const { downloads, warnings } = await run(dir.path, "the second passphrase", { anew: true });
   assert.match(`${warnings}`, /followed folders are paused/);
   assert.ok(downloads.startsWith(join(dir.path, "networks")), downloads);
+  assert.deepEqual(await run(dir.path, "the second passphrase"), { downloads, warnings: [] });
   assert.equal((await run(dir.path, "the first passphrase", { anew: true })).downloads, usual);
 });
 
@@ -86,12 +87,14 @@ test("an unmarked download folder stays in use, also after a change of passphras
 test("status reports the follows that a switch of networks has paused", async () => {
   await using dir = await tempDir();
   await dir.write("shared/peer-1/docs/a", "a");
-  const start = (passphrase: string) =>
-    createCluster({
-      peers: 2,
-      folder: dir.path,
-      network: { passphrase, listen: "127.0.0.1:0", anew: true },
-    });
+  // On a busy machine, a thread can exceed its start timeout.
+  const start = (passphrase: string, anew = true) =>
+    eventually("the start", () =>
+      createCluster({
+        peers: 2,
+        folder: dir.path,
+        network: { passphrase, listen: "127.0.0.1:0", anew },
+      }), { timeoutMs: 120_000 });
   // On a slow disk, the first election and scan can take longer than a download waits.
   const follow = (cluster: Cluster) =>
     eventually("the download", () => cluster.peer(2).downloadFolder("docs", { follow: true }), {
@@ -101,11 +104,19 @@ test("status reports the follows that a switch of networks has paused", async ()
     await using first = await start("the first passphrase");
     await follow(first);
   }
-  await using second = await start("the second passphrase");
-  assert.equal(await second.peer(2).unfollow("docs"), false);
-  assert.match(`${(await second.peer(2).status()).warnings}`, /paused .* in another network/);
-  await follow(second);
-  assert.doesNotMatch(`${(await second.peer(2).status()).warnings}`, /paused/);
+  const assertPaused = async (cluster: Cluster) => {
+    // unfollow() waits until the stored follows are loaded.
+    assert.equal(await cluster.peer(2).unfollow("docs"), false);
+    assert.match(`${(await cluster.peer(2).status()).warnings}`, /paused .* in another network/);
+  };
+  {
+    await using switched = await start("the second passphrase");
+    await assertPaused(switched);
+  }
+  await using restarted = await start("the second passphrase", false);
+  await assertPaused(restarted);
+  await follow(restarted);
+  assert.doesNotMatch(`${(await restarted.peer(2).status()).warnings}`, /paused/);
 });
 
 test("a second network does not adopt an unmarked folder that the first network used", async () => {
