@@ -343,6 +343,11 @@ export class FileIndex {
     }
   }
 
+  hasNestedDisks(): boolean {
+    for (const { entry } of this.values()) if (entry.content?.file.mounted) return true;
+    return this.orphans.some(({ file }) => file.mounted);
+  }
+
   /** Copies the records of nested disks from the folder's former real path, `from`. */
   async copyDisks(from: string, folder: number, turns: TimeSlicer): Promise<void> {
     const own = [...this.values()].filter(({ entry }) => entry.content && !entry.source);

@@ -109,7 +109,7 @@ export class Scanner {
       folders.recordScan(folder, undefined, false);
       return await this.#handleMissingPaths(folder, scope, false, check);
     }
-    if (stat && scope === WHOLE_FOLDER && !folders.only(folder)) {
+    if (stat && scope === WHOLE_FOLDER && !folders.only(folder) && index.hasNestedDisks()) {
       await this.#detectMove(folder, stat);
     }
     const wasIndexed = index.mayHaveNamesIn(folder);
