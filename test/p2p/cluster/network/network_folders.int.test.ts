@@ -87,14 +87,12 @@ test("an unmarked download folder stays in use, also after a change of passphras
 test("status reports the follows that a switch of networks has paused", async () => {
   await using dir = await tempDir();
   await dir.write("shared/peer-1/docs/a", "a");
-  // On a busy machine, a thread can exceed its start timeout.
   const start = (passphrase: string, anew = true) =>
-    eventually("the start", () =>
-      createCluster({
-        peers: 2,
-        folder: dir.path,
-        network: { passphrase, listen: "127.0.0.1:0", anew },
-      }), { timeoutMs: 120_000 });
+    createCluster({
+      peers: 2,
+      folder: dir.path,
+      network: { passphrase, listen: "127.0.0.1:0", anew },
+    });
   // On a slow disk, the first election and scan can take longer than a download waits.
   const follow = (cluster: Cluster) =>
     eventually("the download", () => cluster.peer(2).downloadFolder("docs", { follow: true }), {
