@@ -12,7 +12,7 @@ const MAX_BODY_BYTES = MAX_HEAD_BYTES - 4 * FRAME_BYTES;
 /** The JSON of a larger value is measured, because escapes can multiply its size. */
 const UNMEASURED_SIZE = MAX_BODY_BYTES / 8;
 /** The estimated size of a value is at most four times its size in CBOR. */
-const HOPELESS_SIZE = 4 * MAX_BODY_BYTES;
+const MAX_ESTIMATED_SIZE = 4 * MAX_BODY_BYTES;
 const MAX_HEADER_SIZE = 2 ** 15;
 const MAX_INLINE_DEPTH = 100;
 
@@ -121,8 +121,8 @@ export function isBytes(body: Body): body is Uint8Array {
 
 /** @throws FarError if `value` is too large for any encoding, without encoding it */
 function fitsInline(value: unknown): boolean {
-  const size = HOPELESS_SIZE - spendOn(value, HOPELESS_SIZE, 0);
-  if (size > HOPELESS_SIZE) {
+  const size = MAX_ESTIMATED_SIZE - spendOn(value, MAX_ESTIMATED_SIZE, 0);
+  if (size > MAX_ESTIMATED_SIZE) {
     throw new FarError(
       "too_large",
       `A message of more than ${MAX_BODY_BYTES / 2 ** 20} MiB cannot be sent to another machine`,
@@ -144,7 +144,7 @@ function spendOn(value: unknown, budget: number, depth: number): number {
   if (!isArray && Object.getPrototypeOf(value) !== Object.prototype) return NaN;
   for (const part of isArray ? value : [...Object.keys(value), ...Object.values(value)]) {
     budget = spendOn(part, budget, depth + 1);
-    if (!(budget >= 0)) break;
+    if (budget < 0 || Number.isNaN(budget)) break;
   }
   return budget - 4;
 }

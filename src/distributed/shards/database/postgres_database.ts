@@ -205,7 +205,7 @@ export class PostgresDatabase implements Database {
         error.message += `, and the pool is full (max: ${pool.options.max}). Use a separate pool`;
       }
     } else if (error.timedOut !== undefined && !isLendingPool(pool)) {
-      error.message += ". A Client does not connect or reconnect by itself. Use a Pool";
+      error.message += ". A Client does not connect or reconnect automatically. Use a Pool";
     }
     throw error;
   };
