@@ -1,9 +1,9 @@
 import process from "node:process";
 import { actor, createSystem } from "../src/actor.ts";
 import { createCluster } from "../src/p2p/cluster/mod.ts";
-import { EventHeap } from "../src/actors/runtime/simulation/heap.ts";
-import { cleanRules, SimulatedLink } from "../src/actors/runtime/simulation/network/link.ts";
-import { uniform } from "../src/actors/runtime/simulation/mod.ts";
+import { EventHeap } from "../src/actors/simulation/heap.ts";
+import { cleanRules, SimulatedLink } from "../src/actors/simulation/network/link.ts";
+import { uniform } from "../src/actors/simulation/mod.ts";
 import { runSelectedParts } from "./parts.ts";
 import type { Row, Section } from "./section.ts";
 import { measureLargeElection } from "./simulation/crowd.ts";

@@ -34,11 +34,11 @@ export const RUNTIME_TESTS = [
   "/threads/threads.int.",
   "/runtime/threads/",
   "/liveness/deaths.int.",
-  "/tasks/pool.int.",
+  "/pool/pool.int.",
   // Disks
   "/store.int.",
-  "/state/kills.int.",
-  "/state/sqlite.int.",
+  "/durable/kills.int.",
+  "/durable/sqlite.int.",
   "/scan.int.",
   "/folder_watch.int.",
   // Sockets

@@ -17,7 +17,7 @@ import {
   isServing,
   leaseUntil,
 } from "../../src/distributed/election/mod.ts";
-import { Draws } from "../../src/actors/runtime/simulation/draws.ts";
+import { Draws } from "../../src/actors/simulation/draws.ts";
 import type { ObservedEvent } from "../../src/lab/invariants/mod.ts";
 
 type Write = Effect & { readonly kind: "persist" };

@@ -17,16 +17,16 @@ import {
   type StepFunction,
   type TrackerEntry,
 } from "../../src/distributed/election/mod.ts";
-import { Draws } from "../../src/actors/runtime/simulation/draws.ts";
-import { EventHeap } from "../../src/actors/runtime/simulation/heap.ts";
-import type { Latency } from "../../src/actors/runtime/simulation/network/latency.ts";
+import { Draws } from "../../src/actors/simulation/draws.ts";
+import { EventHeap } from "../../src/actors/simulation/heap.ts";
+import type { Latency } from "../../src/actors/simulation/network/latency.ts";
 import {
   cleanRules,
   type LinkRules,
   mergeLinkRules,
   type ScheduleArrival,
   SimulatedLink,
-} from "../../src/actors/runtime/simulation/network/link.ts";
+} from "../../src/actors/simulation/network/link.ts";
 import { type ObservedEvent, TraceChecker, type Violation } from "../../src/lab/invariants/mod.ts";
 import {
   type ClockFault,

@@ -8,6 +8,7 @@ const PURE_LAYERS = [
   "src/actors",
   "src/actors/supervision",
   "src/actors/keyed",
+  "src/actors/durable/keeper",
   "src/actors/registry",
   "src/distributed/election",
   "src/distributed/voter",

@@ -3,7 +3,8 @@ import { findLayer } from "../source_layers.mjs";
 import { descendants, violation } from "./source.mjs";
 
 /** Matches the layers whose objects are created for each actor, message or simulated world. */
-const HOT_LAYERS = /\/(actors|supervision|keyed|registry|election|peer|runtime|core|simulation)$/;
+const HOT_LAYERS =
+  /\/(actors|supervision|keyed|keeper|sqlite|pool|registry|election|peer|runtime|core|simulation)$/;
 
 /**
  * Reports functions that V8 retains, with everything they reference, until a full garbage

@@ -10,7 +10,7 @@ import type { ArgsAndOptions, ChildSpawnOptions, StopOptions } from "./options.t
 import type { Methods } from "./protocol.ts";
 import type { Random } from "./random.ts";
 import type { ActorRef, AnyRef } from "./ref.ts";
-import type { State } from "./state/key_state.ts";
+import type { State } from "./durable/key_state.ts";
 import type { Store } from "./store.ts";
 
 /**

@@ -26,7 +26,7 @@ export * from "./options.ts";
 export * from "./protocol.ts";
 export { keyedRandom, type Random } from "./random.ts";
 export * from "./ref.ts";
-export type { State } from "./state/key_state.ts";
+export type { State } from "./durable/key_state.ts";
 export type { Store } from "./store.ts";
 export { reviveError } from "./codec/error_codec.ts";
 export type { SystemEvent } from "./host.ts";

@@ -11,7 +11,7 @@ const { findGroup, GROUP_TITLES } = await import(
 test("findGroup() groups an export by its task", () => {
   assert.equal(findGroup("supervisor", "src/actors/supervision/supervisor.ts"), "Supervise actors");
   assert.equal(
-    findGroup("createPool", "src/actors/runtime/tasks/pool.ts"),
+    findGroup("createPool", "src/actors/pool/pool.ts"),
     "Run tasks in a worker pool",
   );
   assert.equal(findGroup("DiskError", "src/actors/disk.ts"), "Handle errors");

@@ -4,7 +4,7 @@ import { decode } from "./decode.ts";
 import { encode } from "./encode.ts";
 import { type ExitReason, toError } from "../exit_reason.ts";
 import type { ActorId } from "../ids.ts";
-import { isStateMethod } from "../state/protocol.ts";
+import { isStateMethod } from "../durable/protocol.ts";
 import type { KeyReport } from "../keyed/keys.ts";
 import type { Sender } from "../refs/make_ref.ts";
 

@@ -1,7 +1,7 @@
 // The conventions by which a name such as `cart/ada` addresses one key of a `keyed()` child.
 
 import type { ActorId } from "../ids.ts";
-import type { StateHome } from "../state/protocol.ts";
+import type { StateHome } from "../durable/protocol.ts";
 
 /** The spawn option with which a router starts the actor of a key. */
 export interface KeyedSpawnOptions {

@@ -38,7 +38,7 @@ import { DEFAULT_ASK_TIMEOUT } from "../options.ts";
 import type { Request } from "../cell/request.ts";
 import { NO_META } from "../cell/request.ts";
 import type { NamedCallOptions, Sender } from "../refs/make_ref.ts";
-import { isStateMethod } from "../state/protocol.ts";
+import { isStateMethod } from "../durable/protocol.ts";
 import { transfersOfCall } from "../codec/transfer.ts";
 
 /** Sends the asks, tells and replies of a node, for its actors and for code outside actors. */

@@ -2,7 +2,7 @@
 
 import { InvalidOptionError } from "../mod.ts";
 import { loadObserver, resolveObserve } from "./observe.ts";
-import type { SimulatedSystem, SimulationOptions } from "./simulation/mod.ts";
+import type { SimulatedSystem, SimulationOptions } from "../simulation/mod.ts";
 import type { ActorSystem, SystemOptions } from "./threads/mod.ts";
 import { createThreadSystem } from "./threads/mod.ts";
 
@@ -43,7 +43,7 @@ export async function createSystem(
   const { runtime = "threads" } = options;
   if (options.runtime === "simulation") {
     // Import lazily, so that programs that never simulate do not load the simulation.
-    const { createSimulatedSystem } = await import("./simulation/mod.ts");
+    const { createSimulatedSystem } = await import("../simulation/mod.ts");
     return await createSimulatedSystem(options);
   }
   if (runtime !== "threads") {

@@ -255,7 +255,7 @@ export type {
   Where,
   /** @deprecated Import it from `troupe/testing`. */
   WorldControls,
-} from "./simulation/mod.ts";
+} from "../simulation/mod.ts";
 export {
   /** @deprecated Import each error class by name. */
   supervisionErrors,

@@ -5,7 +5,7 @@
 export {
   /** @deprecated Use `simulate`. */
   createSimulatedSystem,
-} from "../runtime/simulation/mod.ts";
+} from "../simulation/mod.ts";
 export type {
   /** @deprecated Let TypeScript infer this type. */
   DiskControls,
@@ -21,7 +21,7 @@ export type {
   ThreadName as Place,
   /** @deprecated Use `TraceEntry`. */
   TraceEntry as Deed,
-} from "../runtime/simulation/mod.ts";
+} from "../simulation/mod.ts";
 export type {
   /** @deprecated Let TypeScript infer this type. */
   FatalCrash,

@@ -4,21 +4,12 @@ import type { SpawnOptions } from "../mod.ts";
 import { pluralize } from "../util/text.ts";
 import { ActorError, InvalidOptionError, TroupeError } from "../mod.ts";
 import { checkFunction, checkKeys, checkNumber, warnOnce } from "../validate.ts";
-import { internalsOf } from "../runtime/simulation/simulate.ts";
-import {
-  checkCoverage,
-  type Coverage,
-  mergeCoverage,
-} from "../runtime/simulation/search/coverage.ts";
-import { SearchProgress } from "../runtime/simulation/search/progress.ts";
-import { runTrial, type SeedTest, type Trial } from "../runtime/simulation/search/trial.ts";
-import type {
-  SimulationOptions,
-  TestWorld,
-  ThreadName,
-  TraceEntry,
-} from "../runtime/simulation/mod.ts";
-import { WORLD_OPTIONS } from "../runtime/simulation/system.ts";
+import { internalsOf } from "../simulation/simulate.ts";
+import { checkCoverage, type Coverage, mergeCoverage } from "../simulation/search/coverage.ts";
+import { SearchProgress } from "../simulation/search/progress.ts";
+import { runTrial, type SeedTest, type Trial } from "../simulation/search/trial.ts";
+import type { SimulationOptions, TestWorld, ThreadName, TraceEntry } from "../simulation/mod.ts";
+import { WORLD_OPTIONS } from "../simulation/system.ts";
 import { errorMessage } from "../util/is_error.ts";
 
 /** Maximum number of failing crash points that the error message lists. */

@@ -12,7 +12,7 @@ import {
   Refusal,
 } from "../mod.ts";
 import { checkKeys, checkNumber, COUNT } from "../validate.ts";
-import type { TestWorld } from "../runtime/simulation/mod.ts";
+import type { TestWorld } from "../simulation/mod.ts";
 import { cloneAsMessage } from "./model.ts";
 import { currentObserver } from "./virtual/install.ts";
 

@@ -11,12 +11,8 @@ import {
   type Coverage,
   type CoverageRequirements,
   mergeCoverage,
-} from "../runtime/simulation/search/coverage.ts";
-import {
-  OrderingCounter,
-  type SearchReport,
-  type Seen,
-} from "../runtime/simulation/search/seeds.ts";
+} from "../simulation/search/coverage.ts";
+import { OrderingCounter, type SearchReport, type Seen } from "../simulation/search/seeds.ts";
 
 /** Number of seeds in the first batch of each parallel job. */
 const FIRST_BATCH_SEEDS = 20;

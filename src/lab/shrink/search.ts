@@ -1,7 +1,7 @@
 // Searches for the smallest schedule that still fails, by removing faults and weakening the
 // remaining faults.
 
-import { ddmin } from "../../actors/runtime/simulation/search/shrinking.ts";
+import { ddmin } from "../../actors/simulation/search/shrinking.ts";
 import type { PlannedFault, PlannedWork, Schedule } from "../scenario/schedule.ts";
 import { weakerFaults, weakerSchedules } from "./weaken.ts";
 

@@ -1,6 +1,6 @@
 // Computes means, quantiles and bootstrap confidence intervals.
 
-import { Draws } from "../../actors/runtime/simulation/draws.ts";
+import { Draws } from "../../actors/simulation/draws.ts";
 
 /** Summary statistics of a set of samples, in the samples' unit. */
 export interface Distribution {

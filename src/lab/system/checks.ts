@@ -2,7 +2,7 @@
 
 import { toError } from "../../actors/mod.ts";
 import { pluralize, printable } from "../../actors/util/text.ts";
-import type { HistoryObserver } from "../../actors/runtime/simulation/search/coverage.ts";
+import type { HistoryObserver } from "../../actors/simulation/search/coverage.ts";
 import type { Operation } from "../../actors/testing/history.ts";
 import { excuseIfAllowed, isListed } from "../checks/evaluate.ts";
 import type { CheckResult, FiredFault, TraceLine } from "../results/run_result.ts";

@@ -4,7 +4,7 @@ import { printable } from "../../actors/util/text.ts";
 import { EVENTS } from "../../p2p/cluster/events/event_table.ts";
 import { type Narration, TraceNarrator } from "../../p2p/cluster/events/narrate.ts";
 import { ROOT_NAME } from "../../actors/runtime/core/system_api.ts";
-import { formatTraceValue } from "../../actors/runtime/simulation/trace/format_value.ts";
+import { formatTraceValue } from "../../actors/simulation/trace/format_value.ts";
 import type { TraceLine } from "../results/run_result.ts";
 
 /** Returns a function that describes each line of one trace, or omits it by returning `undefined`. */

@@ -13,8 +13,8 @@ import {
   createSystem,
   threadClock,
 } from "../../actors/runtime/mod.ts";
-import { internalsOf, simulate } from "../../actors/runtime/simulation/simulate.ts";
-import type { SimulatedWorld } from "../../actors/runtime/simulation/system.ts";
+import { internalsOf, simulate } from "../../actors/simulation/simulate.ts";
+import type { SimulatedWorld } from "../../actors/simulation/system.ts";
 import { makeFolder } from "../../actors/runtime/threads/disk/make_folder.ts";
 import type { ExperimentOptions } from "../run/experiment.ts";
 import type { SystemModule, SystemSetup } from "./api.ts";

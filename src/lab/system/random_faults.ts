@@ -2,12 +2,9 @@
 // just before its event, so the run can be saved and replayed as an ordinary scenario.
 
 import { keyedRandom, type Random } from "../../actors/mod.ts";
-import { FaultPlanner } from "../../actors/runtime/simulation/nemesis/fault_planner.ts";
-import { FaultTriggers } from "../../actors/runtime/simulation/nemesis/profile.ts";
-import type {
-  RandomFaultKind,
-  ScheduledFault,
-} from "../../actors/runtime/simulation/nemesis/schedule.ts";
+import { FaultPlanner } from "../../actors/simulation/nemesis/fault_planner.ts";
+import { FaultTriggers } from "../../actors/simulation/nemesis/profile.ts";
+import type { RandomFaultKind, ScheduledFault } from "../../actors/simulation/nemesis/schedule.ts";
 import type { Experiment, ExperimentOptions } from "../run/experiment.ts";
 import type { UntimedFault } from "../run/faults/resolve_fault.ts";
 import { nextOnGrid } from "../run/randomness.ts";

@@ -2,7 +2,7 @@
 
 import type { ExitReason, NodeId, SystemEvent } from "../../actors/mod.ts";
 import { REGISTRY_NAME } from "../../actors/registry/mod.ts";
-import { formatTraceValue } from "../../actors/runtime/simulation/trace/format_value.ts";
+import { formatTraceValue } from "../../actors/simulation/trace/format_value.ts";
 import { isError } from "../../actors/util/is_error.ts";
 
 /**

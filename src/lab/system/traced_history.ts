@@ -1,10 +1,7 @@
 // A history that also writes each operation to the trace of its run.
 
 import { toError } from "../../actors/mod.ts";
-import {
-  escapeTraceText,
-  formatTraceValue,
-} from "../../actors/runtime/simulation/trace/format_value.ts";
+import { escapeTraceText, formatTraceValue } from "../../actors/simulation/trace/format_value.ts";
 import { History, type Operation } from "../../actors/testing/history.ts";
 
 /** The data of a `lab.operation` trace line. */

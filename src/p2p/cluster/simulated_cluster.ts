@@ -2,7 +2,7 @@
 
 import type { Registry } from "../../actors/mod.ts";
 import type { DiskControls, WorldControls } from "../../actors/runtime/mod.ts";
-import { advanceTimeWhileWatching } from "../../actors/runtime/simulation/time_advancing_system.ts";
+import { advanceTimeWhileWatching } from "../../actors/simulation/time_advancing_system.ts";
 import type { SimulatedCluster, SimulatedClusterOptions, Target } from "./api.ts";
 import { LocalCluster, startOrClose } from "./cluster.ts";
 import { SimulationBackend } from "./simulation_backend.ts";

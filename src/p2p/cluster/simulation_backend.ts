@@ -3,8 +3,8 @@
 import type { ActorDefinition, Disk, Protocol } from "../../actors/mod.ts";
 import { peer, peerName } from "../peer/mod.ts";
 import type { ActorSystem, DiskControls, SimulatedSystem } from "../../actors/runtime/mod.ts";
-import { SimulatedFaults } from "../../actors/runtime/simulation/simulated_faults.ts";
-import { SimulatedWorld } from "../../actors/runtime/simulation/system.ts";
+import { SimulatedFaults } from "../../actors/simulation/simulated_faults.ts";
+import { SimulatedWorld } from "../../actors/simulation/system.ts";
 import type { CrashKind, SimulatedClusterOptions } from "./api.ts";
 import type { NetworkFolders, PeerFolders } from "./cluster_backend.ts";
 import type { ClusterBackend, CrashTarget, SystemOpenOptions } from "./cluster_backend.ts";

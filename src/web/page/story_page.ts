@@ -6,7 +6,7 @@ import { pluralize } from "../../actors/util/text.ts";
 import type { Markup } from "../../lab/report/html.ts";
 import { html, htmlPage } from "../../lab/report/html.ts";
 import type { TraceLine } from "../../lab/run/mod.ts";
-import type { SeedFailedError, TraceEntry } from "../../actors/runtime/simulation/mod.ts";
+import type { SeedFailedError, TraceEntry } from "../../actors/simulation/mod.ts";
 import type { CrashFailedError } from "../../actors/testing/every_crash.ts";
 import { getCausalChain } from "./history/causes.ts";
 import { History } from "./history/history.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Campaign, ElectionWorld, runChaos } from "../../../bench/random_elections/mod.ts";
-import { constant } from "../../../src/actors/runtime/simulation/network/latency.ts";
+import { constant } from "../../../src/actors/simulation/network/latency.ts";
 
 /** `npm run nightly` runs 200 000. */
 const SEEDS = 1_000;

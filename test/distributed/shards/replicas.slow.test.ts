@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { keyedStatus, OwnerLostError } from "../../../src/mod.ts";
-import { describeStorageContract } from "../../actors/state/contract.ts";
+import { describeStorageContract } from "../../actors/durable/contract.ts";
 import { KEYS, simulateCounters, simulatedStorage, TTL } from "./simulated.ts";
 
 const range = (length) => Array.from({ length }, (_, n) => n);

@@ -1,7 +1,7 @@
 import { PROFILES } from "../../../src/distributed/election/mod.ts";
 import { ElectionWorld } from "../../../bench/random_elections/mod.ts";
-import { Draws } from "../../../src/actors/runtime/simulation/draws.ts";
-import { empirical } from "../../../src/actors/runtime/simulation/network/latency.ts";
+import { Draws } from "../../../src/actors/simulation/draws.ts";
+import { empirical } from "../../../src/actors/simulation/network/latency.ts";
 import type { LiveFailovers } from "./live_failovers.ts";
 import { CALM } from "./live_failovers.ts";
 

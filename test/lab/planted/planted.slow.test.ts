@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import { Campaign, generateSwarm, runChaos } from "../../../bench/random_elections/mod.ts";
 import { mutantOf, MUTANTS, stepWith } from "../../../src/lab/mutants/mod.ts";
 import { verify } from "../../../src/lab/model/mod.ts";
-import { uniform } from "../../../src/actors/runtime/simulation/network/latency.ts";
+import { uniform } from "../../../src/actors/simulation/network/latency.ts";
 
 /**
  * More than any of them takes: a restarted peer that breaks its promise is found after some 14,000.

@@ -6,7 +6,7 @@ import {
   runsNeeded,
 } from "../../../src/lab/statistics/matrix.ts";
 import { holm, signedRank } from "../../../src/lab/statistics/significance.ts";
-import { Draws } from "../../../src/actors/runtime/simulation/draws.ts";
+import { Draws } from "../../../src/actors/simulation/draws.ts";
 
 /** `n` runs of a minute, each with the failovers that `of` makes of random numbers. */
 function runs(

@@ -14,7 +14,7 @@ import {
   type Summary,
 } from "../../../src/lab/statistics/mod.ts";
 import type { FiredFault, RunResult } from "../../../src/lab/run/mod.ts";
-import { Draws } from "../../../src/actors/runtime/simulation/draws.ts";
+import { Draws } from "../../../src/actors/simulation/draws.ts";
 import { failover, result } from "./results.ts";
 
 /** About normal, from 12 uniform draws. */

@@ -8,9 +8,9 @@ import type {
   Random,
 } from "../../../src/actors/mod.ts";
 import { DiskError } from "../../../src/actors/mod.ts";
-import type { DiskFormat, Inode } from "../../../src/actors/runtime/simulation/disk/disk_model.ts";
-import { DiskModel, statOf } from "../../../src/actors/runtime/simulation/disk/disk_model.ts";
-import { Draws } from "../../../src/actors/runtime/simulation/draws.ts";
+import type { DiskFormat, Inode } from "../../../src/actors/simulation/disk/disk_model.ts";
+import { DiskModel, statOf } from "../../../src/actors/simulation/disk/disk_model.ts";
+import { Draws } from "../../../src/actors/simulation/draws.ts";
 import { TEST_DISK } from "../../support/disk_format.ts";
 
 /** A fault to inject: gives the code of the error that `operation` on `path` shall fail with. */

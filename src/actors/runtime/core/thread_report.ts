@@ -5,7 +5,7 @@ import type { KeyListener } from "../../keyed/keys.ts";
 import { ACTOR_ROLES } from "../../meter.ts";
 import type { ActorNode } from "../../node/node.ts";
 import { NEXT_ITEM_METHOD } from "../../refs/remote_stream.ts";
-import { isKeeperMethod } from "../../state/protocol.ts";
+import { isKeeperMethod } from "../../durable/protocol.ts";
 import { listSupervised, SUPERVISOR_READERS } from "../../supervision/child_readers.ts";
 import { heapState } from "./platform.ts";
 import { POOL_READERS, REPLICA_READERS } from "./pool_info.ts";

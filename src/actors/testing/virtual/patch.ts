@@ -3,7 +3,7 @@
 
 import { AsyncLocalStorage } from "node:async_hooks";
 import { promisify } from "node:util";
-import type { SimulatedEnvironment } from "../../runtime/simulation/ambient.ts";
+import type { SimulatedEnvironment } from "../../simulation/ambient.ts";
 
 /**
  * The simulated thread that the current code runs in, or undefined outside a simulation. Propagates

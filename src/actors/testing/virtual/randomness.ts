@@ -4,7 +4,7 @@
 import { Buffer } from "node:buffer";
 import nodeCrypto from "node:crypto";
 import type { Random } from "../../mod.ts";
-import type { SimulatedEnvironment } from "../../runtime/simulation/ambient.ts";
+import type { SimulatedEnvironment } from "../../simulation/ambient.ts";
 import type { Fn, VirtualImplementation } from "./patch.ts";
 import { ENVIRONMENT, patchFunctions } from "./patch.ts";
 import { scheduleImmediate } from "./time.ts";

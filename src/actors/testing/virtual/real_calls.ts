@@ -3,7 +3,7 @@
 
 import timers from "node:timers";
 import timersPromises from "node:timers/promises";
-import type { SimulatedEnvironment } from "../../runtime/simulation/ambient.ts";
+import type { SimulatedEnvironment } from "../../simulation/ambient.ts";
 import { inSources } from "./bundles.ts";
 import { type Fn, onBehalfOf, REAL_CALLER } from "./patch.ts";
 

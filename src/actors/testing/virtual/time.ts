@@ -6,7 +6,7 @@ import process from "node:process";
 import timers from "node:timers";
 import timersPromises from "node:timers/promises";
 import { promisify } from "node:util";
-import type { SimulatedEnvironment } from "../../runtime/simulation/ambient.ts";
+import type { SimulatedEnvironment } from "../../simulation/ambient.ts";
 import type { Fn, VirtualImplementation } from "./patch.ts";
 import { ENVIRONMENT, patchFunctions, wrapFunction } from "./patch.ts";
 

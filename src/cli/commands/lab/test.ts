@@ -7,11 +7,8 @@ import { dirname, join, resolve } from "node:path";
 import process from "node:process";
 import { RUNTIME } from "../../../actors/runtime/mod.ts";
 import { loadsTypeScript } from "../../../lab/code/load_scenario.ts";
-import {
-  checkCoverage,
-  describeCoverage,
-} from "../../../actors/runtime/simulation/search/coverage.ts";
-import { formatOrderings } from "../../../actors/runtime/simulation/search/seeds.ts";
+import { checkCoverage, describeCoverage } from "../../../actors/simulation/search/coverage.ts";
+import { formatOrderings } from "../../../actors/simulation/search/seeds.ts";
 import { searchSeeds } from "../../../actors/testing/search_seeds.ts";
 import { applyInvocationToLine } from "../../invocation.ts";
 import { shellWord } from "../../shell.ts";

@@ -5,7 +5,7 @@ import type { ActorContext, ActorId, AnyRef, Down, RegistryEvent } from "../../.
 import { errorReason, SHUTDOWN } from "../../../actors/mod.ts";
 import { isClear } from "../../../actors/runtime/core/faults/fault_rules.ts";
 import type { LinkRule } from "../../../actors/runtime/mod.ts";
-import { cleanRules, SimulatedLink } from "../../../actors/runtime/simulation/network/link.ts";
+import { cleanRules, SimulatedLink } from "../../../actors/simulation/network/link.ts";
 import type { MachineSession } from "../membership/session.ts";
 import {
   type ExportedActor,

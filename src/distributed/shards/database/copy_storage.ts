@@ -2,9 +2,9 @@
 
 import type { KeyedStorage } from "../../../actors/keyed/storage.ts";
 import { InvalidOptionError, StoreError, toError } from "../../../actors/mod.ts";
-import { readSqliteRows } from "../../../actors/runtime/sqlite/read_rows.ts";
+import { readSqliteRows } from "../../../actors/durable/sqlite/read_rows.ts";
 import { clockStart, threadClock } from "../../../actors/runtime/threads/clock.ts";
-import { unescapeKey } from "../../../actors/state/table.ts";
+import { unescapeKey } from "../../../actors/durable/table.ts";
 import { PostgresLane } from "../../database/postgres.ts";
 import { PostgresStorage } from "../postgres_storage.ts";
 import { shardOf } from "../table.ts";

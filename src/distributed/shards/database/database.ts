@@ -1,7 +1,7 @@
 // The operations that replicas need from PostgreSQL, or from its replacement in a simulation.
 
-import type { StateRow } from "../../../actors/state/protocol.ts";
-import type { KeyAlarm } from "../../../actors/state/table.ts";
+import type { StateRow } from "../../../actors/durable/protocol.ts";
+import type { KeyAlarm } from "../../../actors/durable/table.ts";
 import type { Announcement, Move, Table } from "../table.ts";
 
 export interface RowAddress {

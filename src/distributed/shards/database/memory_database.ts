@@ -1,7 +1,7 @@
 // The tables in memory, which replace PostgreSQL in a simulation.
 
 import type { Clock } from "../../../actors/mod.ts";
-import { MemoryRows } from "../../../actors/state/memory_rows.ts";
+import { MemoryRows } from "../../../actors/durable/memory_rows.ts";
 import { type Announcement, type Assignment, NEWCOMER, shardOf } from "../table.ts";
 import type { Database } from "./database.ts";
 

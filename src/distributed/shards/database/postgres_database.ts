@@ -1,7 +1,7 @@
 // The statements of `postgresStorage()`. Each operation is one transaction.
 
-import type { StateRow } from "../../../actors/state/protocol.ts";
-import { escapeKey, type KeyAlarm, unescapeKey } from "../../../actors/state/table.ts";
+import type { StateRow } from "../../../actors/durable/protocol.ts";
+import { escapeKey, type KeyAlarm, unescapeKey } from "../../../actors/durable/table.ts";
 import type { Timers } from "../../database/clients.ts";
 import { type PostgresFailure, PostgresLane, type Row, SQLSTATE } from "../../database/postgres.ts";
 import { isLendingPool, type PostgresPool } from "../../database/postgres_pool.ts";

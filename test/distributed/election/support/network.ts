@@ -13,7 +13,7 @@ import {
 import type { Voter } from "../../../../bench/random_elections/voter.ts";
 import { ElectionWorld } from "../../../../bench/random_elections/world.ts";
 import type { ObservedEvent } from "../../../../src/lab/invariants/mod.ts";
-import { uniform } from "../../../../src/actors/runtime/simulation/network/latency.ts";
+import { uniform } from "../../../../src/actors/simulation/network/latency.ts";
 import { Broken, type Judge, makeJudge, type Observer } from "./judge.ts";
 import { seeded } from "./random.ts";
 

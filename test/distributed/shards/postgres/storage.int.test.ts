@@ -1,5 +1,5 @@
 import { postgresStorage } from "../../../../src/mod.ts";
-import { describeStorageContract } from "../../../actors/state/contract.ts";
+import { describeStorageContract } from "../../../actors/durable/contract.ts";
 import { describeOnServer } from "./service.ts";
 
 for (const kind of ["postgres", "pgbouncer"] as const) {

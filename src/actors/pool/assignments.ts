@@ -1,0 +1,334 @@
+// Decides which thread of a pool gets which task, and which tasks wait.
+
+import type { Encoded } from "../codec/encode.ts";
+import type { ActorId, Clock } from "../mod.ts";
+import { Offers } from "./offers.ts";
+import type { TaskOptions } from "./options.ts";
+import { TaskQueue } from "./task_queue.ts";
+
+/**
+ * If a busy thread has sent no reply for this long, the pool stops queuing further tasks on it. The
+ * value exceeds the usual delay of the operating system's scheduler, so that merely waiting for a
+ * CPU does not trigger it.
+ */
+const LONG_TASK_MS = 50;
+
+/**
+ * The maximum number of tasks that the pool sends to one thread at a time, including the running
+ * task. The limit depends on whether the thread's tasks are slow or quick. It is lower for slow
+ * tasks, because tasks that wait behind them often have to be moved to another thread.
+ */
+const [SLOW_TASK_CAPACITY, QUICK_TASK_CAPACITY] = [16, 64];
+
+/**
+ * If a thread's replies are less than this far apart, its tasks count as quick, and the pool may
+ * queue more tasks on it.
+ */
+const QUICK_TASK_MS = 0.1;
+
+/** A submitted task. */
+export interface Task {
+  /** The thread that holds the task, or undefined while the task is queued. */
+  thread: Thread | undefined;
+  /**
+   * The ID of the request that sent the task to `thread`, or 0 while the task is in the pool's
+   * queue.
+   */
+  id: number;
+  /**
+   * The index of the task's entry in the memory that the pool shares with `thread` (see `Offers`).
+   */
+  slot: number;
+  readonly method: string;
+  readonly priority: number;
+  /** The task's position in the order of submission. */
+  readonly order: number;
+  readonly options: TaskOptions;
+  /**
+   * A serialized copy of the task's arguments. `undefined` if the task is sent to a thread
+   * immediately, in which case `postMessage` copies the caller's arguments itself.
+   */
+  args: Encoded | undefined;
+  /** The time at which the task times out. */
+  readonly deadline: number;
+  settled: boolean;
+  readonly resolve: (value: unknown) => void;
+  readonly reject: (error: Error) => void;
+  /** Removes the task's timer and abort listener. */
+  cleanUp: (() => void) | undefined;
+}
+
+/** A thread of a pool. */
+export interface Thread {
+  readonly offers: Offers;
+  /** The thread's worker actor, or `undefined` while the thread is not running. */
+  actor: ActorId | undefined;
+  /** The tasks that the thread holds, in the order in which they were sent. */
+  readonly tasks: Task[];
+  /** The streams that the thread has returned and that have not ended. */
+  readonly streams: Set<object>;
+  /**
+   * The maximum number of running and queued tasks that the thread may hold. If `tasksPerThread` is
+   * above 1, the capacity equals that number.
+   */
+  capacity: number;
+  /**
+   * The number of tasks that are "late": they were cancelled, but are still running on this thread.
+   */
+  late: number;
+  /**
+   * When the pool last heard from this thread: the time of its last reply or finished stream. Also
+   * reset when an idle thread gets a task.
+   */
+  lastActiveAt: number;
+  /**
+   * Whether the thread has fallen behind. If so, no more tasks are queued on it until it replies.
+   */
+  slow: boolean;
+}
+
+/** The actions that carry out the decisions of {@linkcode Assignments}. */
+interface AssignmentEvents {
+  send(thread: Thread, task: Task): void;
+  /**
+   * Called when a task that has not started is taken back from its thread, before the task returns
+   * to the queue.
+   */
+  returned(task: Task): void;
+}
+
+/**
+ * Decides which thread of a pool gets which task. A free thread gets the next task. If all threads
+ * are busy, the pool queues tasks on them in advance, so that a thread can start its next task
+ * without waiting for a message. The pool takes such a task back as soon as another thread can
+ * start it sooner. A task that transfers buffers cannot be taken back, so it is sent only to a free
+ * thread.
+ */
+export class Assignments {
+  readonly threads: readonly Thread[];
+  /** Tasks that no thread holds. */
+  readonly waiting: TaskQueue<Task> = new TaskQueue();
+  readonly #clock: Clock;
+  readonly #events: AssignmentEvents;
+  /** The number of tasks that a thread runs at once. */
+  readonly #tasksPerThread: number;
+  /**
+   * A lower bound on the priorities of the tasks that threads currently hold. A waiting task can
+   * displace one of those tasks only if its priority is above this bound.
+   */
+  #lowestSentPriority = Infinity;
+
+  constructor(
+    size: number,
+    tasksPerThread: number,
+    clock: Clock,
+    events: AssignmentEvents,
+  ) {
+    this.#clock = clock;
+    this.#events = events;
+    this.#tasksPerThread = tasksPerThread;
+    const overlap = tasksPerThread > 1;
+    this.threads = Array.from({ length: size }, () => ({
+      offers: new Offers(overlap ? tasksPerThread : QUICK_TASK_CAPACITY),
+      capacity: overlap ? tasksPerThread : SLOW_TASK_CAPACITY,
+      actor: undefined,
+      tasks: [],
+      streams: new Set(),
+      late: 0,
+      lastActiveAt: 0,
+      slow: false,
+    }));
+  }
+
+  /**
+   * The number of tasks that are waiting: those in the pool's queue, plus those that are queued on
+   * a thread behind its running tasks.
+   */
+  get notStarted(): number {
+    return this.threads.reduce(
+      (sum, { tasks }) => sum + Math.max(0, tasks.length - this.#tasksPerThread),
+      this.waiting.size,
+    );
+  }
+
+  /**
+   * Whether any task waits in the pool's queue or behind a running task, so that {@linkcode assign}
+   * may have work to do.
+   */
+  get backlog(): boolean {
+    if (this.waiting.size > 0) return true;
+    for (const thread of this.threads) if (this.hasAhead(thread)) return true;
+    return false;
+  }
+
+  /**
+   * Whether `thread` has tasks that were sent to it ahead of time and still wait for a running task
+   * to finish.
+   */
+  hasAhead({ tasks }: Thread): boolean {
+    return tasks.length > this.#tasksPerThread;
+  }
+
+  /** Sends queued tasks to the threads that have room for them. */
+  assign(): void {
+    const next = this.waiting.first;
+    if (next !== undefined && next.priority > this.#lowestSentPriority) {
+      this.#takeBackBelow(next.priority);
+    }
+    this.#fill();
+    if (this.waiting.size === 0) this.#balance();
+  }
+
+  /**
+   * Sends queued tasks to the least busy threads. Sends nothing until at least one thread is
+   * running out of tasks. Waiting until then lets several tasks be sent in one message.
+   */
+  #fill(): void {
+    this.#reclaimFromSlowThreads();
+    if (!this.threads.some((thread) => acceptsTasks(thread) && this.#runsLow(thread))) return;
+    for (let next = this.waiting.first; next !== undefined; next = this.waiting.first) {
+      const thread = this.#leastBusy(transfersBuffers(next) ? this.#tasksPerThread : Infinity);
+      if (thread === undefined) return;
+      this.#events.send(thread, this.waiting.take() as Task);
+    }
+  }
+
+  /**
+   * Returns whether a thread needs more tasks, because it can start one now or because its queue is
+   * at most half full.
+   */
+  #runsLow({ tasks: { length }, capacity }: Thread): boolean {
+    return length < this.#tasksPerThread || length <= capacity / 2;
+  }
+
+  /** Takes back the tasks that wait in a thread behind a long-running task. */
+  #reclaimFromSlowThreads(): void {
+    const now = this.#clock.now();
+    for (const thread of this.threads) {
+      if (!this.hasAhead(thread) || now - thread.lastActiveAt < LONG_TASK_MS) continue;
+      thread.slow = true;
+      for (const task of thread.tasks.slice(1)) this.takeBack(task);
+    }
+  }
+
+  /** A thread that can start a task immediately, if there is one. */
+  get free(): Thread | undefined {
+    return this.#leastBusy(this.#tasksPerThread);
+  }
+
+  /**
+   * Returns the thread that has the fewest tasks. Considers only threads that can accept another
+   * task and that have fewer than `limit` tasks.
+   */
+  #leastBusy(limit: number): Thread | undefined {
+    let choice: Thread | undefined;
+    let least = limit;
+    for (const thread of this.threads) {
+      const { length } = thread.tasks;
+      if (length >= least || length >= thread.capacity) continue;
+      if (!acceptsTasks(thread) || thread.slow && length > 0) continue;
+      choice = thread;
+      least = length;
+    }
+    return choice;
+  }
+
+  /**
+   * Makes room for a more urgent task. Moves every task that has a lower priority than `priority`
+   * and has not started from its thread back to the pool's queue.
+   */
+  #takeBackBelow(priority: number): void {
+    this.#lowestSentPriority = Infinity;
+    for (const thread of this.threads) {
+      for (const task of [...thread.tasks]) {
+        if (task.priority < priority && this.takeBack(task)) continue;
+        this.#lowestSentPriority = Math.min(this.#lowestSentPriority, task.priority);
+      }
+    }
+  }
+
+  /**
+   * Redistributes tasks if one thread is free while others have a backlog. Takes back the newer
+   * half of the tasks of each thread with a backlog, and assigns those tasks again.
+   */
+  #balance(): void {
+    if (this.free === undefined) return;
+    for (const thread of this.threads) {
+      if (!this.hasAhead(thread)) continue;
+      const { tasks } = thread;
+      thread.slow = true;
+      for (const task of tasks.slice(Math.ceil(tasks.length / 2))) this.takeBack(task);
+    }
+    this.#fill();
+  }
+
+  /**
+   * Moves `task` from its thread back to the pool's queue. Returns `false` if that is impossible,
+   * because the task has already started or has transferred buffers to the thread.
+   */
+  takeBack(task: Task): boolean {
+    if (transfersBuffers(task) || !withdraw(task)) return false;
+    this.requeue(task);
+    return true;
+  }
+
+  /** Records that `task` is being sent to `thread` in the request with the ID `id`. */
+  add(thread: Thread, task: Task, id: number): void {
+    if (thread.tasks.length === 0) thread.lastActiveAt = this.#clock.now();
+    task.thread = thread;
+    task.id = id;
+    task.slot = thread.offers.add(id);
+    thread.tasks.push(task);
+    if (task.priority < this.#lowestSentPriority) this.#lowestSentPriority = task.priority;
+  }
+
+  /** Records that the thread of `task` has finished it. */
+  done(task: Task): void {
+    const { thread } = task;
+    if (thread === undefined) return;
+    const now = this.#clock.now();
+    if (this.#tasksPerThread === 1) {
+      thread.capacity = now - thread.lastActiveAt < QUICK_TASK_MS
+        ? QUICK_TASK_CAPACITY
+        : SLOW_TASK_CAPACITY;
+    }
+    thread.slow = false;
+    thread.lastActiveAt = now;
+    remove(task);
+  }
+
+  /**
+   * Moves `task` from its thread back to the pool's queue. The caller must first have called
+   * `withdraw`, so that the thread can no longer start the task.
+   */
+  requeue(task: Task): void {
+    this.#events.returned(task);
+    remove(task);
+    this.waiting.requeue(task);
+  }
+}
+
+/** Returns whether a thread is running and is not busy with a cancelled task. */
+function acceptsTasks({ actor, late }: Thread): boolean {
+  return actor !== undefined && late === 0;
+}
+
+/** Prevents the thread of `task` from starting it. Returns false if it has started already. */
+export function withdraw({ thread, slot }: Task): boolean {
+  return (thread as Thread).offers.withdraw(slot);
+}
+
+/** Removes `task` from its thread. A later reply to the task is ignored. */
+export function remove(task: Task): void {
+  const { tasks, offers } = task.thread as Thread;
+  if (tasks[0] === task) tasks.shift();
+  else tasks.splice(tasks.indexOf(task), 1);
+  offers.release(task.slot);
+  task.thread = undefined;
+  task.id = 0;
+}
+
+/** Whether `task` transfers buffers, and so cannot be sent twice. */
+export function transfersBuffers({ args }: Task): boolean {
+  return args === undefined || args.transfer.length > 0;
+}

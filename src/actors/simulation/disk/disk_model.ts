@@ -1,0 +1,554 @@
+// The in-memory file system of a simulated disk, including which data survives a crash.
+
+import { StoreWriters } from "../../store_claims.ts";
+import type { DirectoryEntry, EntryKind, FileAttributes, FileStat } from "../../mod.ts";
+import { DiskError } from "../../mod.ts";
+import type { Draws } from "../draws.ts";
+import { temporaryFolder } from "../../runtime/core/platform.ts";
+
+/** A write or truncation that has not been synced yet. */
+type UnsyncedChange = { readonly at: number; readonly bytes: Uint8Array } | {
+  readonly size: number;
+};
+
+/** A file, folder or symlink, independent of the paths that refer to it. */
+export interface Inode {
+  readonly kind: EntryKind;
+  readonly number: string;
+  mtime: number;
+  ctime: number;
+  executable: boolean;
+  /** The permission bits, or `undefined` if they were never set. */
+  mode: number | undefined;
+  /** The mounted device that holds the inode, or `undefined` for the root disk. */
+  readonly device: string | undefined;
+  /** The current contents. For a symlink, the target path. */
+  bytes: Uint8Array;
+  /** The synced contents, which always survive a crash. */
+  durable: Uint8Array;
+  unsynced: UnsyncedChange[];
+}
+
+/** The creation, removal or rename of a directory entry that has not been synced yet. */
+interface JournalEntry {
+  readonly removed: string | undefined;
+  readonly added: { readonly path: string; readonly inode: Inode } | undefined;
+}
+
+/** The file system features of a simulated disk. They cannot change during a run. */
+export interface DiskFormat {
+  /**
+   * Whether names are case-insensitive and case-preserving, as on the default disks of macOS and
+   * Windows. Default: `false`.
+   */
+  readonly ignoresCase?: boolean;
+  /**
+   * Whether the disk supports hard links. For example, exFAT and FAT32 do not. Without hard links,
+   * `renameNew()` first creates an empty file at the new name, and a crash can leave that file
+   * behind. Default: `true`.
+   */
+  readonly hardLinks?: boolean;
+}
+
+/** Options that decide which unsynced data a simulated disk loses in a crash. */
+export interface CrashOptions {
+  /**
+   * An extra seed for the random choice of lost data. Change this value to make the crash lose a
+   * different part of the unsynced data. By default, the choice depends on the seed of the run and
+   * on the number of earlier crashes.
+   */
+  readonly draw?: number | string;
+  /**
+   * What happens to data that was not synced. `lost` discards all unsynced data, and `kept` keeps
+   * all of it. `chance` randomly keeps or discards each write and each change to a directory entry,
+   * such as a rename. Default: `chance`.
+   */
+  readonly unsynced?: "lost" | "kept" | "chance";
+}
+
+/**
+ * Labels for the random decisions in a simulated disk crash. The random number generator
+ * (`Draws.at`) takes such a label as its `purpose` argument, and returns an independent number for
+ * each label.
+ */
+const DRAW_JOURNAL = 0;
+const DRAW_WRITE = 1;
+const DRAW_CUT = 2;
+
+/**
+ * An in-memory file system that models data loss in a crash. A file's contents are durable once the
+ * file is synced. A creation, removal or rename is durable once its folder is synced. Such
+ * directory changes reach the disk in order, as in a journal. File writes can reach the disk in any
+ * order, and only the first part of an unsynced write may survive.
+ */
+export class DiskModel {
+  /** The actors that write to `ctx.store()` files on this file system. */
+  readonly storeWriters: StoreWriters = new StoreWriters();
+  readonly #now: () => number;
+  readonly format: DiskFormat;
+  #names = new Map<string, Inode>();
+  #durable = new Map<string, Inode>();
+  #journal: JournalEntry[] = [];
+  /**
+   * Files and folders that are currently unreachable because of mounts. An entry holds either the
+   * contents of an unmounted device (the key is the device name), or the contents of a folder that
+   * a mount covers (the key is the folder's path).
+   */
+  readonly #unmounted = new Map<string, ReadonlyMap<string, Inode>>();
+  #inodes = 0;
+  #ticks = 0;
+  #entryChanges = 0;
+  /** Callbacks that receive the path of each change, but not the kind of change. */
+  readonly watchers: Set<(path: string) => void> = new Set();
+
+  /** @param now returns the wall clock time in milliseconds since 1970 */
+  constructor(now: () => number, format: DiskFormat = {}) {
+    this.#now = now;
+    this.format = format;
+    const top = this.#createInode("directory");
+    this.#names.set("/", top);
+    this.#durable.set("/", top);
+  }
+
+  // ------------------------------------------------------------ reading
+
+  /**
+   * Returns `path` in the letter case in which the disk stores it. On a case-insensitive disk,
+   * `/DATA/new.txt` becomes `/data/new.txt` if the folder `/data` exists.
+   */
+  storedPath(path: string): string {
+    if (this.format.ignoresCase !== true || this.#names.has(path)) return path;
+    const folded = path.toLowerCase();
+    for (const stored of this.#names.keys()) {
+      if (stored.length === path.length && stored.toLowerCase() === folded) return stored;
+    }
+    return this.#inStoredFolder(path);
+  }
+
+  /**
+   * Returns `path` with its parent folders in the letter case in which the disk stores them. The
+   * last component of the path is unchanged.
+   */
+  #inStoredFolder(path: string): string {
+    const end = path.lastIndexOf("/");
+    return end <= 0 ? path : this.storedPath(path.slice(0, end)) + path.slice(end);
+  }
+
+  find(operation: string, path: string): Inode {
+    const inode = this.#names.get(this.storedPath(path));
+    if (inode !== undefined) return inode;
+    throw new DiskError("ENOENT", operation, path);
+  }
+
+  has(path: string): boolean {
+    return this.#names.has(this.storedPath(path));
+  }
+
+  /** The paths of all files, sorted in code-unit order. */
+  files(): string[] {
+    return [...this.#names].filter(([, { kind }]) => kind === "file").map(([path]) => path).sort();
+  }
+
+  requireFolder(operation: string, path: string): void {
+    const { kind } = this.find(operation, path);
+    if (kind !== "directory") throw new DiskError("ENOTDIR", operation, path);
+  }
+
+  /**
+   * Returns the inode of the regular file at `path`. Throws if the path is missing, a folder or a
+   * symlink.
+   */
+  file(operation: string, path: string): Inode {
+    const inode = this.find(operation, path);
+    if (inode.kind === "directory") throw new DiskError("EISDIR", operation, path);
+    if (inode.kind === "symlink") throw new DiskError("ELOOP", operation, path);
+    return inode;
+  }
+
+  readLink(path: string): string {
+    const { kind, bytes } = this.find("read link", path);
+    if (kind !== "symlink") throw new DiskError("EINVAL", "read link", path);
+    return new TextDecoder().decode(bytes);
+  }
+
+  list(path: string): DirectoryEntry[] {
+    path = this.storedPath(path);
+    this.requireFolder("list", path);
+    const entries: DirectoryEntry[] = [];
+    for (const [each, { kind }] of this.#names) {
+      if (each === "/" || parentOf(each) !== path) continue;
+      entries.push({ name: each.slice(each.lastIndexOf("/") + 1), kind });
+    }
+    return entries.sort((a, b) => a.name < b.name ? -1 : 1);
+  }
+
+  /** The total size of all files, in bytes. */
+  get used(): number {
+    let bytes = 0;
+    for (const { bytes: { length } } of this.#names.values()) bytes += length;
+    return bytes;
+  }
+
+  // ------------------------------------------------------------ writing
+
+  create(path: string): Inode {
+    path = this.storedPath(path);
+    if (this.#names.has(path)) throw new DiskError("EEXIST", "open", path);
+    this.requireFolder("open", parentOf(path));
+    const inode = this.#createInode("file", path);
+    this.#changeEntry(undefined, { path, inode });
+    return inode;
+  }
+
+  /** Creates a hard link at `to` for the file at `from`. */
+  link(from: string, to: string): void {
+    const inode = this.file("link", from);
+    to = this.storedPath(to);
+    if (this.#names.has(to)) throw new DiskError("EEXIST", "link", to);
+    this.requireFolder("link", parentOf(to));
+    this.#changeEntry(undefined, { path: to, inode });
+  }
+
+  /** Creates a symlink. The model stores symlinks but never follows them. */
+  makeLink(path: string, target: string): void {
+    path = this.storedPath(path);
+    if (this.#names.has(path)) throw new DiskError("EEXIST", "make link", path);
+    this.requireFolder("make link", parentOf(path));
+    const inode = this.#createInode("symlink", path);
+    inode.bytes = inode.durable = new TextEncoder().encode(target);
+    this.#changeEntry(undefined, { path, inode });
+  }
+
+  write(inode: Inode, bytes: Uint8Array, at: number): void {
+    const change = { at, bytes: bytes.slice() };
+    inode.unsynced.push(change);
+    inode.bytes = applyChange(inode.bytes, change);
+    inode.mtime = inode.ctime = this.#time();
+  }
+
+  truncate(inode: Inode, size: number): void {
+    const change = { size };
+    inode.unsynced.push(change);
+    inode.bytes = applyChange(inode.bytes, change);
+    inode.mtime = inode.ctime = this.#time();
+  }
+
+  /** Simulates bit rot by flipping one bit of the byte at offset `at`. Timestamps do not change. */
+  decay(path: string, at: number): void {
+    const inode = this.file("decay", path);
+    inode.bytes = inode.bytes.slice();
+    inode.bytes[at]! ^= 1;
+    inode.durable = inode.bytes.slice();
+  }
+
+  /** Sets the modification time of `path`, like the `touch` command. */
+  touch(path: string, mtime: number): void {
+    this.setAttributes(this.find("touch", path), { mtime });
+    this.notifyWatchers(path);
+  }
+
+  setAttributes(
+    inode: Inode,
+    { mtime = inode.mtime, executable = inode.executable, mode }: FileAttributes,
+  ): void {
+    inode.mtime = mtime;
+    inode.mode = mode ?? inode.mode;
+    inode.executable = mode === undefined ? inode.executable || executable : (mode & 0o100) !== 0;
+    inode.ctime = this.#time();
+  }
+
+  /** Makes the current contents of `inode` survive a crash, like `fsync`. */
+  sync(inode: Inode): void {
+    if (inode.unsynced.length === 0) return;
+    inode.unsynced = [];
+    inode.durable = inode.bytes.slice();
+  }
+
+  /**
+   * Renames a file, or a folder with its contents. An existing entry at `to` is replaced, unless it
+   * is a non-empty folder, which is an error.
+   *
+   * @param noOverwrite whether any existing entry at `to` is an error
+   */
+  move(from: string, to: string, noOverwrite: boolean): void {
+    const respelled = this.#inStoredFolder(to);
+    [from, to] = [this.storedPath(from), this.storedPath(to)];
+    const inode = this.find("rename", from);
+    const existing = this.#names.get(to);
+    if (noOverwrite && existing !== undefined) throw new DiskError("EEXIST", "rename", to);
+    // A rename that must not overwrite fails for a folder. This matches the real disk, which
+    // implements such a rename with a hard link, and folders cannot be hard-linked.
+    if (noOverwrite && inode.kind === "directory") throw new DiskError("EPERM", "rename", from);
+    this.requireFolder("rename", parentOf(to));
+    if (inode === existing) {
+      if (respelled !== from) this.#changeEntry(from, { path: respelled, inode });
+      return;
+    }
+    if (noOverwrite && this.format.hardLinks === false) this.create(to);
+    if (inode.kind !== "directory") {
+      if (existing?.kind === "directory") throw new DiskError("EISDIR", "rename", to);
+    } else if (to.startsWith(`${from}/`)) {
+      throw new DiskError("EINVAL", "rename", to);
+    } else if (existing !== undefined && this.list(to).length > 0) {
+      throw new DiskError("ENOTEMPTY", "rename", to);
+    }
+    this.#changeEntry(from, { path: to, inode });
+  }
+
+  remove(path: string): void {
+    path = this.storedPath(path);
+    const inode = this.#names.get(path);
+    if (inode === undefined) return;
+    if (inode.kind === "directory") throw new DiskError("EISDIR", "remove", path);
+    this.#changeEntry(path, undefined);
+  }
+
+  makeDirectory(path: string): void {
+    path = this.storedPath(path);
+    const existing = this.#names.get(path);
+    if (existing?.kind === "directory") return;
+    if (existing !== undefined) throw new DiskError("EEXIST", "make folder", path);
+    this.makeDirectory(parentOf(path));
+    this.#changeEntry(undefined, { path, inode: this.#createInode("directory", path) });
+  }
+
+  removeDirectory(path: string): void {
+    path = this.storedPath(path);
+    if (this.list(path).length > 0) throw new DiskError("ENOTEMPTY", "remove folder", path);
+    this.#changeEntry(path, undefined);
+  }
+
+  /**
+   * Mounts `device` on the folder `path`, or unmounts if `device` is `undefined`. As on real
+   * systems, watchers are not notified.
+   */
+  mount(path: string, device: string | undefined): void {
+    path = this.storedPath(path);
+    this.syncAll();
+    const before = this.find("mount", path).device;
+    const hidden = new Map<string, Inode>();
+    for (const [each, inode] of this.#names) {
+      if (each !== path && !each.startsWith(`${path}/`)) continue;
+      hidden.set(each.slice(path.length), inode);
+      this.#names.delete(each);
+    }
+    this.#unmounted.set(before ?? path, hidden);
+    const shown = this.#unmounted.get(device ?? path) ??
+      [["", { ...this.#createInode("directory"), device }] as const];
+    for (const [below, inode] of shown) this.#names.set(`${path}${below}`, inode);
+    this.#durable = new Map(this.#names);
+  }
+
+  /**
+   * Syncs the folder `path`, so that the creations, removals and renames in it survive a crash. As
+   * in a journaling file system, all earlier such changes in other folders become durable too.
+   */
+  syncDirectory(path: string): void {
+    path = this.storedPath(path);
+    this.requireFolder("sync folder", path);
+    const isAffected = ({ removed, added }: JournalEntry): boolean =>
+      (removed !== undefined && parentOf(removed) === path) ||
+      (added !== undefined && parentOf(added.path) === path);
+    const last = this.#journal.findLastIndex(isAffected);
+    for (const each of this.#journal.splice(0, last + 1)) applyJournalEntry(this.#durable, each);
+  }
+
+  /**
+   * Removes a directory entry, adds one, or does both for a rename. Records the change as unsynced,
+   * and notifies the watchers.
+   */
+  #changeEntry(removed: string | undefined, added: JournalEntry["added"]): void {
+    const renaming = { removed, added };
+    this.#journal.push(renaming);
+    applyJournalEntry(this.#names, renaming);
+    for (const path of [removed, added?.path]) {
+      const folder = path === undefined ? undefined : this.#names.get(parentOf(path));
+      if (folder !== undefined) {
+        folder.mtime = folder.ctime = this.#now() + ++this.#entryChanges % 1_000 / 1_000;
+      }
+    }
+    if (removed !== undefined) this.#notify(removed);
+    if (added !== undefined) this.#notify(added.path);
+  }
+
+  /** Notifies the watchers of a change at `path`. */
+  notifyWatchers(path: string): void {
+    this.#notify(this.storedPath(path));
+  }
+
+  #notify(path: string): void {
+    for (const watcher of this.watchers) watcher(path);
+  }
+
+  /** Writes and syncs a file, and creates its parent folders. */
+  put(path: string, bytes: Uint8Array): void {
+    path = this.storedPath(path);
+    this.makeDirectory(parentOf(path));
+    const inode = this.#createInode("file", path);
+    inode.bytes = bytes.slice();
+    inode.durable = bytes.slice();
+    this.#changeEntry(undefined, { path, inode });
+    this.syncAll();
+  }
+
+  /** Syncs the whole disk, so that its current state survives a crash. */
+  syncAll(): void {
+    for (const each of this.#journal.splice(0)) applyJournalEntry(this.#durable, each);
+    for (const inode of this.#names.values()) this.sync(inode);
+  }
+
+  /** Permanently deletes all files, and keeps the folders. */
+  wipe(): void {
+    for (const path of this.files()) this.#names.delete(path);
+    this.#durable = new Map(this.#names);
+    this.#journal = [];
+  }
+
+  // ------------------------------------------------------------ crashing
+
+  /** Whether the disk has unsynced changes that a crash could lose. */
+  get isUnsynced(): boolean {
+    return this.#journal.length > 0 ||
+      [...this.#names.values()].some(({ unsynced }) => unsynced.length > 0);
+  }
+
+  /**
+   * Simulates a power failure. By default, the random number generator `draws` decides which
+   * unsynced changes survive.
+   */
+  crash(draws: Draws, { unsynced = "chance" }: CrashOptions = {}): void {
+    if (unsynced === "kept") return this.syncAll();
+    const journal = this.#journal;
+    const part = unsynced === "lost" ? 0 : draws.at(0, DRAW_JOURNAL);
+    const kept = Math.floor(part * (journal.length + 1));
+    for (const each of journal.slice(0, kept)) applyJournalEntry(this.#durable, each);
+    this.#journal = [];
+    this.#names = new Map(this.#durable);
+    let n = 0;
+    for (const inode of new Set(this.#names.values())) {
+      for (const change of unsynced === "lost" ? [] : inode.unsynced) {
+        const rest = survivingPart(change, draws.at(n, DRAW_WRITE), draws.at(n, DRAW_CUT));
+        if (rest !== undefined) inode.durable = applyChange(inode.durable, rest);
+        n++;
+      }
+      inode.unsynced = [];
+      inode.bytes = inode.durable.slice();
+    }
+  }
+
+  // ------------------------------------------------------------ times and numbers
+
+  /**
+   * Returns a timestamp that differs for each change, as on a file system with a high-resolution
+   * clock.
+   */
+  #time(): number {
+    return this.#now() + (++this.#ticks % 1_000) / 1_000;
+  }
+
+  #createInode(kind: EntryKind, path: string = "/"): Inode {
+    const none = new Uint8Array();
+    const now = this.#time();
+    return {
+      kind,
+      number: String(++this.#inodes),
+      mtime: now,
+      ctime: now,
+      executable: false,
+      mode: undefined,
+      device: this.#names.get(parentOf(path))?.device,
+      bytes: none,
+      durable: none,
+      unsynced: [],
+    };
+  }
+}
+
+/**
+ * Returns the part of an unsynced change that survives a crash: nothing, all of it, or its first
+ * bytes.
+ *
+ * @param outcomeRandom a random number from 0 to 1 that selects one of the three cases
+ * @param lengthRandom a random number from 0 to 1: the fraction of bytes that survive in the third case
+ */
+function survivingPart(
+  change: UnsyncedChange,
+  outcomeRandom: number,
+  lengthRandom: number,
+): UnsyncedChange | undefined {
+  if (outcomeRandom < 0.4) return undefined;
+  if (outcomeRandom < 0.8 || "size" in change) return change;
+  return {
+    at: change.at,
+    bytes: change.bytes.subarray(0, Math.floor(lengthRandom * change.bytes.length)),
+  };
+}
+
+/** Applies a write or truncation to `bytes` and returns the result, which may be the same array. */
+function applyChange(bytes: Uint8Array, change: UnsyncedChange): Uint8Array {
+  const size = "size" in change
+    ? change.size
+    : Math.max(bytes.length, change.bytes.length && change.at + change.bytes.length);
+  // If the size is unchanged, modify the array in place. This is safe because readers get copies.
+  const after = size === bytes.length ? bytes : new Uint8Array(size);
+  if (after !== bytes) after.set(bytes.subarray(0, size));
+  if ("bytes" in change) after.set(change.bytes, change.bytes.length > 0 ? change.at : 0);
+  return after;
+}
+
+/**
+ * Applies a creation, removal or rename to `names`. A renamed folder takes its contents with it.
+ */
+function applyJournalEntry(names: Map<string, Inode>, { removed, added }: JournalEntry): void {
+  if (removed !== undefined) names.delete(removed);
+  if (added === undefined) return;
+  names.set(added.path, added.inode);
+  if (removed === undefined || added.inode.kind !== "directory") return;
+  for (const [path, inode] of [...names]) {
+    if (!path.startsWith(`${removed}/`)) continue;
+    names.delete(path);
+    names.set(`${added.path}${path.slice(removed.length)}`, inode);
+  }
+}
+
+export function statOf(inode: Inode): FileStat {
+  const { kind, bytes, mtime, ctime, number, executable, mode, device } = inode;
+  return {
+    kind,
+    size: bytes.length,
+    mtime,
+    ctime,
+    inode: number,
+    ...(executable && { executable }),
+    ...(mode !== undefined && { mode }),
+    ...(device !== undefined && { device }),
+  };
+}
+
+/** Returns the parent folder of `path`, or `/` if the path has no folder part. */
+function parentOf(path: string): string {
+  return path.slice(0, Math.max(0, path.lastIndexOf("/"))) || "/";
+}
+
+/**
+ * The folders that all actors of a simulation share, as they would on real threads. Outside these
+ * folders, each actor has its own disk.
+ */
+export class CommonFolders {
+  readonly model: DiskModel;
+  readonly #folders: readonly string[];
+
+  /** @param wall returns the wall clock time in milliseconds since 1970 */
+  constructor(folders: readonly string[], wall: () => number, format?: DiskFormat) {
+    this.#folders = folders.map((folder) => folder.length > 1 ? folder.replace(/\/+$/, "") : "");
+    this.model = new DiskModel(wall, format);
+  }
+
+  /** Returns whether `path` is a shared folder or is inside one. */
+  holds(path: string): boolean {
+    return this.#folders.some((folder) => path === folder || path.startsWith(`${folder}/`));
+  }
+}
+
+/** The temporary folders, which all actors share by default so that they can exchange files. */
+export const TEMPORARY_FOLDERS: readonly string[] = [...new Set(["/tmp", temporaryFolder()])];

@@ -1,0 +1,46 @@
+// The callbacks through which other code observes a simulation's event loop.
+
+import type { ActorCell } from "../../cell/actor_cell.ts";
+import type { ThreadLoop, WorldEvent } from "../thread_loop.ts";
+
+/**
+ * Observes a simulation's events in order to inject faults, and extends the test's timeouts to
+ * allow for those faults.
+ */
+export interface WorldMonitor {
+  /** Milliseconds to add to the default timeout of the test's asks. */
+  readonly askGraceMs?: number;
+  /** Milliseconds to add to the time limit of a wait for a condition. */
+  readonly conditionGraceMs?: number;
+  /** Called when `event` is next, before time advances to `at`. Earlier events may still be added. */
+  upcoming?(event: WorldEvent, at: number): void;
+  /** Called when `event` is due, before its thread handles it. */
+  beforeEvent?(event: WorldEvent): void;
+  /** Called before an actor takes messages from its mailbox. */
+  beforeTurn?(cell: ActorCell, thread: ThreadLoop): void;
+  /** Called when an actor starts a method, `init` or a `callback`. */
+  workStarted?(cell: ActorCell, thread: ThreadLoop, method: string): void;
+  timerSet(thread: ThreadLoop, ms: number): void;
+  /** Called when work that the test has awaited for `waitedMs` fails. */
+  waitFailed?(error: unknown, waitedMs: number): void;
+}
+
+/** The callbacks and settings of a simulation's event loop. */
+export interface WorldOptions {
+  /** Called for every event, before it is handled. */
+  onEvent?(at: number, event: WorldEvent): void;
+  /**
+   * Called with a line of text for the trace that describes what happened during the current event.
+   * `at` is the virtual time.
+   */
+  onNote?(at: number, text: string): void;
+  /** Returns lines that describe what each actor is waiting for. */
+  describeWaits(): readonly string[];
+  /** Called once, when the simulation closes. */
+  onClose?(): void;
+  /**
+   * Whether the actors are user code, which may use `process.nextTick` or leave rejections
+   * unhandled.
+   */
+  readonly runsUserActors?: boolean;
+}

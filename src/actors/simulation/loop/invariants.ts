@@ -1,0 +1,59 @@
+// The invariants that a simulation checks after every event.
+
+import { InvariantError } from "../errors.ts";
+import type { WorldEvent } from "../thread_loop.ts";
+import { errorMessage } from "../../util/is_error.ts";
+
+/**
+ * A check that runs after every simulated event. Returns `undefined` if the check passes. To fail,
+ * it returns a description of the problem or throws.
+ */
+export type Invariant = () => string | undefined;
+
+/** The invariants of one simulation, and the first violation. */
+export class Invariants {
+  readonly #invariants = new Set<Invariant>();
+  #violation: InvariantError | undefined;
+
+  get size(): number {
+    return this.#invariants.size;
+  }
+
+  /** The error of the invariant that failed, if any. */
+  get violation(): InvariantError | undefined {
+    return this.#violation;
+  }
+
+  /** Adds `invariant` until the result is disposed. */
+  add(invariant: Invariant): Disposable {
+    this.#invariants.add(invariant);
+    return { [Symbol.dispose]: () => void this.#invariants.delete(invariant) };
+  }
+
+  /**
+   * Checks all invariants after `event`, at the virtual time `now`. If an invariant fails, removes
+   * all invariants and returns the error.
+   */
+  check(event: WorldEvent, now: number): InvariantError | undefined {
+    for (const invariant of this.#invariants) {
+      let reason: string | undefined;
+      let cause: unknown;
+      try {
+        reason = invariant();
+      } catch (thrown) {
+        cause = thrown;
+        reason = errorMessage(thrown);
+      }
+      if (reason === undefined) continue;
+      this.#invariants.clear();
+      return this.#violation = new InvariantError(reason, now, event.describe(), cause);
+    }
+    return undefined;
+  }
+
+  /** Removes all invariants and forgets any violation. */
+  reset(): void {
+    this.#invariants.clear();
+    this.#violation = undefined;
+  }
+}

@@ -1,0 +1,111 @@
+// Loads actor modules for simulated threads, and assigns placeholder URLs to inline actor
+// definitions.
+
+import type { ActorDefinition, ModuleSource, Protocol } from "../mod.ts";
+import { isDefinition } from "../mod.ts";
+import type { RemoteSpawn } from "../host.ts";
+import { toSpawnRequest } from "../runtime/core/kernel.ts";
+import type { SpawnRequest } from "../runtime/core/wire.ts";
+import { loadDefinition, type ModuleExports } from "../runtime/core/import_module.ts";
+import type { PlatformHooks } from "./ambient.ts";
+import type { ThreadLoop } from "./thread_loop.ts";
+import type { World } from "./world.ts";
+
+/** The URL scheme for actor definitions that were created inline instead of with `fromModule`. */
+const SCHEME = "simulation:";
+
+type Definition = ActorDefinition<never, Protocol>;
+
+/**
+ * Loads actor definitions for simulated threads, whether they are inline or come from a module. By
+ * default, a module is evaluated once and shared by all threads and worlds. With the `freshModules`
+ * option, each thread evaluates its own copy.
+ */
+export class Modules {
+  readonly #world: World;
+  readonly #shared = new Map<string, Promise<Definition>>();
+  readonly #inlineDefinitions: Definition[] = [];
+  readonly #platformHooks: PlatformHooks | undefined;
+  readonly #areFresh: boolean;
+  readonly #evaluated = new WeakMap<ThreadLoop, Map<string, Promise<ModuleExports>>>();
+
+  /**
+   * @param areFresh Whether each thread evaluates its own copy of a module. Requires the platform
+   * hooks.
+   */
+  constructor(world: World, platformHooks: PlatformHooks | undefined, areFresh: boolean) {
+    this.#world = world;
+    this.#platformHooks = platformHooks;
+    this.#areFresh = areFresh;
+  }
+
+  /** Returns the exports of the copy of the module at `url` that belongs to `thread`. */
+  loadFresh(url: string, thread: ThreadLoop): Promise<ModuleExports> {
+    const modules = this.#evaluated.get(thread) ?? new Map<string, Promise<ModuleExports>>();
+    this.#evaluated.set(thread, modules);
+    let loading = modules.get(url);
+    if (loading === undefined) {
+      const platformHooks = this.#platformHooks as PlatformHooks;
+      const bundled = this.#world.pauseTimeDuring(
+        platformHooks.within(undefined, () => platformHooks.bundle(url)),
+      );
+      loading = bundled.then((evaluate) => thread.within!(evaluate));
+      modules.set(url, loading);
+    }
+    return loading;
+  }
+
+  /**
+   * Imports a definition from a module that all simulated threads share. Virtual time is paused
+   * during the import.
+   */
+  #importShared(source: ModuleSource): Promise<Definition> {
+    const load = (): Promise<Definition> => loadDefinition(source);
+    // Import the module with the real timers, clock and randomness. Its top-level code runs only
+    // once and is shared by all simulations, so it must not be tied to this one.
+    return this.#world.pauseTimeDuring(this.#platformHooks?.within(undefined, load) ?? load());
+  }
+
+  /**
+   * Returns `definition`, with a placeholder module URL if it is inline, so that it can be sent
+   * between simulated threads.
+   */
+  withSource(definition: ActorDefinition<never, Protocol>): ActorDefinition<never, Protocol> {
+    if (definition.source !== undefined) return definition;
+    let number = this.#inlineDefinitions.indexOf(definition);
+    if (number < 0) number = this.#inlineDefinitions.push(definition) - 1;
+    return { ...definition, source: { url: `${SCHEME}${number}`, export: "default" } };
+  }
+
+  /**
+   * Converts a spawn into a request for another simulated thread. Inline definitions are allowed.
+   */
+  request(spawn: RemoteSpawn): SpawnRequest {
+    const { definition } = spawn;
+    if (!isDefinition(definition)) return toSpawnRequest(spawn);
+    return toSpawnRequest({ ...spawn, definition: this.withSource(definition) });
+  }
+
+  /** Loads the definition of an actor that starts in `thread`. */
+  load(source: ModuleSource, thread: ThreadLoop): Promise<Definition> {
+    const { url, export: name } = source;
+    if (url.startsWith(SCHEME)) {
+      const definition = this.#inlineDefinitions[Number(url.slice(SCHEME.length))];
+      if (definition === undefined) {
+        return Promise.reject(
+          new TypeError(`The actor definition ${url} belongs to a different simulated world`),
+        );
+      }
+      return Promise.resolve(definition);
+    }
+    if (this.#areFresh) return loadDefinition(source, (url) => this.loadFresh(url, thread));
+    const key = `${url} ${name}`;
+    let loading = this.#shared.get(key);
+    if (loading === undefined) {
+      loading = this.#importShared(source);
+      loading.catch(() => this.#shared.delete(key));
+      this.#shared.set(key, loading);
+    }
+    return loading;
+  }
+}

@@ -1,0 +1,77 @@
+// Decides whether a test failure is an expected result of injected faults, and therefore not
+// evidence of a bug.
+
+import { ActorError, type ActorId, type ExitReason, type SystemEvent } from "../../mod.ts";
+import { NotReachedError, StalledError } from "../errors.ts";
+import type { Nemesis } from "./nemesis.ts";
+import { isError } from "../../util/is_error.ts";
+
+/** The codes with which the runtime reports that an actor could not be reached in time. */
+const UNAVAILABLE: ReadonlySet<string> = new Set([
+  "timeout",
+  "noproc",
+  "aborted",
+  "stash_full",
+  "mailbox_full",
+  "owner_lost",
+]);
+
+/** Returns whether `error`, or an error that caused it, reports an unavailable actor. */
+export function stemsFromUnavailability(error: unknown): boolean {
+  for (let depth = 0; isError(error) && depth < 10; error = error.cause, depth++) {
+    if (error instanceof ActorError && UNAVAILABLE.has(error.code)) return true;
+  }
+  return false;
+}
+
+/**
+ * Follows the actor exits in one run, to distinguish the consequences of injected faults from bugs.
+ */
+export class FailureClassifier {
+  readonly #nemesis: Nemesis;
+  readonly #isSupervised: (id: ActorId | undefined) => boolean;
+  /** Whether an actor crashed or failed to start because of an error in its own code. */
+  #hadOwnError = false;
+  #gaveUp = false;
+  /** An unsupervised actor that exited because of a fault, and therefore stays down. */
+  #lostActor: string | undefined;
+
+  constructor(nemesis: Nemesis, isSupervised: (id: ActorId | undefined) => boolean) {
+    this.#nemesis = nemesis;
+    this.#isSupervised = isSupervised;
+  }
+
+  /**
+   * Examines a system event for clues about why the test may fail later. Records three things: an
+   * actor failed because of an error in its own code, a supervisor gave up during injected faults,
+   * or an unsupervised actor exited because of those faults.
+   */
+  observe({ kind, name, actor, data }: SystemEvent): void {
+    const { isDisturbed } = this.#nemesis;
+    if (kind === "supervisor.gave_up") this.#gaveUp ||= isDisturbed;
+    else if (kind === "supervisor.start_failed") {
+      this.#hadOwnError ||= !stemsFromUnavailability(data["error"]);
+    } else if (kind === "actor.exited") {
+      const reason = data["reason"] as ExitReason;
+      if (reason.kind !== "error") return;
+      if (!stemsFromUnavailability(reason.error)) this.#hadOwnError = true;
+      else if (isDisturbed && !this.#isSupervised(actor)) this.#lostActor ??= name ?? String(actor);
+    }
+  }
+
+  /**
+   * Returns a reason if injected faults explain the test's failure with `error`. Returns
+   * `undefined` if it is a real failure.
+   */
+  findInconclusiveReason(error: unknown): string | undefined {
+    if (this.#hadOwnError) return undefined;
+    if (this.#gaveUp) return "a supervisor exceeded its restart limit";
+    const isUnavailable = error instanceof ActorError && stemsFromUnavailability(error);
+    const isStuck = error instanceof NotReachedError || error instanceof StalledError;
+    if (this.#lostActor !== undefined && (isUnavailable || isStuck)) {
+      return `${this.#lostActor} crashed when one of its calls failed, and has no supervisor`;
+    }
+    if (!isUnavailable || !this.#nemesis.mayHaveCaused(error)) return undefined;
+    return `the test did not catch a failed call (${error.message.split(". ", 1)[0]})`;
+  }
+}

@@ -1,0 +1,324 @@
+// Generates the random faults for each seed, based on the events that were recorded in a run
+// without faults.
+
+import { keyedRandom, type Random } from "../../mod.ts";
+import { DEFAULT_ASK_TIMEOUT } from "../../options.ts";
+import type { FaultTarget } from "../../runtime/core/faults/api.ts";
+import { REAL_RESULT } from "../loop/real_work.ts";
+import { type Latency, stragglers, uniform } from "../network/latency.ts";
+import { formatNames } from "../trace/format_value.ts";
+import { ANY_MOMENT, type Profile, type RecordedMoment } from "./profile.ts";
+import {
+  type RandomFaultKind,
+  type RandomFaults,
+  REAL_PEER,
+  type ScheduledFault,
+} from "./schedule.ts";
+
+/** The fraction of seeds that run without faults. */
+const QUIET_SHARE = 0.05;
+/**
+ * The fraction of seeds whose runs get many short faults. Such faults change the order of events,
+ * but are too brief to cause timeouts.
+ */
+const JITTERY_SHARE = 0.15;
+/** The fraction of seeds in which one real call is slow, if the actors make such calls. */
+const SLOW_CALL_SHARE = 0.3;
+const MAX_JITTER_MS = 30;
+const MOMENTS_PER_FAULT = 25;
+/**
+ * The maximum number of crashes in a run. More would mostly test the supervisor's restart limit.
+ */
+const MAX_CRASHES = 2;
+
+/**
+ * The relative probability of each kind of fault. `loss` and `partition` have low weights because
+ * they expose mostly the same bugs.
+ */
+const WEIGHTS: Readonly<Record<RandomFaultKind, number>> = {
+  pause: 3,
+  delay: 2,
+  loss: 1,
+  partition: 1,
+  crash: 4,
+};
+
+const LATENCIES: readonly Latency[] = [uniform(0.05, 0.5), uniform(0.05, 2), stragglers()];
+
+/**
+ * Generates the list of random faults to inject for each seed. The list depends only on the seed,
+ * the options, and the recording of a test run without faults (`Profile`).
+ */
+export class FaultPlanner {
+  readonly #profile: Profile;
+  readonly #options: Required<RandomFaults>;
+  /**
+   * For each requested kind of fault, the actors that it can target and the events at which it can
+   * begin. Kinds without targets are left out.
+   */
+  readonly #candidates = new Map<RandomFaultKind, Candidates>();
+  readonly #all: MomentSet;
+  readonly #realResults: MomentSet;
+
+  constructor(profile: Profile, options: Required<RandomFaults>) {
+    this.#profile = profile;
+    this.#options = options;
+    this.#all = new MomentSet(profile.moments, () => true);
+    this.#realResults = new MomentSet(
+      profile.moments,
+      ({ label }) => options.kinds.includes("delay") && label.endsWith(REAL_RESULT),
+    );
+    for (const kind of this.#all.isEmpty ? [] : options.kinds) {
+      const actors = this.#targetsOf(kind);
+      const threads = new Set(actors.map(({ thread }) => thread));
+      const moments = new MomentSet(
+        profile.moments,
+        ({ thread, receivers }) =>
+          threads.has(thread) && (!isNetworkFault(kind) || receivers.length > 0),
+      );
+      if (actors.length > 0) this.#candidates.set(kind, { actors, moments });
+    }
+  }
+
+  /** Picks the distribution of message latencies for the simulation that runs with `seed`. */
+  latencyOf(seed: number): Latency {
+    return pick(keyedRandom(`${seed}/nemesis latency`), LATENCIES);
+  }
+
+  /** Picks at most one real call whose result is held in the simulation that runs with `seed`. */
+  slowCallsOf(seed: number): ScheduledFault[] {
+    const random = keyedRandom(`${seed}/nemesis real`);
+    if (this.#realResults.isEmpty || random.next() >= SLOW_CALL_SHARE) return [];
+    const position = this.#realResults.draw(random);
+    const who = this.#profile.moments[position]!.label.slice(0, -`: ${REAL_RESULT}`.length);
+    const ms = this.#drawDuration(random, false);
+    return [{ do: "delay", who, peer: REAL_PEER, for: ms, ...this.#all.triggerAt(position) }];
+  }
+
+  /** Generates the random faults to inject into the simulation that runs with `seed`. */
+  scheduleOf(seed: number | string): ScheduledFault[] {
+    const random = keyedRandom(`${seed}/nemesis`);
+    const style = random.next();
+    if (style < QUIET_SHARE || this.#candidates.size === 0) return [];
+    const isJittery = style < QUIET_SHARE + JITTERY_SHARE;
+    const count = isJittery ? 3 + random.below(6) : this.#drawCount(random);
+    // Use at most three kinds of fault per seed, because one kind can hide a bug that another
+    // exposes.
+    const weighted = [...this.#candidates.keys()].flatMap((kind) =>
+      Array<RandomFaultKind>(WEIGHTS[kind]).fill(kind)
+    );
+    let kinds = Array.from({ length: 1 + random.below(3) }, () => pick(random, weighted));
+    const schedule: ScheduledFault[] = [];
+    let position: number | undefined;
+    while (schedule.length < count && kinds.length > 0) {
+      const kind = pick(random, kinds);
+      // Sometimes start a fault a few events after the previous fault, so that it hits the actors
+      // while they retry or recover.
+      const follows = position !== undefined && random.next() < 0.25;
+      position = follows ? position! + 1 + random.below(12) : this.#drawPosition(random, kind);
+      const trigger = follows
+        ? { before: ANY_MOMENT, nth: position + 1 }
+        : this.#all.triggerAt(position);
+      schedule.push({ ...this.#drawAction(random, kind, position, isJittery), ...trigger });
+      if (schedule.filter((fault) => fault.do === "crash").length === MAX_CRASHES) {
+        kinds = kinds.filter((kind) => kind !== "crash");
+      }
+    }
+    return schedule;
+  }
+
+  /** Returns summary lines that name the actors that some of the requested faults cannot reach. */
+  describeLimits(): string[] {
+    const { kinds, neverCrash } = this.#options;
+    const line = (text: string, isAffected: (actor: FaultTarget) => boolean): string[] => {
+      const names = this.#profile.actors.filter(isAffected).map(({ name }) => name);
+      return names.length === 0 ? [] : [`${text}: ${formatNames(names)}.`];
+    };
+    return [
+      ...line(
+        "Never crashed, because unsupervised",
+        ({ name, supervised }) =>
+          kinds.includes("crash") && !supervised && !neverCrash.includes(name),
+      ),
+      ...line(
+        'Never paused or disconnected, for lack of placement: "thread"',
+        ({ thread }) => thread === undefined && kinds.some((kind) => kind !== "crash"),
+      ),
+    ];
+  }
+
+  /**
+   * Picks how many faults to inject into a run. A short run gets few faults, because its faults
+   * would be close together. A second fault would then often interrupt the operation that was about
+   * to expose a bug caused by the first.
+   */
+  #drawCount(random: Random): number {
+    const room = Math.min(4, Math.ceil(this.#profile.moments.length / MOMENTS_PER_FAULT));
+    return 1 + random.below(room) + (random.next() < 0.3 ? 1 : 0);
+  }
+
+  /**
+   * Returns the index of the recorded event before which a fault begins. Prefers events of the
+   * actors that the fault can target, because the fault has the most effect there.
+   */
+  #drawPosition(random: Random, kind: RandomFaultKind): number {
+    const { moments } = this.#candidates.get(kind)!;
+    // Sometimes pick from all events, even those at which the target actor is idle. Do so more
+    // often for a crash, because even an idle actor loses its state in a crash.
+    const anywhere = moments.isEmpty || random.next() < (kind === "crash" ? 0.4 : 0.1);
+    return (anywhere ? this.#all : moments).draw(random);
+  }
+
+  /**
+   * Randomly picks the target, duration and other parameters of a fault that begins at the recorded
+   * event `position`.
+   */
+  #drawAction(
+    random: Random,
+    kind: RandomFaultKind,
+    position: number,
+    isJittery: boolean,
+  ): Omit<ScheduledFault, "before" | "nth"> {
+    const { actors } = this.#candidates.get(kind)!;
+    const { thread, actor } = this.#profile.moments[position] ?? {};
+    const neighbors = actors.filter((each) => each.thread === thread);
+    const stepping = neighbors.filter(({ name }) => name === actor);
+    const active = stepping.length > 0 && random.next() < 0.7 ? stepping : neighbors;
+    const target = pick(random, active.length > 0 && random.next() < 0.9 ? active : actors);
+    const who = target.name;
+    // Half of the loss faults last only 1 ms, which drops a single message and lets the retry
+    // through.
+    const ms = kind === "loss" && random.next() < 0.5 ? 1 : this.#drawDuration(random, isJittery);
+    if (kind === "pause") return { do: kind, who, for: ms };
+    if (kind === "crash") {
+      const { neverCrash } = this.#options;
+      return {
+        do: kind,
+        who,
+        ...(who.endsWith("/*") && neverCrash.length > 0 && { except: neverCrash }),
+        ...(random.next() < 0.3 && { for: ms }),
+        ...(random.next() < 0.5 && { unsynced: "lost" }),
+      };
+    }
+    const receivers = this.#profile.moments[position]?.receivers ?? [];
+    const peers = this.#profile.actors.filter(({ thread }) =>
+      thread !== undefined && thread !== target.thread && receivers.includes(thread)
+    );
+    const peer = peers.length > 0 && random.next() < 0.85 ? pick(random, peers).name : undefined;
+    return { do: kind, who, ...(peer !== undefined && { peer }), for: ms };
+  }
+
+  /**
+   * Randomly picks a fault's duration in milliseconds. With `isJittery`, the duration is too short
+   * to cause timeouts.
+   */
+  #drawDuration(random: Random, isJittery: boolean): number {
+    const { maxDuration } = this.#options;
+    if (isJittery) return logUniform(random, 1, Math.min(MAX_JITTER_MS, maxDuration));
+    const timers = this.#profile.timers.filter((ms) => ms < maxDuration);
+    const style = random.below(4);
+    if (style === 0 && timers.length > 0) {
+      // Make the fault last longer than one of the timers that the actors set, so that their
+      // timeout handling runs.
+      return Math.min(Math.ceil(pick(random, timers) * (1.05 + 2 * random.next())), maxDuration);
+    }
+    // Also try very long faults, so that a lease (a time-limited lock) expires during the fault. An
+    // actor may implement a lease by comparing timestamps, in which case no recorded timer reveals
+    // its length.
+    if (style === 1) return logUniform(random, Math.ceil(maxDuration / 8), maxDuration);
+    if (style === 2 || maxDuration <= MAX_JITTER_MS) return logUniform(random, 1, maxDuration);
+    // Pick a medium duration: long enough for the unaffected actors to finish their work, but not
+    // longer than the default timeout of a request.
+    return logUniform(random, MAX_JITTER_MS, Math.min(DEFAULT_ASK_TIMEOUT, maxDuration));
+  }
+
+  /** Returns the actors that a fault of `kind` can target. */
+  #targetsOf(kind: RandomFaultKind): FaultTarget[] {
+    const { actors, moments } = this.#profile;
+    if (kind === "crash") {
+      return actors.filter(({ name, supervised }) =>
+        supervised && !this.#options.neverCrash.includes(name)
+      );
+    }
+    const threads = new Set(
+      moments.filter(({ receivers }) => kind === "pause" || receivers.length > 0).map((
+        { thread },
+      ) => thread),
+    );
+    return actors.filter(({ thread }) => thread !== undefined && threads.has(thread));
+  }
+}
+
+function isNetworkFault(kind: RandomFaultKind): boolean {
+  return kind !== "pause" && kind !== "crash";
+}
+
+/**
+ * Where one kind of fault can be injected. `actors` are its possible targets. `moments` are the
+ * events of those actors' threads, recorded in a run without faults, at which it can begin.
+ */
+interface Candidates {
+  readonly actors: readonly FaultTarget[];
+  readonly moments: MomentSet;
+}
+
+/**
+ * A subset of the events that were recorded in the run without faults. Each event is a point at
+ * which a fault can begin, and is identified by its index in the recording.
+ */
+class MomentSet {
+  readonly #moments: readonly RecordedMoment[];
+  readonly #positions: number[] = [];
+  readonly #byLabel = new Map<string, number[]>();
+
+  constructor(moments: readonly RecordedMoment[], includes: (moment: RecordedMoment) => boolean) {
+    this.#moments = moments;
+    moments.forEach((moment, position) => {
+      if (!includes(moment)) return;
+      this.#positions.push(position);
+      const same = this.#byLabel.get(moment.label);
+      if (same === undefined) this.#byLabel.set(moment.label, [position]);
+      else same.push(position);
+    });
+  }
+
+  get isEmpty(): boolean {
+    return this.#positions.length === 0;
+  }
+
+  /**
+   * Returns the index of a random event. Half of the time, first picks a kind of event and then an
+   * event of that kind. This gives rare events, such as writes, a fair chance against frequent
+   * events, such as heartbeats.
+   */
+  draw(random: Random): number {
+    return pick(
+      random,
+      random.next() < 0.5 ? this.#positions : pick(random, [...this.#byLabel.values()]),
+    );
+  }
+
+  /**
+   * Identifies the recorded event at `position` in a way that also works in another run. For
+   * example, `{ before: "bank: ask pay", nth: 3 }` means the third event with that label.
+   */
+  triggerAt(position: number): Pick<ScheduledFault, "before" | "nth"> {
+    const { label } = this.#moments[position]!;
+    return { before: label, nth: this.#byLabel.get(label)!.indexOf(position) + 1 };
+  }
+}
+
+function pick<T>(random: Random, items: readonly T[]): T {
+  return items[random.below(items.length)]!;
+}
+
+/**
+ * Returns a roughly log-uniform random integer from `min` to `max`. Avoids `Math.exp`, whose
+ * rounding depends on the engine.
+ */
+function logUniform(random: Random, min: number, max: number): number {
+  const starts = [min];
+  while (starts.at(-1)! * 2 < max) starts.push(starts.at(-1)! * 2);
+  const start = pick(random, starts);
+  return Math.min(max, Math.round(start + random.next() * (Math.min(2 * start, max) - start)));
+}

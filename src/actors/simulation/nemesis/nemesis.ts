@@ -1,0 +1,255 @@
+// Injects the scheduled faults of one world while its test runs.
+
+import type { ActorCell } from "../../cell/actor_cell.ts";
+import { KILLED } from "../../exit_reason.ts";
+import { keyedRandom } from "../../mod.ts";
+import type { HostedFaults } from "../../runtime/core/faults/system_faults.ts";
+import { ASYNC_CONTEXTS } from "../../runtime/core/platform.ts";
+import type { SharedResources } from "../shared_resources.ts";
+import type { WorldMonitor } from "../loop/hooks.ts";
+import { CallbackEvent, type ThreadLoop, type WorldEvent } from "../thread_loop.ts";
+import { FaultTriggers, type Profile } from "./profile.ts";
+import { describeScheduledFault, REAL_PEER, type ScheduledFault } from "./schedule.ts";
+import { Targets, type Victim } from "./targets.ts";
+import { isError } from "../../util/is_error.ts";
+
+/**
+ * The time that actors get for their timeouts, retries and restarts after all faults have ended.
+ */
+const RECOVERY_MS = 60_000;
+
+/** How often a fault on a group strikes its most recently active actor instead of a random one. */
+const ACTIVE_MEMBER_SHARE = 0.7;
+
+/** A fault that has begun. */
+export interface InjectedFault {
+  /** The fault, with the duration that it had if it was ended early. */
+  readonly fault: ScheduledFault;
+  /** Virtual time in milliseconds. */
+  readonly at: number;
+}
+
+/** Injects a list of planned faults (a schedule) into a running test. */
+export class Nemesis implements WorldMonitor {
+  readonly askGraceMs: number;
+  readonly #resources: SharedResources;
+  readonly #faults: HostedFaults;
+  readonly #seed: string;
+  readonly targets: Targets;
+  readonly #triggers: FaultTriggers;
+  #injected: InjectedFault[] = [];
+  /** The events that deliver the held results of real calls. */
+  readonly #heldResults: WorldEvent[] = [];
+  readonly #crashes: Promise<unknown>[] = [];
+  readonly #disturbedErrors = new WeakSet<object>();
+  #suspensions = 0;
+  #phase: "active" | "stopped" | "recovered" = "active";
+
+  constructor(
+    resources: SharedResources,
+    faults: HostedFaults,
+    schedule: readonly ScheduledFault[],
+    seed: string,
+  ) {
+    this.#resources = resources;
+    this.#faults = faults;
+    this.#seed = seed;
+    this.targets = new Targets(resources, faults);
+    this.#triggers = new FaultTriggers(resources, schedule, this.targets);
+    this.askGraceMs = schedule.length === 0
+      ? 0
+      : schedule.reduce((sum, fault) => sum + (fault.for ?? 0), RECOVERY_MS);
+    resources.world.monitor = this;
+    if (resources.recorder !== undefined) resources.recorder.showsUnnamed = true;
+  }
+
+  get #isInjecting(): boolean {
+    return this.#phase === "active" && this.#suspensions === 0;
+  }
+
+  get conditionGraceMs(): number {
+    return this.#phase === "active" ? this.askGraceMs : 0;
+  }
+
+  get injected(): readonly InjectedFault[] {
+    return this.#injected;
+  }
+
+  /**
+   * Whether the actors may currently be affected by injected faults. True from the first fault
+   * until `world.calm()` has let the actors recover.
+   */
+  get isDisturbed(): boolean {
+    return this.#injected.length > 0 && this.#phase !== "recovered";
+  }
+
+  /** The events, actors and timers so far. Events are recorded only if the schedule is empty. */
+  get profile(): Profile {
+    return this.#triggers.profile(this.targets.list());
+  }
+
+  /**
+   * Returns whether injected faults may have caused `error`. That is the case if a call that the
+   * test awaited failed with `error` between the first fault and the actors' recovery.
+   */
+  mayHaveCaused(error: unknown): boolean {
+    return this.#disturbedErrors.has(error as object);
+  }
+
+  /** Prevents new faults from beginning until `work` settles. */
+  suspendDuring<T>(work: Promise<T>): Promise<T> {
+    this.#suspensions++;
+    return work.finally(() => this.#suspensions--);
+  }
+
+  /**
+   * Stops injecting faults, and releases held results. The caller must undo the other faults.
+   * Resolves when the crashes that have begun have taken effect.
+   */
+  async stop(): Promise<void> {
+    const { world } = this.#resources;
+    if (this.#phase !== "active") return;
+    this.#phase = "stopped";
+    for (const result of this.#heldResults) world.at(world.now, result);
+    this.#injected = this.#injected.map(({ fault, at }) => {
+      const lasted = Math.ceil(world.now - at);
+      return { at, fault: lasted < (fault.for ?? 0) ? { ...fault, for: lasted } : fault };
+    });
+    await Promise.all(this.#crashes);
+  }
+
+  /** Records that the actors have recovered, so that faults no longer explain any error. */
+  markRecovered(): void {
+    this.#phase = "recovered";
+  }
+
+  /** Counts `event`, and injects the faults that are scheduled to begin before it. */
+  beforeEvent(event: WorldEvent): void {
+    if (!this.#isInjecting) return;
+    if (event.loop !== undefined) this.targets.markThreadActive(event.loop);
+    for (const fault of this.#triggers.reach(event)) {
+      if (fault.peer === REAL_PEER) this.#hold(fault, event);
+      else this.#inject(fault);
+    }
+  }
+
+  /** Injects the faults that begin while messages wait in the mailbox of `cell`. */
+  beforeTurn(cell: ActorCell, loop: ThreadLoop): void {
+    const actor = this.targets.markActive(cell, loop);
+    if (actor === undefined || !this.#isInjecting) return;
+    for (const fault of this.#triggers.reachStep(actor, "next message")) {
+      this.#injectAtStep(fault, loop);
+    }
+  }
+
+  /** Injects the faults that begin once `method` has returned or reached its first `await`. */
+  workStarted(cell: ActorCell, loop: ThreadLoop, method: string): void {
+    const actor = this.targets.markActive(cell, loop);
+    if (actor === undefined || cell.state === "starting" || !loop.alive) return;
+    this.targets.markHandling(actor);
+    if (!this.#isInjecting) return;
+    for (const fault of this.#triggers.reachStep(actor, `${method} yields`)) {
+      void Promise.resolve().then(() => this.#injectAtStep(fault, loop));
+    }
+  }
+
+  #injectAtStep(fault: ScheduledFault, loop: ThreadLoop): void {
+    if (!this.#isInjecting) return;
+    // The fault must not inherit the async context of the running actor.
+    ASYNC_CONTEXTS.empty().runInAsyncScope(() => {
+      const actor = this.#inject(fault)?.actor;
+      if (fault.do !== "crash" || fault.for !== undefined || actor?.loop !== loop) return;
+      // The main thread's kill request would reach a shared thread only after this step.
+      if (loop.alive) loop.within?.(() => actor.cell.kill(KILLED));
+    });
+  }
+
+  timerSet(thread: ThreadLoop, ms: number): void {
+    if (this.#phase === "active") this.#triggers.timerSet(thread, ms);
+  }
+
+  /** Remembers `error` as possibly caused by a fault, for {@linkcode mayHaveCaused}. */
+  waitFailed(error: unknown, waitedMs: number): void {
+    // Attribute the error to the faults only if the call waited less than `askGraceMs`, the total
+    // duration of all faults plus a recovery time. A longer wait indicates a real hang.
+    if (this.isDisturbed && waitedMs < this.askGraceMs && isError(error)) {
+      this.#disturbedErrors.add(error);
+    }
+  }
+
+  /** Postpones `event`, which delivers the result of a real call, for the duration of `fault`. */
+  #hold(fault: ScheduledFault, event: WorldEvent): void {
+    const { world, recorder } = this.#resources;
+    const late = new CallbackEvent(event.loop, "held result", () => {
+      late.cancelled = true;
+      event.run();
+    });
+    event.cancelled = true;
+    this.#heldResults.push(late);
+    world.at(world.now + fault.for!, late);
+    recorder?.recordAction(describeScheduledFault(fault), true);
+    this.#injected.push({ fault, at: world.now });
+  }
+
+  /** Begins a scheduled fault if its target is running, and returns the actor that it struck. */
+  #inject(fault: ScheduledFault): Victim | undefined {
+    const running = this.targets.find(fault.who).filter(({ name }) =>
+      !fault.except?.includes(name)
+    );
+    if (running.length === 0) return undefined;
+    // The choice does not depend on the other faults, which shrinking removes.
+    const random = keyedRandom(`${this.#seed}/nemesis member/${fault.before}/${fault.nth}`);
+    const target = running.at(
+      random.next() < ACTIVE_MEMBER_SHARE ? -1 : random.below(running.length),
+    )!;
+    const hasBegun = fault.do === "crash"
+      ? this.#crash(fault, target)
+      : this.#disturb(fault, target);
+    if (!hasBegun) return undefined;
+    this.#injected.push({ fault: { ...fault, who: target.name }, at: this.#resources.world.now });
+    return target;
+  }
+
+  /** Begins to crash `target` if it is supervised, and returns whether it did. */
+  #crash({ for: ms, unsynced = "chance" }: ScheduledFault, target: Victim): boolean {
+    if (!target.supervised && target.actor?.cell.keyed === undefined) return false;
+    const withdraw = this.#resources.recorder?.expectRandomFault("crash", target.name);
+    // Only a supervisor can postpone the restart, and the parent of a key may be another actor.
+    const hold = ms !== undefined && target.supervised && { for: ms };
+    const crash = this.#faults.crash(addressOf(target), { unsynced, ...hold });
+    // Injecting the crash fails if the actor or its supervisor exits first, or if the test ends.
+    // Ignore that error. Call `withdraw`, so that the trace recorder does not label a later crash
+    // as this random fault.
+    this.#crashes.push(crash.catch(() => withdraw?.()));
+    return true;
+  }
+
+  /** Begins a pause or a network fault on `target`, and returns whether that was possible. */
+  #disturb(fault: ScheduledFault, target: Victim): boolean {
+    const { peer, for: ms = 0 } = fault;
+    const who = addressOf(target);
+    if (target.thread === undefined) return false;
+    if (fault.do === "pause") {
+      this.#resources.recorder?.expectRandomFault("pause", target.name);
+      this.#faults.pause(who).after(ms);
+      return true;
+    }
+    const peers = this.targets.findPeers(peer)
+      .filter(({ thread }) => thread !== undefined && thread !== target.thread).map(addressOf);
+    if (peers.length === 0) return false;
+    this.#resources.recorder?.expectRandomFault(
+      fault.do === "partition" ? "partition" : "link",
+      target.name,
+    );
+    const handle = fault.do === "partition"
+      ? this.#faults.partition([[who], peers])
+      : this.#faults.link([who], peers, fault.do === "loss" ? { loss: 1 } : { held: true });
+    handle.after(ms);
+    return true;
+  }
+}
+
+/** Prefers the ID, because keys on different simulated replicas can have the same name. */
+function addressOf({ actor, name }: Victim): string {
+  return actor?.cell.id ?? name;
+}

@@ -1,0 +1,205 @@
+// One direction of a simulated link, and the rules by which it delays, drops and duplicates
+// messages.
+
+import { InvalidOptionError } from "../../mod.ts";
+import { CLEAR, type LinkRule } from "../../runtime/core/faults/fault_rules.ts";
+import { Draws } from "../draws.ts";
+import { checkLatency, type Latency } from "./latency.ts";
+
+/**
+ * Labels for the random decisions about a message: its latency, whether it is lost, and so on. The
+ * random number generator (`Draws.at`) takes such a label as its `purpose` argument, and returns an
+ * independent number for each label.
+ */
+const LATENCY = 0;
+const LOSS = 1;
+const DUPLICATION = 2;
+const SECOND_LATENCY = 3;
+const REORDERING = 4;
+const EXTRA_LATENCY = 5;
+/**
+ * Each random decision about a message has a numeric label, and different labels give independent
+ * random numbers. Adding this offset to the label of a latency gives the label of that latency's
+ * jitter.
+ */
+const JITTER_LABEL_OFFSET = 8;
+
+/** Schedules the delivery of a message at the time `at`. `copy` is true for a duplicate. */
+export type ScheduleArrival<T> = (at: number, message: T, copy: boolean) => void;
+
+/**
+ * A one-way link between two simulated threads. Messages arrive in order unless the rules enable
+ * reordering. Each message's random choices depend only on its sequence number on this link.
+ */
+export class SimulatedLink<T> {
+  readonly #draws: Draws;
+  readonly #arrive: ScheduleArrival<T>;
+  #rules: LinkRules;
+  /**
+   * Whether the current rules only delay messages (see `isPlain`). Cached as a fast path, because
+   * links usually have no faults.
+   */
+  #plain: boolean;
+  #sent = 0;
+  /** The latest arrival time so far. An in-order message never arrives earlier than this. */
+  #lastArrivalAt = 0;
+  #waiting: { readonly n: number; readonly message: T; readonly reliable: boolean }[] = [];
+
+  /** @param key identifies the seed and the link (see {@linkcode Draws}) */
+  constructor(key: string, rules: LinkRules, arrive: ScheduleArrival<T>) {
+    this.#draws = new Draws(key);
+    this.#rules = rules;
+    this.#plain = isPlain(rules);
+    this.#arrive = arrive;
+  }
+
+  get rules(): LinkRules {
+    return this.#rules;
+  }
+
+  /** The number of messages that the link is holding back. */
+  get waiting(): number {
+    return this.#waiting.length;
+  }
+
+  /**
+   * Replaces the link's rules at the time `now`, and releases held messages if the new rules allow
+   * it.
+   */
+  change(rules: LinkRules, now: number): void {
+    this.#rules = rules;
+    this.#plain = isPlain(rules);
+    if (rules.held || this.#waiting.length === 0) return;
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const { n, message, reliable } of waiting) this.#transmit(now, n, message, reliable);
+  }
+
+  /**
+   * Sends `message` at the time `now`. Returns `false` if the message is dropped. A `reliable`
+   * message is never dropped, duplicated or reordered, but waits while the link is blocked or held.
+   */
+  send(now: number, message: T, reliable: boolean = false): boolean {
+    return this.#transmit(now, this.#sent++, message, reliable);
+  }
+
+  /**
+   * Holds, drops or schedules the message with the sequence number `n`, as the rules require.
+   * Returns `false` if the message is dropped.
+   */
+  #transmit(now: number, n: number, message: T, reliable: boolean): boolean {
+    if (this.#plain) {
+      this.#deliverInOrder(now, n, message);
+      return true;
+    }
+    const { held, blocked, loss } = this.#rules;
+    if (held || (blocked && reliable)) {
+      this.#waiting.push({ n, message, reliable });
+      return true;
+    }
+    if (reliable) this.#deliverInOrder(now, n, message);
+    else if (blocked || (loss > 0 && this.#draws.at(n, LOSS) < loss)) return false;
+    else this.#deliverWithFaults(now, n, message);
+    return true;
+  }
+
+  #deliverInOrder(now: number, n: number, message: T): void {
+    const at = now + this.#travelTime(n, LATENCY);
+    if (at > this.#lastArrivalAt) this.#lastArrivalAt = at;
+    this.#arrive(this.#lastArrivalAt, message, false);
+  }
+
+  /**
+   * Schedules a message's arrival, and randomly reorders or duplicates the message as the rules
+   * require.
+   */
+  #deliverWithFaults(now: number, n: number, message: T): void {
+    const { reordering, duplication } = this.#rules;
+    if (reordering > 0 && this.#draws.at(n, REORDERING) < reordering) {
+      const extra = this.#travelTime(n, EXTRA_LATENCY);
+      this.#arrive(now + this.#travelTime(n, LATENCY) + extra, message, false);
+    } else this.#deliverInOrder(now, n, message);
+    if (duplication > 0 && this.#draws.at(n, DUPLICATION) < duplication) {
+      const again = this.#travelTime(n, SECOND_LATENCY);
+      this.#arrive(now + this.#travelTime(n, LATENCY) + again, message, true);
+    }
+  }
+
+  /**
+   * Returns a latency in milliseconds for the nth message on this link, including injected delay
+   * and jitter. Different values of `purpose` give independent latencies for the same message, for
+   * example for a duplicate.
+   */
+  #travelTime(n: number, purpose: number): number {
+    const { latency, delay, jitter } = this.#rules;
+    const travel = latency(this.#draws.at(n, purpose)) + delay;
+    return jitter > 0 ? travel + jitter * this.#draws.at(n, purpose + JITTER_LABEL_OFFSET) : travel;
+  }
+
+  /**
+   * Drops the held messages that the given predicate selects. Returns the arrival time of the last
+   * message in flight, or `now` if there is none.
+   */
+  close(now: number, shouldDrop: (message: T) => boolean): number {
+    this.#waiting = this.#waiting.filter(({ message }) => !shouldDrop(message));
+    return Math.max(now, this.#lastArrivalAt);
+  }
+}
+
+/**
+ * The latency and faults of one direction of a simulated link. A reordered message takes twice its
+ * normal latency, and later messages can overtake it.
+ */
+export interface LinkRules extends LinkRule {
+  /** Message latency, before any fault is applied. */
+  readonly latency: Latency;
+}
+
+/** Returns link rules with the given `latency` and no faults. */
+export function cleanRules(latency: Latency): LinkRules {
+  return { ...CLEAR, latency };
+}
+
+/**
+ * Returns whether a link with these `rules` delivers every message exactly once and in order,
+ * possibly with a delay. On such a link, messages that are sent together can be delivered together.
+ */
+export function isPlain({ loss, duplication, reordering, blocked, held }: LinkRules): boolean {
+  return loss === 0 && duplication === 0 && reordering === 0 && !blocked && !held;
+}
+
+/**
+ * Returns `rules` with `changes` applied.
+ *
+ * @throws InvalidOptionError naming the invalid rule
+ */
+export function mergeLinkRules(rules: LinkRules, changes: Partial<LinkRules>): LinkRules {
+  // Copy the fields by name, which is much faster than a spread. This runs millions of times when
+  // many seeds are tested.
+  const changed: LinkRules = {
+    latency: changes.latency ?? rules.latency,
+    delay: changes.delay ?? rules.delay,
+    jitter: changes.jitter ?? rules.jitter,
+    loss: changes.loss ?? rules.loss,
+    duplication: changes.duplication ?? rules.duplication,
+    reordering: changes.reordering ?? rules.reordering,
+    blocked: changes.blocked ?? rules.blocked,
+    held: changes.held ?? rules.held,
+  };
+  checkLatency(changed.latency);
+  for (const name of ["blocked", "held"] as const) {
+    const is = changed[name];
+    if (typeof is !== "boolean") throw new InvalidOptionError(name, is, "true or false");
+  }
+  for (const name of ["loss", "duplication", "reordering"] as const) {
+    const part = changed[name];
+    if (!(part >= 0 && part <= 1)) throw new InvalidOptionError(name, part, "a number from 0 to 1");
+  }
+  for (const name of ["delay", "jitter"] as const) {
+    const ms = changed[name];
+    if (!(ms >= 0 && ms < Infinity)) {
+      throw new InvalidOptionError(name, ms, "a non-negative number of milliseconds");
+    }
+  }
+  return changed;
+}

@@ -1,0 +1,213 @@
+// The simulated links between all threads, and the messages that travel on them.
+
+import type { Envelope } from "../../codec/envelope.ts";
+import type { NodeId } from "../../mod.ts";
+import { CLEAR } from "../../runtime/core/faults/fault_rules.ts";
+import { type LinkRules, mergeLinkRules, SimulatedLink } from "./link.ts";
+import type { ThreadLoop, WorldEvent } from "../thread_loop.ts";
+
+/**
+ * The name of a simulated thread, such as `peer-1`. In link rules, `*` matches every thread except
+ * `main` and the registry.
+ */
+export type ThreadName = string;
+
+/** Called to schedule each message's arrival at the time `at`. `copy` is true for a duplicate. */
+type OnArrival<T> = (
+  from: ThreadName,
+  to: ThreadName,
+  at: number,
+  message: T,
+  copy: boolean,
+) => void;
+
+/** A rule change that applies to all matching links, including links that are created later. */
+interface RuleChange {
+  readonly from: ThreadName;
+  readonly to: ThreadName;
+  readonly rules: Partial<LinkRules>;
+}
+
+/**
+ * The links between simulated threads, created on first use. Later rule changes override earlier
+ * changes.
+ */
+export class Network<T> {
+  readonly #seed: string;
+  readonly #rules: LinkRules;
+  readonly #received: OnArrival<T>;
+  readonly #exempt: ReadonlySet<ThreadName>;
+  readonly #links = new Map<ThreadName, Map<ThreadName, SimulatedLink<T>>>();
+  #changes: RuleChange[] = [];
+
+  /**
+   * @param rules the default rules of every link
+   * @param exempt the threads that `*` does not match
+   */
+  constructor(
+    seed: string,
+    rules: LinkRules,
+    received: OnArrival<T>,
+    exempt: Iterable<ThreadName> = [],
+  ) {
+    this.#seed = seed;
+    this.#rules = mergeLinkRules(rules, {});
+    this.#received = received;
+    this.#exempt = new Set(exempt);
+  }
+
+  /** Returns the one-way link from `from` to `to`, and creates it if necessary. */
+  link(from: ThreadName, to: ThreadName): SimulatedLink<T> {
+    let links = this.#links.get(from);
+    if (links === undefined) this.#links.set(from, links = new Map());
+    let link = links.get(to);
+    if (link === undefined) {
+      link = new SimulatedLink(
+        `${this.#seed}/link/${from}>${to}`,
+        this.#rulesOf(from, to),
+        (at, message, copy) => this.#received(from, to, at, message, copy),
+      );
+      links.set(to, link);
+    }
+    return link;
+  }
+
+  #rulesOf(from: ThreadName, to: ThreadName): LinkRules {
+    let rules = this.#rules;
+    for (const change of this.#changes) {
+      if (this.#matches(change.from, from) && this.#matches(change.to, to)) {
+        rules = { ...rules, ...change.rules };
+      }
+    }
+    return rules;
+  }
+
+  /**
+   * Changes the rules of the one-way link from `from` to `to`. `*` matches every thread that is not
+   * exempt.
+   *
+   * @throws InvalidOptionError naming the invalid rule
+   */
+  change(from: ThreadName, to: ThreadName, rules: Partial<LinkRules>, now: number): void {
+    mergeLinkRules(this.#rules, rules);
+    const covered = (change: RuleChange): boolean =>
+      (from === change.from || this.#matches(from, change.from)) &&
+      (to === change.to || this.#matches(to, change.to)) &&
+      Object.keys(change.rules).every((name) => name in rules);
+    this.#changes = this.#changes.filter((change) => !covered(change));
+    this.#changes.push({ from, to, rules });
+    for (const [start, links] of this.#links) {
+      if (!this.#matches(from, start)) continue;
+      for (const [end, link] of links) {
+        if (this.#matches(to, end)) link.change({ ...link.rules, ...rules }, now);
+      }
+    }
+  }
+
+  /** Blocks all links between threads in different `groups`. */
+  partition(groups: readonly (readonly ThreadName[])[], now: number): void {
+    for (const [from, to] of crossGroupPairs(groups)) this.change(from, to, { blocked: true }, now);
+  }
+
+  /** Ends all link faults, but keeps changed latencies. */
+  clearFaults(now: number): void {
+    for (const { from, to } of [...this.#changes]) this.change(from, to, CLEAR, now);
+  }
+
+  /** Undoes all rule changes, and releases held messages. */
+  heal(now: number): void {
+    this.#changes = [];
+    for (const links of this.#links.values()) {
+      for (const link of links.values()) link.change(this.#rules, now);
+    }
+  }
+
+  /**
+   * Drops messages that a fault is holding back on the link from `from` to `to`. The given
+   * predicate selects the messages to drop. Returns the arrival time of the last message in flight,
+   * or `now` if there is none.
+   */
+  close(
+    from: ThreadName,
+    to: ThreadName,
+    now: number,
+    shouldDrop: (message: T) => boolean,
+  ): number {
+    return this.#links.get(from)?.get(to)?.close(now, shouldDrop) ?? now;
+  }
+
+  #matches(pattern: ThreadName, threadName: ThreadName): boolean {
+    return pattern === threadName || (pattern === "*" && !this.#exempt.has(threadName));
+  }
+}
+
+/** Yields all ordered pairs of threads that are in different groups. */
+function* crossGroupPairs(
+  groups: readonly (readonly ThreadName[])[],
+): Iterable<readonly [ThreadName, ThreadName]> {
+  for (const group of groups) {
+    for (const other of groups) {
+      if (group === other) continue;
+      for (const from of group) for (const to of other) yield [from, to];
+    }
+  }
+}
+
+/**
+ * A group of actor messages (envelopes) that travel together over a simulated link. As on real
+ * threads, it contains everything that a thread sends to one other thread while handling a single
+ * event.
+ */
+export interface NetworkMessage {
+  readonly envelopes: Envelope[];
+  readonly from: NodeId;
+  readonly to: NodeId;
+}
+
+/** The simulated event that delivers a message to a thread. */
+export class Arrival implements WorldEvent {
+  readonly loop: ThreadLoop;
+  cancelled = false;
+  readonly message: NetworkMessage;
+  readonly #receive: (message: NetworkMessage) => void;
+
+  constructor(
+    loop: ThreadLoop,
+    message: NetworkMessage,
+    receive: (message: NetworkMessage) => void,
+  ) {
+    this.loop = loop;
+    this.message = message;
+    this.#receive = receive;
+  }
+
+  run(): void {
+    this.#receive(this.message);
+  }
+
+  describe(): string {
+    const { envelopes, from } = this.message;
+    const { threadName } = this.loop;
+    const what = envelopes.map((each) => {
+      if ("method" in each) return `${each.kind} ${each.method}`;
+      return each.kind === "reply" && each.failed
+        ? `reply ${describeError(each.value)}`
+        : each.kind;
+    });
+    return `${threadName} < ${from} ${what.join(", ")}`;
+  }
+}
+
+/**
+ * Formats a serialized error for the event trace. Includes the message only if the error has a
+ * `code`. The messages of other errors can differ between JavaScript engines, and traces must be
+ * identical on all engines.
+ */
+function describeError(error: unknown): string {
+  const { name, message, fields } = error as {
+    readonly name?: unknown;
+    readonly message?: unknown;
+    readonly fields?: { readonly code?: unknown };
+  };
+  return fields?.code === undefined ? `${name}` : `${name}: ${message}`;
+}

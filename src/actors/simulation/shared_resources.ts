@@ -1,0 +1,307 @@
+// The resources that the simulated threads of one system share: thread names, the network, disks
+// and modules.
+
+import type { Hashing, NodeId } from "../mod.ts";
+import type { Envelope } from "../codec/envelope.ts";
+import { isReliable } from "../codec/envelope.ts";
+import type { PlatformHooks } from "./ambient.ts";
+import { CommonFolders, type DiskFormat } from "./disk/disk_model.ts";
+import type { Latency } from "./network/latency.ts";
+import { cleanRules, isPlain, type LinkRules } from "./network/link.ts";
+import { SIMULATION_EPOCH_MS, type ThreadLoop } from "./thread_loop.ts";
+import type { Modules } from "./modules.ts";
+import { Arrival, Network, type NetworkMessage, type ThreadName } from "./network/network.ts";
+import type { SimulatedHost } from "./simulated_host.ts";
+import { type DiskRules, SimulatedDisk } from "./disk/simulated_disk.ts";
+import type { World } from "./world.ts";
+import { TraceRecorder } from "./trace/trace_recorder.ts";
+
+/** The settings of a system's simulated network and disks. */
+interface SharedResourcesOptions {
+  readonly seed: string;
+  readonly latency: Latency;
+  readonly realLatency: Latency;
+  readonly disk: DiskRules & DiskFormat;
+  /**
+   * The names of troupe's own threads, such as `main`. The wildcard `*` in a link fault does not
+   * match these threads.
+   */
+  readonly exempt: readonly ThreadName[];
+  /** Whether to record an event trace, to be printed if the test fails. */
+  readonly recordsTrace: boolean;
+  /**
+   * Hooks that redirect platform APIs to this simulation. If `undefined`, actors use the real APIs.
+   */
+  readonly platformHooks: PlatformHooks | undefined;
+  /**
+   * Whether this system runs on the virtual clock of another simulated system. If so, shutting this
+   * system down must not stop that clock.
+   */
+  readonly sharesTime: boolean;
+  /** The folders that all actors share. */
+  readonly sharedFolders: readonly string[];
+}
+
+/**
+ * The resources that simulated threads share: the network between them, their disks and their
+ * modules. A thread's name stays the same across restarts.
+ */
+export class SharedResources {
+  readonly world: World;
+  readonly hashing: Hashing;
+  readonly modules: Modules;
+  readonly network: Network<NetworkMessage>;
+  readonly recorder: TraceRecorder | undefined;
+  readonly platformHooks: PlatformHooks | undefined;
+  /** The virtual duration of work that runs in real time, such as a `ctx.real` callback. */
+  readonly realLatency: Latency;
+  /** How many asks timed out or were aborted. */
+  cancelledAsks = 0;
+  /**
+   * Marks the most recent restart of an actor by a supervisor. Each restart stores a new object
+   * here, so a caller can detect a restart by comparing this field with its earlier value.
+   * `longestDelay` is the longest restart delay so far, in milliseconds.
+   */
+  lastRestart: { readonly longestDelay: number } | undefined;
+  /** A sentence for each thing that the actors did outside the control of the seed. */
+  readonly unsimulated: Set<string> = new Set();
+  /** The actors whose `ctx.real` calls have finished out of order. */
+  readonly reorderedCallers: Set<string> = new Set();
+  /**
+   * Called for an actor's uncaught exceptions and unhandled rejections. If unset, such an error
+   * goes to the process or crashes its simulated thread.
+   */
+  onUncaughtError: ((error: unknown, threadName: ThreadName) => void) | undefined;
+  readonly #options: SharedResourcesOptions;
+  /** The threads that are starting or running. */
+  readonly #loops = new Map<NodeId, ThreadLoop>();
+  /** The hosts of the threads that have finished starting. */
+  readonly #hosts = new Map<NodeId, SimulatedHost>();
+  /** Messages that arrived while their target thread was still starting. */
+  readonly #earlyMessages = new Map<NodeId, NetworkMessage[]>();
+  readonly #wall = (): number => SIMULATION_EPOCH_MS + this.world.now;
+  readonly #receive = (message: NetworkMessage): void => this.#received(message);
+  readonly #threadNames = new Map<NodeId, ThreadName>();
+  readonly #incarnations = new Map<ThreadName, number>();
+  readonly #disks = new Map<string, SimulatedDisk>();
+  /** The names of the actors that have used their disks. */
+  readonly #diskOwners = new Set<string>();
+  readonly #common: CommonFolders;
+
+  constructor(world: World, options: SharedResourcesOptions, modules: Modules, hashing: Hashing) {
+    this.world = world;
+    this.hashing = hashing;
+    this.#options = options;
+    this.modules = modules;
+    this.platformHooks = options.platformHooks;
+    this.realLatency = options.realLatency;
+    this.#common = new CommonFolders(options.sharedFolders, this.#wall, options.disk);
+    if (options.recordsTrace) {
+      this.recorder = new TraceRecorder(() => world.now, (node) => this.#loops.get(node));
+    }
+    this.network = new Network(
+      options.seed,
+      cleanRules(options.latency),
+      (_from, _to, at, message, copy) => this.#scheduleArrival(at, message, copy),
+      options.exempt,
+    );
+  }
+
+  /** The number of threads that are starting or running. */
+  get nodes(): number {
+    return this.#loops.size;
+  }
+
+  get loops(): readonly ThreadLoop[] {
+    return [...this.#loops.values()];
+  }
+
+  /**
+   * Assigns a unique name to a new thread. The name is `purpose`, with a suffix such as `~2` if a
+   * running thread already has that name. In the result, `threadName` is the name, and `before` is
+   * the number of earlier threads with the same name.
+   */
+  assignThreadName(
+    node: NodeId,
+    purpose: string,
+  ): { readonly threadName: ThreadName; readonly before: number } {
+    const staying = this.loops.filter(({ alive, leaving }) => alive && !leaving);
+    const taken = new Set(staying.map((loop) => loop.threadName));
+    let threadName = purpose;
+    for (let i = 2; taken.has(threadName); i++) threadName = `${purpose}~${i}`;
+    const before = this.#incarnations.get(threadName) ?? 0;
+    this.#incarnations.set(threadName, before + 1);
+    this.#threadNames.set(node, threadName);
+    return { threadName, before };
+  }
+
+  /** The names of all threads that have ever existed, and of all actors that have used a disk. */
+  get names(): Iterable<string> {
+    return [...this.#threadNames.values(), ...this.#diskOwners];
+  }
+
+  /**
+   * Registers a thread that has finished starting, and delivers the messages that arrived during
+   * its start.
+   */
+  join(loop: ThreadLoop, host: SimulatedHost): void {
+    this.#threadNames.set(loop.node, loop.threadName);
+    this.#loops.set(loop.node, loop);
+    this.#hosts.set(loop.node, host);
+    const early = this.#earlyMessages.get(loop.node) ?? [];
+    this.#earlyMessages.delete(loop.node);
+    for (const message of early) {
+      this.world.at(this.world.now, new Arrival(loop, message, this.#receive));
+    }
+  }
+
+  /** Unregisters an exited thread, and discards any messages that were waiting for it to start. */
+  leave(loop: ThreadLoop): void {
+    this.#loops.delete(loop.node);
+    this.#hosts.delete(loop.node);
+    this.#earlyMessages.delete(loop.node);
+  }
+
+  /** Registers a thread that is still starting. Messages to it are queued until it has started. */
+  expect(loop: ThreadLoop): void {
+    this.#loops.set(loop.node, loop);
+  }
+
+  /**
+   * Returns the running thread named `threadName`. During a restart, the old and the new thread can
+   * have the same name, and the new thread is returned.
+   */
+  loopAt(threadName: ThreadName): ThreadLoop | undefined {
+    const matches = this.loops.filter((loop) => loop.threadName === threadName);
+    return matches.find(({ leaving }) => !leaving) ?? matches[0];
+  }
+
+  loop(node: NodeId): ThreadLoop | undefined {
+    return this.#loops.get(node);
+  }
+
+  // ------------------------------------------------------------ messages
+
+  /**
+   * Sends `envelope` over the simulated network. Returns `false` if the target thread does not
+   * exist.
+   */
+  send(from: ThreadLoop, to: NodeId, envelope: Envelope): boolean {
+    const threadName = this.#threadNames.get(to);
+    if (threadName === undefined || !this.#loops.has(to)) return false;
+    const link = this.network.link(from.threadName, threadName);
+    const { now, eventCount } = this.world;
+    const plain = isPlain(link.rules);
+    const last = plain ? from.outgoingBatches.get(to) : undefined;
+    if (last?.event === eventCount) last.envelopes.push(envelope);
+    else {
+      const envelopes = [envelope];
+      // On a link without message faults (`plain`), let later messages of the same event join this
+      // batch. On a link that can drop, duplicate, reorder or hold messages, each message travels
+      // alone, so that the faults affect it separately.
+      if (plain) from.outgoingBatches.set(to, { event: eventCount, envelopes });
+      else from.outgoingBatches.delete(to);
+      const message = { envelopes, from: from.node, to };
+      if (!link.send(now, message, isReliable(envelope))) {
+        this.#recordLoss(from, to, envelope, link.rules);
+      }
+    }
+    return true;
+  }
+
+  /**
+   * Records a lost message in the event trace. Also emits a `link.dropped` event if the message is
+   * a request with an ID in its metadata (`mid`).
+   */
+  #recordLoss(from: ThreadLoop, to: NodeId, envelope: Envelope, { blocked }: LinkRules): void {
+    this.recorder?.lost(envelope, blocked ? "blocked" : "lost");
+    const mid = "meta" in envelope ? envelope.meta?.["mid"] : undefined;
+    if (mid === undefined || !("method" in envelope)) return;
+    const { method } = envelope;
+    const why = blocked ? "blocked" : "lost";
+    from.actors?.base.event("link.dropped", undefined, { from: from.node, to, method, mid, why });
+  }
+
+  /**
+   * Schedules the delivery of `message`, or of a clone if `copy` is set. Drops the message if its
+   * target thread has exited.
+   */
+  #scheduleArrival(at: number, message: NetworkMessage, copy: boolean): void {
+    const loop = this.#loops.get(message.to);
+    if (loop === undefined) return;
+    const arriving = copy ? this.#copyOf(message) : message;
+    this.world.at(at, new Arrival(loop, arriving, this.#receive));
+  }
+
+  /** Clones a message that a link fault duplicates, and records the duplicate in the trace. */
+  #copyOf(message: NetworkMessage): NetworkMessage {
+    const envelopes = structuredClone(message.envelopes);
+    message.envelopes.forEach((envelope, i) => this.recorder?.doubled(envelope, envelopes[i]!));
+    return { ...message, envelopes };
+  }
+
+  /** Delivers a message to its target thread, or queues it if that thread is still starting. */
+  #received(message: NetworkMessage): void {
+    const host = this.#hosts.get(message.to);
+    if (host !== undefined) {
+      this.recorder?.arrived(message.envelopes);
+      return host.received(message);
+    }
+    const early = this.#earlyMessages.get(message.to);
+    if (early === undefined) this.#earlyMessages.set(message.to, [message]);
+    else early.push(message);
+  }
+
+  /**
+   * Closes the link from the exited thread `node` to the thread named `threadName`. Drops any
+   * messages that a fault is holding back on that link. Returns the time at which the last message
+   * that is still in flight will arrive.
+   */
+  closeLinkFrom(node: NodeId, threadName: ThreadName): number {
+    const from = this.#threadNames.get(node);
+    const { now } = this.world;
+    if (from === undefined) return now;
+    return this.network.close(from, threadName, now, (message) => message.from === node);
+  }
+
+  // ------------------------------------------------------------ disks
+
+  /** Returns the disk of the actor `name`, and records that the actor has used it. */
+  diskFor(name: string): SimulatedDisk {
+    this.#diskOwners.add(name);
+    return this.disk(name);
+  }
+
+  /** Returns the disk named `name`, and creates it on first use. */
+  disk(name: string): SimulatedDisk {
+    let disk = this.#disks.get(name);
+    if (disk === undefined) {
+      disk = new SimulatedDisk(
+        `${this.#options.seed}/disk/${name}`,
+        this.#options.disk,
+        this.#wall,
+        this.#common,
+      );
+      this.#disks.set(name, disk);
+    }
+    return disk;
+  }
+
+  /** Returns the name of an actor whose disk has a file or folder at `path`, if any. */
+  findDiskOwner(path: string): string | undefined {
+    for (const [name, { model }] of this.#disks) if (model.has(path)) return name;
+    return undefined;
+  }
+
+  /** Ends the faults of all links, threads and disks, however they were injected. */
+  endFaults(): void {
+    this.network.clearFaults(this.world.now);
+    for (const loop of this.loops) loop.endFaults();
+    for (const disk of this.#disks.values()) disk.endFaults(this.#options.disk);
+  }
+
+  /** Stops virtual time, unless this system shares it with another system. */
+  close(): void {
+    if (!this.#options.sharesTime) this.world.close();
+  }
+}

@@ -1,0 +1,395 @@
+// Implements the actor `Host` interface for a simulated thread.
+
+import type {
+  ActorDefinition,
+  ActorId,
+  Clock,
+  Disk,
+  ExitReason,
+  Hashing,
+  ModuleSource,
+  NodeId,
+  Protocol,
+  Random,
+} from "../mod.ts";
+import type { SimulatedStoreFile } from "../store_claims.ts";
+import { keyedRandom } from "../mod.ts";
+import type { ActorCell } from "../cell/actor_cell.ts";
+import type { AsyncContext, AsyncContexts } from "../cell/async_context.ts";
+import type { Sender } from "../refs/make_ref.ts";
+import { warnOnce } from "../validate.ts";
+import { MAIN } from "../runtime/core/kernel.ts";
+import { ASYNC_CONTEXTS } from "../runtime/core/platform.ts";
+import type { SimulatedEnvironment } from "./ambient.ts";
+import { Draws } from "./draws.ts";
+import type { RealCall } from "./loop/real_work.ts";
+import { RealCaller } from "./real_caller.ts";
+import { timeAdvancingSender } from "./time_advancing_system.ts";
+import { formatSource } from "./trace/format_value.ts";
+import type { Envelope } from "../codec/envelope.ts";
+import type { RemoteSpawn, SystemEvent } from "../host.ts";
+import type { ActorNode } from "../node/node.ts";
+import type { HostRole, MainHost } from "../runtime/core/thread_management/thread_backend.ts";
+import { CallbackEvent, type ThreadLoop } from "./thread_loop.ts";
+import type { NetworkMessage } from "./network/network.ts";
+import type { TraceRecorder } from "./trace/trace_recorder.ts";
+import type { SimulatedHeartbeat } from "./simulated_thread.ts";
+import type { SharedResources } from "./shared_resources.ts";
+
+/**
+ * The number of events that the livelock detector counts each time a busy thread yields to its
+ * event loop. The detector counts events while virtual time does not advance. A yield has this much
+ * weight because the thread handles thousands of messages between two yields.
+ */
+const EVENTS_PER_YIELD = 500;
+
+/** Provides the actors of a simulated thread with their clock, randomness, disks and messaging. */
+export class SimulatedHost implements MainHost {
+  readonly clock: Clock;
+  readonly random: Random;
+  readonly hashing: Hashing;
+  readonly loop: ThreadLoop;
+  /**
+   * Identifies the system that this host belongs to. All threads of a simulated system share the
+   * same object.
+   */
+  readonly system: object;
+  readonly contexts: AsyncContexts | undefined;
+  readonly #resources: SharedResources;
+  readonly #role: Omit<HostRole, "heartbeat">;
+  readonly #heartbeat: SimulatedHeartbeat | undefined;
+  readonly #down = new Map<NodeId, ExitReason>();
+  /**
+   * Dead threads whose last messages have been received. Any later message from them is dropped.
+   */
+  readonly #closedNodes = new Set<NodeId>();
+  readonly #seed: string;
+  readonly #platform: SimulatedEnvironment | undefined;
+  readonly #realCallers = new WeakMap<ActorCell, RealCaller>();
+  #realDraws: Draws | undefined;
+  #realCalls = 0;
+  #node!: ActorNode;
+
+  constructor(
+    resources: SharedResources,
+    loop: ThreadLoop,
+    seed: string,
+    role: Omit<HostRole, "heartbeat">,
+    heartbeat?: SimulatedHeartbeat,
+  ) {
+    this.#resources = resources;
+    this.system = resources;
+    this.loop = loop;
+    this.clock = loop.clock;
+    this.hashing = resources.hashing;
+    this.random = createThreadRandom(seed, loop.node);
+    this.#role = role;
+    this.#seed = seed;
+    this.#heartbeat = heartbeat;
+    const { platformHooks } = resources;
+    if (platformHooks === undefined) return;
+    const environment = this.#createEnvironment();
+    this.#platform = environment;
+    const within = <T>(fn: () => T): T => platformHooks.within(environment, fn);
+    loop.within = within;
+    // Wraps an async context, so that code that runs in the context also uses this thread's
+    // simulated timers, clock and randomness.
+    const withPlatform = (context: AsyncContext): AsyncContext => ({
+      runInAsyncScope: (fn) => context.runInAsyncScope(() => within(fn)),
+    });
+    this.contexts = {
+      current: () => withPlatform(ASYNC_CONTEXTS.current()),
+      empty: () => withPlatform(ASYNC_CONTEXTS.empty()),
+    };
+  }
+
+  /**
+   * Creates the object through which this thread's calls to timers, clocks and other platform APIs
+   * reach the simulation.
+   */
+  #createEnvironment(): SimulatedEnvironment {
+    const { loop, random } = this;
+    const resources = this.#resources;
+    return {
+      clock: loop.clock,
+      random: random.stream("platform"),
+      real: (work) => this.real(work),
+      writesRealFile: (api) => this.#writesRealFile(api),
+      errorClasses: loop.node === MAIN ? undefined : new Map(),
+      timerFires: () => resources.recorder?.timerFires(loop),
+      unsimulated: (what) => this.#reportUnsimulated(what),
+      stray(error) {
+        resources.onUncaughtError?.(error, loop.threadName);
+        return resources.onUncaughtError !== undefined;
+      },
+    };
+  }
+
+  /**
+   * Runs `work` in real time while virtual time is paused, and delivers the result after a random
+   * virtual latency.
+   */
+  real<T>(
+    work: () => T | PromiseLike<T>,
+    cell?: ActorCell,
+    isOrdered: boolean = false,
+  ): Promise<T> {
+    const { platformHooks, realLatency, recorder, reorderedCallers } = this.#resources;
+    const draws = this.#realDraws ??= new Draws(`${this.#seed}/real`);
+    const dueAt = this.loop.world.now + realLatency(draws.at(this.#realCalls++, 0));
+    const source = String(work);
+    const run = () => platformHooks ? platformHooks.onBehalfOf(this.#platform!, work) : work();
+    if (cell === undefined) {
+      const description = `a platform call in thread ${this.loop.threadName}`;
+      return this.#startReal({ dueAt, source, description, work: run });
+    }
+    const who = recorder?.nameOf(cell.id) ?? cell.label;
+    const text = `ctx.real(${formatSource(source)})`;
+    // The real calls of a router are troupe's own.
+    const tracer = cell.kind === "worker" ? recorder : undefined;
+    const caller = this.#realCallers.get(cell) ?? new RealCaller(() => reorderedCallers.add(who));
+    this.#realCallers.set(cell, caller);
+    return caller.call(dueAt, isOrdered, (dueAt) =>
+      this.#startReal({
+        dueAt,
+        source,
+        description: `${who}'s ${text}`,
+        work: () => tracer?.recordRealCall(who, text, run) ?? run(),
+      }));
+  }
+
+  #startReal<T>(call: Omit<RealCall<T>, "loop" | "onOverlap">): Promise<T> {
+    return this.loop.world.real({
+      ...call,
+      loop: this.loop,
+      onOverlap: () =>
+        this.#reportUnsimulated(
+          `has a real call that is slow or waits for another call: ${formatSource(call.source)}. ` +
+            "The calls overlapped, so runs may not be reproducible. Put them in one ctx.real().",
+        ),
+    });
+  }
+
+  #reportUnsimulated(what: string): void {
+    this.#resources.unsimulated.add(`An actor ${what}`);
+    warnOnce(`A simulated actor ${what}`);
+  }
+
+  /**
+   * Records that code on this thread wrote a real file, so that a later fault on its simulated disk
+   * prints a warning.
+   */
+  #writesRealFile(api: string): void {
+    const { loop } = this;
+    // It is not known which actor wrote the file, so attribute the write to every actor on this
+    // thread that is busy or starting.
+    const active = this.#node.cells.filter(({ work, state }) => work.busy || state === "starting");
+    const names = active.map(({ name }) => name ?? loop.threadName);
+    for (const name of names.length > 0 ? names : [loop.threadName]) {
+      const disk = this.#resources.diskFor(name);
+      loop.disks.add(disk);
+      disk.bypassed(
+        `${name} writes real files with ${api}. Simulated crashes and disk faults do not affect ` +
+          "real files, so their durability was not tested. Use ctx.disk or ctx.store instead.",
+      );
+    }
+  }
+
+  attach(node: ActorNode): void {
+    this.#node = node;
+    this.loop.attachNode(node);
+    this.#resources.join(this.loop, this);
+  }
+
+  // ------------------------------------------------------------ services
+
+  storeFile(name: string | undefined, path: string): SimulatedStoreFile {
+    const { loop } = this;
+    const model = this.#resources.diskFor(name ?? loop.threadName).at(path);
+    return {
+      writers: model.storeWriters,
+      read: () => model.has(path) ? model.file("read", path).bytes : undefined,
+      isThreadAlive: () => loop.alive,
+    };
+  }
+
+  disk(id: ActorId, name: string | undefined): Disk {
+    const { loop } = this;
+    const { world } = loop;
+    const disk = this.#resources.diskFor(name ?? loop.threadName);
+    loop.disks.add(disk);
+    return disk.faultyViewFor({
+      now: () => world.now,
+      later: (time, description, fn) => world.at(time, new CallbackEvent(loop, description, fn)),
+      failed: (error) => {
+        const { code, operation, path } = error;
+        world.note(`disk ${operation} fails: ${code}`);
+        const other = code === "ENOENT" ? this.#resources.findDiskOwner(path) : undefined;
+        const hint = other &&
+          ` (the file is on the disk of ${other}; see the sharedFolders option)`;
+        this.#resources.recorder?.diskFailed(id, error, hint);
+      },
+    });
+  }
+
+  load(source: ModuleSource): Promise<ActorDefinition<never, Protocol>> {
+    return this.#resources.modules.load(source, this.loop);
+  }
+
+  yield(fn: () => void): void {
+    const { loop } = this;
+    loop.world.countInstantEvents(EVENTS_PER_YIELD);
+    loop.world.at(loop.world.now, new CallbackEvent(loop, "yield", fn));
+  }
+
+  wait<T>(description: string, work: Promise<T>): Promise<T> {
+    return this.loop.world.wait(description, work);
+  }
+
+  /**
+   * Wraps the `sender` that code outside actors uses to call actors, so that virtual time advances
+   * while such a call is pending. This applies only to the main thread, where the test runs.
+   */
+  wrapOutsideSender(sender: Sender): Sender {
+    const { node, world } = this.loop;
+    return node === MAIN ? timeAdvancingSender(sender, world) : sender;
+  }
+
+  emit(event: SystemEvent): void {
+    // Stamp events with global virtual time, because the threads' clocks can differ.
+    this.#role.emit({ ...event, at: this.loop.world.now });
+  }
+
+  spawn(request: RemoteSpawn): Promise<ActorId> {
+    return this.#role.spawn(request);
+  }
+
+  kill(id: ActorId): void {
+    this.#role.kill(id);
+  }
+
+  ended(id: ActorId, reason: ExitReason): void {
+    this.#role.ended(id, reason);
+  }
+
+  // ------------------------------------------------------------ method tracking
+
+  beforeTurn(cell: ActorCell): void {
+    this.loop.world.monitor?.beforeTurn?.(cell, this.loop);
+  }
+
+  onWorkStarted(actor: ActorId, method: string, at: number): void {
+    const { monitor } = this.loop.world;
+    const cell = monitor && this.#node?.cell(actor);
+    if (cell !== undefined) monitor?.workStarted?.(cell, this.loop, method);
+    this.#heartbeat?.began(actor, method, at);
+    if (this.#resources.recorder !== undefined) {
+      this.#traceStart(this.#resources.recorder, actor, method);
+    }
+    const { onMethod } = this.loop;
+    if (onMethod.size === 0) return;
+    const callback = onMethod.get(method);
+    onMethod.delete(method);
+    callback?.();
+  }
+
+  /**
+   * Records in the trace that `actor` has begun to handle a request, a timer or an exit
+   * notification.
+   */
+  #traceStart(recorder: TraceRecorder, actor: ActorId, method: string): void {
+    const request = this.#node?.cell(actor)?.current;
+    if (request !== undefined) recorder.recordRequestStart(request.args);
+    else if (method === "callback") {
+      const timer = this.loop.world.event?.describe() === "timer";
+      recorder.recordActorCallback(actor, timer ? "timer fires" : "receives an exit notification");
+    }
+  }
+
+  /** Clears the record of the running method, which the main thread reads to diagnose hangs. */
+  onWorkFinished(): void {
+    // Clear the record of the running method (`rested()`) only if the thread is not paused. A
+    // paused thread keeps the record, so that it appears to hang inside that method.
+    if (this.loop.pausedSince === undefined) this.#heartbeat?.rested();
+  }
+
+  // ------------------------------------------------------------ messages
+
+  get links(): number {
+    return this.#resources.nodes - 1;
+  }
+
+  /** Does nothing, because all simulated threads are linked from the start. */
+  link(): void {}
+
+  /** Does nothing, because simulated faults are applied directly to the network and the thread. */
+  disturbed(): void {}
+
+  /** Records an outgoing message in the trace, and counts cancelled asks. */
+  onPosting(to: NodeId, envelope: Envelope, by: ActorId | undefined): void {
+    if (envelope.kind === "cancel") this.#resources.cancelledAsks++;
+    this.#resources.recorder?.sent(this.loop.node, to, envelope, by);
+  }
+
+  send(to: NodeId, envelope: Envelope, _transfer: readonly ArrayBuffer[]): void {
+    const { loop } = this;
+    if (!loop.alive || this.#down.has(to)) return;
+    loop.whenResumed(() => {
+      if (!this.#resources.send(loop, to, envelope)) this.#role.connect(to);
+    });
+  }
+
+  /**
+   * Passes incoming messages to this thread's actors, unless the sending thread has been declared
+   * dead.
+   */
+  received(message: NetworkMessage): void {
+    if (!this.#closedNodes.has(message.from)) {
+      this.#node.receiveAll(message.envelopes, message.from);
+    }
+  }
+
+  down(node: NodeId): ExitReason | undefined {
+    return this.#down.get(node);
+  }
+
+  awaitLast(node: NodeId, reason: ExitReason): Promise<undefined> {
+    this.#down.set(node, reason);
+    const { loop } = this;
+    const at = this.#resources.closeLinkFrom(node, loop.threadName);
+    return new Promise((resolve) => {
+      const closed = `${loop.threadName} < ${node} closed`;
+      loop.world.at(at, new CallbackEvent(loop, closed, () => resolve(undefined)));
+    });
+  }
+
+  finishDown(node: NodeId, reason: ExitReason, goneSince?: number): void {
+    this.#closedNodes.add(node);
+    this.#down.set(node, reason);
+    this.#node.nodeDown(node, reason, goneSince);
+  }
+
+  close(): void {
+    this.#resources.close();
+  }
+}
+
+/**
+ * Returns the random number generator of a simulated thread. Each actor gets its own sequence,
+ * derived from the thread's name and the actor's number within the thread. The thread's ID is not
+ * used, because IDs shift when a test spawns another actor, which would change the sequences.
+ *
+ * @param seed combines the run's seed, the thread's name and the number of earlier threads with
+ * that name
+ */
+function createThreadRandom(seed: string, node: NodeId): Random {
+  const random = keyedRandom(seed);
+  const prefix = `${node}/`;
+  return {
+    next: () => random.next(),
+    below: (below) => random.below(below),
+    hex: (length) => random.hex(length),
+    stream: (name) =>
+      random.stream(name.startsWith(prefix) ? `#${name.slice(prefix.length)}` : name),
+  };
+}

@@ -1,0 +1,236 @@
+// Simulated threads as the backend of a system.
+
+import type { ActorDefinition, ActorId, ActorRef, ExitReason, NodeId, Protocol } from "../mod.ts";
+import type { RemoteSpawn } from "../host.ts";
+import { registry } from "../registry/mod.ts";
+import type {
+  HostRole,
+  MainHost,
+  OnThreadEnd,
+  SystemBackend,
+  ThreadBackend,
+  ThreadOptions,
+  ThreadOwner,
+} from "../runtime/core/thread_management/thread_backend.ts";
+import { MAIN, mainKernel, spawnElsewhere, wireNode } from "../runtime/core/kernel.ts";
+import type { SystemFaultBackend } from "../runtime/core/faults/effects.ts";
+import { shortPurpose } from "../runtime/core/thread_management/thread_backend.ts";
+import type { LivenessOptions } from "../runtime/core/liveness/liveness.ts";
+import type { MainKernelProtocol, SpawnRequest } from "../runtime/core/wire.ts";
+import type { Latency } from "./network/latency.ts";
+import { CallbackEvent, ThreadLoop } from "./thread_loop.ts";
+import type { Modules } from "./modules.ts";
+import { SimulatedHost } from "./simulated_host.ts";
+import {
+  SimulatedHeartbeat,
+  SimulatedThread,
+  type ThreadLifecycleHooks,
+} from "./simulated_thread.ts";
+import { Draws } from "./draws.ts";
+import type { SharedResources } from "./shared_resources.ts";
+
+/** The system backend that runs actors on simulated threads. */
+export class SimulationBackend implements SystemBackend {
+  readonly registry: ActorDefinition<void, Protocol> = registry as never;
+  /**
+   * Carries out `system.faults` in the simulation. `SimulatedWorld` sets this field before the
+   * actor system starts.
+   */
+  faults: SystemFaultBackend | undefined;
+  readonly #resources: SharedResources;
+  readonly #modules: Modules;
+  readonly #startLatency: Latency;
+  readonly #threads = new Map<NodeId, SimulatedThread>();
+  #main!: ThreadLoop;
+  #livenessScheduler: LivenessScheduler | undefined;
+
+  constructor(resources: SharedResources, modules: Modules, startLatency: Latency) {
+    this.#resources = resources;
+    this.#modules = modules;
+    this.#startLatency = startLatency;
+  }
+
+  /** The main thread. */
+  get main(): ThreadLoop {
+    return this.#main;
+  }
+
+  /** Calls `fn` with the main thread's simulated timers, clock and randomness. */
+  inMain<T>(fn: () => T): T {
+    const { within } = this.#main;
+    return within === undefined ? fn() : within(fn);
+  }
+
+  /** Returns the thread `node`, or `undefined` if it is not running. */
+  thread(node: NodeId): SimulatedThread | undefined {
+    const thread = this.#threads.get(node);
+    return thread?.loop.alive ? thread : undefined;
+  }
+
+  /** Starts the liveness checks. Call this after a thread is paused or resumed. */
+  watch(): void {
+    this.#livenessScheduler?.start();
+  }
+
+  host(seed: string, role: HostRole): MainHost {
+    this.#main = new ThreadLoop(this.#resources.world, MAIN, MAIN, (error) => {
+      throw error;
+    });
+    return new SimulatedHost(this.#resources, this.#main, `${seed}/main`, role);
+  }
+
+  request(spawn: RemoteSpawn): SpawnRequest {
+    return this.#modules.request(spawn);
+  }
+
+  threads(
+    seed: string,
+    _host: MainHost,
+    { intervalMs }: Required<LivenessOptions>,
+    manager: () => ThreadOwner,
+  ): ThreadBackend {
+    return {
+      start: (options, ended) => this.#start(seed, intervalMs, options, ended),
+      connect: () => {},
+      scheduleChecks: (ms, check) => {
+        return this.#livenessScheduler = new LivenessScheduler(
+          this.#main,
+          ms,
+          check,
+          () =>
+            this.#resources.loops.some(({ node, pausedSince }) =>
+              pausedSince !== undefined && manager().liveness.suspicion(node) === undefined
+            ),
+        );
+      },
+    };
+  }
+
+  /** Creates a named simulated thread, and schedules its boot after a random startup latency. */
+  #start(
+    seed: string,
+    beatMs: number,
+    options: ThreadOptions,
+    ended: OnThreadEnd,
+  ): SimulatedThread {
+    const { node } = options;
+    const { threadName, before } = this.#resources.assignThreadName(
+      node,
+      shortPurpose(options.purpose),
+    );
+    const threadSeed = `${seed}/${threadName}#${before}`;
+    const heartbeat = new SimulatedHeartbeat(beatMs, this.#resources.world.now);
+    const thread: SimulatedThread = new SimulatedThread(
+      this.#resources,
+      this.#main,
+      threadName,
+      heartbeat,
+      options,
+      this.#createHooks(threadSeed, heartbeat),
+      (cause) => {
+        this.#threads.delete(node);
+        ended(cause);
+      },
+    );
+    this.#threads.set(node, thread);
+    this.#resources.expect(thread.loop);
+    thread.start(this.#startLatency(new Draws(threadSeed).at(0, 0)));
+    return thread;
+  }
+
+  /**
+   * Returns the startup and crash code of a simulated thread, the counterpart of `worker_main.ts`.
+   */
+  #createHooks(seed: string, heartbeat: SimulatedHeartbeat): ThreadLifecycleHooks {
+    let main: ActorRef<MainKernelProtocol> | undefined;
+    return {
+      boot: (loop) => {
+        const { node: id } = loop;
+        const host: SimulatedHost = new SimulatedHost(this.#resources, loop, seed, {
+          connect: (to) => kernel().tell.connect(id, to),
+          spawn: async (request) =>
+            await spawnElsewhere(kernel(), this.request(request), request.options.signal),
+          kill: (actor) => kernel().tell.kill(actor),
+          emit(event) {
+            try {
+              kernel().tell.event(event);
+            } catch {
+              // If the event's data cannot be cloned, send the event without its data.
+              kernel().tell.event({ ...event, data: {} });
+            }
+          },
+          ended(actor: ActorId, reason: ExitReason) {
+            loop.leaving = node.cells.every(({ id }) => id === actor);
+            const at = host.clock.now();
+            loop.world.at(
+              loop.world.now,
+              new CallbackEvent(
+                loop,
+                "last words",
+                () => kernel().tell.ended(actor, reason, at),
+              ),
+            );
+          },
+        }, heartbeat);
+        const { node, kernel: methods } = wireNode(id, host, {
+          announce: async (actor) => await kernel().ask.announce(actor),
+          contexts: host.contexts,
+        });
+        const kernel = (): ActorRef<MainKernelProtocol> => main ??= mainKernel(node);
+        node.spawning.installKernel(methods);
+        kernel().tell.ready(id);
+      },
+      crashing: (loop, error) => main?.tell.crashed(loop.node, error),
+    };
+  }
+}
+
+/**
+ * Schedules the checks for unresponsive threads in a simulation. A simulated thread can hang only
+ * by being paused. Checks therefore start when a thread is paused, stop once it is reported as
+ * unresponsive, and run again when it resumes. Permanent checks would keep an idle simulation from
+ * ever running out of events.
+ */
+class LivenessScheduler implements Disposable {
+  readonly #main: ThreadLoop;
+  readonly #ms: number;
+  readonly #check: () => void;
+  readonly #isNeeded: () => boolean;
+  #livenessScheduler = false;
+  #closed = false;
+
+  constructor(main: ThreadLoop, ms: number, check: () => void, isNeeded: () => boolean) {
+    this.#main = main;
+    this.#ms = ms;
+    this.#check = check;
+    this.#isNeeded = isNeeded;
+  }
+
+  /**
+   * Runs a check now, and keeps checking for as long as necessary. Has no effect if checks are
+   * already scheduled.
+   */
+  start(): void {
+    if (this.#livenessScheduler || this.#closed) return;
+    this.#livenessScheduler = true;
+    this.#check();
+    this.#next();
+  }
+
+  /** Schedules the next liveness check, which repeats until no more checks are needed. */
+  #next(): void {
+    const { world } = this.#main;
+    world.at(
+      world.now + this.#ms,
+      new CallbackEvent(this.#main, "look", () => {
+        this.#livenessScheduler = !this.#closed && this.#isNeeded();
+        if (!this.#closed) this.#check();
+        if (this.#livenessScheduler) this.#next();
+      }),
+    );
+  }
+
+  [Symbol.dispose](): void {
+    this.#closed = true;
+  }
+}

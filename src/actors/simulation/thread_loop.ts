@@ -1,0 +1,359 @@
+// A simulated thread's event loop and clock, and the events that it handles.
+
+import type { Envelope } from "../codec/envelope.ts";
+import type { Clock, NodeId } from "../mod.ts";
+import type { ActorNode } from "../node/node.ts";
+import type { ThreadName } from "./network/network.ts";
+import type { SimulatedDisk } from "./disk/simulated_disk.ts";
+import type { World } from "./world.ts";
+
+/**
+ * The event loop of a simulated thread, which handles one event at a time and has its own clock.
+ * The thread can be dead, paused (its events queue up) or slow (each event blocks it for a while).
+ */
+export class ThreadLoop {
+  readonly node: NodeId;
+  /**
+   * The thread's name. A replacement thread that is started for the same actor gets the same name.
+   */
+  readonly threadName: ThreadName;
+  readonly world: World;
+  readonly clock: LocalClock;
+  /** Virtual milliseconds for which the thread is busy after each event. */
+  busyMs = 0;
+  /**
+   * Whether all of the thread's actors have exited, so that a replacement thread may take its name.
+   */
+  leaving = false;
+  /** The disks that this thread has used, which lose unsynced data if the thread crashes. */
+  readonly disks: Set<SimulatedDisk> = new Set();
+  /**
+   * The latest batch of messages that this thread sent to each other thread. `event` is the
+   * sequence number of the simulated event that started the batch. Further messages that are sent
+   * during the same event join that batch.
+   */
+  readonly outgoingBatches: Map<
+    NodeId,
+    { readonly event: number; readonly envelopes: Envelope[] }
+  > = new Map();
+  /** One-time callbacks that run when a method with the given name is next called. */
+  readonly onMethod: Map<string, () => void> = new Map();
+  /**
+   * Runs a function with this thread's simulated timers, clock and randomness. `undefined` if
+   * platform APIs are not redirected.
+   */
+  within: (<T>(fn: () => T) => T) | undefined;
+  #actors: ActorNode | undefined;
+  #alive = true;
+  #pausedSince: number | undefined;
+  #freeAt = 0;
+  /** Virtual milliseconds for which the thread is blocked before each event. */
+  #delayMs = 0;
+  #waking: WorldEvent | undefined;
+  #backlog: WorldEvent[] = [];
+  #whenFree: (() => void)[] = [];
+  readonly #onCrash: (error: unknown) => void;
+
+  /** @param onCrash called for an uncaught error in an event, and must terminate the thread */
+  constructor(
+    world: World,
+    node: NodeId,
+    threadName: ThreadName,
+    onCrash: (error: unknown) => void,
+  ) {
+    this.world = world;
+    this.node = node;
+    this.threadName = threadName;
+    this.clock = new LocalClock(this);
+    this.#onCrash = onCrash;
+  }
+
+  /** The thread's actor node, or `undefined` until the thread has started. */
+  get actors(): ActorNode | undefined {
+    return this.#actors;
+  }
+
+  attachNode(actors: ActorNode): void {
+    this.#actors = actors;
+  }
+
+  get alive(): boolean {
+    return this.#alive;
+  }
+
+  /** The virtual time at which the thread was paused, or `undefined` if it is not paused. */
+  get pausedSince(): number | undefined {
+    return this.#pausedSince;
+  }
+
+  /**
+   * Handles `event` now, or queues it if the thread is paused or busy. A dead thread ignores the
+   * event.
+   */
+  take(event: WorldEvent): void {
+    if (!this.#alive || event.cancelled) return;
+    const { now } = this.world;
+    const isBusy = this.#delayMs > 0 || this.#backlog.length > 0 || now < this.#freeAt;
+    if (this.#pausedSince !== undefined || isBusy) {
+      this.#backlog.push(event);
+      this.#scheduleWakeUp();
+    } else this.#handle(event);
+  }
+
+  /**
+   * Runs `event` with this thread's simulated platform APIs, and crashes the thread if the event
+   * throws.
+   */
+  #handle(event: WorldEvent): void {
+    if (this.busyMs > 0) this.#freeAt = this.world.now + this.busyMs;
+    try {
+      // Run the event with simulated timers, clock and randomness, except on the main thread. That
+      // thread also runs the test's event listeners, which must use the real APIs.
+      if (this.within === undefined || this.threadName === "main") this.#run(event);
+      else this.within(() => this.#run(event));
+    } catch (error) {
+      this.#onCrash(error);
+    }
+  }
+
+  #run(event: WorldEvent): void {
+    event.run();
+    this.#actors?.receiveAll([], this.node);
+  }
+
+  /** Schedules a wake-up to handle the next queued event, unless the thread is paused. */
+  #scheduleWakeUp(): void {
+    if (this.#waking || this.#pausedSince !== undefined || this.#backlog.length === 0) return;
+    this.#waking = new CallbackEvent(
+      undefined,
+      `${this.threadName} wakes`,
+      () => this.#handleNext(),
+    );
+    this.world.at(Math.max(this.world.now + this.#delayMs, this.#freeAt), this.#waking);
+  }
+
+  /**
+   * Slows the thread down by blocking it for `ms` virtual milliseconds before each event. If the
+   * thread is already in such a delay, the delay restarts with the new length.
+   */
+  delayEvents(ms: number): void {
+    this.#delayMs = ms;
+    if (this.#waking !== undefined) this.#waking.cancelled = true;
+    this.#waking = undefined;
+    this.#scheduleWakeUp();
+  }
+
+  #handleNext(): void {
+    this.#waking = undefined;
+    if (this.#pausedSince !== undefined || !this.#alive) return;
+    let event = this.#backlog.shift();
+    while (event?.cancelled) event = this.#backlog.shift();
+    if (event !== undefined) this.#handle(event);
+    this.#scheduleWakeUp();
+  }
+
+  /** Pauses the thread. Its events are queued until {@linkcode resume} is called. */
+  pause(): void {
+    this.#pausedSince ??= this.world.now;
+    this.world.pauses++;
+  }
+
+  resume(): void {
+    if (this.#pausedSince === undefined) return;
+    this.#pausedSince = undefined;
+    const waiting = this.#whenFree;
+    this.#whenFree = [];
+    for (const fn of waiting) fn();
+    this.#scheduleWakeUp();
+  }
+
+  /** Ends any pause, slowdown or clock fault of the thread. */
+  endFaults(): void {
+    this.onMethod.clear();
+    if (this.#delayMs > 0) this.delayEvents(0);
+    this.clock.reset();
+    this.resume();
+  }
+
+  /** Calls `fn` immediately or, if the thread is paused, when it resumes. */
+  whenResumed(fn: () => void): void {
+    if (this.#pausedSince === undefined) fn();
+    else this.#whenFree.push(fn);
+  }
+
+  /** Marks the thread as dead and discards its queued events. */
+  end(): void {
+    this.#alive = false;
+    this.#backlog = [];
+    this.#whenFree = [];
+  }
+}
+
+/**
+ * The wall clock time at which every simulation begins: 1 January 2024, in milliseconds since 1970.
+ */
+export const SIMULATION_EPOCH_MS = 1_704_067_200_000;
+
+/**
+ * The minimum timer delay. As on real threads, this makes a retry loop without a delay still
+ * advance time.
+ */
+const MIN_TIMER_MS = 1;
+
+/**
+ * A pending timer of a simulated thread. Disposing of the timer cancels it. This is a class because
+ * an object literal with a symbol key is slow to create, and actors set a timer for most messages.
+ */
+class Timer implements Disposable {
+  /** The due time, on the thread's local clock. */
+  readonly due: number;
+  readonly fn: () => void;
+  readonly idle: (() => boolean) | undefined;
+  /** The event that fires the timer. The clock replaces the event when its speed changes. */
+  event!: CallbackEvent;
+  readonly #pending: Set<Timer>;
+
+  /** @param pending the clock's pending timers, from which a canceled timer removes itself */
+  constructor(due: number, fn: () => void, idle: Timer["idle"], pending: Set<Timer>) {
+    this.due = due;
+    this.fn = fn;
+    this.idle = idle;
+    this.#pending = pending;
+  }
+
+  [Symbol.dispose](): void {
+    this.event.cancelled = true;
+    this.#pending.delete(this);
+  }
+}
+
+/**
+ * The clock of one simulated thread. It can be ahead of global virtual time, and run faster or
+ * slower.
+ */
+export class LocalClock implements Clock {
+  readonly #loop: ThreadLoop;
+  readonly #timers = new Set<Timer>();
+  /**
+   * The global virtual time at which this clock's speed or offset was last changed. The next field
+   * holds this clock's own reading at that moment.
+   */
+  #since = 0;
+  #local = 0;
+  #rate = 1;
+  #wallOffset = 0;
+
+  constructor(loop: ThreadLoop) {
+    this.#loop = loop;
+  }
+
+  now(): number {
+    return this.#local + (this.#loop.world.now - this.#since) * this.#rate;
+  }
+
+  wall(): number {
+    return SIMULATION_EPOCH_MS + this.#wallOffset + this.now();
+  }
+
+  /** The clock's speed, in local milliseconds per virtual millisecond. */
+  get rate(): number {
+    return this.#rate;
+  }
+
+  /**
+   * Moves the clock forward by `ahead` milliseconds, sets its speed to `rate`, and reschedules its
+   * timers.
+   */
+  set(rate: number, ahead: number): void {
+    this.#local = this.now() + ahead;
+    this.#since = this.#loop.world.now;
+    this.#rate = rate;
+    for (const timer of this.#timers) {
+      timer.event.cancelled = true;
+      this.#arm(timer);
+    }
+  }
+
+  /** Restores the normal speed, and removes the offset of the wall clock. */
+  reset(): void {
+    if (this.#rate !== 1) this.set(1, 0);
+    this.#wallOffset = 0;
+  }
+
+  /** Shifts the wall clock by `ms`, which may be negative. {@linkcode now} is not affected. */
+  shiftWallClock(ms: number): void {
+    this.#wallOffset += ms;
+  }
+
+  setTimeout(fn: () => void, ms: number): Disposable {
+    return this.timer(fn, ms > MIN_TIMER_MS ? ms : MIN_TIMER_MS);
+  }
+
+  /**
+   * Like {@linkcode setTimeout}, but without a minimum delay.
+   *
+   * @param idle returns whether the timer is unreferenced, so that it would not keep a process
+   * alive
+   */
+  timer(fn: () => void, ms: number, idle?: () => boolean): Disposable {
+    const timer = new Timer(this.now() + ms, fn, idle, this.#timers);
+    this.#timers.add(timer);
+    this.#loop.world.monitor?.timerSet(this.#loop, ms);
+    this.#arm(timer);
+    return timer;
+  }
+
+  /**
+   * Schedules the event for `timer`, converting its due time from this clock to global virtual
+   * time.
+   */
+  #arm(timer: Timer): void {
+    const { world } = this.#loop;
+    const left = Math.max(0, (timer.due - this.now()) / this.#rate);
+    timer.event = new CallbackEvent(this.#loop, "timer", () => {
+      this.#timers.delete(timer);
+      timer.fn();
+    });
+    timer.event.idle = timer.idle;
+    world.at(world.now + left, timer.event);
+  }
+}
+
+/** An event that is scheduled at a point in virtual time. */
+export interface WorldEvent {
+  /**
+   * The thread that handles the event, or `undefined` for a global event. A dead thread's events
+   * are dropped.
+   */
+  readonly loop: ThreadLoop | undefined;
+  /** Set to `true` to skip the event. */
+  cancelled: boolean;
+  /** Returns whether the event would not keep a process alive, such as a timer after `unref()`. */
+  readonly idle?: (() => boolean) | undefined;
+  run(): void;
+  /** Returns a short description of the event for the trace. */
+  describe(): string;
+}
+
+/** A simulated event that calls a function. */
+export class CallbackEvent implements WorldEvent {
+  readonly loop: ThreadLoop | undefined;
+  cancelled = false;
+  idle: (() => boolean) | undefined = undefined;
+  readonly #description: string;
+  readonly #fn: () => void;
+
+  constructor(loop: ThreadLoop | undefined, description: string, fn: () => void) {
+    this.loop = loop;
+    this.#description = description;
+    this.#fn = fn;
+  }
+
+  run(): void {
+    this.#fn();
+  }
+
+  describe(): string {
+    return this.#description;
+  }
+}

@@ -1,0 +1,465 @@
+// Records the event trace of a simulation, and counts its messages, faults and events.
+
+import type { Envelope, RequestEnvelope } from "../../codec/envelope.ts";
+import { kernelId, nodeOf } from "../../ids.ts";
+import { KEY_META } from "../../keyed/keys.ts";
+import { ACTOR_ROLES } from "../../meter.ts";
+import type { ActorId, DiskError, NodeId, SystemEvent } from "../../mod.ts";
+import { FNV_BASIS, hash } from "../../random.ts";
+import { REGISTRY_NAME } from "../../registry/mod.ts";
+import type { ThreadLoop } from "../thread_loop.ts";
+import type { ThreadName } from "../network/network.ts";
+import { describeFault } from "./describe_fault.ts";
+import { escapeTraceText, formatTraceValue } from "./format_value.ts";
+
+/** The name under which code outside actors appears in the trace. */
+export const TEST = "test";
+
+/** One entry in the event trace of a simulated world, such as a message, a timer or a fault. */
+export interface TraceEntry {
+  /**
+   * The type of entry. `answer` is a reply, `refusal` is an error reply, `act` is an injected
+   * fault, and `disk` is a failed disk operation.
+   */
+  readonly kind: "ask" | "tell" | "answer" | "refusal" | "act" | "event" | "timer" | "disk";
+  /** Virtual time in milliseconds at which the event occurred or the message was sent. */
+  readonly at: number;
+  /**
+   * Virtual time in milliseconds at which the message was handled, or `undefined` if the message
+   * was never handled.
+   */
+  came: number | undefined;
+  /** Name of the actor that caused the event, or `test` for the test itself. */
+  readonly by: string;
+  /** Name of the receiver, if the entry is a message. */
+  readonly to: string | undefined;
+  /** Name of the method that was called, if the entry is a message. */
+  readonly method: string | undefined;
+  /** The arguments, the reply or a description of the event, formatted as text. */
+  readonly text: string;
+  /** For a `ctx.real` call, its result or error, such as `returns 7`. */
+  outcome?: string;
+  /** Why the message was never delivered: `lost` or `blocked`. */
+  lost?: string;
+  /** Set if the message is a duplicate created by a link fault. */
+  readonly doubled?: true;
+  /**
+   * Set if the entry begins or ends a random fault, as opposed to a fault of the test's own code.
+   */
+  readonly random?: true;
+}
+
+/**
+ * When the trace grows too long, old entries are discarded. At least this many recent entries are
+ * always kept.
+ */
+const MIN_KEPT_ENTRIES = 5_000;
+
+/**
+ * The error codes of a disk that is failing, full or read-only. Other codes, such as `ENOENT` for a
+ * missing file, are ordinary results of a healthy disk.
+ */
+const DISK_FAILURE_CODES: readonly string[] = ["EIO", "ENOSPC", "EROFS"];
+
+/** Records the event trace of one simulation: messages, replies, timers, faults and failures. */
+export class TraceRecorder {
+  /** Called when a message is delivered or lost. */
+  onMessage: ((entry: TraceEntry) => void) | undefined;
+  /** Whether the trace includes the unnamed workers of the main thread. */
+  showsUnnamed = false;
+  /** The random faults that are about to begin, as `<event kind> <actor>`, and the IDs of others. */
+  readonly #randomFaults = new Set<unknown>();
+  readonly #now: () => number;
+  readonly #loop: (node: NodeId) => ThreadLoop | undefined;
+  #entries: TraceEntry[] = [];
+  /**
+   * Finds the trace entry of a message again when the message is delivered. The key is the
+   * arguments array of a request, or the envelope of a reply. The simulation delivers these same
+   * objects without copying them.
+   */
+  readonly #inFlight = new WeakMap<object, TraceEntry>();
+  /** The entries of unanswered asks, keyed by the asking thread and the ask's ID. */
+  readonly #pendingAsks = new Map<string, TraceEntry>();
+  readonly #labels = new Map<ActorId, string>();
+  /**
+   * Maps each thread's name to the display name of the first actor seen on that thread. The trace
+   * describes a fault on the thread with that actor's name.
+   */
+  readonly #threadLabels = new Map<ThreadName, string>();
+  /** The actors whose messages are only counted, because their heartbeats would fill the trace. */
+  readonly #hidden = new Set<string | undefined>();
+  #unnamed = 0;
+  readonly #counts = new Map<string, number>();
+  #undelivered = 0;
+  #lastFaultAt = -1;
+  /** For each receiver, a running hash of the messages and timers that it has handled. */
+  readonly #orderHashes = new Map<string, number>();
+
+  constructor(now: () => number, loop: (node: NodeId) => ThreadLoop | undefined) {
+    this.#now = now;
+    this.#loop = loop;
+  }
+
+  /** The trace entries, in the order in which they took effect. */
+  get entries(): readonly TraceEntry[] {
+    return [...this.#entries].sort((a, b) => (a.came ?? a.at) - (b.came ?? b.at));
+  }
+
+  get happened(): Happened {
+    const { messages = 0, lost = 0, crashes = 0, diskFailures = 0, errors = 0, ...events } = Object
+      .fromEntries(this.#counts);
+    return { messages, lost, crashes, diskFailures, errors, ...events };
+  }
+
+  /**
+   * The number of requests and replies that have been sent but not handled, including lost
+   * messages.
+   */
+  get undelivered(): number {
+    return this.#undelivered;
+  }
+
+  /**
+   * A 32-bit hash of the run's message ordering. Two runs have the same hash if each actor and the
+   * test received the same methods from the same senders in the same order.
+   */
+  get order(): number {
+    return [...this.#orderHashes.values()].reduce((sum, one) => sum + one >>> 0, 0);
+  }
+
+  /**
+   * Adds a received message or timer to the receiving actor's running hash. Comparing these hashes
+   * shows whether two runs delivered messages in the same order.
+   */
+  #hashReceipt(receiver: string, received: string): void {
+    this.#orderHashes.set(
+      receiver,
+      hash(`${receiver} ${received}`, this.#orderHashes.get(receiver) ?? FNV_BASIS),
+    );
+  }
+
+  /** Increments the counter named `what`. */
+  count(what: string): void {
+    this.#counts.set(what, (this.#counts.get(what) ?? 0) + 1);
+  }
+
+  // ------------------------------------------------------------ recording
+
+  /** Records that `envelope` was sent, either to another thread or within the same thread. */
+  sent(from: NodeId, to: NodeId, envelope: Envelope, tellingActor: ActorId | undefined): void {
+    if (envelope.kind === "ask") {
+      // A router forwards a call on behalf of the original sender, which already has an entry.
+      const isRouted = this.#loop(from)?.actors?.base.routers.has(tellingActor!);
+      const by = isRouted ? tellingActor : envelope.from ?? envelope.chain?.at(-1);
+      const entry = this.#recordRequest(envelope, from, by);
+      if (entry !== undefined) this.#pendingAsks.set(`${from}:${envelope.id}`, entry);
+    } else if (envelope.kind === "tell") {
+      this.#recordRequest(envelope, from, tellingActor);
+    } else if (envelope.kind === "reply") {
+      const pendingAsk = this.#takePendingAsk(to, envelope.id);
+      if (pendingAsk?.to === undefined) return;
+      const text = formatTraceValue(envelope.value);
+      const kind = envelope.failed ? "refusal" : "answer";
+      this.#inFlight.set(
+        envelope,
+        this.#add(kind, pendingAsk.to, pendingAsk.by, pendingAsk.method, text),
+      );
+      this.#undelivered++;
+      if (from === to) this.#recordDelivery(envelope);
+    } else if (envelope.kind === "cancel") {
+      const pendingAsk = this.#takePendingAsk(from, envelope.id);
+      if (pendingAsk !== undefined) {
+        this.note(pendingAsk.by, `stops waiting for ${pendingAsk.to}'s ${pendingAsk.method}`);
+      }
+    }
+  }
+
+  #takePendingAsk(node: NodeId, ask: number): TraceEntry | undefined {
+    const key = `${node}:${ask}`;
+    const pendingAsk = this.#pendingAsks.get(key);
+    this.#pendingAsks.delete(key);
+    return pendingAsk;
+  }
+
+  /**
+   * Adds a trace entry for an ask or a tell, and returns it. Returns `undefined` if the sender or
+   * receiver is an internal actor.
+   */
+  #recordRequest(
+    { kind, to, method, args, meta }: RequestEnvelope,
+    from: NodeId,
+    by: ActorId | undefined,
+  ): TraceEntry | undefined {
+    const [receiver, key] = [this.#label(to), meta?.[KEY_META]];
+    const target = receiver && key !== undefined ? `${receiver}/${escapeTraceText(key)}` : receiver;
+    const sender = by === undefined && from === "main" ? TEST : this.#label(by ?? kernelId(from));
+    if (target === undefined || sender === undefined) return undefined;
+    this.count("messages");
+    const list = formatTraceValue(args);
+    const entry = this.#add(kind, sender, target, method, `(${list.slice(1, -1)})`);
+    this.#inFlight.set(args as object, entry);
+    this.#undelivered++;
+    return entry;
+  }
+
+  /** Records the delivery of the replies among `envelopes`. */
+  arrived(envelopes: readonly Envelope[]): void {
+    for (const envelope of envelopes) if (envelope.kind === "reply") this.#recordDelivery(envelope);
+  }
+
+  /** Records that an actor has started to handle the request with these arguments. */
+  recordRequestStart(args: unknown): void {
+    this.#recordDelivery(args);
+  }
+
+  /**
+   * Adds a trace entry for a callback that `actor` runs. The second argument describes the trigger,
+   * such as `timer fires`.
+   */
+  recordActorCallback(actor: ActorId, trigger: string): void {
+    const who = this.#label(actor);
+    const isHelper = ACTOR_ROLES.has(this.#loop(nodeOf(actor))?.actors?.cell(actor)!);
+    if (who !== undefined && !isHelper) this.#recordCallback(who, trigger);
+  }
+
+  /** Records that a global timer, such as one from `setTimeout`, fires on a thread. */
+  timerFires({ threadName, actors }: ThreadLoop): void {
+    const [who = threadName] = actors?.cells.flatMap(({ id }) => this.#label(id) ?? []) ?? [];
+    this.#recordCallback(who, "timer fires");
+  }
+
+  #recordCallback(who: string, why: string): void {
+    this.#hashReceipt(who, why);
+    this.note(who, why, "timer");
+  }
+
+  /**
+   * Sets the delivery time of a message's trace entry to now. The argument identifies the message:
+   * it is the arguments array of a request, or the envelope of a reply.
+   */
+  #recordDelivery(messageKey: unknown): void {
+    const entry = typeof messageKey === "object" && messageKey !== null
+      ? this.#inFlight.get(messageKey)
+      : undefined;
+    if (entry === undefined || entry.came !== undefined) return;
+    entry.came = this.#now();
+    if (entry.came === this.#lastFaultAt) this.#moveToEnd(entry);
+    this.#hashReceipt(entry.to ?? TEST, `${entry.by} ${entry.kind} ${entry.method}`);
+    this.#undelivered--;
+    this.onMessage?.(entry);
+  }
+
+  /**
+   * Moves an entry to the end of the trace. Used for a message that is delivered at the same
+   * instant as a fault event, such as the end of a pause, so that the message is listed after that
+   * event.
+   */
+  #moveToEnd(entry: TraceEntry): void {
+    const index = this.#entries.lastIndexOf(entry);
+    if (index !== -1) this.#entries.push(...this.#entries.splice(index, 1));
+  }
+
+  /** Records that a faulty link has duplicated `envelope` as `copy`. */
+  doubled(envelope: Envelope, copy: Envelope): void {
+    const entry = this.#inFlight.get(keyOf(envelope));
+    if (entry === undefined) return;
+    const { lost: _lost, ...same } = entry;
+    this.#inFlight.set(keyOf(copy), this.#push({ ...same, came: undefined, doubled: true }));
+    this.#undelivered++;
+  }
+
+  /** Records that a message was dropped, for the reason `why`. */
+  lost(envelope: Envelope, why: string): void {
+    const entry = this.#inFlight.get(keyOf(envelope));
+    if (entry === undefined) return;
+    entry.lost = why;
+    this.count("lost");
+    this.onMessage?.(entry);
+  }
+
+  /** Returns the name under which `actor` appears in the trace. */
+  nameOf(actor: ActorId): string {
+    return this.#label(actor) ?? actor;
+  }
+
+  /** Runs `work`, and records it as the real call `text` of the actor `who`. */
+  async recordRealCall<T>(who: string, text: string, work: () => T | PromiseLike<T>): Promise<T> {
+    const entry = this.#add("event", who, undefined, undefined, text);
+    entry.outcome = "has not finished";
+    try {
+      const result = await work();
+      entry.outcome = `returns ${formatRealValue(result)}`;
+      return result;
+    } catch (error) {
+      entry.outcome = `throws ${formatRealValue(error)}`;
+      throw error;
+    }
+  }
+
+  /** Adds a free-text trace entry about the actor or thread `who`. */
+  note(who: string, text: string, kind: TraceEntry["kind"] = "event"): void {
+    this.#add(kind, who, undefined, undefined, text);
+  }
+
+  /**
+   * Adds a trace entry for a failed disk operation of `actor`. The text `hint` is printed after the
+   * error code.
+   */
+  diskFailed(actor: ActorId, { operation, path, code }: DiskError, hint: string = ""): void {
+    if (DISK_FAILURE_CODES.includes(code)) this.count("diskFailures");
+    const who = this.#label(actor);
+    if (who !== undefined) {
+      this.note(who, `disk ${operation} ${escapeTraceText(path)} fails: ${code}${hint}`, "disk");
+    }
+  }
+
+  /**
+   * Adds a trace entry for an intervention from outside the actors, such as an injected fault.
+   * `isRandom` is true if `everySeed` generated the fault, and false if the test's code caused it.
+   */
+  recordAction(what: string, isRandom: boolean = false): void {
+    this.#lastFaultAt = this.#now();
+    const words = what.split(" ").map((word) => this.#threadLabels.get(word) ?? word);
+    const text = escapeTraceText(words.join(" "));
+    const entry = this.#add("act", TEST, undefined, undefined, text);
+    if (isRandom) Object.assign(entry, { random: true });
+  }
+
+  /**
+   * Declares that the next `verb` fault on `actor` is random, which its event does not say. Returns
+   * a function that withdraws the declaration.
+   */
+  expectRandomFault(verb: string, actor: string): () => void {
+    this.#randomFaults.add(`fault.${verb} ${actor}`);
+    return () => void this.#randomFaults.delete(`fault.${verb} ${actor}`);
+  }
+
+  /** Records a system event under its own timestamp, which may be earlier than the current time. */
+  event({ kind, actor, at, data }: SystemEvent): void {
+    this.count(kind);
+    if (kind.startsWith("fault.")) {
+      const { id, peers } = data as { id?: number; peers?: readonly string[] };
+      if (this.#randomFaults.delete(`${kind} ${peers?.[0]}`)) this.#randomFaults.add(id);
+      return this.recordAction(describeFault(kind, data), this.#randomFaults.has(id));
+    }
+    const { kind: why } = (data["reason"] ?? {}) as { readonly kind?: string };
+    if (kind === "actor.exited" && why === "error") this.count("errors");
+    const who = actor && this.#label(actor);
+    if (who === undefined || kind === "actor.started") return;
+    const text = escapeTraceText(`${kind} ${formatTraceValue(data)}`);
+    this.#push({ kind: "event", at, came: at, by: who, to: undefined, method: undefined, text });
+  }
+
+  #add(
+    kind: TraceEntry["kind"],
+    by: string,
+    to: string | undefined,
+    method: string | undefined,
+    text: string,
+  ): TraceEntry {
+    return this.#push({ kind, at: this.#now(), came: undefined, by, to, method, text });
+  }
+
+  /**
+   * Appends an entry to the trace and returns it. If the trace is too long, discards old entries
+   * except for some faults.
+   */
+  #push(entry: TraceEntry): TraceEntry {
+    const isHidden = this.#hidden.has(entry.by) || this.#hidden.has(entry.to);
+    if (isHidden && entry.kind !== "event") return entry;
+    this.#entries.push(entry);
+    if (this.#entries.length > 2 * MIN_KEPT_ENTRIES) {
+      // Keep old faults, because a fault can explain a failure that comes much later.
+      const faults = this.#entries.slice(0, MIN_KEPT_ENTRIES).filter(({ kind }) => kind === "act");
+      this.#entries = [
+        ...faults.slice(-MIN_KEPT_ENTRIES / 10),
+        ...this.#entries.slice(MIN_KEPT_ENTRIES),
+      ];
+    }
+    return entry;
+  }
+
+  /**
+   * Returns an actor's name for the trace, or `actor <n>` if it has no name. Returns `undefined`
+   * for the runtime's internal actors.
+   */
+  #label(id: ActorId): string | undefined {
+    const known = this.#labels.get(id);
+    if (known !== undefined) return known;
+    const node = nodeOf(id);
+    if (id === kernelId(node)) return undefined;
+    const loop = this.#loop(node);
+    const cell = loop?.actors?.cell(id);
+    const role = cell && ACTOR_ROLES.get(cell);
+    const { name = role && `${this.#label(cell!.parent!)} ${role}`, kind } = cell ?? {};
+    const isShown = name !== undefined || node !== "main" ||
+      (this.showsUnnamed && kind === "worker");
+    if (name === REGISTRY_NAME || !isShown) return undefined;
+    const label = name === undefined ? `actor ${++this.#unnamed}` : escapeTraceText(name);
+    this.#labels.set(id, label);
+    if (role === "membership") this.#hidden.add(label);
+    if (loop !== undefined && !this.#threadLabels.has(loop.threadName)) {
+      this.#threadLabels.set(loop.threadName, label);
+    }
+    return label;
+  }
+}
+
+/** Unlike a message, the result of a real call can be any object, with getters that throw. */
+function formatRealValue(value: unknown): string {
+  try {
+    return formatTraceValue(value);
+  } catch {
+    return "an object";
+  }
+}
+
+/**
+ * Returns an object by which the recorder recognizes a message both when it is sent and when it
+ * arrives: the arguments array of a request, or otherwise the envelope itself. The simulation does
+ * not copy that object in transit.
+ */
+function keyOf(envelope: Envelope): object {
+  return "args" in envelope ? envelope.args as object : envelope;
+}
+
+/**
+ * Counts of the messages, faults and events in a simulated world. In addition to the predefined
+ * counters, such as `crashes`, there is one counter for each event kind that the system emitted,
+ * such as `supervisor.restart`.
+ */
+export interface Happened {
+  /** Number of asks and tells sent by actors and by the test. */
+  readonly messages: number;
+  /** Number of messages that were dropped by simulated network faults. */
+  readonly lost: number;
+  /** Number of threads that were stopped by a crash, an exit, an uncaught error or a full heap. */
+  readonly crashes: number;
+  /**
+   * Number of disk operations that failed because the disk was failing, full or read-only. Errors
+   * such as a missing file do not count.
+   */
+  readonly diskFailures: number;
+  /** Number of actors that exited with an error from their own code. */
+  readonly errors: number;
+  /** Number of emitted events of each kind. */
+  readonly [event: string]: number;
+}
+
+/**
+ * Formats the predefined counters, such as `12 messages, 1 crash`. Counters that are 0 are omitted,
+ * except for messages.
+ */
+export function formatEventCounts(
+  { messages, lost, crashes, diskFailures, errors }: Happened,
+): string {
+  const words = [
+    [messages, "message", "messages"],
+    [lost, "lost message", "lost messages"],
+    [crashes, "crash", "crashes"],
+    [diskFailures, "failed disk operation", "failed disk operations"],
+    [errors, "actor error", "actor errors"],
+  ] as const;
+  return words.filter(([times], i) => i === 0 || times > 0)
+    .map(([times, one, many]) => `${times} ${times === 1 ? one : many}`).join(", ");
+}

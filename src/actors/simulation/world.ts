@@ -1,0 +1,519 @@
+// The simulation's event loop, which runs events in virtual time order while a test is waiting.
+
+import { SystemClosedError } from "../mod.ts";
+import { afterEvents, afterPromises, ASYNC_CONTEXTS, inPassing } from "../runtime/core/platform.ts";
+import { betweenSteps } from "../runtime/core/stray_errors.ts";
+import { type InvariantError, LivelockError, StalledError } from "./errors.ts";
+import { EventHeap } from "./heap.ts";
+import type { WorldMonitor, WorldOptions } from "./loop/hooks.ts";
+import { type Invariant, Invariants } from "./loop/invariants.ts";
+import { type PendingResult, PendingResults, trackObservers } from "./loop/pending_results.ts";
+import { type RealCall, RealWork } from "./loop/real_work.ts";
+import { TimedWaits } from "./loop/timed_waits.ts";
+import type { WorldEvent } from "./thread_loop.ts";
+
+/** The number of events at one virtual instant after which a livelock is reported. */
+const LIVELOCK_EVENT_LIMIT = 200_000;
+/** The maximum number of simulated events between two iterations of the real event loop. */
+const EVENTS_PER_BURST = 1_024;
+/**
+ * Timers on which `unref()` was called, such as a library's periodic cleanup, can fire forever. If
+ * this many fire in a row and nothing else is scheduled, the simulation counts as having run out of
+ * events.
+ */
+const MAX_IDLE_TIMERS = 1_000;
+
+/**
+ * The simulation's event loop. Runs scheduled events in the order of their virtual time, for as
+ * long as code outside the actors, such as a test, is waiting for the simulation.
+ *
+ * The microtask queue is drained after each event, so code that an event resumes reaches its next
+ * `await` before the next event runs. Draining costs one `nextTick`. The loop yields to the real
+ * event loop only every {@linkcode EVENTS_PER_BURST} events. If the actors are user code, it yields
+ * after every event, so that their `nextTick` callbacks run and their unhandled rejections are
+ * reported.
+ */
+export class World {
+  /** How often a thread has been paused. */
+  pauses = 0;
+  monitor: WorldMonitor | undefined;
+  readonly #heap = new EventHeap<WorldEvent>();
+  readonly #options: WorldOptions;
+  readonly #timedWaits: TimedWaits;
+  readonly #pendingResults = new PendingResults();
+  readonly #realWork = new RealWork();
+  readonly #invariants = new Invariants();
+  /** The number of consecutive events that were unreferenced timers. */
+  #idleTimerCount = 0;
+  #now = 0;
+  #isLoopRunning = false;
+  #event: WorldEvent | undefined;
+  #eventCount = 0;
+  #waitCount = 0;
+  #turns = 0;
+  #eventsThisInstant = 0;
+  readonly #graceMs: number;
+  /** The virtual time at which the simulation stops if nothing is waiting for it. */
+  #stopAt = 0;
+  /**
+   * Resumes the simulation's loop. Set only while the loop is suspended on a real timer that does
+   * not keep the process alive.
+   */
+  #wake: (() => void) | undefined;
+  #closed = false;
+  #abandoned = false;
+  #delaysRejections = false;
+
+  /**
+   * @param graceMs how many virtual milliseconds the simulation keeps running after no caller is
+   * waiting for it anymore. This extra time does not keep the process alive.
+   */
+  constructor(options: WorldOptions, graceMs: number = 0) {
+    this.#options = options;
+    this.#timedWaits = new TimedWaits(() => options.describeWaits());
+    this.#graceMs = graceMs;
+  }
+
+  /** Virtual milliseconds since the simulation began. */
+  get now(): number {
+    return this.#now;
+  }
+
+  /** The current or most recent event. */
+  get event(): WorldEvent | undefined {
+    return this.#event;
+  }
+
+  /** The number of events processed so far. */
+  get eventCount(): number {
+    return this.#eventCount;
+  }
+
+  /** The number of real event loop iterations used so far. */
+  get turns(): number {
+    return this.#turns;
+  }
+
+  /** The number of scheduled events, including cancelled events. */
+  get scheduledCount(): number {
+    return this.#heap.size;
+  }
+
+  /**
+   * Schedules `event` at the virtual `time`, or now if that has passed. Does nothing if `time` is
+   * `Infinity`.
+   */
+  at(time: number, event: WorldEvent): void {
+    if (time === Infinity) return;
+    this.#heap.push(time > this.#now ? time : this.#now, event);
+    this.#startLoop();
+  }
+
+  /** Returns whether an event for which `matches` is true is scheduled. */
+  hasEvent(matches: (event: WorldEvent) => boolean): boolean {
+    return this.#heap.some((event) => !event.cancelled && matches(event));
+  }
+
+  /** Adds a note about the outcome of the current event to the trace. */
+  note(text: string): void {
+    this.#options.onNote?.(this.#now, text);
+  }
+
+  /**
+   * Adds `events` to the number of events that have run without virtual time advancing. A livelock
+   * is reported if that number grows too large.
+   */
+  countInstantEvents(events: number): void {
+    this.#eventsThisInstant += events;
+  }
+
+  /** Pauses virtual time until the real `work` settles. Returns `work`. */
+  pauseTimeDuring<T>(work: Promise<T>): Promise<T> {
+    this.#realWork.track(work);
+    return work;
+  }
+
+  /** Runs `call` while virtual time is paused. */
+  real<T>(call: RealCall<T>): Promise<T> {
+    const result = this.#realWork.start(call);
+    this.#startLoop();
+    return result;
+  }
+
+  /**
+   * Whether virtual time is paused for non-simulated work, such as a module import or a `ctx.real`
+   * callback.
+   */
+  get isTimePaused(): boolean {
+    return this.#realWork.isPending;
+  }
+
+  /** Descriptions of the real calls that have begun and not finished. */
+  get runningRealCalls(): string[] {
+    return [...this.#realWork.running].map(({ description }) => description);
+  }
+
+  /** The number of real calls that have finished. */
+  get realCallCount(): number {
+    return this.#realWork.finishedCalls;
+  }
+
+  // ------------------------------------------------------------ invariants
+
+  /**
+   * Checks `invariant` after every event. Once any invariant fails, all pending and future waits
+   * reject.
+   */
+  always(invariant: Invariant): Disposable {
+    return this.#invariants.add(invariant);
+  }
+
+  /** The error of the invariant that failed, if any. */
+  get broken(): InvariantError | undefined {
+    return this.#invariants.violation;
+  }
+
+  /**
+   * Prepares for shutdown after a test. Removes the random fault injector (`monitor`) and all
+   * invariants. Marks the promises that the test was awaiting as handled, so that they cause no
+   * unhandled rejections.
+   */
+  release(): void {
+    this.monitor = undefined;
+    this.#invariants.reset();
+    this.#pendingResults.markHandled();
+  }
+
+  // ------------------------------------------------------------ waiting
+
+  /** Whether the world runs a user's actors rather than the built-in cluster. */
+  get runsUserActors(): boolean {
+    return this.#options.runsUserActors === true;
+  }
+
+  /**
+   * Advances virtual time until `work` settles. If the simulation runs out of events before that,
+   * the promise rejects with a `StalledError`. With `survivesDeadlock`, the promise stays pending
+   * instead.
+   */
+  wait<T>(description: string, work: Promise<T>, survivesDeadlock: boolean = false): Promise<T> {
+    if (this.#delaysRejections) {
+      work.catch(() => {});
+      return rejectLater(description);
+    }
+    const since = this.#now;
+    this.#waitCount++;
+    let pending!: PendingResult;
+    const result = new Promise<T>((resolve, reject) => {
+      const markHandled = (): void => void result.catch(() => {});
+      pending = { since, description, survivesDeadlock, reject, markHandled };
+      const remove = this.#pendingResults.add(pending);
+      work.then(
+        (value) => {
+          remove();
+          resolve(value);
+        },
+        (error) => {
+          remove();
+          this.monitor?.waitFailed?.(error, this.#now - since);
+          reject(error);
+        },
+      );
+      const error = this.#abandoned ? shutDownError(description) : this.broken;
+      if (error === undefined) return this.#startLoop();
+      remove();
+      reject(error);
+    });
+    if (survivesDeadlock && this.runsUserActors) trackObservers(result, pending);
+    if (this.broken !== undefined) result.catch(() => {});
+    return result;
+  }
+
+  /**
+   * Keeps virtual time advancing until the result is disposed. Normally, time advances only while
+   * the test awaits a promise. This method is for a test that waits for a callback instead.
+   */
+  hold(): Disposable {
+    const ignore = (): void => {};
+    const remove = this.#pendingResults.add({
+      since: this.#now,
+      description: "",
+      survivesDeadlock: true,
+      reject: ignore,
+      markHandled: ignore,
+    });
+    this.#startLoop();
+    return { [Symbol.dispose]: remove };
+  }
+
+  /** Advances virtual time by `ms` milliseconds. */
+  advance(ms: number): Promise<void> {
+    return this.#waitTimed(`${ms} ms to pass`, ms, undefined);
+  }
+
+  /**
+   * Advances virtual time until `holds` returns true. The condition is checked between events.
+   *
+   * @throws NotReachedError, StalledError, or any error that `holds` throws
+   */
+  until(description: string, holds: () => boolean, within: number): Promise<void> {
+    return this.#waitTimed(description, within, holds);
+  }
+
+  /**
+   * Advances virtual time until no events remain.
+   *
+   * @throws NotReachedError if events are still scheduled after `within` milliseconds
+   */
+  settle(within: number): Promise<void> {
+    return this.#waitTimed("all events to finish", within, () => !this.isBusy());
+  }
+
+  /**
+   * Advances virtual time by `ms` milliseconds or, if `holds` is set, until `holds` returns true,
+   * with `ms` as the timeout.
+   */
+  #waitTimed(description: string, ms: number, holds: (() => boolean) | undefined): Promise<void> {
+    if (this.#delaysRejections) return rejectLater(description);
+    if (this.#closed) return Promise.reject(shutDownError(description));
+    if (this.broken !== undefined) return Promise.reject(this.broken);
+    this.#waitCount++;
+    const grace = holds === undefined ? 0 : this.monitor?.conditionGraceMs ?? 0;
+    const wait = this.#timedWaits.begin(description, this.#now, ms + grace, holds);
+    this.#startLoop();
+    return wait;
+  }
+
+  /**
+   * Returns whether virtual time should advance. It advances while code outside the actors is
+   * waiting, and for `#graceMs` virtual milliseconds afterward.
+   */
+  #shouldAdvance(): boolean {
+    if (this.#closed) return false;
+    if (!this.awaited) return this.#nextEventTime() < this.#stopAt;
+    this.#stopAt = this.#now + this.#graceMs;
+    return true;
+  }
+
+  /** Closes the simulation, and makes any later {@linkcode wait} reject. */
+  abandon(): void {
+    this.close();
+    this.#abandoned = true;
+  }
+
+  /**
+   * Like {@linkcode abandon}, but later waits reject after a real delay. A loop of the test that
+   * retries failed calls would otherwise block the process.
+   */
+  abandonRunningTest(): void {
+    this.#delaysRejections = true;
+    this.abandon();
+  }
+
+  get isAbandoned(): boolean {
+    return this.#abandoned;
+  }
+
+  /** The number of waits that code outside the actors has begun. */
+  get waitCount(): number {
+    return this.#waitCount;
+  }
+
+  /** The result that the test awaits, unless it also waits for a virtual time or a condition. */
+  get untimedWait(): PendingResult | undefined {
+    return this.#timedWaits.size > 0 ? undefined : this.#pendingResults.likelyAwaited;
+  }
+
+  /** See {@linkcode PendingResults.openWaits}. */
+  get openWaits(): PendingResult[] {
+    return this.#pendingResults.openWaits;
+  }
+
+  /** Whether code outside the actors is waiting for the simulation. */
+  get awaited(): boolean {
+    return this.#timedWaits.size > 0 || this.#pendingResults.size > 0;
+  }
+
+  /**
+   * Stops the simulation's event loop. Pending `advance`, `until` and `settle` calls reject. A
+   * pending {@linkcode wait} call is not rejected, and settles only if the promise that was passed
+   * to it settles.
+   */
+  close(): void {
+    if (!this.#closed) this.#options.onClose?.();
+    this.#closed = true;
+    this.#timedWaits.fail(shutDownError);
+    this.#pendingResults.clear();
+  }
+
+  // ------------------------------------------------------------ event loop
+
+  #startLoop(): void {
+    if (this.#wake !== undefined && this.awaited) {
+      // The simulation's loop is sleeping on a timer that lets the process exit. A caller is now
+      // waiting for the simulation, so the process must stay alive. Wake the loop with
+      // `setImmediate`, which keeps it alive.
+      afterEvents(this.#wake);
+      this.#wake = undefined;
+    }
+    if (this.#isLoopRunning || !this.#shouldAdvance()) return;
+    this.#isLoopRunning = true;
+    // Run in an empty async context, so that events do not inherit the context of this caller.
+    void ASYNC_CONTEXTS.empty().runInAsyncScope(() => this.#runLoop());
+  }
+
+  /**
+   * Runs events, and settles the waits that end or deadlock, for as long as virtual time should
+   * advance.
+   */
+  async #runLoop(): Promise<void> {
+    let idle = false;
+    await this.#yieldToEventLoop();
+    while (this.#shouldAdvance()) {
+      if (this.isTimePaused) {
+        await this.#realWork.finish();
+        await this.#yieldToEventLoop();
+      } else if (this.#settleFirstWait()) {
+        await this.#yieldToEventLoop();
+      } else if (this.#nextEventTime() !== Infinity && !this.#hasOnlyIdleTimers()) {
+        idle = false;
+        if (!this.awaited) await this.#yieldUnreferenced();
+        if (this.#shouldAdvance()) await this.#runBurst();
+      } else if (idle) {
+        if (!this.#reportDeadlock()) break;
+        await this.#yieldToEventLoop();
+      } else {
+        // Run the real event loop once more before reporting a deadlock, so that actors can react
+        // to their last messages.
+        idle = true;
+        await this.#yieldToEventLoop();
+      }
+    }
+    this.#isLoopRunning = false;
+    // Restart the loop if events remain, because a caller may have begun to wait for the simulation
+    // while the loop was ending.
+    if (this.#heap.size > 0 && !this.#hasOnlyIdleTimers()) this.#startLoop();
+  }
+
+  /** Yields to the real event loop for one iteration. */
+  #yieldToEventLoop(after: typeof afterEvents = afterEvents): Promise<void> {
+    this.#turns++;
+    return new Promise((resolve) => after(resolve));
+  }
+
+  /** Yields to the real event loop without keeping the process alive. */
+  #yieldUnreferenced(): Promise<void> {
+    return new Promise((resolve) => {
+      this.#wake = resolve;
+      inPassing(() => {
+        this.#wake = undefined;
+        resolve();
+      });
+    });
+  }
+
+  /** Returns the time of the next event that is not cancelled, or `Infinity` if there is none. */
+  #nextEventTime(): number {
+    while (this.#heap.peek()?.cancelled) this.#heap.pop();
+    return this.#heap.next;
+  }
+
+  /** Returns whether any pending work or event would keep a real process alive. */
+  isBusy(): boolean {
+    return this.isTimePaused || this.hasEvent((event) => !event.idle?.());
+  }
+
+  /** Returns whether only unreferenced timers keep firing, such as a library's periodic cleanup. */
+  #hasOnlyIdleTimers(): boolean {
+    return this.#idleTimerCount >= MAX_IDLE_TIMERS && this.#timedWaits.size === 0 &&
+      !this.isBusy();
+  }
+
+  /**
+   * Runs up to {@linkcode EVENTS_PER_BURST} events. Returns early if a wait can end or time must
+   * pause.
+   */
+  async #runBurst(): Promise<void> {
+    for (let i = 0; i < EVENTS_PER_BURST; i++) {
+      if (this.#heap.size > 0) this.monitor?.upcoming?.(this.#heap.peek()!, this.#heap.next);
+      const event = this.#heap.pop();
+      if (event === undefined) return;
+      if (event.cancelled) continue;
+      this.#runEvent(event);
+      await (this.#options.runsUserActors
+        ? this.#yieldToEventLoop(betweenSteps)
+        : drainMicrotasks());
+      const violation = this.#invariants.size > 0 && this.#invariants.check(event, this.#now);
+      if (violation) this.#failAll(violation);
+      if (this.isTimePaused || !this.#shouldAdvance() || this.#hasOnlyIdleTimers()) return;
+      if (this.#timedWaits.size > 0 && this.#timedWaits.canEnd(this.#nextEventTime())) return;
+    }
+    await this.#yieldToEventLoop();
+  }
+
+  /**
+   * Advances virtual time to the due time of the popped `event`, checks for a livelock, and
+   * dispatches the event.
+   */
+  #runEvent(event: WorldEvent): void {
+    const { at } = this.#heap;
+    if (at > this.#now) this.#eventsThisInstant = 0;
+    else if (++this.#eventsThisInstant > LIVELOCK_EVENT_LIMIT) {
+      this.#failAll(new LivelockError(at, this.#eventsThisInstant));
+    }
+    this.#now = at;
+    this.#eventCount++;
+    this.#idleTimerCount = event.idle?.() ? this.#idleTimerCount + 1 : 0;
+    this.#event = event;
+    this.monitor?.beforeEvent?.(event);
+    this.#options.onEvent?.(at, event);
+    if (event.loop === undefined) event.run();
+    else event.loop.take(event);
+  }
+
+  /**
+   * Settles one pending `advance`, `until` or `settle` call whose condition is true or whose time
+   * expires before the next event. Returns `false` if there is no such call.
+   */
+  #settleFirstWait(): boolean {
+    const now = this.#timedWaits.endFirst(this.#now, this.#nextEventTime());
+    if (now === undefined) return false;
+    this.#now = now;
+    return true;
+  }
+
+  /**
+   * Rejects the pending waits with a `StalledError` because no events remain. Returns whether any
+   * wait was rejected.
+   */
+  #reportDeadlock(): boolean {
+    const waits = this.#options.describeWaits();
+    return this.#pendingResults.failDeadlocked((description) =>
+      new StalledError(description, this.#now, waits)
+    );
+  }
+
+  /** Rejects every pending wait with `error`. */
+  #failAll(error: Error): void {
+    this.#pendingResults.fail(error);
+    this.#timedWaits.fail(() => error);
+    this.#eventsThisInstant = 0;
+  }
+}
+
+/** Rejects a wait in a later iteration of the real event loop, without keeping the process alive. */
+function rejectLater(description: string): Promise<never> {
+  return new Promise((_resolve, reject) => inPassing(() => reject(shutDownError(description))));
+}
+
+function shutDownError(description: string): Error {
+  return new SystemClosedError(`The system was shut down while waiting for ${description}`);
+}
+
+/**
+ * Resolves after the microtask queue has drained. On every runtime, a tick requested from a
+ * microtask runs after all microtasks.
+ */
+function drainMicrotasks(): Promise<void> {
+  return new Promise((resolve) => afterPromises(resolve));
+}

@@ -1,0 +1,80 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { actor, type ActorContext, NoProcError } from "../../../src/actor.ts";
+import { AlarmScheduler } from "../../../src/actors/durable/keeper/alarm_scheduler.ts";
+import type { KeyAlarm } from "../../../src/actors/durable/table.ts";
+import { simulate } from "../../../src/testing.ts";
+
+/** Schedules `count` overdue alarms, and the alarm of the key `healthy` after 100 seconds. */
+async function open(
+  count: number,
+  handle: (ctx: ActorContext) => Promise<void>,
+  maxActive = Infinity,
+) {
+  const world = await simulate({ seed: 1 });
+  const seen = { done: new Set<string>(), attempts: 0, running: 0, peak: 0, reports: 0, late: NaN };
+  world.system.on("alarm.failed", () => seen.reports++);
+  await world.spawn(
+    actor((ctx) => {
+      const due = Math.ceil(ctx.clock.wall()) + 100_000;
+      const alarms = Array.from({ length: count }, (_, n) => ({ key: `${n}`, alarm: n }));
+      alarms.push({ key: "healthy", alarm: due });
+      const listAlarms = (from: KeyAlarm, limit: number) =>
+        Promise.resolve(
+          alarms.filter(({ key, alarm }) => alarm >= from.alarm && !seen.done.has(key)).slice(
+            0,
+            limit,
+          ),
+        );
+      const deliver = async (key: string) => {
+        if (key === "healthy") seen.late = ctx.clock.wall() - due;
+        else {
+          seen.attempts++;
+          seen.peak = Math.max(seen.peak, ++seen.running);
+          await handle(ctx).finally(() => seen.running--);
+        }
+        seen.done.add(key);
+      };
+      new AlarmScheduler(ctx, { name: "job", maxActive, table: { listAlarms }, deliver }).rescan();
+      return {};
+    }),
+    undefined,
+    { placement: "local" },
+  );
+  return { world, seen, [Symbol.asyncDispose]: () => world[Symbol.asyncDispose]() };
+}
+
+test("overdue alarms start in bounded batches that leave room for calls", async () => {
+  for (const [maxActive, peak] of [[Infinity, 128], [20, 5]]) {
+    await using run = await open(1_000, (ctx) => ctx.sleep(10), maxActive);
+    await run.world.advance(10_000);
+    assert.deepEqual([run.seen.done.size, run.seen.attempts, run.seen.peak], [1_000, 1_000, peak]);
+  }
+});
+
+test("hanging handlers do not block other alarms, and are not started twice", async () => {
+  await using run = await open(500, (ctx) => ctx.sleep(1e9));
+  await run.world.advance(101_000);
+  assert.ok(run.seen.late < 10, `${run.seen.late} ms late`);
+  assert.equal(run.seen.attempts, 500);
+});
+
+test("12,000 failing keys delay no other alarm, and all recover", async () => {
+  let error: Error | undefined = new Error("down");
+  await using run = await open(
+    12_000,
+    (ctx) => ctx.sleep(900).then(() => error && Promise.reject(error)),
+  );
+  await run.world.advance(101_000);
+  assert.ok(run.seen.late < 10, `${run.seen.late} ms late`);
+  error = undefined;
+  await run.world.advance(300_000);
+  assert.equal(run.seen.done.size, 12_001);
+});
+
+test("a moving key is tried again without a report or a backoff", async () => {
+  const moving = new NoProcError("job/0", "alarm", { kind: "shutdown" }, "no");
+  await using run = await open(1, () => Promise.reject(moving));
+  await run.world.advance(9_500);
+  assert.deepEqual([run.seen.attempts, run.seen.reports], [10, 0]);
+});
