@@ -16,8 +16,8 @@ import {
   SAVE_METHOD,
   type SaveArgs,
   type StateHome,
-  type StateRow,
 } from "./protocol.ts";
+import type { StateRow } from "./records.ts";
 
 const MAX_VALUE_MIB = 4;
 /** The range of a `Date` from the Unix epoch on. */
@@ -119,8 +119,7 @@ export class KeyState implements Durability {
       await this.#ask(SAVE_METHOD, [
         this.#home.key,
         epoch,
-        text,
-        alarm,
+        { row: text === null ? null : { value: text, alarm } },
         change.alarm !== undefined,
       ]);
     } catch (error) {
@@ -153,7 +152,7 @@ export class KeyState implements Durability {
   }
 
   #ask(method: string, args: LoadArgs | SaveArgs): Promise<unknown> {
-    return this.#cell.sender.ask(this.#home.keeper, method, args, KEEPER_CALL);
+    return this.#cell.sender.ask(this.#home.keeper.id, method, args, KEEPER_CALL);
   }
 
   #toFailure(operation: "load" | "save", cause: unknown): unknown {

@@ -1,6 +1,6 @@
 // The rows of one `keyed()` child in memory, for simulations.
 
-import type { StateRow } from "./protocol.ts";
+import type { StateRow } from "./records.ts";
 import type { KeyAlarm } from "./table.ts";
 
 export class MemoryRows {

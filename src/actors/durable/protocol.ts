@@ -1,23 +1,47 @@
-// The messages between the actor of a durable key and the keeper, which loads and saves its row.
+// The messages between the actor of a durable key and the keeper, which loads and saves its data.
 
 import type { ActorId } from "../ids.ts";
+import { SENT_SUFFIX } from "../refs/call_kinds.ts";
+import type { Commit, EntryRange } from "./records.ts";
 
-/** What is stored for one key. */
-export interface StateRow {
-  /** The value as JSON. */
-  readonly value: string;
-  /** The time of the alarm, as an integer of milliseconds since the Unix epoch. */
-  readonly alarm: number | null;
+/** What the actors of all keys of one durable `keyed()` child have in common. */
+export interface KeeperLink {
+  readonly id: ActorId;
+  /** The `keyed()` children that are known to use the same database. */
+  readonly targets: readonly string[];
+  /** Milliseconds for which the outcome of an idempotent call is kept. */
+  readonly idempotencyTtl: number;
 }
 
-/** The spawn option `home`, with which the actor of a key finds its row. */
+/** The spawn option `home`, with which the actor of a key finds its data. */
 export interface StateHome {
-  readonly keeper: ActorId;
+  readonly keeper: KeeperLink;
   readonly key: string;
 }
 
+/** Returns the `StateRow`, after any save of the key's previous actor has settled. */
 export const LOAD_METHOD = "troupe.load";
+export type LoadArgs = [key: string, epoch: number | undefined];
+
+/** An actor has one save in progress. `isAlarmNew` is false if the commit keeps the alarm. */
 export const SAVE_METHOD = "troupe.save";
+export type SaveArgs = [...LoadArgs, commit: Commit, isAlarmNew: boolean];
+
+/** Returns `StoredEntry[]`. The actor has loaded its row, so the read need not wait for a save. */
+export const ENTRIES_METHOD = "troupe.entries";
+export type EntriesArgs = [...LoadArgs, range: EntryRange];
+
+/** Returns the `StoredOutcome`, if there is one. This read need not wait for a save either. */
+export const OUTCOME_METHOD = "troupe.outcome";
+export type OutcomeArgs = [...LoadArgs, id: string];
+
+/** Returns whether the `keyed()` child `name` uses the same database. */
+export const TARGET_METHOD = "troupe.target";
+export type TargetArgs = [...LoadArgs, name: string];
+
+/** Emits `storage.warning` with `problem`, once for each `topic` and `keyed()` child. */
+export const WARN_METHOD = "troupe.warn";
+export type WarnArgs = [...LoadArgs, topic: string, problem: string];
 
 /** The method of a key's actor that runs its alarm. It returns an {@linkcode AlarmReply}. */
 export const ALARM_METHOD = "troupe.alarm";
@@ -25,22 +49,31 @@ export const ALARM_METHOD = "troupe.alarm";
 /** The time of the saved alarm if it is being changed or is not due by the actor's clock. */
 export type AlarmReply = number | undefined;
 
-export type LoadArgs = [key: string, epoch: number | undefined];
+/**
+ * The first argument of the ask that delivers a sent message. The ask has the message's `meta` and
+ * further arguments. It returns true once the message's removal is saved, or false if the message
+ * did not run because of `after`. It rejects with a `Refusal` only if no retry can succeed.
+ */
+export interface Delivery {
+  readonly id: number;
+  /**
+   * Set for a queued message: the ID of the queued message that this same actor must have handled
+   * last, or null for the head of the queue. Several deliveries can thus share a commit.
+   */
+  readonly after?: number | null | undefined;
+  readonly idempotencyKey?: string | undefined;
+}
 
-/** A `value` of null deletes the row. `isAlarmNew` is false if the write keeps the alarm. */
-export type SaveArgs = [
-  ...LoadArgs,
-  value: string | null,
-  alarm: number | null,
-  isAlarmNew: boolean,
-];
+const KEEPER_METHODS = new Set(
+  [LOAD_METHOD, SAVE_METHOD, ENTRIES_METHOD, OUTCOME_METHOD, TARGET_METHOD, WARN_METHOD],
+);
 
 /** Returns whether the keeper serves `method`. */
 export function isKeeperMethod(method: string): boolean {
-  return method === LOAD_METHOD || method === SAVE_METHOD;
+  return KEEPER_METHODS.has(method);
 }
 
-/** Returns whether `method` is one of the three methods of this protocol. */
+/** Returns whether `method` belongs to this protocol, whose messages no link fault may lose. */
 export function isStateMethod(method: string): boolean {
-  return isKeeperMethod(method) || method === ALARM_METHOD;
+  return isKeeperMethod(method) || method === ALARM_METHOD || method.endsWith(SENT_SUFFIX);
 }

@@ -1,7 +1,17 @@
 // The interface to the stored rows of one `keyed()` child, and the form of keys in a database.
 
 import type { ActorId } from "../ids.ts";
-import type { StateRow } from "./protocol.ts";
+import type {
+  Commit,
+  EntryRange,
+  MessageProgress,
+  SentMessage,
+  StateRow,
+  StoredEntry,
+  StoredMessage,
+  StoredOutcome,
+  Suspicion,
+} from "./records.ts";
 
 /** A key's alarm, and a position in the order of alarms. */
 export interface KeyAlarm {
@@ -16,13 +26,63 @@ export interface KeyAlarm {
  */
 export interface StateTable {
   load(key: string, epoch?: number): Promise<StateRow | undefined>;
-  /** Replaces the row, or deletes it if `row` is undefined. Resolves when the change is durable. */
-  save(key: string, row: StateRow | undefined, epoch?: number, writer?: ActorId): Promise<void>;
+  /** Resolves when `commit` is durable. After a rejection, it cannot take effect any later. */
+  save(key: string, commit: Commit, epoch?: number, writer?: ActorId): Promise<void>;
   /**
    * Returns the first `limit` alarms at or after `from`, whether they are due or not. They are
    * ordered by time, and then by any fixed order of keys that begins with the empty string.
    */
   listAlarms(from: KeyAlarm, limit: number): Promise<readonly KeyAlarm[]>;
+}
+
+/** A message without its body. */
+export interface MessageHead extends MessageProgress {
+  readonly key: string;
+}
+
+/** Everything that is stored for one key, in summary. */
+export interface KeyContents {
+  readonly row: StateRow | undefined;
+  readonly collections: readonly { readonly name: string; readonly entries: number }[];
+  readonly messages: Readonly<Record<MessageProgress["status"], number>>;
+}
+
+/**
+ * The entries, messages and outcomes of one `keyed()` child. A read of messages with bodies may
+ * return fewer than requested if they are large, but returns at least one if any exists.
+ */
+export interface RecordTable {
+  readEntries(key: string, range: EntryRange, epoch?: number): Promise<readonly StoredEntry[]>;
+  /** The outcome may have expired. */
+  readOutcome(key: string, id: string, epoch?: number): Promise<StoredOutcome | undefined>;
+  /** Removes up to `limit` outcomes that expired before `time`, and returns their number. */
+  removeOutcomes(time: number, limit: number): Promise<number>;
+  /** Stores a message at most once, whoever owns its key. Calls keep their order. */
+  send(message: SentMessage): Promise<void>;
+  /** Returns the key's first `limit` messages with `status` and an ID of at least `from`, by ID. */
+  readMessages(
+    key: string,
+    status: MessageProgress["status"],
+    from: number,
+    limit: number,
+  ): Promise<readonly StoredMessage[]>;
+  /**
+   * Returns the first queued message of each of the first `limit` owned keys after `after`, in any
+   * fixed order of keys. The time does not depend on the lengths of the queues.
+   */
+  listQueues(after: string | undefined, limit: number): Promise<readonly MessageHead[]>;
+  /** Returns the owned keys' first `limit` delayed messages at or after `from`, by time and ID. */
+  listDelayed(
+    from: Pick<MessageHead, "due" | "id">,
+    limit: number,
+  ): Promise<readonly MessageHead[]>;
+  /** Returns the number of failed messages of all keys, and the latest `limit` of them. */
+  listFailed(limit: number): Promise<{ count: number; latest: readonly MessageHead[] }>;
+  listSuspicions(): Promise<readonly (Suspicion & { readonly key: string })[]>;
+  /** Returns keys of any owner that have a row, entries, messages or outcomes, in a fixed order. */
+  listKeys(prefix: string, after: string | undefined, limit: number): Promise<readonly string[]>;
+  /** Works for a key of any owner, as does `readMessages()`. */
+  describe(key: string): Promise<KeyContents>;
 }
 
 /**

@@ -1,7 +1,8 @@
 // `keyed()`: the specification of a child that runs an actor for each key.
 
+import type { KeeperLink } from "../durable/protocol.ts";
 import { ROUTER_META } from "./keys.ts";
-import { type ActorDefinition, type ActorId, InvalidOptionError, type Methods } from "../mod.ts";
+import { type ActorDefinition, InvalidOptionError, type Methods } from "../mod.ts";
 import { proxyActor } from "../proxy.ts";
 import { checkFunction, checkKeys, checkNumber, TIMEOUT } from "../validate.ts";
 import { startRouter } from "./router.ts";
@@ -58,6 +59,15 @@ export interface KeyedSpec<A, P extends Methods<P>>
    * Several `keyed()` children can share one storage. Default: none, so `ctx.state()` throws.
    */
   readonly storage?: KeyedStorage | undefined;
+  /**
+   * The number of attempts after which a sent message is kept as failed, or `Infinity`. Default: 70,
+   * which takes about an hour.
+   */
+  readonly maxAttempts?: number;
+  /**
+   * Milliseconds for which the outcome of a call with an `idempotencyKey` is kept. Default: 24 hours.
+   */
+  readonly idempotencyTtl?: number;
 }
 
 /** A validated {@linkcode KeyedSpec} with all defaults applied. */
@@ -68,8 +78,10 @@ export interface KeyedSettings extends Pick<CompleteSpec, "start" | "options" | 
   readonly maxActive: number;
   readonly handlerTimeout: number;
   readonly capacity: number;
+  readonly maxAttempts: number;
+  readonly idempotencyTtl: number;
   /** The actor that loads and saves the state of the keys. The storage sets this field. */
-  readonly keeper?: ActorId;
+  readonly keeper?: KeeperLink;
 }
 
 /**
@@ -114,6 +126,8 @@ function checkKeyed<A, P extends Methods<P>>(spec: KeyedSpec<A, P>): KeyedSettin
     "handlerTimeout",
     "mailbox",
     "storage",
+    "maxAttempts",
+    "idempotencyTtl",
   ];
   checkKeys(spec, [...own, ...ACTOR_OPTIONS]);
   const {
@@ -124,6 +138,8 @@ function checkKeyed<A, P extends Methods<P>>(spec: KeyedSpec<A, P>): KeyedSettin
     handlerTimeout = Infinity,
     mailbox = {},
     storage,
+    maxAttempts = 70,
+    idempotencyTtl = 24 * 3_600_000,
     ...actorOptions
   } = spec;
   if (typeof name !== "string" || name === "" || name.includes("/")) {
@@ -138,9 +154,23 @@ function checkKeyed<A, P extends Methods<P>>(spec: KeyedSpec<A, P>): KeyedSettin
   checkNumber(idleTimeout, "idleTimeout", TIMEOUT);
   checkNumber(maxActive, "maxActive", { unit: "actors", whole: true, from: 1, orInfinity: true });
   checkNumber(handlerTimeout, "handlerTimeout", TIMEOUT);
+  checkNumber(maxAttempts, "maxAttempts", { whole: true, from: 1, orInfinity: true });
+  checkNumber(idempotencyTtl, "idempotencyTtl", TIMEOUT);
   checkKeys(mailbox, ["capacity"]);
   const { capacity = Infinity } = mailbox;
   checkNumber(capacity, "mailbox.capacity", { whole: true, from: 1, orInfinity: true });
   const { start, options, shutdown } = checkSpec({ id: name, ...actorOptions }, "never");
-  return { name, start, options, shutdown, args, idleTimeout, maxActive, handlerTimeout, capacity };
+  return {
+    name,
+    start,
+    options,
+    shutdown,
+    args,
+    idleTimeout,
+    maxActive,
+    handlerTimeout,
+    capacity,
+    maxAttempts,
+    idempotencyTtl,
+  };
 }

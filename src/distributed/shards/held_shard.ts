@@ -2,7 +2,8 @@
 
 import type { KeyGroup, Router } from "../../actors/keyed/router.ts";
 import type { Lease } from "../../actors/lease.ts";
-import { ALARM_METHOD, type StateRow } from "../../actors/durable/protocol.ts";
+import { ALARM_METHOD } from "../../actors/durable/protocol.ts";
+import type { StateRow } from "../../actors/durable/records.ts";
 import type { ServedCall } from "./calls/served_call.ts";
 import type { Phase } from "./decide.ts";
 import type { Term } from "./term.ts";

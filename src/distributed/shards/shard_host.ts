@@ -6,7 +6,8 @@ import { Router } from "../../actors/keyed/router.ts";
 import type { ActorContext } from "../../actors/mod.ts";
 import { AlarmScheduler } from "../../actors/durable/keeper/alarm_scheduler.ts";
 import { StateKeeper } from "../../actors/durable/keeper/keeper.ts";
-import { isKeeperMethod, type StateRow } from "../../actors/durable/protocol.ts";
+import { isKeeperMethod } from "../../actors/durable/protocol.ts";
+import type { Commit, StateRow } from "../../actors/durable/records.ts";
 import type { KeyAlarm, StateTable } from "../../actors/durable/table.ts";
 import type { ServedCall } from "./calls/served_call.ts";
 import { HeldShard } from "./held_shard.ts";
@@ -28,10 +29,13 @@ export class ShardHost implements StateTable {
   readonly #early: ServedCall[] = [];
 
   constructor(ctx: ActorContext, settings: KeyedSettings, membership: Membership) {
-    const { name, maxActive } = settings;
+    const { name, maxActive, idempotencyTtl } = settings;
     this.#name = name;
     this.#membership = membership;
-    this.router = new Router(ctx, { ...settings, keeper: ctx.self.id });
+    this.router = new Router(ctx, {
+      ...settings,
+      keeper: { id: ctx.self.id, targets: [name], idempotencyTtl },
+    });
     const deliver = (key: string): Promise<unknown> => {
       const held = this.held.get(this.#shardOf(key));
       return held?.phase === "open" ? held.runAlarm(key) : Promise.reject(notOwnerError());
@@ -99,8 +103,8 @@ export class ShardHost implements StateTable {
       Promise.reject(notOwnerError());
   }
 
-  save(key: string, row: StateRow | undefined, epoch?: number): Promise<void> {
-    return this.#find(key, epoch)?.save(key, row) ?? Promise.reject(notOwnerError());
+  save(key: string, { row }: Commit, epoch?: number): Promise<void> {
+    return this.#find(key, epoch)?.save(key, row ?? undefined) ?? Promise.reject(notOwnerError());
   }
 
   async listAlarms(from: KeyAlarm, limit: number): Promise<readonly KeyAlarm[]> {

@@ -9,7 +9,7 @@ import {
   setDeadline,
 } from "../../actors/lease.ts";
 import { NoProcError, SHUTDOWN } from "../../actors/mod.ts";
-import type { StateRow } from "../../actors/durable/protocol.ts";
+import type { StateRow } from "../../actors/durable/records.ts";
 import { Batcher, type BatcherOptions, RETRY_DELAY_MS } from "./database/batcher.ts";
 import {
   classifyFailure,

@@ -17,7 +17,7 @@ import {
   startDurableRouter,
 } from "../../../src/actors/durable/keeper/durable_router.ts";
 import { MemoryRows } from "../../../src/actors/durable/memory_rows.ts";
-import type { StateRow } from "../../../src/actors/durable/protocol.ts";
+import type { StateRow } from "../../../src/actors/durable/records.ts";
 import type { StateTable } from "../../../src/actors/durable/table.ts";
 import { simulate } from "../../../src/testing.ts";
 

@@ -18,7 +18,7 @@ export async function startDurableRouter(
   settings: KeyedSettings,
   table: StateTable,
 ): Promise<Forward> {
-  const { name, maxActive } = settings;
+  const { name, maxActive, idempotencyTtl } = settings;
   let alarms!: AlarmScheduler;
   // The keeper is a separate actor, because a stopping router rejects messages while its keys save.
   const definition = proxyActor((own) => {
@@ -34,7 +34,10 @@ export async function startDurableRouter(
   });
   const keeper = await ctx.spawn(definition, undefined, { link: true });
   ctx.onTerminate(() => alarms.stop());
-  const route = await startRouter(ctx, { ...settings, keeper: keeper.id });
+  const route = await startRouter(ctx, {
+    ...settings,
+    keeper: { id: keeper.id, targets: [name], idempotencyTtl },
+  });
   ctx.onTerminate(async () => {
     ctx.unlink(keeper);
     await ctx.stopActor(keeper);

@@ -19,12 +19,12 @@ export class StateKeeper {
 
   /** Handles a proxy's request for which `isKeeperMethod()` is true. */
   serve(request: Request, args: unknown[]): Promise<unknown> {
-    const [key, epoch, value, alarm, isAlarmNew] = args as SaveArgs;
+    const [key, epoch, commit, isAlarmNew] = args as SaveArgs;
     const earlier = this.#saving.get(key);
     if (earlier !== undefined) return earlier.then(() => this.serve(request, args));
     if (request.method === LOAD_METHOD) return this.#table.load(key, epoch);
-    const row = value === null ? undefined : { value, alarm };
-    const saved = this.#table.save(key, row, epoch, request.from);
+    const alarm = commit.row?.alarm ?? null;
+    const saved = this.#table.save(key, commit, epoch, request.from);
     this.#saving.set(
       key,
       saved.then(() => {

@@ -3,7 +3,7 @@
 import { statSync } from "node:fs";
 import type { KeyedStorage } from "../../keyed/storage.ts";
 import { InvalidOptionError, StoreError, toError } from "../../mod.ts";
-import type { StateRow } from "../protocol.ts";
+import type { StateRow } from "../records.ts";
 import { clockStart, threadClock } from "../../runtime/threads/clock.ts";
 import { Database } from "./database.ts";
 import { SqliteStorage } from "./sqlite_storage.ts";

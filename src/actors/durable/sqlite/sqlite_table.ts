@@ -2,7 +2,7 @@
 
 import { decodeUtf8 } from "../../codec/json.ts";
 import type { Host } from "../../host.ts";
-import type { StateRow } from "../protocol.ts";
+import type { Commit, StateRow } from "../records.ts";
 import { escapeKey, type KeyAlarm, type StateTable, unescapeKey } from "../table.ts";
 import { errorMessage } from "../../util/is_error.ts";
 import type { Database } from "./database.ts";
@@ -86,9 +86,9 @@ export class SqliteTable implements StateTable {
     }));
   }
 
-  save(key: string, row: StateRow | undefined): Promise<void> {
+  save(key: string, { row }: Commit): Promise<void> {
     return new Promise((resolve, reject) => {
-      this.#writes.push({ key: escapeKey(key), row, resolve, reject });
+      this.#writes.push({ key: escapeKey(key), row: row ?? undefined, resolve, reject });
       if (!this.#isFlushing) void this.#flush();
     });
   }

@@ -1,6 +1,6 @@
 // The operations that replicas need from PostgreSQL, or from its replacement in a simulation.
 
-import type { StateRow } from "../../../actors/durable/protocol.ts";
+import type { StateRow } from "../../../actors/durable/records.ts";
 import type { KeyAlarm } from "../../../actors/durable/table.ts";
 import type { Announcement, Move, Table } from "../table.ts";
 

@@ -1,6 +1,6 @@
 // The statements of `postgresStorage()`. Each operation is one transaction.
 
-import type { StateRow } from "../../../actors/durable/protocol.ts";
+import type { StateRow } from "../../../actors/durable/records.ts";
 import { escapeKey, type KeyAlarm, unescapeKey } from "../../../actors/durable/table.ts";
 import type { Timers } from "../../database/clients.ts";
 import { type PostgresFailure, PostgresLane, type Row, SQLSTATE } from "../../database/postgres.ts";

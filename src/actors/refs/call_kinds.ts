@@ -1,0 +1,14 @@
+// The method names of calls that only a durable key can honor. Any other receiver, including a
+// replica of an older release, has no such method and therefore rejects the call.
+
+/** Follows the method's name in a call whose first argument is an idempotency key. */
+export const IDEMPOTENT_SUFFIX = " (idempotent)";
+
+/** Follows the method's name in the delivery of a sent message. See `Delivery`. */
+export const SENT_SUFFIX = " (sent)";
+
+/**
+ * The method of a durable router that stores a message from outside a transaction. The call is
+ * addressed to the target key, and its argument is a `SentMessage`.
+ */
+export const SEND_METHOD = "troupe.send";
