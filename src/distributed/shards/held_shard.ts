@@ -73,8 +73,8 @@ export class HeldShard implements KeyGroup {
   }
 
   save(key: string, row: StateRow | undefined): Promise<void> {
-    const write = { name: this.#router.settings.name, key, shard: this.#shard, row };
-    const saved = this.term.saves.add(write, row?.value.length ?? 0);
+    const { name } = this.#router.settings;
+    const saved = this.term.data.save(name, key, this.#shard, { row: row ?? null });
     const count = (): void => void this.#saves--;
     this.#saves++;
     saved.then(count, count);

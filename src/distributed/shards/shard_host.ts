@@ -99,7 +99,7 @@ export class ShardHost implements StateTable {
   }
 
   load(key: string, epoch?: number): Promise<StateRow | undefined> {
-    return this.#find(key, epoch)?.term.loads.add({ name: this.#name, key }, key.length) ??
+    return this.#find(key, epoch)?.term.data.load(this.#name, key) ??
       Promise.reject(notOwnerError());
   }
 

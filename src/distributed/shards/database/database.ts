@@ -1,22 +1,10 @@
 // The operations that replicas need from PostgreSQL, or from its replacement in a simulation.
 
-import type { StateRow } from "../../../actors/durable/records.ts";
-import type { KeyAlarm } from "../../../actors/durable/table.ts";
 import type { Announcement, Move, Table } from "../table.ts";
-
-export interface RowAddress {
-  readonly name: string;
-  readonly key: string;
-}
-
-/** Replaces a row, or deletes it if `row` is undefined. */
-export interface Write extends RowAddress {
-  readonly shard: number;
-  readonly row: StateRow | undefined;
-}
+import type { KeyData } from "./key_data.ts";
 
 /** Every operation settles. A failed operation may still take effect later. */
-export interface Database {
+export interface Database extends KeyData {
   /** Creates missing tables, checks their format and the privileges, and adds the member. */
   join(id: string): Promise<void>;
   checkPrivileges(): Promise<void>;
@@ -37,21 +25,6 @@ export interface Database {
    * is another member that does not serve its name.
    */
   move(id: string, moves: readonly Move[]): Promise<void>;
-  /** Returns the rows of the first addresses. If the values are large, it leaves out the rest. */
-  load(addresses: readonly RowAddress[]): Promise<(StateRow | undefined)[]>;
-  /**
-   * Applies all writes, which have different keys. Returns false and applies none unless the member
-   * `id` owns their shards and has not passed `generation`. This check is the fence.
-   */
-  save(id: string, generation: number, writes: readonly Write[]): Promise<boolean>;
-  /** Resolves when no save of an earlier generation can take effect anymore. */
-  advance(id: string, generation: number): Promise<void>;
-  listAlarms(
-    name: string,
-    shards: readonly number[],
-    from: KeyAlarm,
-    limit: number,
-  ): Promise<KeyAlarm[]>;
 }
 
 /**

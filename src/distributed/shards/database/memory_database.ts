@@ -1,16 +1,12 @@
 // The tables in memory, which replace PostgreSQL in a simulation.
 
 import type { Clock } from "../../../actors/mod.ts";
-import { MemoryRows } from "../../../actors/durable/memory_rows.ts";
-import { type Announcement, type Assignment, NEWCOMER, shardOf } from "../table.ts";
+import { type Announcement, type Assignment, NEWCOMER } from "../table.ts";
 import type { Database } from "./database.ts";
+import { MemoryData, type Served } from "./memory_data.ts";
 
 /** The `ask` of a ref to an actor with these methods is a {@linkcode Database}. */
-export type DatabaseProtocol = {
-  [Method in keyof Database]: (
-    ...args: Parameters<Database[Method]>
-  ) => Awaited<ReturnType<Database[Method]>>;
-};
+export type DatabaseProtocol = Served<Database>;
 
 interface MemberRow {
   announcement: Announcement;
@@ -21,7 +17,6 @@ interface MemberRow {
 
 interface NameRows {
   readonly shards: Assignment[];
-  readonly rows: MemoryRows;
 }
 
 /** The stored data, which survives a crash of the actor that serves it. */
@@ -30,15 +25,17 @@ export class MemoryDatabase {
   readonly #names = new Map<string, NameRows>();
   readonly #shards: number;
   readonly #ttl: number;
+  readonly #data: MemoryData;
 
   constructor(shards: number, ttl: number) {
     this.#shards = shards;
     this.#ttl = ttl;
+    this.#data = new MemoryData(shards);
   }
 
   #named(name: string): NameRows {
     const found = this.#names.get(name) ??
-      { shards: new Array<Assignment>(this.#shards).fill([null, 0]), rows: new MemoryRows() };
+      { shards: new Array<Assignment>(this.#shards).fill([null, 0]) };
     this.#names.set(name, found);
     return found;
   }
@@ -88,24 +85,10 @@ export class MemoryDatabase {
           shards[shard] = [accepts ? to : null, epoch + 1];
         }
       },
-      load: (addresses) => addresses.map(({ name, key }) => this.#named(name).rows.load(key)),
-      save: (id, generation, writes) => {
-        const passes = (members.get(id)?.generation ?? Infinity) <= generation &&
-          writes.every(({ name, shard }) => this.#named(name).shards[shard]?.[0] === id);
-        if (passes) {
-          for (const { name, key, row } of writes) {
-            this.#named(name).rows.save(key, row);
-          }
-        }
-        return passes;
-      },
-      advance: (id, generation) => {
-        const member = members.get(id);
-        if (member !== undefined) member.generation = Math.max(member.generation, generation);
-      },
-      listAlarms: (name, shards, from, limit) =>
-        this.#named(name).rows.listAlarms(from, Infinity)
-          .filter(({ key }) => shards.includes(shardOf(key, this.#shards))).slice(0, limit),
+      ...this.#data.serve({
+        member: (id) => members.get(id),
+        shards: (name) => this.#names.get(name)?.shards,
+      }),
     };
   }
 }

@@ -1,21 +1,17 @@
 // The statements of `postgresStorage()`. Each operation is one transaction.
 
-import type { StateRow } from "../../../actors/durable/records.ts";
-import { escapeKey, type KeyAlarm, unescapeKey } from "../../../actors/durable/table.ts";
+import { escapeKey, unescapeKey } from "../../../actors/durable/table.ts";
 import type { Timers } from "../../database/clients.ts";
 import { type PostgresFailure, PostgresLane, type Row, SQLSTATE } from "../../database/postgres.ts";
 import { isLendingPool, type PostgresPool } from "../../database/postgres_pool.ts";
 import type { SqlValue } from "../../database/sql.ts";
 import { type Announcement, type Assignment, type Move, NEWCOMER, type Table } from "../table.ts";
-import { type Database, REQUEST_FRACTION, type RowAddress, type Write } from "./database.ts";
+import { type Database, REQUEST_FRACTION } from "./database.ts";
+import { type DataLane, PostgresData } from "./postgres_data.ts";
 import { type Schema, SHARDS } from "./schema.ts";
 
 /** One each for the lease, for reads and for writes. */
 export const CONNECTIONS = 3;
-
-/** A save waits only briefly for a locked row, because the saves of all other keys wait too. */
-const ROW_LOCK_TIMEOUT_MS = 20;
-const MAX_LOAD_BYTES = 4 * 2 ** 20;
 
 const EXPIRY = "clock_timestamp() + $2::float8 * interval '1 millisecond'";
 
@@ -63,30 +59,13 @@ const MOVE = `SELECT count(*) FROM (
   WHERE (s.name, s.shard, s.epoch) = (m.name, m.shard, m.epoch)
     AND (s.owner IS NULL OR s.owner = $1)`;
 
-// The LIMIT keeps the planner from replacing the index lookups with a scan of the table.
-const LOAD = `SELECT value, alarm FROM (
-    SELECT position, value, alarm, sum(octet_length(value))
-      OVER (ORDER BY position ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS earlier
-    FROM unnest($1::text[], $2::text[]) WITH ORDINALITY a (name, key, position)
-    LEFT JOIN LATERAL (SELECT value, alarm FROM troupe_state s
-      WHERE s.name = a.name AND s.key = a.key LIMIT 1) s ON true) found
-  WHERE coalesce(earlier, 0) < ${MAX_LOAD_BYTES} ORDER BY position`;
-
-const SAVE = "SELECT troupe_save($1, $2, $3, $4, $5, $6, $7) AS saved";
-
-const ADVANCE = "UPDATE troupe_members SET generation = $2 WHERE id = $1 AND generation < $2";
-
-const LIST_ALARMS = `SELECT key, alarm FROM troupe_state
-  WHERE name = $1 AND alarm IS NOT NULL AND (alarm, key) >= ($3::bigint, $4) AND shard = ANY($2)
-  ORDER BY alarm, key LIMIT $5`;
-
 export interface PostgresSettings {
   readonly pool: PostgresPool;
   readonly schema: Schema;
   readonly ttl: number;
 }
 
-export class PostgresDatabase implements Database {
+export class PostgresDatabase extends PostgresData implements Database {
   readonly #settings: PostgresSettings;
   readonly #timeout: number;
   readonly #control: PostgresLane;
@@ -94,6 +73,7 @@ export class PostgresDatabase implements Database {
   readonly #writes: PostgresLane;
 
   constructor(settings: PostgresSettings, timers: Timers) {
+    super();
     this.#settings = settings;
     this.#timeout = REQUEST_FRACTION * settings.ttl;
     this.#control = new PostgresLane(settings.pool, timers);
@@ -148,41 +128,13 @@ export class PostgresDatabase implements Database {
     ]);
   }
 
-  async load(addresses: readonly RowAddress[]): Promise<(StateRow | undefined)[]> {
-    const rows = await this.#query(this.#reads, LOAD, addressColumns(addresses));
-    return rows.map(({ value, alarm }) =>
-      typeof value === "string" ? { value, alarm: alarm ? Number(alarm) : null } : undefined
-    );
-  }
-
-  async save(id: string, generation: number, writes: readonly Write[]): Promise<boolean> {
-    const [result] = await this.#query(this.#writes, SAVE, [
-      id,
-      generation,
-      ...addressColumns(writes),
-      writes.map(({ shard }) => shard),
-      writes.map(({ row }) => row?.value ?? null),
-      writes.map(({ row }) => row?.alarm ?? null),
-    ], ROW_LOCK_TIMEOUT_MS);
-    return result?.["saved"] === "t";
-  }
-
-  async advance(id: string, generation: number): Promise<void> {
-    await this.#query(this.#writes, ADVANCE, [id, generation]);
-  }
-
-  async listAlarms(
-    name: string,
-    shards: readonly number[],
-    from: KeyAlarm,
-    limit: number,
-  ): Promise<KeyAlarm[]> {
-    const values = [escapeKey(name), shards, from.alarm, escapeKey(from.key), limit];
-    const rows = await this.#query(this.#reads, LIST_ALARMS, values);
-    return rows.map(({ key, alarm }) => ({
-      key: unescapeKey(key as string),
-      alarm: Number(alarm),
-    }));
+  protected query(
+    lane: DataLane,
+    sql: string,
+    values: readonly SqlValue[],
+    lockTimeout?: number,
+  ): Promise<Row[]> {
+    return this.#query(lane === "reads" ? this.#reads : this.#writes, sql, values, lockTimeout);
   }
 
   #query(
@@ -209,10 +161,6 @@ export class PostgresDatabase implements Database {
     }
     throw error;
   };
-}
-
-function addressColumns(addresses: readonly RowAddress[]): string[][] {
-  return [addresses.map(({ name }) => escapeKey(name)), addresses.map(({ key }) => escapeKey(key))];
 }
 
 function mapNames<T extends Announcement>(member: T, convert: (name: string) => string): T {

@@ -3,7 +3,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { clockStart, threadClock } from "../../../../src/actors/runtime/threads/mod.ts";
-import type { Database, Write } from "../../../../src/distributed/shards/database/database.ts";
+import type { Write } from "../../../../src/distributed/shards/database/key_data.ts";
+import type { Database } from "../../../../src/distributed/shards/database/database.ts";
 import { MemoryDatabase } from "../../../../src/distributed/shards/database/memory_database.ts";
 import { PostgresDatabase } from "../../../../src/distributed/shards/database/postgres_database.ts";
 import { Schema } from "../../../../src/distributed/shards/database/schema.ts";
