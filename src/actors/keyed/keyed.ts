@@ -82,6 +82,8 @@ export interface KeyedSettings extends Pick<CompleteSpec, "start" | "options" | 
   readonly idempotencyTtl: number;
   /** The actor that loads and saves the state of the keys. The storage sets this field. */
   readonly keeper?: KeeperLink;
+  /** Serves `REPAIR_METHOD` while the key has no actor. The storage sets this field. */
+  readonly repair?: (key: string, epoch: number | undefined, args: unknown[]) => Promise<unknown>;
 }
 
 /**

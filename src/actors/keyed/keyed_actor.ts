@@ -6,7 +6,7 @@ import { settledWithin } from "../clock.ts";
 import { encodeArgs } from "../codec/encode.ts";
 import type { AskEnvelope } from "../codec/envelope.ts";
 import type { Cohort } from "./cohort.ts";
-import { FORWARDED_TELL, KEY_META, type KeyReport, PROBE_METHOD } from "./keys.ts";
+import { FORWARDED_TELL, KEY_META, type KeyReport, PROBE_METHOD, REPAIR_METHOD } from "./keys.ts";
 import {
   type ActorId,
   AskTimeoutError,
@@ -18,6 +18,7 @@ import {
   NoProcError,
   SHUTDOWN,
   StartFailedError,
+  toError,
 } from "../mod.ts";
 import { costOf } from "../node/credits.ts";
 import { nodeOf } from "../ids.ts";
@@ -30,6 +31,9 @@ import type { KeyedSettings } from "./keyed.ts";
  */
 const BATCH_SIZE = 32;
 
+/** The `ask` of a repair that has begun, and can no longer be withdrawn. */
+const REPAIRING = -1;
+
 /** Receives the result of `request`, or its error if that is defined. */
 export type Done = (request: Request, value: unknown, error?: unknown) => void;
 
@@ -38,6 +42,7 @@ export interface KeyOwner {
   readonly inside: ContextInternals;
   readonly settings: KeyedSettings;
   readonly isDead: boolean;
+  readonly graceMs: number;
   /** Counts a message that is turned away for lack of room, and causes no dead letter. */
   countLoss(request: Request): void;
   /** Called when `isIdle` or `isLeaving` may have changed. */
@@ -181,15 +186,19 @@ export class KeyedActor {
   accept(request: Request, decoded: unknown[], done: Done): void {
     const refusal = this.#findRefusal(request);
     if (refusal !== undefined) return done(request, undefined, refusal);
+    const isRepair = this.#isRepair(request);
     // Arguments that needed no decoding are still a private copy.
     const { sender } = this.#owner.inside.cell;
-    const args = request.coded ? encodeArgs(decoded, sender).value : decoded;
-    const entry = this.#messages.push({ request, args, done, ask: 0 });
+    const args = request.coded && !isRepair ? encodeArgs(decoded, sender).value : decoded;
+    let next = isRepair ? this.#messages.first : undefined;
+    while (next !== undefined && this.#isRepair(next.item.request)) next = next.next;
+    const entry = this.#messages.insertBefore(next, { request, args, done, ask: 0 });
     const cancel = (): void => this.#cancel(entry);
     if (request.replyTo === undefined) this.#tells++;
     else request.onCancel = cancel;
     this.wasUsed = true;
-    if (this.#unsent === undefined) {
+    if (isRepair) this.#stopForRepair();
+    else if (this.#unsent === undefined) {
       this.#unsent = entry;
       this.#sendBatch();
     }
@@ -206,7 +215,7 @@ export class KeyedActor {
     // Without a backlog, the actor's mailbox enforces the capacity. With one, only the last batch
     // can still be in that mailbox.
     const { capacity } = this.#owner.settings;
-    if (this.#unsent === undefined || this.#isFinal) return undefined;
+    if (this.#unsent === undefined || this.#isFinal || this.#isRepair(request)) return undefined;
     const waiting = this.backlog + Math.min(BATCH_SIZE, Math.max(0, this.#unanswered - 1));
     if (waiting < capacity) return undefined;
     if (request.replyTo !== undefined) this.#owner.countLoss(request);
@@ -353,6 +362,7 @@ export class KeyedActor {
     const { name, start, options, args, capacity, handlerTimeout, keeper } = settings;
     const { key, cohort: { lease, signal } } = this;
     this.#state = "starting";
+    if (this.#needsRepair) return this.#repair(this.#messages.first!);
     this.#hold = "none";
     this.#isBusy = false;
     this.#reports = 0;
@@ -384,13 +394,14 @@ export class KeyedActor {
       // The `delivered` field of the spawn's own error describes the spawn, not the waiting calls.
       const cause = thrown instanceof StartFailedError ? thrown.cause : thrown;
       const error = new StartFailedError(this.#name, cause);
-      if (!this.#isFinal) this.#failUntil(undefined, () => error);
+      if (!this.#isFinal && !this.#needsRepair) this.#failUntil(undefined, () => error);
       return this.#vacate();
     }
     this.#state = "running";
     this.#isUnproven = this.#messages.size > 0;
     this.wasUsed = true;
     if (this.#isDismissed) this.#owner.dismissed(this);
+    else if (this.#needsRepair) this.#stopForRepair();
     this.#sendBatch();
     this.#changed();
   }
@@ -437,7 +448,7 @@ export class KeyedActor {
       this.#failUnanswered(reason);
     }
     // An actor that always exits before its first message must not be started again and again.
-    if (this.#isUnproven && !this.#isFinal) {
+    if (this.#isUnproven && !this.#isFinal && !this.#needsRepair) {
       const cause = reason.kind === "error"
         ? reason.error
         : new Error(`it exited before its first message (${describeReason(reason)})`);
@@ -472,6 +483,36 @@ export class KeyedActor {
     for (const { item } of this.#messages) this.#owner.countLoss(item.request);
     this.#hold = "none";
     this.#failUntil(undefined, () => error);
+    this.#vacate();
+  }
+
+  // ------------------------------------------------------------ repairs
+
+  #isRepair(request: Request | undefined): boolean {
+    return request?.method === REPAIR_METHOD && this.#owner.settings.repair !== undefined;
+  }
+
+  get #needsRepair(): boolean {
+    return this.#isRepair(this.#messages.first?.item.request);
+  }
+
+  #stopForRepair(): void {
+    if (!this.isAlive || this.#isFinal) return;
+    const { inside: { node: { termination } }, graceMs: timeout } = this.#owner;
+    const to = this.#actor as ActorId;
+    this.#state = "stopping";
+    this.#isUnproven = false;
+    void (timeout === 0 ? termination.kill(to) : termination.stop(to, { timeout }, "running"));
+  }
+
+  /** Runs in place of a start, so that messages and a departure wait for it in the same way. */
+  async #repair(entry: QueueEntry<Message>): Promise<void> {
+    const { key, cohort: { lease } } = this;
+    entry.item.ask = REPAIRING;
+    const [value, error] = await Promise.resolve()
+      .then(() => this.#owner.settings.repair!(key, lease?.epoch, entry.item.args as unknown[]))
+      .then((value) => [value], (thrown) => [undefined, toError(thrown)]);
+    if (this.#messages.first === entry) this.#settle(entry, value, error);
     this.#vacate();
   }
 

@@ -52,6 +52,12 @@ export interface KeyListener {
 /** A method that no actor has. The rejection shows that the actor has reached it in its mailbox. */
 export const PROBE_METHOD = "troupe.probe";
 
+/**
+ * A call to a key that stops the key's actor, and returns the result of `KeyedSettings.repair`. It
+ * overtakes the key's waiting messages, which then go to a new actor.
+ */
+export const REPAIR_METHOD = "troupe.repair";
+
 /** The field of a name's metadata that marks the name's owner as the router of a `keyed()` child. */
 export const ROUTER_META = "troupe.keyed";
 

@@ -39,10 +39,16 @@ export class LinkedQueue<T> {
 
   /** Inserts `item` before all other items and returns its entry. */
   unshift(item: T): QueueEntry<T> {
-    const next = this.#first;
+    return this.insertBefore(this.#first, item);
+  }
+
+  /** Inserts `item` before `next`, or else at the end, and returns its entry. */
+  insertBefore(next: QueueEntry<T> | undefined, item: T): QueueEntry<T> {
     if (next === undefined) return this.push(item);
+    const { previous } = next;
+    const entry = next.previous = { item, previous, next };
     this.#size++;
-    return this.#first = next.previous = { item, previous: undefined, next };
+    return previous === undefined ? this.#first = entry : previous.next = entry;
   }
 
   /** Removes and returns the oldest item. */

@@ -1,5 +1,6 @@
 // The messages between replicas, and the form in which they carry users' values.
 
+import type { SentMessage } from "../../../actors/durable/records.ts";
 import { type Delivered, toError } from "../../../actors/mod.ts";
 import { FarError, notSendableError } from "../../net/errors.ts";
 import type { MessageCodec } from "../../net/messages.ts";
@@ -60,9 +61,15 @@ export interface ReplyMessage {
   readonly body?: Body;
 }
 
+/** A hint that a key has a new stored message. A replica of an older release ignores it. */
+export interface WakeMessage extends Pick<SentMessage, "name" | "key" | "status" | "due"> {
+  readonly k: "wake";
+}
+
 export type Message =
   | CallMessage
   | ReplyMessage
+  | WakeMessage
   /** `more` requests further items of a stream. */
   | { readonly k: "cancel" | "more"; readonly n: number }
   /** A hint to read the table. With `n`, the receiver replies once it has done so. */

@@ -1,0 +1,17 @@
+// Notifies the owners of keys of their new stored messages, so that they need not wait for a poll.
+
+import type { SentMessage } from "../../../actors/durable/records.ts";
+import type { Membership } from "../membership.ts";
+import { shardOf } from "../table.ts";
+
+/** Skips an owner that is unknown or silent. The hints of one turn travel in one frame. */
+export function wakeOwners(
+  { table, peers, options }: Membership,
+  messages: readonly SentMessage[],
+): void {
+  for (const { name, key, status, due } of messages) {
+    const owner = table?.shards.get(name)?.[shardOf(key, options.shards)]?.[0];
+    const peer = owner ? peers.byId.get(owner) : undefined;
+    if (peer && peers.responds(peer)) peer.send({ k: "wake", name, key, status, due });
+  }
+}
