@@ -1,39 +1,209 @@
-// The rows of one `keyed()` child in memory, for simulations.
+// A database of durable keys in memory, for simulations.
 
-import type { StateRow } from "./records.ts";
-import type { KeyAlarm } from "./table.ts";
+import { MemoryIndex } from "./memory_index.ts";
+import {
+  type Commit,
+  type EntryRange,
+  MAX_READ_BYTES,
+  type SentMessage,
+  type StateRow,
+  type StoredEntry,
+  type StoredMessage,
+  type StoredOutcome,
+  type Suspicion,
+} from "./records.ts";
+import type { KeyAlarm, KeyContents, MessageHead } from "./table.ts";
 
-export class MemoryRows {
-  readonly #rows = new Map<string, StateRow>();
-  readonly #alarms: KeyAlarm[] = [];
+type Keyed<T> = T & { readonly key: string };
+type Owns = (key: string) => boolean;
 
-  load(key: string): StateRow | undefined {
-    return this.#rows.get(key);
+/** The records of all `keyed()` children that share a database. */
+export class MemoryStore {
+  readonly #names = new Map<string, MemoryRows>();
+  #lastId = 0;
+
+  rows(name: string): MemoryRows {
+    if (!this.#names.has(name)) this.#names.set(name, new MemoryRows(this));
+    return this.#names.get(name)!;
   }
 
-  save(key: string, row: StateRow | undefined): void {
-    const alarms = this.#alarms;
-    const [old, alarm] = [this.load(key)?.alarm ?? null, row?.alarm ?? null];
-    if (old !== null) alarms.splice(findPosition(alarms, { key, alarm: old }), 1);
-    if (alarm !== null) alarms.splice(findPosition(alarms, { key, alarm }), 0, { key, alarm });
-    if (row === undefined) this.#rows.delete(key);
-    else this.#rows.set(key, row);
-  }
-
-  listAlarms(from: KeyAlarm, limit: number): KeyAlarm[] {
-    const start = findPosition(this.#alarms, from);
-    return this.#alarms.slice(start, start + limit);
+  send({ name, ...message }: SentMessage): void {
+    this.rows(name).indexMessage({ ...message, id: ++this.#lastId, attempts: 0, error: null });
   }
 }
 
-/** Returns the index of the first of the sorted `alarms` that is not before `target`. */
-function findPosition(alarms: readonly KeyAlarm[], target: KeyAlarm): number {
-  let [low, high] = [0, alarms.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    const { alarm, key } = alarms[middle] as KeyAlarm;
-    if (alarm < target.alarm || alarm === target.alarm && key < target.key) low = middle + 1;
-    else high = middle;
+/** A synchronous `StateTable` and `RecordTable`. `owns` restricts a list to some keys. */
+export class MemoryRows {
+  readonly #store: MemoryStore;
+  readonly #rows = new MemoryIndex<Keyed<{ row: StateRow }>>();
+  readonly #alarms = new MemoryIndex<KeyAlarm>();
+  readonly #entries = new MemoryIndex<Keyed<{ collection: string; entry: StoredEntry }>>();
+  readonly #messages = new MemoryIndex<StoredMessage>();
+  readonly #byStatus = new MemoryIndex<StoredMessage>();
+  readonly #schedule = new MemoryIndex<MessageHead>();
+  readonly #outcomes = new MemoryIndex<Keyed<{ outcome: StoredOutcome }>>();
+  readonly #expiries = new MemoryIndex<Keyed<StoredOutcome>>();
+  readonly #suspicions = new Map<string, Keyed<Suspicion>>();
+
+  constructor(store: MemoryStore = new MemoryStore()) {
+    this.#store = store;
   }
-  return low;
+
+  /** Returns whether every message that `commit` has handled is present. */
+  accepts(key: string, { erases, handled = [] }: Commit): boolean {
+    return handled.every((id) => !erases && this.#messages.get([key, id]));
+  }
+
+  save(key: string, commit: Commit): void {
+    if (!this.accepts(key, commit)) throw new Error("a handled message is no longer stored");
+    const { row, cleared = [], suspicion } = commit;
+    if (commit.erases) {
+      for (const { id } of [...this.#messages.scan([key])]) this.#takeMessage(key, id);
+      for (const { outcome } of [...this.#outcomes.scan([key])]) this.#setOutcome(key, outcome.id);
+    }
+    if (row !== undefined) {
+      const [old, alarm] = [this.load(key)?.alarm ?? null, row?.alarm ?? null];
+      if (old !== null) this.#alarms.set([old, key], undefined);
+      if (alarm !== null) this.#alarms.set([alarm, key], { key, alarm });
+      this.#rows.set([key], row ? { key, row } : undefined);
+    }
+    for (const prefix of cleared === "all" ? [[key]] : cleared.map((name) => [key, name])) {
+      for (const { collection, entry } of [...this.#entries.scan(prefix)]) {
+        this.#entries.set([key, collection, entry[0]], undefined);
+      }
+    }
+    for (const [collection, id, value] of commit.entries ?? []) {
+      const item = value === null ? undefined : { key, collection, entry: copyEntry([id, value]) };
+      this.#entries.set([key, collection, id], item);
+    }
+    for (const id of commit.handled ?? []) this.#takeMessage(key, id);
+    for (const { id, status, due, attempts, error } of commit.progress ?? []) {
+      const old = this.#takeMessage(key, id);
+      if (old) this.indexMessage({ ...old, status, due, attempts, error });
+    }
+    for (const message of commit.sent ?? []) this.send(message);
+    for (const outcome of commit.outcomes ?? []) this.#setOutcome(key, outcome.id, outcome);
+    if (suspicion) this.#suspicions.set(key, { ...suspicion, key });
+    else if (suspicion === null) this.#suspicions.delete(key);
+  }
+
+  send(message: SentMessage): void {
+    this.#store.send(message);
+  }
+
+  indexMessage(message: StoredMessage, isPresent: boolean = true): void {
+    const { body: _, ...head } = message;
+    const { key, id, status, due } = head;
+    const order = { queued: key, delayed: due, failed: -id }[status];
+    this.#messages.set([key, id], isPresent ? message : undefined);
+    this.#byStatus.set([key, status, id], isPresent ? message : undefined);
+    this.#schedule.set([status, order, id], isPresent ? head : undefined);
+  }
+
+  #takeMessage(key: string, id: number): StoredMessage | undefined {
+    const message = this.#messages.get([key, id]);
+    if (message) this.indexMessage(message, false);
+    return message;
+  }
+
+  #setOutcome(key: string, id: string, outcome?: StoredOutcome): void {
+    const old = this.readOutcome(key, id);
+    if (old) this.#expiries.set([old.expires, key, id], undefined);
+    if (outcome) this.#expiries.set([outcome.expires, key, id], { ...outcome, key });
+    this.#outcomes.set([key, id], outcome && { key, outcome });
+  }
+
+  removeOutcomes(time: number, limit: number): number {
+    const expired = take(this.#expiries.scan([], [time], -1), limit);
+    for (const { key, id } of expired) this.#setOutcome(key, id);
+    return expired.length;
+  }
+
+  load(key: string): StateRow | undefined {
+    return this.#rows.get([key])?.row;
+  }
+
+  readEntries(key: string, { collection, from, to, reverse, limit }: EntryRange): StoredEntry[] {
+    const items = this.#entries.scan([key, collection], [reverse ? to : from], reverse ? -1 : 1);
+    const found: StoredEntry[] = [];
+    let size = 0;
+    for (const { entry } of items) {
+      if (found.length >= limit || size > MAX_READ_BYTES) break;
+      if (entry[0] < from || entry[0] >= to) break;
+      found.push(copyEntry(entry));
+      size += entry[1].length;
+    }
+    return found;
+  }
+
+  readOutcome(key: string, id: string): StoredOutcome | undefined {
+    return this.#outcomes.get([key, id])?.outcome;
+  }
+
+  readMessages(key: string, status: string, from: number, limit: number): StoredMessage[] {
+    return take(this.#byStatus.scan([key, status], [from]), limit);
+  }
+
+  listAlarms({ alarm, key }: KeyAlarm, limit: number, owns?: Owns): KeyAlarm[] {
+    return take(this.#alarms.scan([], [alarm, key]), limit, owns);
+  }
+
+  listQueues(after: string | undefined, limit: number, owns?: Owns): MessageHead[] {
+    return take(scanKeys(this.#schedule, ["queued"], "", after), limit, owns);
+  }
+
+  listDelayed(from: Pick<MessageHead, "due" | "id">, limit: number, owns?: Owns): MessageHead[] {
+    return take(this.#schedule.scan(["delayed"], [from.due, from.id]), limit, owns);
+  }
+
+  listFailed(limit: number): { count: number; latest: MessageHead[] } {
+    const failed = [...this.#schedule.scan(["failed"])];
+    return { count: failed.length, latest: failed.slice(0, limit) };
+  }
+
+  listSuspicions(owns?: Owns): Keyed<Suspicion>[] {
+    return take(this.#suspicions.values(), Infinity, owns);
+  }
+
+  listKeys(prefix: string, after: string | undefined, limit: number): string[] {
+    const keys = [this.#rows, this.#entries, this.#messages, this.#outcomes]
+      .flatMap((index) => take(scanKeys<Keyed<unknown>>(index, [], prefix, after), limit))
+      .map(({ key }) => key).filter((key) => key.startsWith(prefix));
+    return [...new Set(keys)].sort().slice(0, limit);
+  }
+
+  describe(key: string): KeyContents {
+    const counts = new Map<string, number>();
+    for (const { collection } of this.#entries.scan([key])) {
+      counts.set(collection, (counts.get(collection) ?? 0) + 1);
+    }
+    const messages = { queued: 0, delayed: 0, failed: 0 };
+    for (const { status } of this.#messages.scan([key])) messages[status]++;
+    const collections = [...counts].map(([name, entries]) => ({ name, entries }));
+    return { row: this.load(key), collections, messages };
+  }
+}
+
+function copyEntry([id, value]: StoredEntry): StoredEntry {
+  return [id, typeof value === "string" ? value : new Uint8Array(value)];
+}
+
+/** Yields the first item of each key that is at least `from` and greater than `after`. */
+function* scanKeys<T extends Keyed<unknown>>(
+  index: MemoryIndex<T>,
+  prefix: string[],
+  from: string,
+  after: string | undefined,
+): Generator<T> {
+  if (after !== undefined && after >= from) from = `${after}\0`;
+  for (let item; (item = index.get(prefix, [from])); from = `${item.key}\0`) yield item;
+}
+
+function take<T extends Keyed<unknown>>(items: Iterable<T>, limit: number, owns?: Owns): T[] {
+  const taken: T[] = [];
+  for (const item of items) {
+    if (taken.length >= limit) break;
+    if (owns?.(item.key) ?? true) taken.push(item);
+  }
+  return taken;
 }

@@ -27,10 +27,10 @@ export async function openSimulatedTable(
   const byte = new Uint8Array(1);
   return {
     load: (key) => file.read(byte, 0).then(() => rows.load(key)),
-    async save(key, { row }, _epoch, writer) {
+    async save(key, commit, _epoch, writer) {
       await file.write(byte, 0);
       if (writer && !isAlive(resources, writer)) throw new Error("the write was lost in a crash");
-      rows.save(key, row ?? undefined);
+      rows.save(key, commit);
       await file.sync();
     },
     async listAlarms(from, limit) {
