@@ -1,0 +1,55 @@
+// The health of the durable keys of one `keyed()` child, as one process sees it.
+
+/** The maximum number of examples in a list of the status. */
+export const MAX_EXAMPLES: number = 5;
+
+/** A value above this size is reported, because each of its writes delays the other keys. */
+export const LARGE_VALUE_BYTES: number = 2 ** 20;
+
+/** A number of failures, with a few examples. */
+export interface Failures {
+  readonly count: number;
+  readonly examples: readonly {
+    readonly key: string;
+    readonly attempts: number;
+    /** The latest error, in one line. */
+    readonly error: string;
+    /** The time of the next attempt in milliseconds since the Unix epoch, if one is planned. */
+    readonly retryAt?: number | undefined;
+  }[];
+}
+
+/** The health of the keys that this process owns. Totals count from the start of the child. */
+export interface DurableStatus {
+  /** Milliseconds for which the oldest due alarm has waited to start, or 0. */
+  readonly alarmDelayMs: number;
+  /** Milliseconds for which the oldest due message has waited to start, or 0. */
+  readonly messageDelayMs: number;
+  /** The keys whose latest start failed. */
+  readonly failingStarts: Failures;
+  /** The keys whose alarm failed and will be retried. */
+  readonly failingAlarms: Failures;
+  /** The keys with a sent message that failed and will be retried. */
+  readonly failingMessages: Failures;
+  /** The messages that are kept as failed, for the keys of all replicas. */
+  readonly failedMessages: Failures;
+  /** The largest values above 1 MiB that this process has loaded or saved, largest first. */
+  readonly largeValues: readonly { readonly key: string; readonly bytes: number }[];
+  readonly storage: {
+    readonly commits: number;
+    /** The approximate total size of the committed data. */
+    readonly bytes: number;
+    /** The total duration of the commits. */
+    readonly commitMs: number;
+    /** Why the storage cannot save at present, such as a lock. */
+    readonly problem?: string | undefined;
+  };
+  /** The number of calls that timed out. */
+  readonly timedOut: number;
+  /** The number of calls that were rejected as undelivered because of overload. */
+  readonly shed: number;
+}
+
+/** Returns the status, by the cell of the actor with the role `storage`. It sends no query. */
+export const STATUS_READERS: WeakMap<object, () => DurableStatus & { readonly keyed: string }> =
+  new WeakMap();
