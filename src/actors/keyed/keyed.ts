@@ -24,6 +24,8 @@ const ACTOR_OPTIONS = [
   "killUnresponsive",
 ] as const;
 
+const NAMES_BY_STORAGE = new WeakMap<KeyedStorage, Set<string>>();
+
 /** The argument of {@linkcode keyed}. */
 export interface KeyedSpec<A, P extends Methods<P>>
   extends Pick<ChildOptions, typeof ACTOR_OPTIONS[number]> {
@@ -80,6 +82,8 @@ export interface KeyedSettings extends Pick<CompleteSpec, "start" | "options" | 
   readonly capacity: number;
   readonly maxAttempts: number;
   readonly idempotencyTtl: number;
+  /** The names of all `keyed()` children with the same storage object, including later ones. */
+  readonly siblings: ReadonlySet<string>;
   /** The actor that loads and saves the state of the keys. The storage sets this field. */
   readonly keeper?: KeeperLink;
   /** Serves `REPAIR_METHOD` while the key has no actor. The storage sets this field. */
@@ -162,8 +166,11 @@ function checkKeyed<A, P extends Methods<P>>(spec: KeyedSpec<A, P>): KeyedSettin
   const { capacity = Infinity } = mailbox;
   checkNumber(capacity, "mailbox.capacity", { whole: true, from: 1, orInfinity: true });
   const { start, options, shutdown } = checkSpec({ id: name, ...actorOptions }, "never");
+  const siblings = (storage && NAMES_BY_STORAGE.get(storage)) ?? new Set<string>();
+  if (storage !== undefined) NAMES_BY_STORAGE.set(storage, siblings);
   return {
     name,
+    siblings: siblings.add(name),
     start,
     options,
     shutdown,

@@ -16,6 +16,7 @@ import {
   type ExitReason,
   MailboxFullError,
   NoProcError,
+  RefusedError,
   SHUTDOWN,
   StartFailedError,
   toError,
@@ -24,6 +25,7 @@ import { costOf } from "../node/credits.ts";
 import { nodeOf } from "../ids.ts";
 import { LinkedQueue, type QueueEntry } from "../util/linked_queue.ts";
 import type { KeyedSettings } from "./keyed.ts";
+import type { Trouble } from "./trouble.ts";
 
 /**
  * The number of waiting messages that a new actor receives at a time. If the whole backlog were
@@ -42,6 +44,7 @@ export interface KeyOwner {
   readonly inside: ContextInternals;
   readonly settings: KeyedSettings;
   readonly isDead: boolean;
+  readonly trouble: Trouble;
   readonly graceMs: number;
   /** Counts a message that is turned away for lack of room, and causes no dead letter. */
   countLoss(request: Request): void;
@@ -393,11 +396,11 @@ export class KeyedActor {
       await Promise.resolve();
       // The `delivered` field of the spawn's own error describes the spawn, not the waiting calls.
       const cause = thrown instanceof StartFailedError ? thrown.cause : thrown;
-      const error = new StartFailedError(this.#name, cause);
-      if (!this.#isFinal && !this.#needsRepair) this.#failUntil(undefined, () => error);
+      this.#failStart(undefined, cause);
       return this.#vacate();
     }
     this.#state = "running";
+    this.#owner.trouble.forget(key);
     this.#isUnproven = this.#messages.size > 0;
     this.wasUsed = true;
     if (this.#isDismissed) this.#owner.dismissed(this);
@@ -448,11 +451,11 @@ export class KeyedActor {
       this.#failUnanswered(reason);
     }
     // An actor that always exits before its first message must not be started again and again.
-    if (this.#isUnproven && !this.#isFinal && !this.#needsRepair) {
+    if (this.#isUnproven) {
       const cause = reason.kind === "error"
         ? reason.error
         : new Error(`it exited before its first message (${describeReason(reason)})`);
-      this.#failUntil(this.#unsent, () => new StartFailedError(this.#name, cause));
+      this.#failStart(this.#unsent, cause);
     }
     this.#actor = this.#onAnswered = undefined;
     this.#unanswered = 0;
@@ -460,6 +463,15 @@ export class KeyedActor {
     if (this.#hold !== "held") return this.#vacate();
     this.#state = "held";
     this.#owner.changed(this);
+  }
+
+  #failStart(end: QueueEntry<Message> | undefined, cause: unknown): void {
+    if (this.#isFinal || this.#needsRepair) return;
+    const { trouble, inside: { node: { host: { clock } } } } = this.#owner;
+    // An `init` may reject an unknown key on purpose.
+    if (!(cause instanceof RefusedError)) trouble.recordFailedStart(this.key, cause, clock.now());
+    const error = new StartFailedError(this.#name, cause);
+    this.#failUntil(end, () => error);
   }
 
   #failUnanswered(reason: ExitReason): void {
@@ -512,6 +524,7 @@ export class KeyedActor {
     const [value, error] = await Promise.resolve()
       .then(() => this.#owner.settings.repair!(key, lease?.epoch, entry.item.args as unknown[]))
       .then((value) => [value], (thrown) => [undefined, toError(thrown)]);
+    if (error === undefined) this.#owner.trouble.forget(key);
     if (this.#messages.first === entry) this.#settle(entry, value, error);
     this.#vacate();
   }

@@ -2,6 +2,7 @@
 
 import type { ActorId } from "../ids.ts";
 import type { StateHome } from "../durable/protocol.ts";
+import type { DurableStatus } from "../durable/status.ts";
 
 /** The spawn option with which a router starts the actor of a key. */
 export interface KeyedSpawnOptions {
@@ -88,6 +89,8 @@ export interface KeyedStatus {
     readonly shards: number;
     readonly isLocal: boolean;
   }[];
+  /** The health of the keys that this process owns, if the child has a storage. */
+  readonly durable?: DurableStatus;
 }
 
 /** Returns the part of `name` before its first slash, or undefined if it has no slash. */

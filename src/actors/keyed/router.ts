@@ -32,6 +32,7 @@ import {
 } from "./keys.ts";
 import { Replies } from "./replies.ts";
 import { StopWindow } from "./stop_window.ts";
+import { Trouble, type TroubleStatus } from "./trouble.ts";
 
 /** Each kill at shutdown admits this many more stops, so that hanging cleanups do not add up. */
 const EXTRA_STOPS_PER_KILL = 10;
@@ -49,12 +50,18 @@ export interface KeyGroup {
 
 /** The `init` function of a router. */
 export async function startRouter(ctx: ActorContext, settings: KeyedSettings): Promise<Forward> {
+  const router = await openRouter(ctx, settings);
+  return (request, args) => router.route(request, args);
+}
+
+/** Creates a router that closes when the actor of `ctx` stops. */
+export async function openRouter(ctx: ActorContext, settings: KeyedSettings): Promise<Router> {
   const router = new Router(ctx, settings);
   ctx.onTerminate(() => router.close());
   // This lookup makes the router's thread recognize the name, so that a burst of first calls does
   // not look up every key.
   await router.inside.node.names.resolve(settings.name);
-  return (request, args) => router.route(request, args);
+  return router;
 }
 
 /**
@@ -76,6 +83,7 @@ export class Router implements KeyOwner, KeyListener {
   readonly ctx: ActorContext;
   readonly inside: ContextInternals;
   readonly settings: KeyedSettings;
+  readonly trouble: Trouble = new Trouble();
   readonly #clock: Clock;
   readonly #keys = new Map<string, KeyedActor>();
   readonly #ungrouped = new Cohort<KeyedActor>(undefined);
@@ -148,8 +156,8 @@ export class Router implements KeyOwner, KeyListener {
   }
 
   /** Asks the actor of `key` on the runtime's own behalf, without a timeout. */
-  call(key: string, method: string, args: unknown[], group?: KeyGroup): Promise<unknown> {
-    const envelope = { kind: "ask", id: 0, method, args, coded: true, cost: costOf(0) };
+  call(key: string, method: string, args: unknown[], group?: KeyGroup, meta?: Request["meta"]): Promise<unknown> {
+    const envelope = { kind: "ask", id: 0, method, args, coded: true, cost: costOf(0), meta };
     const request = new Request(envelope as AskEnvelope, this.inside.node.id, Infinity);
     return new Promise((resolve, reject) => {
       const done: Done = (_request, value, error) =>
@@ -204,6 +212,10 @@ export class Router implements KeyOwner, KeyListener {
       if (size > 0) keys.push({ name: keyLabel(this.settings.name, key), size, isRunning });
     }
     return { total: keys.reduce((sum, { size }) => sum + size, 0), keys };
+  }
+
+  readTrouble(): TroubleStatus {
+    return this.trouble.read(this.#clock.now());
   }
 
   countLoss({ replyTo }: Request): void {
