@@ -7,7 +7,14 @@ import { describeFailure } from "../database/clients.ts";
 import type { Peers } from "./calls/peers.ts";
 import { classifyFailure, type Database } from "./database/database.ts";
 import { type ChildView, decide } from "./decide.ts";
-import type { Announcement, Assignment, Member, Table } from "./table.ts";
+import {
+  type Announcement,
+  type Assignment,
+  isAbandoned,
+  type Member,
+  PROTOCOL_VERSION,
+  type Table,
+} from "./table.ts";
 import { Term } from "./term.ts";
 
 const RENEWALS_PER_TTL = 5;
@@ -16,6 +23,9 @@ const MIN_INTERVAL_MS = 10;
 const SHORT_INTERVAL_MS = 200;
 /** A warning is repeated only after its cause has been absent for this long. */
 const WARNING_RESET_MS = 60_000;
+/** A failed load or save counts as a current problem for this long. */
+const PROBLEM_MS = 5_000;
+const MAX_NAMED_KEYS = 5;
 
 const CONNECTED_TOO_EARLY = "this process connected before it had keys, so calls can fail when " +
   "it stops. Call connectMachines() after the first keyed() child with this storage has started";
@@ -27,6 +37,8 @@ export interface MembershipOptions {
   readonly machine: string;
   /** The name of the member that only routes calls in a simulation, and is not a replica. */
   readonly router?: string;
+  /** Whether the member never runs keys. Other members then ignore it in their decisions. */
+  readonly callsOnly?: boolean;
   readonly database: Database;
   readonly shards: number;
   readonly ttl: number;
@@ -36,6 +48,8 @@ export interface MembershipOptions {
 export interface Tenant extends ChildView {
   readonly isBlocked: boolean;
   observe(term: Term, assignments: readonly Assignment[]): void;
+  /** Returns the keys that are running a call, an alarm or a message, the likeliest to block first. */
+  listRunningKeys?(): readonly string[];
   close(shard: number): Promise<void>;
   /** Called when the database begins to fail, or a member becomes unreachable. */
   watchOpenCalls(): void;
@@ -52,6 +66,8 @@ export class Membership {
   /** The latest failure of the database, until it responds again. */
   failure: string | undefined;
   failingSince: number = Infinity;
+  /** Whether the database is failing for any member. */
+  isTroubled = false;
   isAdmitted = false;
   /** The live members that share a child with this member, and that it cannot call. */
   unreached: readonly Member[] = [];
@@ -61,6 +77,8 @@ export class Membership {
   readonly #running: Promise<void>;
   /** The latest term, whose row may exist. */
   #latest: Term | undefined;
+  #previousTable: Table | undefined;
+  #dataFailure: { readonly cause: string; readonly until: number } | undefined;
   #terms = 0;
   #reset: Promise<unknown> | undefined;
   #announced = "";
@@ -91,6 +109,21 @@ export class Membership {
 
   get isStopped(): boolean {
     return this.#stopped.signal.aborted;
+  }
+
+  /** The current failure of the database, even if it affects only some loads or saves. */
+  get problem(): string | undefined {
+    return this.failure ?? this.#dataProblem;
+  }
+
+  get #dataProblem(): string | undefined {
+    const { cause, until = -Infinity } = this.#dataFailure ?? {};
+    return this.#ctx.clock.now() < until ? cause : undefined;
+  }
+
+  /** Returns whether a shard that `observe()` has just gained was not handed over gracefully. */
+  wasAbandoned(name: string, shard: number): boolean {
+    return isAbandoned(this.#previousTable?.shards.get(name)?.[shard] ?? [null, 0]);
   }
 
   /** Resolves after an attempt to read the table that began after this call. */
@@ -167,10 +200,11 @@ export class Membership {
       await term.renew(announcement);
       [this.#announced, this.#renewalDue] = [text, now + ttl / RENEWALS_PER_TTL];
     }
-    const table = await database.read(announcement.names);
+    const table = await database.read([...this.#tenants.keys()]);
     if (!table.members.some(({ id }) => id === term.id)) term.end();
     if (!term.check()) return;
-    [this.term, this.table] = [term, table];
+    [this.term, this.#previousTable, this.table] = [term, this.table, table];
+    this.#setTroubled(!!this.#dataProblem || table.members.some(({ problem }) => problem));
     this.peers.update(term.id, table.members);
     for (const [name, list] of table.shards) {
       if (term.check()) this.#tenants.get(name)?.observe(term, list);
@@ -187,7 +221,7 @@ export class Membership {
     if (this.#latest !== undefined) await database.remove(this.#latest.id).catch(() => {});
     this.#stopped.signal.throwIfAborted();
     const { host } = internalsOf(this.#ctx).node;
-    const warn = (error: unknown): void => void this.warnOfFailure(error);
+    const warn = (error: unknown): void => this.warnOfFailure(error);
     const term = this.#latest = new Term(`${replica}.${++this.#terms}`, {
       database,
       ttl,
@@ -206,23 +240,30 @@ export class Membership {
     if (this.term === undefined) return;
     this.term = undefined;
     this.isAdmitted = false;
-    if (!this.isStopped) this.warn("lease", "this replica has lost its lease, and stops its keys");
+    const running = [...this.#tenants].flatMap(([name, tenant]) =>
+      tenant.listRunningKeys?.().slice(0, MAX_NAMED_KEYS).map((key) => `${name}/${key}`) ?? []
+    );
+    const suspects = running.length > 0 ? `. Running keys include ${JSON.stringify(running)}` : "";
+    this.warn("lease", `this replica has lost its lease, and stops its keys${suspects}`);
     this.#reset = Promise.all([...this.#tenants.values()].map((tenant) => tenant.reset()));
     void this.refresh();
   }
 
   #announcement(): Announcement {
     const { machine = this.options.machine, addresses = "" } = this.peers.connection ?? {};
-    const names = [...this.#tenants.keys()];
+    const { callsOnly } = this.options;
+    const names = callsOnly ? [] : [...this.#tenants.keys()];
     const serves = names.filter((name) =>
       this.isAdmitted && this.#tenants.get(name)?.intent === "serve"
     );
     return {
+      protocol: PROTOCOL_VERSION,
       machine,
       addresses,
       names,
       serves,
-      unreached: this.unreached.map(({ id }) => id).sort(),
+      unreached: callsOnly ? [] : this.unreached.map(({ id }) => id).sort(),
+      problem: this.#dataProblem,
     };
   }
 
@@ -267,17 +308,27 @@ export class Membership {
   }
 
   #recordFailure(error: unknown): void {
-    const isFirst = this.failure === undefined;
-    this.failure = this.warnOfFailure(error);
+    if (this.failure === undefined) this.failingSince = this.#ctx.clock.now();
+    this.failure = this.#reportFailure(error);
     // The others have removed this member by now, and will not answer its open calls and streams.
     const isRemoved = this.#ctx.clock.now() - this.failingSince > 2 * this.options.ttl;
     if (isRemoved && this.term === undefined) this.peers.update("", []);
-    if (!isFirst) return;
-    this.failingSince = this.#ctx.clock.now();
-    for (const tenant of this.#tenants.values()) tenant.watchOpenCalls();
   }
 
-  warnOfFailure(error: unknown): string {
+  #setTroubled(isTroubled: boolean): void {
+    if (isTroubled && !this.isTroubled) this.#tenants.forEach((tenant) => tenant.watchOpenCalls());
+    this.isTroubled = isTroubled;
+  }
+
+  /** Reports a failed load or save, also to the members whose calls may be waiting for it. */
+  warnOfFailure(error: unknown): void {
+    if (this.#dataProblem === undefined) void this.refresh();
+    const until = this.#ctx.clock.now() + PROBLEM_MS;
+    this.#dataFailure = { cause: this.#reportFailure(error), until };
+  }
+
+  #reportFailure(error: unknown): string {
+    this.#setTroubled(true);
     const cause = `the database failed: ${describeFailure(error)}`;
     const kind = classifyFailure(error);
     if (kind === "denied" && !this.#wasDenied) {

@@ -4,7 +4,7 @@ import { randomBytes } from "node:crypto";
 import { internalsOf } from "../../actors/cell/context_impl.ts";
 import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
 import type { KeyedStorage } from "../../actors/keyed/storage.ts";
-import type { ActorContext } from "../../actors/mod.ts";
+import { type ActorContext, InvalidOptionError } from "../../actors/mod.ts";
 import type { Forward } from "../../actors/proxy.ts";
 import { checkKeys, checkNumber } from "../../actors/validate.ts";
 import { acceptPool, isLendingPool, type PostgresPool } from "../database/postgres_pool.ts";
@@ -30,6 +30,11 @@ export interface PostgresStorageOptions {
   readonly ttl?: number;
   /** The existing schema that contains the tables. Default: `"public"`. */
   readonly schema?: string;
+  /**
+   * Whether this process only calls keys and never runs them, as in a script or a web tier. It must
+   * still define the `keyed()` children and call `connectMachines()`. Default: false.
+   */
+  readonly callsOnly?: boolean;
 }
 
 /**
@@ -59,40 +64,61 @@ export function postgresStorage(
   options: PostgresStorageOptions = {},
 ): KeyedStorage {
   acceptPool(pool);
-  checkKeys(options, ["ttl", "schema"]);
-  const { ttl = 10_000, schema = "public" } = options;
+  checkKeys(options, ["ttl", "schema", "callsOnly"]);
+  const { ttl = 10_000, schema = "public", callsOnly = false } = options;
   checkNumber(ttl, "ttl", { unit: "milliseconds", from: 1_000, to: 3_600_000 });
-  return new PostgresStorage({ pool, ttl, schema: new Schema(schema) });
+  if (typeof callsOnly !== "boolean") {
+    throw new InvalidOptionError("callsOnly", callsOnly, "a boolean");
+  }
+  const settings = { pool, ttl, schema: new Schema(schema) };
+  return new PostgresStorage(settings, identifyDatabase(pool, schema), callsOnly);
+}
+
+const IDENTITIES = new WeakMap<PostgresPool, Map<string, object>>();
+
+function identifyDatabase(pool: PostgresPool, schema: string): object {
+  const schemas = IDENTITIES.get(pool) ?? new Map<string, object>();
+  if (!schemas.has(schema)) IDENTITIES.set(pool, schemas.set(schema, {}));
+  return schemas.get(schema)!;
 }
 
 export class PostgresStorage implements KeyedStorage {
   readonly settings: PostgresSettings;
   simulatedReplicas = 3;
+  /** The same object for all storages with this pool and schema. */
+  readonly #identity: object;
+  readonly #callsOnly: boolean;
   /** The replica of each actor system that uses this storage. */
   readonly #replicas = new WeakMap<object, SharedReplica>();
 
-  constructor(settings: PostgresSettings) {
+  constructor(settings: PostgresSettings, identity: object, callsOnly: boolean) {
+    this.#identity = identity;
+    this.#callsOnly = callsOnly;
     this.settings = settings;
   }
 
   async startRouter(ctx: ActorContext, settings: KeyedSettings): Promise<Forward> {
     const { node } = internalsOf(ctx);
-    const bodies = await ctx.real(loadBodies);
+    const common = { bodies: await ctx.real(loadBodies), identity: this.#identity };
     if (node.host.real !== undefined) {
-      const options = { bodies, ttl: this.settings.ttl, replicas: this.simulatedReplicas };
+      const options = { ...common, ttl: this.settings.ttl, replicas: this.simulatedReplicas };
       return await startSimulatedReplicas(ctx, settings, options);
     }
     const replica = this.#replicas.get(node) ?? new SharedReplica((own) => this.#startReplica(own));
     this.#replicas.set(node, replica);
-    return (await startShardedChild(ctx, settings, { replica, bodies, intent: "serve" })).route;
+    const intent = this.#callsOnly ? "release" : "serve";
+    return (await startShardedChild(ctx, settings, { ...common, replica, intent })).route;
   }
 
   async #startReplica(parent: ActorContext): Promise<Replica> {
     const { pool, ttl } = this.settings;
-    const replica = await Replica.start(parent, ({ clock }) => ({
+    const warn = (kind: string, problem: string): void =>
+      void started.then(({ membership }) => membership.warn(kind, problem), () => {});
+    const started = Replica.start(parent, ({ clock }) => ({
       replica: randomBytes(8).toString("hex"),
       machine: processName(),
-      database: new PostgresDatabase(this.settings, clock),
+      database: new PostgresDatabase(this.settings, clock, warn),
+      callsOnly: this.#callsOnly,
       shards: SHARDS,
       ttl,
     }));
@@ -100,9 +126,9 @@ export class PostgresStorage implements KeyedStorage {
     if (size < CONNECTIONS) {
       const problem = `the pool is too small (max: ${size}), so a slow statement can cost this ` +
         `replica its lease. Use a Pool with ${CONNECTIONS} free connections`;
-      replica.membership.warn("pool", problem);
+      warn("pool", problem);
     }
-    return replica;
+    return await started;
   }
 }
 

@@ -6,7 +6,7 @@ import { settledWithin } from "../../actors/clock.ts";
 import { ACTOR_ROLES } from "../../actors/meter.ts";
 import { actor, type ActorContext } from "../../actors/mod.ts";
 import { REPLICA_GROUP } from "../net/singleton_names.ts";
-import type { CallMessage, Message } from "./calls/messages.ts";
+import type { CallMessage, Message, WakeMessage } from "./calls/messages.ts";
 import { type Peer, Peers, replicaName } from "./calls/peers.ts";
 import { Membership, type MembershipOptions, type Tenant } from "./membership.ts";
 import { waitUntil } from "./wait_until.ts";
@@ -17,6 +17,7 @@ export const LEAVE_WAIT_MS = 2_000;
 /** A `keyed()` child, as its replica sees it. */
 export interface ReplicaChild extends Tenant {
   serve(from: Peer, message: CallMessage): void;
+  wake?(message: WakeMessage): void;
   resume(): void;
   /** Moves the child's shards to other replicas, if there are any. */
   handOver(): Promise<void>;
@@ -71,6 +72,8 @@ export class Replica {
         const child = this.children.get(message.name);
         return child ? child.serve(from, message) : from.send({ k: "refused", n: message.n });
       }
+      case "wake":
+        return this.children.get(message.name)?.wake?.(message);
       case "cancel":
         return from.incoming.get(message.n)?.cancel();
       case "more":

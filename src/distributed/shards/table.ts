@@ -1,20 +1,28 @@
 // The members and shards as the database records them, and the hashes that place keys on members.
 
+/** Version 2 adds sent messages and idempotent calls. */
+export const PROTOCOL_VERSION = 2;
+
 /** What a member publishes with each renewal of its lease. */
 export interface Announcement {
+  /** The member's {@linkcode PROTOCOL_VERSION}. Version 1 does not announce it. */
+  readonly protocol: number;
   readonly machine: string;
   /** The addresses of `connectMachines()`, separated by spaces. Empty if it is not connected. */
   readonly addresses: string;
-  /** The names of the member's `keyed()` children. */
+  /** The names of the member's `keyed()` children. Empty if it only makes calls. */
   readonly names: readonly string[];
   /** The names for which the member accepts shards. */
   readonly serves: readonly string[];
   /** The IDs of the members that this member cannot call. */
   readonly unreached: readonly string[];
+  /** Why the member's loads or saves have recently failed. */
+  readonly problem?: string | undefined;
 }
 
 /** The announcement of a member that has not renewed its lease yet. */
 export const NEWCOMER: Announcement = {
+  protocol: 1,
   machine: "",
   addresses: "",
   names: [],
@@ -32,6 +40,14 @@ export interface Member extends Announcement {
 
 /** A shard's owner, and a number that grows with each assignment of the shard. */
 export type Assignment = readonly [owner: string | null, epoch: number];
+
+/**
+ * Returns whether a shard is free because its owner has crashed or lost its lease. A move to a member
+ * sets an even epoch, and a release sets an odd epoch. Protocol 1 sets either.
+ */
+export function isAbandoned([owner, epoch]: Assignment): boolean {
+  return owner === null && epoch > 0 && epoch % 2 === 0;
+}
 
 /** One consistent reading of the members, and of the shards of each requested name. */
 export interface Table {

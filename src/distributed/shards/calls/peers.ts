@@ -38,6 +38,8 @@ export class Peer {
   readonly incoming: Map<number, Incoming> = new Map();
   readonly id: string;
   readonly replica: string;
+  /** The protocol version that the member has announced. */
+  protocol = 1;
   channel: Channel | undefined;
   unreachedSince: number | undefined;
   dialFailure: DialFailure | undefined;
@@ -130,7 +132,10 @@ export class Peers {
     const former = [...this.byId.values()].filter(({ id }) => !kept.has(id));
     for (const { id } of former) this.byId.delete(id);
     this.#ownId = ownId;
-    for (const { id } of members) if (!this.byId.has(id)) this.#add(id);
+    for (const { id, protocol } of members) {
+      if (!this.byId.has(id)) this.#add(id);
+      this.byId.get(id)!.protocol = protocol;
+    }
     for (const peer of former) peer.close();
   }
 

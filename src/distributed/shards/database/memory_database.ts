@@ -82,7 +82,8 @@ export class MemoryDatabase {
           if (current !== epoch || owner !== null && owner !== id) continue;
           const target = members.get(to ?? "");
           const accepts = target && (to === id || target.announcement.serves.includes(name));
-          shards[shard] = [accepts ? to : null, epoch + 1];
+          const even = epoch - epoch % 2 + 2;
+          shards[shard] = accepts ? [to, even] : [null, even + 1];
         }
       },
       ...this.#data.serve({

@@ -48,14 +48,15 @@ const REMOVE = `DELETE FROM troupe_members WHERE id = $1;
   RETURNING 1`;
 
 // The locks keep a target from withdrawing without seeing its new shards. An epoch is at least the
-// time, so that it also grows after the database has been restored from a backup.
+// time, so that it also grows after the database has been restored from a backup. For its parity,
+// see `isAbandoned()`.
 const MOVE = `SELECT count(*) FROM (
     SELECT FROM troupe_members WHERE id = $1 OR id = ANY($5) ORDER BY id FOR SHARE) locked;
   UPDATE troupe_shards s
-  SET owner = (SELECT id FROM troupe_members
-      WHERE id = m.target AND (id = $1 OR info -> 'serves' ? m.name)),
-    epoch = greatest(s.epoch + 1, (extract(epoch FROM clock_timestamp()) * 1000)::bigint)
+  SET owner = t.id, epoch = (t.id IS NULL)::int +
+    2 * greatest(s.epoch / 2 + 1, ceil(extract(epoch FROM clock_timestamp()) * 500)::bigint)
   FROM unnest($2::text[], $3::int[], $4::bigint[], $5::text[]) m (name, shard, epoch, target)
+  LEFT JOIN troupe_members t ON t.id = m.target AND (t.id = $1 OR t.info -> 'serves' ? m.name)
   WHERE (s.name, s.shard, s.epoch) = (m.name, m.shard, m.epoch)
     AND (s.owner IS NULL OR s.owner = $1)`;
 
@@ -65,15 +66,19 @@ export interface PostgresSettings {
   readonly ttl: number;
 }
 
+type Warn = (kind: string, problem: string) => void;
+
 export class PostgresDatabase extends PostgresData implements Database {
+  protected readonly warn: Warn;
   readonly #settings: PostgresSettings;
   readonly #timeout: number;
   readonly #control: PostgresLane;
   readonly #reads: PostgresLane;
   readonly #writes: PostgresLane;
 
-  constructor(settings: PostgresSettings, timers: Timers) {
+  constructor(settings: PostgresSettings, timers: Timers, warn: Warn = () => {}) {
     super();
+    this.warn = warn;
     this.#settings = settings;
     this.#timeout = REQUEST_FRACTION * settings.ttl;
     this.#control = new PostgresLane(settings.pool, timers);
