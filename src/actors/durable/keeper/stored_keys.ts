@@ -1,0 +1,123 @@
+// Reads and repairs the stored data of keys, on behalf of `storedKeys()`.
+
+import { toJson } from "../../codec/json.ts";
+import { InvalidOptionError } from "../../errors.ts";
+import type { ActorContext } from "../../mod.ts";
+import { checkNumber } from "../../validate.ts";
+import type { Commit, StoredMessage } from "../records.ts";
+import type { KeyContents, RecordTable, StateTable } from "../table.ts";
+
+/** The method of a durable router, on any replica, whose argument is a {@linkcode StoredRead}. */
+export const READ_STORED_METHOD = "troupe.stored";
+
+export const MAX_PAUSE_MS: number = 2_000;
+const MAX_VALUE_MIB = 4;
+const MAX_SHOWN_MESSAGES = 20;
+const MESSAGES_PER_COMMIT = 256;
+
+export type StoredRead =
+  | { kind: "list"; prefix: string; after: string | undefined; limit: number }
+  | { kind: "get" | "value"; key: string };
+
+/** The result of the read `get`. */
+export interface KeyDetails extends KeyContents {
+  readonly first: readonly StoredMessage[];
+}
+
+/** The argument of `REPAIR_METHOD`. `set` changes nothing if the value is not `expected`. */
+export type Repair =
+  | { kind: "value" | "delete" }
+  | { kind: "pause"; ms: number }
+  | { kind: "set"; json: string; expected?: string }
+  | { kind: "retry" | "discard"; id: number | undefined };
+
+interface Keeper {
+  readonly table: StateTable & RecordTable;
+  settled(key: string): Promise<void>;
+  repair(key: string, epoch: number | undefined, commit: Commit): Promise<void>;
+}
+
+/** @throws InvalidOptionError if a key cannot store `value` */
+export function encodeValue(value: unknown): string {
+  return toJson(value, "value", MAX_VALUE_MIB);
+}
+
+/** Serves {@linkcode READ_STORED_METHOD}. */
+export async function readStored(table: RecordTable, args: unknown[]): Promise<unknown> {
+  const read = args[0] as StoredRead;
+  if (read.kind === "list") return await table.listKeys(read.prefix, read.after, read.limit);
+  const contents = await table.describe(read.key);
+  if (read.kind === "value") return contents.row?.value;
+  if (contents.row === undefined && !await isStored(table, read.key)) return undefined;
+  const first = await Promise.all(
+    (["failed", "queued", "delayed"] as const).filter((status) => contents.messages[status] > 0)
+      .map((status) => table.readMessages(read.key, status, 0, MAX_SHOWN_MESSAGES)),
+  );
+  return { ...contents, first: first.flat() } satisfies KeyDetails;
+}
+
+async function isStored(table: RecordTable, key: string): Promise<boolean> {
+  return (await table.listKeys(key, undefined, 1))[0] === key;
+}
+
+/** Serves `REPAIR_METHOD`, while the key has no actor. */
+export async function repairKey(
+  ctx: ActorContext,
+  keeper: Keeper,
+  key: string,
+  epoch: number | undefined,
+  args: unknown[],
+): Promise<unknown> {
+  const repair = args[0] as Repair | undefined;
+  const { table } = keeper;
+  const save = (commit: Commit): Promise<void> => keeper.repair(key, epoch, commit);
+  await keeper.settled(key);
+  switch (repair?.kind) {
+    case "value":
+      return (await table.load(key, epoch))?.value;
+    case "pause":
+      checkNumber(repair.ms, "ms", { from: 0, to: MAX_PAUSE_MS });
+      return await ctx.sleep(repair.ms);
+    case "set": {
+      const value = encodeValue(JSON.parse(repair.json));
+      const row = await table.load(key, epoch);
+      if (repair.expected === undefined || repair.expected === row?.value) {
+        await save({ row: { value, alarm: row?.alarm ?? null } });
+      }
+      return row?.value;
+    }
+    case "delete": {
+      const existed = await isStored(table, key);
+      await save({ erases: true, row: null, cleared: "all", suspicion: null });
+      return existed;
+    }
+    case "retry":
+    case "discard": {
+      const due = Math.floor(ctx.clock.wall());
+      const fresh = { status: "queued", due, attempts: 0, error: null } as const;
+      let count = 0;
+      for await (const ids of listFailedIds(table, key, repair.id)) {
+        const progress = ids.map((id) => ({ id, ...fresh }));
+        await save(repair.kind === "retry" ? { progress } : { handled: ids });
+        count += ids.length;
+      }
+      return count;
+    }
+    default:
+      throw new InvalidOptionError("repair", repair, "a request from storedKeys()");
+  }
+}
+
+async function* listFailedIds(
+  table: RecordTable,
+  key: string,
+  only: number | undefined,
+): AsyncGenerator<number[]> {
+  for (let from = only ?? 0;;) {
+    const messages = await table.readMessages(key, "failed", from, MESSAGES_PER_COMMIT);
+    const ids = messages.map(({ id }) => id).filter((id) => id === (only ?? id));
+    if (ids.length === 0) return;
+    yield ids;
+    from = ids.at(-1)! + 1;
+  }
+}
