@@ -9,6 +9,7 @@ import { PostgresLane } from "../../database/postgres.ts";
 import { PostgresStorage } from "../postgres_storage.ts";
 import { shardOf } from "../table.ts";
 import { SHARDS } from "./schema.ts";
+import { TableSetup } from "./table_setup.ts";
 
 const LIMITS = { timeout: 60_000 };
 
@@ -52,7 +53,9 @@ export async function copyStorage(from: KeyedStorage, to: KeyedStorage): Promise
   const fail = (cause: unknown): never => {
     throw new StoreError("save", "troupe_state", toError(cause), "database");
   };
-  await schema.prepare(lane, LIMITS).catch(fail);
+  await new TableSetup(schema, () => {}).prepare((sql, values) =>
+    lane.query(schema.qualify(sql), values, LIMITS)
+  ).catch(fail);
   let count = 0;
   for await (const page of readSqliteRows(from)) {
     const [{ running, different } = {}] = await lane.query(schema.qualify(COPY), [

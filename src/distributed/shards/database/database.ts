@@ -37,7 +37,7 @@ export type FailureKind = "unavailable" | "busy" | "rejected" | "denied";
 export function classifyFailure(error: unknown): FailureKind {
   const code = String(Object(error).code);
   if (/^(55P03|57014|40001|40P01)$/.test(code)) return "busy";
-  if (/^(22|23|54|P0)\w{3}$|^XX00[12]$/.test(code)) return "rejected";
+  if (/^(21|22|23|54|P0)\w{3}$|^XX00[12]$|^refused$/.test(code)) return "rejected";
   return /^(42|3F)\w{3}$/.test(code) ? "denied" : "unavailable";
 }
 

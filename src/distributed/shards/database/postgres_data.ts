@@ -1,35 +1,37 @@
-// The statements that read and write the data of keys. Each operation is one transaction.
+// Reads and writes the data of keys in PostgreSQL.
 
-import type { StateRow } from "../../../actors/durable/records.ts";
-import { escapeKey, type KeyAlarm, unescapeKey } from "../../../actors/durable/table.ts";
+import { Buffer } from "node:buffer";
+import { countRecords } from "../../../actors/durable/records.ts";
+import { escapeKey, type MessageHead, unescapeKey } from "../../../actors/durable/table.ts";
 import type { Row } from "../../database/postgres.ts";
 import type { SqlValue } from "../../database/sql.ts";
-import type { KeyData, RowAddress, Write } from "./key_data.ts";
+import { shardOf } from "../table.ts";
+import { classifyFailure } from "./database.ts";
+import type { KeyData } from "./key_data.ts";
+import { addressColumns, encodeChanges, rowColumns } from "./postgres_changes.ts";
+import * as SQL from "./postgres_statements.ts";
+import { type Schema, SHARDS } from "./schema.ts";
+import { type Query, TableSetup, type Warn } from "./table_setup.ts";
 
 /** A save waits only briefly for a locked row, because the saves of all other keys wait too. */
 const ROW_LOCK_TIMEOUT_MS = 20;
-const MAX_LOAD_BYTES = 4 * 2 ** 20;
-
-// The LIMIT keeps the planner from replacing the index lookups with a scan of the table.
-const LOAD = `SELECT value, alarm FROM (
-    SELECT position, value, alarm, sum(octet_length(value))
-      OVER (ORDER BY position ROWS BETWEEN UNBOUNDED PRECEDING AND 1 PRECEDING) AS earlier
-    FROM unnest($1::text[], $2::text[]) WITH ORDINALITY a (name, key, position)
-    LEFT JOIN LATERAL (SELECT value, alarm FROM troupe_state s
-      WHERE s.name = a.name AND s.key = a.key LIMIT 1) s ON true) found
-  WHERE coalesce(earlier, 0) < ${MAX_LOAD_BYTES} ORDER BY position`;
-
-const SAVE = "SELECT troupe_save($1, $2, $3, $4, $5, $6, $7) AS saved";
-
-const ADVANCE = "UPDATE troupe_members SET generation = $2 WHERE id = $1 AND generation < $2";
-
-const LIST_ALARMS = `SELECT key, alarm FROM troupe_state
-  WHERE name = $1 AND alarm IS NOT NULL AND (alarm, key) >= ($3::bigint, $4) AND shard = ANY($2)
-  ORDER BY alarm, key LIMIT $5`;
 
 export type DataLane = "reads" | "writes";
 
 export abstract class PostgresData implements KeyData {
+  protected readonly tables: TableSetup;
+  readonly #stateTable: string;
+  protected readonly warn: Warn;
+  #hasRecordedBatches = false;
+  readonly #read: Query = (sql, values) => this.query("reads", sql, values);
+  readonly #write: Query = (sql, values) => this.query("writes", sql, values, ROW_LOCK_TIMEOUT_MS);
+
+  constructor(schema: Schema, warn: Warn) {
+    this.tables = new TableSetup(schema, warn);
+    this.#stateTable = schema.qualify("troupe_state");
+    this.warn = warn;
+  }
+
   protected abstract query(
     lane: DataLane,
     sql: string,
@@ -37,44 +39,194 @@ export abstract class PostgresData implements KeyData {
     lockTimeout?: number,
   ): Promise<Row[]>;
 
-  async load(addresses: readonly RowAddress[]): Promise<(StateRow | undefined)[]> {
-    const rows = await this.query("reads", LOAD, addressColumns(addresses));
+  /** Returns undefined if the additions are unusable. They can come and go at any time. */
+  async #withRecords(run: () => Promise<Row[]>): Promise<Row[] | undefined> {
+    if (!this.tables.hasRecords && !await this.tables.inspect(this.#read)) return undefined;
+    return await run().catch(async (error) => {
+      if (classifyFailure(error) !== "denied" || await this.tables.inspect(this.#read)) throw error;
+      return undefined;
+    });
+  }
+
+  #queryRecords(
+    sql: string,
+    values: SqlValue[],
+    query: Query = this.#read,
+  ): Promise<Row[] | undefined> {
+    return this.#withRecords(() => query(SQL.USE_INDEXES + sql, values));
+  }
+
+  readonly load: KeyData["load"] = async (addresses) => {
+    const rows = await this.#read(SQL.USE_INDEXES + SQL.LOAD, [
+      ...addressColumns(addresses),
+      this.#stateTable,
+    ]);
+    const mayBeHidden = rows.every(({ value, secured }) => value === null && secured === "t");
+    if (mayBeHidden) await this.tables.inspect(this.#read);
     return rows.map(({ value, alarm }) =>
       typeof value === "string" ? { value, alarm: alarm ? Number(alarm) : null } : undefined
     );
-  }
+  };
 
-  async save(id: string, generation: number, writes: readonly Write[]): Promise<boolean> {
-    const [result] = await this.query("writes", SAVE, [
-      id,
-      generation,
-      ...addressColumns(writes),
-      writes.map(({ shard }) => shard),
-      writes.map(({ row }) => row?.value ?? null),
-      writes.map(({ row }) => row?.alarm ?? null),
-    ], ROW_LOCK_TIMEOUT_MS);
-    return result?.["saved"] === "t";
-  }
+  readonly readEntries: KeyData["readEntries"] = async (reads) => {
+    const rows = await this.#queryRecords(SQL.READ_ENTRIES, [
+      ...addressColumns(reads),
+      reads.map(({ collection }) => escapeKey(collection)),
+      reads.map(({ from }) => `\\x${from}`),
+      reads.map(({ to }) => `\\x${to}`),
+      reads.map(({ reverse }) => reverse),
+      reads.map(({ limit }) => toInteger(limit)),
+    ]) ?? this.tables.rejectUse();
+    return groupRanges(
+      rows,
+      ({ id, value, bytes }) =>
+        [id!, value ?? new Uint8Array(Buffer.from(bytes!, "base64"))] as const,
+    );
+  };
 
-  async advance(id: string, generation: number): Promise<void> {
-    await this.query("writes", ADVANCE, [id, generation]);
-  }
+  readonly readOutcomes: KeyData["readOutcomes"] = async (reads) => {
+    const values = [...addressColumns(reads), reads.map(({ id }) => escapeKey(id))];
+    const rows = await this.#queryRecords(SQL.READ_OUTCOMES, values) ?? this.tables.rejectUse();
+    return rows.map(({ outcome, expires }, index) =>
+      expires ? { id: reads[index]!.id, outcome: outcome!, expires: Number(expires) } : undefined
+    );
+  };
 
-  async listAlarms(
-    name: string,
-    shards: readonly number[],
-    from: KeyAlarm,
-    limit: number,
-  ): Promise<KeyAlarm[]> {
+  readonly readMessages: KeyData["readMessages"] = async (reads) => {
+    const rows = await this.#queryRecords(SQL.READ_MESSAGES, [
+      ...addressColumns(reads),
+      reads.map(({ status }) => status),
+      reads.map(({ from }) => from),
+      reads.map(({ limit }) => toInteger(limit)),
+    ]);
+    if (rows === undefined) return reads.map(() => []);
+    return groupRanges(rows, (row) => Object.assign(toHead(row), { body: row["body"]! }));
+  };
+
+  readonly save: KeyData["save"] = async (id, generation, writes, batch) => {
+    const withRows = writes.filter(({ commit }) => commit.row !== undefined);
+    const values = [id, generation, ...rowColumns(withRows)];
+    const changes = encodeChanges(writes);
+    if (changes !== undefined) {
+      const rows = await this.#withRecords(() => {
+        this.#hasRecordedBatches = true;
+        return this.#write(SQL.COMMIT, [...values, batch, changes]);
+      });
+      if (rows !== undefined) return rows[0]?.["saved"] === "t";
+      // Without the additions, there is nothing to clear.
+      if (writes.some(({ commit }) => countRecords(commit) > 1 || commit.suspicion)) {
+        this.tables.rejectUse();
+      }
+    }
+    return withRows.length === 0 || (await this.#write(SQL.SAVE, values))[0]?.["saved"] === "t";
+  };
+
+  readonly advance: KeyData["advance"] = async (id, generation) => {
+    const sql = this.#hasRecordedBatches ? SQL.ADVANCE_AND_READ : SQL.ADVANCE;
+    const [row] = await this.query("writes", sql, [id, generation]);
+    return row && Number(row["batch"]);
+  };
+
+  readonly hasName: KeyData["hasName"] = async (name) =>
+    (await this.#read(SQL.HAS_NAME, [escapeKey(name)])).length > 0;
+
+  readonly listAlarms: KeyData["listAlarms"] = async (name, shards, from, limit) => {
     const values = [escapeKey(name), shards, from.alarm, escapeKey(from.key), limit];
-    const rows = await this.query("reads", LIST_ALARMS, values);
-    return rows.map(({ key, alarm }) => ({
-      key: unescapeKey(key as string),
-      alarm: Number(alarm),
-    }));
+    let rows;
+    do rows = await this.#read(SQL.LIST_ALARMS, values); while (
+      await this.#repairShards(name, rows)
+    );
+    return rows.map(({ key, alarm }) => ({ key: unescapeKey(key!), alarm: Number(alarm) }));
+  };
+
+  /** An imported row may have any shard, which hides its alarm from the owner of its key. */
+  async #repairShards(name: string, rows: readonly Row[]): Promise<boolean> {
+    const expected = (key: string): number => shardOf(unescapeKey(key), SHARDS);
+    const keys = rows.flatMap(({ key, shard }) => Number(shard) === expected(key!) ? [] : [key!]);
+    if (keys.length === 0) return false;
+    const problem = `the column "shard" of troupe_state is wrong for keys such as ` +
+      `${JSON.stringify(`${name}/${keys[0]}`)}. troupe corrects it, but their alarms may run late`;
+    this.warn("shard", problem);
+    return (await this.#write(SQL.REPAIR_SHARDS, [escapeKey(name), keys, keys.map(expected)]))
+      .length > 0;
   }
+
+  readonly listQueues: KeyData["listQueues"] = async (name, shards, after, limit) => {
+    const values = [escapeKey(name), shards, keyAfter(after), toInteger(limit)];
+    return (await this.#queryRecords(SQL.LIST_QUEUES, values) ?? []).map(toHead);
+  };
+
+  readonly listDelayed: KeyData["listDelayed"] = async (name, shards, { due, id }, limit) => {
+    if (shards.length === 0) return [];
+    const values = [escapeKey(name), shards, toInteger(due), id, toInteger(limit)];
+    return (await this.#queryRecords(SQL.LIST_DELAYED, values) ?? []).map(toHead);
+  };
+
+  readonly listSuspicions: KeyData["listSuspicions"] = async (name, shards) => {
+    const rows = await this.#queryRecords(SQL.LIST_SUSPICIONS, [escapeKey(name), shards]) ?? [];
+    return rows.map(({ key, attempts, retry_at }) => (
+      { key: unescapeKey(key!), attempts: Number(attempts), retryAt: Number(retry_at) }
+    ));
+  };
+
+  readonly removeOutcomes: KeyData["removeOutcomes"] = async (name, time, limit) => {
+    const values = [escapeKey(name), toInteger(time), limit];
+    const rows = await this.#queryRecords(SQL.REMOVE_OUTCOMES, values, this.#write);
+    return Number(rows?.[0]?.["count"] ?? 0);
+  };
+
+  readonly listFailed: KeyData["listFailed"] = async (name, limit) => {
+    const rows = await this.#queryRecords(SQL.LIST_FAILED, [escapeKey(name), limit]) ?? [];
+    const latest = rows.filter(({ id }) => id !== null).map(toHead);
+    return { count: Number(rows[0]?.["count"] ?? 0), latest };
+  };
+
+  readonly listKeys: KeyData["listKeys"] = async (name, prefix, after, limit) => {
+    const values = [escapeKey(name), escapeKey(prefix), keyAfter(after), toInteger(limit)];
+    const rows = await this.#queryRecords(SQL.LIST_KEYS, values) ??
+      await this.#read(SQL.LIST_STATE_KEYS, values);
+    return rows.map(({ key }) => unescapeKey(key!));
+  };
+
+  readonly describe: KeyData["describe"] = async (name, key) => {
+    const [row] = await this.load([{ name, key }]);
+    const counts = await this.#queryRecords(SQL.DESCRIBE, [escapeKey(name), escapeKey(key)]) ?? [];
+    const collections = [];
+    const messages = { queued: 0, delayed: 0, failed: 0 };
+    for (const { collection, status, count } of counts) {
+      if (status) messages[status as MessageHead["status"]] = Number(count);
+      else collections.push({ name: unescapeKey(collection!), entries: Number(count) });
+    }
+    return { row, collections, messages };
+  };
 }
 
-function addressColumns(addresses: readonly RowAddress[]): string[][] {
-  return [addresses.map(({ name }) => escapeKey(name)), addresses.map(({ key }) => escapeKey(key))];
+/** Returns the lowest possible stored key after `key`. */
+function keyAfter(key: string | undefined): string {
+  return key === undefined ? "" : `${escapeKey(key)}\x01`;
+}
+
+function toInteger(bound: number): number {
+  return Math.max(0, Math.min(Math.ceil(bound), Number.MAX_SAFE_INTEGER));
+}
+
+function toHead({ key, id, status, due, attempts, error }: Row): MessageHead {
+  return {
+    key: unescapeKey(key!),
+    id: Number(id),
+    status: status as MessageHead["status"],
+    due: Number(due),
+    attempts: Number(attempts),
+    error: error === null ? null : unescapeKey(error!),
+  };
+}
+
+/** Returns the rows of each item in a batch of ranges. */
+function groupRanges<T>(rows: readonly Row[], convert: (row: Row) => T): T[][] {
+  const ranges: T[][] = [];
+  for (const row of rows) {
+    const range = ranges[Number(row["position"]) - 1] ??= [];
+    if (row["rank"] !== null) range[Number(row["rank"]) - 1] = convert(row);
+  }
+  return ranges;
 }

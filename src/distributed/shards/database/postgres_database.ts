@@ -9,6 +9,7 @@ import { type Announcement, type Assignment, type Move, NEWCOMER, type Table } f
 import { type Database, REQUEST_FRACTION } from "./database.ts";
 import { type DataLane, PostgresData } from "./postgres_data.ts";
 import { type Schema, SHARDS } from "./schema.ts";
+import type { Warn } from "./table_setup.ts";
 
 /** One each for the lease, for reads and for writes. */
 export const CONNECTIONS = 3;
@@ -66,10 +67,7 @@ export interface PostgresSettings {
   readonly ttl: number;
 }
 
-type Warn = (kind: string, problem: string) => void;
-
 export class PostgresDatabase extends PostgresData implements Database {
-  protected readonly warn: Warn;
   readonly #settings: PostgresSettings;
   readonly #timeout: number;
   readonly #control: PostgresLane;
@@ -77,8 +75,7 @@ export class PostgresDatabase extends PostgresData implements Database {
   readonly #writes: PostgresLane;
 
   constructor(settings: PostgresSettings, timers: Timers, warn: Warn = () => {}) {
-    super();
-    this.warn = warn;
+    super(settings.schema, warn);
     this.#settings = settings;
     this.#timeout = REQUEST_FRACTION * settings.ttl;
     this.#control = new PostgresLane(settings.pool, timers);
@@ -87,13 +84,14 @@ export class PostgresDatabase extends PostgresData implements Database {
   }
 
   async join(id: string): Promise<void> {
-    const { schema, ttl } = this.#settings;
-    await schema.prepare(this.#control, { timeout: this.#timeout }).catch(this.#addAdvice);
+    const { ttl } = this.#settings;
+    await this.tables.prepare((sql, values) => this.#query(this.#control, sql, values));
     await this.#query(this.#control, JOIN, [id, ttl]);
   }
 
   async checkPrivileges(): Promise<void> {
     await this.#query(this.#control, CHECK_PRIVILEGES, []);
+    await this.tables.inspect((sql, values) => this.#query(this.#control, sql, values));
   }
 
   async renew(id: string, serial: number, announcement: Announcement): Promise<boolean> {

@@ -1,10 +1,17 @@
 // The format of the tables of `postgresStorage()`.
 
 import { InvalidOptionError } from "../../../actors/mod.ts";
-import { type PostgresLane, type RequestLimits, SQLSTATE } from "../../database/postgres.ts";
 import { quoteIdentifier } from "../../database/sql.ts";
+import { CREATE_RECORD_TABLES, RECORD_TABLES } from "./schema_records.ts";
 
 export const FORMAT_VERSION = 1;
+export const ADD_FORMAT: string =
+  `INSERT INTO troupe_format VALUES (${FORMAT_VERSION}) ON CONFLICT DO NOTHING;`;
+
+export const BASE_TABLES: readonly string[] = ["state", "format", "members", "shards"].map((name) =>
+  `troupe_${name}`
+);
+const NAMES = new RegExp([...BASE_TABLES, ...RECORD_TABLES, "troupe_(save|commit)"].join("|"), "g");
 
 /** The number of shards of each name. */
 export const SHARDS = 256;
@@ -54,39 +61,34 @@ CREATE TABLE IF NOT EXISTS troupe_state (
   alarm bigint CHECK (alarm BETWEEN 0 AND 8640000000000000), PRIMARY KEY (name, key));
 CREATE INDEX IF NOT EXISTS troupe_alarms ON troupe_state (name, alarm, key) WHERE alarm IS NOT NULL;
 ${CREATE_SAVE}
-INSERT INTO troupe_format VALUES (${FORMAT_VERSION}) ON CONFLICT DO NOTHING;`;
+${revokeDataApi(BASE_TABLES)}
+${ADD_FORMAT}`;
+
+export const CREATE_ADDITIONS: string = `${CREATE_RECORD_TABLES}\n${revokeDataApi(RECORD_TABLES)}`;
+
+/** Supabase can grant every new table to the two roles of its HTTP clients. */
+function revokeDataApi(tables: readonly string[]): string {
+  const statements = ["anon", "authenticated"].map((role) =>
+    `  IF to_regrole('${role}') IS NOT NULL AND current_user <> '${role}' THEN
+    REVOKE ALL ON ${tables.join(", ")} FROM ${role};
+  END IF;`
+  );
+  return `DO $$ BEGIN\n${statements.join("\n")}\nEND $$;`;
+}
 
 /** The tables in one schema. They are named in full, so that `search_path` has no effect. */
 export class Schema {
-  readonly #quoted: string;
+  readonly quoted: string;
 
   /** @throws InvalidOptionError unless `name` is a non-empty string that fits in a function body */
   constructor(name: string) {
     if (typeof name !== "string" || name === "" || name.includes("$$")) {
       throw new InvalidOptionError("schema", name, 'a non-empty string without "$$"');
     }
-    this.#quoted = quoteIdentifier(name);
+    this.quoted = quoteIdentifier(name);
   }
 
   qualify(sql: string): string {
-    return sql.replace(
-      /troupe_(format|members|shards|state|save)/g,
-      (name) => `${this.#quoted}.${name}`,
-    );
-  }
-
-  /** Creates the tables if they are missing. Throws if they have another format. */
-  async prepare(lane: PostgresLane, limits: RequestLimits): Promise<void> {
-    const read = "SELECT max(version) AS version FROM troupe_format";
-    const [row] = await lane.query(this.qualify(read), [], limits).catch((error) => {
-      if (error.code !== SQLSTATE.undefinedTable) throw error;
-      const create = `SELECT pg_advisory_xact_lock(hashtext('troupe')); ${CREATE_TABLES} ${read}`;
-      return lane.query(this.qualify(create), [], limits);
-    });
-    const version = Number(row?.["version"]);
-    if (version === FORMAT_VERSION) return;
-    throw new Error(
-      `the tables have format ${version}, expected ${FORMAT_VERSION}. Upgrade troupe`,
-    );
+    return sql.replace(NAMES, (name) => `${this.quoted}.${name}`);
   }
 }

@@ -1,53 +1,121 @@
 // The reads and writes that a replica makes under one lease.
 
 import { sleep } from "../../../actors/clock.ts";
-import type { Commit, StateRow } from "../../../actors/durable/records.ts";
+import * as Records from "../../../actors/durable/records.ts";
+import { OwnerLostError } from "../errors.ts";
 import type { Term, TermOptions } from "../term.ts";
 import { Batcher, RETRY_DELAY_MS } from "./batcher.ts";
 import { classifyFailure } from "./database.ts";
-import type { RowAddress, Write } from "./key_data.ts";
+import type { EntryRead, MessageRead, OutcomeRead, RowAddress, Write } from "./key_data.ts";
+
+/** What each record adds to the size of a batch, so that many small records also fill it. */
+const RECORD_BYTES = 256;
 
 export class TermData {
-  readonly #loads: Batcher<RowAddress, StateRow | undefined>;
-  readonly #saves: Batcher<Write, void>;
   readonly #term: Term;
   readonly #options: TermOptions;
+  readonly #loads: Batcher<RowAddress, Records.StateRow | undefined>;
+  readonly #entries: Batcher<EntryRead, readonly Records.StoredEntry[]>;
+  readonly #outcomes: Batcher<OutcomeRead, Records.StoredOutcome | undefined>;
+  readonly #messages: Batcher<MessageRead, readonly Records.StoredMessage[]>;
+  readonly #saves: Batcher<Write, void>;
+  readonly #sends: Batcher<Records.SentMessage, unknown>;
   #generation = 0;
+  #batches = 0;
+  /** The writes whose outcome was unknown when the term ended. */
+  #undecided: readonly Write[] = [];
 
   constructor(term: Term, options: TermOptions) {
     const { host, warn, database, ttl } = options;
     this.#term = term;
     this.#options = options;
-    const batching = { host, warn, signal: this.#term.signal, patienceMs: ttl };
+    const batching = { host, warn, signal: term.signal, patienceMs: ttl };
     this.#loads = new Batcher(batching, (addresses) => database.load(addresses));
+    this.#entries = new Batcher(batching, (reads) => database.readEntries(reads));
+    this.#outcomes = new Batcher(batching, (reads) => database.readOutcomes(reads));
+    this.#messages = new Batcher(batching, (reads) => database.readMessages(reads));
     this.#saves = new Batcher(batching, (writes) => this.#save(writes));
+    this.#sends = new Batcher(batching, (messages) => this.#send(messages));
   }
 
-  load(name: string, key: string): Promise<StateRow | undefined> {
+  load(name: string, key: string): Promise<Records.StateRow | undefined> {
     return this.#loads.add({ name, key }, key.length);
   }
 
-  save(name: string, key: string, shard: number, { row }: Commit): Promise<void> {
-    return this.#saves.add({ name, key, shard, row: row ?? undefined }, row?.value.length ?? 0);
+  readEntries(
+    name: string,
+    key: string,
+    range: Records.EntryRange,
+  ): Promise<readonly Records.StoredEntry[]> {
+    return this.#entries.add({ name, key, ...range }, range.limit * RECORD_BYTES);
+  }
+
+  readOutcome(name: string, key: string, id: string): Promise<Records.StoredOutcome | undefined> {
+    return this.#outcomes.add({ name, key, id }, RECORD_BYTES);
+  }
+
+  readMessages(
+    name: string,
+    key: string,
+    status: MessageRead["status"],
+    from: number,
+    limit: number,
+  ): Promise<readonly Records.StoredMessage[]> {
+    return this.#messages.add({ name, key, status, from, limit }, limit * RECORD_BYTES);
+  }
+
+  save(name: string, key: string, shard: number | null, commit: Records.Commit): Promise<void> {
+    const size = Records.measureCommit(commit) + Records.countRecords(commit) * RECORD_BYTES;
+    return this.#saves.add({ name, key, shard, commit }, size);
+  }
+
+  /** After an `OwnerLostError`, the message may have been stored. After other errors, it has not. */
+  async send(message: Records.SentMessage): Promise<void> {
+    const error = await this.#sends.add(message, message.body.length);
+    if (error !== undefined) throw error;
+  }
+
+  /** Returns the error of each message instead of throwing, because a retry would reorder them. */
+  async #send(sent: readonly Records.SentMessage[]): Promise<unknown[]> {
+    try {
+      await this.save("", "", null, { sent });
+      return sent.map(() => undefined);
+    } catch (error) {
+      if (this.#undecided.some(({ commit }) => commit.sent === sent)) {
+        return sent.map(({ name, key }) => new OwnerLostError(`${name}/${key}`, "send", false));
+      }
+      const half = sent.length >> 1;
+      if (half === 0 || classifyFailure(error) !== "rejected") return sent.map(() => error);
+      return [...await this.#send(sent.slice(0, half)), ...await this.#send(sent.slice(half))];
+    }
   }
 
   async #save(writes: readonly Write[]): Promise<void[]> {
-    try {
-      const isSaved = await this.#options.database.save(this.#term.id, this.#generation, writes);
-      if (isSaved) return writes.map(() => {});
-    } catch (error) {
-      if (classifyFailure(error) === "unavailable") await this.#invalidateEarlierSaves();
-      throw error;
-    }
+    const batch = ++this.#batches;
+    const isSaved = await this.#options.database.save(
+      this.#term.id,
+      this.#generation,
+      writes,
+      batch,
+    )
+      .catch(async (error) => {
+        if (classifyFailure(error) !== "unavailable") throw error;
+        const lastBatch = await this.#settleEarlierSaves();
+        if (lastBatch === undefined) this.#undecided = writes;
+        else if (lastBatch !== batch) throw error;
+        this.#options.warn(error);
+        return lastBatch === batch;
+      });
+    if (isSaved) return writes.map(() => {});
     this.#term.end();
     throw this.#term.signal.reason;
   }
 
   /**
-   * A save without a reply can still arrive, and would undo a later write or bring back a deleted
-   * row. No other save is sent until that has been ruled out, or else the term ends.
+   * A save without a reply may have been committed, or can still arrive and undo a later write. No
+   * other save is sent until that is settled. Returns the last recorded batch, if it can be read.
    */
-  async #invalidateEarlierSaves(): Promise<void> {
+  async #settleEarlierSaves(): Promise<number | undefined> {
     const { database, ttl, warn, host: { clock } } = this.#options;
     this.#generation++;
     for (const end = clock.now() + ttl; this.#term.check() && clock.now() < end;) {
@@ -58,6 +126,6 @@ export class TermData {
         await sleep(clock, RETRY_DELAY_MS, this.#term.signal);
       }
     }
-    this.#term.end();
+    return undefined;
   }
 }

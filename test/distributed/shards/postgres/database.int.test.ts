@@ -18,7 +18,12 @@ const SERVING = { ...NEWCOMER, machine: "m", names: [NAME], serves: [NAME] };
 const EXPIRE = "UPDATE troupe_members SET expires = now()";
 
 function write(key: string, value?: string, alarm: number | null = null): Write {
-  return { name: NAME, key, shard: shardOf(key, 256), row: value ? { value, alarm } : undefined };
+  return {
+    name: NAME,
+    key,
+    shard: shardOf(key, 256),
+    commit: { row: value ? { value, alarm } : null },
+  };
 }
 
 /** Saves that change the key `x`. */
@@ -163,7 +168,7 @@ describeOnServer("PostgresDatabase", (open) => {
         await service.sql("INSERT INTO resumed DEFAULT VALUES");
       }
       await advanced;
-      assert.deepEqual(await loadValues(other, "x"), [writes[0]!.row?.value]);
+      assert.deepEqual(await loadValues(other, "x"), [writes[0]!.commit.row?.value]);
       assert.deepEqual([await saved, await other.remove(null)], [true, true]);
     });
   }
@@ -202,8 +207,9 @@ describeOnServer("PostgresDatabase", (open) => {
       "ALTER TABLE troupe_state SET (autovacuum_enabled = off); ANALYZE troupe_state",
     );
     for (let round = 0; round < 8; round++) await countRowsRead();
-    await service.sql(`INSERT INTO troupe_state
-      SELECT name, n, n % 4, '1', n FROM troupe_state, generate_series(1, 50000) n`);
+    const shards = Array.from({ length: 50_000 }, (_, index) => write(`${index + 1}`).shard);
+    await service.sql(`INSERT INTO troupe_state SELECT name, n, s, '1', n
+      FROM troupe_state, unnest('{${shards}}'::int[]) WITH ORDINALITY w (s, n)`);
     const count = await countRowsRead();
     assert.ok(count < 25_000, `${count} rows`);
   });

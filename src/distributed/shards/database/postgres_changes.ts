@@ -1,0 +1,56 @@
+// Converts a batch of commits to the arguments of `troupe_save` and `troupe_commit`. Pure.
+
+import { Buffer } from "node:buffer";
+import { escapeKey } from "../../../actors/durable/table.ts";
+import type { SqlValue } from "../../database/sql.ts";
+import { shardOf } from "../table.ts";
+import type { RowAddress, Write } from "./key_data.ts";
+import { SHARDS } from "./schema.ts";
+
+export function addressColumns(addresses: readonly RowAddress[]): string[][] {
+  return [addresses.map(({ name }) => escapeKey(name)), addresses.map(({ key }) => escapeKey(key))];
+}
+
+export function rowColumns(writes: readonly Write[]): SqlValue[] {
+  return [
+    ...addressColumns(writes),
+    writes.map(({ shard }) => shard),
+    writes.map(({ commit }) => commit.row?.value ?? null),
+    writes.map(({ commit }) => commit.row?.alarm ?? null),
+  ];
+}
+
+/** Returns the argument `changes`, or undefined if `troupe_save` is sufficient. */
+export function encodeChanges(writes: readonly Write[]): string | undefined {
+  let changes: Record<string, object[]> | undefined;
+  const add = (field: string, row: object): void => void ((changes ??= {})[field] ??= []).push(row);
+  for (const { name, key, shard: s, commit } of writes) {
+    const [n, k] = [escapeKey(name), escapeKey(key)];
+    const { cleared = [], suspicion, outcomes } = commit;
+    if (commit.row === undefined && s !== null) add("fenced", { n, s });
+    if (commit.erases) add("removed", { n, k, kind: "calls" });
+    if (cleared === "all") add("removed", { n, k, kind: "entries" });
+    else for (const c of cleared) add("removed", { n, k, kind: "collection", c: escapeKey(c) });
+    for (const [collection, id, v] of commit.entries ?? []) {
+      const [c, i] = [escapeKey(collection), `\\x${id}`];
+      if (v === null) add("removed", { n, k, kind: "entry", c, i });
+      else if (typeof v === "string") add("entries", { n, k, c, i, z: v.length, v });
+      else add("entries", { n, k, c, i, z: v.length, b: `\\x${Buffer.from(v).toString("hex")}` });
+    }
+    for (const i of commit.handled ?? []) add("handled", { n, k, i });
+    for (const { id: i, status: q, due: t, attempts: a, error } of commit.progress ?? []) {
+      add("progress", { n, k, i, q, t: Math.ceil(t), a, e: error && escapeKey(error) });
+    }
+    for (const { name, key, status: q, due: t, body: v } of commit.sent ?? []) {
+      add("messages", { n: escapeKey(name), k: escapeKey(key), s: shardOf(key, SHARDS), q, t, v });
+    }
+    for (const [id, last] of outcomes ? new Map(outcomes.map((each) => [each.id, each])) : []) {
+      add("outcomes", { n, k, i: escapeKey(id), t: last.expires, v: last.outcome });
+    }
+    if (suspicion !== undefined) add("removed", { n, k, kind: "suspicion" });
+    if (suspicion) {
+      add("suspicions", { n, k, s, a: suspicion.attempts, t: Math.ceil(suspicion.retryAt) });
+    }
+  }
+  return changes && JSON.stringify(changes);
+}
