@@ -10,6 +10,8 @@ import type { ArgsAndOptions, ChildSpawnOptions, StopOptions } from "./options.t
 import type { Methods } from "./protocol.ts";
 import type { Random } from "./random.ts";
 import type { ActorRef, AnyRef } from "./ref.ts";
+import type { Channel } from "./cell/channel.ts";
+import type { Entries } from "./durable/entries.ts";
 import type { State } from "./durable/key_state.ts";
 import type { Store } from "./store.ts";
 
@@ -135,7 +137,7 @@ export interface ActorContext {
   store<T>(path: string, initial: T): Promise<Store<T>>;
   /**
    * Opens the durable value and alarm of this actor's key, in the `storage` of its `keyed()` child.
-   * The value is `initial`, and nothing is stored, until the first `set()`.
+   * The value is `initial`, and nothing is stored, until the first change.
    *
    * @throws StoreError if the key's row cannot be read or does not contain valid JSON
    * @throws InvalidOptionError if there is no storage, or `initial` is not JSON of at most 4 MiB
@@ -145,14 +147,50 @@ export interface ActorContext {
    * import { actor } from "troupe/actor";
    * const order = actor(async (ctx) => {
    *   const state = await ctx.state("new");
-   *   ctx.onAlarm(() => state.set("expired"));
-   *   return { place: () => state.set("placed", { alarm: ctx.clock.wall() + 60_000 }) };
+   *   ctx.onAlarm(() => state.value = "expired");
+   *   return {
+   *     place() {
+   *       state.value = "placed";
+   *       state.alarm = ctx.clock.wall() + 60_000;
+   *     },
+   *   };
    * });
    * ```
    */
   state<T>(initial: T): Promise<State<T>>;
   /**
-   * Sets the handler of the alarm that `state.set()` saves, and replaces any earlier handler. Call
+   * Opens an ordered collection of this actor's durable key. Its entries are read on demand, so a
+   * key can have any number of them.
+   *
+   * @param name 1 to 64 printable characters
+   * @throws InvalidOptionError if there is no storage, or `name` is invalid
+   */
+  entries<T, Id extends string | number = string | number>(name: string): Entries<T, Id>;
+  /**
+   * Runs `fn` through the mailbox as a transaction, and resolves with its result once its changes
+   * are saved. Generators and interleaving methods need it to make changes. If `fn` throws, nothing
+   * changes and the promise rejects. Inside a transaction, `fn` is called at once, and the outer
+   * transaction waits for it and fails with it.
+   *
+   * @throws InvalidOptionError if there is no storage
+   * @throws StoreError if the save fails
+   */
+  transaction<T>(fn: () => T): Promise<Awaited<T>>;
+  /**
+   * Creates a channel, which delivers updates to streams. It works in any actor, and stores nothing.
+   *
+   * @example
+   * ```ts
+   * import { actor } from "troupe/actor";
+   * const room = actor((ctx) => {
+   *   const posts = ctx.channel<string>();
+   *   return { post: (text: string) => posts.publish(text), watch: () => posts.subscribe() };
+   * });
+   * ```
+   */
+  channel<T>(): Channel<T>;
+  /**
+   * Sets the handler of `state.alarm`, and replaces any earlier handler. Call
    * this method in `init`. A due alarm starts the key's actor, and runs `fn` like a method, at
    * least once and never early. If `fn` succeeds, the alarm is cleared unless it was set again.
    * Failures are retried without end, after a delay that doubles from 1 to 60 seconds.

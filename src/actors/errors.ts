@@ -3,6 +3,7 @@
 import { brandClassHierarchy } from "./util/package_copies.ts";
 import type { ExitReason } from "./exit_reason.ts";
 import { describeReason } from "./exit_reason.ts";
+import { needsDurableKey } from "./refs/call_kinds.ts";
 import { formatMs } from "./util/text.ts";
 import { errorMessage } from "./util/is_error.ts";
 
@@ -274,7 +275,9 @@ export class NoSuchMethodError extends ActorError {
 
   constructor(target: string, method: string, known: readonly string[]) {
     super(
-      `${target} has no method "${method}". Available methods: ${known.join(", ") || "none"}`,
+      needsDurableKey(method)
+        ? `${target} is not a durable key, so it does not support send or idempotencyKey. Use a keyed() child with a storage.`
+        : `${target} has no method "${method}". Available methods: ${known.join(", ") || "none"}`,
       "no",
     );
   }
@@ -406,6 +409,27 @@ export class StoreError extends TroupeError {
       : cause.message;
     super(`Could not ${operation} the ${subject} ${JSON.stringify(path)}: ${why}`, { cause });
     this.path = path;
+  }
+}
+
+/**
+ * A change or a sent message cannot be part of a transaction. For example, a generator assigned
+ * `state.value` outside `ctx.transaction()`, or a method combined `state.set()` with other changes.
+ * The error message says what to use instead.
+ */
+export class TransactionError extends TroupeError {
+  readonly code = "invalid_transaction";
+}
+
+/**
+ * A reader of a channel fell more than 10,000 items or 32 MiB behind, so its stream was closed.
+ * Subscribe again, and begin with a new snapshot.
+ */
+export class SlowReaderError extends Refusal {
+  readonly code = "slow_reader";
+
+  constructor() {
+    super("The reader fell too far behind its channel, and has missed items. Subscribe again.");
   }
 }
 

@@ -26,6 +26,8 @@ export * from "./options.ts";
 export * from "./protocol.ts";
 export { keyedRandom, type Random } from "./random.ts";
 export * from "./ref.ts";
+export type { Channel } from "./cell/channel.ts";
+export type { Entries } from "./durable/entries.ts";
 export type { State } from "./durable/key_state.ts";
 export type { Store } from "./store.ts";
 export { reviveError } from "./codec/error_codec.ts";

@@ -157,6 +157,21 @@ export interface CallOptions {
    * ```
    */
   readonly background?: boolean;
+  /**
+   * Identifies one request to a durable key, in 1 to 255 characters. The result or refusal is saved
+   * with the call's changes, and a repeated call returns it for `idempotencyTtl` (default: 24
+   * hours). The result must be JSON or undefined. The changes take effect exactly once, but after a
+   * crash the method can run again, and so can its `fetch`.
+   *
+   * The call is rejected if the ID was used with other arguments, if the target has no storage, or
+   * if the method interleaves or returns a stream.
+   */
+  readonly idempotencyKey?: string | undefined;
+  /**
+   * Milliseconds after which a message of `ref.send` runs, up to 10^12 (31 years). The message
+   * cannot be cancelled, and is not ordered with other messages. Default: none.
+   */
+  readonly delay?: number | undefined;
 }
 
 /** Options for stopping an actor gracefully. */

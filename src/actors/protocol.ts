@@ -141,3 +141,18 @@ type Question<F extends AnyFunction> = (
 export type Tell<P extends Methods<P>> = {
   readonly [M in keyof P]: (...args: WireArgs<Parameters<P[M]>>) => void;
 };
+
+/**
+ * The type of `ref.send`: each method of `P` stores a message for a durable key. The arguments must
+ * be JSON of at most 4 MiB.
+ *
+ * In a transaction, the message is saved with the other changes, so no `await` is needed. A target
+ * outside the sender's database fails the transaction with a `TransactionError`. In other code, the
+ * promise resolves when the message is stored, and rejects like an ask.
+ *
+ * The receiver's changes take effect exactly once, and in the order of one sender's messages. After
+ * a crash or an error, its method can run again, and so can its `fetch`.
+ */
+export type Send<P extends Methods<P>> = {
+  readonly [M in keyof P]: (...args: WireArgs<Parameters<P[M]>>) => Promise<void>;
+};

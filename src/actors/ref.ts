@@ -3,7 +3,7 @@
 import type { Remote } from "comlink";
 import type { ActorId, NodeId } from "./ids.ts";
 import type { CallOptions } from "./options.ts";
-import type { Ask, Methods, Tell } from "./protocol.ts";
+import type { Ask, Methods, Send, Tell } from "./protocol.ts";
 
 /**
  * A reference to an actor whose methods are unknown. Refs can be sent in messages, including to
@@ -71,6 +71,8 @@ export interface Addressable<P extends Methods<P>> {
  * fail with `noproc`. To reach a supervised actor across restarts, use a {@linkcode NameRef}.
  */
 export interface ActorRef<P extends Methods<P>> extends AnyRef, Addressable<P> {
+  /** Sends a durable message to a durable key, such as `ref.send.add(1)`. See {@linkcode Send}. */
+  readonly send: Send<P>;
   /**
    * Returns a new ref that applies `options` to its calls, such as `ref.with({ timeout: 100
    * }).ask.read()`.
@@ -88,6 +90,8 @@ export interface ActorRef<P extends Methods<P>> extends AnyRef, Addressable<P> {
 export interface NameRef<P extends Methods<P>> extends Addressable<P> {
   /** The registered name that messages are sent to. */
   readonly name: string;
+  /** Sends a durable message to a durable key, such as `ref.send.add(1)`. See {@linkcode Send}. */
+  readonly send: Send<P>;
   /** Returns a new ref to the same name that applies `options` to its calls. */
   with(options: CallOptions): NameRef<P>;
 }

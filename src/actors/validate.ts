@@ -246,6 +246,22 @@ export function checkCallOptions(
   }
 }
 
+const REF_OPTIONS = [...CALL_OPTIONS, "idempotencyKey", "delay"];
+const DELAY_RANGE = { unit: "milliseconds", from: 0, to: 1e12 } as const;
+
+/** @throws InvalidOptionError unless `options` are valid for `ref.with()` */
+export function checkRefOptions(options: CallOptions): void {
+  checkCallOptions(options, REF_OPTIONS);
+  if (options.idempotencyKey !== undefined) checkIdempotencyKey(options.idempotencyKey);
+  if (options.delay !== undefined) checkNumber(options.delay, "delay", DELAY_RANGE);
+}
+
+/** @throws InvalidOptionError unless `id` is a string of 1 to 255 characters */
+export function checkIdempotencyKey(id: unknown): void {
+  if (typeof id === "string" && id !== "" && id.length <= 255) return;
+  throw new InvalidOptionError("idempotencyKey", id, "a string of 1 to 255 characters");
+}
+
 const EXIT_REASON_KINDS: readonly string[] = [
   "normal",
   "shutdown",

@@ -7,6 +7,8 @@ import { type EncodedArgs, seal } from "../codec/encode.ts";
 import type { WaitOptions } from "../host.ts";
 import type { ActorId } from "../ids.ts";
 import type { LazyAbortSignal } from "./lifetime.ts";
+import type { OpenTransaction } from "./durability.ts";
+import type { DivertedCall, SendCall } from "../refs/durable_calls.ts";
 import type { Sender } from "../refs/make_ref.ts";
 import type { CallOptions } from "../options.ts";
 import type { ActorCell } from "./actor_cell.ts";
@@ -53,6 +55,18 @@ export class ActorSender implements Sender {
 
   tell(to: ActorId, method: string, args: unknown[] | EncodedArgs, options: CallOptions): void {
     this.#node.out.tell(this.#cell, to, method, args, options);
+  }
+
+  findTransaction(): OpenTransaction | undefined {
+    return this.#node.base.outside.findTransaction();
+  }
+
+  divert(transaction: OpenTransaction | undefined, call: DivertedCall): unknown {
+    return this.#node.base.outside.divert(transaction, call);
+  }
+
+  send(call: SendCall): Promise<void> {
+    return this.#node.base.outside.send(call, this.#cell);
   }
 
   seal(args: unknown[]): EncodedArgs {

@@ -16,6 +16,21 @@ export interface AsyncContexts {
   current(): AsyncContext;
   /** Returns a context that belongs to no request. */
   empty(): AsyncContext;
+  readonly scopes: Scopes;
+}
+
+/**
+ * Identifies the transaction of the running code, or the request of a running generator. Unlike the
+ * rest of an async context, a scope never passes to another actor.
+ */
+export interface Scopes {
+  run<T>(scope: object | undefined, fn: () => T): T;
+  getStore(): object | undefined;
+}
+
+/** Calls `fn` outside the current scope. */
+export function leaveScope<T>(scopes: Scopes, fn: () => T): T {
+  return scopes.getStore() === undefined ? fn() : scopes.run(undefined, fn);
 }
 
 /** Stores a marker in the async context, so that code can be identified after an `await`. */
@@ -34,4 +49,8 @@ export interface AsyncMarks<M> {
 const NONE: AsyncContext = { runInAsyncScope: (fn) => fn() };
 
 /** A no-op implementation for nodes that do not track async contexts. */
-export const NO_CONTEXTS: AsyncContexts = { current: () => NONE, empty: () => NONE };
+export const NO_CONTEXTS: AsyncContexts = {
+  current: () => NONE,
+  empty: () => NONE,
+  scopes: { run: (_scope, fn) => fn(), getStore: () => undefined },
+};

@@ -3,11 +3,54 @@
 import type { ActorContext } from "../context.ts";
 import { InvalidOptionError } from "../errors.ts";
 import type { ActorCell } from "./actor_cell.ts";
+import type { Request } from "./request.ts";
+import type { SentMessage } from "../durable/records.ts";
+
+/** Called without an argument after a save, or with the reason why the changes are not saved. */
+export type SaveListener = (error?: unknown) => void;
 
 /** The stored data of the actor of a key whose `keyed()` child has a storage. */
-export interface Durability extends Pick<ActorContext, "state" | "onAlarm"> {
+export interface Durability
+  extends Pick<ActorContext, "state" | "entries" | "transaction" | "onAlarm"> {
+  readonly key: string;
+  /** The open transaction of this actor to which the running code belongs. */
+  readonly current: OpenTransaction | undefined;
+  /** Whether a finished transaction is not saved. */
+  readonly isBehind: boolean;
+  /** Whether so much is unsaved that the mailbox must pause. */
+  readonly isFull: boolean;
+  readonly needsCleanup: boolean;
+  /** Calls `listener` when all finished transactions are saved, which may be at once. */
+  whenSaved(listener: SaveListener): void;
+  /** Runs `init` as a transaction, and waits for its save. */
+  start(init: () => unknown): Promise<unknown>;
+  /** Runs a callback as a transaction. */
+  run(fn: () => unknown): unknown;
+  /** Prepares a request that is entering the mailbox. */
+  receive(request: Request): void;
   /** Returns the runtime's own method `name`, if there is one. */
   findMethod(name: string): (() => unknown) | undefined;
+  /** Calls `method`, as a transaction unless it interleaves. */
+  serve(request: Request, args: unknown[], method: () => unknown, interleaves: boolean): unknown;
+  /** Closes the streams of an actor that stops gracefully, and lets their cleanup save. */
+  cleanUp(): Promise<void>;
+  /** Rejects the waiting and all later calls of `ctx.transaction()`. */
+  close(): void;
+}
+
+/** A transaction, as refs and channels use it. */
+export interface OpenTransaction {
+  readonly status: "open" | "finished" | "undone";
+  readonly meta: Request["meta"] | undefined;
+  /** Returns whether a call that is made now must wait for a save. */
+  delays(kind: "ask" | "tell"): boolean;
+  delayAsk(ask: () => Promise<unknown>): Promise<unknown>;
+  /** Calls `tell` when the changes so far are saved, or never if they are lost. */
+  delayTell(tell: () => void): void;
+  /** @param system the identity of the target's actor system */
+  send(message: SentMessage, system: object): Promise<void>;
+  /** Calls `listener` when this transaction is saved or has failed. */
+  whenSaved(listener: SaveListener): void;
 }
 
 /** @throws InvalidOptionError unless `cell` is the actor of a key that has a storage */

@@ -4,6 +4,7 @@ import { kernelId, type NodeId } from "../ids.ts";
 import { makeRef } from "../refs/make_ref.ts";
 import type { ActorCell } from "./actor_cell.ts";
 import type { CellHost } from "./cell_host.ts";
+import type { Subscription } from "./channel.ts";
 import type { Request } from "./request.ts";
 import { closeSource, discardResult, openSource } from "./stream_source.ts";
 
@@ -34,6 +35,10 @@ const UNREAD_STREAM_GRACE_MS = 1_000;
 
 /** The open streams that one actor's methods have returned. */
 export class OpenStreams {
+  /** The readers of the actor's channels. Undefined if it has no channel. */
+  subscriptions: Set<Subscription<unknown>> | undefined;
+  /** The requests for items that a key serves before its next message. */
+  readonly itemRequests: Request[] = [];
   readonly #node: CellHost;
   readonly #cell: ActorCell;
   readonly #open = new Map<string, OpenStream>();
@@ -68,6 +73,10 @@ export class OpenStreams {
         () => this.cancelStream(replyTo, ask, new Error("the reader exited")),
       ),
     });
+  }
+
+  get size(): number {
+    return this.#open.size;
   }
 
   /** Returns the stream that was opened by the ask that `node` sent with the ID `ask`. */
@@ -120,6 +129,7 @@ export class OpenStreams {
     for (const { request } of [...this.#open.values()]) {
       this.cancelStream(request.replyTo as NodeId, request.ask, new Error("the actor exited"));
     }
+    this.subscriptions?.forEach((reader) => reader.close());
   }
 }
 

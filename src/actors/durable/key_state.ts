@@ -1,202 +1,224 @@
 // `ctx.state()` and `ctx.onAlarm()`: the durable value and alarm of one key, inside its actor.
 
-import type { ActorCell } from "../cell/actor_cell.ts";
-import type { Durability } from "../cell/durability.ts";
-import { markAfterExit, StopSignal } from "../cell/lifetime.ts";
-import { parseFrozen, toJson } from "../codec/json.ts";
-import { NoProcError, refuse, StoreError } from "../errors.ts";
-import { isAbnormal, toError } from "../exit_reason.ts";
+import { toJson } from "../codec/json.ts";
+import { NoProcError, refuse, TransactionError } from "../errors.ts";
 import type { Store } from "../store.ts";
 import { checkKeys, checkNumber } from "../validate.ts";
-import {
-  ALARM_METHOD,
-  type AlarmReply,
-  LOAD_METHOD,
-  type LoadArgs,
-  SAVE_METHOD,
-  type SaveArgs,
-  type StateHome,
-} from "./protocol.ts";
-import type { StateRow } from "./records.ts";
+import { Changes, type Value } from "./changes.ts";
+import type { AlarmReply } from "./protocol.ts";
+import { MAX_TIME, MAX_VALUE_MIB } from "./records.ts";
+import { parseValue } from "./saved_data.ts";
+import { USE_ASSIGNMENT } from "./transaction.ts";
+import type { Transactions } from "./transactions.ts";
 
-const MAX_VALUE_MIB = 4;
-/** The range of a `Date` from the Unix epoch on. */
-const ALARM_RANGE = { unit: "milliseconds since the Unix epoch", from: 0, to: 8.64e15 } as const;
-const KEEPER_CALL = { name: "storage", timeout: Infinity, background: true } as const;
+const ALARM_RANGE = { unit: "milliseconds since the Unix epoch", from: 0, to: MAX_TIME } as const;
 
-/** The durable value and alarm of one key of a `keyed()` child. Open it with `ctx.state()`. */
+/**
+ * The durable value and alarm of one key of a `keyed()` child. Open it with `ctx.state()`.
+ *
+ * Assignments are saved together when the method returns, and the caller gets its reply after that.
+ * If the method throws, nothing changes. Code outside a transaction reads the saved data, and its
+ * assignments throw a `TransactionError`. Invalid values throw an `InvalidOptionError`.
+ */
 export interface State<T> extends Store<T> {
+  /** JSON of at most 4 MiB. The value is deeply frozen, so assign a new value to change it. */
+  value: T;
   /**
-   * The time of the saved alarm in milliseconds since the Unix epoch, or null. The alarm stays set
-   * while its handler runs.
+   * The time of the alarm on `ctx.clock.wall()`, rounded up to a millisecond, or null. The alarm
+   * stays set while its handler runs.
    */
-  readonly alarm: number | null;
+  alarm: number | null;
+  /** Removes the value, the alarm and all entries, as part of the transaction. */
+  clear(): void;
   /**
-   * Saves `value` and the alarm atomically, with the guarantees of {@linkcode Store.set}.
-   * Overlapping calls may share one write.
+   * Saves `value` and the alarm at once, even if the method fails later, with the guarantees of
+   * {@linkcode Store.set}. Overlapping calls may share one write.
    *
-   * @param options `alarm` is a time on `ctx.clock.wall()`, rounded up to a millisecond, or null to
-   * clear the alarm. Default: the alarm is kept.
-   * @throws InvalidOptionError if `alarm` is invalid, or `value` is not JSON of at most 4 MiB.
-   * Nothing is written.
+   * @param options `alarm` is the new alarm. Default: the alarm is kept.
+   * @throws InvalidOptionError if `alarm` or `value` is invalid. Nothing is written.
+   * @throws TransactionError after another change in the same transaction, in a sent or idempotent
+   * call, and outside the transactions of an actor that has used assignment
    * @throws StoreError if the write fails. The actor then crashes, even if it catches the error.
    */
   set(value: T, options?: { readonly alarm?: number | null | undefined }): Promise<void>;
-  /** Removes the value and the alarm, and resets `value` to the initial value. Fails like `set()`. */
+  /** Like `clear()`, but saves at once. Fails like `set()`. */
   delete(): Promise<void>;
 }
 
-/** A change to a row. Undefined keeps a column, and a `text` of null deletes the row. */
-interface Change {
-  text: string | null | undefined;
-  alarm: number | null | undefined;
-}
+export class KeyState {
+  onAlarm: (() => unknown) | undefined;
+  readonly #transactions: Transactions;
+  #hasAssigned = false;
+  /** Whether the running code has just read a value that a pending `set()` will replace. */
+  #hasReadStaleValue = false;
+  /** The latest alarm from `set()` or `delete()`. Each change is a new object. */
+  #directAlarm: { readonly alarm: number | null } | undefined;
 
-/** One actor's copy of its key's row. */
-export class KeyState implements Durability {
-  /** The saved value, or undefined if the key has no row. */
-  value: unknown;
-  alarm: number | null = null;
-  #onAlarm: (() => unknown) | undefined;
-  readonly #cell: ActorCell;
-  readonly #home: StateHome;
-  /** The load or the latest write. After a failure, all later writes reject with the same error. */
-  #last: Promise<void> | undefined;
-  /** The write that waits for its turn. Later changes are merged into it. */
-  #queued: Change | undefined;
-  /** The latest change of the alarm, even if it is not saved yet. Each change is a new object. */
-  #alarmChange: { readonly alarm: number | null } | undefined;
-
-  constructor(cell: ActorCell, home: StateHome) {
-    this.#cell = cell;
-    this.#home = home;
+  constructor(transactions: Transactions) {
+    this.#transactions = transactions;
   }
 
-  onAlarm(fn: () => unknown): void {
-    this.#onAlarm = fn;
+  async open<T>(initialValue: T): Promise<State<T>> {
+    const { saved } = this.#transactions;
+    const initial = toValue(initialValue, "initial");
+    if ((saved.initial ??= initial).text !== initial.text) {
+      saved.warn(
+        "second state",
+        "calls ctx.state() with two initial values, but a key has only one value. " +
+          "Combine them in one object, or use ctx.entries()",
+      );
+    }
+    await saved.settled();
+    return new StateView<T>(this, initial);
   }
 
-  findMethod(name: string): (() => unknown) | undefined {
-    return name === ALARM_METHOD ? () => this.#runAlarm() : undefined;
+  /** Undefined if the key has no value. */
+  get value(): unknown {
+    const { saved } = this.#transactions;
+    if (saved.hasInvisibleWrite && !this.#hasReadStaleValue) {
+      this.#hasReadStaleValue = true;
+      void Promise.resolve().then(() => this.#hasReadStaleValue = false);
+    }
+    for (const { value } of this.#transactions.listVisibleChanges()) {
+      if (value !== undefined) return value === null ? undefined : parseValue(value);
+    }
+    return saved.value;
   }
 
-  async state<T>(initial: T): Promise<State<T>> {
-    const state = new StateView<T>(this, toJson(initial, "initial", MAX_VALUE_MIB));
-    await (this.#last ??= this.#load());
-    return state;
+  get alarm(): number | null {
+    for (const { alarm } of this.#transactions.listVisibleChanges()) {
+      if (alarm !== undefined) return alarm;
+    }
+    return this.#transactions.saved.alarm;
   }
 
-  async #load(): Promise<void> {
+  assign(operation: string): Changes {
+    const changes = this.#transactions.change(operation);
+    this.#hasAssigned = true;
+    this.#warnOfLostUpdate();
+    return changes;
+  }
+
+  saveDirectly(operation: string, fill: (changes: Changes) => void): Promise<void> {
+    const { current, saved } = this.#transactions;
+    const changes = new Changes();
     try {
-      const row = await this.#ask(LOAD_METHOD, [this.#home.key, this.#cell.lease?.epoch]);
-      if (row === undefined) return;
-      this.value = parseFrozen((row as StateRow).value);
-      this.alarm = (row as StateRow).alarm;
+      fill(changes);
+      this.#checkDirectSave(operation);
     } catch (error) {
-      this.#last = undefined;
-      throw this.#toFailure("load", error);
+      return Promise.reject(error);
+    }
+    if (changes.value) this.#warnOfLostUpdate();
+    if (current !== undefined) current.hasSavedDirectly = true;
+    if (changes.alarm !== undefined) this.#directAlarm = { alarm: changes.alarm };
+    return saved.save(changes, false);
+  }
+
+  #checkDirectSave(operation: string): void {
+    const { current } = this.#transactions;
+    const fail = (problem: string): never => {
+      throw new TransactionError(`${operation} saves at once, so it ${problem}`);
+    };
+    if (current?.runsOnce) fail(`could repeat in a sent or idempotent call. ${USE_ASSIGNMENT}`);
+    if (current?.changes) fail(`cannot follow other changes of a transaction. ${USE_ASSIGNMENT}`);
+    if (current === undefined && this.#hasAssigned) {
+      fail("could overwrite an unsaved assignment. Assign inside await ctx.transaction() instead.");
     }
   }
 
-  write(text: Change["text"], alarm: Change["alarm"]): Promise<void> {
-    if (alarm !== undefined) this.#alarmChange = { alarm };
-    if (this.#queued === undefined) {
-      this.#queued = { text, alarm };
-      this.#cell.trackWrite(this.#last = (this.#last as Promise<void>).then(() => this.#save()));
-    } else {
-      if (text !== undefined) this.#queued.text = text;
-      if (alarm !== undefined) this.#queued.alarm = alarm;
-    }
-    return this.#last as Promise<void>;
+  #warnOfLostUpdate(): void {
+    if (!this.#hasReadStaleValue) return;
+    this.#transactions.saved.warn(
+      "lost update",
+      "reads and writes its value while a state.set() is pending, which loses that update. " +
+        "Assign state.value instead, inside ctx.transaction() in a generator or interleaving method",
+    );
   }
 
-  async #save(): Promise<void> {
-    const change = this.#queued as Change;
-    this.#queued = undefined;
-    const { text = JSON.stringify(this.value), alarm = this.alarm } = change;
-    const epoch = this.#cell.lease?.epoch;
-    try {
-      await this.#ask(SAVE_METHOD, [
-        this.#home.key,
-        epoch,
-        { row: text === null ? null : { value: text, alarm } },
-        change.alarm !== undefined,
-      ]);
-    } catch (error) {
-      throw this.#toFailure("save", error);
-    }
-    if (change.text !== undefined) this.value = text === null ? undefined : parseFrozen(text);
-    this.alarm = alarm;
+  /** Called when the transaction of `init` has been saved. */
+  warnOfPostponedAlarm(): void {
+    const { saved } = this.#transactions;
+    const due = saved.loadedAlarm ?? Infinity;
+    const now = saved.cell.sender.clock.wall();
+    if (due > now || ((this.#directAlarm ?? saved).alarm ?? 0) <= now) return;
+    saved.warn(
+      "postponed alarm",
+      "replaces a due alarm in init, so the handler does not run. Use state.alarm ??= time",
+    );
   }
 
-  async #runAlarm(): Promise<AlarmReply> {
-    const change = this.#alarmChange;
+  async runAlarm(): Promise<AlarmReply> {
+    const { saved } = this.#transactions;
+    this.#directAlarm = undefined;
     // Later writes are not awaited, because an interleaving method may never stop writing.
-    await (this.#last ??= this.#load());
-    if (this.alarm === null) return undefined;
-    const latest = (this.#alarmChange ?? this).alarm ?? Infinity;
-    if (Math.max(this.alarm, latest) > this.#cell.sender.clock.wall()) return this.alarm;
-    const handler = this.#onAlarm ??
+    await saved.settled();
+    if (saved.alarm === null) return undefined;
+    const latest = (this.#directAlarm ?? saved).alarm ?? Infinity;
+    if (Math.max(saved.alarm, latest) > saved.cell.sender.clock.wall()) return saved.alarm;
+    const handler = this.onAlarm ??
       refuse("The actor has no alarm handler. Call ctx.onAlarm() in init.");
-    let stop: StopSignal | undefined;
     try {
-      await handler();
+      await this.#transactions.run(handler, (transaction) => {
+        if (this.#directAlarm === undefined) (transaction.changes ??= new Changes()).alarm ??= null;
+      });
     } catch (thrown) {
       // The scheduler must not mistake the exit of an actor that the handler called for a move.
-      if (thrown instanceof NoProcError) throw new Error(thrown.message, { cause: thrown });
-      if (!(thrown instanceof StopSignal) || isAbnormal(thrown.reason)) throw thrown;
-      stop = thrown;
+      throw thrown instanceof NoProcError ? new Error(thrown.message, { cause: thrown }) : thrown;
     }
-    await (change === this.#alarmChange ? this.write(undefined, null) : this.#last);
-    if (stop !== undefined) throw stop;
-  }
-
-  #ask(method: string, args: LoadArgs | SaveArgs): Promise<unknown> {
-    return this.#cell.sender.ask(this.#home.keeper.id, method, args, KEEPER_CALL);
-  }
-
-  #toFailure(operation: "load" | "save", cause: unknown): unknown {
-    if (this.#cell.state === "dead") return cause;
-    if (!(cause instanceof NoProcError)) {
-      return new StoreError(operation, this.#cell.name as string, toError(cause), "state");
-    }
-    // A move is not a crash, which would be reported for thousands of keys.
-    const detail = "the process no longer owns the key";
-    return markAfterExit(new StopSignal({ kind: "shutdown", detail }));
+    if (this.#directAlarm !== undefined) await saved.settled();
   }
 }
 
 class StateView<T> implements State<T> {
-  readonly #row: KeyState;
-  readonly #initialText: string;
-  #initial: T | undefined;
+  readonly #state: KeyState;
+  readonly #initial: Value;
 
-  constructor(row: KeyState, initialText: string) {
-    this.#row = row;
-    this.#initialText = initialText;
+  constructor(state: KeyState, initial: Value) {
+    this.#state = state;
+    this.#initial = initial;
   }
 
   get value(): T {
-    const { value } = this.#row;
-    return value === undefined ? this.#initial ??= parseFrozen<T>(this.#initialText) : value as T;
+    const { value } = this.#state;
+    return (value === undefined ? parseValue(this.#initial) : value) as T;
+  }
+
+  set value(value: T) {
+    const checked = toValue(value, "value");
+    this.#state.assign("Assigning state.value").value = checked;
   }
 
   get alarm(): number | null {
-    return this.#row.alarm;
+    return this.#state.alarm;
+  }
+
+  set alarm(alarm: number | null) {
+    const checked = toAlarm(alarm);
+    this.#state.assign("Assigning state.alarm").alarm = checked;
+  }
+
+  clear(): void {
+    this.#state.assign("state.clear()").clear();
   }
 
   set(value: T, options?: { readonly alarm?: number | null | undefined }): Promise<void> {
-    try {
+    return this.#state.saveDirectly("state.set()", (changes) => {
       if (options !== undefined) checkKeys(options, ["alarm"]);
-      const alarm = options?.alarm;
-      checkNumber(alarm ?? 0, "alarm", ALARM_RANGE);
-      return this.#row.write(toJson(value, "value", MAX_VALUE_MIB), alarm && Math.ceil(alarm));
-    } catch (error) {
-      return Promise.reject(error);
-    }
+      if (options?.alarm !== undefined) changes.alarm = toAlarm(options.alarm);
+      changes.value = toValue(value, "value");
+    });
   }
 
   delete(): Promise<void> {
-    return this.#row.write(null, null);
+    return this.#state.saveDirectly("state.delete()", (changes) => changes.clear());
   }
+}
+
+function toValue(value: unknown, field: string): Value {
+  return { text: toJson(value, field, MAX_VALUE_MIB), parsed: undefined };
+}
+
+function toAlarm(alarm: number | null): number | null {
+  if (alarm !== null) checkNumber(alarm, "alarm", ALARM_RANGE);
+  return alarm && Math.ceil(alarm);
 }

@@ -1,5 +1,11 @@
 // What is stored for a durable key, and the changes that one commit makes.
 
+/** The size limit of a value, an entry, a message and an outcome. */
+export const MAX_VALUE_MIB = 4;
+
+/** The latest time of a `Date`, in milliseconds since the Unix epoch. */
+export const MAX_TIME = 8.64e15;
+
 /** The value and the alarm of one key. */
 export interface StateRow {
   /** The value as JSON. */

@@ -344,11 +344,13 @@ export class MessagesOut {
       : encode(outcome.error, "error", outside);
   }
 
-  #postReply({ replyTo, ask, method }: Request, encoded: Encoded, outcome: Outcome): void {
+  #postReply({ replyTo, ask, method, once }: Request, encoded: Encoded, outcome: Outcome): void {
     const reply = replyEnvelope(ask, encoded, "error" in outcome);
     this.#base.post(
       replyTo as NodeId,
-      replyTo !== this.#base.id && isStateMethod(method) ? { ...reply, reliable: true } : reply,
+      replyTo !== this.#base.id && (isStateMethod(method) || once?.id !== undefined)
+        ? { ...reply, reliable: true }
+        : reply,
       encoded.transfer,
     );
   }

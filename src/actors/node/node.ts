@@ -1,6 +1,7 @@
 // Assembles a node, which runs all actors of one thread independently of the transport.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
+import { divertCall, findTransaction, sendMessage } from "../refs/durable_calls.ts";
 import { type AsyncContexts, type AsyncMarks, NO_CONTEXTS } from "../cell/async_context.ts";
 import { seal } from "../codec/encode.ts";
 import type { Envelope } from "../codec/envelope.ts";
@@ -79,6 +80,10 @@ export class ActorNode {
       findCached: (name) => names.known(name),
       isKeyed: (name) => names.isKeyed(name),
       resolve: (name, stale, waitOptions) => names.resolve(name, stale, waitOptions, closing),
+      findTransaction: () => findTransaction(contexts.scopes),
+      divert: (transaction, call) => divertCall(this.outside, transaction, call),
+      send: (call, by) =>
+        sendMessage(by?.sender ?? this.outside, this.base.cells, call, by?.current?.meta),
       signal: closing,
     };
     this.outside = host.wrapOutsideSender?.(outside) ?? outside;
@@ -92,7 +97,7 @@ export class ActorNode {
       marks,
     );
     this.out = new MessagesOut(this.base);
-    this.scheduler = new Scheduler(host);
+    this.scheduler = new Scheduler(host, contexts.scopes);
     this.monitoring = new Monitoring(this.base, this.scheduler);
     this.linking = new Linking(this.base);
     this.termination = new Termination(this.base, this.out, this.monitoring, this.linking);

@@ -1,7 +1,7 @@
 // The state and basic operations that all components of a node share.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
-import type { AsyncContexts, AsyncMarks } from "../cell/async_context.ts";
+import { type AsyncContexts, type AsyncMarks, leaveScope } from "../cell/async_context.ts";
 import type { Envelope } from "../codec/envelope.ts";
 import type { ExitReason } from "../exit_reason.ts";
 import { NOPROC } from "../exit_reason.ts";
@@ -72,6 +72,9 @@ export class NodeBase {
     transfer: readonly ArrayBuffer[] = NO_BUFFERS,
     by?: ActorId,
   ): void {
+    if (this.contexts.scopes.getStore() !== undefined) {
+      return this.contexts.scopes.run(undefined, this.post.bind(this, to, envelope, transfer, by));
+    }
     this.host.onPosting?.(to, envelope, by);
     if (to === this.id) this.#receive(envelope, to);
     else this.host.send(to, envelope, transfer);
@@ -91,11 +94,12 @@ export class NodeBase {
   /** Emits a system event of the type `kind`, about the actor `cell` if one is given. */
   event(kind: string, cell: ActorCell | undefined, data: Readonly<Record<string, unknown>>): void {
     const [at, node, actor, name] = [this.host.clock.now(), this.id, cell?.id, cell?.name];
-    this.host.emit(
-      kind === "actor.started"
-        ? { kind, at, node, actor, name, parent: cell?.parent, data }
-        : { kind, at, node, actor, name, data },
-    );
+    leaveScope(this.contexts.scopes, () =>
+      this.host.emit(
+        kind === "actor.started"
+          ? { kind, at, node, actor, name, parent: cell?.parent, data }
+          : { kind, at, node, actor, name, data },
+      ));
   }
 
   /**

@@ -1,6 +1,7 @@
 // Schedules a node's actors fairly, and yields to the event loop regularly.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
+import type { Scopes } from "../cell/async_context.ts";
 import type { Clock } from "../clock.ts";
 import type { Meter } from "../meter.ts";
 
@@ -30,6 +31,7 @@ interface SchedulerHost {
  */
 export class Scheduler {
   readonly #host: SchedulerHost;
+  readonly #scopes: Scopes;
   /** The time budget for one event loop turn, in milliseconds. */
   readonly #budgetMs: number;
   #ready: ActorCell[] = [];
@@ -53,7 +55,8 @@ export class Scheduler {
 
   readonly #workNow = (): void => this.#work();
 
-  constructor(host: SchedulerHost) {
+  constructor(host: SchedulerHost, scopes: Scopes) {
+    this.#scopes = scopes;
     this.#host = host;
     this.#budgetMs = host.turnMs ?? Infinity;
   }
@@ -117,6 +120,7 @@ export class Scheduler {
    * budget is used up.
    */
   #work(): void {
+    if (this.#scopes.getStore() !== undefined) return this.#scopes.run(undefined, this.#workNow);
     this.#scheduled = false;
     if (this.#draining) return;
     if (this.#pausing || this.#spentMs >= this.#budgetMs) return this.#pause();

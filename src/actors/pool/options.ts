@@ -79,7 +79,7 @@ export interface PoolOptions {
 }
 
 /** Options of the tasks that are submitted through `pool.with(options)`. */
-export interface TaskOptions extends CallOptions {
+export interface TaskOptions extends Omit<CallOptions, "idempotencyKey" | "delay"> {
   /**
    * Milliseconds until the task rejects with an `AskTimeoutError`. The timeout includes the time
    * that the task waits in the queue. Default: `Infinity`.
@@ -185,6 +185,11 @@ export function poolSettings(options: PoolOptions, cores: number): PoolSettings 
  * @throws InvalidOptionError
  */
 export function checkTaskOptions(options: TaskOptions): void {
+  const { idempotencyKey }: CallOptions = Object(options);
+  if (idempotencyKey !== undefined) {
+    const hint = "Only durable keys support this option.";
+    throw new InvalidOptionError("idempotencyKey", idempotencyKey, "none", { hint });
+  }
   checkCallOptions(options, [...CALL_OPTIONS, "priority"]);
   const { priority = 0, timeout = Infinity } = options;
   checkNumber(timeout, "timeout", TIMEOUT);

@@ -12,3 +12,7 @@ export const SENT_SUFFIX = " (sent)";
  * addressed to the target key, and its argument is a `SentMessage`.
  */
 export const SEND_METHOD = "troupe.send";
+
+export function needsDurableKey(method: string): boolean {
+  return method === SEND_METHOD || method.endsWith(IDEMPOTENT_SUFFIX);
+}

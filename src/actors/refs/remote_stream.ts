@@ -24,8 +24,13 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
   /** The ID of the ask that opened the stream. */
   readonly #ask: number;
   readonly #closed = new AbortController();
-  /** The items that have been requested but not yet read, in order. */
-  readonly #prefetched: Promise<IteratorResult<unknown, void>>[] = [];
+  /** The replies that have been requested but not yet read. Only a channel sends several items. */
+  readonly #prefetched: Promise<unknown[]>[] = [];
+  /** The unread items of the latest reply. */
+  #items: unknown[] = [];
+  /** The latest call of `next()`, and the number of calls that have no result yet. */
+  #reading: Promise<IteratorResult<unknown, void>> | undefined;
+  #reads = 0;
   /** The number of prefetched items that have already arrived. */
   #arrived = 0;
   #window = 1;
@@ -71,18 +76,30 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
   }
 
   next(): Promise<IteratorResult<unknown, void>> {
-    if (this.#arrived === 0) this.#window = Math.min(2 * this.#window, MAX_PREFETCH_ITEMS);
-    return this.relay();
+    const read = (): Promise<IteratorResult<unknown, void>> => this.#read();
+    return this.#reading = this.#reads++ === 0 ? read() : this.#reading!.then(read, read);
   }
 
-  /** Like `next()`, but does not widen the window. For a proxy whose own reader prefetches. */
-  relay(): Promise<IteratorResult<unknown, void>> {
+  async #read(): Promise<IteratorResult<unknown, void>> {
+    try {
+      if (this.#items.length === 0) {
+        if (this.#arrived === 0) this.#window = Math.min(2 * this.#window, MAX_PREFETCH_ITEMS);
+        this.#items = await this.relay();
+      }
+      return this.#items.length === 0 ? DONE : { done: false, value: this.#items.shift() };
+    } finally {
+      this.#reads--;
+    }
+  }
+
+  /** Returns the items of the next reply without widening the window, as a proxy needs. */
+  relay(): Promise<unknown[]> {
     if (this.#failure !== undefined) return this.#rejectWithFailure();
     if (!this.#done) {
       while (this.#prefetched.length < this.#window) this.#prefetched.push(this.#prefetch());
     }
     const next = this.#prefetched.shift();
-    if (next === undefined) return Promise.resolve(DONE);
+    if (next === undefined) return Promise.resolve([]);
     return next.finally(() => this.#arrived--).then((result) =>
       this.#failure === undefined ? result : this.#rejectWithFailure()
     );
@@ -98,7 +115,7 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
   }
 
   /** Prefetches one item. A rejection is marked as handled, because the item may never be read. */
-  #prefetch(): Promise<IteratorResult<unknown, void>> {
+  #prefetch(): Promise<unknown[]> {
     const next = this.#askNext();
     next.catch(() => {});
     return next;
@@ -108,7 +125,7 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
    * Requests the next item from the producing actor. An empty reply means that the stream has
    * ended.
    */
-  async #askNext(): Promise<IteratorResult<unknown, void>> {
+  async #askNext(): Promise<unknown[]> {
     const options = { timeout: Infinity, background: true, signal: this.#closed.signal };
     try {
       const items = await this.#sender.ask(
@@ -117,11 +134,10 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
         [this.#ask],
         options,
       ) as unknown[];
-      if (items.length > 0) return { done: false, value: items[0] };
-      this.#end();
-      return DONE;
+      if (items.length === 0) this.#end();
+      return items;
     } catch (error) {
-      if (this.#done) return DONE;
+      if (this.#done) return [];
       this.#end();
       throw error;
     } finally {
@@ -138,6 +154,7 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
 
   /** Closes the stream. The producing generator is cancelled, and runs its `finally` block. */
   return(): Promise<IteratorResult<unknown, void>> {
+    this.#items = [];
     if (!this.#done) {
       this.#end();
       this.#prefetched.length = 0;

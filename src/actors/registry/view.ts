@@ -23,7 +23,7 @@ import { decode } from "../codec/decode.ts";
 import { encode } from "../codec/encode.ts";
 import { FIND_KEY_METHOD, keyOf } from "../keyed/keys.ts";
 import { checkRef, makeRef, type NamedCallOptions, type Sender } from "../refs/make_ref.ts";
-import { makeNameRef } from "../refs/name_refs.ts";
+import { makeNameRef, placeholderId } from "../refs/name_refs.ts";
 import { transfersOfCall } from "../codec/transfer.ts";
 import { checkFunction, checkNumber, checkSignal, checkSpelling, TIMEOUT } from "../validate.ts";
 import {
@@ -112,7 +112,7 @@ export function registryView(client: RegistryClient, sender: Sender): Registry {
   // Each method that changes a name also invalidates this node's cached owner of that name. The
   // registry's own invalidation can arrive after the reply, and until then the caller would still
   // see the old owner.
-  return {
+  const view: Registry = {
     async register(name, ref, options = {}) {
       const { meta = {} } = options;
       checkSpelling(options, ["meta"]);
@@ -231,6 +231,16 @@ export function registryView(client: RegistryClient, sender: Sender): Registry {
     async publish(group, method, ...args) {
       checkName(group, "group");
       if (typeof method !== "string") throw new InvalidOptionError("method", method, "a string");
+      const transaction = sender.findTransaction();
+      if (transaction?.delays("tell")) {
+        const held = decode(
+          encode(args, "args", sender, transfersOfCall(args)),
+          sender,
+        ) as typeof args;
+        const drop = (): void => sender.drop(placeholderId(group), method, "stopped");
+        transaction.delayTell(() => void view.publish(group, method, ...held).catch(drop));
+        return client.groups.members(group)?.length ?? (await view.members(group)).length;
+      }
       let copy: unknown[] | undefined;
       for (;;) {
         calls.checkOpen();
@@ -251,6 +261,7 @@ export function registryView(client: RegistryClient, sender: Sender): Registry {
       }
     },
   };
+  return view;
 }
 
 /** @throws InvalidOptionError unless the arguments are a `keyed()` child and a string */

@@ -100,6 +100,7 @@ export class SimulatedHost implements MainHost {
     this.contexts = {
       current: () => withPlatform(ASYNC_CONTEXTS.current()),
       empty: () => withPlatform(ASYNC_CONTEXTS.empty()),
+      scopes: ASYNC_CONTEXTS.scopes,
     };
   }
 

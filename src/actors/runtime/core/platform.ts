@@ -91,6 +91,7 @@ const ROOT_CONTEXT = new AsyncResource("troupe");
 export const ASYNC_CONTEXTS: AsyncContexts = {
   current: () => new AsyncResource("troupe"),
   empty: () => ROOT_CONTEXT.runInAsyncScope(ASYNC_CONTEXTS.current),
+  scopes: new AsyncLocalStorage(),
 };
 
 /**

@@ -1,0 +1,129 @@
+// Connects the actor of a durable key to its transactions, state and entries.
+
+import type { ActorCell } from "../cell/actor_cell.ts";
+import type { CellHost } from "../cell/cell_host.ts";
+import type { Durability, SaveListener } from "../cell/durability.ts";
+import type { Request } from "../cell/request.ts";
+import { IDEMPOTENT_SUFFIX, SENT_SUFFIX } from "../refs/call_kinds.ts";
+import { Collection, type Entries } from "./entries.ts";
+import { ExactlyOnce, refuseOnce } from "./exactly_once.ts";
+import { KeyState, type State } from "./key_state.ts";
+import { ALARM_METHOD, type Delivery, type StateHome } from "./protocol.ts";
+import { SavedData } from "./saved_data.ts";
+import type { Transaction } from "./transaction.ts";
+import { Transactions } from "./transactions.ts";
+
+/** The number of consecutive saves for which a stop waits while streams clean up. */
+const MAX_CLEANUP_SAVES = 8;
+
+export class DurableKey implements Durability {
+  readonly #saved: SavedData;
+  readonly #transactions: Transactions;
+  readonly #state: KeyState;
+  #exactlyOnce: ExactlyOnce | undefined;
+
+  constructor(node: CellHost, cell: ActorCell, home: StateHome) {
+    this.#saved = new SavedData(node, cell, home);
+    this.#transactions = new Transactions(this.#saved);
+    this.#state = new KeyState(this.#transactions);
+  }
+
+  get key(): string {
+    return this.#saved.home.key;
+  }
+
+  get current(): Transaction | undefined {
+    return this.#transactions.current;
+  }
+
+  get isBehind(): boolean {
+    return this.#saved.isBehind;
+  }
+
+  get isFull(): boolean {
+    return this.#saved.isFull;
+  }
+
+  get needsCleanup(): boolean {
+    return this.#transactions.hasWaiting || this.#saved.cell.work.hasStreams;
+  }
+
+  whenSaved(listener: SaveListener): void {
+    this.#saved.whenSaved(listener);
+  }
+
+  state<T>(initial: T): Promise<State<T>> {
+    return this.#state.open(initial);
+  }
+
+  entries<T, Id extends string | number>(name: string): Entries<T, Id> {
+    return new Collection(this.#transactions, name);
+  }
+
+  onAlarm(fn: () => unknown): void {
+    this.#state.onAlarm = fn;
+  }
+
+  transaction<T>(fn: () => T): Promise<Awaited<T>> {
+    return this.#transactions.request(fn) as Promise<Awaited<T>>;
+  }
+
+  findMethod(name: string): (() => unknown) | undefined {
+    return name === ALARM_METHOD ? () => this.#state.runAlarm() : undefined;
+  }
+
+  async start(init: () => unknown): Promise<unknown> {
+    try {
+      return await this.run(init);
+    } finally {
+      // Code outside transactions must not see the data from before `init`.
+      if (this.isBehind) await this.#saved.settled();
+      this.#state.warnOfPostponedAlarm();
+    }
+  }
+
+  run(fn: () => unknown): unknown {
+    return this.#transactions.run(fn);
+  }
+
+  receive(request: Request): void {
+    const isSent = request.method.endsWith(SENT_SUFFIX);
+    if (!isSent && !request.method.endsWith(IDEMPOTENT_SUFFIX)) return;
+    const [first, ...args] = request.args as unknown[];
+    request.method = request.method.slice(0, -(isSent ? SENT_SUFFIX : IDEMPOTENT_SUFFIX).length);
+    request.args = args;
+    request.once = isSent ? { ...first as Delivery } : { idempotencyKey: first as string };
+    const id = request.once.idempotencyKey;
+    this.#exactlyOnce ??= new ExactlyOnce(this.#transactions);
+    if (typeof id === "string") this.#exactlyOnce.lookUp(id);
+  }
+
+  serve(request: Request, args: unknown[], method: () => unknown, interleaves: boolean): unknown {
+    if (request.once === undefined) {
+      return interleaves || request.method === ALARM_METHOD ? method() : this.run(method);
+    }
+    if (interleaves) refuseOnce(request, "interleaves");
+    return this.#exactlyOnce?.serve(request, args, method);
+  }
+
+  async cleanUp(): Promise<void> {
+    const { cell, node: { host } } = this.#saved;
+    const advance = async (): Promise<void> => {
+      await this.#transactions.runWaiting();
+      if (cell.isWriting) await this.#saved.settled().catch(() => {});
+      await new Promise<void>((resolve) => host.yield(resolve));
+    };
+    // Readers first receive the items that the last transactions have published.
+    await advance();
+    cell.work.closeStreams();
+    // A generator that ignores its signal never closes, so only its saves are awaited.
+    for (let saves = 0; saves <= MAX_CLEANUP_SAVES; saves++) {
+      await advance();
+      if (!cell.isWriting && !this.#transactions.hasWaiting) return;
+    }
+  }
+
+  close(): void {
+    this.#transactions.close();
+  }
+}

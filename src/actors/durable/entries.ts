@@ -1,0 +1,146 @@
+// `ctx.entries()`: an ordered collection of a durable key, which is read on demand.
+
+import { parseFrozen, toJson } from "../codec/json.ts";
+import { InvalidOptionError } from "../errors.ts";
+import { checkKeys, checkNumber } from "../validate.ts";
+import { applyOverlay, countEntriesToRead, type Overlay } from "./changes.ts";
+import { decodeId, encodeId, idAfter, toBounds } from "./entry_ids.ts";
+import { ENTRIES_METHOD } from "./protocol.ts";
+import {
+  type EntryRange,
+  MAX_READ_BYTES,
+  MAX_VALUE_MIB,
+  type StoredEntry,
+  type StoredValue,
+} from "./records.ts";
+import type { Transactions } from "./transactions.ts";
+
+const MAX_LISTED_ENTRIES = 100_000;
+
+/**
+ * An ordered collection that belongs to a durable key. Open it with `ctx.entries()`.
+ *
+ * An ID is a safe integer, or a string of up to 1,024 bytes in UTF-8. Numbers sort before strings,
+ * which sort by code point. A value is JSON or a `Uint8Array`, of up to 4 MiB. Other IDs and values
+ * cause an `InvalidOptionError`, and a change outside a transaction throws a `TransactionError`.
+ */
+export interface Entries<T, Id extends string | number = string | number> {
+  /** Reads an entry's value, or undefined if there is no such entry. JSON is deeply frozen. */
+  get(id: Id): Promise<T | undefined>;
+  /** Adds or replaces an entry, with a copy of `value`. */
+  set(id: Id, value: T): void;
+  /** Removes an entry, if it exists. */
+  delete(id: Id): void;
+  /** Removes all entries of this collection. */
+  clear(): void;
+  /**
+   * Reads entries in the order of their IDs.
+   *
+   * @throws InvalidOptionError if the result would exceed 100,000 entries or 16 MiB
+   */
+  list(options?: {
+    /** Selects the string IDs that begin with this prefix. */
+    readonly prefix?: string | undefined;
+    /** Selects the IDs above this ID, also with `reverse`. */
+    readonly after?: Id | undefined;
+    /** Selects the IDs below this ID, also with `reverse`. */
+    readonly before?: Id | undefined;
+    /** Whether to begin with the highest ID. Default: false. */
+    readonly reverse?: boolean | undefined;
+    /** The maximum number of entries. Default: all. */
+    readonly limit?: number | undefined;
+  }): Promise<[id: Id, value: T][]>;
+}
+
+export class Collection<T, Id extends string | number> implements Entries<T, Id> {
+  readonly #transactions: Transactions;
+  readonly #name: string;
+
+  constructor(transactions: Transactions, name: string) {
+    if (typeof name !== "string" || !/^[^\p{Cc}\p{Cs}]{1,64}$/u.test(name)) {
+      throw new InvalidOptionError("name", name, "a string of 1 to 64 printable characters");
+    }
+    this.#transactions = transactions;
+    this.#name = name;
+  }
+
+  async get(id: Id): Promise<T | undefined> {
+    const [collection, from] = [this.#name, encodeId(id)];
+    for (const changes of this.#transactions.listVisibleChanges()) {
+      const value = changes.findEntry(collection, from);
+      if (value !== undefined) return value === null ? undefined : decodeValue(value);
+    }
+    const range = { collection, from, to: idAfter(from), reverse: false, limit: 1 };
+    const [entry] = await this.#read(range);
+    return entry && decodeValue(entry[1]);
+  }
+
+  set(id: Id, value: T): void {
+    const [storedId, stored] = [encodeId(id), encodeValue(value)];
+    this.#transactions.change("entries.set()", stored.length)
+      .setEntry(this.#name, storedId, stored);
+  }
+
+  delete(id: Id): void {
+    const storedId = encodeId(id);
+    this.#transactions.change("entries.delete()", 0).setEntry(this.#name, storedId, null);
+  }
+
+  clear(): void {
+    this.#transactions.change("entries.clear()", 0).clearCollection(this.#name);
+  }
+
+  async list(options: Parameters<Entries<T, Id>["list"]>[0] = {}): Promise<[Id, T][]> {
+    checkKeys(options, ["prefix", "after", "before", "reverse", "limit"]);
+    const { prefix, after, before, reverse = false, limit: wanted = Infinity } = options;
+    checkNumber(wanted, "limit", { whole: true, from: 0, orInfinity: true });
+    if (typeof reverse !== "boolean") {
+      throw new InvalidOptionError("reverse", reverse, "true or false");
+    }
+    const [from, to] = toBounds(prefix, after, before);
+    const limit = Math.min(wanted, MAX_LISTED_ENTRIES + 1);
+    const range = { collection: this.#name, from, to, reverse, limit };
+    const overlay: Overlay = { isCleared: false, entries: new Map() };
+    for (const changes of this.#transactions.listVisibleChanges().reverse()) {
+      changes.addTo(overlay, range);
+    }
+    const stored = await this.#read({ ...range, limit: countEntriesToRead(overlay, limit) });
+    const entries = applyOverlay(stored, overlay, range);
+    if (entries.length > MAX_LISTED_ENTRIES || mayBeTruncated(stored)) {
+      throw new InvalidOptionError("limit", wanted, "a lower limit", {
+        message: `list() of "${this.#name}" would read more than 100,000 entries or 16 MiB`,
+        hint: "Read it in pages with list({ after, limit }).",
+      });
+    }
+    return entries.map(([id, value]) => [decodeId(id) as Id, decodeValue(value)]);
+  }
+
+  #read(range: EntryRange): Promise<readonly StoredEntry[]> | [] {
+    if (range.limit === 0 || range.from >= range.to) return [];
+    return this.#transactions.saved.read(ENTRIES_METHOD, range);
+  }
+}
+
+function encodeValue(value: unknown): StoredValue {
+  // `instanceof` would miss arrays from other realms.
+  if (Object(value)[Symbol.toStringTag] !== "Uint8Array") {
+    return toJson(value, "value", MAX_VALUE_MIB);
+  }
+  const bytes = value as Uint8Array;
+  if (bytes.length <= MAX_VALUE_MIB * 2 ** 20) return new Uint8Array(bytes);
+  throw new InvalidOptionError("value.length", bytes.length, `at most ${MAX_VALUE_MIB} MiB`);
+}
+
+function decodeValue<T>(value: StoredValue): T {
+  return typeof value === "string" ? parseFrozen(value) : new Uint8Array(value) as T;
+}
+
+function mayBeTruncated(entries: readonly StoredEntry[]): boolean {
+  const exceeds = (measure: (text: string) => number): boolean =>
+    entries.reduce(
+      (sum, [, value]) => sum + (typeof value === "string" ? measure(value) : value.length),
+      0,
+    ) > MAX_READ_BYTES;
+  return exceeds((text) => 3 * text.length) &&
+    exceeds((text) => new TextEncoder().encode(text).length);
+}

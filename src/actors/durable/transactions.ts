@@ -1,0 +1,145 @@
+// Runs the code of a durable key's actor in transactions, one at a time.
+
+import { isAfterExit, markAfterExit, StopSignal } from "../cell/lifetime.ts";
+import { asPromise } from "../cell/request_runner.ts";
+import { TransactionError } from "../errors.ts";
+import { isAbnormal, SHUTDOWN } from "../exit_reason.ts";
+import type { Changes } from "./changes.ts";
+import type { SavedData } from "./saved_data.ts";
+import { Transaction } from "./transaction.ts";
+
+/** Adds the runtime's own changes to a successful transaction, and returns the final result. */
+export type Completion = (transaction: Transaction, result: unknown) => unknown;
+
+/** A call of `ctx.transaction()` that waits for its turn. */
+interface Waiting {
+  run(): Promise<void>;
+  reject(error: unknown): void;
+}
+
+export class Transactions {
+  readonly saved: SavedData;
+  /** The only transaction that may commit. An exit does not always wait for the running method. */
+  #latest: Transaction | undefined;
+  #waiting: Set<Waiting> | undefined;
+  #isClosed = false;
+
+  constructor(saved: SavedData) {
+    this.saved = saved;
+  }
+
+  /** The open transaction of this key to which the running code belongs. */
+  get current(): Transaction | undefined {
+    const scope = this.saved.node.base.contexts.scopes.getStore();
+    const isOwn = scope instanceof Transaction && scope.saved === this.saved;
+    return isOwn && scope.status === "open" ? scope : undefined;
+  }
+
+  /** See {@linkcode Transaction.change}. */
+  change(operation: string, size?: number): Changes {
+    const { current } = this;
+    if (current !== undefined) return current.change(operation, size);
+    throw new TransactionError(
+      `${operation} needs a transaction. In a generator, an interleaving method, a platform timer ` +
+        "or a promise that outlives its method, use await ctx.transaction(() => { ... }).",
+    );
+  }
+
+  /** Returns the unsaved changes that the running code may read, latest first. */
+  listVisibleChanges(): Changes[] {
+    const { current } = this;
+    if (current === undefined) return [];
+    return this.saved.addUnsaved(current.changes === undefined ? [] : [current.changes]);
+  }
+
+  /** Calls `fn` as a transaction, which ends when `fn` settles. Does not wait for the save. */
+  run(fn: () => unknown, complete?: Completion): unknown {
+    const transaction = this.#latest = new Transaction(this.saved);
+    let result: unknown;
+    try {
+      result = this.saved.node.base.contexts.scopes.run(transaction, fn);
+    } catch (thrown) {
+      return this.#endAfterThrow(transaction, thrown, complete);
+    }
+    return asPromise(result)?.then(
+      (value) => this.#end(transaction, value, complete),
+      (thrown) => this.#endAfterThrow(transaction, thrown, complete),
+    ) ?? this.#end(transaction, result, complete);
+  }
+
+  #endAfterThrow(transaction: Transaction, thrown: unknown, complete?: Completion): unknown {
+    if (isNormalStop(thrown)) return this.#end(transaction, undefined, complete, thrown);
+    transaction.undo();
+    throw thrown;
+  }
+
+  #end(
+    transaction: Transaction,
+    result: unknown,
+    complete?: Completion,
+    stop?: StopSignal,
+  ): unknown {
+    const part = transaction.parts?.pop();
+    if (part !== undefined) {
+      return part.then(
+        () => this.#end(transaction, result, complete, stop),
+        (thrown) => this.#endAfterThrow(transaction, thrown, complete),
+      );
+    }
+    try {
+      if (complete !== undefined) result = complete(transaction, result);
+      const isLate = transaction !== this.#latest || this.saved.cell.state === "dead";
+      if (isLate && transaction.changes !== undefined) throw stoppedSignal();
+    } catch (thrown) {
+      transaction.undo();
+      throw thrown;
+    }
+    transaction.commit();
+    if (stop !== undefined) throw stop;
+    return result;
+  }
+
+  /** Implements `ctx.transaction()`. */
+  request(fn: () => unknown): Promise<unknown> {
+    const { current, saved } = this;
+    if (current !== undefined) return current.join(new Promise((resolve) => resolve(fn())));
+    if (this.#isClosed) return Promise.reject(stoppedSignal());
+    const bound = saved.cell.bindCallback(fn);
+    return new Promise((resolve, reject) => {
+      const settleWith = (settle: (value: unknown) => void) => (value: unknown) =>
+        saved.whenSaved((error) => error === undefined ? settle(value) : reject(error));
+      const run = (): Promise<void> => {
+        this.#waiting?.delete(waiting);
+        return new Promise((done) => done(bound())).then(settleWith(resolve), settleWith(reject));
+      };
+      const waiting = { run, reject };
+      (this.#waiting ??= new Set()).add(waiting);
+      saved.cell.post(run);
+    });
+  }
+
+  get hasWaiting(): boolean {
+    return Boolean(this.#waiting?.size);
+  }
+
+  /** Runs the waiting calls of `ctx.transaction()` after the mailbox has stopped. */
+  async runWaiting(): Promise<void> {
+    for (const { run } of [...this.#waiting ?? []]) if (!this.#isClosed) await run();
+  }
+
+  /** Rejects the waiting and all later calls of `ctx.transaction()`. */
+  close(): void {
+    this.#isClosed = true;
+    for (const { reject } of this.#waiting ?? []) reject(stoppedSignal());
+    this.#waiting = undefined;
+  }
+}
+
+function isNormalStop(thrown: unknown): thrown is StopSignal {
+  // The runtime's own signals interrupt a method, such as when a read finds that the key has moved.
+  return thrown instanceof StopSignal && !isAbnormal(thrown.reason) && !isAfterExit(thrown);
+}
+
+function stoppedSignal(): StopSignal {
+  return markAfterExit(new StopSignal(SHUTDOWN));
+}

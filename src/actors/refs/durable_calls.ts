@@ -1,0 +1,135 @@
+// The calls of refs that involve durable keys: `send`, idempotent calls, and calls in transactions.
+
+import type { ActorCell } from "../cell/actor_cell.ts";
+import type { Scopes } from "../cell/async_context.ts";
+import { Request } from "../cell/request.ts";
+import type { ActorId } from "../ids.ts";
+import type { OpenTransaction } from "../cell/durability.ts";
+import { decode } from "../codec/decode.ts";
+import { encodeArgs } from "../codec/encode.ts";
+import { toJson } from "../codec/json.ts";
+import { transfersOfCall } from "../codec/transfer.ts";
+import { MAX_VALUE_MIB, type MessageBody, type SentMessage } from "../durable/records.ts";
+import { InvalidOptionError, TransactionError } from "../errors.ts";
+import { keyOf, prefixOf } from "../keyed/keys.ts";
+import type { CallOptions } from "../options.ts";
+import type { Protocol } from "../protocol.ts";
+import type { Addressable } from "../ref.ts";
+import { IDEMPOTENT_SUFFIX, SEND_METHOD } from "./call_kinds.ts";
+import type { Sender } from "./make_ref.ts";
+import { makeNameRef } from "./name_refs.ts";
+
+/** Implements {@linkcode Sender.findTransaction}. */
+export function findTransaction(scopes: Scopes): OpenTransaction | undefined {
+  const scope = scopes.getStore() as OpenTransaction | Request | undefined;
+  return scope instanceof Request || scope?.status === "finished" ? undefined : scope;
+}
+
+/** Implements {@linkcode Sender.divert}. */
+export function divertCall(
+  sender: Sender,
+  transaction: OpenTransaction | undefined,
+  { ref, kind, method, args, options }: DivertedCall,
+): Promise<unknown> | undefined {
+  try {
+    const { idempotencyKey, delay } = options;
+    if (delay !== undefined) {
+      const message = `${kind} does not support the option delay`;
+      throw new InvalidOptionError("delay", delay, "none", { message, hint: "Use send." });
+    }
+    if (idempotencyKey !== undefined) {
+      [method, args] = [method + IDEMPOTENT_SUFFIX, [idempotencyKey, ...trimArguments(args)]];
+    }
+    const call = (overrides?: CallOptions): Promise<unknown> =>
+      ref.with({ idempotencyKey: undefined, ...overrides })[kind][method]!(...args) as never;
+    if (!transaction?.delays(kind)) return call();
+    const encoded = encodeArgs(args, sender, transfersOfCall(args, options.transfer), true);
+    args = decode(encoded, sender) as unknown[];
+    const meta = mergeMeta(transaction.meta, options) ?? {};
+    const release = (): Promise<unknown> => {
+      // After its transaction, the call must not be attributed to the next message.
+      const background = options.background === true || transaction.status !== "open";
+      return call({ meta, background, transfer: encoded.transfer });
+    };
+    return kind === "ask" ? transaction.delayAsk(release) : void transaction.delayTell(release);
+  } catch (error) {
+    if (kind === "tell") throw error;
+    return Promise.reject(error);
+  }
+}
+
+export interface DivertedCall {
+  readonly ref: Addressable<Protocol>;
+  readonly kind: "ask" | "tell";
+  readonly method: string;
+  readonly args: unknown[];
+  readonly options: CallOptions;
+}
+
+/**
+ * Implements {@linkcode Sender.send}.
+ *
+ * @param inherited the `meta` of the request that the sender is handling
+ */
+export function sendMessage(
+  sender: Sender,
+  cells: ReadonlyMap<ActorId, ActorCell>,
+  { ref, method, args, options }: SendCall,
+  inherited?: CallOptions["meta"],
+): Promise<void> {
+  const target = findKeyName(ref, cells);
+  const { delay, idempotencyKey, ...callOptions } = options;
+  const createMessage = (meta: CallOptions["meta"]): SentMessage => {
+    const name = prefixOf(target ?? "");
+    if (target === undefined || name === undefined) {
+      throw new TransactionError(
+        `send.${method}() needs a durable key as its target. Use registry.via(child, key), ` +
+          "or use ask or tell for other actors.",
+      );
+    }
+    meta = mergeMeta(meta, options);
+    const body: MessageBody = { method, args: trimArguments(args), meta, idempotencyKey };
+    const now = sender.clock.wall();
+    return {
+      name,
+      key: keyOf(target),
+      body: toJson(body, "message", MAX_VALUE_MIB),
+      status: delay === undefined ? "queued" : "delayed",
+      due: delay === undefined ? Math.floor(now) : Math.ceil(now + delay),
+    };
+  };
+  const transaction = sender.findTransaction();
+  if (transaction !== undefined) {
+    return transaction.send(createMessage(transaction.meta), sender.system);
+  }
+  return new Promise((resolve) => {
+    const message = createMessage(inherited);
+    const router = makeNameRef<Protocol>(sender, target as string, callOptions);
+    resolve(router.ask[SEND_METHOD]!(message) as Promise<void>);
+  });
+}
+
+export interface SendCall extends Pick<DivertedCall, "method" | "args" | "options"> {
+  readonly ref: { readonly id?: ActorId; readonly name: string | undefined };
+}
+
+function findKeyName(
+  { id, name }: SendCall["ref"],
+  cells: ReadonlyMap<ActorId, ActorCell>,
+): string | undefined {
+  if (id === undefined) return name;
+  const cell = cells.get(id);
+  if (cell !== undefined) return cell.durability && `${cell.keyed}/${cell.durability.key}`;
+  // In an actor's name, such a sequence may stand for a control character of the key.
+  return /%([01].|7F|C2)/.test(name ?? "") ? undefined : name;
+}
+
+function mergeMeta(inherited: CallOptions["meta"], options: CallOptions): CallOptions["meta"] {
+  const meta = options.background ? { ...options.meta } : { ...inherited, ...options.meta };
+  return Object.keys(meta).length === 0 ? undefined : meta;
+}
+
+/** Removes omitted optional arguments, which JSON cannot represent. */
+function trimArguments(args: unknown[]): unknown[] {
+  return args.slice(0, args.findLastIndex((value) => value !== undefined) + 1);
+}
