@@ -6,10 +6,12 @@ import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { sqliteStorage } from "../../../src/actor.ts";
 import { loadDriver, type SqliteConnection } from "../../../src/actors/durable/sqlite/driver.ts";
-import { readSqliteRows } from "../../../src/actors/durable/sqlite/read_rows.ts";
+import { readSqlitePages } from "../../../src/actors/durable/sqlite/read_rows.ts";
 import { root } from "../../root.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { openRecords } from "./contract.ts";
+import { useTables } from "./sqlite_tables.ts";
+import { checkTable, checkTableLimits } from "./table_contract.ts";
 
 const open = (source: string | SqliteConnection) =>
   openRecords({ create: () => ({ storage: sqliteStorage(source) }) });
@@ -164,7 +166,7 @@ test("a killed keyed() child restarts with its state", async () => {
   }
 });
 
-test("readSqliteRows() reads all rows in pages, and holds the locks", async () => {
+test("readSqlitePages() reads all rows in pages, and holds the locks", async () => {
   await using db = await createDatabase();
   await tryToOpen(db.path);
   db.connection.exec(
@@ -172,8 +174,8 @@ test("readSqliteRows() reads all rows in pages, and holds the locks", async () =
     INSERT INTO troupe_state SELECT 'b', n, n, n FROM keys UNION SELECT 'a', '', 'null', NULL`,
   );
   const pages = [];
-  for await (const page of readSqliteRows(sqliteStorage(db.path))) {
-    if (pages.push(page) === 2) await assert.rejects(tryToOpen(db.path), /already runs/);
+  for await (const page of readSqlitePages(sqliteStorage(db.path))) {
+    if (pages.push(page.rows) === 2) await assert.rejects(tryToOpen(db.path), /already runs/);
   }
   assert.deepEqual(pages.map(({ length }) => length), [1_000, 501]);
   assert.deepEqual(pages[0]!.slice(0, 2), [
@@ -182,3 +184,12 @@ test("readSqliteRows() reads all rows in pages, and holds the locks", async () =
   ]);
   await tryToOpen(db.path);
 });
+
+for (const source of ["path", "connection"] as const) {
+  test(`the table of a ${source} follows the contract`, async () => {
+    await using db = await createDatabase();
+    using tables = useTables(db[source]);
+    await checkTable(tables.open, source.length);
+    await checkTableLimits(tables.open);
+  });
+}

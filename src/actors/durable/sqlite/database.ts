@@ -1,59 +1,36 @@
-// Opens a SQLite database for durable keys: its format, and the lock on each `keyed()` name.
+// One use of a SQLite database: the lock on a `keyed()` name, and the waits for other transactions.
 
 import { createHash } from "node:crypto";
-import { accessSync, constants, statSync } from "node:fs";
-import { dirname } from "node:path";
 import { type Clock, StoreError, toError } from "../../mod.ts";
-import {
-  isBusy,
-  loadDriver,
-  retryIfBusy,
-  type SqliteConnection,
-  type SqliteDriver,
-  transact,
-} from "./driver.ts";
+import { attempt, connectLike, isBusy, retryIfBusy, type SqliteConnection } from "./driver.ts";
+import { Handle, LOST_LOG, type SqliteSource } from "./handle.ts";
+import { createMissingParts, findMissingParts } from "./schema.ts";
 
-const FORMAT_VERSION = 1;
 /** How long an operation waits for another program's transaction. */
-const BUSY_TIMEOUT_MS = 30_000;
+export const BUSY_TIMEOUT_MS = 30_000;
+const BUSY_WARNING_MS = 1_000;
 /** How long a start waits for the lock, whose holder may be exiting. */
 const LOCK_TIMEOUT_MS = 1_000;
 
-// better-sqlite3 lowers `synchronous` in WAL mode. Only macOS needs `fullfsync`.
-const SETTINGS = "PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA fullfsync = ON";
+const LOCKED = "the database is locked by another transaction or an open query";
 
-const SCHEMA = `
-CREATE TABLE troupe_format (version INTEGER NOT NULL);
-INSERT INTO troupe_format VALUES (${FORMAT_VERSION});
-CREATE TABLE troupe_names (name TEXT NOT NULL PRIMARY KEY, epoch INTEGER NOT NULL);
-CREATE TABLE troupe_state (
-  name TEXT NOT NULL,
-  key TEXT NOT NULL,
-  value TEXT NOT NULL,
-  alarm INTEGER CHECK (
-    alarm IS NULL OR typeof(alarm) = 'integer' AND alarm BETWEEN 0 AND 8640000000000000
-  ),
-  PRIMARY KEY (name, key)
-);
-CREATE INDEX troupe_alarms ON troupe_state (name, alarm, key) WHERE alarm IS NOT NULL`;
-
-/** An absolute path, or a connection that belongs to the user. */
-export type SqliteSource = string | SqliteConnection;
-
-/** One use of a database, with the locks that it holds. */
 export class Database {
-  readonly connection: SqliteConnection;
-  readonly #source: SqliteSource;
+  readonly handle: Handle;
+  /** The path for error messages. */
+  readonly path: string;
+  warn: (problem: string) => void = () => {};
   readonly #clock: Clock;
   readonly #locks: SqliteConnection[] = [];
-  /** The path with symlinks resolved, or the empty string for an in-memory database. */
-  #file = "";
+  #claim: [name: string, epoch: number] | undefined;
+  /** The operations that have waited for more than {@linkcode BUSY_WARNING_MS}. */
+  readonly #blocked = new Set<object>();
+  #hasWarned = false;
   #isClosed = false;
 
   private constructor(source: SqliteSource, clock: Clock) {
-    this.#source = source;
     this.#clock = clock;
-    this.connection = typeof source === "string" ? connect(source) : source;
+    this.handle = Handle.acquire(source);
+    this.path = typeof source === "string" ? source : this.handle.file || "(connection)";
   }
 
   /**
@@ -68,67 +45,76 @@ export class Database {
   ): Promise<T> {
     let opened: Database | undefined;
     try {
-      const database = opened = new Database(source, clock);
-      const main = await database.run(() => database.#first("PRAGMA database_list"));
-      database.#file = String(main?.["file"] ?? "");
-      return await setUp(database);
+      opened = await retryIfBusy(clock, BUSY_TIMEOUT_MS, () => new Database(source, clock));
+      return await setUp(opened);
     } catch (error) {
       opened?.close();
-      throw new StoreError("open", opened?.path ?? source as string, toError(error), "database");
+      const path = opened?.path ?? (typeof source === "string" ? source : "(connection)");
+      throw new StoreError("open", path, toError(error), "database");
     }
   }
 
-  /** The path for error messages. */
-  get path(): string {
-    return typeof this.#source === "string" ? this.#source : this.#file || "(connection)";
+  get problem(): string | undefined {
+    return this.#blocked.size > 0 ? LOCKED : undefined;
+  }
+
+  explain(cause: unknown): Error {
+    return new Error(`${toError(cause).message} (${this.path})`, { cause });
   }
 
   /** Calls `work`, and repeats it while another transaction is in its way. */
-  run<T>(work: () => T): Promise<T> {
-    return retryIfBusy(this.#clock, BUSY_TIMEOUT_MS, () => {
-      if (this.#isClosed) throw new Error("the storage is closed");
-      return work();
+  async run<T>(work: () => T, since: number = this.#clock.now()): Promise<T> {
+    const clock = this.#clock;
+    try {
+      return await retryIfBusy(clock, since + BUSY_TIMEOUT_MS - clock.now(), () => {
+        if (this.#isClosed) throw new Error("the storage is closed");
+        try {
+          if (this.handle.recover()) this.warn(`reopened ${this.path}, because ${LOST_LOG}`);
+          return work();
+        } catch (error) {
+          this.handle.forgetStatements();
+          if (isBusy(error) && clock.now() - since >= BUSY_WARNING_MS) {
+            this.#blocked.add(work);
+            if (!this.#hasWarned) this.warn(`${LOCKED} (${this.path}). Writes wait until it ends.`);
+            this.#hasWarned = true;
+          }
+          throw error;
+        }
+      });
+    } finally {
+      this.#blocked.delete(work);
+    }
+  }
+
+  /** Runs `work` in a transaction, unless the claim was lost because its lock file was deleted. */
+  commit<T>(work: () => T): T {
+    return this.handle.commit(() => {
+      this.#hasWarned = false;
+      const claim = this.handle.prepare("SELECT 1 FROM troupe_names WHERE name = ? AND epoch = ?");
+      if (claim.get(...this.#claim!)) return work();
+      throw new Error("another process or system has taken over these keys");
     });
   }
 
-  #first(sql: string, ...values: string[]): Record<string, unknown> | undefined {
-    return this.connection.prepare(sql).all(...values)[0] as Record<string, unknown> | undefined;
-  }
-
-  /** Returns whether the tables exist. Throws if this release cannot use the database. */
-  checkFormat(): boolean {
-    const table = this.#first("SELECT 1 FROM sqlite_master WHERE name = 'troupe_format'");
-    if (this.#first("PRAGMA encoding")?.["encoding"] !== "UTF-8") {
-      throw new Error("its text encoding is not UTF-8. Use a separate database.");
-    }
-    if (table === undefined) return false;
-    const version = Number(this.#first("SELECT version FROM troupe_format")?.["version"]);
-    if (version === FORMAT_VERSION) return true;
-    throw new Error(
-      `its format version is ${version}, expected ${FORMAT_VERSION}. Upgrade troupe.`,
-    );
-  }
-
-  /**
-   * Locks the escaped `name`, creates missing tables, and returns the name's new epoch. A former
-   * holder whose lock file was deleted sees from the epoch that it must not write.
-   */
-  async claim(name: string): Promise<number> {
-    const { connection } = this;
-    await this.run(() => this.checkFormat());
+  /** Locks the escaped `name`, and returns whether its previous holder ended without closing. */
+  async claim(name: string): Promise<boolean> {
+    const { handle } = this;
+    await this.run(() => handle.withoutBlocking(() => findMissingParts(handle.attachment)));
     await this.lock(name);
-    return await this.run(() => {
-      connection.exec(SETTINGS);
-      return transact(connection, () => {
-        if (!this.checkFormat()) connection.exec(SCHEMA);
-        connection.prepare(
+    await this.run(() => handle.withoutBlocking(() => handle.configure()));
+    return await this.run(() =>
+      handle.commit(() => {
+        createMissingParts(handle.attachment);
+        const running = handle.prepare("SELECT 1 FROM troupe_running WHERE name = ?").get(name);
+        handle.prepare(
           "INSERT INTO troupe_names VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET epoch = epoch + 1",
         ).run(name);
-        return Number(
-          this.#first("SELECT epoch FROM troupe_names WHERE name = ?", name)?.["epoch"],
-        );
-      });
-    });
+        handle.prepare("REPLACE INTO troupe_running VALUES (?)").run(name);
+        const row = handle.prepare("SELECT epoch FROM troupe_names WHERE name = ?").get(name);
+        this.#claim = [name, Number((row as { epoch: number | bigint }).epoch)];
+        return Boolean(running);
+      })
+    );
   }
 
   /**
@@ -136,9 +122,10 @@ export class Database {
    * releases that lock when the process dies, and the main database stays available to others.
    */
   async lock(name: string): Promise<void> {
-    if (this.#file === "") return;
+    const { file, attachment } = this.handle;
+    if (file === "") return;
     const hash = createHash("sha256").update(name).digest("hex").slice(0, 12);
-    const lock = new (this.connection.constructor as SqliteDriver)(`${this.#file}-lock-${hash}`);
+    const lock = connectLike(attachment.connection, `${file}-lock-${hash}`);
     try {
       const sql = "PRAGMA busy_timeout = 0; PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE";
       await retryIfBusy(this.#clock, LOCK_TIMEOUT_MS, () => lock.exec(sql));
@@ -157,29 +144,19 @@ export class Database {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    if (typeof this.#source === "string") {
-      try {
-        // libsql keeps the file open, without a checkpoint, until its statements are collected.
-        if (this.#locks.length > 0) this.connection.exec("PRAGMA wal_checkpoint(TRUNCATE)");
-      } catch {
-        // The log stays valid, and the next start reads it.
-      }
-      this.connection.close();
+    const [{ handle }, name] = [this, this.#claim?.[0]];
+    // After a failure, the next start is only more cautious than necessary.
+    attempt(() => {
+      if (name === undefined) return;
+      handle.recover();
+      this.commit(() => handle.prepare("DELETE FROM troupe_running WHERE name = ?").run(name));
+    });
+    handle.forgetStatements();
+    handle.release();
+    for (const lock of this.#locks) {
+      // libsql delays `close()` until its statements are collected.
+      attempt(() => lock.exec("ROLLBACK"));
+      lock.close();
     }
-    for (const lock of this.#locks) lock.close();
   }
-}
-
-function connect(path: string): SqliteConnection {
-  const stat = statSync(path, { throwIfNoEntry: false });
-  if (stat?.isDirectory()) throw new Error("the path is a directory. Add a file name.");
-  // SQLite would overwrite a file of one byte.
-  if (stat?.size === 1) throw new Error("file is not a database");
-  const Driver = loadDriver();
-  // SQLite would fall back to reading, and its errors do not say which permission is missing.
-  accessSync(dirname(path), constants.W_OK);
-  if (stat !== undefined) accessSync(path, constants.R_OK | constants.W_OK);
-  const connection = new Driver(path);
-  connection.exec("PRAGMA busy_timeout = 0");
-  return connection;
 }

@@ -1,13 +1,15 @@
 // The part of a SQLite driver that troupe uses, and the choice of a driver for a path.
 
+import { accessSync, constants, statSync } from "node:fs";
 import { createRequire } from "node:module";
+import { basename, dirname } from "node:path";
 import process from "node:process";
 import type { Clock } from "../../mod.ts";
 import { errorMessage } from "../../util/is_error.ts";
 
 const BUSY_POLL_MS = 10;
 
-type SqlValue = string | number | null;
+export type SqlValue = string | number | Uint8Array | null;
 
 /** A compiled SQL statement. */
 export interface SqliteStatement {
@@ -49,12 +51,69 @@ export function loadDriver(): SqliteDriver {
   }
 }
 
+/** A connection, and the name by which it knows the database. */
+export interface Attachment {
+  readonly connection: SqliteConnection;
+  readonly schema: "main" | "troupe";
+}
+
+export function connect(path: string): Attachment {
+  const stat = statSync(path, { throwIfNoEntry: false });
+  if (stat?.isDirectory()) throw new Error("the path is a directory. Add a file name.");
+  // SQLite would overwrite a file of one byte.
+  if (stat?.size === 1) throw new Error("file is not a database");
+  const Driver = loadDriver();
+  // SQLite would fall back to reading, and its errors do not say which permission is missing.
+  accessSync(dirname(path), constants.W_OK);
+  if (stat !== undefined) accessSync(path, constants.R_OK | constants.W_OK);
+  // libsql keeps its main file open until all statements are collected, but detaches a file at once.
+  const schema = "syncUntil" in Driver.prototype ? "troupe" : "main";
+  const connection = new Driver(schema === "main" ? path : ":memory:");
+  connection.exec("PRAGMA busy_timeout = 0");
+  if (schema === "troupe") connection.exec(`ATTACH '${path.replaceAll("'", "''")}' AS troupe`);
+  return { connection, schema };
+}
+
+export function disconnect({ connection, schema }: Attachment): void {
+  if (schema === "troupe") attempt(() => connection.exec("DETACH troupe"));
+  connection.close();
+}
+
+/** Returns the path with symlinks resolved, or the empty string for an in-memory database. */
+export function findFile({ connection, schema }: Attachment): string {
+  const all = connection.prepare("PRAGMA database_list").all() as Record<string, string>[];
+  return all.find(({ name }) => name === schema)?.["file"] ?? "";
+}
+
+/** Opens `path` with the base class of `model`, or with the default driver if that is a wrapper. */
+export function connectLike(model: SqliteConnection, path: string): SqliteConnection {
+  let base = model;
+  while (Object.getPrototypeOf(base)?.prepare) base = Object.getPrototypeOf(base);
+  return attempt(() => {
+    const connection = new (base.constructor as SqliteDriver)(path);
+    // A wrapper that ignores the path may share the user's connection, so it is not closed.
+    const file = findFile({ connection, schema: "main" });
+    return basename(file) === basename(path) ? connection : undefined;
+  }) ?? new (loadDriver())(path);
+}
+
+/** Returns the result of `work`, or undefined if it throws. */
+export function attempt<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}
+
 /**
  * Returns whether another transaction, on this or another connection, caused `error`. The drivers
  * share SQLite's messages, but not their error codes.
  */
 export function isBusy(error: unknown): boolean {
-  return /database is locked|within a transaction|inside a transaction/.test(errorMessage(error));
+  return /database is locked|(within|inside) a transaction|busy executing a query/.test(
+    errorMessage(error),
+  );
 }
 
 /** Repeats `work` for up to `ms` while the database is busy. SQLite's own wait blocks the thread. */
@@ -77,11 +136,8 @@ export function transact<T>(connection: SqliteConnection, work: () => T): T {
     connection.exec("COMMIT");
     return result;
   } catch (error) {
-    try {
-      connection.exec("ROLLBACK");
-    } catch {
-      // SQLite has already rolled back, such as after a full disk.
-    }
+    // SQLite may have rolled back already, such as after a full disk.
+    attempt(() => connection.exec("ROLLBACK"));
     throw error;
   }
 }

@@ -3,30 +3,41 @@
 import { statSync } from "node:fs";
 import type { KeyedStorage } from "../../keyed/storage.ts";
 import { InvalidOptionError, StoreError, toError } from "../../mod.ts";
-import type { StateRow } from "../records.ts";
+import type { StateRow, StoredId, StoredMessage, StoredOutcome, StoredValue } from "../records.ts";
 import { clockStart, threadClock } from "../../runtime/threads/clock.ts";
+import { decodeColumns, IS_BINARY, selectText } from "./columns.ts";
 import { Database } from "./database.ts";
+import { findMissingParts } from "./schema.ts";
 import { SqliteStorage } from "./sqlite_storage.ts";
-import { decodeRow, type RawRow } from "./sqlite_table.ts";
 
 const MAX_PAGE_ROWS = 1_000;
 const MAX_PAGE_BYTES = 8 * 2 ** 20;
 
-const NEXT_ROW = `SELECT name, key, CAST(value AS BLOB) AS value, alarm FROM troupe_state
-  WHERE (name, key) > (?, ?) ORDER BY name, key LIMIT 1`;
+const COLUMNS = {
+  state: `${selectText("value")}, alarm`,
+  entries: `collection, id, ${selectText("value")}, ${IS_BINARY}`,
+  outcomes: `id, ${selectText("outcome")}, expires`,
+  messages: `id, status, due, attempts, error, ${selectText("body")}`,
+};
 
-/** A row of `troupe_state`, whose name and key are escaped. */
-export interface StoredRow extends StateRow {
-  readonly name: string;
-  readonly key: string;
+interface Page<Table, Row> {
+  readonly table: Table;
+  readonly rows: (Row & { readonly name: string; readonly key: string })[];
 }
 
+/** Rows of one table. Names, keys, collections, errors and outcome IDs are escaped. */
+export type StoredPage =
+  | Page<"state", StateRow>
+  | Page<"entries", { collection: string; id: StoredId; value: StoredValue }>
+  | Page<"outcomes", StoredOutcome>
+  | Page<"messages", StoredMessage>;
+
 /**
- * Yields the rows in non-empty pages. Every name stays locked until the iteration ends.
+ * Yields non-empty pages, with messages in order. Every name stays locked until the iteration ends.
  *
  * @throws StoreError if a process runs any of the keys, or the file has no tables of troupe
  */
-export async function* readSqliteRows(storage: KeyedStorage): AsyncGenerator<StoredRow[], void> {
+export async function* readSqlitePages(storage: KeyedStorage): AsyncGenerator<StoredPage, void> {
   if (!(storage instanceof SqliteStorage)) {
     throw new InvalidOptionError("storage", typeof storage, "the result of sqliteStorage()");
   }
@@ -36,29 +47,45 @@ export async function* readSqliteRows(storage: KeyedStorage): AsyncGenerator<Sto
   }
   const database = await Database.open(source, threadClock(clockStart()), lockAllNames);
   try {
-    const next = database.connection.prepare(NEXT_ROW);
-    let [page, bytes, name, key] = [[] as StoredRow[], 0, "", ""];
-    for (let raw; (raw = next.get(name, key) as RawRow & { name: string; key: string });) {
-      ({ name, key } = raw);
-      try {
-        page.push({ name, key, ...decodeRow(raw) });
-      } catch (error) {
-        throw new StoreError("load", `${name}/${key}`, toError(error), "state");
-      }
-      bytes += raw.value.byteLength;
-      if (page.length < MAX_PAGE_ROWS && bytes < MAX_PAGE_BYTES) continue;
-      yield page;
-      [page, bytes] = [[], 0];
+    yield* readTable(database, "state");
+    if (findMissingParts(database.handle.attachment).length > 0) return;
+    for (const table of ["entries", "outcomes", "messages"] as const) {
+      yield* readTable(database, table);
     }
-    if (page.length > 0) yield page;
   } finally {
     database.close();
   }
 }
 
+function* readTable({ handle }: Database, table: StoredPage["table"]): Generator<StoredPage> {
+  const next = handle.prepare(`SELECT rowid AS _position, name, key, ${COLUMNS[table]}
+    FROM troupe_${table} WHERE rowid > ? ORDER BY rowid LIMIT 1`);
+  let [rows, bytes, position] = [[] as never[], 0, -Infinity];
+  for (let raw; (raw = next.get(position) as Record<string, unknown>);) {
+    position = Number(raw["_position"]);
+    try {
+      rows.push(decodeColumns(raw, (escaped) => escaped));
+    } catch (error) {
+      throw new StoreError("load", `${raw["name"]}/${raw["key"]}`, toError(error), "state");
+    }
+    bytes += ((raw["value"] ?? raw["outcome"] ?? raw["body"]) as Uint8Array).byteLength;
+    if (rows.length < MAX_PAGE_ROWS && bytes < MAX_PAGE_BYTES) continue;
+    yield { table, rows };
+    [rows, bytes] = [[], 0];
+  }
+  if (rows.length > 0) yield { table, rows };
+}
+
 async function lockAllNames(database: Database): Promise<Database> {
-  if (!database.checkFormat()) throw new Error("no keyed() child has used it");
-  const names = database.connection.prepare("SELECT name FROM troupe_names").all();
+  const missing = await database.run(() => findMissingParts(database.handle.attachment));
+  if (missing.includes("troupe_format")) throw new Error("no keyed() child has used it");
+  const names = database.handle.prepare("SELECT name FROM troupe_names").all();
   for (const { name } of names as { name: string }[]) await database.lock(name);
   return database;
+}
+
+export async function* readSqliteRows(
+  storage: KeyedStorage,
+): AsyncGenerator<Page<"state", StateRow>["rows"], void> {
+  for await (const page of readSqlitePages(storage)) if (page.table === "state") yield page.rows;
 }

@@ -1,42 +1,80 @@
 // The table that replaces a `keyed()` child's SQLite database in a simulation.
 
-import { type ActorId, type Disk, type DiskFile, nodeOf } from "../../mod.ts";
-import { MemoryRows } from "../memory_rows.ts";
-import type { StateTable } from "../table.ts";
+import { internalsOf } from "../../cell/context_impl.ts";
+import { type ActorContext, type ActorId, nodeOf } from "../../mod.ts";
 import type { SharedResources } from "../../simulation/shared_resources.ts";
+import { MemoryStore } from "../memory_rows.ts";
+import { type Commit, measureCommit } from "../records.ts";
+import type { SqliteTable } from "./sqlite_table.ts";
 
 /** The file whose operations give the table the latency and the faults of its disk. */
 const PLACEHOLDER_PATH = "/troupe_state";
 
-/** The rows on each simulated disk, which outlives all actors and threads. */
-const rowsByDisk = new WeakMap<object, MemoryRows>();
+/** The databases of each world, which outlive all actors and threads. */
+const worlds = new WeakMap<object, Record<"byName" | "bySource", Map<unknown, MemoryStore>>>();
 
 /**
- * Opens the table of the `keyed()` child `name` on that child's `disk`. A save has two steps, and
- * is lost if its actor dies during the first.
+ * Opens the table of the `keyed()` child `name` on that child's disk. A save has a step before its
+ * commit and a step after it. Either can fail, and the save is lost if its actor dies in the first.
  */
 export async function openSimulatedTable(
-  resources: SharedResources,
+  ctx: ActorContext,
+  source: unknown,
   name: string,
-  disk: Disk,
-): Promise<StateTable> {
-  const rows = rowsByDisk.get(resources.disk(name)) ?? new MemoryRows();
-  rowsByDisk.set(resources.disk(name), rows);
-  const mode = await disk.stat(PLACEHOLDER_PATH) === undefined ? "create" : "write";
-  const file: DiskFile = await disk.open(PLACEHOLDER_PATH, mode);
+): Promise<Pick<SqliteTable, keyof SqliteTable>> {
+  const { clock, system } = internalsOf(ctx).node.host;
+  const resources = system as SharedResources;
+  if (!worlds.has(resources)) worlds.set(resources, { byName: new Map(), bySource: new Map() });
+  const { byName, bySource } = worlds.get(resources)!;
+  // A restarted child may have a new connection to the same file.
+  const database = byName.get(name) ?? bySource.get(source) ?? new MemoryStore();
+  byName.set(name, database);
+  bySource.set(source, database);
+  const rows = database.rows(name);
+  const mode = await ctx.disk.stat(PLACEHOLDER_PATH) === undefined ? "create" : "write";
+  const file = await ctx.disk.open(PLACEHOLDER_PATH, mode);
   const byte = new Uint8Array(1);
+  const totals = { commits: 0, bytes: 0, commitMs: 0 };
+  let previous: Promise<unknown> = Promise.resolve();
+
+  const delay = <A extends unknown[], R>(read: (...args: A) => R) => (...args: A): Promise<R> =>
+    file.read(byte, 0).then(() => read.apply(rows, args));
+
+  async function save(key: string, commit: Commit, _epoch?: number, by?: ActorId): Promise<void> {
+    const start = clock.now();
+    const written = file.write(byte, 0);
+    // The disk may reorder operations, but messages keep their order.
+    if (commit.sent?.length) {
+      await (previous = Promise.allSettled([previous, written]).then(() => {}));
+    }
+    await written;
+    if (by && !isAlive(resources, by)) throw new Error("the write was lost in a crash");
+    rows.save(key, commit);
+    await file.sync();
+    totals.commits++;
+    totals.bytes += measureCommit(commit);
+    totals.commitMs += clock.now() - start;
+  }
+
   return {
-    load: (key) => file.read(byte, 0).then(() => rows.load(key)),
-    async save(key, commit, _epoch, writer) {
-      await file.write(byte, 0);
-      if (writer && !isAlive(resources, writer)) throw new Error("the write was lost in a crash");
-      rows.save(key, commit);
-      await file.sync();
-    },
-    async listAlarms(from, limit) {
-      await file.read(byte, 0);
-      return rows.listAlarms(from, limit);
-    },
+    database,
+    wasInterrupted: false,
+    hasName: (other) => Promise.resolve(byName.get(other) === database),
+    readStatus: () => ({ ...totals, problem: undefined }),
+    save,
+    send: (message) => save("", { sent: [message] }),
+    removeOutcomes: delay(rows.removeOutcomes),
+    load: delay(rows.load),
+    readEntries: delay(rows.readEntries),
+    readOutcome: delay(rows.readOutcome),
+    readMessages: delay(rows.readMessages),
+    listAlarms: delay(rows.listAlarms),
+    listQueues: delay(rows.listQueues),
+    listDelayed: delay(rows.listDelayed),
+    listFailed: delay(rows.listFailed),
+    listSuspicions: delay(rows.listSuspicions),
+    listKeys: delay(rows.listKeys),
+    describe: delay(rows.describe),
   };
 }
 

@@ -9,8 +9,8 @@ import { type ActorContext, InvalidOptionError } from "../../mod.ts";
 import type { Forward } from "../../proxy.ts";
 import { escapeKey } from "../table.ts";
 import { makeDurableDirectoryFor } from "../../store.ts";
-import type { SharedResources } from "../../simulation/shared_resources.ts";
-import { Database, type SqliteSource } from "./database.ts";
+import { Database } from "./database.ts";
+import type { SqliteSource } from "./handle.ts";
 import { loadDriver, type SqliteConnection } from "./driver.ts";
 import { openSimulatedTable } from "./simulated_table.ts";
 import { SqliteTable } from "./sqlite_table.ts";
@@ -18,8 +18,8 @@ import { SqliteTable } from "./sqlite_table.ts";
 const IN_MEMORY = ":memory:";
 
 /**
- * Returns a `storage` for `keyed()` that keeps the state and alarm of each key in the SQLite table
- * `troupe_state`. A simulation uses a simulated table instead, and does not touch the database.
+ * Returns a `storage` for `keyed()` that keeps the data of each key in SQLite tables named
+ * `troupe_*`. A simulation uses simulated tables instead, and does not touch the database.
  *
  * The database opens when a `keyed()` child starts. That start fails with a `StoreError` if the
  * file is unusable, or if another process already runs the child's keys. Commits block the thread
@@ -72,23 +72,21 @@ export class SqliteStorage implements KeyedStorage {
   async startRouter(ctx: ActorContext, settings: KeyedSettings): Promise<Forward> {
     const { cell, node: { host } } = internalsOf(ctx);
     if (host.real !== undefined) {
-      const table = await openSimulatedTable(
-        host.system as SharedResources,
-        settings.name,
-        ctx.disk,
-      );
+      const source = this.#source === IN_MEMORY ? this : this.#source;
+      const table = await openSimulatedTable(ctx, source, settings.name);
       return await startDurableRouter(ctx, settings, table);
     }
     const { source } = this;
     if (typeof source === "string") await makeDurableDirectoryFor(ctx.disk, source);
     const name = escapeKey(settings.name);
-    const [database, epoch] = await Database.open(
-      source,
-      host.clock,
-      async (database) => [database, await database.claim(name)] as const,
-    );
-    // A killed router runs no `onTerminate` callback.
-    void cell.ended.then(() => database.close());
-    return await startDurableRouter(ctx, settings, new SqliteTable(database, name, epoch, host));
+    const table = await Database.open(source, host.clock, async (database) => {
+      database.warn = (problem) =>
+        ctx.emit("storage.warning", { message: `sqliteStorage(): ${problem}` });
+      const wasInterrupted = await database.claim(name);
+      // A killed router runs no `onTerminate` callback.
+      void cell.ended.then(() => database.close());
+      return new SqliteTable(database, name, wasInterrupted, host);
+    });
+    return await startDurableRouter(ctx, settings, table);
   }
 }

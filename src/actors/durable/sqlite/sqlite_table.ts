@@ -1,159 +1,249 @@
-// The rows of one `keyed()` child in SQLite. The writes of one event loop turn share a commit.
+// The records of one `keyed()` child in SQLite. Every read is a range of an index.
 
-import { decodeUtf8 } from "../../codec/json.ts";
 import type { Host } from "../../host.ts";
-import type { Commit, StateRow } from "../records.ts";
-import { escapeKey, type KeyAlarm, type StateTable, unescapeKey } from "../table.ts";
-import { errorMessage } from "../../util/is_error.ts";
+import {
+  type Commit,
+  type EntryRange,
+  MAX_READ_BYTES,
+  type SentMessage,
+  type StateRow,
+  type StoredEntry,
+  type StoredMessage,
+  type StoredOutcome,
+  type StoredValue,
+  type Suspicion,
+} from "../records.ts";
+import {
+  escapeKey,
+  type KeyAlarm,
+  type KeyContents,
+  type MessageHead,
+  type RecordTable,
+  type StateTable,
+} from "../table.ts";
+import { countChanges, STATUSES } from "./apply_commits.ts";
+import { decodeColumns, IS_BINARY, selectText } from "./columns.ts";
 import type { Database } from "./database.ts";
-import { isBusy, type SqliteStatement, transact } from "./driver.ts";
+import type { SqlValue } from "./driver.ts";
+import { Writer } from "./writer.ts";
 
-/** The limits of one commit, which blocks the thread. */
-const MAX_COMMIT_ROWS = 2_000;
-const MAX_COMMIT_CHARS = 8 * 2 ** 20;
+/** A larger value is read on its own, so that a read can end at its size limit. */
+const MAX_INLINE_BYTES = 2_048;
+const MAX_BODIES_BYTES = 256 * 2 ** 10;
 
-/** A call into the driver costs more than a row. */
-const ROWS_PER_STATEMENT = 32;
+const OF_KEY = "WHERE name = ? AND key = ?";
+const HEAD = `id, ${selectText("key")}, status, due, attempts, error`;
+// Without the plus sign, SQLite would compile the statement again for each use.
+const LIMIT = "LIMIT +?";
+const DELAYED = `SELECT ${HEAD} FROM troupe_messages INDEXED BY troupe_delayed
+  WHERE name = ? AND status = 'delayed'`;
+const FAILED = "FROM troupe_messages INDEXED BY troupe_failed WHERE name = ? AND status = 'failed'";
+const KEY_SOURCES = [
+  ...["state", "entries", "outcomes"].map((table) => `troupe_${table} WHERE`),
+  ...STATUSES.map((status) => `troupe_messages WHERE status = '${status}' AND`),
+].map((source) => `SELECT (SELECT min(key) FROM ${source} name = n AND key >= k) AS key FROM p`);
+const NEXT_KEY = `WITH p (n, k) AS (SELECT ?, max(?, ?)) SELECT ${selectText("key")}
+  FROM (${KEY_SOURCES.join(" UNION ALL ")}) t WHERE t.key IS NOT NULL ORDER BY t.key LIMIT 1`;
 
-function upsert(rows: number): string {
-  return `INSERT INTO troupe_state (name, key, value, alarm)
-    VALUES ${new Array(rows).fill("(?, ?, ?, ?)").join()}
-    ON CONFLICT (name, key) DO UPDATE SET value = excluded.value, alarm = excluded.alarm`;
-}
-
-// Text is read as bytes, because drivers garble invalid UTF-8 or abort the process.
-const STATEMENTS = {
-  load: "SELECT CAST(value AS BLOB) AS value, alarm FROM troupe_state WHERE name = ? AND key = ?",
-  save: upsert(1),
-  saveMany: upsert(ROWS_PER_STATEMENT),
-  delete: "DELETE FROM troupe_state WHERE name = ? AND key = ?",
-  alarms: `SELECT CAST(key AS BLOB) AS bytes, alarm FROM troupe_state
-    WHERE name = ? AND alarm IS NOT NULL AND (alarm, key) >= (?, ?) ORDER BY alarm, key LIMIT ?`,
-  epoch: "SELECT 1 FROM troupe_names WHERE name = ? AND epoch = ?",
-};
-
-const KEY_DECODER = new TextDecoder("utf-8", { ignoreBOM: true });
-
-/** The columns of a {@linkcode StateRow} as a driver returns them. */
-export interface RawRow {
-  readonly value: Uint8Array;
-  readonly alarm: number | bigint | null;
-}
-
-/** @throws SyntaxError if the value is not UTF-8 */
-export function decodeRow({ value, alarm }: RawRow): StateRow {
-  return { value: decodeUtf8(value), alarm: alarm === null ? null : Number(alarm) };
-}
-
-interface Write {
-  readonly key: string;
-  readonly row: StateRow | undefined;
-  readonly resolve: () => void;
-  readonly reject: (error: unknown) => void;
-}
-
-export class SqliteTable implements StateTable {
+export class SqliteTable implements StateTable, RecordTable {
+  readonly database: object;
+  readonly wasInterrupted: boolean;
   readonly #database: Database;
   readonly #name: string;
-  readonly #epoch: number;
   readonly #host: Pick<Host, "yield">;
-  #statements: Partial<Record<keyof typeof STATEMENTS, SqliteStatement>> = {};
-  readonly #writes: Write[] = [];
-  #isFlushing = false;
+  readonly #writer: Writer;
 
-  /** @param epoch the result of `database.claim()` for the escaped `name` */
-  constructor(database: Database, name: string, epoch: number, host: Pick<Host, "yield">) {
+  /** @param wasInterrupted the result of `database.claim()` for the escaped `name` */
+  constructor(
+    database: Database,
+    name: string,
+    wasInterrupted: boolean,
+    host: Pick<Host, "yield" | "clock">,
+  ) {
+    this.database = database.handle;
+    this.wasInterrupted = wasInterrupted;
     this.#database = database;
     this.#name = name;
-    this.#epoch = epoch;
     this.#host = host;
+    this.#writer = new Writer(database, name, host);
   }
 
-  async load(key: string): Promise<StateRow | undefined> {
-    const row = await this.#run(() => this.#prepare("load").get(this.#name, escapeKey(key)));
-    return row ? decodeRow(row as RawRow) : undefined;
+  readStatus(): Writer["totals"] & { problem: string | undefined } {
+    return { ...this.#writer.totals, problem: this.#database.problem ?? this.#writer.problem };
   }
 
-  async listAlarms({ alarm, key }: KeyAlarm, limit: number): Promise<KeyAlarm[]> {
-    // A long scan must not keep other work from the thread.
-    await this.#yield();
-    const rows = await this.#run(() =>
-      this.#prepare("alarms").all(this.#name, alarm, escapeKey(key), limit)
+  save(key: string, commit: Commit): Promise<void> {
+    return this.#writer.write(escapeKey(key), commit);
+  }
+
+  send(message: SentMessage): Promise<void> {
+    return this.#writer.write("", { sent: [message] });
+  }
+
+  removeOutcomes(time: number, limit: number): Promise<number> {
+    const expired = `SELECT rowid FROM troupe_outcomes WHERE name = ? AND expires < ? ${LIMIT}`;
+    const sql = `DELETE FROM troupe_outcomes WHERE rowid IN (${expired})`;
+    const remove = (): unknown => this.#database.handle.prepare(sql).run(this.#name, time, limit);
+    return this.#scan(() =>
+      this.#get(expired, time, 1) ? countChanges(this.#database.commit(remove)) : 0
     );
-    return (rows as { bytes: Uint8Array; alarm: number | bigint }[]).map(({ bytes, alarm }) => ({
-      key: unescapeKey(KEY_DECODER.decode(bytes)),
-      alarm: Number(alarm),
+  }
+
+  hasName(name: string): Promise<boolean> {
+    const sql = "SELECT 1 FROM troupe_names WHERE name = ?";
+    return this.#run(() => Boolean(this.#database.handle.prepare(sql).get(escapeKey(name))));
+  }
+
+  load(key: string): Promise<StateRow | undefined> {
+    const sql = `SELECT ${selectText("value")}, alarm FROM troupe_state ${OF_KEY}`;
+    return this.#run(() => this.#get(sql, escapeKey(key)));
+  }
+
+  readOutcome(key: string, id: string): Promise<StoredOutcome | undefined> {
+    const sql = `SELECT ${
+      selectText("outcome")
+    }, expires FROM troupe_outcomes ${OF_KEY} AND id = ?`;
+    return this.#run(() => {
+      const found = this.#get<StoredOutcome>(sql, escapeKey(key), escapeKey(id));
+      return found && { ...found, id };
+    });
+  }
+
+  readEntries(key: string, range: EntryRange): Promise<StoredEntry[]> {
+    const source = `${IS_BINARY} FROM troupe_entries ${OF_KEY} AND collection = ?`;
+    const address = [escapeKey(key), escapeKey(range.collection)];
+    const sql = `SELECT id, ${selectSmall("value")}, ${source} AND id >= ? AND id < ?
+      ORDER BY id ${range.reverse ? "DESC" : ""} ${LIMIT}`;
+    return this.#run(() => {
+      type Row = { id: string; value: StoredValue };
+      const rows = this.#all<Row>(sql, ...address, range.from, range.to, range.limit);
+      return this.#complete(rows, "value", source, address, MAX_READ_BYTES)
+        .map(({ id, value }) => [id, value]);
+    });
+  }
+
+  readMessages(key: string, status: string, from: number, limit: number): Promise<StoredMessage[]> {
+    const source = `${HEAD} FROM troupe_messages ${OF_KEY}`;
+    const sql = `SELECT ${selectSmall("body")}, ${source} AND status = +? AND id >= ?
+      ORDER BY id ${LIMIT}`;
+    return this.#run(() => {
+      const rows = this.#all<StoredMessage>(sql, escapeKey(key), status, from, limit);
+      return this.#complete(rows, "body", source, [escapeKey(key)], MAX_BODIES_BYTES);
+    });
+  }
+
+  listAlarms({ alarm, key }: KeyAlarm, limit: number): Promise<KeyAlarm[]> {
+    const sql = `SELECT ${selectText("key")}, alarm FROM troupe_state t WHERE name = ?
+      AND alarm IS NOT NULL AND (alarm, key) >= (?, ?) ORDER BY alarm, t.key ${LIMIT}`;
+    return this.#scan(() => this.#all(sql, alarm, escapeKey(key), limit));
+  }
+
+  listQueues(after: string | undefined, limit: number): Promise<MessageHead[]> {
+    const sql = `SELECT ${HEAD} FROM troupe_messages t
+      WHERE name = ? AND status = 'queued' AND key >= ? ORDER BY t.key, id LIMIT 1`;
+    return this.#scan(() => walkKeys(after, limit, (from) => this.#get<MessageHead>(sql, from)));
+  }
+
+  listDelayed({ due, id }: Pick<MessageHead, "due" | "id">, limit: number): Promise<MessageHead[]> {
+    // SQLite would not search by ID in `(due, id) >= (?, ?)`.
+    const sql = `${DELAYED} AND due = ? AND id >= ? UNION ALL ${DELAYED} AND due > ?
+      ORDER BY due, id ${LIMIT}`;
+    return this.#scan(() => this.#all(sql, due, id, this.#name, due, limit));
+  }
+
+  listFailed(limit: number): Promise<{ count: number; latest: MessageHead[] }> {
+    return this.#scan(() => ({
+      ...this.#get<{ count: number }>(`SELECT count(*) AS count ${FAILED}`)!,
+      latest: this.#all(`SELECT ${HEAD} ${FAILED} ORDER BY id DESC ${LIMIT}`, limit),
     }));
   }
 
-  save(key: string, { row }: Commit): Promise<void> {
-    return new Promise((resolve, reject) => {
-      this.#writes.push({ key: escapeKey(key), row: row ?? undefined, resolve, reject });
-      if (!this.#isFlushing) void this.#flush();
+  listSuspicions(): Promise<(Suspicion & { key: string })[]> {
+    const sql = `SELECT ${selectText("key")}, attempts, retry_at AS retryAt
+      FROM troupe_suspicions WHERE name = ?`;
+    return this.#run(() => this.#all(sql));
+  }
+
+  listKeys(prefix: string, after: string | undefined, limit: number): Promise<string[]> {
+    return this.#scan(() =>
+      walkKeys(after, limit, (from) => {
+        const next = this.#get<{ key: string }>(NEXT_KEY, escapeKey(prefix), from);
+        return next?.key.startsWith(prefix) ? next : undefined;
+      }).map(({ key }) => key)
+    );
+  }
+
+  async describe(key: string): Promise<KeyContents> {
+    const row = await this.load(key);
+    const entries = `SELECT collection AS name, count(*) AS entries FROM troupe_entries ${OF_KEY}
+      GROUP BY collection`;
+    const messages = `SELECT count(*) AS n FROM troupe_messages ${OF_KEY} AND status = +?`;
+    const count = (status: string): number =>
+      this.#get<{ n: number }>(messages, escapeKey(key), status)!.n;
+    return await this.#scan(() => ({
+      row,
+      collections: this.#all<KeyContents["collections"][0]>(entries, escapeKey(key)),
+      messages: { queued: count("queued"), delayed: count("delayed"), failed: count("failed") },
+    }));
+  }
+
+  /** Reads the large values of `rows`, up to the row that takes their size above `room`. */
+  #complete<Column extends string, Row extends Record<Column, StoredValue> & { id: SqlValue }>(
+    rows: Row[],
+    column: Column,
+    source: string,
+    address: string[],
+    room: number,
+  ): Row[] {
+    const sql = `SELECT ${selectText(column)}, ${source} AND id = ?`;
+    return rows.filter((row) => {
+      if (room < 0) return false;
+      room -= (row[column] ??= this.#get<Row>(sql, ...address, row.id)![column]).length;
+      return true;
     });
   }
 
-  async #flush(): Promise<void> {
-    this.#isFlushing = true;
-    while (this.#writes.length > 0) {
-      await this.#yield();
-      let [count, chars] = [0, 0];
-      for (const { row } of this.#writes) {
-        chars += row?.value.length ?? 0;
-        if (++count === MAX_COMMIT_ROWS || chars >= MAX_COMMIT_CHARS) break;
-      }
-      await this.#commit(this.#writes.splice(0, count));
-    }
-    this.#isFlushing = false;
+  #get<T>(sql: string, ...values: SqlValue[]): T | undefined {
+    const raw = this.#database.handle.prepare(sql).get(this.#name, ...values);
+    return raw ? decodeColumns(raw) : undefined;
   }
 
-  /** Settles `writes`. A failed batch is split, so that one key cannot fail the others. */
-  async #commit(writes: Write[]): Promise<void> {
-    try {
-      await this.#run(() => transact(this.#database.connection, () => this.#apply(writes)));
-      for (const { resolve } of writes) resolve();
-    } catch (error) {
-      if (writes.length === 1 || isBusy(error)) {
-        return writes.forEach(({ reject }) => reject(error));
-      }
-      await this.#yield();
-      await this.#commit(writes.splice(0, writes.length >> 1));
-      await this.#commit(writes);
-    }
-  }
-
-  #apply(writes: readonly Write[]): void {
-    if (!this.#prepare("epoch").get(this.#name, this.#epoch)) {
-      throw new Error("another process or system has taken over these keys");
-    }
-    const values: (string | number | null)[] = [];
-    for (const { key, row } of writes) {
-      if (row === undefined) this.#prepare("delete").run(this.#name, key);
-      else values.push(this.#name, key, row.value, row.alarm);
-      if (values.length === 4 * ROWS_PER_STATEMENT) {
-        this.#prepare("saveMany").run(...values.splice(0));
-      }
-    }
-    while (values.length > 0) this.#prepare("save").run(...values.splice(0, 4));
-  }
-
-  #prepare(name: keyof typeof STATEMENTS): SqliteStatement {
-    return this.#statements[name] ??= this.#database.connection.prepare(STATEMENTS[name]);
+  #all<T>(sql: string, ...values: SqlValue[]): T[] {
+    const finite = values.map((value) => value === Infinity ? Number.MAX_SAFE_INTEGER : value);
+    return this.#database.handle.prepare(sql).all(this.#name, ...finite).map((raw) =>
+      decodeColumns(raw)
+    );
   }
 
   #run<T>(work: () => T): Promise<T> {
-    return this.#database.run(() => {
-      try {
-        return work();
-      } catch (cause) {
-        // libsql does not reset a statement that has failed, and would reuse its old parameters.
-        this.#statements = {};
-        throw new Error(`${errorMessage(cause)} (${this.#database.path})`, { cause });
-      }
+    return this.#database.run(work).catch((error) => {
+      throw error instanceof SyntaxError ? error : this.#database.explain(error);
     });
   }
 
-  #yield(): Promise<void> {
-    return new Promise((resolve) => this.#host.yield(resolve));
+  /** A scan of many pages must not keep other work from the thread. */
+  async #scan<T>(work: () => T): Promise<T> {
+    await new Promise<void>((resolve) => this.#host.yield(resolve));
+    return await this.#run(work);
   }
+}
+
+function selectSmall(column: string): string {
+  return `CASE WHEN size <= ${MAX_INLINE_BYTES} THEN CAST(${column} AS BLOB) END AS ${column}`;
+}
+
+/** Returns one row for each key. `seek` finds the first row at or after an escaped key. */
+function walkKeys<T extends { key: string }>(
+  after: string | undefined,
+  limit: number,
+  seek: (from: string) => T | undefined,
+): T[] {
+  const rows: T[] = [];
+  while (rows.length < limit) {
+    const row = seek(after === undefined ? "" : `${escapeKey(after)}\x01`);
+    if (row === undefined || row.key === after) break;
+    rows.push(row);
+    after = row.key;
+  }
+  return rows;
 }

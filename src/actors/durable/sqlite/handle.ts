@@ -1,0 +1,160 @@
+// The connection that a thread's users of one database share. It notices if its files are deleted.
+
+import { realpathSync, statSync } from "node:fs";
+import {
+  type Attachment,
+  attempt,
+  connect,
+  disconnect,
+  findFile,
+  type SqliteConnection,
+  type SqliteStatement,
+  transact,
+} from "./driver.ts";
+
+/** An absolute path, or a connection that belongs to the user. */
+export type SqliteSource = string | SqliteConnection;
+
+/** A transaction that ends with this error may have committed, so it must not be repeated. */
+export class LostFileError extends Error {}
+
+export const LOST_LOG: string = "the write-ahead log was deleted. This can happen if the process " +
+  "opens the database file directly or with a second SQLite library. Share one connection instead.";
+
+const handles = new Map<SqliteSource, Handle>();
+
+export class Handle {
+  /** The path with symlinks resolved, or the empty string for an in-memory database. */
+  readonly file: string;
+  readonly #source: SqliteSource;
+  #attachment: Attachment | undefined;
+  readonly #statements = new Map<string, SqliteStatement>();
+  #inodes: { readonly file: bigint; readonly log: bigint | undefined } | undefined;
+  #canReopen: boolean;
+  #users = 0;
+
+  private constructor(source: SqliteSource) {
+    const isPath = typeof source === "string";
+    this.#canReopen = isPath;
+    this.#attachment = isPath ? connect(source) : { connection: source, schema: "main" };
+    this.#source = resolveSource(source);
+    this.file = isPath ? this.#source as string : findFile(this.#attachment);
+  }
+
+  static acquire(source: SqliteSource): Handle {
+    const handle = handles.get(resolveSource(source)) ?? new Handle(source);
+    handles.set(handle.#source, handle);
+    handle.#users++;
+    return handle;
+  }
+
+  release(): void {
+    if (--this.#users > 0) return;
+    handles.delete(this.#source);
+    if (typeof this.#source === "string") this.#disconnect();
+  }
+
+  get attachment(): Attachment {
+    return this.#attachment ??= connect(this.file);
+  }
+
+  prepare(sql: string): SqliteStatement {
+    let statement = this.#statements.get(sql);
+    if (!statement) this.#statements.set(sql, statement = this.attachment.connection.prepare(sql));
+    return statement;
+  }
+
+  /** libsql does not reset a statement that has failed, and would reuse its old parameters. */
+  forgetStatements(): void {
+    this.#statements.clear();
+  }
+
+  /** Makes commits durable, and records the files to which they go. */
+  configure(): void {
+    const { connection, schema } = this.attachment;
+    // better-sqlite3 lowers `synchronous` in WAL mode. Only macOS needs `fullfsync`.
+    // The query opens the log.
+    connection.exec(`PRAGMA ${schema}.journal_mode = WAL; PRAGMA ${schema}.synchronous = FULL;
+      PRAGMA fullfsync = ON; SELECT 1 FROM ${schema}.sqlite_master WHERE 0`);
+    const [file, log, index] = ["", "-wal", "-shm"].map((end) => findInode(this.file + end));
+    if (this.file === "") return;
+    if (file === undefined) throw new LostFileError("the database file was deleted");
+    const hasMode = (pragma: string, mode: string): boolean =>
+      Object.values(connection.prepare(`PRAGMA ${schema}.${pragma}`).all()[0]!)[0] === mode;
+    if (
+      index === undefined && hasMode("journal_mode", "wal") && hasMode("locking_mode", "normal")
+    ) {
+      // SQLite shares the deleted index of the log with another connection of this process.
+      this.#canReopen = false;
+      throw new LostFileError(`${LOST_LOG} Restart the process.`);
+    }
+    if (log === undefined && hasMode("journal_mode", "wal")) throw new LostFileError(LOST_LOG);
+    this.#inodes = { file, log };
+  }
+
+  /** Reopens the database if its log was deleted, and returns whether it did. */
+  recover(): boolean {
+    if (this.#hasLog()) return false;
+    this.#checkFile();
+    // Closing the old log would delete a new one, with the commits of another connection.
+    const isInUse = this.#inodes!.log !== CLOSED &&
+      statSync(`${this.file}-wal`, { throwIfNoEntry: false })?.size;
+    if (!this.#canReopen || isInUse) throw new LostFileError(`${LOST_LOG} Restart the process.`);
+    this.#disconnect();
+    this.#inodes = { ...this.#inodes!, log: CLOSED };
+    this.configure();
+    return true;
+  }
+
+  /** Runs `work` in a write transaction, and returns only if the commit has reached the files. */
+  commit<T>(work: () => T): T {
+    this.#checkFile();
+    const result = this.withoutBlocking(() => transact(this.attachment.connection, work));
+    this.#checkFile();
+    if (!this.#hasLog()) throw new LostFileError(LOST_LOG);
+    return result;
+  }
+
+  /** Suspends the busy timeout of the user's connection, during which SQLite blocks the thread. */
+  withoutBlocking<T>(work: () => T): T {
+    const connection = this.#source;
+    if (typeof connection === "string") return work();
+    const { timeout } = this.prepare("PRAGMA busy_timeout").get() as { timeout: number };
+    connection.exec("PRAGMA busy_timeout = 0");
+    try {
+      return work();
+    } finally {
+      connection.exec(`PRAGMA busy_timeout = ${timeout}`);
+    }
+  }
+
+  #hasLog(): boolean {
+    return !this.#inodes || findInode(`${this.file}-wal`) === this.#inodes.log;
+  }
+
+  #checkFile(): void {
+    if (!this.#inodes || findInode(this.file) === this.#inodes.file) return;
+    throw new LostFileError("the database file was deleted or replaced. Restart the process.");
+  }
+
+  #disconnect(): void {
+    const old = this.#attachment;
+    if (old === undefined) return;
+    this.#attachment = undefined;
+    this.forgetStatements();
+    // This saves the commits of a deleted log. After a failure, the next start reads an intact log.
+    if (this.#inodes) attempt(() => old.connection.exec("PRAGMA wal_checkpoint(TRUNCATE)"));
+    disconnect(old);
+  }
+}
+
+/** Replaces the inode of a closed log, which the file system can reuse. */
+const CLOSED = -1n;
+
+function findInode(path: string): bigint | undefined {
+  return attempt(() => statSync(path, { bigint: true }).ino);
+}
+
+function resolveSource(source: SqliteSource): SqliteSource {
+  return typeof source === "string" && attempt(() => realpathSync(source)) || source;
+}
