@@ -296,11 +296,15 @@ async function addSuggestion(
   error: unknown,
 ): Promise<unknown> {
   if (codeOf(error) !== "not_found") return error;
-  if (numberError !== undefined) return new ConsoleError(numberError, { cause: error });
   if (isGlob(name)) return error;
   const unsafe = whyUnsafe(name.replace(/\/+$/, ""));
   const files = await session.handle.network().catch(() => []);
   const suggestion = suggestFileName(name, files.map((file) => file.name));
+  if (numberError !== undefined) {
+    const isFolder = `/${suggestion}`.endsWith(`/${name}/`);
+    const hint = isFolder ? `, or did you mean "${printable(suggestion!)}"?` : "";
+    return new ConsoleError(numberError + hint, { cause: error });
+  }
   if (suggestion === undefined && unsafe !== undefined && parseFolderName(name) !== "") {
     const why = `${errorText(error)}, and that is not a valid file name: ${printable(unsafe)}`;
     return new ConsoleError(why, { cause: error });

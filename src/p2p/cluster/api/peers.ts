@@ -56,8 +56,8 @@ export interface PeerHandle {
   readonly id: string;
   /**
    * Searches the tracker's file index. The query is tried as an exact name, a file ID prefix, a
-   * substring and a glob pattern (`*`, `?`), in that order. Returns an empty array if nothing
-   * matches.
+   * substring, a glob pattern (`*`, `?`) and words without accents and punctuation, in that order.
+   * Returns an empty array if nothing matches.
    *
    * Rejects with the code `no_tracker` if no tracker responds.
    */

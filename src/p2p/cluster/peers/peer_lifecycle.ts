@@ -84,8 +84,9 @@ export class PeerLifecycle {
   check(id: string): NodeId {
     if (this.#closed) throw new SystemClosedError("The cluster was closed");
     const node = this.#nodes.get(id);
-    if (node === undefined) throw new InvalidOptionError("peer", id, "a peer that is up");
-    return node;
+    if (node !== undefined) return node;
+    const message = `${id} is already down. Restart it first, or choose a peer that is up`;
+    throw new InvalidOptionError("peer", id, "a peer that is up", { message });
   }
 
   /**

@@ -1,4 +1,4 @@
-// Searches the catalogue by name, file ID, substring or glob pattern.
+// Searches the catalogue by name, file ID, substring, glob pattern or words.
 
 import {
   type Catalogue,
@@ -13,7 +13,7 @@ import { MAX_GLOB_STEPS, MAX_QUERY_LENGTH, MAX_RESULTS } from "../limits.ts";
 import { validInteger } from "../validate.ts";
 
 /** How a search query matched, or `none` if nothing matched. */
-export type FoundBy = "name" | "id" | "substring" | "glob" | "none";
+export type FoundBy = "name" | "id" | "substring" | "glob" | "words" | "none";
 
 /** The result of a search in the tracker's file index. */
 export interface SearchResult {
@@ -39,7 +39,8 @@ const MAY_NEED_NORMALIZING = /[^!-~]/;
 /**
  * Searches for `text`, and returns the matches of the first strategy that finds any: the exact name
  * in any Unicode normalization, a file ID prefix, a substring, and then a glob pattern with `*` or
- * `?`. The last two strategies ignore case. An ID match includes only the versions with that ID.
+ * `?` or else all words, without accents and punctuation. Only the first two strategies respect
+ * case. An ID match includes only the versions with that ID.
  *
  * @param text 1 to 1,024 characters, or an exact name of any length
  * @param limit the maximum number of names in the result, from 1 to 1,000
@@ -83,7 +84,17 @@ export function search(
   const containing = findMatchingNames(catalogue, most, (named) => named.folded.includes(wanted));
   if (containing.length > 0) return toSearchResult("substring", containing.map(toEntry), most);
   if (isGlob(text)) return searchGlob(catalogue, wanted, most);
-  return { by: "none", entries: [], more: false };
+  const words = [...new Set(simplify(wanted).match(/\S+/g))];
+  const similar = words.length === 0 ? [] : findMatchingNames(catalogue, most, ({ folded }) => {
+    const name = simplify(folded);
+    return words.every((word) => name.includes(word));
+  });
+  return toSearchResult(similar.length > 0 ? "words" : "none", similar.map(toEntry), most);
+}
+
+/** Removes accents and punctuation. Slashes stay, so that `trips/` finds only a folder. */
+function simplify(text: string): string {
+  return text.normalize("NFD").replace(/[\u0300-\u036f]|[^\P{P}/]/gu, "");
 }
 
 /**

@@ -87,7 +87,7 @@ test("begin() rejects a non-peer verb, a missing parameter and a stopped peer", 
     /ms is undefined, expected a non-negative number/,
   );
   await cluster.stop(2);
-  assert.throws(() => faults.begin("pause", 2, {}), /expected a peer that is up/);
+  assert.throws(() => faults.begin("pause", 2, {}), /peer-2 is already down/);
   assert.deepEqual(faults.active(), []);
 });
 
