@@ -32,6 +32,28 @@ function sumByName(samples: readonly (readonly [string | undefined, number])[]):
   return ["actor", sums];
 }
 
+/** The status of each durable `keyed()` child, as in `keyedStatus()`. */
+function durableMetrics(actors: readonly ActorTree[]): string[] {
+  const children = actors.flatMap(({ durable }) => durable ?? []);
+  const each = (name: string, help: string, read: (status: typeof children[0]) => number): string =>
+    metric(`troupe_${name}`, help, ["actor", children.map((child) => [child.keyed, read(child)])]);
+  return [
+    each("alarm_delay_seconds", "Delay of the oldest due alarm.", (s) => s.alarmDelayMs / 1e3),
+    each("message_delay_seconds", "Delay of the oldest message.", (s) => s.messageDelayMs / 1e3),
+    each("failing_starts", "Keys that fail to start.", (s) => s.failingStarts.count),
+    each("failing_alarms", "Keys with a failing alarm.", (s) => s.failingAlarms.count),
+    each("failing_messages", "Keys with a failing message.", (s) => s.failingMessages.count),
+    each("failed_messages", "Messages that are kept as failed.", (s) => s.failedMessages.count),
+    each("large_value_bytes", "Largest value above 1 MiB.", (s) => s.largeValues[0]?.bytes ?? 0),
+    each("commits_total", "Commits.", (s) => s.storage.commits),
+    each("commit_bytes_total", "Size of the committed data.", (s) => s.storage.bytes),
+    each("commit_seconds_total", "Duration of the commits.", (s) => s.storage.commitMs / 1e3),
+    each("storage_problem", "1 while the storage cannot save.", (s) => s.storage.problem ? 1 : 0),
+    each("timed_out_total", "Calls to keys that timed out.", (s) => s.timedOut),
+    each("shed_total", "Calls to keys that were shed under overload.", (s) => s.shed),
+  ];
+}
+
 /** @param responses the number of responses for each status code */
 export function metrics(
   { tree, threads }: SystemInfo,
@@ -72,6 +94,7 @@ export function metrics(
         restarts === undefined ? [] : [[name, restarts] as const]
       ),
     ]),
+    ...durableMetrics(actors),
     metric("troupe_threads", "Threads by state.", ["state", byState]),
     metric("troupe_heap_bytes", "Heap usage of all threads, in bytes.", heap),
     metric(

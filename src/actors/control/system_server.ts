@@ -18,6 +18,7 @@ import { EventFeed } from "./event_wire.ts";
 import { type ControlServer, listen, SocketInUseError } from "./listen.ts";
 import { checkParams } from "./params.ts";
 import { controlFolder, ensurePrivateFolder, socketPath } from "./sockets.ts";
+import { serveKeys } from "./stored_keys.ts";
 import { type SubscribeOptions, Subscriptions } from "./subscriptions.ts";
 
 /** Each search visits every actor, so further searches in one snapshot are ignored. */
@@ -28,6 +29,7 @@ const MAX_SEARCH_LENGTH = 2_000;
 export interface ObserveSettings {
   /** The name in `troupe ps`. Default: derived from the program's main module. */
   readonly name: string | undefined;
+  readonly storedKeys?: ProgramInfo["storedKeys"];
 }
 
 /** Starts a system with `start`, and serves a control socket for it until it shuts down. */
@@ -57,7 +59,7 @@ export const startObserved: StartObserved = async (options, settings, start) => 
     const server = await listenUnderFreeName(
       folder,
       name,
-      (name) => observation.serve(system, name),
+      (name) => observation.serve(system, name, settings),
     );
     void system.down(system.root).then(() => server[Symbol.asyncDispose]());
   } catch (error) {
@@ -113,7 +115,11 @@ class Observation {
    * Returns a function that creates the JSON-RPC request handler for each new connection to the
    * system's control socket.
    */
-  serve(system: ActorSystem, name: string): (connection: Connection) => RpcService {
+  serve(
+    system: ActorSystem,
+    name: string,
+    { storedKeys }: ObserveSettings,
+  ): (connection: Connection) => RpcService {
     const info: ProgramInfo = {
       v: 1,
       kind: "system",
@@ -125,6 +131,7 @@ class Observation {
       folder: process.cwd(),
       startedAt: Math.round(Date.now() - system.now()),
       faults: this.#allowsFaults,
+      storedKeys,
     };
     return (connection) => {
       const subscriptions = new Subscriptions(this.#feed, connection);
@@ -149,6 +156,8 @@ class Observation {
             return subscriptions.unsubscribe(
               Number(checkParams({ subscription: "number" }, params)["subscription"]),
             );
+          case "keys":
+            return serveKeys(system.registry, storedKeys, params);
           case "crash":
             return this.#crash(system, String(checkParams({ actor: "text" }, params)["actor"]));
           default:

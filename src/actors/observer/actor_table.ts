@@ -5,6 +5,7 @@ import { nearest } from "../util/text.ts";
 import type { ActorTree, Survey, SystemInfo } from "../runtime/core/inspect.ts";
 import { emptyUsage } from "../runtime/core/usage.ts";
 import { type Group, Groups } from "./groups.ts";
+import { measureHotShare } from "./notable_members.ts";
 import { truncate } from "./plain_data.ts";
 import type { ActorRow, ThreadRow } from "./protocol.ts";
 import { backlogRows, groupRow, type RestartingChild, restartingRow, runningRow } from "./rows.ts";
@@ -75,7 +76,8 @@ export class ActorTable {
       const stableKey = childId === undefined ? JSON.stringify(name) : childKey(parent, childId);
       const key = stableKey === undefined || rows.has(stableKey) ? id : stableKey;
       const place = { key, label, depth: parent.depth + 1 };
-      rows.set(key, runningRow(actor, groups, place));
+      const row = runningRow(actor, groups, place);
+      rows.set(key, Object.assign(row, { hotShare: measureHotShare(row, rows.get(parent.key)) }));
       addChildren(actor, place);
     };
     const addGroup = (group: Group, parent: Parent): void => {

@@ -1,7 +1,7 @@
 // Describes a row in the words that both the observer page and `troupe tree` use.
 
 import { printable } from "../util/text.ts";
-import { formatDuration } from "../util/units.ts";
+import { formatBytes, formatDuration } from "../util/units.ts";
 import type { ActorRow } from "./protocol.ts";
 
 const EXACT = new Intl.NumberFormat("en");
@@ -25,6 +25,7 @@ export function describeActivity(row: ActorRow): string {
   if (replica !== undefined) {
     return replica.ready ? formatQuantity(replica.members.length, "replica") : "not ready";
   }
+  if (row.durable !== undefined) return formatQuantity(row.durable.storage.commits, "commit");
   if (pool !== undefined) return `${pool.running} of ${pool.size} busy`;
   if (group !== undefined) return formatQuantity(group.running, "actor");
   if (singleton !== undefined) {
@@ -44,7 +45,10 @@ export function describeNote(row: ActorRow): string | undefined {
   if (state === "unresponsive") return "stale: its thread does not reply";
   if (singleton?.leader !== undefined) return `epoch ${singleton.leader.epoch}`;
   if (row.replica !== undefined) return describeReplica(row.replica);
-  if (row.waitingFor !== undefined) return describeWait(row.waitingFor);
+  if (row.durable !== undefined) return describeStorage(row.durable);
+  const hot = row.hotShare && `hot: ${Math.round(100 * row.hotShare)}% of messages`;
+  const wait = row.waitingFor && describeWait(row.waitingFor);
+  if (hot || wait) return [hot, wait].filter(Boolean).join("; ");
   if (group !== undefined) {
     return `${formatCount(group.running + group.exited)} started, ${
       formatCount(group.exited)
@@ -53,6 +57,13 @@ export function describeNote(row: ActorRow): string | undefined {
   return kind === "worker" && slowestMs >= NOTABLE_CALL_MS
     ? `slowest ${describeSlowest(row)}`
     : undefined;
+}
+
+function describeStorage({ storage }: NonNullable<ActorRow["durable"]>): string | undefined {
+  const { problem, commits, bytes, commitMs } = storage;
+  if (problem !== undefined) return printable(problem);
+  if (commits === 0) return undefined;
+  return `${formatBytes(bytes)}, ${(commitMs / commits).toFixed(1)} ms per commit`;
 }
 
 function describeReplica(replica: NonNullable<ActorRow["replica"]>): string {

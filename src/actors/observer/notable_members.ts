@@ -8,6 +8,19 @@ const MAX_NOTABLE_MEMBERS = 5;
 const NOTABLE_QUEUE_LENGTH = 10;
 /** A member is a hot spot if it has worked for `HOT_MS`, and `HOT_FACTOR` times the group's mean. */
 const [HOT_MS, HOT_FACTOR] = [1_000, 10];
+/** A hot key has handled at least this many messages, and this fraction of its group's. */
+const [HOT_MESSAGES, HOT_SHARE] = [1_000, 0.2];
+
+/**
+ * Returns a key's fraction of the messages of the group `above`, if the key is hot. Such a key need
+ * not be busy or have a queue, because its calls wait for their commit outside the mailbox.
+ */
+export function measureHotShare(row: ActorRow, above: ActorRow | undefined): number | undefined {
+  if (!row.keyed || above?.group === undefined || row.handled < HOT_MESSAGES) return undefined;
+  const share = row.handled / above.handled;
+  const othersMean = (1 - share) / (above.group.running + above.group.exited - 1);
+  return share >= Math.max(HOT_SHARE, HOT_FACTOR * othersMean) ? share : undefined;
+}
 
 /** Returns the first few members of each group that have a backlog, are stuck or are hot spots. */
 export function findNotableMembers(rows: readonly ActorRow[]): Set<ActorRow> {
@@ -21,7 +34,8 @@ export function findNotableMembers(rows: readonly ActorRow[]): Set<ActorRow> {
     }
     const above = isMember ? groupsByDepth[depth - 1] : undefined;
     if (above === undefined || above.room === 0) continue;
-    if (queued >= NOTABLE_QUEUE_LENGTH || blockedMs >= STUCK_MS || busyMs >= above.hotMs) {
+    const isHot = busyMs >= above.hotMs || row.hotShare !== undefined;
+    if (queued >= NOTABLE_QUEUE_LENGTH || blockedMs >= STUCK_MS || isHot) {
       notable.add(row);
       above.room--;
     }

@@ -1,5 +1,6 @@
 // The data that an observed system sends to `troupe watch` and to the observer page.
 
+import type { StoredKey } from "../durable/stored_keys.ts";
 import type { ActorInfo } from "../runtime/core/wire.ts";
 import type { MeasuredActor, Usage } from "../runtime/core/usage.ts";
 import type { ThreadInfo } from "../runtime/core/inspect.ts";
@@ -21,6 +22,29 @@ export interface ProgramInfo {
   readonly startedAt: number;
   /** Whether the system was created with `faults: true`, so that viewers may crash its actors. */
   readonly faults: boolean;
+  /** What viewers may do with the data of durable keys. Default: nothing. */
+  readonly storedKeys?: "read" | "write" | undefined;
+}
+
+/** The parameters of `keys`: a method of `storedKeys()`, and its arguments. */
+export type KeysRequest = {
+  readonly action: "list" | "get" | "set" | "delete" | "retry" | "discard";
+  readonly child: string;
+  readonly key?: string;
+  readonly json?: string | undefined;
+  readonly id?: number | undefined;
+  readonly prefix?: string | undefined;
+  readonly after?: string | undefined;
+  readonly limit?: number | undefined;
+};
+
+/** The reply to `keys`, which has the one field that belongs to the action. */
+export interface KeysReply {
+  readonly keys?: readonly string[];
+  readonly stored?: StoredKey | null;
+  readonly previous?: unknown;
+  readonly deleted?: boolean;
+  readonly count?: number;
 }
 
 /** The state of a worker pool. */
@@ -57,6 +81,10 @@ export interface ActorRow extends Readonly<Usage> {
   readonly ageMs: number;
   readonly pool: PoolInfo | undefined;
   readonly replica?: ActorInfo["replica"];
+  readonly durable?: ActorInfo["durable"];
+  readonly keyed?: ActorInfo["keyed"];
+  /** For a hot key, its fraction of the messages of its group. */
+  readonly hotShare?: number | undefined;
   readonly source?: MeasuredActor["source"];
   readonly singleton?: MeasuredActor["singleton"];
   /** Set for a group. Its usage includes the members that have exited. */

@@ -1,5 +1,6 @@
 // Builds the row of a running actor, of a group and of a child that waits for its restart.
 
+import { prefixOf } from "../keyed/keys.ts";
 import type { ActorTree } from "../runtime/core/inspect.ts";
 import { addUsage, emptyUsage, type MeasuredActor, type Usage } from "../runtime/core/usage.ts";
 import type { Group, Groups } from "./groups.ts";
@@ -55,6 +56,8 @@ export function runningRow(actor: ActorTree, groups: Groups, place: Place): Acto
     ageMs: Math.round(actor.ageMs),
     pool,
     replica: actor.replica,
+    durable: actor.durable,
+    keyed: actor.keyed,
     source: measured?.source,
     singleton: measured?.singleton,
     isMember: groups.isMember(actor) || undefined,
@@ -111,6 +114,7 @@ export function backlogRows({ parts, members }: Group, depth: number): ActorRow[
       state: isRunning ? "busy" : "starting",
       queued: size,
       peak: size,
+      keyed: prefixOf(name),
       isMember: true,
     }));
 }

@@ -19,9 +19,13 @@ import { explainStartError } from "./threads/thread_entry.ts";
 export function resolveObserve(observe: SystemOptions["observe"]): ObserveSettings | undefined {
   const choice = observe ?? readEnvironment();
   if (typeof choice === "boolean") return choice ? { name: undefined } : undefined;
-  checkSpelling(choice, ["name"]);
-  const name: unknown = choice.name;
-  if (typeof name === "string" && /^[a-z0-9][a-z0-9-]{0,39}$/i.test(name)) return { name };
+  checkSpelling(choice, ["name", "storedKeys"]);
+  const { name, storedKeys } = choice as ObserveSettings;
+  if (storedKeys !== undefined && storedKeys !== "read" && storedKeys !== "write") {
+    throw new InvalidOptionError("observe.storedKeys", storedKeys, '"read" or "write"');
+  }
+  const isName = typeof name === "string" && /^[a-z0-9][a-z0-9-]{0,39}$/i.test(name);
+  if (isName || (name === undefined && storedKeys !== undefined)) return { name, storedKeys };
   throw new InvalidOptionError(
     "observe",
     observe,

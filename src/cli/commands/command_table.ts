@@ -134,6 +134,13 @@ export const COMMANDS: readonly ListedCommand[] = [
     load: async () => (await import("./cluster/tree.ts")).tree,
   },
   {
+    name: "keys",
+    group: "Inspect",
+    operands: "<name>",
+    summary: "list, show and repair the stored keys of an observed program",
+    load: async () => (await import("./cluster/keys.ts")).keys,
+  },
+  {
     name: "names",
     group: "Inspect",
     operands: "[prefix]",

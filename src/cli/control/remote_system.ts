@@ -1,6 +1,11 @@
 // The client for the control socket of an observed actor system.
 
-import type { ProgramInfo, Snapshot } from "../../actors/observer/protocol.ts";
+import type {
+  KeysReply,
+  KeysRequest,
+  ProgramInfo,
+  Snapshot,
+} from "../../actors/observer/protocol.ts";
 import { emptyUsage } from "../../actors/runtime/core/usage.ts";
 import type { SystemInfo } from "../../actors/runtime/mod.ts";
 import { type Connection, isRecord } from "../../actors/control/connection.ts";
@@ -74,6 +79,11 @@ export class RemoteSystem implements AsyncDisposable {
   /** Crashes the actor with the given label or ID, and returns the label and ID of that actor. */
   async crash(actor: string): Promise<{ readonly label: string; readonly id: string }> {
     return await this.#connection.call("crash", { actor }) as { label: string; id: string };
+  }
+
+  /** Reads or changes stored keys. Rejects unless the program allows that. */
+  async keys(request: KeysRequest): Promise<KeysReply> {
+    return await this.#connection.call("keys", request) as KeysReply;
   }
 
   /** Calls `fn` for the `last` most recent events that match the filter, and for all later ones. */

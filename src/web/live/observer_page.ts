@@ -1,8 +1,14 @@
 // Serves the observer page of an actor system, and samples the system while a page is open.
 
 import { randomBytes } from "node:crypto";
+import { errorText, hintOf } from "../../actors/control/errors.ts";
 import { toError } from "../../actors/mod.ts";
-import type { ObserverUpdate, Snapshot } from "../../actors/observer/protocol.ts";
+import type {
+  KeysReply,
+  KeysRequest,
+  ObserverUpdate,
+  Snapshot,
+} from "../../actors/observer/protocol.ts";
 import { LivenessProbe } from "./liveness_probe.ts";
 import { type HttpReply, type PageServer, servePage } from "./server.ts";
 
@@ -13,8 +19,10 @@ interface ObservedSystem {
   snapshot(find: readonly string[]): Promise<Snapshot>;
   /** Crashes the actor with the given name or ID. Rejects if the system is read-only. */
   crash(actor: string): Promise<unknown>;
+  keys(request: KeysRequest): Promise<KeysReply>;
 }
 
+const MAX_MATCHING_KEYS = 20;
 const MIN_SAMPLE_INTERVAL_MS = 1_000;
 /**
  * The interval between snapshots grows by this many milliseconds per row and per actor, because a
@@ -39,6 +47,7 @@ export async function openObserverPage(
   return await servePage({
     get(path, query) {
       if (path === "") return { status: 200, type: "text/html", text: html };
+      if (path === "keys") return readKeys(system, query);
       if (path !== "update") return undefined;
       const responding = probe.check();
       const { sequence, snapshot } = sampler.poll(query.getAll("find"));
@@ -56,6 +65,16 @@ export async function openObserverPage(
       }
     },
   }, { port, secret: randomBytes(16).toString("base64url") });
+}
+
+/** The page can only read, even if the program allows changes. */
+function readKeys(system: ObservedSystem, query: URLSearchParams): Promise<HttpReply> {
+  const { child = "", key, prefix } = Object.fromEntries(query);
+  return system.keys(
+    key === undefined
+      ? { action: "list", child, prefix, limit: MAX_MATCHING_KEYS }
+      : { action: "get", child, key },
+  ).then(json, (error) => json({ error: `${errorText(error)}. ${hintOf(error) ?? ""}` }));
 }
 
 function json(value: unknown): HttpReply {

@@ -59,7 +59,8 @@ export function foldOwnFrames(text: string): string {
   });
 }
 
-function isUserLocation(location: string): boolean {
+/** Returns whether a location is neither in troupe nor in the platform. */
+export function isUserLocation(location: string): boolean {
   return !PLATFORM_LOCATION.test(location) && !isOwnLocation(location);
 }
 

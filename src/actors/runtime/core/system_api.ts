@@ -82,8 +82,14 @@ export interface SystemOptions {
    * that only the current user can open. Pass `{ name }` to choose the name that `troupe ps` shows;
    * the default name comes from the path of the main module. Default: `true` if the environment
    * variable `TROUPE_OBSERVE` is `1`, and `false` otherwise.
+   *
+   * The data of durable keys stays private, unless `storedKeys` lets `troupe keys` and the page
+   * `"read"` it, or lets `troupe keys` also `"write"` it.
    */
-  readonly observe?: boolean | { readonly name: string };
+  readonly observe?:
+    | boolean
+    | { readonly name: string }
+    | { readonly name?: string; readonly storedKeys: "read" | "write" };
   /**
    * Whether to enable {@linkcode ActorSystem.faults}, for testing. On Node.js, terminating a thread
    * then takes an extra 50 ms. Passing a `FaultBoard` is deprecated. Default: `false`.

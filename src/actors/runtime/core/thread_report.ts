@@ -6,6 +6,7 @@ import { ACTOR_ROLES } from "../../meter.ts";
 import type { ActorNode } from "../../node/node.ts";
 import { NEXT_ITEM_METHOD } from "../../refs/remote_stream.ts";
 import { isKeeperMethod } from "../../durable/protocol.ts";
+import { STATUS_READERS } from "../../durable/status.ts";
 import { listSupervised, SUPERVISOR_READERS } from "../../supervision/child_readers.ts";
 import { heapState } from "./platform.ts";
 import { POOL_READERS, REPLICA_READERS } from "./pool_info.ts";
@@ -61,7 +62,9 @@ function inspectCell(cell: ActorCell, node: ActorNode, now: number): ActorInfo {
   const replica = REPLICA_READERS.get(cell)?.();
   const role = ACTOR_ROLES.get(cell);
   const routers = node.base.routers.get(cell.id);
-  const waitingFor = findWait(cell, node);
+  const durable = STATUS_READERS.get(cell)?.();
+  // The storage delivers alarms and messages in the background, and is not held up by them.
+  const waitingFor = durable === undefined ? findWait(cell, node) : undefined;
   return {
     id: cell.id,
     name: cell.name,
@@ -82,6 +85,7 @@ function inspectCell(cell: ActorCell, node: ActorNode, now: number): ActorInfo {
     ...(cell.keyed !== undefined && { keyed: cell.keyed }),
     ...(pool !== undefined && { pool }),
     ...(replica !== undefined && { replica }),
+    ...(durable !== undefined && { durable }),
     ...(role !== undefined && { role }),
     ...(routers !== undefined && { keyBacklog: sumBacklogs(routers) }),
     ...(waitingFor !== undefined && { waitingFor }),

@@ -5,6 +5,7 @@ import type { ActorId, ExitReason, HeapLimits, NodeId, SpawnOptions } from "../.
 import type { Encoded } from "../../codec/encode.ts";
 import type { ModuleSource } from "../../definition.ts";
 import type { ParentLinks, SystemEvent } from "../../host.ts";
+import type { DurableStatus } from "../../durable/status.ts";
 import type { KeyedStatus } from "../../keyed/keys.ts";
 import type { Loss } from "../../meter.ts";
 import type { SupervisedChild } from "../../supervision/child_readers.ts";
@@ -101,6 +102,8 @@ export interface ActorInfo {
    * calls that are `waiting` for the owner of their key.
    */
   readonly replica?: KeyedStatus & { readonly waiting: number };
+  /** For the actor that saves the keys of the child `keyed`, `durable` from `keyedStatus()`. */
+  readonly durable?: DurableStatus & { readonly keyed: string };
   /** The newest pending ask of an actor that is not idle, or that waits for its storage. */
   readonly waitingFor?: {
     /** The name of the asked actor, or else its ID. `storage` for the state of a key. */

@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import { ActorTable, listThreads } from "../../../actors/observer/actor_table.ts";
 import { describeActivity, describeNote, listLosses } from "../../../actors/observer/describe.ts";
+import { listKeyProblems } from "../../../actors/observer/durable_keys.ts";
 import { findNotableMembers } from "../../../actors/observer/notable_members.ts";
 import type { ActorRow, Snapshot } from "../../../actors/observer/protocol.ts";
 import { RemoteSystem } from "../../control/remote_system.ts";
@@ -41,9 +42,11 @@ export const tree: CliCommand = {
       const render = async (): Promise<string> => {
         if (!json && remote instanceof RemoteSystem) return formatTree(await remote.snapshot());
         const info = await remote.inspect();
-        return json
-          ? jsonLine({ cluster: remote.info.name, ...info })
-          : formatTree({ actors: table.update(info), threads: listThreads(info) });
+        return json ? jsonLine({ cluster: remote.info.name, ...info }) : formatTree({
+          actors: table.update(info),
+          threads: listThreads(info),
+          time: Date.now(),
+        });
       };
       if ((options as WatchOption).watch === true) {
         await watch({
@@ -57,7 +60,9 @@ export const tree: CliCommand = {
 };
 
 /** Formats the rows of the observer as a table, with each actor indented below its parent. */
-function formatTree({ actors, threads }: Pick<Snapshot, "actors" | "threads">): string {
+function formatTree(
+  { actors, threads, time }: Pick<Snapshot, "actors" | "threads" | "time">,
+): string {
   const right = "right" as const;
   // The row of a group stands for its members, unless a member is notable or has children.
   const notable = findNotableMembers(actors);
@@ -86,7 +91,12 @@ function formatTree({ actors, threads }: Pick<Snapshot, "actors" | "threads">): 
   const notes = sick.map(({ id, state, silentMs }) =>
     `thread ${id} is ${state}, unresponsive for ${formatDuration(silentMs)}`
   );
+  const problems = listKeyProblems(actors, time).flatMap(({ keyed, text, examples }) => [
+    `${printable(keyed)}: ${text}`,
+    ...examples.map(({ key, text }) => `  ${printable(`${keyed}/${key}`)}: ${text}`),
+  ]);
   return [
+    ...problems.length > 0 ? [...problems, ""] : [],
     table,
     `${pluralize(threads.length, "thread")}${zombies > 0 ? `, ${zombies} of them zombies` : ""}`,
     ...notes,

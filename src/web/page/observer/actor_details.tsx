@@ -6,6 +6,7 @@ import { formatDuration } from "../../../actors/util/units.ts";
 import { printable } from "../../../actors/util/text.ts";
 import {
   describeActivity,
+  describeNote,
   describeSlowest,
   describeWait,
   formatCount,
@@ -14,13 +15,14 @@ import {
 import { recentMean, type TrackedActor } from "../../../actors/observer/history.ts";
 import type { ActorRow, Snapshot } from "../../../actors/observer/protocol.ts";
 import { Chart } from "./chart.tsx";
+import { listDurable, StoredData } from "./durable_keys.tsx";
 import { formatRate, formatShare, shortenPaths } from "./format.ts";
 import { ThreadBadge } from "./resources.tsx";
 import type { ObserverStore } from "./store.ts";
 
 /** Shows the selected actor, and follows it across restarts. */
 export function ActorDetails(
-  { store }: { readonly store: ObserverStore; readonly snapshot: Snapshot },
+  { store, snapshot }: { readonly store: ObserverStore; readonly snapshot: Snapshot },
 ): JSX.Element {
   const selected = store.selected.value;
   if (selected === undefined) {
@@ -28,6 +30,8 @@ export function ActorDetails(
     return <p class="hint">Select an actor to {action}.</p>;
   }
   const actor = store.history.actors.find(({ row }) => row.key === selected.key);
+  const { member = "" } = selected;
+  const isDurable = listDurable(snapshot).some((child) => member.startsWith(`${child}/`));
   return (
     <section class="card details" aria-label="Selected actor" key={selected.key}>
       <div class="title">
@@ -41,8 +45,13 @@ export function ActorDetails(
           ×
         </button>
       </div>
+      {isDurable && <StoredData name={member} />}
       {actor === undefined
-        ? <p class="dim">This actor has exited.</p>
+        ? (
+          <p class="dim">
+            {isDurable ? "This key has no actor in this process." : "This actor has exited."}
+          </p>
+        )
         : <Facts actor={actor} times={store.history.times} folder={store.program.folder} />}
       {actor && actor.row.kind !== "group" && <CrashButton store={store} row={actor.row} />}
     </section>
@@ -69,6 +78,7 @@ function Facts(
       )}
       {row.replica?.cause && <p class="origin">Not ready, because {printable(row.replica.cause)}
       </p>}
+      {row.durable && <p class="origin" translate={false}>{describeNote(row)}</p>}
       {source && (
         <p class="origin">
           Defined at <code translate={false}>{printable(shortenPaths(source, folder))}</code>
@@ -157,7 +167,12 @@ function listFacts({ row, series }: TrackedActor): string[][] {
       ? []
       : [...listShards(row.replica), ["Awaiting owner", formatCount(row.replica.waiting)]],
     ...kind === "pool" ? losses : [],
-    ["Restarts", restarts === undefined ? "unsupervised" : formatCount(restarts)],
+    [
+      "Restarts",
+      restarts === undefined
+        ? (row.keyed ? "on the next message" : "unsupervised")
+        : formatCount(restarts),
+    ],
     ["Age", formatDuration(row.ageMs)],
   ];
 }

@@ -19,6 +19,7 @@ import {
   type VisibleActor,
 } from "../../../actors/observer/visible_actors.ts";
 import { Sparkline } from "./chart.tsx";
+import { StoredMatches } from "./durable_keys.tsx";
 import { formatLatest, formatRate, formatShare } from "./format.ts";
 import { ThreadBadge } from "./resources.tsx";
 import type { ObserverStore } from "./store.ts";
@@ -113,6 +114,7 @@ export function ActorTable(
         </div>
       </div>
       {visible.length === 0 && <p class="empty">No actor matches the search.</p>}
+      <StoredMatches store={store} snapshot={snapshot} />
     </section>
   );
 }
@@ -130,6 +132,7 @@ function Row({ store, line, index }: {
   const { times } = store.history;
   const isSelected = store.selected.value?.key === key;
   const isSlow = kind === "worker" && (current?.sinceMs ?? row.blockedMs ?? 0) >= STUCK_MS;
+  const isImpaired = row.replica?.ready === false || row.durable?.storage.problem !== undefined;
   const toggle = (event: Event): void => {
     event.stopPropagation();
     store.changeView({ expanded: new Map(store.view.value.expanded).set(key, !isExpanded) });
@@ -139,7 +142,7 @@ function Row({ store, line, index }: {
       role="row"
       aria-rowindex={index + 2}
       class={`row ${kind}`}
-      data-state={(isSlow && state === "busy") || row.replica?.ready === false ? "slow" : state}
+      data-state={(isSlow && state === "busy") || isImpaired ? "slow" : state}
       data-selected={isSelected ? "" : undefined}
       onClick={() =>
         store.selected.value = isSelected

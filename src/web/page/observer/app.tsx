@@ -9,6 +9,7 @@ import type { Snapshot } from "../../../actors/observer/protocol.ts";
 import { ActorDetails } from "./actor_details.tsx";
 import { ActorTable } from "./actor_table.tsx";
 import { Chart } from "./chart.tsx";
+import { KeyProblems } from "./durable_keys.tsx";
 import { formatRate, formatShare } from "./format.ts";
 import { Incidents } from "./incidents.tsx";
 import { Pools, Threads } from "./resources.tsx";
@@ -49,6 +50,7 @@ export function App({ store }: { readonly store: ObserverStore }): JSX.Element {
             </div>
             <div class="column">
               <ActorDetails store={store} snapshot={snapshot} />
+              <KeyProblems store={store} snapshot={snapshot} />
               <Incidents snapshot={snapshot} folder={store.program.folder} />
             </div>
           </div>

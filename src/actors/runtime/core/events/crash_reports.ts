@@ -4,7 +4,7 @@ import type { ActorId, ExitReason, NodeId, SystemEvent } from "../../../mod.ts";
 import { describeReason } from "../../../mod.ts";
 import type { HostedActor } from "../thread_management/owned_thread.ts";
 import { errorText } from "../platform.ts";
-import { foldOwnFrames } from "../stack_frames.ts";
+import { foldOwnFrames, isUserLocation, listLocations } from "../stack_frames.ts";
 import { pluralize } from "../../../util/text.ts";
 import { isError } from "../../../util/is_error.ts";
 
@@ -113,7 +113,9 @@ export class CrashReports {
       case "actor.stop_timeout":
         return this.#stopTimedOut(who(), Number(data["timeout"]), data["shutdown"] === true);
       case "alarm.failed":
-        return this.#alarmFailed(data);
+        return this.#deliveryFailed("alarm", data);
+      case "message.failed":
+        return this.#deliveryFailed("message", data);
       case "key.stuck":
         return this.#write(
           `${who()} has been blocked in ${quote(data["method"])} for ${data["ms"]} ms` +
@@ -248,17 +250,25 @@ export class CrashReports {
     );
   }
 
-  /** Reports a failed alarm, or a failed search for alarms, once a minute for each kind of error. */
-  #alarmFailed({ keyed, key, error, delay }: SystemEvent["data"]): void {
+  /** Reports a failed delivery or search for work, once a minute for each kind of error. */
+  #deliveryFailed(work: "alarm" | "message", data: SystemEvent["data"]): void {
+    const { keyed, key, method, error, delay } = data;
     const { name, code } = error as { name?: string; code?: unknown };
+    const isKept = key !== undefined && delay === undefined;
     const period = Math.floor(this.#lastEventAt / DUPLICATE_WINDOW_MS);
-    if (!this.#recordIfNew(`alarm ${period} ${keyed} ${name} ${code}`)) return;
+    if (!this.#recordIfNew(`${work} ${isKept} ${period} ${keyed} ${name} ${code}`)) return;
+    const subject = work === "alarm"
+      ? "The alarm of"
+      : method === undefined
+      ? "A message to"
+      : `The message ${quote(method)} to`;
     const what = key === undefined
-      ? `Reading the alarms of ${quote(keyed)}`
-      : `The alarm of ${quote(`${keyed}/${key}`)}`;
-    this.#write(
-      `${what} failed and is retried${formatDelay(delay)}: ${escapeControls(String(error))}`,
-    );
+      ? `Reading the ${work}s of ${quote(keyed)}`
+      : `${subject} ${quote(`${keyed}/${key}`)}`;
+    const outcome = isKept
+      ? "is kept as failed until it is retried or discarded with troupe keys"
+      : `failed and is retried${formatDelay(delay)}`;
+    this.#write(`${what} ${outcome}: ${escapeControls(String(error))}`);
   }
 
   /**
@@ -388,7 +398,7 @@ export class CrashReports {
   }
 }
 
-/** Returns a key for deduplicating errors: the message and stack of the root cause of `error`. */
+/** Returns a key for deduplicating errors: the root cause's message and the user's frames. */
 function rootCauseKey(error: unknown): string {
   const chain = new Set([error]);
   try {
@@ -397,7 +407,7 @@ function rootCauseKey(error: unknown): string {
       if (isError(cause)) chain.add(cause);
     }
     const first = [...chain].at(-1) as Error;
-    return `${first} ${first.stack}`;
+    return `${first} ${listLocations(String(first.stack)).filter(isUserLocation)}`;
   } catch {
     // Fall back to the outer error if its cause cannot be converted to a string, or has a getter
     // that throws.

@@ -68,6 +68,19 @@ export const RUNTIME: Rows = {
     when:
       "The alarm of a key failed, and is retried after `delay` milliseconds. Without `key`, the alarms could not be read.",
   },
+  "message.failed": {
+    fields: {
+      keyed: "text",
+      key: "text",
+      id: "number",
+      method: "text",
+      error: "object",
+      failures: "number",
+      delay: "number",
+    },
+    when:
+      "A sent message failed, and is retried after `delay` milliseconds. Without `delay`, it is kept as failed. Without `key`, the messages could not be read.",
+  },
   "ask.late_reply": {
     fields: { to: "text", method: "text", lateBy: "number" },
     when: "A method finished after its caller had timed out.",

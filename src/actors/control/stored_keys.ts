@@ -1,0 +1,59 @@
+// The `keys` method of an observed system's socket, and the permission that it needs.
+
+import { storedKeys } from "../durable/stored_keys.ts";
+import { InvalidOptionError, type Registry, toError } from "../mod.ts";
+import type { KeysReply, KeysRequest, ProgramInfo } from "../observer/protocol.ts";
+import { ROUTER_META } from "../keyed/keys.ts";
+import type { Params } from "./connection.ts";
+import { UsageError } from "./errors.ts";
+import { checkParams } from "./params.ts";
+
+/** Serves a {@linkcode KeysRequest}, if `access` allows it. */
+export async function serveKeys(
+  registry: Registry,
+  access: ProgramInfo["storedKeys"],
+  params: Params,
+): Promise<KeysReply> {
+  checkParams({ action: "text", child: "text" }, params);
+  const { action, child, key, json, id, prefix, after, limit } = params as Required<KeysRequest>;
+  checkAccess(access, action);
+  const entries = await registry.list(child);
+  if (!entries.some(({ name, meta }) => name === child && meta?.[ROUTER_META])) {
+    throw new UsageError(`No keyed() child is named ${JSON.stringify(child)}`, {
+      hint: "List the actors with troupe tree.",
+    });
+  }
+  const keys = storedKeys(registry, child);
+  switch (action) {
+    case "list":
+      return { keys: await keys.list({ prefix, after, limit }) };
+    case "get":
+      return { stored: await keys.get(key) ?? null };
+    case "set":
+      return { previous: await keys.set(key, parseValue(json)) };
+    case "delete":
+      return { deleted: await keys.delete(key) };
+    case "retry":
+    case "discard":
+      return { count: await keys[action](key, id) };
+    default:
+      throw new InvalidOptionError("action", action, "list, get, set, delete, retry or discard");
+  }
+}
+
+function checkAccess(access: ProgramInfo["storedKeys"], action: string): void {
+  const needed = action === "list" || action === "get" ? "read" : "write";
+  if (access === needed || access === "write") return;
+  throw new UsageError(`This program does not allow the observer to ${needed} stored data`, {
+    hint: `Create the system with createSystem({ observe: { storedKeys: "${needed}" } }).`,
+  });
+}
+
+function parseValue(json: string | undefined): unknown {
+  checkParams({ json: "text" }, { json });
+  try {
+    return JSON.parse(json!);
+  } catch (error) {
+    throw new UsageError(`The value is not valid JSON: ${toError(error).message}`);
+  }
+}

@@ -1,0 +1,198 @@
+// `storedKeys()`: lists, reads and repairs the stored keys of a running `keyed()` child.
+
+import { REPAIR_METHOD } from "../keyed/keys.ts";
+import { InvalidOptionError, NoSuchMethodError, type Registry, StoreError } from "../mod.ts";
+import { checkFunction, checkKeys, checkNumber, COUNT } from "../validate.ts";
+import {
+  encodeValue,
+  type KeyDetails,
+  MAX_PAUSE_MS,
+  READ_STORED_METHOD,
+  type Repair,
+  type StoredRead,
+} from "./keeper/stored_keys.ts";
+import type { MessageBody } from "./records.ts";
+
+const TIMEOUT_MS = 60_000;
+const FIRST_PAUSE_MS = 15;
+
+/** What is stored for one key. Times are in milliseconds since the Unix epoch. */
+export interface StoredKey<T = unknown> {
+  /** Undefined if the key has no value. Stored text that is not JSON is returned as a string. */
+  readonly value: T | undefined;
+  /** The size of the value as JSON. */
+  readonly bytes: number;
+  readonly alarm: number | null;
+  /** The name and the number of entries of each collection. */
+  readonly collections: readonly { readonly name: string; readonly entries: number }[];
+  /** The number of incoming messages with each status. */
+  readonly messageCounts: Readonly<Record<"queued" | "delayed" | "failed", number>>;
+  /** The first 20 incoming messages of each status, or fewer if they are large. */
+  readonly messages: readonly {
+    readonly id: number;
+    readonly status: "queued" | "delayed" | "failed";
+    readonly method: string;
+    readonly args: readonly unknown[];
+    readonly due: number;
+    readonly attempts: number;
+    readonly error: string | null;
+  }[];
+}
+
+/** The result of {@linkcode storedKeys}. */
+export interface StoredKeys<T = unknown> {
+  /**
+   * Returns up to `limit` keys (default: 100, at most 10,000) in a fixed order. For the next page,
+   * pass the last key as `after`.
+   */
+  list(
+    options?: {
+      readonly prefix?: string | undefined;
+      readonly after?: string | undefined;
+      readonly limit?: number | undefined;
+    },
+  ): Promise<string[]>;
+  /** Iterates over all keys, one page at a time. It may miss keys that are created meanwhile. */
+  [Symbol.asyncIterator](): AsyncIterator<string>;
+  /** Returns the saved data of `key`, or undefined if there is none. */
+  get(key: string): Promise<StoredKey<T> | undefined>;
+  /** Replaces or creates the value, and returns the old value. The alarm is kept. */
+  set(key: string, value: T): Promise<T | undefined>;
+  /**
+   * Replaces the value with the result of `change`, without losing a concurrent write: `change` is
+   * then called again, while the key's messages wait. Returns false if the key has no value, or if
+   * the result equals the value.
+   *
+   * @throws StoreError if the key keeps changing, and `change` takes more than about two seconds
+   */
+  update(key: string, change: (value: T) => T | Promise<T>): Promise<boolean>;
+  /**
+   * Removes the value, the alarm, the entries, the incoming messages and the saved outcomes. Returns
+   * whether anything was stored.
+   */
+  delete(key: string): Promise<boolean>;
+  /** Queues the key's failed messages again, or only the message `id`, and returns their number. */
+  retry(key: string, id?: number): Promise<number>;
+  /** Removes the key's failed messages, or only the message `id`, and returns their number. */
+  discard(key: string, id?: number): Promise<number>;
+}
+
+/**
+ * Gives access to the stored keys of a durable `keyed()` child, from any replica, without starting
+ * their actors. Before a change, the key's owner stops its actor, and its messages wait.
+ *
+ * Invalid input rejects with an `InvalidOptionError`, and changes nothing. After an `OwnerLostError`
+ * or the timeout of one minute, a change may or may not have been saved.
+ *
+ * @param child the result of `keyed()`, or its name
+ *
+ * @example
+ * ```ts
+ * import { type Registry, storedKeys } from "troupe/actor";
+ * declare const registry: Registry;
+ * const carts = storedKeys<{ currency?: string }>(registry, "cart");
+ * for await (const key of carts) await carts.update(key, (cart) => ({ currency: "EUR", ...cart }));
+ * ```
+ */
+export function storedKeys<T = unknown>(
+  registry: Registry,
+  child: string | { readonly name: string },
+): StoredKeys<T> {
+  const name = typeof child === "string" ? child : child?.name;
+  if (typeof name !== "string" || name.includes("/")) {
+    throw new InvalidOptionError("child", child, "the result of keyed(), or its name");
+  }
+  async function call<R>(to: string, method: string, request: StoredRead | Repair): Promise<R> {
+    const ref = registry.via<Record<string, (request: unknown) => unknown>>(to);
+    try {
+      return await ref.with({ timeout: TIMEOUT_MS }).ask[method]!(request) as R;
+    } catch (error) {
+      if (!(error instanceof NoSuchMethodError)) throw error;
+      throw new InvalidOptionError("child", name, "a keyed() child with a storage", {
+        hint: "If it has one, update troupe on all replicas.",
+      });
+    }
+  }
+  const read = <R>(request: StoredRead): Promise<R> => call(name, READ_STORED_METHOD, request);
+  async function repair<R>(key: string, request: Repair): Promise<R> {
+    if ("id" in request && request.id !== undefined) checkNumber(request.id, "id", COUNT);
+    return await call(`${name}/${checkString(key, "key")}`, REPAIR_METHOD, request);
+  }
+  const keys: StoredKeys<T> = {
+    async list(options = {}) {
+      checkKeys(options, ["prefix", "after", "limit"]);
+      const { prefix = "", after, limit = 100 } = options;
+      checkNumber(limit, "limit", { whole: true, from: 1, to: 10_000 });
+      if (after !== undefined) checkString(after, "after");
+      return await read({ kind: "list", prefix: checkString(prefix, "prefix"), after, limit });
+    },
+    async *[Symbol.asyncIterator]() {
+      let page: string[] = [];
+      do yield* (page = await keys.list({ after: page.at(-1) })); while (page.length > 0);
+    },
+    async get(key) {
+      const found = await read<KeyDetails | undefined>({
+        kind: "get",
+        key: checkString(key, "key"),
+      });
+      return found && toStoredKey(found);
+    },
+    set: async (key, value) => parse(await repair(key, { kind: "set", json: encodeValue(value) })),
+    async update(key, change) {
+      checkFunction(change, "change");
+      let expected = await read<string | undefined>({
+        kind: "value",
+        key: checkString(key, "key"),
+      });
+      for (let ms = FIRST_PAUSE_MS; expected !== undefined; ms *= 2) {
+        const value = JSON.parse(expected);
+        const unchanged = JSON.stringify(value);
+        const json = encodeValue(await change(value));
+        if (json === unchanged) break;
+        if (await repair(key, { kind: "set", json, expected }) === expected) return true;
+        if (ms > MAX_PAUSE_MS) {
+          const cause = new Error("the value kept changing during update()");
+          throw new StoreError("save", `${name}/${key}`, cause, "state");
+        }
+        // Repairs overtake messages, so none runs between this read and a `set` that arrives during
+        // the pause. A failed pause only makes another conflict more likely.
+        const current = repair<string | undefined>(key, { kind: "value" });
+        repair(key, { kind: "pause", ms }).catch(() => {});
+        expected = await current;
+      }
+      return false;
+    },
+    delete: (key) => repair(key, { kind: "delete" }),
+    retry: (key, id) => repair(key, { kind: "retry", id }),
+    discard: (key, id) => repair(key, { kind: "discard", id }),
+  };
+  return keys;
+}
+
+function checkString(value: unknown, field: string): string {
+  if (typeof value !== "string") throw new InvalidOptionError(field, value, "a string");
+  return value;
+}
+
+/** Accepts a damaged row, which must remain possible to inspect and replace. */
+function parse<T>(json: string | undefined): T | undefined {
+  try {
+    return json === undefined ? undefined : JSON.parse(json);
+  } catch {
+    return json as T;
+  }
+}
+
+function toStoredKey<T>({ row, collections, messages, first }: KeyDetails): StoredKey<T> {
+  return {
+    value: parse(row?.value),
+    bytes: new TextEncoder().encode(row?.value).length,
+    alarm: row?.alarm ?? null,
+    collections,
+    messageCounts: messages,
+    messages: first.map(({ id, status, body, due, attempts, error }) => {
+      const { method = "", args = [] } = parse<Partial<MessageBody>>(body) ?? {};
+      return { id, status, method, args, due, attempts, error };
+    }),
+  };
+}

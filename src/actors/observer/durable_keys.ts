@@ -1,0 +1,96 @@
+// Describes the status and the stored data of durable keys, for the terminal and the page.
+
+import type { DurableStatus, Failures } from "../durable/status.ts";
+import type { StoredKey } from "../durable/stored_keys.ts";
+import { printable } from "../util/text.ts";
+import { formatBytes, formatDuration } from "../util/units.ts";
+import { formatCount, formatQuantity } from "./describe.ts";
+import { truncate } from "./plain_data.ts";
+import type { ActorRow } from "./protocol.ts";
+
+/** Shorter delays are normal in a healthy system. */
+const NOTABLE_DELAY_MS = 2_000;
+const MAX_SHOWN_EXAMPLES = 3;
+const MAX_DETAIL_LENGTH = 200;
+
+/** A problem of the `keyed()` child `keyed`. Only the texts are printable. */
+export interface KeyProblem {
+  readonly keyed: string;
+  readonly text: string;
+  readonly examples: readonly { readonly key: string; readonly text: string }[];
+}
+
+/** Returns the problems of all durable children at `time`, in milliseconds since the Unix epoch. */
+export function listKeyProblems(rows: readonly ActorRow[], time: number): KeyProblem[] {
+  return rows.flatMap(({ durable }) => durable ? listProblems(durable.keyed, durable, time) : []);
+}
+
+function listProblems(keyed: string, status: DurableStatus, time: number): KeyProblem[] {
+  const { storage, largeValues, timedOut, shed } = status;
+  const problems: KeyProblem[] = [];
+  const add = (text: string, examples: KeyProblem["examples"] = []): void =>
+    void problems.push({ keyed, text, examples: examples.slice(0, MAX_SHOWN_EXAMPLES) });
+  const addDelay = (what: string, ms: number): void => {
+    if (ms >= NOTABLE_DELAY_MS) add(`${what} are up to ${formatDuration(ms)} late`);
+  };
+  const addFailures = ({ count, examples }: Failures, one: string, many: string): void => {
+    const described = examples.map(({ key, attempts, error, retryAt = 0 }) => {
+      const next = retryAt > time ? `, next in ${formatDuration(retryAt - time)}` : "";
+      return { key, text: `${shorten(error)} (${formatQuantity(attempts, "attempt")}${next})` };
+    });
+    if (count > 0) add(formatQuantity(count, one, many), described);
+  };
+  if (storage.problem !== undefined) add(printable(storage.problem));
+  addDelay("alarms", status.alarmDelayMs);
+  addDelay("messages", status.messageDelayMs);
+  addFailures(status.failingStarts, "key fails to start", "keys fail to start");
+  addFailures(status.failingAlarms, "alarm is failing", "alarms are failing");
+  addFailures(status.failingMessages, "key has a failing message", "keys have failing messages");
+  addFailures(status.failedMessages, "message is kept as failed", "messages are kept as failed");
+  if (largeValues.length > 0) {
+    const sizes = largeValues.map(({ key, bytes }) => ({ key, text: formatBytes(bytes) }));
+    add("large values slow down commits", sizes);
+  }
+  if (timedOut + shed > 0) {
+    add(`${formatQuantity(timedOut, "call")} timed out and ${formatCount(shed)} shed so far`);
+  }
+  return problems;
+}
+
+/** Returns the facts about a stored key, except its value, as printable terms and descriptions. */
+export function listStoredFacts(stored: StoredKey): [string, string][] {
+  const { bytes, alarm, collections, messageCounts, messages } = stored;
+  const sizes = collections.map(({ name, entries }) =>
+    `${printable(name)} (${formatQuantity(entries, "entry", "entries")})`
+  );
+  const counts = Object.entries(messageCounts).filter(([, count]) => count > 0);
+  return [
+    ["Size", formatBytes(bytes)],
+    ["Alarm", alarm === null ? "none" : formatTime(alarm)],
+    ["Collections", sizes.join(", ") || "none"],
+    ["Messages", counts.map(([status, n]) => `${formatCount(n)} ${status}`).join(", ") || "none"],
+    ...messages.map(({ id, status, method, args, due, attempts, error }): [string, string] => [
+      `Message ${id}`,
+      `${shorten(method)}(${shorten(JSON.stringify(args).slice(1, -1))}): ${status}` +
+      (status === "failed" ? "" : `, due ${formatTime(due)}`) +
+      (error === null ? "" : `, ${formatQuantity(attempts, "attempt")}: ${shorten(error)}`),
+    ]),
+  ];
+}
+
+/** Returns a stored value as printable JSON, which parses to the same value. */
+export function formatValue(value: unknown): string {
+  const escape = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, "0")}`;
+  return (JSON.stringify(value) ?? "none").replace(
+    /[^ -~]/gu,
+    (char) => printable(char) === char ? char : char.replace(/[^]/g, escape),
+  );
+}
+
+function formatTime(time: number): string {
+  return new Date(time).toJSON() ?? String(time);
+}
+
+function shorten(text: string): string {
+  return printable(truncate(text, MAX_DETAIL_LENGTH));
+}
