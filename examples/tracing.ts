@@ -1,19 +1,41 @@
 /**
- * Propagates one OpenTelemetry trace per request across HTTP, an actor, a worker pool and a stream.
- * Within a thread, the async context carries the trace automatically. Between threads, the trace is
- * passed in `meta`.
+ * Propagates one OpenTelemetry trace per request across HTTP, an actor, a worker pool, a stream and
+ * a durable message. Within a thread, the async context carries the trace automatically. Between
+ * threads and through the database, the trace is passed in `meta`.
  */
 import { context, propagation } from "@opentelemetry/api";
-import { once } from "node:events";
+import { EventEmitter, once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { pipeline } from "node:stream/promises";
-import { actor, createPool, createSystem, fromModule, moduleUrl } from "../src/actor.ts";
+import {
+  actor,
+  createPool,
+  createSystem,
+  fromModule,
+  keyed,
+  moduleUrl,
+  sqliteStorage,
+  supervisor,
+} from "../src/actor.ts";
 import type ledger from "./tracing/ledger.ts";
 import type { Collector, Finished } from "./tracing/otel.ts";
-import { startTracing, traced } from "./tracing/otel.ts";
+import { callersTrace, startTracing, traced } from "./tracing/otel.ts";
 
-await using system = await createSystem({ onGiveUp: "exit" });
+const inbox = new EventEmitter();
+const mailers = keyed({
+  name: "mailer",
+  storage: sqliteStorage(":memory:"),
+  start: actor((ctx, customer: string) => ({
+    // `meta` is stored with the message, so the trace continues even in another process.
+    welcome(): void {
+      tracer.startSpan(`send: welcome for ${customer}`, {}, callersTrace(ctx)).end();
+      inbox.emit(customer);
+    },
+  })),
+});
+
+await using system = await createSystem({ root: supervisor({}, [mailers]), onGiveUp: "exit" });
 const collector = await system.spawn(
   actor((): Collector => {
     const spans: Finished[] = [];
@@ -43,6 +65,7 @@ const server = createServer((request, response) => {
   const customer = (request.url ?? "").slice(1);
   const serve = async (): Promise<void> => {
     const count = await accounts.ask.open(customer);
+    await system.registry.via(mailers, customer).with(traced()).send.welcome();
     await pipeline(await pool.with(traced()).ask.orders(customer, count), response);
   };
   const clients = propagation.extract(context.active(), request.headers);
@@ -54,10 +77,12 @@ await once(server.listen(0, "127.0.0.1"), "listening");
 const { port } = server.address() as AddressInfo;
 await Promise.all(["ann", "ben"].map((customer) =>
   inSpan(`client: ${customer}`, async () => {
+    const welcomed = once(inbox, customer);
     const response = await fetch(`http://127.0.0.1:${port}/${customer}`, {
       headers: traced().meta,
     });
     await response.text();
+    await welcomed;
   })
 ));
 await Promise.all(served);

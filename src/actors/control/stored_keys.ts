@@ -17,8 +17,8 @@ export async function serveKeys(
   checkParams({ action: "text", child: "text" }, params);
   const { action, child, key, json, id, prefix, after, limit } = params as Required<KeysRequest>;
   checkAccess(access, action);
-  const entries = await registry.list(child);
-  if (!entries.some(({ name, meta }) => name === child && meta?.[ROUTER_META])) {
+  const entries = await registry.list({ name: child, meta: { [ROUTER_META]: true } });
+  if (entries.length === 0) {
     throw new UsageError(`No keyed() child is named ${JSON.stringify(child)}`, {
       hint: "List the actors with troupe tree.",
     });

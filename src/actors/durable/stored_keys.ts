@@ -5,6 +5,7 @@ import { InvalidOptionError, NoSuchMethodError, type Registry, StoreError } from
 import { checkFunction, checkKeys, checkNumber, COUNT } from "../validate.ts";
 import {
   encodeValue,
+  hashValue,
   type KeyDetails,
   MAX_PAUSE_MS,
   READ_STORED_METHOD,
@@ -88,7 +89,7 @@ export interface StoredKeys<T = unknown> {
  *
  * @example
  * ```ts
- * import { type Registry, storedKeys } from "troupe/actor";
+ * import { type Registry, storedKeys } from "troupe";
  * declare const registry: Registry;
  * const carts = storedKeys<{ currency?: string }>(registry, "cart");
  * for await (const key of carts) await carts.update(key, (cart) => ({ currency: "EUR", ...cart }));
@@ -149,7 +150,9 @@ export function storedKeys<T = unknown>(
         const unchanged = JSON.stringify(value);
         const json = encodeValue(await change(value));
         if (json === unchanged) break;
-        if (await repair(key, { kind: "set", json, expected }) === expected) return true;
+        if (await repair(key, { kind: "set", json, expected: hashValue(expected) }) === expected) {
+          return true;
+        }
         if (ms > MAX_PAUSE_MS) {
           const cause = new Error("the value kept changing during update()");
           throw new StoreError("save", `${name}/${key}`, cause, "state");

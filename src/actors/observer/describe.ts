@@ -2,7 +2,7 @@
 
 import { printable } from "../util/text.ts";
 import { formatBytes, formatDuration } from "../util/units.ts";
-import type { ActorRow } from "./protocol.ts";
+import type { ActorRow, ProgramInfo } from "./protocol.ts";
 
 const EXACT = new Intl.NumberFormat("en");
 const COMPACT = new Intl.NumberFormat("en", { notation: "compact", maximumSignificantDigits: 3 });
@@ -105,4 +105,10 @@ export function listLosses(
 ): string[] {
   const losses = [[dropped, "dropped"], [rejected, "rejected"], [timeouts, "timed out"]] as const;
   return losses.flatMap(([count, word]) => count > 0 ? `${formatCount(count)} ${word}` : []);
+}
+
+/** Returns what viewers may change in a program. `faults` is the text for fault injection. */
+export function describeAccess(info: ProgramInfo, faults: string): string {
+  const changes = [info.faults && faults, info.storedKeys === "write" && "key repairs"];
+  return changes.filter(Boolean).join(", ") || "read-only";
 }

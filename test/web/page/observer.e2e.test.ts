@@ -140,3 +140,32 @@ test("the live page of a cluster reports a suspended cluster, whichever process 
     await notice.waitFor({ state: "detached" });
   }
 });
+
+for (const access of [[], ["write"]]) {
+  test(`the observer shows the problems of keys, and their data only if allowed (${access})`, {
+    skip: noBrowser,
+  }, async () => {
+    await using sandbox = await createSandbox();
+    await sandbox.start("./fixtures/orders.ts", access);
+    const { url } = await startWatch(sandbox);
+    await fetch(new URL("keys?child=order&key=ada&action=delete", url));
+    await using opened = await openPage(url, { width: 1440 });
+    const { page, wrong } = opened;
+    const problems = page.getByRole("region", { name: "Durable keys" });
+    const details = page.getByRole("region", { name: "Selected actor" });
+    await problems.getByText(/alarms are up to 10.* late/).waitFor();
+    await problems.getByRole("button", { name: "order/ada" }).click();
+    await details.getByText(access.length > 0 ? "secret <img" : 'storedKeys: "read"').waitFor();
+    await details.getByText("on the next message").waitFor();
+    assert.equal(await page.locator("img").count(), 0);
+    if (access.length === 0) return assert.doesNotMatch(await page.innerText("main"), /secret/);
+
+    await page.getByRole("searchbox").fill("ol");
+    await page.locator(".matches").getByRole("button", { name: "order/old" }).click();
+    await details.getByText('"v1"').waitFor();
+    assert.deepEqual(await barriersOf(page), []);
+    await page.setViewportSize({ width: 390, height: 844 });
+    assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390);
+    assert.deepEqual(wrong, []);
+  });
+}

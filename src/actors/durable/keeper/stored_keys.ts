@@ -3,15 +3,15 @@
 import { toJson } from "../../codec/json.ts";
 import { InvalidOptionError } from "../../errors.ts";
 import type { ActorContext } from "../../mod.ts";
+import { platformHashing } from "../../runtime/core/platform.ts";
 import { checkNumber } from "../../validate.ts";
-import type { Commit, StoredMessage } from "../records.ts";
+import { type Commit, MAX_VALUE_MIB, type StoredMessage } from "../records.ts";
 import type { KeyContents, RecordTable, StateTable } from "../table.ts";
 
 /** The method of a durable router, on any replica, whose argument is a {@linkcode StoredRead}. */
 export const READ_STORED_METHOD = "troupe.stored";
 
 export const MAX_PAUSE_MS: number = 2_000;
-const MAX_VALUE_MIB = 4;
 const MAX_SHOWN_MESSAGES = 20;
 const MESSAGES_PER_COMMIT = 256;
 
@@ -24,7 +24,7 @@ export interface KeyDetails extends KeyContents {
   readonly first: readonly StoredMessage[];
 }
 
-/** The argument of `REPAIR_METHOD`. `set` changes nothing if the value is not `expected`. */
+/** The argument of `REPAIR_METHOD`. `set` changes nothing unless the old hash is `expected`. */
 export type Repair =
   | { kind: "value" | "delete" }
   | { kind: "pause"; ms: number }
@@ -40,6 +40,11 @@ interface Keeper {
 /** @throws InvalidOptionError if a key cannot store `value` */
 export function encodeValue(value: unknown): string {
   return toJson(value, "value", MAX_VALUE_MIB);
+}
+
+/** Identifies the old value in an update, because two large values would not fit in one call. */
+export function hashValue(json: string): string {
+  return platformHashing().sha256().update(new TextEncoder().encode(json)).digest().join();
 }
 
 /** Serves {@linkcode READ_STORED_METHOD}. */
@@ -81,7 +86,7 @@ export async function repairKey(
     case "set": {
       const value = encodeValue(JSON.parse(repair.json));
       const row = await table.load(key, epoch);
-      if (repair.expected === undefined || repair.expected === row?.value) {
+      if (repair.expected === undefined || repair.expected === (row && hashValue(row.value))) {
         await save({ row: { value, alarm: row?.alarm ?? null } });
       }
       return row?.value;

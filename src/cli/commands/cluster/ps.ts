@@ -3,6 +3,7 @@
 import type { Command } from "commander";
 import type { PeerView } from "../../../p2p/cluster/api.ts";
 import { highestIn } from "../../../p2p/cluster/events/view.ts";
+import { describeAccess } from "../../../actors/observer/describe.ts";
 import type { ProgramInfo } from "../../../actors/observer/protocol.ts";
 import { uriOf } from "../../../p2p/peer/args.ts";
 import type { ClusterInfo } from "../../control/cli_cluster.ts";
@@ -107,7 +108,7 @@ function formatProgramTable(programs: readonly ProgramInfo[]): string {
     ["program", "access", "up", "runtime", { title: "pid", align: "right" }, "folder"],
     programs.map((info) => [
       info.name,
-      info.faults ? "faults" : "read-only",
+      describeAccess(info, "faults"),
       formatDuration(now - info.startedAt),
       info.runtime,
       String(info.pid),

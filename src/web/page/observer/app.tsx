@@ -3,7 +3,12 @@
 import type { JSX } from "preact";
 import { formatBytes, formatDuration } from "../../../actors/util/units.ts";
 import { clockTime } from "../../../actors/observer/time_of_day.ts";
-import { formatCount, formatQuantity, listLosses } from "../../../actors/observer/describe.ts";
+import {
+  describeAccess,
+  formatCount,
+  formatQuantity,
+  listLosses,
+} from "../../../actors/observer/describe.ts";
 import { addUsage, emptyUsage } from "../../../actors/runtime/core/usage.ts";
 import type { Snapshot } from "../../../actors/observer/protocol.ts";
 import { ActorDetails } from "./actor_details.tsx";
@@ -24,14 +29,15 @@ const STATUS_LABELS: Readonly<Record<Status, string>> = {
 
 /** The whole page. */
 export function App({ store }: { readonly store: ObserverStore }): JSX.Element {
-  const { name, pid, runtime, faults } = store.program;
+  const { name, pid, runtime } = store.program;
+  const access = describeAccess(store.program, "faults enabled");
   const [snapshot, status] = [store.snapshot.value, store.status.value];
   return (
     <main data-status={status}>
       <header class="head">
         <b>troupe</b>
         <strong translate={false}>{name}</strong>
-        <span class="facts">{runtime} · pid {pid} · {faults ? "faults enabled" : "read-only"}</span>
+        <span class="facts">{runtime} · pid {pid} · {access}</span>
         <span class="status" key={status}>{STATUS_LABELS[status]}</span>
       </header>
       <div role="alert" class="notice">

@@ -235,6 +235,13 @@ describe("search()", () => {
     assert.deepEqual(found("nothing"), ["none"]);
   });
 
+  it("falls back to all words, without accents and punctuation", () => {
+    assert.deepEqual(found("song music"), ["words", "music/Song.mp3"]);
+    assert.deepEqual(found("ete"), ["words", "e\u0301t\u00e9.txt"]);
+    assert.deepEqual(found("a'1"), ["words", "a[1].txt"]);
+    for (const text of ["song film", "' _", "song/"]) assert.deepEqual(found(text), ["none"]);
+  });
+
   it("finds an exact name that is longer than the query limit", () => {
     const name = `${"folder/".repeat(500)}file`;
     const long = new Catalogue();
@@ -387,6 +394,7 @@ function check(catalogue: Catalogue, model: ReadonlyMap<string, readonly FileRec
     const wanted = same.length > 0
       ? same
       : expected.filter((name) => fold(name).includes(fold(text)));
+    if (wanted.length === 0 && by === "words") continue;
     assert.deepEqual(entries.map(({ name }) => name), wanted);
     assert.equal(by, same.length > 0 ? "name" : wanted.length > 0 ? "substring" : "none");
   }

@@ -360,3 +360,32 @@ test("a module that exports a plain function gets an error that mentions actor()
   const inline = system.spawn(greeterLike(), undefined, { placement: "thread" });
   await assert.rejects(inline, { code: "invalid_option", message: /spawn fromModule\(/ });
 });
+
+test("a repeated error prints one stack, even if the frames below the user's differ", async (t) => {
+  const { system, told } = await reported();
+  t.after(() => system.shutdown());
+  const [own] = await system.registry.register("", system.root).catch(({ stack }) =>
+    /\n +at .*/.exec(stack)
+  );
+  for (const frames of ["", own, "\n    at run (node:internal/timers:1:1)"]) {
+    const stack = `Error: again\n    at pay (/srv/cart.js:1:1)${frames}`;
+    const fail = () => Promise.reject(Object.assign(new Error("again"), { stack }));
+    const ref = await system.spawn(actor(() => ({ fail })), undefined);
+    ref.tell.fail();
+    await system.down(ref);
+  }
+  assert.deepEqual(told.map(hasStack), [true, false, false]);
+});
+
+test("a failing message is reported once, and again when it is kept as failed", () => {
+  const lines: string[] = [];
+  const reports = new CrashReports((line) => lines.push(line));
+  for (const delay of [100, 200, undefined]) {
+    const data = { keyed: "a", key: "b", method: "pay", error: new Error("no"), delay };
+    reports.handleEvent({ kind: "message.failed", at: 0, data } as never);
+  }
+  assert.match(
+    lines.join("\n"),
+    /^The message "pay" to "a\/b" .* 100 ms: Error: no\n.*kept as failed.*$/,
+  );
+});
