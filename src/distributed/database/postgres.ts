@@ -7,9 +7,11 @@
 import { awaitReply, describeFailure, ignoreErrorEvents, type Timers } from "./clients.ts";
 import {
   borrowConnection,
+  closeConnection,
   isLendingPool,
   type LendingPool,
   type PostgresPool,
+  watchNotices,
 } from "./postgres_pool.ts";
 import { inlineValues, type SqlValue } from "./sql.ts";
 
@@ -153,13 +155,15 @@ export class PostgresLane {
     ignoreErrorEvents(connection);
     let shouldClose = false;
     try {
+      if ("native" in connection) throw new Error("pg.native is not supported. Use pg.Pool");
       const isolated = `SET TRANSACTION ISOLATION LEVEL READ COMMITTED; ${text}`;
       return committedRows((await this.#send(connection, isolated, timeout)).slice(1));
     } catch (error) {
       shouldClose = !STATEMENT_ERROR.test(Object(error).code);
       throw error;
     } finally {
-      connection.release(shouldClose);
+      if (shouldClose) closeConnection(connection);
+      else connection.release();
     }
   }
 
@@ -189,15 +193,20 @@ export class PostgresLane {
     const query_timeout = connection === this.#pool ? timeout : 0;
     for (let retries = 0;; retries++) {
       const query = { text, values: [...values], query_timeout, types: TEXT_PARSERS };
+      let isUnconfirmed = false;
+      // A cancelled wait for a synchronous standby reports success, with only this warning.
+      const unwatch = watchNotices(connection, ({ routine }) => {
+        isUnconfirmed ||= routine === "SyncRepWaitForLSN";
+      });
       try {
-        return await this.#limit(
-          "reply",
-          Promise.resolve(connection.query(query)),
-          timeout,
-        ) as Reply;
+        const reply = await this.#limit("reply", Promise.resolve(connection.query(query)), timeout);
+        if (isUnconfirmed) throw new Error("the synchronous standby has not confirmed a commit");
+        return reply as Reply;
       } catch (error) {
         const isConflict = Object(error).code === SQLSTATE.serializationFailure;
         if (!isConflict || retries === MAX_SERIALIZATION_RETRIES) throw error;
+      } finally {
+        unwatch();
       }
     }
   }
@@ -213,10 +222,14 @@ function roundLimit(ms: number): number {
 }
 
 /** Returns a statement that configures its transaction, or returns no row in the application's. */
-function selectSettings({ timeout, lockTimeout = 0 }: RequestLimits): string {
-  return `SELECT ${READ_ONLY_COLUMN}, set_config('synchronous_commit', 'on', true),
-    set_config('statement_timeout', '${roundLimit(SERVER_FRACTION * timeout)}', true),
-    set_config('lock_timeout', '${roundLimit(lockTimeout)}', true) ${IF_OWN_TRANSACTION}`;
+function selectSettings({ timeout, lockTimeout }: RequestLimits): string {
+  // PostgreSQL 12 keeps a preset `statement_timeout` for the whole message, so locks need a limit.
+  const limit = roundLimit(SERVER_FRACTION * timeout);
+  return `SELECT ${READ_ONLY_COLUMN}, set_config('client_min_messages', 'warning', true),
+    CASE WHEN current_setting('synchronous_commit') <> 'remote_apply'
+      THEN set_config('synchronous_commit', 'on', true) END,
+    set_config('statement_timeout', '${limit}', true),
+    set_config('lock_timeout', '${roundLimit(lockTimeout || limit)}', true) ${IF_OWN_TRANSACTION}`;
 }
 
 /** Checks the result of {@linkcode selectSettings}, and returns the rows of the last statement. */

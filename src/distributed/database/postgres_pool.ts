@@ -1,5 +1,6 @@
 // The objects of the `pg` package that troupe uses, and the time limit for their connections.
 
+import type { EventEmitter } from "node:events";
 import { InvalidOptionError } from "../../actors/mod.ts";
 import { ignoreErrorEvents } from "./clients.ts";
 
@@ -13,8 +14,14 @@ export interface PostgresPool {
   on?(event: "error", listener: () => void): unknown;
 }
 
+interface Client extends PostgresPool {
+  readonly connection?: { readonly stream?: { destroy(): void } };
+  connect(): Promise<unknown>;
+  end(): Promise<void>;
+}
+
 /** A connection that has been taken from a pool. */
-export interface PooledConnection extends PostgresPool {
+export interface PooledConnection extends Client {
   release(shouldClose?: boolean): void;
 }
 
@@ -27,7 +34,7 @@ interface PoolOptions {
 export interface LendingPool extends PostgresPool {
   readonly options: PoolOptions;
   readonly totalCount: number;
-  Client?: new (options: PoolOptions) => object;
+  Client?: new (options: PoolOptions) => Client;
   connect(): Promise<PooledConnection>;
 }
 
@@ -53,9 +60,58 @@ export function isLendingPool(pool: PostgresPool): pool is LendingPool {
  * Takes a connection from `pool`. The pool abandons the attempt after `ms` milliseconds, so that
  * hung attempts cannot fill it. The application's own queries can still wait longer for their turn.
  */
-export function borrowConnection(pool: LendingPool, ms: number): Promise<PooledConnection> {
+export async function borrowConnection(pool: LendingPool, ms: number): Promise<PooledConnection> {
   limitLaterAttempts(pool, ms);
-  return withConnectionTimeout(pool.options, ms, () => pool.connect());
+  for (let left = pool.totalCount;; left--) {
+    const connection = await withConnectionTimeout(pool.options, ms, () => pool.connect());
+    if (left === 0 || newConnections.get(pool)?.has(connection) !== false) return connection;
+    closeConnection(connection);
+  }
+}
+
+export function closeConnection(client: PooledConnection): void {
+  client.release(true);
+  // With `pipeline: true`, the client would wait for the reply to a hung query.
+  client.connection?.stream?.destroy();
+}
+
+/** The connections that each pool has opened since {@linkcode retireConnections}. */
+const newConnections = new WeakMap<LendingPool, WeakSet<object>>();
+
+/** Makes {@linkcode borrowConnection} replace the connections that are open now. */
+export function retireConnections(pool: LendingPool): void {
+  if (!newConnections.has(pool)) {
+    (pool as Partial<EventEmitter>).on?.("connect", (each) => newConnections.get(pool)!.add(each));
+  }
+  newConnections.set(pool, new WeakSet());
+}
+
+/** Runs `use` on a new connection outside the pool, which must open within `ms` milliseconds. */
+export async function withNewConnection<T>(
+  { Client, options }: LendingPool,
+  ms: number,
+  use: (client: PostgresPool) => Promise<T>,
+): Promise<T | undefined> {
+  if (Client === undefined) return undefined;
+  const client = withConnectionTimeout(options, ms, () => new Client(options));
+  ignoreErrorEvents(client);
+  try {
+    await client.connect();
+    return await use(client);
+  } finally {
+    client.end().catch(() => {});
+    client.connection?.stream?.destroy();
+  }
+}
+
+/** Passes the server's notices to `listener`, and returns a function that stops that. */
+export function watchNotices(
+  connection: PostgresPool,
+  listener: (notice: { readonly routine?: string }) => void,
+): () => void {
+  const emitter = connection as Partial<EventEmitter>;
+  if (emitter.off !== undefined) emitter.on?.("notice", listener);
+  return () => emitter.off?.("notice", listener);
 }
 
 const attemptLimits = new WeakMap<LendingPool, number>();

@@ -7,17 +7,20 @@ import type { Membership } from "./membership.ts";
 export function explainWait(membership: Membership, name: string, shard: number): string {
   return explainAbsence(membership, name) ??
     explainSilence(membership, membership.table?.shards.get(name)?.[shard]?.[0]) ??
+    explainNoServer(membership, name) ??
     "the key is moving to another replica";
 }
 
 /** Returns the known reason, if any, why the member `owner` cannot answer a call. */
 export function explainSilence(
-  { failure, table, peers }: Membership,
+  { failure, problem, id: ownId, table, peers }: Membership,
   owner: string | null | undefined,
 ): string | undefined {
   const member = table?.members.find(({ id }) => id === owner);
   const peer = member && peers.byId.get(member.id);
-  return failure ?? (peer && !peers.responds(peer) ? peers.explainUnreached(member) : undefined);
+  if (owner === ownId) return problem;
+  return failure ??
+    (peer && !peers.responds(peer) ? peers.explainUnreached(member) : member?.problem);
 }
 
 function explainAbsence({ failure, table, term }: Membership, name: string): string | undefined {
@@ -25,8 +28,22 @@ function explainAbsence({ failure, table, term }: Membership, name: string): str
   return failure ?? (hasJoined ? undefined : "this replica is waiting for its lease");
 }
 
+/** Returns why a member that only makes calls has no replica to call. */
+function explainNoServer(
+  { options, table, peers, unreached }: Membership,
+  name: string,
+): string | undefined {
+  if (!options.callsOnly) return undefined;
+  const servers = table?.members.filter(({ serves, leftMs }) =>
+    leftMs > 0 && serves.includes(name)
+  );
+  if (!servers?.[0]) return `no replica runs the keys of "${name}"`;
+  const isCutOff = servers.every(({ id }) => unreached.some((lost) => lost.id === id));
+  return isCutOff ? peers.explainUnreached(servers[0]) : undefined;
+}
+
 export function readStatus(membership: Membership, name: string): KeyedStatus {
-  const { table, peers, isAdmitted, unreached: [lost] } = membership;
+  const { options, table, peers, isAdmitted, unreached: [lost] } = membership;
   const shards = table?.shards.get(name) ?? [];
   const members = (table?.members ?? [])
     .filter(({ names, leftMs }) => leftMs > 0 && names.includes(name))
@@ -37,6 +54,7 @@ export function readStatus(membership: Membership, name: string): KeyedStatus {
       isLocal: id === membership.id,
     })).sort((a, b) => a.machine < b.machine ? -1 : 1);
   const cause = explainAbsence(membership, name) ??
-    (isAdmitted ? undefined : lost && peers.explainUnreached(lost));
+    explainNoServer(membership, name) ??
+    (isAdmitted || options.callsOnly ? undefined : lost && peers.explainUnreached(lost));
   return cause === undefined ? { ready: true, members } : { ready: false, cause, members };
 }

@@ -9,6 +9,9 @@ const MAX_CLOSING_KEYS = 1_000;
 /** The time that a member leaves to the other end before it dials that member itself. */
 const DIAL_GRACE_MS = 2_000;
 
+/** The time that members which start together have to connect, before each claims shards. */
+const START_GRACE_MS = 1_000;
+
 /**
  * What a replica wants for the shards of one name. With `yield`, it keeps its shards only while no
  * other member accepts them. With `release`, it gives them up in any case.
@@ -31,6 +34,9 @@ export interface View {
   readonly ttl: number;
   readonly table: Table;
   readonly isAdmitted: boolean;
+  readonly callsOnly: boolean;
+  /** Whether this member has called `connectMachines()`. */
+  readonly isConnected: boolean;
   /** The members that this member cannot call, with the milliseconds for which that has held. */
   readonly unreached: ReadonlyMap<string, number>;
   readonly children: readonly ChildView[];
@@ -47,7 +53,7 @@ export interface Decision {
 
 export function decide(view: View): Decision {
   const live = view.table.members.filter(({ leftMs }) => leftMs > 0);
-  const isAdmitted = decideAdmission(view, live);
+  const isAdmitted = !view.callsOnly && decideAdmission(view, live);
   return {
     isAdmitted,
     removesExpired: live.length < view.table.members.length,
@@ -65,15 +71,21 @@ function isSenior(other: Member, { id, isAdmitted }: View): boolean {
 /**
  * Of two members that cannot call each other, only the better connected member may own shards. An
  * admitted member withdraws only after `ttl`, when the lease of a crashed member would have expired.
+ * Only serving members count, so that any number of newcomers cannot displace them.
  */
 function decideAdmission(view: View, live: readonly Member[]): boolean {
-  const { id, unreached, isAdmitted, ttl } = view;
+  const { id, unreached, isAdmitted, isConnected, ttl } = view;
+  const voters = live.filter((each) => each.id !== id && each.serves.length > 0);
+  const missed = voters.filter((each) => unreached.has(each.id)).length;
   return !live.some((other) => {
     const ms = unreached.get(other.id);
     if (ms === undefined || isAdmitted && ms <= ttl) return false;
-    const missedBy = live.filter((each) => each.id === id || each.unreached.includes(other.id));
-    if (missedBy.length !== unreached.size) return missedBy.length < unreached.size;
-    return isSenior(other, view);
+    // No replica can ever join an unconnected member, so it yields to one that keeps renewing.
+    const renewedAfterMs = ms - Math.max(0, ttl - other.leftMs);
+    if (!isConnected && other.addresses !== "" && renewedAfterMs > ttl) return true;
+    if (other.serves.length === 0) return ms < START_GRACE_MS && isSenior(other, view);
+    const missedBy = 1 + voters.filter((each) => each.unreached.includes(other.id)).length;
+    return missedBy === missed ? isSenior(other, view) : missedBy < missed;
   });
 }
 
@@ -100,9 +112,12 @@ function planShards(
     const stays = isAdmitted && (intent === "serve" || intent === "yield" && others.length === 0);
     const reached = others.filter((member) => !unreached.has(member));
     const place = placeAmong(stays ? [...reached, id] : reached);
-    for (const [shard, [owner, epoch]] of table.shards.get(name)?.entries() ?? []) {
+    const assignments = table.shards.get(name) ?? [];
+    // Otherwise each process of a crash loop would take a share of the remaining shards.
+    const keepsAll = stays && assignments.some(([owner]) => unreached.has(owner ?? ""));
+    for (const [shard, [owner, epoch]] of assignments.entries()) {
       if (owner !== null && owner !== id) continue;
-      const [state, to] = [held.get(shard), place(shard)];
+      const [state, to] = [held.get(shard), keepsAll && owner === id ? id : place(shard)];
       if (owner === null ? to === id : state === undefined || state.phase === "closed") {
         moves.push({ name, shard, epoch, to });
       } else if (state?.phase === "open" && to !== id && closingKeys < MAX_CLOSING_KEYS) {

@@ -5,7 +5,7 @@ import { sleep } from "../../actors/clock.ts";
 import type { ActorContext } from "../../actors/mod.ts";
 import { describeFailure } from "../database/clients.ts";
 import type { Peers } from "./calls/peers.ts";
-import { classifyFailure, type Database } from "./database/database.ts";
+import { classifyFailure, type Database, DatabaseChanged } from "./database/database.ts";
 import { type ChildView, decide } from "./decide.ts";
 import {
   type Announcement,
@@ -15,7 +15,7 @@ import {
   PROTOCOL_VERSION,
   type Table,
 } from "./table.ts";
-import { Term } from "./term.ts";
+import { LEASE_MISSING, Term } from "./term.ts";
 
 const RENEWALS_PER_TTL = 5;
 const MIN_INTERVAL_MS = 10;
@@ -26,6 +26,7 @@ const WARNING_RESET_MS = 60_000;
 /** A failed load or save counts as a current problem for this long. */
 const PROBLEM_MS = 5_000;
 const MAX_NAMED_KEYS = 5;
+const MAX_CLOCK_DIFFERENCE_MS = 2_000;
 
 const CONNECTED_TOO_EARLY = "this process connected before it had keys, so calls can fail when " +
   "it stops. Call connectMachines() after the first keyed() child with this storage has started";
@@ -200,9 +201,11 @@ export class Membership {
       await term.renew(announcement);
       [this.#announced, this.#renewalDue] = [text, now + ttl / RENEWALS_PER_TTL];
     }
+    const askedAt = this.#ctx.clock.wall();
     const table = await database.read([...this.#tenants.keys()]);
-    if (!table.members.some(({ id }) => id === term.id)) term.end();
     if (!term.check()) return;
+    if (!table.members.some(({ id }) => id === term.id)) throw new DatabaseChanged(LEASE_MISSING);
+    this.#compareClocks(askedAt, table.time);
     [this.term, this.#previousTable, this.table] = [term, this.table, table];
     this.#setTroubled(!!this.#dataProblem || table.members.some(({ problem }) => problem));
     this.peers.update(term.id, table.members);
@@ -211,6 +214,16 @@ export class Membership {
     }
     if (isNews) this.#notify();
     if (term.check()) await this.#act(term.id, table);
+  }
+
+  #compareClocks(askedAt: number, databaseTime: number): void {
+    const [ahead, behind] = [askedAt - databaseTime, databaseTime - this.#ctx.clock.wall()];
+    const ms = Math.max(ahead, behind);
+    if (ms <= MAX_CLOCK_DIFFERENCE_MS) return;
+    const difference = `${Math.round(ms / 1_000)} s ${ahead > 0 ? "ahead of" : "behind"}`;
+    const problem = `this replica's clock is ${difference} the database's, so alarms and delayed ` +
+      "messages can run early or late. Synchronize the clocks";
+    this.warn("clock", problem);
   }
 
   /** Frees the shards of the previous term once its actors have exited, and starts a new term. */
@@ -268,7 +281,7 @@ export class Membership {
   }
 
   async #act(id: string, table: Table): Promise<void> {
-    const { database, ttl } = this.options;
+    const { database, ttl, callsOnly = false } = this.options;
     const related = table.members.filter(({ names, leftMs }) =>
       leftMs > 0 && names.some((name) => this.#tenants.has(name))
     );
@@ -289,7 +302,17 @@ export class Membership {
       for (const call of outgoing.values()) call.lose();
     }
     const children = [...this.#tenants.values()];
-    const decision = decide({ id, ttl, table, isAdmitted: this.isAdmitted, unreached, children });
+    const [{ isAdmitted }, isConnected] = [this, this.peers.connection !== undefined];
+    const decision = decide({
+      id,
+      ttl,
+      table,
+      isAdmitted,
+      isConnected,
+      callsOnly,
+      unreached,
+      children,
+    });
     if (decision.isAdmitted !== this.isAdmitted) void this.refresh();
     this.isAdmitted = decision.isAdmitted;
     for (const member of decision.dial) this.peers.dial(member);
@@ -329,6 +352,11 @@ export class Membership {
 
   #reportFailure(error: unknown): string {
     this.#setTroubled(true);
+    if (error instanceof DatabaseChanged) {
+      this.warn("changed", `${error.message}. Recent writes may be lost, so all keys are reloaded`);
+      this.#latest?.end();
+      return error.message;
+    }
     const cause = `the database failed: ${describeFailure(error)}`;
     const kind = classifyFailure(error);
     if (kind === "denied" && !this.#wasDenied) {

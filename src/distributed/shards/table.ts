@@ -53,6 +53,8 @@ export function isAbandoned([owner, epoch]: Assignment): boolean {
 export interface Table {
   readonly members: readonly Member[];
   readonly shards: ReadonlyMap<string, readonly Assignment[]>;
+  /** The time of the reading on the database's clock, in milliseconds since the Unix epoch. */
+  readonly time: number;
 }
 
 /** A shard during one assignment. */

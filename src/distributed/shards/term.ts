@@ -9,12 +9,14 @@ import {
 } from "../../actors/lease.ts";
 import { NoProcError, SHUTDOWN } from "../../actors/mod.ts";
 import type { BatcherOptions } from "./database/batcher.ts";
-import type { Database } from "./database/database.ts";
+import { type Database, DatabaseChanged } from "./database/database.ts";
 import { TermData } from "./database/term_data.ts";
 import type { Announcement } from "./table.ts";
 
 /** The fraction of `ttl` that a replica uses. The rest allows for clock drift. */
 const USABLE_FRACTION = 0.96;
+
+export const LEASE_MISSING = "the database has lost this replica's lease, as after a restore";
 
 export interface TermOptions extends Pick<BatcherOptions, "host" | "warn"> {
   readonly database: Database;
@@ -35,6 +37,7 @@ export class Term {
   readonly #ended = new AbortController();
   #expiry: Disposable | undefined;
   #renewals = 0;
+  #confirmed = 0;
 
   /** The lease counts from now, so create the term before the member's row. */
   constructor(id: string, options: TermOptions) {
@@ -62,12 +65,16 @@ export class Term {
     if (!this.signal.aborted) this.#ended.abort(notOwnerError());
   }
 
+  /** @throws DatabaseChanged if the database has lost a lease that cannot have expired */
   async renew(announcement: Announcement): Promise<void> {
     const { database, host: { clock } } = this.#options;
     // Count from before the request, because the database counts from some time after it.
     const [deadline, wallDeadline] = this.#deadlines();
-    const isMember = await database.renew(this.id, ++this.#renewals, announcement);
-    if (!isMember || !this.check()) return this.end();
+    const serial = ++this.#renewals;
+    const isMember = await database.renew(this.id, serial, announcement, this.#confirmed);
+    if (!this.check()) return;
+    if (!isMember) throw new DatabaseChanged(LEASE_MISSING);
+    this.#confirmed = serial;
     setDeadline(this.lease, deadline, wallDeadline);
     this.#expiry?.[Symbol.dispose]();
     this.#expiry = clock.setTimeout(() => this.end(), Math.max(0, deadline - clock.now()));

@@ -19,6 +19,18 @@ export function replicaName(replica: string): string {
   return formatSingletonName({ singleton, machine: ANY_MACHINE, role: "replica", detail: replica });
 }
 
+/** Returns why a replica with the addresses `own` has no connection to `addresses`. */
+export function explainDial(addresses: string, own: string, failure?: DialFailure): string {
+  const cause = failure?.message ??
+    `It may be starting or have crashed, or a firewall may block ${addresses}`;
+  const leadsHere = addresses.split(" ").every((address) =>
+    /^(127\.|\[::1\]:|localhost:)/.test(address) || own.split(" ").includes(address)
+  );
+  if (!leadsHere || failure?.isRejection) return cause;
+  return `Its addresses (${addresses}) lead to this machine. If it runs on another, check its ` +
+    `connectMachines() options "listen" and "announce". ${cause}`;
+}
+
 /** A call or stream that this member has opened on a peer. */
 export interface Outgoing {
   receive(reply: ReplyMessage): void;
@@ -190,8 +202,7 @@ export class Peers {
       ? "Unless it has crashed, this process must call connectMachines()"
       : addresses === ""
       ? "Unless it has crashed, it must call connectMachines()"
-      : this.byId.get(id)?.dialFailure?.message ??
-        `It may be starting or have crashed, or a firewall may block ${addresses}`;
+      : explainDial(addresses, this.connection.addresses, this.byId.get(id)?.dialFailure);
     return `${subject} is unreachable. ${cause}`;
   }
 

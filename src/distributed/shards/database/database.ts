@@ -10,9 +10,14 @@ export interface Database extends KeyData {
   checkPrivileges(): Promise<void>;
   /**
    * Extends the lease, unless a renewal with a higher `serial` has arrived first. Returns false if
-   * the member has been removed.
+   * the member has been removed, or the database has lost the renewal `confirmed`.
    */
-  renew(id: string, serial: number, announcement: Announcement): Promise<boolean>;
+  renew(
+    id: string,
+    serial: number,
+    announcement: Announcement,
+    confirmed?: number,
+  ): Promise<boolean>;
   /** Reads the table, and creates the shards of a new name. */
   read(names: readonly string[]): Promise<Table>;
   /**
@@ -26,6 +31,9 @@ export interface Database extends KeyData {
    */
   move(id: string, moves: readonly Move[]): Promise<void>;
 }
+
+/** The database is not the one that the member has joined, so its actors may be ahead of their rows. */
+export class DatabaseChanged extends Error {}
 
 /**
  * Why an operation failed. Only after `unavailable` is its outcome unknown. `busy` is a lock or a

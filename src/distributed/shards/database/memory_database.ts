@@ -56,9 +56,11 @@ export class MemoryDatabase {
         members.set(id, { announcement: NEWCOMER, expires, renewal: 0, generation: 0 });
       },
       checkPrivileges: () => {},
-      renew: (id, renewal, announcement) => {
+      renew: (id, renewal, announcement, confirmed = 0) => {
         const member = members.get(id);
-        if (member === undefined || member.renewal >= renewal) return false;
+        if (member === undefined || member.renewal >= renewal || member.renewal < confirmed) {
+          return false;
+        }
         const expires = Math.max(member.expires, clock.wall() + this.#ttl);
         Object.assign(member, { announcement, renewal, expires });
         return true;
@@ -67,6 +69,7 @@ export class MemoryDatabase {
         members: [...members].map(([id, { announcement, expires }]) => (
           { id, leftMs: expires - clock.wall(), ...announcement }
         )),
+        time: clock.wall(),
         shards: new Map(names.map((name) => [name, this.#named(name).shards])),
       }),
       remove: (own) => {

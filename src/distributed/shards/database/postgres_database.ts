@@ -1,5 +1,6 @@
 // The statements of `postgresStorage()`. Each operation is one transaction.
 
+import { randomInt } from "node:crypto";
 import { escapeKey, unescapeKey } from "../../../actors/durable/table.ts";
 import type { Timers } from "../../database/clients.ts";
 import { type PostgresFailure, PostgresLane, type Row, SQLSTATE } from "../../database/postgres.ts";
@@ -8,11 +9,15 @@ import type { SqlValue } from "../../database/sql.ts";
 import { type Announcement, type Assignment, type Move, NEWCOMER, type Table } from "../table.ts";
 import { type Database, REQUEST_FRACTION } from "./database.ts";
 import { type DataLane, PostgresData } from "./postgres_data.ts";
+import { Primary } from "./primary.ts";
 import { type Schema, SHARDS } from "./schema.ts";
 import type { Warn } from "./table_setup.ts";
 
 /** One each for the lease, for reads and for writes. */
 export const CONNECTIONS = 3;
+
+/** The intervals between searches for a new primary, as multiples of `ttl`. */
+const PROBE_INTERVALS = { usual: 6, whileMemberIsLate: 0.15 };
 
 const EXPIRY = "clock_timestamp() + $2::float8 * interval '1 millisecond'";
 
@@ -29,14 +34,17 @@ const JOIN = `${CHECK_PRIVILEGES};
 
 const RENEW = `UPDATE troupe_members
   SET expires = greatest(expires, ${EXPIRY}), renewal = $3, info = $4
-  WHERE id = $1 AND renewal < $3 RETURNING 1`;
+  WHERE id = $1 AND renewal < $3 AND renewal >= $5 RETURNING 1`;
 
+// Unchanged shards are left out, because some providers charge for traffic.
 const READ = `SELECT
   (SELECT json_agg(info || jsonb_build_object('id', id,
     'leftMs', 1000 * extract(epoch FROM expires - clock_timestamp()))) FROM troupe_members) AS members,
-  (SELECT json_agg(json_build_array(name, list)) FROM (
+  1000 * extract(epoch FROM clock_timestamp()) AS time, hash, CASE WHEN hash <> $2 THEN shards END AS shards
+  FROM (SELECT coalesce(json_agg(json_build_array(name, list) ORDER BY name), '[]')::text AS shards FROM (
     SELECT name, json_agg(json_build_array(owner, epoch) ORDER BY shard) AS list
-    FROM troupe_shards WHERE name = ANY($1) GROUP BY name HAVING count(*) = ${SHARDS}) s) AS shards`;
+    FROM troupe_shards WHERE name = ANY($1) GROUP BY name HAVING count(*) = ${SHARDS}) s) lists,
+  encode(sha256(textsend(shards)), 'base64') hash`;
 
 const ADD_SHARDS = `INSERT INTO troupe_shards (name, shard)
   SELECT * FROM unnest($1::text[]) name, generate_series(0, ${SHARDS - 1}) shard ORDER BY 1, 2
@@ -73,11 +81,15 @@ export class PostgresDatabase extends PostgresData implements Database {
   readonly #control: PostgresLane;
   readonly #reads: PostgresLane;
   readonly #writes: PostgresLane;
+  readonly #primary: Primary;
+  readonly #lockId = randomInt(2 ** 47);
+  #known: Pick<Table, "shards"> & { readonly hash: string } = { hash: "", shards: new Map() };
 
   constructor(settings: PostgresSettings, timers: Timers, warn: Warn = () => {}) {
     super(settings.schema, warn);
     this.#settings = settings;
     this.#timeout = REQUEST_FRACTION * settings.ttl;
+    this.#primary = new Primary(settings.pool, timers, { timeout: this.#timeout });
     this.#control = new PostgresLane(settings.pool, timers);
     this.#reads = new PostgresLane(settings.pool, timers);
     this.#writes = new PostgresLane(settings.pool, timers);
@@ -85,6 +97,7 @@ export class PostgresDatabase extends PostgresData implements Database {
 
   async join(id: string): Promise<void> {
     const { ttl } = this.#settings;
+    await this.#primary.adopt(this.#control).catch(this.#addAdvice);
     await this.tables.prepare((sql, values) => this.#query(this.#control, sql, values));
     await this.#query(this.#control, JOIN, [id, ttl]);
   }
@@ -94,26 +107,40 @@ export class PostgresDatabase extends PostgresData implements Database {
     await this.tables.inspect((sql, values) => this.#query(this.#control, sql, values));
   }
 
-  async renew(id: string, serial: number, announcement: Announcement): Promise<boolean> {
+  async renew(
+    id: string,
+    serial: number,
+    announcement: Announcement,
+    confirmed: number = 0,
+  ): Promise<boolean> {
     const info = JSON.stringify(mapNames(announcement, escapeKey));
-    const rows = await this.#query(this.#control, RENEW, [id, this.#settings.ttl, serial, info]);
-    return rows.length > 0;
+    const values = [id, this.#settings.ttl, serial, info, confirmed];
+    return (await this.#query(this.#control, RENEW, values)).length > 0;
   }
 
   async read(names: readonly string[]): Promise<Table> {
     const table = await this.#read(names);
+    const { ttl } = this.#settings;
+    // A member that has stopped renewing here may be renewing on a new primary.
+    const isLate = table.members.some(({ leftMs }) => leftMs < ttl / 2);
+    this.#primary.probe(table.time, ttl * PROBE_INTERVALS[isLate ? "whileMemberIsLate" : "usual"]);
     if (table.shards.size === names.length) return table;
     await this.#query(this.#control, ADD_SHARDS, [names.map(escapeKey)]);
     return await this.#read(names);
   }
 
   async #read(names: readonly string[]): Promise<Table> {
-    const [row] = await this.#query(this.#control, READ, [names.map(escapeKey)]);
+    const [row] = await this.#query(this.#control, READ, [names.map(escapeKey), this.#known.hash]);
     const members: Table["members"] = JSON.parse(row?.["members"] ?? "[]");
-    const shards: [string, Assignment[]][] = JSON.parse(row?.["shards"] ?? "[]");
+    if (row?.["shards"]) {
+      const lists: [string, Assignment[]][] = JSON.parse(row["shards"]);
+      const shards = new Map(lists.map(([name, list]) => [unescapeKey(name), list]));
+      this.#known = { hash: String(row["hash"]), shards };
+    }
     return {
       members: members.map((member) => mapNames({ ...NEWCOMER, ...member }, unescapeKey)),
-      shards: new Map(shards.map(([name, list]) => [unescapeKey(name), list])),
+      shards: this.#known.shards,
+      time: Number(row?.["time"]),
     };
   }
 
@@ -147,11 +174,21 @@ export class PostgresDatabase extends PostgresData implements Database {
     lockTimeout: number = 0,
   ): Promise<Row[]> {
     const limits = { timeout: this.#timeout, lockTimeout };
-    return lane.query(this.#settings.schema.qualify(sql), values, limits).catch(this.#addAdvice);
+    // After a failover, a member removes its former row from the new primary.
+    const guard = sql === REMOVE ? "" : this.#primary.guard;
+    // Nothing ends a commit's wait for an absent standby. Later writes wait for this lock instead,
+    // which times out. A read takes no lock, because a hung socket could block its large result.
+    const lock = lane === this.#reads || sql === READ
+      ? ""
+      : `SELECT pg_advisory_xact_lock(${this.#lockId + Number(lane === this.#writes)});`;
+    return lane.query(guard + lock + this.#settings.schema.qualify(sql), values, limits).catch(
+      this.#addAdvice,
+    );
   }
 
   readonly #addAdvice = (error: PostgresFailure): never => {
     const { pool } = this.#settings;
+    this.#primary.checkFailure(error);
     if (error.code === SQLSTATE.insufficientPrivilege) {
       error.message +=
         ". Create the tables in advance, and grant SELECT, INSERT, UPDATE and DELETE";
@@ -161,6 +198,8 @@ export class PostgresDatabase extends PostgresData implements Database {
       }
     } else if (error.timedOut !== undefined && !isLendingPool(pool)) {
       error.message += ". A Client does not connect or reconnect automatically. Use a Pool";
+    } else if (error.timedOut === "reply") {
+      error.message += ". Check the network, the server's load and any synchronous standby";
     }
     throw error;
   };

@@ -1,0 +1,88 @@
+// Keeps the requests of a member on the primary server that it has joined, and detects a failover.
+
+import type { Timers } from "../../database/clients.ts";
+import { type PostgresFailure, PostgresLane, type RequestLimits } from "../../database/postgres.ts";
+import {
+  isLendingPool,
+  type PostgresPool,
+  retireConnections,
+  withNewConnection,
+} from "../../database/postgres_pool.ts";
+import { DatabaseChanged } from "./database.ts";
+
+/** Grows with each promotion of a standby. */
+const TIMELINE = "left(pg_walfile_name(pg_current_wal_lsn()), 8)";
+/** Replaces the timeline on a server that hides its log. It also changes with a restart. */
+const START_TIME = "extract(epoch FROM pg_postmaster_start_time())::text";
+/** Matches the SQLSTATE of a function that is missing, forbidden or disabled. */
+const UNAVAILABLE_FUNCTION = /^(0A000|42...|55000|XX000)$/;
+/** Plain SQL cannot raise an error, but it can read a setting that does not exist. */
+const MISSING_SETTING = "troupe.primary_has_changed";
+
+export class Primary {
+  readonly #pool: PostgresPool;
+  readonly #timers: Timers;
+  readonly #limits: RequestLimits;
+  #source = TIMELINE;
+  #identity: string | undefined;
+  #guard = "";
+  #probedAt: number | undefined;
+
+  constructor(pool: PostgresPool, timers: Timers, limits: RequestLimits) {
+    this.#pool = pool;
+    this.#timers = timers;
+    this.#limits = limits;
+  }
+
+  /** A statement that fails its transaction on another primary. */
+  get guard(): string {
+    return this.#guard;
+  }
+
+  /** Accepts the server that `lane` reaches now. */
+  async adopt(lane: PostgresLane): Promise<void> {
+    this.#identity = await this.#identify(lane).catch((error) => {
+      if (!UNAVAILABLE_FUNCTION.test(error.code)) throw error;
+      this.#source = START_TIME;
+      return this.#identify(lane);
+    });
+    this.#failIf(`${this.#expression} <> '${this.#identity}'`);
+  }
+
+  /** @throws DatabaseChanged if `error` comes from the guard */
+  checkFailure(error: PostgresFailure): void {
+    if (!error.message.includes(MISSING_SETTING)) return;
+    if (isLendingPool(this.#pool)) retireConnections(this.#pool);
+    throw new DatabaseChanged("the database has a new primary server");
+  }
+
+  /**
+   * Checks where a new connection leads, at most once in `intervalMs`. Pooled connections stay on a
+   * former primary for as long as it runs.
+   */
+  probe(now: number, intervalMs: number): void {
+    if (now - (this.#probedAt ??= now) < intervalMs || !isLendingPool(this.#pool)) return;
+    this.#probedAt = now;
+    const known = this.#identity;
+    const identify = (client: PostgresPool) =>
+      this.#identify(new PostgresLane(client, this.#timers));
+    withNewConnection(this.#pool, this.#limits.timeout, identify).then((found) => {
+      if (found === undefined || known === undefined || known !== this.#identity) return;
+      if (this.#source === TIMELINE ? found > known : found !== known) this.#failIf("true");
+    }, () => {});
+  }
+
+  #failIf(condition: string): void {
+    this.#guard = `SELECT current_setting('${MISSING_SETTING}') WHERE ${condition};`;
+  }
+
+  /** On a standby, the lane reports that the server is read-only. */
+  get #expression(): string {
+    return `CASE WHEN NOT pg_is_in_recovery() THEN ${this.#source} END`;
+  }
+
+  async #identify(lane: PostgresLane): Promise<string> {
+    const [row] = await lane.query(`SELECT ${this.#expression} AS identity`, [], this.#limits);
+    return String(row?.["identity"]);
+  }
+}
