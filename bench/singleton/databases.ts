@@ -52,10 +52,13 @@ function findProgram(name: string): string | undefined {
   ].map((folder) => join(folder, name)).find((path) => existsSync(path));
 }
 
-/** Starts a server of `kind`. PgBouncer runs in transaction mode in front of its own PostgreSQL. */
+/**
+ * Starts a server of `kind`. PgBouncer runs in transaction mode in front of its own PostgreSQL.
+ * With `primary`, PostgreSQL starts as a streaming standby of that server.
+ */
 export async function startDatabase(
   kind: DatabaseKind,
-  { fsync = false }: { fsync?: boolean } = {},
+  { fsync = false, primary }: { fsync?: boolean; primary?: Database } = {},
 ): Promise<Database> {
   const missing = whyMissing(kind);
   if (missing !== undefined) throw new Error(missing);
@@ -66,7 +69,7 @@ export async function startDatabase(
   const server = backend !== undefined
     ? pgbouncer(folder, port, backend.port)
     : kind === "postgres"
-    ? await postgres(folder, port, fsync)
+    ? await postgres(folder, port, fsync, primary)
     : redis(folder, port);
   await server.start();
   const client = kind === "redis" ? "redis" : "pg";
@@ -115,13 +118,21 @@ function readCpuTime(pid: string): number {
   }
 }
 
-async function postgres(folder: string, port: number, fsync: boolean): Promise<Server> {
-  const options = ["-D", folder, "-U", "postgres", "-A", "trust", "--locale=C", "--no-sync"];
-  await new Server(folder, "initdb", options).start();
+async function postgres(
+  folder: string,
+  port: number,
+  fsync: boolean,
+  primary?: Database,
+): Promise<Server> {
+  const [program, ...options] = primary === undefined
+    ? ["initdb", "-A", "trust", "--locale=C"]
+    : ["pg_basebackup", "-h", "127.0.0.1", "-p", `${primary.port}`, "-R", "--checkpoint=fast"];
+  await new Server(folder, program, ["-D", folder, "-U", "postgres", "--no-sync", ...options])
+    .start();
   // Without fsync, commits still survive a crash of the server, because the system keeps running.
   const args = ["-D", folder, "-h", "127.0.0.1", "-p", `${port}`, "-k", "", `--fsync=${fsync}`];
   // SIGQUIT ends all of the server's processes without a checkpoint.
-  return new Server(folder, "postgres", args, /ready to accept connections/, "SIGQUIT");
+  return new Server(folder, "postgres", args, /ready to accept .*connections/, "SIGQUIT");
 }
 
 function pgbouncer(folder: string, port: number, backendPort: number): Server {

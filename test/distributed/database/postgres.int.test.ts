@@ -70,6 +70,29 @@ for (const kind of ["postgres", "pgbouncer"] as const) {
     });
 
     if (kind === "pgbouncer") return;
+    await t.test("keeps remote_apply, and always limits the wait for a lock", async () => {
+      await using own = open({ options: "-c synchronous_commit=remote_apply" });
+      const show = (name: string) => own.lane.query(`SHOW ${name}`, [], LONG);
+      assert.deepEqual(await show("synchronous_commit"), [{ synchronous_commit: "remote_apply" }]);
+      assert.deepEqual(await show("lock_timeout"), [{ lock_timeout: "16s" }]);
+    });
+
+    await t.test("rejects a native connection", async () => {
+      await using own = open();
+      own.pool.on("connect", (client) => Object.assign(client, { native: {} }));
+      await assert.rejects(own.lane.query("SELECT", [], LONG), /pg.native is not supported/);
+    });
+
+    await t.test("closes the hung socket of a pipelined connection", async () => {
+      using link = await startProxy(database.port);
+      await using own = open({ port: link.port, pipeline: true });
+      const client = await own.pool.connect();
+      client.release();
+      link.hang();
+      await assert.rejects(own.lane.query("SELECT", [], SHORT), { timedOut: "reply" });
+      assert.ok(client.connection.stream.destroyed);
+    });
+
     await t.test("replaces a connection that is read-only or in a transaction", async () => {
       await using own = open();
       const faults = { "25006": "SET default_transaction_read_only = on", "25001": "BEGIN" };

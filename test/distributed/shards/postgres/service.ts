@@ -49,6 +49,7 @@ interface ReplicaOptions {
   readonly names?: readonly string[];
   readonly pool?: pg.Pool | pg.Client;
   readonly ttl?: number;
+  readonly callsOnly?: boolean;
   /** Default: the replica does not call `connectMachines()`. */
   readonly connect?: Partial<ConnectOptions>;
 }
@@ -71,7 +72,7 @@ export function describeOnServer(
   });
 }
 
-async function openService(port: number, schema: string) {
+export async function openService(port: number, schema: string) {
   const login = { host: "127.0.0.1", port, user: "postgres", database: "postgres" };
   const cleanups: (() => unknown)[] = [];
 
@@ -90,8 +91,8 @@ async function openService(port: number, schema: string) {
   }
 
   async function start(options: ReplicaOptions = {}) {
-    const { names = ["a"], pool = createPool(), ttl = LONG_TTL_MS } = options;
-    const storage = postgresStorage(pool, { schema, ttl });
+    const { names = ["a"], pool = createPool(), ttl = LONG_TTL_MS, callsOnly } = options;
+    const storage = postgresStorage(pool, { schema, ttl, callsOnly });
     const children = names.map((name) => keyed({ name, start: counter, storage }));
     const app = child({ name: "app", id: "app", start: supervisor({}, children) });
     const warnings: string[] = [];
@@ -133,7 +134,7 @@ async function openService(port: number, schema: string) {
     start,
     sql,
     /** Returns the number of this service's statements that wait for `event`. */
-    countWaiting: async (event: "transactionid" | "PgSleep") =>
+    countWaiting: async (event: "transactionid" | "PgSleep" | "SyncRep") =>
       (await sql(`SELECT FROM pg_stat_activity
         WHERE application_name = '${schema}' AND wait_event = '${event}'`)).length,
     async [Symbol.asyncDispose]() {

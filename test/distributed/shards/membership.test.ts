@@ -1,0 +1,37 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { explainDial } from "../../../src/distributed/shards/calls/peers.ts";
+import { keyed, keyedStatus, postgresStorage, supervisor } from "../../../src/mod.ts";
+import { simulate } from "../../../src/testing.ts";
+import { counter, simulateCounters, TTL } from "./simulated.ts";
+
+test("a replica warns once if its clock differs from the database's", async () => {
+  await using counters = await simulateCounters(1, 2);
+  const warnings = counters.events("storage.warning");
+  counters.world.faults.clock("c.1", { skew: 5_000 });
+  counters.world.faults.clock("c.2", { skew: -600_000 });
+  await counters.world.advance(TTL);
+  assert.deepEqual(
+    warnings.map(({ message }) => /clock is (.*) the database/.exec(message)?.[1]).sort(),
+    ["5 s ahead of", "600 s behind"],
+  );
+});
+
+test("with callsOnly, simulated replicas run the keys", async () => {
+  const pool = { query: assert.fail };
+  assert.throws(() => postgresStorage(pool, { callsOnly: "false" }), /callsOnly/);
+  const storage = postgresStorage(pool, { callsOnly: true });
+  const root = supervisor({}, [keyed({ name: "c", start: counter, storage })]);
+  await using world = await simulate({ root, seed: 1 });
+  assert.equal(await world.registry.via("c/k").ask.add(), 1);
+  const { ready, members } = await keyedStatus(world.registry, "c");
+  assert.ok(ready && members.every(({ isLocal }) => !isLocal));
+});
+
+test("explainDial() names listen and announce if every address leads to this machine", () => {
+  const explain = (addresses, failure?) => explainDial(addresses, "192.0.2.1:1", failure);
+  assert.match(explain("127.0.0.1:1 [::1]:1"), /"listen" and "announce"/);
+  assert.match(explain("192.0.2.1:1"), /"listen" and "announce"/);
+  assert.doesNotMatch(explain("127.0.0.1:1 192.0.2.2:1"), /listen/);
+  assert.equal(explain("127.0.0.1:1", { message: "passphrase", isRejection: true }), "passphrase");
+});
