@@ -21,6 +21,7 @@ import { frames, page } from "./page.ts";
 import { updatePerformancePage } from "./performance_page/update.ts";
 import { replicaFaults, replicas } from "./replicas.ts";
 import { restarts } from "./restarts.ts";
+import { sentMessages } from "./sent_messages.ts";
 import { service } from "./service.ts";
 import { simulation } from "./simulation.ts";
 import { singleton } from "./singleton.ts";
@@ -36,6 +37,7 @@ const SECTIONS: readonly Section[] = [
   actors,
   keys,
   durableKeys,
+  sentMessages,
   observer,
   tasks,
   idlePool,
@@ -66,7 +68,8 @@ const SECTIONS: readonly Section[] = [
 const VARIABLES: Readonly<Record<string, string>> = {
   "--size": "BENCH_MIB", // MiB, for file transfers
   "--rounds": "BENCH_ROUNDS", // for `actors`, `start` and failovers; 1 for a quick check
-  "--minutes": "BENCH_MINUTES", // for `service`
+  "--minutes": "BENCH_MINUTES", // for `service` and `sent-messages`
+  "--messages": "BENCH_MESSAGES", // for `sent-messages`
   "--warm": "BENCH_WARM", // for `tasks`
   "--part": "BENCH_PART", // for `small-files`, `machines`, `start` and `simulation`
 };

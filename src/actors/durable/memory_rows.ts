@@ -32,7 +32,7 @@ export class MemoryStore {
   }
 }
 
-/** A synchronous `StateTable` and `RecordTable`. `owns` restricts a list to some keys. */
+/** A synchronous `StateTable`. `owns` restricts a list to some keys. */
 export class MemoryRows {
   readonly #store: MemoryStore;
   readonly #rows = new MemoryIndex<Keyed<{ row: StateRow }>>();

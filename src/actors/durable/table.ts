@@ -12,27 +12,12 @@ import type {
   StoredOutcome,
   Suspicion,
 } from "./records.ts";
+import type { DurableStatus } from "./status.ts";
 
 /** A key's alarm, and a position in the order of alarms. */
 export interface KeyAlarm {
   readonly alarm: number;
   readonly key: string;
-}
-
-/**
- * The rows of one `keyed()` child. Keys are not escaped. Every call must settle, and a key has at
- * most one save in progress. A `NoProcError` means that this process no longer owns the key.
- * `epoch` is the epoch of the calling actor's lease, if it has one.
- */
-export interface StateTable {
-  load(key: string, epoch?: number): Promise<StateRow | undefined>;
-  /** Resolves when `commit` is durable. After a rejection, it cannot take effect any later. */
-  save(key: string, commit: Commit, epoch?: number, writer?: ActorId): Promise<void>;
-  /**
-   * Returns the first `limit` alarms at or after `from`, whether they are due or not. They are
-   * ordered by time, and then by any fixed order of keys that begins with the empty string.
-   */
-  listAlarms(from: KeyAlarm, limit: number): Promise<readonly KeyAlarm[]>;
 }
 
 /** A message without its body. */
@@ -47,18 +32,40 @@ export interface KeyContents {
   readonly messages: Readonly<Record<MessageProgress["status"], number>>;
 }
 
+/** A read of messages may end early once their bodies have this size. */
+export const MIN_PARTIAL_READ_BYTES: number = 64 * 2 ** 10;
+
 /**
- * The entries, messages and outcomes of one `keyed()` child. A read of messages with bodies may
- * return fewer than requested if they are large, but returns at least one if any exists.
+ * The records of one `keyed()` child. Keys are not escaped. Every call must settle, and a key has at
+ * most one save in progress. A `NoProcError` means that this process no longer owns the key.
+ * `epoch` is the epoch of the calling actor's lease, if it has one.
  */
-export interface RecordTable {
+export interface StateTable {
+  /** The same object for all tables of one SQLite database in this thread. */
+  readonly database?: object;
+  /** Whether the process that last used the table did not close it. */
+  readonly wasInterrupted?: boolean;
+  /** Returns whether a `keyed()` child with this name has ever used the database. */
+  hasName(name: string): Promise<boolean>;
+  readStatus(): DurableStatus["storage"];
+  load(key: string, epoch?: number): Promise<StateRow | undefined>;
+  /** Resolves when `commit` is durable. After a rejection, it cannot take effect any later. */
+  save(key: string, commit: Commit, epoch?: number, writer?: ActorId): Promise<void>;
+  /**
+   * Returns the first `limit` alarms at or after `from`, whether they are due or not. They are
+   * ordered by time, and then by any fixed order of keys that begins with the empty string.
+   */
+  listAlarms(from: KeyAlarm, limit: number): Promise<readonly KeyAlarm[]>;
   readEntries(key: string, range: EntryRange, epoch?: number): Promise<readonly StoredEntry[]>;
   /** The outcome may have expired. */
   readOutcome(key: string, id: string, epoch?: number): Promise<StoredOutcome | undefined>;
   /** Removes up to `limit` outcomes that expired before `time`, and returns their number. */
   removeOutcomes(time: number, limit: number): Promise<number>;
-  /** Stores a message at most once, whoever owns its key. Calls keep their order. */
-  send(message: SentMessage): Promise<void>;
+  /**
+   * Stores a message at most once, whoever owns its key. Calls keep their order. The signal of
+   * `request` ends a wait for the database.
+   */
+  send(message: SentMessage, request?: { readonly signal: AbortSignal }): Promise<void>;
   /** Returns the key's first `limit` messages with `status` and an ID of at least `from`, by ID. */
   readMessages(
     key: string,

@@ -2,8 +2,7 @@
 
 import type { KeyGroup, Router } from "../../actors/keyed/router.ts";
 import type { Lease } from "../../actors/lease.ts";
-import { ALARM_METHOD } from "../../actors/durable/protocol.ts";
-import type { StateRow } from "../../actors/durable/records.ts";
+import type { Commit, MessageBody } from "../../actors/durable/records.ts";
 import type { ServedCall } from "./calls/served_call.ts";
 import type { Phase } from "./decide.ts";
 import type { Term } from "./term.ts";
@@ -67,14 +66,14 @@ export class HeldShard implements KeyGroup {
     }, this);
   }
 
-  runAlarm(key: string): Promise<unknown> {
+  call(key: string, method: string, args: unknown[], meta: MessageBody["meta"]): Promise<unknown> {
     this.#running++;
-    return this.#router.call(key, ALARM_METHOD, [], this).finally(() => this.#running--);
+    return this.#router.call(key, method, args, this, meta).finally(() => this.#running--);
   }
 
-  save(key: string, row: StateRow | undefined): Promise<void> {
+  save(key: string, commit: Commit): Promise<void> {
     const { name } = this.#router.settings;
-    const saved = this.term.data.save(name, key, this.#shard, { row: row ?? null });
+    const saved = this.term.data.save(name, key, this.#shard, commit);
     const count = (): void => void this.#saves--;
     this.#saves++;
     saved.then(count, count);

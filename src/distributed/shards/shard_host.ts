@@ -1,59 +1,66 @@
-// Runs the keys, state and alarms of the shards that this replica owns of one `keyed()` child.
+// Runs the keys, alarms and messages of the shards that this replica owns of one `keyed()` child.
 
 import type { Request } from "../../actors/cell/request.ts";
 import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
 import { Router } from "../../actors/keyed/router.ts";
 import type { ActorContext } from "../../actors/mod.ts";
-import { AlarmScheduler } from "../../actors/durable/keeper/alarm_scheduler.ts";
+import { leaseHolds } from "../../actors/lease.ts";
 import { StateKeeper } from "../../actors/durable/keeper/keeper.ts";
 import { isKeeperMethod } from "../../actors/durable/protocol.ts";
-import type { Commit, StateRow } from "../../actors/durable/records.ts";
-import type { KeyAlarm, StateTable } from "../../actors/durable/table.ts";
+import type { MessageBody } from "../../actors/durable/records.ts";
+import { wakeOwners } from "./calls/wake.ts";
 import type { ServedCall } from "./calls/served_call.ts";
 import { HeldShard } from "./held_shard.ts";
 import type { Membership } from "./membership.ts";
+import { openShardTable, type ShardTable } from "./shard_table.ts";
 import { type Assignment, shardOf } from "./table.ts";
 import { notOwnerError, type Term } from "./term.ts";
 
 /** Lives in the parent of the keys' actors, which keeps running while the child stops. */
-export class ShardHost implements StateTable {
+export class ShardHost {
   readonly held: Map<number, HeldShard> = new Map();
   readonly router: Router;
-  readonly #name: string;
+  readonly keeper: StateKeeper;
+  readonly table: ShardTable;
   readonly #membership: Membership;
-  readonly #alarms: AlarmScheduler;
-  readonly #keeper: StateKeeper;
+  /** The alarms and messages that are running, or were running when the lease expired. */
+  readonly #attempts = new Set<{ readonly key: string }>();
   #assignments: readonly Assignment[] = [];
   #observedAt = -Infinity;
   /** The calls whose senders have read a newer table. */
   readonly #early: ServedCall[] = [];
 
   constructor(ctx: ActorContext, settings: KeyedSettings, membership: Membership) {
-    const { name, maxActive, idempotencyTtl } = settings;
-    this.#name = name;
     this.#membership = membership;
-    this.router = new Router(ctx, {
-      ...settings,
-      keeper: { id: ctx.self.id, targets: [name], idempotencyTtl },
+    this.table = openShardTable(settings.name, membership, this.held, ctx.clock);
+    this.keeper = new StateKeeper(ctx, settings, {
+      table: this.table,
+      // The first `ttl` passes before another replica takes the key.
+      quarantineMs: 3 * membership.options.ttl,
+      needsPolling: true,
+      owns: (key) => this.held.get(this.#shardOf(key))?.phase === "open",
+      epochOf: (key) => this.held.get(this.#shardOf(key))?.lease.epoch,
+      call: (key, method, args, meta) => this.#call(key, method, args, meta),
+      wake: (hints) => wakeOwners(membership, hints),
+      readTrouble: () => this.router.readTrouble(),
     });
-    const deliver = (key: string): Promise<unknown> => {
-      const held = this.held.get(this.#shardOf(key));
-      return held?.phase === "open" ? held.runAlarm(key) : Promise.reject(notOwnerError());
-    };
-    this.#alarms = new AlarmScheduler(ctx, { name, maxActive, table: this, deliver });
-    this.#keeper = new StateKeeper(this, this.#alarms);
+    this.router = new Router(ctx, this.keeper.settings);
+  }
+
+  listRunningKeys(): string[] {
+    return [...new Set(Array.from(this.#attempts, ({ key }) => key))];
   }
 
   /** Handles a message of the host's actor. */
   forward(request: Request, args: unknown[]): unknown {
-    if (isKeeperMethod(request.method)) return this.#keeper.serve(request, args);
+    if (isKeeperMethod(request.method)) return this.keeper.serve(request, args);
     return this.router.route(request, args);
   }
 
   /** Applies a table. An epoch is adopted only once, so a closed shard stays closed. */
   observe(term: Term, assignments: readonly Assignment[]): void {
     this.#assignments = assignments;
-    let hasGained = false;
+    const gained = new Set<number>();
     for (const [shard, [owner, epoch]] of assignments.entries()) {
       const held = this.held.get(shard);
       if (held !== undefined) {
@@ -64,9 +71,14 @@ export class ShardHost implements StateTable {
       }
       if (owner !== term.id) continue;
       this.held.set(shard, new HeldShard(this.router, term, shard, epoch));
-      hasGained = true;
+      gained.add(shard);
     }
-    if (hasGained) this.#alarms.rescan();
+    if (gained.size > 0) {
+      const { name } = this.router.settings;
+      const wasAbandoned = [...gained].some((shard) => this.#membership.wasAbandoned(name, shard));
+      this.keeper.adopt(wasAbandoned, (key) => gained.has(this.#shardOf(key)));
+    }
+    this.table.releaseSends(term);
     for (const call of this.#early.splice(0)) this.serve(call);
     this.#observedAt = this.router.ctx.clock.now();
   }
@@ -96,32 +108,24 @@ export class ShardHost implements StateTable {
     for (const call of this.#early.splice(0)) call.refuse();
     await this.stopAll();
     this.held.clear();
+    this.#attempts.clear();
   }
 
-  load(key: string, epoch?: number): Promise<StateRow | undefined> {
-    return this.#find(key, epoch)?.term.data.load(this.#name, key) ??
-      Promise.reject(notOwnerError());
-  }
-
-  save(key: string, { row }: Commit, epoch?: number): Promise<void> {
-    return this.#find(key, epoch)?.save(key, row ?? undefined) ?? Promise.reject(notOwnerError());
-  }
-
-  async listAlarms(from: KeyAlarm, limit: number): Promise<readonly KeyAlarm[]> {
-    const open = [...this.held].filter(([, { phase }]) => phase === "open").map(([shard]) => shard);
-    if (open.length === 0) return [];
-    return await this.#membership.options.database.listAlarms(this.#name, open, from, limit).catch(
-      (error) => {
-        // The scheduler then retries without a report of its own.
-        this.#membership.warnOfFailure(error);
-        throw notOwnerError();
-      },
-    );
-  }
-
-  #find(key: string, epoch: number | undefined): HeldShard | undefined {
+  async #call(
+    key: string,
+    method: string,
+    args: unknown[],
+    meta: MessageBody["meta"],
+  ): Promise<unknown> {
     const held = this.held.get(this.#shardOf(key));
-    return held?.lease.epoch === epoch && held?.phase !== "closed" ? held : undefined;
+    if (held?.phase !== "open") throw notOwnerError();
+    const attempt = { key };
+    this.#attempts.add(attempt);
+    try {
+      return await held.call(key, method, args, meta);
+    } finally {
+      if (leaseHolds(held.lease, this.router.ctx.clock)) this.#attempts.delete(attempt);
+    }
   }
 
   #shardOf(key: string): number {

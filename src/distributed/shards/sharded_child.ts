@@ -2,13 +2,15 @@
 
 import { type ContextInternals, internalsOf } from "../../actors/cell/context_impl.ts";
 import type { Request } from "../../actors/cell/request.ts";
+import type { Hint } from "../../actors/durable/keeper/host.ts";
+import { routeDurably } from "../../actors/durable/keeper/routing.ts";
 import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
 import { KEY_META, type KeyedStatus, STATUS_METHOD } from "../../actors/keyed/keys.ts";
 import { Replies } from "../../actors/keyed/replies.ts";
 import { forwardQueued } from "../../actors/keyed/router.ts";
 import { ACTOR_ROLES } from "../../actors/meter.ts";
 import type { ActorContext } from "../../actors/mod.ts";
-import { proxyActor } from "../../actors/proxy.ts";
+import { type Forward, proxyActor } from "../../actors/proxy.ts";
 import { REPLICA_READERS } from "../../actors/runtime/core/pool_info.ts";
 import { Dispatcher } from "./calls/dispatcher.ts";
 import { type Bodies, type CallMessage, checkHeaderSize } from "./calls/messages.ts";
@@ -72,6 +74,8 @@ export class ShardedChild implements ReplicaChild {
   readonly name: string;
   readonly held: ShardHost["held"];
   readonly membership: Membership;
+  /** Handles a message of the supervised actor. */
+  readonly route: Forward;
   intent: Intent;
   readonly #inside: ContextInternals;
   readonly #host: ShardHost;
@@ -93,6 +97,7 @@ export class ShardedChild implements ReplicaChild {
     this.membership = membership;
     this.#inside = inside;
     this.#host = host;
+    this.route = routeDurably(host.keeper, (request, args) => this.#route(request, args));
     const { done } = this.#replies = new Replies(inside, name);
     this.#dispatcher = new Dispatcher({ inside, name, shards, membership, bodies, done });
     REPLICA_READERS.set(
@@ -108,8 +113,7 @@ export class ShardedChild implements ReplicaChild {
     };
   }
 
-  /** Handles a message of the supervised actor. */
-  readonly route = (request: Request, args: unknown[]): unknown => {
+  #route(request: Request, args: unknown[]): unknown {
     const { method, meta: { [KEY_META]: key } } = request;
     if (key === undefined) {
       return method === STATUS_METHOD ? this.status() : this.#host.router.route(request, args);
@@ -119,7 +123,7 @@ export class ShardedChild implements ReplicaChild {
     const deferred = this.#inside.cell.work.defer(request);
     this.#dispatcher.accept(key, request, body);
     return deferred;
-  };
+  }
 
   status(): KeyedStatus {
     const status = readStatus(this.membership, this.name);
@@ -133,6 +137,14 @@ export class ShardedChild implements ReplicaChild {
 
   serve(from: Peer, message: CallMessage): void {
     this.#host.serve(new ServedCall(this.#server, from, message));
+  }
+
+  wake(hint: Hint): void {
+    this.#host.keeper.expect(hint);
+  }
+
+  listRunningKeys(): string[] {
+    return this.#host.listRunningKeys();
   }
 
   resume(): void {
@@ -177,14 +189,17 @@ export class ShardedChild implements ReplicaChild {
     await this.#waitForMoves(() => this.#hasWithdrawn);
     await this.#host.stopAll();
     await forwardQueued(this.#inside, Infinity);
+    let isFlushed = false;
+    void this.#host.keeper.flush().then(() => isFlushed = true);
     const isDone = (): boolean =>
-      this.#dispatcher.isIdle || !this.membership.hasSuccessor(this.name);
+      isFlushed && (this.#dispatcher.isIdle || !this.membership.hasSuccessor(this.name));
     await this.#wait(Math.max(LEAVE_WAIT_MS, router.drainDeadline() - clock.now()), isDone);
   }
 
   /** Ends the child's calls. Shards that it has not handed over are freed by a new term. */
   abandon(): void {
     if (!this.#hasWithdrawn) this.membership.term?.end();
+    this.#host.table.releaseSends(undefined);
     this.#dispatcher.close();
     this.#replies.reportUndelivered();
   }

@@ -20,11 +20,13 @@ import { waitUntil } from "./wait_until.ts";
 const SHARDS_PER_REPLICA = 4;
 const BALANCE_TIMEOUT_MS = 2_000;
 
-/** The databases of each simulated system by name, which survive restarts of their children. */
-const DATABASES = new WeakMap<object, Map<string, MemoryDatabase>>();
+/** The databases of each simulated system, which survive restarts of their children. */
+const DATABASES = new WeakMap<object, Map<object, MemoryDatabase>>();
 
 export interface SimulationOptions {
   readonly bodies: Bodies;
+  /** The same object for all storages with the same pool and schema. */
+  readonly identity: object;
   readonly ttl: number;
   readonly replicas: number;
 }
@@ -36,14 +38,14 @@ export interface SimulationOptions {
 export async function startSimulatedReplicas(
   ctx: ActorContext,
   settings: KeyedSettings,
-  { bodies, ttl, replicas }: SimulationOptions,
+  { bodies, identity, ttl, replicas }: SimulationOptions,
 ): Promise<Forward> {
   const { name } = settings;
   const shards = SHARDS_PER_REPLICA * replicas;
   const { system } = internalsOf(ctx).cell.sender;
-  const databases = DATABASES.get(system) ?? new Map<string, MemoryDatabase>();
-  const stored = databases.get(name) ?? new MemoryDatabase(shards, ttl);
-  DATABASES.set(system, databases.set(name, stored));
+  const databases = DATABASES.get(system) ?? new Map<object, MemoryDatabase>();
+  const stored = databases.get(identity) ?? new MemoryDatabase(shards, ttl);
+  DATABASES.set(system, databases.set(identity, stored));
 
   function startMember(own: ActorContext, machine: string): Promise<ShardedChild> {
     const replica = new SharedReplica((parent) =>
@@ -51,7 +53,7 @@ export async function startSimulatedReplicas(
         const database = registry.via<DatabaseProtocol>(`${name}.database`)
           .with({ timeout: REQUEST_FRACTION * ttl, background: true }).ask as Database;
         const replica = `${self.id.replace("/", "-")}-${random.below(1_000)}`;
-        return { replica, machine, router: name, database, shards, ttl };
+        return { replica, machine, callsOnly: own === ctx, database, shards, ttl };
       })
     );
     const intent = own === ctx ? "release" : "serve";
@@ -84,7 +86,8 @@ function isBalanced(
   { name, membership: { table, peers } }: ShardedChild,
   replicas: number,
 ): boolean {
-  const ids = table?.members.filter(({ serves }) => serves.length > 0).map(({ id }) => id) ?? [];
+  const ids = table?.members.filter(({ serves }) => serves.includes(name)).map(({ id }) => id) ??
+    [];
   const place = placeAmong(ids);
   return ids.length === replicas &&
     ids.every((id) => peers.reached.some((peer) => peer.id === id)) &&

@@ -12,14 +12,10 @@ import {
   type State,
   supervisor,
 } from "../../../src/actor.ts";
-import {
-  type KeyedStorage,
-  startDurableRouter,
-} from "../../../src/actors/durable/keeper/durable_router.ts";
 import { MemoryRows } from "../../../src/actors/durable/memory_rows.ts";
 import type { StateRow } from "../../../src/actors/durable/records.ts";
-import type { StateTable } from "../../../src/actors/durable/table.ts";
 import { simulate } from "../../../src/testing.ts";
+import { storageWith } from "./keeper/fake_storage.ts";
 
 const YEAR_MS = 365 * 24 * 3_600_000;
 
@@ -49,17 +45,6 @@ async function open(
   world.system.on("alarm.failed", ({ data }) => failures.push(data));
   const job = (key: string) => world.registry.via(`job/${key}`);
   return { world, failures, job, [Symbol.asyncDispose]: () => world[Symbol.asyncDispose]() };
-}
-
-function storageWith(create: (ctx: ActorContext) => Partial<StateTable>): KeyedStorage {
-  const empty = {
-    load: () => Promise.resolve(undefined),
-    save: () => Promise.resolve(),
-    listAlarms: () => Promise.resolve([]),
-  };
-  return {
-    startRouter: (ctx, settings) => startDurableRouter(ctx, settings, { ...empty, ...create(ctx) }),
-  };
 }
 
 test("ctx.state() without a storage shows the option to add", async () => {
@@ -152,7 +137,7 @@ test("a load waits for the save of a killed predecessor", async () => {
   let stored: StateRow | undefined;
   const storage = storageWith((ctx) => ({
     load: () => Promise.resolve(stored),
-    save: (_key, row) => ctx.sleep(2_000).then(() => void (stored = row)),
+    save: (_key, { row }) => ctx.sleep(2_000).then(() => void (stored = row)),
   }));
   await using jobs = await open(() => {}, { storage });
   jobs.job("a").tell.schedule(YEAR_MS);
@@ -186,8 +171,8 @@ test("an alarm runs if its write has failed but took effect", async () => {
   const storage = storageWith(() => ({
     load: (key) => Promise.resolve(rows.load(key)),
     listAlarms: (from, limit) => Promise.resolve(rows.listAlarms(from, limit)),
-    save(key, row) {
-      rows.save(key, row);
+    save(key, { row }) {
+      rows.save(key, { row });
       return row?.value === "1" ? Promise.reject(new Error("no reply")) : Promise.resolve();
     },
   }));
@@ -203,7 +188,7 @@ async function openWriter(write: (state: State<number>) => Promise<void>) {
   const rows = new MemoryRows();
   const storage = storageWith((ctx) => ({
     listAlarms: (from, limit) => Promise.resolve(rows.listAlarms(from, limit)),
-    save: (key, row) => ctx.sleep(100).then(() => rows.save(key, row)),
+    save: (key, commit) => ctx.sleep(100).then(() => rows.save(key, commit)),
   }));
   const valuesAtAlarm: number[] = [];
   const jobs = await open((ctx, _key, state) => {

@@ -11,9 +11,9 @@ import {
   type StoredOutcome,
   type Suspicion,
 } from "../../../src/actors/durable/records.ts";
-import type { RecordTable, StateTable } from "../../../src/actors/durable/table.ts";
+import type { StateTable } from "../../../src/actors/durable/table.ts";
 
-type Table = StateTable & RecordTable;
+type Table = StateTable;
 /** Opens a name of one database, and owns all its keys. Each name is opened once. */
 type Open = (name: string) => Promise<Table>;
 

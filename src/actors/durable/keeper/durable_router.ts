@@ -1,16 +1,16 @@
 // Starts a `keyed()` child whose rows only this process uses.
 
 import { internalsOf } from "../../cell/context_impl.ts";
+import type { KeyedSettings } from "../../keyed/keyed.ts";
+import { openRouter, type Router } from "../../keyed/router.ts";
 import { ACTOR_ROLES } from "../../meter.ts";
 import type { ActorContext } from "../../mod.ts";
 import { type Forward, proxyActor } from "../../proxy.ts";
-import { AlarmScheduler } from "./alarm_scheduler.ts";
-import { StateKeeper } from "./keeper.ts";
-import { ALARM_METHOD } from "../protocol.ts";
 import type { StateTable } from "../table.ts";
-import type { KeyedSettings } from "../../keyed/keyed.ts";
-import { KEY_META } from "../../keyed/keys.ts";
-import { startRouter } from "../../keyed/router.ts";
+import { StateKeeper } from "./keeper.ts";
+import { routeDurably } from "./routing.ts";
+
+const QUARANTINE_MS = 2_000;
 
 /** Starts a router whose keys use `table`. */
 export async function startDurableRouter(
@@ -18,30 +18,32 @@ export async function startDurableRouter(
   settings: KeyedSettings,
   table: StateTable,
 ): Promise<Forward> {
-  const { name, maxActive, idempotencyTtl } = settings;
-  let alarms!: AlarmScheduler;
+  let keeper!: StateKeeper;
+  let router: Router | undefined = undefined;
   // The keeper is a separate actor, because a stopping router rejects messages while its keys save.
   const definition = proxyActor((own) => {
-    const { cell } = internalsOf(own);
+    const { cell, node } = internalsOf(own);
     ACTOR_ROLES.set(cell, "storage");
-    const deliver = (key: string): Promise<unknown> => {
-      const options = { timeout: Infinity, background: true, meta: { [KEY_META]: key } };
-      return cell.sender.ask(ctx.self.id, ALARM_METHOD, [], options);
-    };
-    alarms = new AlarmScheduler(own, { name, maxActive, table, deliver });
-    const keeper = new StateKeeper(table, alarms);
+    keeper = new StateKeeper(own, settings, {
+      table,
+      quarantineMs: QUARANTINE_MS,
+      needsPolling: node.host.real === undefined,
+      owns: () => true,
+      epochOf: () => undefined,
+      call: (key, method, args, meta) => router!.call(key, method, args, undefined, meta),
+      wake: (hints) => router && hints.forEach((hint) => keeper.expect(hint)),
+      readTrouble: () => router!.readTrouble(),
+    });
     return (request, args) => keeper.serve(request, args);
   });
-  const keeper = await ctx.spawn(definition, undefined, { link: true });
-  ctx.onTerminate(() => alarms.stop());
-  const route = await startRouter(ctx, {
-    ...settings,
-    keeper: { id: keeper.id, targets: [name], idempotencyTtl },
-  });
+  const ref = await ctx.spawn(definition, undefined, { link: true });
+  ctx.onTerminate(() => void (keeper.timing.isStopped = true));
+  router = await openRouter(ctx, keeper.settings);
   ctx.onTerminate(async () => {
-    ctx.unlink(keeper);
-    await ctx.stopActor(keeper);
+    await keeper.flush();
+    ctx.unlink(ref);
+    await ctx.stopActor(ref);
   });
-  alarms.rescan();
-  return route;
+  keeper.adopt(table.wasInterrupted === true);
+  return routeDurably(keeper, router.route.bind(router));
 }

@@ -1,41 +1,177 @@
-// Serves the loads and saves of the actors of one `keyed()` child.
+// Serves the reads and saves of the actors of one `keyed()` child, and schedules their stored work.
 
+import { internalsOf } from "../../cell/context_impl.ts";
 import type { Request } from "../../cell/request.ts";
-import type { AlarmScheduler } from "./alarm_scheduler.ts";
-import { LOAD_METHOD, type SaveArgs } from "../protocol.ts";
+import type { ActorContext } from "../../context.ts";
+import type { ActorId } from "../../ids.ts";
+import type { KeyedSettings } from "../../keyed/keyed.ts";
+import { RECOVERY_CHECKS } from "../../simulation/nemesis/calm.ts";
+import {
+  ENTRIES_METHOD,
+  LOAD_METHOD,
+  type LoadArgs,
+  OUTCOME_METHOD,
+  type SaveArgs,
+  TARGET_METHOD,
+  WARN_METHOD,
+} from "../protocol.ts";
+import type { Commit, EntryRange, SentMessage, StateRow } from "../records.ts";
 import type { StateTable } from "../table.ts";
+import { alarmSource } from "./alarms.ts";
+import { Health } from "./health.ts";
+import type { Hint, KeeperHost } from "./host.ts";
+import { Limits } from "./limits.ts";
+import { Messages, queueOf } from "./messages.ts";
+import { Scheduler } from "./scheduler.ts";
+import { Siblings } from "./siblings.ts";
+import { repairKey } from "./stored_keys.ts";
+import { Suspicions } from "./suspicions.ts";
+import { Timing } from "./timing.ts";
+import { Upkeep } from "./upkeep.ts";
 
-/** Orders the operations on each row, and reports changed alarms to the scheduler. */
+/** Orders the operations on each key, and reports new work to the schedulers. */
 export class StateKeeper {
-  readonly #table: StateTable;
-  readonly #alarms: AlarmScheduler;
-  /** The unfinished save of each key, which can outlive a killed actor. Never rejects. */
+  /** The settings for the router of the keys. */
+  readonly settings: KeyedSettings;
+  readonly host: KeeperHost;
+  readonly table: StateTable;
+  readonly timing: Timing;
+  readonly suspicions: Suspicions;
+  readonly health: Health;
+  readonly upkeep: Upkeep;
+  readonly alarms: Scheduler;
+  readonly queues: Scheduler;
+  readonly delayed: Scheduler;
+  readonly #siblings: Siblings;
+  /** The last unfinished save of each key, which can outlive a killed actor. Never rejects. */
   readonly #saving = new Map<string, Promise<void>>();
+  #sending: Promise<void> | undefined;
+  readonly #warnedTopics = new Set<string>();
 
-  constructor(table: StateTable, alarms: AlarmScheduler) {
-    this.#table = table;
-    this.#alarms = alarms;
+  /** @param ctx the actor that receives the requests. Its exit stops the keeper. */
+  constructor(ctx: ActorContext, settings: KeyedSettings, host: KeeperHost) {
+    const { idempotencyTtl, maxActive } = settings;
+    const timing = this.timing = new Timing(ctx);
+    this.host = host;
+    this.table = host.table;
+    this.#siblings = new Siblings(timing, settings, host);
+    this.settings = {
+      ...settings,
+      keeper: { id: ctx.self.id, targets: this.#siblings.names, idempotencyTtl },
+      repair: (key, epoch, args) => repairKey(ctx, this, key, epoch, args),
+    };
+    this.suspicions = new Suspicions(this);
+    this.health = new Health(this);
+    this.upkeep = new Upkeep(this);
+    const [limits, messages] = [new Limits(timing, maxActive), new Messages(this)];
+    this.alarms = new Scheduler(timing, limits, alarmSource(this));
+    this.queues = new Scheduler(timing, limits, messages.queues);
+    this.delayed = new Scheduler(timing, limits, messages.delayed);
+    RECOVERY_CHECKS.set(internalsOf(ctx).cell, () => this.queues.isIdle);
+  }
+
+  /** Starts the stored work of gained keys. `wasInterrupted` says that their owner may have died. */
+  adopt(wasInterrupted: boolean, isGained: (key: string) => boolean = () => true): void {
+    this.suspicions.adopt(wasInterrupted, isGained);
+    for (const scheduler of [this.alarms, this.queues, this.delayed]) scheduler.expect(0);
+    this.upkeep.tidy();
+    this.upkeep.recountFailed();
   }
 
   /** Handles a proxy's request for which `isKeeperMethod()` is true. */
-  serve(request: Request, args: unknown[]): Promise<unknown> {
-    const [key, epoch, commit, isAlarmNew] = args as SaveArgs;
-    const earlier = this.#saving.get(key);
-    if (earlier !== undefined) return earlier.then(() => this.serve(request, args));
-    if (request.method === LOAD_METHOD) return this.#table.load(key, epoch);
-    const alarm = commit.row?.alarm ?? null;
-    const saved = this.#table.save(key, commit, epoch, request.from);
-    this.#saving.set(
-      key,
-      saved.then(() => {
-        this.#saving.delete(key);
-        if (isAlarmNew) this.#alarms.replace(key, alarm);
-      }, () => {
-        this.#saving.delete(key);
-        // After a failure, the row may have either the old or the new alarm.
-        if (isAlarmNew && alarm !== null) this.#alarms.expect(alarm);
-      }),
-    );
+  serve({ method, from }: Request, args: unknown[]): unknown {
+    const [key, epoch, subject, detail] = args as [...LoadArgs, unknown, unknown];
+    switch (method) {
+      case LOAD_METHOD:
+        return this.#load(key, epoch);
+      case ENTRIES_METHOD:
+        return this.table.readEntries(key, subject as EntryRange, epoch);
+      case OUTCOME_METHOD:
+        return this.table.readOutcome(key, subject as string, epoch);
+      case TARGET_METHOD:
+        return this.#siblings.has(subject as string);
+      case WARN_METHOD:
+        return this.warnOnce(subject as string, detail as string);
+      default:
+        return this.#save(args as SaveArgs, from);
+    }
+  }
+
+  async #load(key: string, epoch: number | undefined): Promise<StateRow | undefined> {
+    if (this.#saving.has(key)) await this.settled(key);
+    const row = await this.table.load(key, epoch);
+    this.health.measure(key, row);
+    return row;
+  }
+
+  #save([key, epoch, commit, isAlarmNew]: SaveArgs, writer?: ActorId): Promise<void> {
+    const { row, sent, outcomes } = commit;
+    const write = (): Promise<void> => this.table.save(key, commit, epoch, writer);
+    const saved = this.#saving.get(key)?.then(write) ?? write();
+    const finish = (isSaved: boolean): void => {
+      if (this.#saving.get(key) === settled) this.#saving.delete(key);
+      // A failed save may have taken effect too.
+      if (sent?.length) this.#siblings.wake(sent);
+      if (isAlarmNew && isSaved) this.alarms.replace(key, row?.alarm ?? Infinity);
+      else if (isAlarmNew) this.alarms.expect(row?.alarm ?? Infinity);
+      if (isSaved && row !== undefined) this.health.measure(key, row);
+      if (outcomes?.length) this.upkeep.tidy();
+    };
+    const settled = saved.then(() => finish(true), () => finish(false));
+    this.#saving.set(key, settled);
     return saved;
+  }
+
+  /** Saves the keeper's own `commit`, which changes nothing that the key's actor has cached. */
+  record(key: string, commit: Commit): Promise<void> {
+    return this.#save([key, this.host.epochOf(key), commit, false]);
+  }
+
+  /** Saves `commit` while the key has no actor, and retries the key's work at once. */
+  async repair(key: string, epoch: number | undefined, commit: Commit): Promise<void> {
+    await this.#save([key, epoch, commit, commit.row !== undefined]);
+    await this.suspicions.acquit(key);
+    const due = this.timing.ctx.clock.wall();
+    for (const scheduler of [this.alarms, this.queues, this.delayed]) scheduler.hurry(key);
+    this.queues.push(queueOf({ key, due }));
+    if (commit.erases || commit.handled || commit.progress) this.upkeep.recountFailed();
+  }
+
+  /** Stores a message from outside a transaction. */
+  send(message: SentMessage, request: Request): Promise<void> {
+    const stored = this.table.send(message, request);
+    const wake = (): void => this.host.wake([message]);
+    this.#sending = stored.then(wake, wake);
+    return stored;
+  }
+
+  expect({ key, status, due }: Hint): void {
+    if (status === "queued") this.queues.push(queueOf({ key, due }));
+    else this.delayed.expect(due);
+  }
+
+  /** Resolves when the saves of `key` that have been requested so far have settled. */
+  async settled(key: string): Promise<void> {
+    await this.#saving.get(key);
+  }
+
+  /** Resolves when all saves and sends that have been requested so far have settled. */
+  async flush(): Promise<void> {
+    await Promise.all([this.#sending, ...this.#saving.values()]);
+  }
+
+  emit(kind: "alarm.failed" | "message.failed", data: object): void {
+    if (!this.timing.isStopped) this.timing.ctx.emit(kind, { keyed: this.settings.name, ...data });
+  }
+
+  warn(problem: string): void {
+    const { cell, node } = internalsOf(this.timing.ctx);
+    const message = `keyed(${JSON.stringify(this.settings.name)}): ${problem}`;
+    node.base.event("storage.warning", cell, { message });
+  }
+
+  warnOnce(topic: string, problem: string): void {
+    if (!this.#warnedTopics.has(topic)) this.warn(problem);
+    this.#warnedTopics.add(topic);
   }
 }

@@ -6,7 +6,7 @@ import type { ActorContext } from "../../mod.ts";
 import { platformHashing } from "../../runtime/core/platform.ts";
 import { checkNumber } from "../../validate.ts";
 import { type Commit, MAX_VALUE_MIB, type StoredMessage } from "../records.ts";
-import type { KeyContents, RecordTable, StateTable } from "../table.ts";
+import type { KeyContents, StateTable } from "../table.ts";
 
 /** The method of a durable router, on any replica, whose argument is a {@linkcode StoredRead}. */
 export const READ_STORED_METHOD = "troupe.stored";
@@ -32,7 +32,7 @@ export type Repair =
   | { kind: "retry" | "discard"; id: number | undefined };
 
 interface Keeper {
-  readonly table: StateTable & RecordTable;
+  readonly table: StateTable;
   settled(key: string): Promise<void>;
   repair(key: string, epoch: number | undefined, commit: Commit): Promise<void>;
 }
@@ -48,7 +48,7 @@ export function hashValue(json: string): string {
 }
 
 /** Serves {@linkcode READ_STORED_METHOD}. */
-export async function readStored(table: RecordTable, args: unknown[]): Promise<unknown> {
+export async function readStored(table: StateTable, args: unknown[]): Promise<unknown> {
   const read = args[0] as StoredRead;
   if (read.kind === "list") return await table.listKeys(read.prefix, read.after, read.limit);
   const contents = await table.describe(read.key);
@@ -61,7 +61,7 @@ export async function readStored(table: RecordTable, args: unknown[]): Promise<u
   return { ...contents, first: first.flat() } satisfies KeyDetails;
 }
 
-async function isStored(table: RecordTable, key: string): Promise<boolean> {
+async function isStored(table: StateTable, key: string): Promise<boolean> {
   return (await table.listKeys(key, undefined, 1))[0] === key;
 }
 
@@ -114,7 +114,7 @@ export async function repairKey(
 }
 
 async function* listFailedIds(
-  table: RecordTable,
+  table: StateTable,
   key: string,
   only: number | undefined,
 ): AsyncGenerator<number[]> {

@@ -18,7 +18,6 @@ import {
   type KeyAlarm,
   type KeyContents,
   type MessageHead,
-  type RecordTable,
   type StateTable,
 } from "../table.ts";
 import { countChanges, STATUSES } from "./apply_commits.ts";
@@ -45,7 +44,7 @@ const KEY_SOURCES = [
 const NEXT_KEY = `WITH p (n, k) AS (SELECT ?, max(?, ?)) SELECT ${selectText("key")}
   FROM (${KEY_SOURCES.join(" UNION ALL ")}) t WHERE t.key IS NOT NULL ORDER BY t.key LIMIT 1`;
 
-export class SqliteTable implements StateTable, RecordTable {
+export class SqliteTable implements StateTable {
   readonly database: object;
   readonly wasInterrupted: boolean;
   readonly #database: Database;

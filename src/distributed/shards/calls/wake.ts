@@ -7,7 +7,7 @@ import { shardOf } from "../table.ts";
 /** Skips an owner that is unknown or silent. The hints of one turn travel in one frame. */
 export function wakeOwners(
   { table, peers, options }: Membership,
-  messages: readonly SentMessage[],
+  messages: readonly Omit<SentMessage, "body">[],
 ): void {
   for (const { name, key, status, due } of messages) {
     const owner = table?.shards.get(name)?.[shardOf(key, options.shards)]?.[0];

@@ -1,7 +1,7 @@
-// The operations of a database on the data of keys. `RecordTable` describes their results.
+// The operations of a database on the data of keys. `StateTable` describes their results.
 
 import type * as Records from "../../../actors/durable/records.ts";
-import type { RecordTable, StateTable } from "../../../actors/durable/table.ts";
+import type { StateTable } from "../../../actors/durable/table.ts";
 
 export interface RowAddress {
   readonly name: string;
@@ -23,7 +23,7 @@ export interface MessageRead extends RowAddress {
   readonly limit: number;
 }
 
-type Table = RecordTable & StateTable;
+type Table = Omit<StateTable, "database" | "wasInterrupted">;
 type OfName<M extends keyof Table> = (
   name: string,
   ...args: Parameters<Table[M]>

@@ -18,7 +18,7 @@ export async function joinMember(service: Service, pool = service.createPool(), 
   const { data } = new Term(id, { database, ttl, host: { clock, yield: setImmediate }, warn });
   await database.join(id);
 
-  /** Returns the `StateTable` and `RecordTable` of `name`. */
+  /** Returns the `StateTable` of `name`. */
   async function open(name = "a") {
     await database.read([name]);
     await service.sql(`UPDATE troupe_shards SET owner = '${id}'`);

@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { actor, type ActorContext, NoProcError } from "../../../src/actor.ts";
-import { AlarmScheduler } from "../../../src/actors/durable/keeper/alarm_scheduler.ts";
-import type { KeyAlarm } from "../../../src/actors/durable/table.ts";
-import { simulate } from "../../../src/testing.ts";
+import { actor, type ActorContext, NoProcError } from "../../../../src/actor.ts";
+import { Limits } from "../../../../src/actors/durable/keeper/limits.ts";
+import { Scheduler } from "../../../../src/actors/durable/keeper/scheduler.ts";
+import { Timing } from "../../../../src/actors/durable/keeper/timing.ts";
+import { simulate } from "../../../../src/testing.ts";
 
 /** Schedules `count` overdue alarms, and the alarm of the key `healthy` after 100 seconds. */
 async function open(
@@ -13,20 +14,24 @@ async function open(
 ) {
   const world = await simulate({ seed: 1 });
   const seen = { done: new Set<string>(), attempts: 0, running: 0, peak: 0, reports: 0, late: NaN };
-  world.system.on("alarm.failed", () => seen.reports++);
   await world.spawn(
     actor((ctx) => {
       const due = Math.ceil(ctx.clock.wall()) + 100_000;
       const alarms = Array.from({ length: count }, (_, n) => ({ key: `${n}`, alarm: n }));
       alarms.push({ key: "healthy", alarm: due });
-      const listAlarms = (from: KeyAlarm, limit: number) =>
+      const list = (since, last, limit) =>
         Promise.resolve(
-          alarms.filter(({ key, alarm }) => alarm >= from.alarm && !seen.done.has(key)).slice(
-            0,
-            limit,
-          ),
+          alarms.filter(({ key, alarm }) =>
+            alarm >= (last ? last.position + 1 : since) && !seen.done.has(key)
+          )
+            .slice(0, limit).map(({ key, alarm }) => ({
+              id: key,
+              key,
+              position: alarm,
+              failures: 0,
+            })),
         );
-      const deliver = async (key: string) => {
+      const run = async ({ key }) => {
         if (key === "healthy") seen.late = ctx.clock.wall() - due;
         else {
           seen.attempts++;
@@ -34,8 +39,11 @@ async function open(
           await handle(ctx).finally(() => seen.running--);
         }
         seen.done.add(key);
+        return "done";
       };
-      new AlarmScheduler(ctx, { name: "job", maxActive, table: { listAlarms }, deliver }).rescan();
+      const timing = new Timing(ctx);
+      const source = { list, run, report: () => seen.reports++ };
+      new Scheduler(timing, new Limits(timing, maxActive), source).expect(0);
       return {};
     }),
     undefined,

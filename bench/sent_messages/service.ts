@@ -1,0 +1,135 @@
+// A service whose keys send messages, in a fresh database.
+
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import pg from "pg";
+import {
+  actor,
+  type ActorContext,
+  type ActorRef,
+  type ActorSystem,
+  createSystem,
+  keyed,
+  type KeyedStorage,
+  postgresStorage,
+  sqliteStorage,
+  supervisor,
+} from "../../src/mod.ts";
+import { type Database, startDatabase } from "../singleton/databases.ts";
+import { tempFolder } from "../temp_folder.ts";
+
+export type StorageKind = "SQLite" | "PostgreSQL";
+
+/** Messages that go to `keys` keys in turn. */
+export interface Backlog {
+  readonly method: "credit" | "fail";
+  readonly keys: number;
+  readonly delay?: number;
+}
+
+interface Account {
+  debit(): void;
+  transfer(to: number): void;
+  credit(): void;
+  fail(): void;
+  fill(backlog: Backlog, from: number, to: number): void;
+}
+
+export const KEYS = 1_000;
+const CALLERS = 64;
+const MESSAGES_PER_FILL = 1_000;
+const STALL_MS = 60_000;
+
+export class Service implements AsyncDisposable {
+  /** The number of credits that have started, and the time of the latest one. */
+  credits = 0;
+  creditedAt = 0;
+  server: Database | undefined;
+  #openStorage!: () => KeyedStorage;
+  readonly #resources: AsyncDisposable[] = [];
+
+  static async create(kind: StorageKind): Promise<Service> {
+    const service = new Service();
+    if (kind === "SQLite") {
+      const folder = await tempFolder();
+      service.#resources.push(folder);
+      service.#openStorage = () => sqliteStorage(join(folder.path, "state.db"));
+    } else {
+      const server = service.server = await startDatabase("postgres", { fsync: true });
+      const pool = new pg.Pool({ host: "127.0.0.1", port: server.port, user: "postgres" });
+      service.#resources.push({ [Symbol.asyncDispose]: () => pool.end() }, server);
+      service.#openStorage = () => postgresStorage(pool);
+    }
+    return service;
+  }
+
+  /** With `feeder`, the accounts do not run, so that their messages stay in the database. */
+  start(child: "account" | "feeder" = "account"): Promise<ActorSystem> {
+    const start = actor(async (ctx: ActorContext): Promise<Account> => {
+      const balance = await ctx.state(0);
+      return {
+        debit: () => void balance.value--,
+        transfer(to) {
+          balance.value--;
+          void ctx.registry.via<Account>(`account/${to}`).send.credit();
+        },
+        credit: () => {
+          balance.value++;
+          this.credits++;
+          this.creditedAt = performance.now();
+        },
+        fail() {
+          throw new Error("This message always fails");
+        },
+        fill({ method, keys, delay }, from, to) {
+          for (let n = from; n < to; n++) {
+            const ref = ctx.registry.via<Account>(`account/backlog${n % keys}`);
+            void (delay === undefined ? ref : ref.with({ delay })).send[method]();
+          }
+        },
+      };
+    });
+    const storage = this.#openStorage();
+    const children = ["account", "feeder"].map((name) => keyed({ name, start, storage }));
+    const root = supervisor({}, children.filter(({ name }) => name === child));
+    return createSystem({ root, onCrash: false });
+  }
+
+  async fill(backlog: Backlog, count: number): Promise<void> {
+    await using system = await this.start("feeder");
+    const { ask } = system.registry.via<Account>("feeder/0").with({ timeout: STALL_MS });
+    for (let from = 0; from < count; from += MESSAGES_PER_FILL) {
+      await ask.fill(backlog, from, Math.min(count, from + MESSAGES_PER_FILL));
+    }
+  }
+
+  async waitForCredits(count: number): Promise<void> {
+    for (const began = performance.now(); this.credits < count; await sleep(1)) {
+      if (performance.now() - Math.max(began, this.creditedAt) > STALL_MS) {
+        throw new Error(`Only ${this.credits} of ${count} messages were delivered`);
+      }
+    }
+  }
+
+  /** Returns the transfers per second, including the time until their credits have started. */
+  async measureTransfers(system: ActorSystem, ms: number): Promise<number> {
+    const [began, before] = [performance.now(), this.credits];
+    const pick = (): number => Math.floor(Math.random() * KEYS);
+    let transfers = 0;
+    await Promise.all(Array.from({ length: CALLERS }, async () => {
+      for (; performance.now() - began < ms; transfers++) {
+        await accountOf(system, pick()).transfer(pick());
+      }
+    }));
+    await this.waitForCredits(before + transfers);
+    return 1_000 * transfers / (performance.now() - began);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const resource of this.#resources) await resource[Symbol.asyncDispose]();
+  }
+}
+
+export function accountOf(system: ActorSystem, key: number): ActorRef<Account>["ask"] {
+  return system.registry.via<Account>(`account/${key}`).with({ timeout: STALL_MS }).ask;
+}

@@ -1,0 +1,101 @@
+// Assembles the status of one durable `keyed()` child, and warns of late work and large values.
+
+import { Buffer } from "node:buffer";
+import type { StateRow } from "../records.ts";
+import { type DurableStatus, type Failures, LARGE_VALUE_BYTES, MAX_EXAMPLES } from "../status.ts";
+import type { StateKeeper } from "./keeper.ts";
+import type { Work } from "./scheduler.ts";
+
+const LATE_MS = 60_000;
+/** The warning of late work is repeated only after no work has been late for this long. */
+const WARNING_RESET_MS = 600_000;
+
+export class Health {
+  readonly #keeper: StateKeeper;
+  #largeValues: DurableStatus["largeValues"] = [];
+  #lateAt = -Infinity;
+
+  constructor(keeper: StateKeeper) {
+    this.#keeper = keeper;
+  }
+
+  read(): DurableStatus {
+    const { alarms, queues, delayed, host, table, upkeep: { failed } } = this.#keeper;
+    return {
+      alarmDelayMs: this.#delayOf(this.#oldestAlarm),
+      messageDelayMs: this.#delayOf(this.#oldestMessage),
+      failingAlarms: this.#listFailing(alarms.begun),
+      failingMessages: this.#listFailing([...queues.begun, ...delayed.begun]),
+      failedMessages: {
+        count: failed.count,
+        examples: failed.latest.map(({ key, attempts, error }) => (
+          { key, attempts, error: error ?? "" }
+        )),
+      },
+      largeValues: this.#largeValues.filter(({ key }) => host.owns(key)),
+      storage: table.readStatus(),
+      ...host.readTrouble(),
+    };
+  }
+
+  /** Records the size of a value that was loaded or saved. */
+  measure(key: string, row: StateRow | null | undefined): void {
+    const bytes = row && 3 * row.value.length > LARGE_VALUE_BYTES
+      ? Buffer.byteLength(row.value)
+      : 0;
+    if (bytes <= LARGE_VALUE_BYTES && !this.#largeValues.some((large) => large.key === key)) return;
+    this.#largeValues = [...this.#largeValues.filter((large) => large.key !== key), { key, bytes }]
+      .filter((large) => large.bytes > LARGE_VALUE_BYTES && this.#keeper.host.owns(large.key))
+      .sort((a, b) => b.bytes - a.bytes).slice(0, MAX_EXAMPLES);
+    this.#keeper.warnOnce(
+      "large value",
+      `the value of ${JSON.stringify(key)} has ${(bytes / 2 ** 20).toFixed(1)} MiB. Each change ` +
+        "writes all of it, which delays the other keys. Keep growing data in ctx.entries()",
+    );
+  }
+
+  checkDelays(): void {
+    this.checkDelay("the alarm", this.#oldestAlarm);
+    this.checkDelay("a message", this.#oldestMessage);
+  }
+
+  checkDelay(subject: "the alarm" | "a message", work: Work | undefined): void {
+    const ms = this.#delayOf(work);
+    if (work === undefined || work.failures > 0 || ms <= LATE_MS) return;
+    const previous = this.#lateAt;
+    this.#lateAt = this.#keeper.timing.ctx.clock.now();
+    if (this.#lateAt - previous < WARNING_RESET_MS) return;
+    this.#keeper.warn(
+      `${subject} of ${JSON.stringify(work.key)} is ${Math.round(ms / 1_000)} s late. Unless the ` +
+        "service was down, look for slow handlers or a low maxActive",
+    );
+  }
+
+  get #oldestAlarm(): Work | undefined {
+    return findOldest(this.#keeper.alarms.waiting);
+  }
+
+  /** A queue counts while it runs, because its other messages are waiting. */
+  get #oldestMessage(): Work | undefined {
+    const { queues, delayed } = this.#keeper;
+    return findOldest([...queues.waiting, ...queues.begun, ...delayed.waiting]);
+  }
+
+  /** Programs set an alarm to 0 to run it at once, so that time says nothing about its delay. */
+  #delayOf(work: Work | undefined): number {
+    return work?.due ? Math.max(0, Math.round(this.#keeper.timing.ctx.clock.wall() - work.due)) : 0;
+  }
+
+  #listFailing(begun: readonly Work[]): Failures {
+    const failing = begun.filter(({ key, error }) => error !== null && this.#keeper.host.owns(key));
+    const keys = [...new Map(failing.map((work) => [work.key, work])).values()];
+    const examples = keys.slice(0, MAX_EXAMPLES).map(({ key, failures, error, retryAt }) => (
+      { key, attempts: failures, error: error!, retryAt }
+    ));
+    return { count: keys.length, examples };
+  }
+}
+
+function findOldest(all: readonly Work[]): Work | undefined {
+  return all.reduce((oldest, work) => work.due < oldest!.due ? work : oldest, all[0]);
+}

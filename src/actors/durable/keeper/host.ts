@@ -1,0 +1,24 @@
+// What a keeper needs from the local router or the replica that runs its keys.
+
+import type { MessageBody, SentMessage } from "../records.ts";
+import type { DurableStatus } from "../status.ts";
+import type { StateTable } from "../table.ts";
+
+/** Says that a message may have been stored. */
+export type Hint = Omit<SentMessage, "body">;
+
+export interface KeeperHost {
+  readonly table: StateTable;
+  /** The milliseconds that a key first waits after its handler may have ended a process. */
+  readonly quarantineMs: number;
+  /** Whether hints can be lost, so that the table must be polled. */
+  readonly needsPolling: boolean;
+  /** Returns whether the work of `key` may start in this process. */
+  owns(key: string): boolean;
+  epochOf(key: string): number | undefined;
+  /** Asks the key's actor without a timeout. An undelivered `NoProcError` means that it is moving. */
+  call(key: string, method: string, args: unknown[], meta?: MessageBody["meta"]): Promise<unknown>;
+  /** Passes hints for this child to `StateKeeper.expect()` of their keys' owners. */
+  wake(hints: readonly Hint[]): void;
+  readTrouble(): Pick<DurableStatus, "failingStarts" | "timedOut" | "shed">;
+}

@@ -1,0 +1,178 @@
+// Delivers the stored messages of one `keyed()` child, and records their failed attempts.
+
+import { toError } from "../../exit_reason.ts";
+import { SENT_SUFFIX } from "../../refs/call_kinds.ts";
+import type { Delivery } from "../protocol.ts";
+import type { MessageBody, MessageProgress, StoredMessage } from "../records.ts";
+import { MIN_PARTIAL_READ_BYTES } from "../table.ts";
+import { classifyFailure, FIRST_RETRY_MS, retryDelay, summarizeError } from "./failures.ts";
+import type { StateKeeper } from "./keeper.ts";
+import type { Next, Work, WorkSource } from "./scheduler.ts";
+import { PROCESS_ENDED } from "./suspicions.ts";
+
+const MAX_BATCH_MESSAGES = 128;
+/** Calls wait behind a batch, so it contains only as many messages as should take this long. */
+const BATCH_MS = 500;
+/** A message is kept as failed after this many recorded attempts that ended their processes. */
+const MAX_FATAL_ATTEMPTS = 3;
+
+export function queueOf(
+  { key, due, attempts = 0, error = null }: Pick<Work, "key" | "due"> & Partial<MessageProgress>,
+): Work {
+  return { id: key, key, position: 0, due, failures: attempts, error };
+}
+
+export class Messages {
+  readonly #keeper: StateKeeper;
+  /** The milliseconds per message of the latest batch in which each method succeeded. */
+  readonly #costs = new Map<string, number>();
+
+  constructor(keeper: StateKeeper) {
+    this.#keeper = keeper;
+  }
+
+  readonly queues: WorkSource = {
+    list: async (_since, last, limit) =>
+      (await this.#keeper.table.listQueues(last?.key, limit)).map(queueOf),
+    run: (work) => this.#run(work),
+    report: (failure) => this.#keeper.emit("message.failed", failure),
+  };
+
+  readonly delayed: WorkSource = {
+    ...this.queues,
+    list: async (since, last, limit) => {
+      const from = { due: last?.position ?? since, id: Number(last?.id ?? -1) + 1 };
+      const heads = await this.#keeper.table.listDelayed(from, limit);
+      return heads.map((head) => ({ ...queueOf(head), id: head.id, position: head.due }));
+    },
+  };
+
+  async #run(work: Work): Promise<Next> {
+    const { table, host, suspicions, settings, timing: { ctx: { clock } } } = this.#keeper;
+    const { id, key, isHurried } = work;
+    work.isHurried = false;
+    if (!host.owns(key)) return "done";
+    if (work.failures > 0 && !isHurried && work.due > clock.wall()) {
+      return { ms: work.due - clock.wall() };
+    }
+    const isQueue = typeof id === "string";
+    const room = Math.min(MAX_BATCH_MESSAGES, Math.ceil(settings.capacity / 2));
+    const limit = work.failures > 0 ? 1 : room;
+    const messages = isQueue
+      ? await table.readMessages(key, "queued", 0, limit)
+      : await this.#reread({ key, id, status: "delayed" });
+    const [head] = messages;
+    if (head === undefined) return "done";
+    work.due = head.due;
+    // A queued message does not wait for the clock of its sender.
+    const ms = (head.attempts === 0 ? isQueue : isHurried) ? 0 : head.due - clock.wall();
+    if (ms > 0) {
+      [work.failures, work.error] = [head.attempts, head.error];
+      return { ms };
+    }
+    this.#keeper.health.checkDelay("a message", work);
+    const mayHaveMore = messages.length === limit ||
+      messages.reduce((sum, { body }) => sum + 3 * body.length, 0) >= MIN_PARTIAL_READ_BYTES;
+    const next = await suspicions.guard(work, async (deaths) => {
+      if (work.isHurried) return { ms: 0 };
+      return await (deaths > 0
+        ? this.#retryFatal(work, head, deaths)
+        : this.#deliver(work, messages));
+    });
+    if (typeof next === "object") return next;
+    [work.failures, work.error] = [0, null];
+    return !isQueue ? "done" : mayHaveMore ? "again" : next;
+  }
+
+  async #reread(
+    { key, status, id }: Pick<StoredMessage, "key" | "status" | "id">,
+  ): Promise<StoredMessage[]> {
+    const found = await this.#keeper.table.readMessages(key, status, id, 1);
+    return found.filter((message) => message.id === id);
+  }
+
+  /** Marks the message before it runs alone, which shows the next process which message is fatal. */
+  async #retryFatal(work: Work, message: StoredMessage, deaths: number): Promise<Next> {
+    const { maxAttempts } = this.#keeper.settings;
+    const isSpent = maxAttempts < Infinity && deaths >= Math.min(maxAttempts, MAX_FATAL_ATTEMPTS);
+    if (isSpent && message.error === PROCESS_ENDED) {
+      return await this.#recordAttempt(work, message, new Error(PROCESS_ENDED), true);
+    }
+    await this.#update(message, { error: PROCESS_ENDED });
+    const next = await this.#deliver(work, [message]);
+    return next === "done" ? "again" : next;
+  }
+
+  /** Passes the first of `messages` to the actor at once, so that they can share a commit. */
+  async #deliver(work: Work, messages: readonly StoredMessage[]): Promise<Next> {
+    const { host, timing: { ctx: { clock } } } = this.#keeper;
+    const began = clock.now();
+    const methods = new Set<string>();
+    const replies: Promise<unknown>[] = [];
+    let cost = 0;
+    for (const { id, key, status, body } of messages) {
+      const { method, args, meta, idempotencyKey } = parseBody(body);
+      cost += this.#costs.get(method) ?? BATCH_MS;
+      if (cost > BATCH_MS && replies.length > 0) break;
+      const after = status === "queued" ? messages[replies.length - 1]?.id ?? null : undefined;
+      const delivery: Delivery = { id, after, idempotencyKey };
+      methods.add(method);
+      replies.push(host.call(key, method + SENT_SUFFIX, [delivery, ...args], meta));
+    }
+    for (const [index, result] of (await Promise.allSettled(replies)).entries()) {
+      if (result.status === "rejected") return this.#recover(work, messages[index]!, result.reason);
+      if (result.value !== true) return index > 0 ? "again" : { ms: FIRST_RETRY_MS };
+    }
+    for (const method of methods) this.#costs.set(method, (clock.now() - began) / replies.length);
+    return replies.length < messages.length ? "again" : "done";
+  }
+
+  /** The message's removal may have been saved although its delivery has failed. */
+  async #recover(work: Work, delivered: StoredMessage, error: unknown): Promise<Next> {
+    await this.#keeper.settled(work.key);
+    if (this.#keeper.timing.isStopped) return "done";
+    const [message] = await this.#reread(delivered);
+    if (message === undefined) return "again";
+    const kind = classifyFailure(error);
+    if (kind === "storage") throw error;
+    if (kind === "busy") return { ms: FIRST_RETRY_MS };
+    return await this.#recordAttempt(work, message, toError(error), kind === "refused");
+  }
+
+  async #recordAttempt(
+    work: Work,
+    message: StoredMessage,
+    error: Error,
+    isFinal: boolean,
+  ): Promise<Next> {
+    const { settings, upkeep, timing: { ctx: { clock } } } = this.#keeper;
+    const { id, key, body } = message;
+    const failures = message.attempts + 1;
+    const delay = isFinal || failures >= settings.maxAttempts ? undefined : retryDelay(failures);
+    const due = Math.floor(clock.wall()) + (delay ?? 0);
+    const status = delay === undefined ? "failed" : message.status;
+    await this.#update(message, { status, due, attempts: failures, error: summarizeError(error) });
+    const { method } = parseBody(body);
+    this.#keeper.emit("message.failed", { key, id, method, error, failures, delay });
+    [work.due, work.failures, work.error] = [due, failures, summarizeError(error)];
+    if (delay !== undefined) return { ms: delay };
+    upkeep.recountFailed();
+    return "again";
+  }
+
+  #update(
+    { key, body: _body, ...progress }: StoredMessage,
+    change: Partial<MessageProgress>,
+  ): Promise<void> {
+    return this.#keeper.record(key, { progress: [{ ...progress, ...change }] });
+  }
+}
+
+/** A damaged message fails like a call to an unknown method. */
+function parseBody(json: string): MessageBody {
+  try {
+    const body = JSON.parse(json);
+    if (typeof body.method === "string" && Array.isArray(body.args)) return body;
+  } catch { /* The body is not a JSON object. */ }
+  return { method: "(damaged message)", args: [] };
+}

@@ -1,0 +1,29 @@
+// The requests to a durable `keyed()` child that the receiving process serves without a key's actor.
+
+import { internalsOf } from "../../cell/context_impl.ts";
+import { KEY_META, type KeyedStatus, STATUS_METHOD } from "../../keyed/keys.ts";
+import type { Forward } from "../../proxy.ts";
+import { SEND_METHOD } from "../../refs/call_kinds.ts";
+import type { SentMessage } from "../records.ts";
+import { STATUS_READERS } from "../status.ts";
+import type { Hint } from "./host.ts";
+import type { StateKeeper } from "./keeper.ts";
+import { WAKE_METHOD } from "./siblings.ts";
+import { READ_STORED_METHOD, readStored } from "./stored_keys.ts";
+
+/** Publishes the child's status, and returns a function that passes other requests to `route`. */
+export function routeDurably(keeper: StateKeeper, route: Forward): Forward {
+  const { health, host, table, timing, settings: { name } } = keeper;
+  STATUS_READERS.set(internalsOf(timing.ctx).cell, () => ({ keyed: name, ...health.read() }));
+  return (request, args) => {
+    const { method, meta: { [KEY_META]: key } } = request;
+    if (key !== undefined) {
+      if (method !== SEND_METHOD) return route(request, args);
+      return keeper.send({ ...args[0] as SentMessage, name, key }, request);
+    }
+    if (method === WAKE_METHOD) return host.wake(args[0] as Hint[]);
+    if (method === READ_STORED_METHOD) return readStored(table, args);
+    const result = route(request, args);
+    return method === STATUS_METHOD ? { ...result as KeyedStatus, durable: health.read() } : result;
+  };
+}

@@ -1,0 +1,287 @@
+// Finds the due work of one kind in a table, runs it, and retries failures.
+
+import { toError } from "../../exit_reason.ts";
+import { FIRST_RETRY_MS, isMove, MAX_RETRY_MS, retryDelay, summarizeError } from "./failures.ts";
+import type { Limits } from "./limits.ts";
+import type { Timing } from "./timing.ts";
+
+/** A scan begins with a small page, because usually little work is due. */
+const FIRST_PAGE_ROWS = 8;
+const MAX_PAGE_ROWS = 512;
+/** Further waiting jobs are not kept in memory. A later scan finds them. */
+const MAX_TRACKED_JOBS = 10_000;
+/** How often the wall clock is read during a long wait, because it can jump. */
+const CLOCK_CHECK_MS = 10_000;
+
+/** A key's alarm, a key's queue of messages, or one delayed message. */
+export interface Work {
+  readonly id: string | number;
+  readonly key: string;
+  /** The time by which scans order the work. It is 0 for all queues. */
+  readonly position: number;
+  due: number;
+  failures: number;
+  error: string | null;
+  retryAt?: number;
+  /** Whether the key was repaired, which voids earlier reads and a stored backoff. */
+  isHurried?: boolean;
+}
+
+/** What follows an attempt: nothing, a further turn, a retry after `ms`, or a scan from `position`. */
+export type Next = "done" | "again" | { readonly ms: number } | { readonly position: number };
+
+export interface WorkSource {
+  /** Returns at least `limit` items, if they exist, from the position `since` or after `last`. */
+  list(since: number, last: Work | undefined, limit: number): Promise<readonly Work[]>;
+  /** Updates `work` with what it learns. After a rejection, the work is retried with backoff. */
+  run(work: Work): Promise<Next>;
+  /** Without `key`, a scan has failed. */
+  report(failure: { key?: string; error: Error; failures: number; delay: number }): void;
+}
+
+/** Work that is running, or waits for a retry. */
+interface Job {
+  readonly work: Work;
+  isRunning: boolean;
+  /** The earliest other position that the work has had since the job began. */
+  next: number;
+  /** The work that was pushed with the same ID during the attempt. */
+  pushed: Work | undefined;
+  retryTimer: Disposable | undefined;
+}
+
+/**
+ * Runs each piece of work until it is done. Future work stays in the table: the scheduler remembers
+ * only the earliest time that it has not scanned. Call `expect(0)` to start it.
+ */
+export class Scheduler {
+  readonly #timing: Timing;
+  readonly #limits: Limits;
+  readonly #source: WorkSource;
+  readonly #jobs = new Map<Work["id"], Job>();
+  /** The work that starts without a scan, in order. */
+  readonly #pushed = new Map<Work["id"], Work>();
+  /** The work that is next in line for a slot. */
+  readonly #starting = new Set<Work>();
+  #isDraining = false;
+  /** The time at which the next scan is due, and from which it reads. */
+  #earliest = Infinity;
+  #wakeTimer: Disposable | undefined;
+  #isScanning = false;
+  #failedScans = 0;
+  /** The earliest position that is scanned again after a short pause. */
+  #postponed = Infinity;
+  /** The earliest position of failed work that did not fit into `#jobs`. */
+  #untracked = Infinity;
+  #isRetryingUntracked = false;
+
+  constructor(timing: Timing, limits: Limits, source: WorkSource) {
+    this.#timing = timing;
+    this.#limits = limits;
+    this.#source = source;
+  }
+
+  /** The due work that the scheduler has found, and that waits for its first attempt. */
+  get waiting(): Work[] {
+    return [...this.#starting, ...this.#pushed.values()];
+  }
+
+  get begun(): Work[] {
+    return Array.from(this.#jobs.values(), ({ work }) => work);
+  }
+
+  get isIdle(): boolean {
+    return this.#jobs.size === 0 && !this.#isDraining && !this.#isScanning &&
+      Math.min(this.#earliest, this.#postponed) > this.#wall();
+  }
+
+  /** Records that the table may have work at `position`. */
+  expect(position: number): void {
+    if (position >= this.#earliest) return;
+    this.#earliest = position;
+    if (!this.#isScanning) this.#setWakeTimer();
+  }
+
+  /** Records that the work `id` has moved or is gone, which ends its backoff. */
+  replace(id: Work["id"], position: number): void {
+    const job = this.#jobs.get(id);
+    if (job?.isRunning) return void (job.next = Math.min(job.next, position));
+    job?.retryTimer?.[Symbol.dispose]();
+    this.#jobs.delete(id);
+    this.expect(position);
+  }
+
+  /** Ends the backoff of all work of `key`. */
+  hurry(key: string): void {
+    for (const job of this.#jobs.values()) {
+      if (job.work.key !== key) continue;
+      job.work.isHurried = true;
+      if (job.retryTimer === undefined) continue;
+      job.retryTimer[Symbol.dispose]();
+      void this.#retry(job);
+    }
+  }
+
+  /** Runs `work` without a scan, unless it is waiting for a retry. */
+  push(work: Work): void {
+    const job = this.#jobs.get(work.id);
+    if (job !== undefined) return void (job.pushed ??= work);
+    if (this.#pushed.has(work.id)) return;
+    if (this.#pushed.size >= MAX_TRACKED_JOBS) return this.expect(work.position);
+    this.#pushed.set(work.id, work);
+    if (!this.#isDraining) void this.#timing.detach(() => this.#drain());
+  }
+
+  async #drain(): Promise<void> {
+    this.#isDraining = true;
+    await this.#timing.waitForTree();
+    for (const work of this.#pushed.values()) await this.#start(work, false);
+    this.#isDraining = false;
+  }
+
+  #wall(): number {
+    return this.#timing.ctx.clock.wall();
+  }
+
+  #setWakeTimer(): void {
+    this.#wakeTimer?.[Symbol.dispose]();
+    if (this.#earliest === Infinity) return;
+    const left = Math.max(0, Math.ceil(this.#earliest - this.#wall()));
+    // A simulated year must not take millions of timers.
+    const step = Math.max(CLOCK_CHECK_MS, this.#timing.isSimulated ? left / 8 : 0);
+    this.#wakeTimer = this.#timing.after(
+      Math.min(left, step),
+      () => this.#earliest <= this.#wall() ? this.#wake() : this.#setWakeTimer(),
+    );
+  }
+
+  async #wake(): Promise<void> {
+    const from = this.#earliest;
+    this.#earliest = Infinity;
+    this.#isScanning = true;
+    await this.#timing.waitForTree();
+    await this.#scan(from, false);
+    this.#isScanning = false;
+    this.#setWakeTimer();
+  }
+
+  /** Starts the work from the position `since` until now. */
+  async #scan(since: number, isRetry: boolean): Promise<void> {
+    const until = this.#wall();
+    let last: Work | undefined;
+    for (let rows = FIRST_PAGE_ROWS;; rows = Math.min(4 * rows, MAX_PAGE_ROWS)) {
+      const page = await this.#read(since, last, rows);
+      for (last of page) {
+        if (last.position > until) return this.expect(last.position);
+        if (!this.#join(last)) await this.#start(last, isRetry);
+      }
+      if (page.length < rows) return;
+    }
+  }
+
+  /** Reads a page, and retries until that succeeds. The page is empty after a stop. */
+  async #read(since: number, last: Work | undefined, limit: number): Promise<readonly Work[]> {
+    while (!this.#timing.isStopped) {
+      try {
+        const page = await this.#source.list(since, last, limit);
+        this.#failedScans = 0;
+        return page;
+      } catch (error) {
+        // A scan is cheap, and all work waits for it, so its delay does not grow.
+        const delay = FIRST_RETRY_MS;
+        if (!isMove(error)) {
+          this.#source.report({ error: toError(error), failures: ++this.#failedScans, delay });
+        }
+        await this.#timing.pause(delay);
+      }
+    }
+    return [];
+  }
+
+  /** Leaves `work` to its job, and returns whether it has one. */
+  #join({ id, position }: Work): boolean {
+    const job = this.#jobs.get(id);
+    if (job && position !== job.work.position) job.next = Math.min(job.next, position);
+    return job !== undefined;
+  }
+
+  /** Resolves when the attempt has begun. */
+  async #start(work: Work, isRetry: boolean): Promise<void> {
+    this.#starting.add(work);
+    const release = await this.#limits.admit(work.key, isRetry);
+    this.#starting.delete(work);
+    this.#pushed.delete(work.id);
+    if (this.#join(work)) return release();
+    const job = { work, isRunning: true, next: Infinity, pushed: undefined, retryTimer: undefined };
+    this.#jobs.set(work.id, job);
+    void this.#attempt(job, release);
+  }
+
+  /** Never rejects. */
+  async #attempt(job: Job, release: () => void): Promise<void> {
+    if (this.#timing.isStopped) return release();
+    const { work } = job;
+    job.isRunning = true;
+    const next = await this.#source.run(work).catch((error) => this.#recordFailure(work, error));
+    job.isRunning = false;
+    release();
+    if (typeof next === "object" && "ms" in next) return this.#retryLater(job, next.ms);
+    this.#jobs.delete(work.id);
+    this.expect(job.next);
+    if (typeof next === "object") this.#postpone(next.position);
+    else if (next === "again") this.push(work);
+    else if (job.pushed !== undefined) this.push(job.pushed);
+  }
+
+  #recordFailure(work: Work, thrown: unknown): Next {
+    if (isMove(thrown)) return { position: work.position };
+    const [error, failures] = [toError(thrown), ++work.failures];
+    const delay = this.#jobs.size > MAX_TRACKED_JOBS ? MAX_RETRY_MS : retryDelay(failures);
+    work.error = summarizeError(error);
+    this.#source.report({ key: work.key, error, failures, delay });
+    return { ms: delay };
+  }
+
+  /** Like `expect()`, but pauses first if `position` has passed, to prevent a busy loop. */
+  #postpone(position: number): void {
+    if (position > this.#wall()) return this.expect(position);
+    if (this.#postponed === Infinity) {
+      this.#timing.after(FIRST_RETRY_MS, () => {
+        this.expect(this.#postponed);
+        this.#postponed = Infinity;
+      });
+    }
+    this.#postponed = Math.min(this.#postponed, position);
+  }
+
+  #retryLater(job: Job, ms: number): void {
+    const { id, position } = job.work;
+    if (this.#jobs.size > MAX_TRACKED_JOBS) {
+      this.#jobs.delete(id);
+      this.#untracked = Math.min(this.#untracked, position, job.next);
+      return this.#retryUntrackedLater();
+    }
+    job.work.retryAt = Math.ceil(this.#wall() + ms);
+    const delay = Math.min(Math.ceil(ms), MAX_RETRY_MS);
+    job.retryTimer = this.#timing.after(delay, () => this.#retry(job));
+  }
+
+  async #retry(job: Job): Promise<void> {
+    job.retryTimer = undefined;
+    const release = await this.#limits.admit(job.work.key, true);
+    if (this.#jobs.get(job.work.id) === job) void this.#attempt(job, release);
+    else release();
+  }
+
+  #retryUntrackedLater(): void {
+    if (this.#isRetryingUntracked || this.#untracked === Infinity) return;
+    this.#isRetryingUntracked = true;
+    this.#timing.after(MAX_RETRY_MS, async () => {
+      const from = this.#untracked;
+      this.#untracked = Infinity;
+      await this.#scan(from, true);
+      this.#isRetryingUntracked = false;
+      this.#retryUntrackedLater();
+    });
+  }
+}

@@ -1,0 +1,69 @@
+// Finds the other `keyed()` children of a database, and passes hints of new messages to them.
+
+import { internalsOf } from "../../cell/context_impl.ts";
+import type { KeyedSettings } from "../../keyed/keyed.ts";
+import type { StateTable } from "../table.ts";
+import type { Hint, KeeperHost } from "./host.ts";
+import type { Timing } from "./timing.ts";
+
+/** The method of a durable router that receives the hints of a sibling on another thread. */
+export const WAKE_METHOD = "troupe.wake";
+
+/** How long an unknown target may take to start, and then to appear in the database. */
+const START_WAIT_MS = 2_000;
+const JOIN_WAIT_MS = 250;
+
+/** The running children on each node, by name. */
+const RUNNING = new WeakMap<object, Map<string, KeeperHost>>();
+
+export class Siblings {
+  /** The children that are known to use the same database. */
+  readonly names: string[];
+  readonly #declared: ReadonlySet<string>;
+  readonly #timing: Timing;
+  readonly #table: StateTable;
+  readonly #running: Map<string, KeeperHost>;
+
+  constructor(timing: Timing, { name, siblings }: KeyedSettings, host: KeeperHost) {
+    const { cell, node } = internalsOf(timing.ctx);
+    const running = this.#running = RUNNING.get(node) ?? new Map();
+    this.#declared = siblings;
+    this.#timing = timing;
+    this.#table = host.table;
+    this.names = [...siblings];
+    RUNNING.set(node, running.set(name, host));
+    cell.lifetime.add(() => void (running.get(name) === host && running.delete(name)));
+  }
+
+  async has(name: string): Promise<boolean> {
+    if (!await this.#lookUp(name)) {
+      await this.#timing.waitForTree(START_WAIT_MS);
+      await this.#timing.pause(JOIN_WAIT_MS);
+      if (!await this.#lookUp(name)) return false;
+    }
+    if (!this.names.includes(name)) this.names.push(name);
+    return true;
+  }
+
+  #lookUp(name: string): Promise<boolean> | boolean {
+    const table = this.#table;
+    if (this.names.includes(name) || this.#declared.has(name)) return true;
+    // A database keeps the name of a child that has since moved to another storage.
+    const { database } = this.#running.get(name)?.table ?? table;
+    return database === table.database && table.hasName(name);
+  }
+
+  wake(messages: readonly Hint[]): void {
+    const { ctx, isStopped } = this.#timing;
+    for (const name of new Set(messages.map((message) => message.name))) {
+      const own = messages.filter((message) => message.name === name);
+      const local = this.#running.get(name);
+      if (local !== undefined) local.wake(own);
+      else if (!isStopped) {
+        const hints = own.map(({ key, status, due }) => ({ name, key, status, due }));
+        ctx.registry.via<{ [WAKE_METHOD](hints: Hint[]): void }>(name).with({ background: true })
+          .ask[WAKE_METHOD](hints).catch(() => {});
+      }
+    }
+  }
+}

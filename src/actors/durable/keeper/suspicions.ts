@@ -1,0 +1,163 @@
+// Protects a service from an alarm or a sent message that ends its process. After an unclean exit,
+// an attempt at overdue work is recorded while it runs. A record that remains marks a suspect.
+
+import { FIRST_RETRY_MS, isMove } from "./failures.ts";
+import type { StateKeeper } from "./keeper.ts";
+import { Slots } from "./limits.ts";
+import type { Next, Work } from "./scheduler.ts";
+
+export const PROCESS_ENDED = "the process ended or lost its lease during the attempt";
+
+/** Each crash removes this much of a backlog, so a fatal attempt is soon among the recorded ones. */
+const RECORDED_ATTEMPTS = 1_000;
+/** The attempts of a suspect that run one by one. They cover the batch that was interrupted. */
+const PROBATION_ATTEMPTS = 128;
+const QUARANTINE_FACTOR = 4;
+const MAX_QUARANTINE_MS = 3_600_000;
+const RECORD_LIFETIME_MS = 24 * 3_600_000;
+/** The time to collect keys for a warning, and then for the warning to reach the log. */
+const ANNOUNCE_MS = 50;
+
+interface Suspect {
+  readonly deaths: number;
+  readonly retryAt: number;
+  /** Work that is due later cannot have been interrupted. */
+  readonly foundAt: number;
+  readonly turn: Slots;
+  isReported: boolean;
+  survived: number;
+}
+
+export class Suspicions {
+  readonly #keeper: StateKeeper;
+  readonly #suspects = new Map<string, Suspect>();
+  /** Suspects first run one at a time, so that a fatal key takes no other suspect with it. */
+  readonly #isolation: Slots;
+  readonly #records = new Map<string, { users: number; readonly isSaved: Promise<boolean> }>();
+  #loaded: Promise<unknown> | undefined;
+  #interruptedAt = -Infinity;
+  #attemptsLeft = 0;
+  readonly #unannounced: string[] = [];
+
+  constructor(keeper: StateKeeper) {
+    this.#keeper = keeper;
+    this.#isolation = new Slots(1, keeper.timing);
+  }
+
+  /** Reads the records of the keys that this process has gained. No work starts until then. */
+  adopt(wasInterrupted: boolean, isGained: (key: string) => boolean): void {
+    if (wasInterrupted) [this.#interruptedAt, this.#attemptsLeft] = [this.#now, RECORDED_ATTEMPTS];
+    for (const key of this.#suspects.keys()) if (isGained(key)) this.#suspects.delete(key);
+    this.#loaded = Promise.all([this.#loaded, this.#load(isGained)]).then(() => {});
+  }
+
+  async #load(isGained: (key: string) => boolean): Promise<void> {
+    const { table, timing } = this.#keeper;
+    let records;
+    while (!timing.isStopped && !records) {
+      records = await table.listSuspicions().catch(() => timing.pause(FIRST_RETRY_MS));
+    }
+    const foundAt = this.#now;
+    for (const { key, attempts: deaths, retryAt: earliest } of records ?? []) {
+      if (!isGained(key)) continue;
+      // Even after a slow restart, the keys with fewer deaths go first.
+      const retryAt = Math.max(earliest, foundAt + (deaths - 1) * FIRST_RETRY_MS);
+      const fresh = { turn: new Slots(1, timing), isReported: false, survived: 0 };
+      if (earliest < foundAt - RECORD_LIFETIME_MS) void this.#clear(key);
+      else this.#suspects.set(key, { deaths, retryAt, foundAt, ...fresh });
+    }
+  }
+
+  /** Ends the quarantine of a key that has been repaired. */
+  async acquit(key: string): Promise<void> {
+    if (this.#suspects.delete(key)) await this.#clear(key);
+  }
+
+  /** Calls `run` with the number of processes that the key may have ended, or postpones it. */
+  async guard(work: Work, run: (deaths: number) => Promise<Next>): Promise<Next> {
+    await this.#loaded;
+    const suspect = this.#suspects.get(work.key);
+    if (suspect && work.due <= suspect.foundAt) return await this.#probe(work, suspect, run);
+    if (work.due > this.#interruptedAt || this.#attemptsLeft <= 0) return await run(0);
+    const next = await this.#runRecorded(work.key, 0, run);
+    if (typeof next === "string") this.#attemptsLeft--;
+    return next;
+  }
+
+  async #probe(
+    work: Work,
+    suspect: Suspect,
+    run: (deaths: number) => Promise<Next>,
+  ): Promise<Next> {
+    const [{ key }, { deaths, retryAt, turn }] = [work, suspect];
+    if (!this.#keeper.host.owns(key)) return "done";
+    const ms = Math.max(0, retryAt - this.#now);
+    if (!suspect.isReported) {
+      suspect.isReported = true;
+      this.#keeper.warn(
+        `a process ended or lost its lease during an alarm or a message of ${JSON.stringify(key)}` +
+          ` (attempt ${deaths}). The key may be the cause, and is retried in ` +
+          `${Math.ceil(ms / 1_000)} s`,
+      );
+    }
+    if (ms > 0) {
+      [work.failures, work.error] = [deaths, PROCESS_ENDED];
+      return { ms };
+    }
+    const endTurn = await turn.take();
+    const endIsolation = suspect.survived === 0 ? await this.#isolation.take() : undefined;
+    try {
+      return await this.#runRecorded(key, deaths, run);
+    } finally {
+      if (++suspect.survived === PROBATION_ATTEMPTS) this.#suspects.delete(key);
+      endIsolation?.();
+      endTurn();
+    }
+  }
+
+  async #runRecorded(
+    key: string,
+    deaths: number,
+    run: (deaths: number) => Promise<Next>,
+  ): Promise<Next> {
+    const record = this.#records.get(key) ?? { users: 0, isSaved: this.#record(key, deaths) };
+    if (record.users++ === 0) this.#records.set(key, record);
+    let isSaved = false;
+    try {
+      isSaved = await record.isSaved;
+      return await run(deaths);
+    } finally {
+      if (--record.users === 0 && this.#records.delete(key) && isSaved) await this.#clear(key);
+    }
+  }
+
+  /** Without the table for the record, the log names the key before its attempt. */
+  async #record(key: string, deaths: number): Promise<boolean> {
+    const { host, timing } = this.#keeper;
+    const ms = Math.min(host.quarantineMs * QUARANTINE_FACTOR ** deaths, MAX_QUARANTINE_MS);
+    const suspicion = { attempts: deaths + 1, retryAt: Math.ceil(this.#now + ms) };
+    try {
+      await this.#keeper.record(key, { suspicion });
+      return true;
+    } catch (error) {
+      if (isMove(error)) throw error;
+    }
+    this.#unannounced.push(key);
+    await timing.pause(ANNOUNCE_MS);
+    const keys = this.#unannounced.splice(0).map((key) => JSON.stringify(key)).join(", ");
+    const problem =
+      "overdue work starts after an unclean exit, and its attempts cannot be recorded";
+    if (keys !== "") this.#keeper.warn(`${problem}. If the process ends now, check: ${keys}`);
+    await timing.pause(ANNOUNCE_MS);
+    return false;
+  }
+
+  /** A record that cannot be removed only delays the key's work after the next takeover. */
+  #clear(key: string): Promise<void> {
+    return this.#keeper.record(key, { suspicion: null }).catch(() => {});
+  }
+
+  get #now(): number {
+    return this.#keeper.timing.ctx.clock.wall();
+  }
+}

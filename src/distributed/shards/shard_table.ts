@@ -1,0 +1,80 @@
+// The records of one `keyed()` child, as a replica reads and saves them under its leases.
+
+import { measureCommit } from "../../actors/durable/records.ts";
+import type { StateTable } from "../../actors/durable/table.ts";
+import type { Clock } from "../../actors/mod.ts";
+import type { HeldShard } from "./held_shard.ts";
+import type { Membership } from "./membership.ts";
+import { shardOf } from "./table.ts";
+import { notOwnerError, type Term } from "./term.ts";
+
+export interface ShardTable extends StateTable {
+  /** Stores the messages that have waited for a term, or rejects them if none will come. */
+  releaseSends(term: Term | undefined): void;
+}
+
+export function openShardTable(
+  name: string,
+  membership: Membership,
+  held: ReadonlyMap<number, HeldShard>,
+  clock: Clock,
+): ShardTable {
+  const { database, shards } = membership.options;
+  const totals = { commits: 0, bytes: 0, commitMs: 0 };
+  const waitingSends = new Set<(term: Term | undefined) => void>();
+
+  function find(key: string, epoch: number | undefined): HeldShard | undefined {
+    const shard = held.get(shardOf(key, shards));
+    return shard?.lease.epoch === epoch && shard?.phase !== "closed" ? shard : undefined;
+  }
+
+  async function scan<T>(list: (open: number[]) => Promise<readonly T[]>): Promise<readonly T[]> {
+    const open = [...held].filter(([, { phase }]) => phase === "open").map(([shard]) => shard);
+    return open.length === 0 ? [] : await list(open).catch((error) => {
+      // The scheduler then retries without a report of its own.
+      membership.warnOfFailure(error);
+      throw notOwnerError();
+    });
+  }
+
+  return {
+    load: (key, epoch) => find(key, epoch)?.term.data.load(name, key) ?? disown(),
+    readEntries: (key, range, epoch) =>
+      find(key, epoch)?.term.data.readEntries(name, key, range) ?? disown(),
+    readOutcome: (key, id, epoch) =>
+      find(key, epoch)?.term.data.readOutcome(name, key, id) ?? disown(),
+    readMessages: (...read) => membership.term?.data.readMessages(name, ...read) ?? disown(),
+    async save(key, commit, epoch) {
+      const began = clock.now();
+      await (find(key, epoch)?.save(key, commit) ?? disown());
+      totals.commits++;
+      totals.bytes += measureCommit(commit);
+      totals.commitMs += clock.now() - began;
+    },
+    send: (message, request) =>
+      new Promise((resolve) => {
+        const store = (term: Term | undefined): void => {
+          if (waitingSends.delete(store)) resolve(term?.data.send(message) ?? disown());
+        };
+        if (waitingSends.add(store).size === 1 && membership.term) store(membership.term);
+        else if (request?.signal.aborted) store(undefined);
+        else request?.signal.addEventListener("abort", () => store(undefined));
+      }),
+    releaseSends: (term) => waitingSends.forEach((store) => store(term)),
+    listAlarms: (...page) => scan((open) => database.listAlarms(name, open, ...page)),
+    listQueues: (...page) => scan((open) => database.listQueues(name, open, ...page)),
+    listDelayed: (...page) => scan((open) => database.listDelayed(name, open, ...page)),
+    listSuspicions: () => scan((open) => database.listSuspicions(name, open)),
+    removeOutcomes: async (...args) =>
+      held.size > 0 ? await database.removeOutcomes(name, ...args) : 0,
+    listFailed: (limit) => membership.term ? database.listFailed(name, limit) : disown(),
+    listKeys: (...page) => database.listKeys(name, ...page),
+    describe: (key) => database.describe(name, key),
+    hasName: (other) => database.hasName(other),
+    readStatus: () => ({ ...totals, problem: membership.problem }),
+  };
+}
+
+function disown(): Promise<never> {
+  return Promise.reject(notOwnerError());
+}

@@ -1,0 +1,18 @@
+// A storage in memory whose operations a test can replace.
+
+import type { ActorContext, KeyedStorage } from "../../../../src/actor.ts";
+import { startDurableRouter } from "../../../../src/actors/durable/keeper/durable_router.ts";
+import { MemoryRows } from "../../../../src/actors/durable/memory_rows.ts";
+import type { StateTable } from "../../../../src/actors/durable/table.ts";
+
+export function storageWith(
+  create: (ctx: ActorContext) => Partial<StateTable>,
+  rows = new MemoryRows(),
+): KeyedStorage {
+  const methods = Object.getOwnPropertyNames(MemoryRows.prototype)
+    .map((name) => [name, (...args) => Promise.resolve().then(() => rows[name](...args))]);
+  const table = { ...Object.fromEntries(methods), readStatus: () => ({}) };
+  return {
+    startRouter: (ctx, settings) => startDurableRouter(ctx, settings, { ...table, ...create(ctx) }),
+  };
+}
