@@ -1,12 +1,16 @@
 // The producer's side of the streams that an actor's methods have returned.
 
+import { encode } from "../codec/encode.ts";
+import { transfer, transfersOf } from "../codec/transfer.ts";
+import { RemoteStream } from "../refs/remote_stream.ts";
 import { kernelId, type NodeId } from "../ids.ts";
 import { makeRef } from "../refs/make_ref.ts";
 import type { ActorCell } from "./actor_cell.ts";
 import type { CellHost } from "./cell_host.ts";
-import type { Subscription } from "./channel.ts";
+import type { AsyncContext } from "./async_context.ts";
+import { Subscription } from "./channel.ts";
 import type { Request } from "./request.ts";
-import { closeSource, discardResult, openSource } from "./stream_source.ts";
+import { closeSource, discardResult, isPrematureClose, openSource } from "./stream_source.ts";
 
 /** The producer's state for an open stream. */
 interface OpenStream {
@@ -38,7 +42,7 @@ export class OpenStreams {
   /** The readers of the actor's channels. Undefined if it has no channel. */
   subscriptions: Set<Subscription<unknown>> | undefined;
   /** The requests for items that a key serves before its next message. */
-  readonly itemRequests: Request[] = [];
+  readonly #itemRequests: Request[] = [];
   readonly #node: CellHost;
   readonly #cell: ActorCell;
   readonly #open = new Map<string, OpenStream>();
@@ -82,6 +86,97 @@ export class OpenStreams {
   /** Returns the stream that was opened by the ask that `node` sent with the ID `ask`. */
   get(node: NodeId, ask: number): OpenStream | undefined {
     return this.#open.get(keyOf(node, ask));
+  }
+
+  /**
+   * Takes a request for an item past the mailbox, in which it would wait behind all calls of a busy
+   * key. A channel runs no user code, so it need not even wait for the running method.
+   */
+  takeItemRequest(request: Request): boolean {
+    const { work } = this.#cell;
+    const stream = this.get(request.origin, (request.args as [number])[0]);
+    if (stream?.items instanceof Subscription) this.serveItem(request);
+    else if (stream === undefined || this.#cell.keyed === undefined) return false;
+    else {
+      work.track(request);
+      if (this.#itemRequests.push(request) === 1) this.#cell.post(() => {});
+    }
+    return true;
+  }
+
+  serveItemRequests(now: number): void {
+    if (this.#itemRequests.length === 0) return;
+    const { work } = this.#cell;
+    for (const request of this.#itemRequests.splice(0)) {
+      if (this.#cell.isStopped) return;
+      work.untrack(request);
+      if (request.cancelledAt === undefined) work.call(() => this.serveItem(request), now);
+    }
+    work.notifyIfIdle();
+  }
+
+  /**
+   * Handles a request for the next item of a stream. The actor can handle other messages while the
+   * item is produced.
+   */
+  serveItem(itemRequest: Request): void {
+    const { work } = this.#cell;
+    const { out, scheduler } = this.#node;
+    const [ask] = itemRequest.args as [number];
+    const stream = this.get(itemRequest.origin, ask);
+    if (stream === undefined) {
+      return out.reply(itemRequest, { encoded: encode([], "items", undefined) });
+    }
+    const { request, items } = stream;
+    if (!stream.begun) {
+      const unread = stream.hold;
+      stream.hold = this.#cell.activity?.hold();
+      unread?.[Symbol.dispose]();
+    }
+    stream.begun = true;
+    // While the generator runs, `ctx.request` must be the request that opened the stream. Calls
+    // that the generator makes are attributed to that request.
+    if (!(items instanceof Subscription)) work.current = request;
+    work.track(itemRequest);
+    const over = (): boolean => {
+      // The reader must learn of the exit, instead of seeing the stream end normally.
+      if (this.#cell.isStopped && request.cancelledAt !== undefined) return false;
+      work.untrack(itemRequest);
+      return this.#cell.state !== "dead";
+    };
+    const context = request.context as AsyncContext;
+    // A proxy passes each request on at once, so that only the reader prefetches.
+    const relayed = work.forward && items instanceof RemoteStream ? items.relay() : undefined;
+    relayed?.catch(() => {});
+    const { scopes } = this.#node.base.contexts;
+    const next = (): Promise<IteratorResult<unknown>> => items.next();
+    const step = (): Promise<IteratorResult<unknown> | unknown[]> => {
+      if (items instanceof Subscription) return items.nextBatch();
+      const hasChannels = this.subscriptions !== undefined;
+      return relayed ??
+        context.runInAsyncScope(hasChannels ? () => scopes.run(request, next) : next);
+    };
+    const item = stream.sent?.then(step) ?? step();
+    const sent = stream.sent = item.then(
+      (result) => {
+        const batch = Array.isArray(result) ? result : result.done ? [] : wrapItem(result.value);
+        if (batch.length === 0) this.delete(stream);
+        if (!over() || work.succeed(itemRequest, batch)) return;
+        // The item could not be sent, so the reader has received an error. The reader then
+        // considers the stream finished and will not cancel it, so close the stream here.
+        this.cancelStream(itemRequest.origin, ask, new Error("an item could not be sent"));
+      },
+      (thrown) => {
+        this.delete(stream);
+        const expected = request.isCancellationError(thrown) ||
+          request.cancelledAt !== undefined && isPrematureClose(thrown);
+        if (over() && !expected) work.fail(itemRequest, thrown, request);
+      },
+    ).then(() => {
+      if (stream.sent === sent) stream.sent = undefined;
+      work.notifyIfIdle();
+      scheduler.ready(this.#cell);
+    });
   }
 
   /** Removes a stream that has ended, and stops monitoring its reader. */
@@ -131,6 +226,15 @@ export class OpenStreams {
     }
     this.subscriptions?.forEach((reader) => reader.close());
   }
+}
+
+/**
+ * Wraps a stream item in a one-element array, which is the format of the reply. Buffers that were
+ * marked with `transfer()` on the item are marked on the array too.
+ */
+function wrapItem(item: unknown): unknown[] {
+  const buffers = transfersOf(item);
+  return buffers.length === 0 ? [item] : transfer([item], buffers);
 }
 
 function keyOf(node: NodeId, ask: number): string {
