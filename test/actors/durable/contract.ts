@@ -14,6 +14,7 @@ import {
 } from "../../../src/actor.ts";
 import type { KeyedStorage } from "../../../src/actors/keyed/storage.ts";
 import { simulate } from "../../../src/testing.ts";
+import { predict, READ_ALL, samplePrograms } from "./programs.ts";
 import { record, type RecordProtocol } from "./record.ts";
 
 export interface ContractOptions {
@@ -69,8 +70,9 @@ export async function openRecords({ create, isSimulated, usesThreads }: Contract
   system.on("record.alarm", ({ data }) => alarms.push(data as never));
   system.on("alarm.failed", ({ data }) => failures.push(data));
   const sleep = (ms: number) => world?.advance(ms) ?? setTimeout(ms);
-  const key = (key: string, name = "a") =>
-    system.registry.via<RecordProtocol>(`${name}/${key}`).with({ timeout: 60_000 }).ask;
+  const ref = (key: string, name = "a") =>
+    system.registry.via<RecordProtocol>(`${name}/${key}`).with({ timeout: 60_000 });
+  const key = (key: string, name?: string) => ref(key, name).ask;
   const until = async (holds: () => unknown) => {
     for (let waited = 0; !await holds(); waited += 20) {
       assert.ok(waited < 60_000, `Timed out: ${holds}`);
@@ -82,6 +84,7 @@ export async function openRecords({ create, isSimulated, usesThreads }: Contract
     alarms,
     failures,
     key,
+    ref,
     until,
     untilCleared: (name: string) => until(async () => (await key(name).read()).alarm === null),
     /** Stops the child `a` with all its keys, and starts it again after `ms`. */
@@ -110,6 +113,73 @@ export function describeStorageContract(title: string, options: ContractOptions)
     });
 
   describe(title, () => {
+    check("runs random transactions like a plain Map", async ({ key, restart }) => {
+      const runs = [1, 2, 3].map((seed) => samplePrograms(seed, 120));
+      const actual = await Promise.all(
+        runs.map((programs, at) =>
+          Promise.all(
+            programs.map((program) => key(`${at}`).run(program).catch(({ code }) => code)),
+          )
+        ),
+      );
+      await restart();
+      for (const [at, programs] of runs.entries()) {
+        const last = await key(`${at}`).run(READ_ALL);
+        assert.deepEqual([...actual[at], last], predict([...programs, READ_ALL]));
+      }
+    });
+
+    check("sends the messages of successful transactions", async ({ key, ref, until, restart }) => {
+      await ref("k").send.add(50);
+      await until(async () => await key("k").add(0) === 50);
+      await assert.rejects(key("k").transfer("b/k", 51), /too low/);
+      await assert.rejects(key("k").transfer("nobody/k", 1), { code: "invalid_transaction" });
+      await Promise.all([key("k").transfer("b/k", 10), key("k").transfer("b/k", 5, 100)]);
+      await restart();
+      await until(async () => await key("k", "b").add(0) >= 15);
+      assert.deepEqual([await key("k").add(0), await key("k", "b").add(0)], [35, 15]);
+    });
+
+    check("repeats the outcome of an idempotent call", async ({ key, ref, until, restart }) => {
+      const once = (idempotencyKey: string) => ref("k").with({ idempotencyKey });
+      await assert.rejects(once("debit").ask.add(-1), /too low/);
+      assert.deepEqual(await Promise.all([1, 2, 3].map(() => once("\0").ask.add(5))), [5, 5, 5]);
+      await key("k").add(2);
+      await restart();
+      assert.equal(await once("\0").ask.add(5), 5);
+      await assert.rejects(once("debit").ask.add(-1), { code: "refused", message: "too low" });
+      await assert.rejects(once("\0").ask.add(6), /other arguments/);
+      await Promise.all([
+        once("sent").send.add(10),
+        once("sent").send.add(10),
+        ref("k").send.add(100),
+      ]);
+      await until(async () => await key("k").add(0) > 100);
+      assert.equal(await key("k").add(0), 117);
+    });
+
+    check("streams a snapshot and then every saved update", async ({ key }) => {
+      const { add, watch } = key("k");
+      const early = [add(1), add(1)];
+      const opened = watch();
+      const refused = assert.rejects(add(-9), /too low/);
+      await Promise.all([...early, refused, ...Array.from({ length: 200 }, () => add(1))]);
+      const seen = [];
+      for await (const value of await opened) if (seen.push(value) === 201) break;
+      assert.deepEqual(seen, Array.from({ length: 201 }, (_, at) => at + 2));
+    });
+
+    check("saves the cleanup of a stream that ends or stops", async ({ key, until, restart }) => {
+      for await (const _ of await key("k").visit()) break;
+      await until(async () => (await key("k").read()).value === 101);
+      const stream = await key("k").visit();
+      assert.equal((await stream.next()).value, 102);
+      const ended = assert.rejects(stream.next());
+      await restart();
+      await ended;
+      assert.equal((await key("k").read()).value, 202);
+    });
+
     check(
       "keeps values across a crash and a restart, separately for each name",
       async ({ key, restart }) => {

@@ -1,6 +1,32 @@
 // A durable actor for the storage tests. It reports its alarms with the event `record.alarm`.
 
-import { actor, type ActorContext, type ProtocolOf } from "../../../src/actor.ts";
+import {
+  actor,
+  type ActorContext,
+  type ProtocolOf,
+  refuse,
+  type State,
+} from "../../../src/actor.ts";
+import type { Program } from "./programs.ts";
+
+async function runProgram(ctx: ActorContext, state: State<unknown>, program: Program) {
+  const seen = [];
+  for (const [kind, first, second, third] of program) {
+    if (kind === "set") ctx.entries(first).set(second, third);
+    if (kind === "delete") ctx.entries(first).delete(second);
+    if (kind === "get") seen.push(await ctx.entries(first).get(second));
+    if (kind === "list") seen.push(await ctx.entries(first).list(second));
+    if (kind === "clear") ctx.entries(first).clear();
+    if (kind === "clearAll") state.clear();
+    if (kind === "assign") state.value = first;
+    if (kind === "alarm") state.alarm = first;
+    if (kind === "read") seen.push([state.value, state.alarm]);
+    if (kind === "refuse") refuse("refused");
+    if (kind === "throw") throw Object.assign(new Error("bug"), { code: "bug" });
+    if (kind === "stop") ctx.stop();
+  }
+  return seen;
+}
 
 export const record = actor(async (ctx: ActorContext, key: string) => {
   const state = await ctx.state<unknown>("initial");
@@ -13,7 +39,29 @@ export const record = actor(async (ctx: ActorContext, key: string) => {
     throw new Error("the handler failed");
   });
   const alarmIn = (ms: number) => ({ alarm: ctx.clock.wall() + ms });
+  const updates = ctx.channel<number>();
+  const count = () => Number(state.value) || 0;
+  const add = (amount: number) => {
+    state.value = count() + amount;
+    updates.publish(count());
+    return count() < 0 ? refuse("too low") : count();
+  };
   return {
+    run: (program: Program) => runProgram(ctx, state, program),
+    add,
+    transfer(to: string, amount: number, delay?: number) {
+      ctx.registry.via(to).with({ delay }).send.add(amount);
+      add(-amount);
+    },
+    watch: () => updates.subscribe([count()]),
+    async *visit() {
+      try {
+        yield await ctx.transaction(() => add(1));
+        yield* updates.subscribe();
+      } finally {
+        await ctx.transaction(() => add(100));
+      }
+    },
     read: () => ({ value: state.value, alarm: state.alarm }),
     set: (value: unknown, options?: { alarm?: number | null }) => state.set(value, options),
     trySet: (value: unknown, options?: object) => state.set(value, options).catch(String),
