@@ -156,7 +156,13 @@ export class Router implements KeyOwner, KeyListener {
   }
 
   /** Asks the actor of `key` on the runtime's own behalf, without a timeout. */
-  call(key: string, method: string, args: unknown[], group?: KeyGroup, meta?: Request["meta"]): Promise<unknown> {
+  call(
+    key: string,
+    method: string,
+    args: unknown[],
+    group?: KeyGroup,
+    meta?: Request["meta"],
+  ): Promise<unknown> {
     const envelope = { kind: "ask", id: 0, method, args, coded: true, cost: costOf(0), meta };
     const request = new Request(envelope as AskEnvelope, this.inside.node.id, Infinity);
     return new Promise((resolve, reject) => {

@@ -1,10 +1,19 @@
-// Sends this replica's calls to the owners of their keys, and repeats calls that were not started.
+// Sends this replica's calls to the owners of their keys, and repeats calls that were not started
+// or are idempotent.
 
 import type { ContextInternals } from "../../../actors/cell/context_impl.ts";
 import type { Request } from "../../../actors/cell/request.ts";
 import { type Done, keyLabel, withoutKey } from "../../../actors/keyed/keyed_actor.ts";
 import type { Loss } from "../../../actors/meter.ts";
-import { AskTimeoutError, NoProcError, SHUTDOWN, StashFullError } from "../../../actors/mod.ts";
+import {
+  ActorError,
+  AskTimeoutError,
+  NoProcError,
+  NoSuchMethodError,
+  SHUTDOWN,
+  StashFullError,
+} from "../../../actors/mod.ts";
+import { IDEMPOTENT_SUFFIX } from "../../../actors/refs/call_kinds.ts";
 import { explainSilence, explainWait } from "../causes.ts";
 import { OwnerLostError } from "../errors.ts";
 import type { Membership } from "../membership.ts";
@@ -28,6 +37,8 @@ interface Call extends Outgoing {
   /** The call's number on `lane.peer`, while it is open. */
   n: number;
   timer: Disposable | undefined;
+  /** Whether an earlier attempt was lost with its owner. */
+  mayHaveRun: boolean;
 }
 
 /** The calls to one shard. To keep their order, calls are open in only one epoch at a time. */
@@ -102,6 +113,7 @@ export class Dispatcher {
       body,
       n: 0,
       timer: undefined,
+      mayHaveRun: false,
       receive: (reply) => this.#receive(call, reply),
       lose: () => this.#lose(call),
     };
@@ -204,6 +216,13 @@ export class Dispatcher {
     const { lane, key, body, request } = call;
     const { method, cost, deadline, replyTo, from } = request;
     const peer = lane.peer as Peer;
+    const owner = isIdempotent(call) && membership.table?.members.find(({ id }) => id === peer.id);
+    if (owner && owner.protocol < 2) {
+      const error = new NoSuchMethodError(this.#label(call), method, []);
+      error.message = `Call to "${method}" on ${this.#label(call)} was rejected, because the ` +
+        `replica ${owner.machine} does not support idempotencyKey. Update troupe on all replicas.`;
+      return this.#settle(call, undefined, error);
+    }
     lane.open.add(call);
     call.n = peer.open(call);
     if (membership.failure !== undefined) this.#watchDeadline(call);
@@ -224,23 +243,37 @@ export class Dispatcher {
   }
 
   #receive(call: Call, { k, n, body }: ReplyMessage): void {
-    const { bodies, membership } = this.#options;
+    const { bodies } = this.#options;
     const { lane, request: { method } } = call;
     this.#forget(call);
-    if (k === "refused") {
-      lane.refusedAt = membership.table;
-      this.#enqueue(call);
-    } else if (k === "stream") {
+    if (k === "refused") this.#repeat(call);
+    else if (k === "stream") {
       const opened = { peer: lane.peer as Peer, n, method, bodies };
       this.#settle(call, new StreamReader(opened, () => this.#lostError(call, true)));
-    } else if (k === "error") this.#settle(call, undefined, bodies.unpack(body));
+    } else if (k === "error") this.#fail(call, bodies.unpack(body));
     else this.#settle(call, bodies.unpack(body));
   }
 
   #lose(call: Call): void {
     const isHandedOver = this.#isClosed && call.lane.peer!.isDrained;
     this.#forget(call);
-    this.#settle(call, undefined, isHandedOver ? undefined : this.#lostError(call, false));
+    if (isHandedOver) this.#settle(call, undefined);
+    else this.#fail(call, this.#lostError(call, false));
+  }
+
+  #fail(call: Call, error: unknown): void {
+    // An error that the method threw has `delivered: "yes"`.
+    const isLost = error instanceof OwnerLostError && error.delivered === "maybe";
+    if (!isLost || !isIdempotent(call) || this.#isClosed) {
+      return this.#settle(call, undefined, error);
+    }
+    call.mayHaveRun = true;
+    this.#repeat(call);
+  }
+
+  #repeat(call: Call): void {
+    call.lane.refusedAt = this.#options.membership.table;
+    this.#enqueue(call);
   }
 
   #withdraw(call: Call, error: unknown): void {
@@ -268,6 +301,9 @@ export class Dispatcher {
     this.#dequeue(call);
     if (request.replyTo === undefined) this.#tells--;
     request.onCancel = undefined;
+    if (call.mayHaveRun && error instanceof ActorError && error.delivered === "no") {
+      Object.assign(error, { delivered: "maybe" });
+    }
     this.#options.done(request, value, error);
   }
 
@@ -283,4 +319,8 @@ export class Dispatcher {
   #label({ key }: Call): string {
     return keyLabel(this.#options.name, key);
   }
+}
+
+function isIdempotent({ request }: Call): boolean {
+  return request.method.endsWith(IDEMPOTENT_SUFFIX);
 }

@@ -5,7 +5,8 @@ import { Request } from "../../../actors/cell/request.ts";
 import { discardResult } from "../../../actors/cell/stream_source.ts";
 import type { RequestEnvelope } from "../../../actors/codec/envelope.ts";
 import { type Done, keyLabel } from "../../../actors/keyed/keyed_actor.ts";
-import { NoProcError, toError } from "../../../actors/mod.ts";
+import { NoProcError, StartFailedError, StoreError, toError } from "../../../actors/mod.ts";
+import { IDEMPOTENT_SUFFIX } from "../../../actors/refs/call_kinds.ts";
 import { RemoteStream } from "../../../actors/refs/remote_stream.ts";
 import { OwnerLostError } from "../errors.ts";
 import type { Dispatcher } from "./dispatcher.ts";
@@ -94,9 +95,21 @@ export class ServedCall implements Incoming {
 
   #fail(shard: { readonly isLeaving: boolean }, error: Error, isStream: boolean): void {
     const { n, name, key, method } = this.message;
-    if ((isStream || error instanceof NoProcError) && shard.isLeaving) {
-      error = new OwnerLostError(keyLabel(name, key), method, isStream);
+    const label = keyLabel(name, key);
+    const isExit = method.endsWith(IDEMPOTENT_SUFFIX)
+      ? isInterruption(error, label)
+      : error instanceof NoProcError;
+    if ((isStream || isExit) && shard.isLeaving) {
+      error = new OwnerLostError(label, method, isStream);
     }
     this.#peer.send({ k: "error", n, body: this.#server.bodies.packError(error, method) });
   }
+}
+
+/** Returns whether the key `label` itself failed to start, run or save, and not its method. */
+function isInterruption(error: Error, label: string): boolean {
+  if (error instanceof StoreError) return error.path === label;
+  if (error instanceof StartFailedError) return error.delivered === "no";
+  return error instanceof NoProcError &&
+    (error.delivered !== "yes" || error.message.includes(` failed: ${label} (`));
 }
