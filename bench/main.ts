@@ -17,6 +17,7 @@ import { remoteAsks } from "./machines/remote_asks.ts";
 import { memory } from "./memory.ts";
 import { messages } from "./messages.ts";
 import { observer } from "./observer.ts";
+import { overload } from "./overload.ts";
 import { frames, page } from "./page.ts";
 import { updatePerformancePage } from "./performance_page/update.ts";
 import { replicaFaults, replicas } from "./replicas.ts";
@@ -38,6 +39,7 @@ const SECTIONS: readonly Section[] = [
   keys,
   durableKeys,
   sentMessages,
+  overload,
   observer,
   tasks,
   idlePool,
@@ -68,7 +70,7 @@ const SECTIONS: readonly Section[] = [
 const VARIABLES: Readonly<Record<string, string>> = {
   "--size": "BENCH_MIB", // MiB, for file transfers
   "--rounds": "BENCH_ROUNDS", // for `actors`, `start` and failovers; 1 for a quick check
-  "--minutes": "BENCH_MINUTES", // for `service` and `sent-messages`
+  "--minutes": "BENCH_MINUTES", // for `service`, `overload` and `sent-messages`
   "--messages": "BENCH_MESSAGES", // for `sent-messages`
   "--warm": "BENCH_WARM", // for `tasks`
   "--part": "BENCH_PART", // for `small-files`, `machines`, `start` and `simulation`

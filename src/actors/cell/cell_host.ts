@@ -12,6 +12,8 @@ import type { ActorId, NodeId } from "../ids.ts";
 import type { CallOptions } from "../options.ts";
 import type { AnyRef } from "../ref.ts";
 import type { Sender } from "../refs/make_ref.ts";
+import type { Entrance } from "../keyed/entrance.ts";
+import type { Shedder } from "../keyed/shedder.ts";
 import type { Request } from "./request.ts";
 import type { BlockingWork } from "./request_runner.ts";
 
@@ -47,6 +49,8 @@ export interface CellHost {
     readonly outside: Sender;
     readonly contexts: AsyncContexts;
     readonly marks: AsyncMarks<BlockingWork> | undefined;
+    readonly entrances: ReadonlyMap<ActorId, Entrance>;
+    readonly shedder: Shedder;
     post(to: NodeId, envelope: Envelope): void;
     event(
       kind: string,

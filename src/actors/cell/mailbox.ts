@@ -111,10 +111,15 @@ export class Inbox {
   }
 
   /** Removes the ask with the ID `ask` that `node` sent. Returns whether the ask was queued. */
-  withdraw(node: NodeId, ask: number): boolean {
+  withdraw(
+    node: NodeId,
+    ask: number,
+    onFound?: (request: Request, wasFirst: boolean) => void,
+  ): boolean {
     if (this.#mailbox.size === 0) return false;
     const entry = (this.#asks ??= this.#indexAsks()).find(node, ask);
     if (entry === undefined) return false;
+    onFound?.(entry.item as Request, entry.previous === undefined);
     this.#remove(entry);
     return true;
   }

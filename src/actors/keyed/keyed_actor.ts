@@ -5,6 +5,7 @@ import type { Request } from "../cell/request.ts";
 import { settledWithin } from "../clock.ts";
 import { encodeArgs } from "../codec/encode.ts";
 import type { AskEnvelope } from "../codec/envelope.ts";
+import { isStateMethod } from "../durable/protocol.ts";
 import type { Cohort } from "./cohort.ts";
 import { FORWARDED_TELL, KEY_META, type KeyReport, PROBE_METHOD, REPAIR_METHOD } from "./keys.ts";
 import {
@@ -32,6 +33,8 @@ import type { Trouble } from "./trouble.ts";
  * sent at once, a backlog whose messages all crash the actor would take quadratic time.
  */
 const BATCH_SIZE = 32;
+/** Batches grow, so that a lasting backlog reaches the mailbox, where overload is measured. */
+const BATCH_GROWTH = 8;
 
 /** The `ask` of a repair that has begun, and can no longer be withdrawn. */
 const REPAIRING = -1;
@@ -48,6 +51,8 @@ export interface KeyOwner {
   readonly graceMs: number;
   /** Counts a message that is turned away for lack of room, and causes no dead letter. */
   countLoss(request: Request): void;
+  /** Called when the caller of `request` has given up. */
+  cancelled(request: Request): void;
   /** Called when `isIdle` or `isLeaving` may have changed. */
   changed(actor: KeyedActor): void;
   /** Called when the key's actor has exited. */
@@ -229,10 +234,13 @@ export class KeyedActor {
     return new NoProcError(this.#name, method, SHUTDOWN, "no");
   }
 
-  #sendBatch(): void {
+  #sendBatch(size: number = BATCH_SIZE): void {
     if (this.#isFinal || this.#owner.isDead) return;
     for (let sent = 0; this.#state === "running" && this.#unsent !== undefined; sent++) {
-      if (sent === BATCH_SIZE) return this.#probe(() => this.#sendBatch());
+      if (sent === size) {
+        const growth = this.#owner.settings.capacity === Infinity ? BATCH_GROWTH : 1;
+        return this.#probe(() => this.#sendBatch(size * growth));
+      }
       const entry = this.#unsent;
       this.#unsent = entry.next;
       const { context } = entry.item.request;
@@ -335,6 +343,7 @@ export class KeyedActor {
   /** Withdraws a message whose caller has given up. */
   #cancel(entry: QueueEntry<Message>): void {
     const { ask, request: { life } } = entry.item;
+    this.#owner.cancelled(entry.item.request);
     if (ask !== 0) return this.#owner.inside.node.out.asks.abort(ask, life.reason);
     this.#settle(entry, undefined, life.reason);
     if (this.#state === "vacant" && !this.isNeeded) this.#vacate();
@@ -526,6 +535,11 @@ export class KeyedActor {
       .then((value) => [value], (thrown) => [undefined, toError(thrown)]);
     if (error === undefined) this.#owner.trouble.forget(key);
     if (this.#messages.first === entry) this.#settle(entry, value, error);
+    // The keeper must read its alarms and sent messages again, because they may have been removed.
+    for (const waiting of [...this.#messages]) {
+      const { method } = waiting.item.request;
+      if (isStateMethod(method)) this.#settle(waiting, undefined, this.#undelivered(method));
+    }
     this.#vacate();
   }
 

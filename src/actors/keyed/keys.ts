@@ -45,6 +45,7 @@ export interface RouterBacklog {
 /** A router, as its node sees it. */
 export interface KeyListener {
   reported(key: string, state: KeyReport): void;
+  findActor(key: string): ActorId | undefined;
   readBacklog(): RouterBacklog;
   /** Called when the router's actor has died, before its children are stopped. */
   abandon(): void;

@@ -30,15 +30,14 @@ import {
   type RouterBacklog,
   STATUS_METHOD,
 } from "./keys.ts";
-import { Replies } from "./replies.ts";
+import { Entrance } from "./entrance.ts";
+import { overloadedError } from "./errors.ts";
+import { isTimeout } from "./shedder.ts";
 import { StopWindow } from "./stop_window.ts";
 import { Trouble, type TroubleStatus } from "./trouble.ts";
 
 /** Each kill at shutdown admits this many more stops, so that hanging cleanups do not add up. */
 const EXTRA_STOPS_PER_KILL = 10;
-
-/** A stopping router forwards this many messages from its mailbox in each event loop turn. */
-const MESSAGES_PER_TURN = 256;
 
 /** The minimum interval between two `keys.stopping` events. */
 const PROGRESS_INTERVAL_MS = 1_000;
@@ -64,20 +63,6 @@ export async function openRouter(ctx: ActorContext, settings: KeyedSettings): Pr
   return router;
 }
 
-/**
- * Lets a stopping proxy forward the messages in its mailbox until the time `end`. Starting all keys
- * of a long backlog at once would leave no time to handle their messages.
- */
-export async function forwardQueued(
-  { cell, node: { host } }: ContextInternals,
-  end: number,
-): Promise<void> {
-  while (cell.inbox.size > 0 && host.clock.now() < end) {
-    cell.serveQueued(MESSAGES_PER_TURN);
-    await new Promise<void>((resolve) => host.yield(resolve));
-  }
-}
-
 /** Runs the actors of keys as children of one actor. Routers in one actor need distinct names. */
 export class Router implements KeyOwner, KeyListener {
   readonly ctx: ActorContext;
@@ -86,7 +71,7 @@ export class Router implements KeyOwner, KeyListener {
   readonly trouble: Trouble = new Trouble();
   readonly #clock: Clock;
   readonly #keys = new Map<string, KeyedActor>();
-  readonly #ungrouped = new Cohort<KeyedActor>(undefined);
+  #ungrouped = new Cohort<KeyedActor>(undefined);
   readonly #groups = new WeakMap<KeyGroup, Cohort<KeyedActor>>();
   /** The keys whose actors are idle, least recently used first. */
   readonly #idle = new LinkedQueue<KeyedActor>();
@@ -102,7 +87,7 @@ export class Router implements KeyOwner, KeyListener {
   #idleTimer: Disposable | undefined;
   #isClosed = false;
   #progressAt = -Infinity;
-  readonly #replies: Replies;
+  readonly #entrance: Entrance;
 
   constructor(ctx: ActorContext, settings: KeyedSettings) {
     this.ctx = ctx;
@@ -110,7 +95,13 @@ export class Router implements KeyOwner, KeyListener {
     const { cell, node } = this.inside = internalsOf(ctx);
     const { name, shutdown } = settings;
     this.#clock = node.host.clock;
-    this.#replies = new Replies(this.inside, name, (key) => this.#keys.get(key)?.id);
+    this.#entrance = new Entrance(this.inside, {
+      name,
+      trouble: this.trouble,
+      isLocal: (settings.options.placement ?? "local") === "local",
+      findActor: (key) => this.#keys.get(key)?.id,
+    });
+    this.#entrance.isOpen = () => !this.#isClosed;
     this.#stopTimeout = typeof shutdown === "number" ? shutdown : Infinity;
     this.#stops = new StopWindow(this.#clock, this.#stopTimeout, (actor) => this.#expired(actor));
     const routers = node.base.routers.get(cell.id) ?? new Map();
@@ -123,8 +114,8 @@ export class Router implements KeyOwner, KeyListener {
   route(request: Request, args: unknown[]): unknown {
     const key = request.meta[KEY_META];
     if (key === undefined) return this.#administer(request.method, args[0]);
-    const deferred = this.inside.cell.work.defer(request);
-    this.accept(key, request, args, this.#replies.done);
+    const deferred = this.#entrance.defer(request);
+    this.accept(key, request, args, this.#entrance.done);
     return deferred;
   }
 
@@ -142,6 +133,9 @@ export class Router implements KeyOwner, KeyListener {
       // The key rejects this message after its earlier messages.
       if (known !== undefined) return known.accept(request, args, done);
       return done(request, undefined, new NoProcError(name, request.method, SHUTDOWN, "no"));
+    }
+    if (this.inside.node.base.shedder.sheds(this, "entry", request.method, request.deadline)) {
+      return done(request, undefined, overloadedError(`the storage of ${name}`, request.method));
     }
     if (this.#busyKeys >= maxActive && (known === undefined || known.isLeaving || known.isIdle)) {
       this.countLoss(request);
@@ -172,6 +166,15 @@ export class Router implements KeyOwner, KeyListener {
     });
   }
 
+  /** With many keys, calls wait for their loads and saves instead of in a mailbox. */
+  cancelled(request: Request): void {
+    const { cells, shedder } = this.inside.node.base;
+    const keeper = this.settings.keeper && cells.get(this.settings.keeper.id);
+    if (keeper === undefined || !isTimeout(request, this.#clock.now())) return;
+    const { inbox, work } = keeper;
+    shedder.suspect(this, () => [inbox.size + work.overlapping, work.handled - work.overlapping]);
+  }
+
   countKeys(group: KeyGroup): number {
     return this.#groups.get(group)?.keys?.size ?? 0;
   }
@@ -187,7 +190,7 @@ export class Router implements KeyOwner, KeyListener {
   #administer(method: string, subject: unknown): unknown {
     switch (method) {
       case FIND_KEY_METHOD:
-        return this.#keys.get(subject as string)?.running;
+        return this.findActor(subject as string);
       case STATUS_METHOD:
         return { ready: true, members: [] };
       case "whichChildren":
@@ -218,6 +221,10 @@ export class Router implements KeyOwner, KeyListener {
       if (size > 0) keys.push({ name: keyLabel(this.settings.name, key), size, isRunning });
     }
     return { total: keys.reduce((sum, { size }) => sum + size, 0), keys };
+  }
+
+  findActor(key: string): ActorId | undefined {
+    return this.#keys.get(key)?.running;
   }
 
   readTrouble(): TroubleStatus {
@@ -390,14 +397,25 @@ export class Router implements KeyOwner, KeyListener {
    */
   async close(): Promise<void> {
     const deadline = this.drainDeadline();
-    await forwardQueued(this.inside, deadline);
+    await this.#drainAndStop(deadline);
+    // Slow methods and `onTerminate` can send tells. Their receivers run once more.
+    if (this.inside.cell.inbox.size > 0 && this.#clock.now() < deadline) {
+      this.#ungrouped = new Cohort(undefined);
+      await this.#drainAndStop(deadline);
+    }
+    // The remaining messages are rejected and counted.
+    this.#entrance.isOpen = () => true;
+    await this.#entrance.forwardQueued(Infinity);
+  }
+
+  async #drainAndStop(deadline: number): Promise<void> {
+    this.#isClosed = false;
+    await this.#entrance.drain(deadline);
     this.#isClosed = true;
     const left = [...this.#cohorts()].map((cohort) =>
       this.#windDown(cohort, deadline - this.#clock.now(), (actor) => actor.drain())
     );
     await Promise.all(left);
-    // The remaining messages are rejected and counted.
-    await forwardQueued(this.inside, Infinity);
   }
 
   /** Returns the time until which a stop that begins now may deliver queued messages. */
@@ -455,7 +473,7 @@ export class Router implements KeyOwner, KeyListener {
     // By then, the keys' actors have exited and have said which messages they did not start.
     void cell.ended.then((reason) => {
       for (const actor of this.#keys.values()) actor.abandon(reason);
-      this.#replies.reportUndelivered();
+      this.#entrance.close();
     });
   }
 }

@@ -84,7 +84,8 @@ export class MessagesOut {
     spent: number = 0,
   ): Promise<unknown> {
     const refused = this.#precheck(by, to, method, options, spent) ??
-      detectDeadlock(by, to, method, options);
+      detectDeadlock(by, to, method, options) ??
+      this.#base.shedder.checkAsk(to, method, options, timeoutOf(options) - spent);
     if (refused !== undefined) {
       const answer = Promise.reject(refused);
       return by?.state === "dead" ? suppressUnhandled(answer) : answer;

@@ -6,8 +6,7 @@ import type { Hint } from "../../actors/durable/keeper/host.ts";
 import { routeDurably } from "../../actors/durable/keeper/routing.ts";
 import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
 import { KEY_META, type KeyedStatus, STATUS_METHOD } from "../../actors/keyed/keys.ts";
-import { Replies } from "../../actors/keyed/replies.ts";
-import { forwardQueued } from "../../actors/keyed/router.ts";
+import { Entrance } from "../../actors/keyed/entrance.ts";
 import { ACTOR_ROLES } from "../../actors/meter.ts";
 import type { ActorContext } from "../../actors/mod.ts";
 import { type Forward, proxyActor } from "../../actors/proxy.ts";
@@ -79,7 +78,7 @@ export class ShardedChild implements ReplicaChild {
   intent: Intent;
   readonly #inside: ContextInternals;
   readonly #host: ShardHost;
-  readonly #replies: Replies;
+  readonly #entrance: Entrance;
   readonly #dispatcher: Dispatcher;
   readonly #server: Server;
 
@@ -98,7 +97,8 @@ export class ShardedChild implements ReplicaChild {
     this.#inside = inside;
     this.#host = host;
     this.route = routeDurably(host.keeper, (request, args) => this.#route(request, args));
-    const { done } = this.#replies = new Replies(inside, name);
+    const { trouble } = host.router;
+    const { done } = this.#entrance = new Entrance(inside, { name, trouble, isLocal: false });
     this.#dispatcher = new Dispatcher({ inside, name, shards, membership, bodies, done });
     REPLICA_READERS.set(
       inside.cell,
@@ -120,7 +120,7 @@ export class ShardedChild implements ReplicaChild {
     }
     checkHeaderSize(method, request.meta);
     const body = this.#server.bodies.packArguments(args, method);
-    const deferred = this.#inside.cell.work.defer(request);
+    const deferred = this.#entrance.defer(request);
     this.#dispatcher.accept(key, request, body);
     return deferred;
   }
@@ -183,17 +183,20 @@ export class ShardedChild implements ReplicaChild {
   async stop(): Promise<void> {
     const [{ clock }, { router }] = [this.#inside.node.host, this.#host];
     const deadline = router.drainDeadline();
-    await forwardQueued(this.#inside, deadline);
-    await this.#wait(deadline - clock.now(), () => !this.#dispatcher.hasTells);
+    await this.#entrance.drain(deadline);
+    this.#entrance.isOpen = () => this.membership.hasSuccessor(this.name);
     this.intent = "release";
     await this.#waitForMoves(() => this.#hasWithdrawn);
     await this.#host.stopAll();
-    await forwardQueued(this.#inside, Infinity);
+    await this.#entrance.forwardQueued(Infinity);
     let isFlushed = false;
     void this.#host.keeper.flush().then(() => isFlushed = true);
     const isDone = (): boolean =>
       isFlushed && (this.#dispatcher.isIdle || !this.membership.hasSuccessor(this.name));
     await this.#wait(Math.max(LEAVE_WAIT_MS, router.drainDeadline() - clock.now()), isDone);
+    // The last methods may have sent tells.
+    if (this.#entrance.isOpen()) await this.#entrance.drain(deadline);
+    await this.#entrance.forwardQueued(Infinity);
   }
 
   /** Ends the child's calls. Shards that it has not handed over are freed by a new term. */
@@ -201,7 +204,7 @@ export class ShardedChild implements ReplicaChild {
     if (!this.#hasWithdrawn) this.membership.term?.end();
     this.#host.table.releaseSends(undefined);
     this.#dispatcher.close();
-    this.#replies.reportUndelivered();
+    this.#entrance.close();
   }
 
   /** Whether the child has no shards, and the table shows that it accepts none. */

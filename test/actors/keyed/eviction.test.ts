@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { keyed, supervisor } from "../../../src/actor.ts";
+import { REPAIR_METHOD } from "../../../src/actors/keyed/keys.ts";
 import { Router } from "../../../src/actors/keyed/router.ts";
 import { createLease, revokeLease } from "../../../src/actors/lease.ts";
 import { simulate } from "../../../src/testing.ts";
@@ -13,7 +14,8 @@ async function open(options: object) {
   let router!: Router;
   const storage = {
     startRouter(ctx, settings) {
-      router = new Router(ctx, settings);
+      const repair = (_key, _epoch, [label]) => ctx.sleep(100).then(() => void log.push(label));
+      router = new Router(ctx, { ...settings, repair });
       return () => {};
     },
   };
@@ -34,6 +36,17 @@ async function open(options: object) {
 }
 
 for (const placement of ["local", { pool: "rooms" }] as const) {
+  it(`repairs overtake a hanging method's queue with placement ${JSON.stringify(placement)}`, async () => {
+    await using app = await open({ placement });
+    app.call("a", "work", "hanging", 50_000);
+    app.call("a", "work", "queued", 0);
+    await app.world.advance(500);
+    for (const label of ["first", "second"]) app.call("a", REPAIR_METHOD, label);
+    app.call("a", "work", "later", 0);
+    await app.world.advance(6_000);
+    assert.deepEqual(app.log, ["hanging noproc yes", "first", "second", "queued", "later"]);
+  });
+
   describe(`Router.evict() with placement ${JSON.stringify(placement)}`, () => {
     it("rejects the unstarted messages at once and in order, and lets the others finish", async () => {
       await using app = await open({ placement });

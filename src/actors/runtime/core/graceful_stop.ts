@@ -2,7 +2,7 @@
 
 import { settledWithin } from "../../clock.ts";
 import { type ActorId, type AnyRef, type Clock, kernelId, nodeOf } from "../../mod.ts";
-import type { NodeId } from "../../mod.ts";
+import { type NodeId, NOWHERE } from "../../ids.ts";
 import type { ActorNode } from "../../node/node.ts";
 import { rootActorsOf } from "../../node/termination.ts";
 import type { SupervisorProtocol } from "../../supervision/mod.ts";
@@ -49,6 +49,7 @@ export class GracefulStop {
     const now = this.#clock.now();
     this.#deadline = now + timeout;
     this.#backlogEnd = now + Math.min(BACKLOG_DRAIN_MS, timeout / 2);
+    node.base.shutdownAt = now;
     node.base.drainDeadline = now + timeout / 2;
     this.#inOrderEnd = now + timeout * ORDERED_STOP_FRACTION;
   }
@@ -81,6 +82,7 @@ export class GracefulStop {
       this.#deadline = Math.max(this.#deadline, this.#clock.now() + extensionMs);
       this.#node.base.drainDeadline = this.#deadline - extensionMs / 2;
     });
+    using _lateTells = this.#countLateTells();
     const stopped = this.#stopAll(spawned, top);
     let awaited = -Infinity;
     while (awaited < this.#deadline) {
@@ -88,6 +90,29 @@ export class GracefulStop {
       await this.wait(stopped);
     }
     this.#over = true;
+  }
+
+  /** Counts the tells to `keyed()` children that have stopped, and reports them when disposed. */
+  #countLateTells(): Disposable {
+    const { base } = this.#node;
+    const children = [...base.entrances].map(([id, { name }]) => ({ id, keyed: name, count: 0 }));
+    const listener = this.#events.add("deadletter", ({ data: { to, why } }) => {
+      // A running child counts the tells that it has accepted.
+      const child = children.find(({ id, keyed }) =>
+        to === id
+          ? why === "stopped" || !base.entrances.has(id)
+          : `${to}`.startsWith(`${NOWHERE}/${keyed}/`)
+      );
+      if (child !== undefined) child.count++;
+    });
+    return {
+      [Symbol.dispose]: () => {
+        listener[Symbol.dispose]();
+        for (const { keyed, count } of children) {
+          if (count > 0) base.event("keys.undelivered", undefined, { keyed, count });
+        }
+      },
+    };
   }
 
   /**

@@ -2,6 +2,7 @@
 // replaced connection. The messages of one event loop turn travel together as one frame.
 
 import type { Host } from "../../../actors/host.ts";
+import type { ReadQueue } from "../../../actors/keyed/congestion.ts";
 import type { ActorRef } from "../../../actors/mod.ts";
 import { FRAME_BYTES, isBytes, type Message } from "./messages.ts";
 
@@ -49,6 +50,8 @@ export class Channel {
   #confirmed = 0;
   #sent = 0;
   #sentBytes = 0;
+  #messages = 0;
+  #confirmedMessages = 0;
   /** The last frame, while it accepts further messages. */
   #filling: Frame | undefined;
   #received = 0;
@@ -75,6 +78,9 @@ export class Channel {
     return this.#received;
   }
 
+  readonly readQueue: ReadQueue =
+    () => [this.#messages - this.#confirmedMessages, this.#confirmedMessages];
+
   send(message: Message): void {
     if (this.#isClosed) return;
     if (this.#filling === undefined) this.#ports.host.yield(() => this.#transmit());
@@ -86,6 +92,7 @@ export class Channel {
     const text = JSON.stringify(
       bytes ? { ...message, body: undefined, bodyAt: frame.bodies.push(bytes) - 1 } : message,
     );
+    this.#messages++;
     frame.texts.push(text);
     frame.bytes += text.length + (bytes?.length ?? 0);
   }
@@ -156,8 +163,9 @@ export class Channel {
 
   #acknowledge(received: number): void {
     const wasAwaited = this.#awaitedSince !== undefined;
-    for (const { bytes } of this.#frames.splice(0, received - this.#confirmed)) {
-      if (this.#sent === 0) break;
+    for (const { texts, bytes } of this.#frames.splice(0, received - this.#confirmed)) {
+      this.#confirmedMessages += texts.length;
+      if (this.#sent === 0) continue;
       this.#sent--;
       this.#sentBytes -= bytes;
     }

@@ -4,6 +4,8 @@
 import type { ContextInternals } from "../../../actors/cell/context_impl.ts";
 import type { Request } from "../../../actors/cell/request.ts";
 import { type Done, keyLabel, withoutKey } from "../../../actors/keyed/keyed_actor.ts";
+import { overloadedError } from "../../../actors/keyed/errors.ts";
+import { isTimeout } from "../../../actors/keyed/shedder.ts";
 import type { Loss } from "../../../actors/meter.ts";
 import {
   ActorError,
@@ -68,7 +70,6 @@ export class Dispatcher {
   readonly #blocked = new Set<Lane>();
   #arrivals = 0;
   #waitingCost = 0;
-  #tells = 0;
   #isClosed = false;
 
   constructor(options: DispatcherOptions) {
@@ -88,22 +89,21 @@ export class Dispatcher {
     return [...this.#blocked].reduce((sum, { waiting }) => sum + waiting.size, 0);
   }
 
-  get hasTells(): boolean {
-    return this.#tells > 0;
-  }
-
   get isIdle(): boolean {
     return !this.isBlocked && this.#lanes.every(({ open }) => open.size === 0);
   }
 
   /** Delivers `request`, whose arguments are `body`, and passes the outcome to `done`. */
   accept(key: string, request: Request, body: Body): void {
-    const { name, shards, done } = this.#options;
+    const { name, shards, done, inside: { node: { base: { shedder } } } } = this.#options;
     const lane = this.#lanes[shardOf(key, shards)]!;
     const canSend = lane.waiting.size === 0 && this.#connect(lane);
     if (!canSend && this.#waitingCost >= MAX_WAITING_COST) {
       this.#countLoss(request.replyTo === undefined ? "dropped" : "rejected");
       return done(request, undefined, new StashFullError(name, request.method, MAX_WAITING_COST));
+    }
+    if (canSend && shedder.sheds(lane.peer!, "entry", request.method, request.deadline)) {
+      return done(request, undefined, overloadedError(keyLabel(name, key), request.method));
     }
     const call: Call = {
       order: this.#arrivals++,
@@ -117,8 +117,9 @@ export class Dispatcher {
       receive: (reply) => this.#receive(call, reply),
       lose: () => this.#lose(call),
     };
-    if (request.replyTo === undefined) this.#tells++;
-    else request.onCancel = () => this.#withdraw(call, request.life.reason);
+    if (request.replyTo !== undefined) {
+      request.onCancel = () => this.#withdraw(call, request.life.reason);
+    }
     if (canSend) this.#send(call);
     else this.#enqueue(call);
   }
@@ -216,16 +217,15 @@ export class Dispatcher {
     const { lane, key, body, request } = call;
     const { method, cost, deadline, replyTo, from } = request;
     const peer = lane.peer as Peer;
-    const owner = isIdempotent(call) && membership.table?.members.find(({ id }) => id === peer.id);
-    if (owner && owner.protocol < 2) {
+    if (peer.protocol < 2 && isIdempotent(call)) {
       const error = new NoSuchMethodError(this.#label(call), method, []);
       error.message = `Call to "${method}" on ${this.#label(call)} was rejected, because the ` +
-        `replica ${owner.machine} does not support idempotencyKey. Update troupe on all replicas.`;
+        "replica that owns the key does not support idempotencyKey. Update troupe on all replicas.";
       return this.#settle(call, undefined, error);
     }
     lane.open.add(call);
     call.n = peer.open(call);
-    if (membership.failure !== undefined) this.#watchDeadline(call);
+    if (membership.isTroubled) this.#watchDeadline(call);
     peer.send({
       k: "call",
       n: call.n,
@@ -277,7 +277,12 @@ export class Dispatcher {
   }
 
   #withdraw(call: Call, error: unknown): void {
-    if (this.#forget(call)) call.lane.peer!.send({ k: "cancel", n: call.n });
+    const { base: { shedder }, host: { clock } } = this.#options.inside.node;
+    const peer = this.#forget(call) ? call.lane.peer : undefined;
+    peer?.send({ k: "cancel", n: call.n });
+    if (peer?.channel && isTimeout(call.request, clock.now())) {
+      shedder.suspect(peer, peer.channel.readQueue);
+    }
     this.#settle(call, undefined, error);
   }
 
@@ -299,7 +304,6 @@ export class Dispatcher {
   #settle(call: Call, value: unknown, error?: unknown): void {
     const { request } = call;
     this.#dequeue(call);
-    if (request.replyTo === undefined) this.#tells--;
     request.onCancel = undefined;
     if (call.mayHaveRun && error instanceof ActorError && error.delivered === "no") {
       Object.assign(error, { delivered: "maybe" });

@@ -1,0 +1,96 @@
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { join } from "node:path";
+import process from "node:process";
+import { createInterface } from "node:readline";
+import { fileURLToPath } from "node:url";
+import { moduleUrl, RUNTIME } from "../src/mod.ts";
+import type { Sample, ServiceOptions } from "./overload/service.ts";
+import { runSelectedParts } from "./parts.ts";
+import type { Row, Section } from "./section.ts";
+import { startDatabase } from "./singleton/databases.ts";
+import { tempFolder } from "./temp_folder.ts";
+
+const LOAD_FACTOR = 3;
+const SEND_INTERVAL_MS = 5;
+
+/** Parts have names such as `sqlite-1-set` and `postgres-1000-assign-thread`. */
+export const overload: Section = {
+  name: "overload",
+  title: "durable keys at three times their peak rate",
+  async run(report) {
+    const parts: Record<string, () => Promise<Row[]>> = {};
+    for (const storage of ["sqlite", "postgres"]) {
+      for (const [keys, hasThread] of [[1, false], [1_000, false], [1_000, true]] as const) {
+        for (const method of ["set", "assign"] as const) {
+          const name = `${storage}-${keys}-${method}${hasThread ? "-thread" : ""}`;
+          parts[name] = async () => {
+            await using place = storage === "sqlite"
+              ? await tempFolder()
+              : await startDatabase("postgres", { fsync: true });
+            const database = "port" in place ? place.port : join(place.path, "state.db");
+            return summarize(name, ...await runLoad({ database, keys, method, hasThread }));
+          };
+        }
+      }
+    }
+    const notes = [
+      "The peak has 64 callers for one key, and otherwise 1,000. Another process sends the load.",
+    ];
+    return { rows: await runSelectedParts(report, parts), notes };
+  },
+};
+
+async function runLoad(options: ServiceOptions): Promise<[peak: number, samples: Sample[]]> {
+  const durationMs = Number(process.env["BENCH_MINUTES"] ?? 1) * 60_000;
+  const service = spawn(process.execPath, [
+    ...(RUNTIME === "deno" ? ["run", "-A", "--no-check"] : []),
+    fileURLToPath(moduleUrl("./overload/service.ts", import.meta.url)),
+    JSON.stringify(options),
+  ], { stdio: ["pipe", "pipe", "inherit"] });
+  const exited = once(service, "exit");
+  service.stdin.on("error", () => {});
+  const lines = createInterface({ input: service.stdout })[Symbol.asyncIterator]();
+  const peak = Number((await lines.next()).value);
+  const startedAt = performance.now();
+  let sent = 0;
+  const timer = setInterval(() => {
+    const due = LOAD_FACTOR * peak * (performance.now() - startedAt) / 1_000;
+    let text = "";
+    for (; sent < due; sent++) text += `${Math.floor(Math.random() * options.keys)}\n`;
+    service.stdin.write(text);
+  }, SEND_INTERVAL_MS);
+  const samples: Sample[] = [];
+  try {
+    for await (const line of lines) {
+      samples.push(JSON.parse(line));
+      if (samples.at(-1)!.ms >= durationMs) return [peak, samples];
+    }
+    throw new Error("The service exited under load");
+  } finally {
+    clearInterval(timer);
+    service.kill("SIGKILL");
+    await exited;
+  }
+}
+
+function summarize(part: string, peak: number, samples: readonly Sample[]): Row[] {
+  const last = samples.at(-1)!;
+  const half = samples.findLast(({ ms }) => ms <= last.ms / 2) ?? samples[0]!;
+  const row = (name: string, unit: Row["unit"], value: number, of: string, base: number): Row => (
+    {
+      name: `${part}: ${name}`,
+      unit,
+      value,
+      reference: { name: of, value: base },
+      ratios: [value / base],
+    }
+  );
+  const lateRate = 1_000 * (last.succeeded - half.succeeded) / (last.ms - half.ms);
+  return [
+    { ...row("successes", "/s", 1_000 * last.succeeded / last.ms, "peak", peak), aim: ">= 0.7" },
+    { ...row("in the second half", "/s", lateRate, "peak", peak), aim: ">= 0.7" },
+    row("undelivered", "", last.undelivered, "failed", last.undelivered + last.uncertain),
+    row("final memory", "B", last.rss, "halfway", half.rss),
+  ];
+}

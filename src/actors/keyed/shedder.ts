@@ -1,0 +1,123 @@
+// Sheds calls to keys at the overloaded queues of a node: the mailboxes of keys and routers, the
+// requests to a storage, and the channels to other replicas. A healthy queue has no record here.
+
+import type { ActorCell } from "../cell/actor_cell.ts";
+import type { Request } from "../cell/request.ts";
+import type { NodeBase } from "../node/node_base.ts";
+import type { ActorId } from "../ids.ts";
+import type { NamedCallOptions } from "../refs/make_ref.ts";
+import { Congestion, type ReadQueue, WAIT_FRACTION } from "./congestion.ts";
+import { overloadedError } from "./errors.ts";
+import { KEY_META } from "./keys.ts";
+
+const SAMPLE_INTERVAL_MS = 100;
+/** A cancellation has no reason, and a deadline moves by the time in transit between threads. */
+const DEADLINE_DRIFT_MS = 500;
+const MAX_PAUSE_MS = 1_000;
+
+/** Returns whether a cancellation of `request` at the time `now` is a timeout. */
+export function isTimeout({ deadline }: Request, now: number): boolean {
+  return deadline - now < DEADLINE_DRIFT_MS;
+}
+
+export class Shedder {
+  readonly #base: NodeBase;
+  readonly #queues = new Map<object, Congestion>();
+  /** The keys that have just shed a call, by name. Routing further calls would waste time. */
+  readonly #paused = new Map<string, { readonly until: number; readonly deadline: number }>();
+  #timer: Disposable | undefined;
+
+  constructor(base: NodeBase) {
+    this.#base = base;
+  }
+
+  get isActive(): boolean {
+    return this.#timer !== undefined;
+  }
+
+  /** Records that a call has timed out, possibly because of `queue`. */
+  suspect(queue: object, read: ReadQueue): void {
+    const congestion = this.#queues.get(queue) ?? new Congestion(read, this.#base.host.clock.now());
+    this.#queues.set(queue, congestion);
+    congestion.recordLoss();
+    this.#sampleLater();
+  }
+
+  /** Called when `request` leaves the mailbox of `cell` because its caller has given up. */
+  abandoned(cell: ActorCell, request: Request, wasFirst: boolean): void {
+    if (!isForKey(cell, request) || !isTimeout(request, this.#base.host.clock.now())) return;
+    const entrance = this.#base.entrances.get(cell.id);
+    if (entrance !== undefined) entrance.trouble.timedOut++;
+    // Otherwise, the call only had a shorter timeout than the calls before it.
+    if (!wasFirst) return;
+    const { inbox, work } = cell;
+    this.suspect(cell, () => [inbox.size + Number(work.isBlocked), work.handled]);
+  }
+
+  sheds(queue: object, at: "entry" | "exit", method: string, deadline: number): boolean {
+    return this.isActive && isSheddable(method) &&
+      this.#queues.get(queue)?.sheds(at, deadline - this.#base.host.clock.now()) === true;
+  }
+
+  /** Returns the error with which the mailbox of `cell` must reject `request`, if any. */
+  checkMailbox(cell: ActorCell, at: "entry" | "exit", request: Request): Error | undefined {
+    if (!this.isActive || !isForKey(cell, request)) return undefined;
+    const { method, deadline } = request;
+    return this.sheds(cell, at, method, deadline) ? this.#reject(cell, method) : undefined;
+  }
+
+  /** Like {@linkcode checkMailbox} for an ask by name, before the cost of sending it. */
+  checkAsk(
+    to: ActorId,
+    method: string,
+    options: NamedCallOptions,
+    leftMs: number,
+  ): Error | undefined {
+    if (!this.isActive) return undefined;
+    const { name = "" } = options;
+    const { cells, entrances, host: { clock } } = this.#base;
+    const cell = entrances.has(to) && name.includes("/") ? cells.get(to) : undefined;
+    if (cell === undefined || !isSheddable(method)) return undefined;
+    const deadline = clock.now() + leftMs;
+    const isShed = deadline < (this.#paused.get(name)?.deadline ?? -Infinity) ||
+      this.sheds(cell, "entry", method, deadline);
+    return isShed ? this.#reject(cell, method) : undefined;
+  }
+
+  /** Rejects similar calls to the key `name` while it works off a part of its queue. */
+  pause(name: string, { deadline }: Request): void {
+    const now = this.#base.host.clock.now();
+    const ms = Math.min(MAX_PAUSE_MS, (deadline - now) * WAIT_FRACTION / 2);
+    if (deadline + ms < (this.#paused.get(name)?.deadline ?? now)) return;
+    this.#paused.set(name, { until: now + ms, deadline: deadline + ms });
+    this.#sampleLater();
+  }
+
+  #reject({ id, name = id }: ActorCell, method: string): Error {
+    this.#base.entrances.get(id)?.countShed();
+    return overloadedError(name, method);
+  }
+
+  #sampleLater(): void {
+    const { host, closed } = this.#base;
+    if (this.isActive || closed) return;
+    const sample = (): void => {
+      const now = host.clock.now();
+      for (const [queue, state] of this.#queues) if (!state.sample(now)) this.#queues.delete(queue);
+      for (const [name, { until }] of this.#paused) if (until <= now) this.#paused.delete(name);
+      this.#timer = undefined;
+      if (this.#queues.size + this.#paused.size > 0) this.#sampleLater();
+    };
+    this.#timer = host.setUnrefTimeout?.(sample, SAMPLE_INTERVAL_MS) ??
+      host.clock.setTimeout(sample, SAMPLE_INTERVAL_MS);
+  }
+}
+
+function isForKey({ activity, work }: ActorCell, { isRouted, meta }: Request): boolean {
+  return activity !== undefined ? isRouted : work.forward !== undefined && KEY_META in meta;
+}
+
+/** Tells, alarms and sent messages have no deadline, which exempts them too. */
+function isSheddable(method: string): boolean {
+  return !method.startsWith("troupe.");
+}
