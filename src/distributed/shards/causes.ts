@@ -55,6 +55,10 @@ export function readStatus(membership: Membership, name: string): KeyedStatus {
     })).sort((a, b) => a.machine < b.machine ? -1 : 1);
   const cause = explainAbsence(membership, name) ??
     explainNoServer(membership, name) ??
-    (isAdmitted || options.callsOnly ? undefined : lost && peers.explainUnreached(lost));
+    (isAdmitted || options.callsOnly
+      ? undefined
+      : lost
+      ? peers.explainUnreached(lost)
+      : "this replica is waiting for the others to rejoin");
   return cause === undefined ? { ready: true, members } : { ready: false, cause, members };
 }

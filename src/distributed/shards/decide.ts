@@ -37,6 +37,8 @@ export interface View {
   readonly callsOnly: boolean;
   /** Whether this member has called `connectMachines()`. */
   readonly isConnected: boolean;
+  /** Whether the members that kept this member out may still be rejoining after an outage. */
+  readonly awaitsOthers: boolean;
   /** The members that this member cannot call, with the milliseconds for which that has held. */
   readonly unreached: ReadonlyMap<string, number>;
   readonly children: readonly ChildView[];
@@ -77,6 +79,7 @@ function decideAdmission(view: View, live: readonly Member[]): boolean {
   const { id, unreached, isAdmitted, isConnected, ttl } = view;
   const voters = live.filter((each) => each.id !== id && each.serves.length > 0);
   const missed = voters.filter((each) => unreached.has(each.id)).length;
+  if (view.awaitsOthers && !isAdmitted && voters.length === missed) return false;
   return !live.some((other) => {
     const ms = unreached.get(other.id);
     if (ms === undefined || isAdmitted && ms <= ttl) return false;

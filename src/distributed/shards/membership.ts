@@ -85,6 +85,9 @@ export class Membership {
   #announced = "";
   #renewalDue = 0;
   #wasDenied = false;
+  /** Whether an unreached member kept this member out when its previous term ended. */
+  #wasExcluded = false;
+  #joinedAt = 0;
   /** The callers of `refresh()` that wait for the next round. */
   readonly #waiters: (() => void)[] = [];
   readonly #wakeUps = new Set<() => void>();
@@ -246,12 +249,14 @@ export class Membership {
       term.end();
       throw error;
     });
+    this.#joinedAt = this.#ctx.clock.now();
     return term;
   }
 
   #endTerm(): void {
     if (this.term === undefined) return;
     this.term = undefined;
+    this.#wasExcluded = !this.isAdmitted && (this.#wasExcluded || this.unreached.length > 0);
     this.isAdmitted = false;
     const running = [...this.#tenants].flatMap(([name, tenant]) =>
       tenant.listRunningKeys?.().slice(0, MAX_NAMED_KEYS).map((key) => `${name}/${key}`) ?? []
@@ -301,17 +306,16 @@ export class Membership {
       if (lost.serves.length > 0) continue;
       for (const call of outgoing.values()) call.lose();
     }
-    const children = [...this.#tenants.values()];
-    const [{ isAdmitted }, isConnected] = [this, this.peers.connection !== undefined];
     const decision = decide({
       id,
       ttl,
       table,
-      isAdmitted,
-      isConnected,
+      isAdmitted: this.isAdmitted,
+      isConnected: this.peers.connection !== undefined,
+      awaitsOthers: this.#wasExcluded && this.#ctx.clock.now() - this.#joinedAt < ttl,
       callsOnly,
       unreached,
-      children,
+      children: [...this.#tenants.values()],
     });
     if (decision.isAdmitted !== this.isAdmitted) void this.refresh();
     this.isAdmitted = decision.isAdmitted;

@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { explainDial } from "../../../src/distributed/shards/calls/peers.ts";
 import { keyed, keyedStatus, postgresStorage, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
-import { counter, simulateCounters, TTL } from "./simulated.ts";
+import { counter, KEYS, simulateCounters, TTL } from "./simulated.ts";
 
 test("a replica warns once if its clock differs from the database's", async () => {
   await using counters = await simulateCounters(1, 2);
@@ -15,6 +15,23 @@ test("a replica warns once if its clock differs from the database's", async () =
     warnings.map(({ message }) => /clock is (.*) the database/.exec(message)?.[1]).sort(),
     ["5 s ahead of", "600 s behind"],
   );
+});
+
+test("a replica that was kept out does not take the keys after a database outage", async () => {
+  await using counters = await simulateCounters(1, 2);
+  const { faults, registry } = counters.world;
+  const isReady = async (name) => (await keyedStatus(registry, name)).ready;
+  faults.partition([["c.1"], ["c.2"]]);
+  for (const entry of ["c.1", "c.2"]) {
+    for (const key of KEYS.slice(0, 8)) counters.via(key, entry).tell.read();
+  }
+  await counters.world.advance(2 * TTL);
+  const [service, stranger] = await isReady("c.1") ? ["c.1", "c.2"] : ["c.2", "c.1"];
+  assert.equal(await isReady(stranger), false);
+  faults.partition([[service], ["c.database"]]).after(2 * TTL);
+  faults.partition([[stranger], ["c.database"]]).after(1.2 * TTL);
+  await counters.world.advance(1.9 * TTL);
+  assert.match((await keyedStatus(registry, stranger)).cause, /waiting for the others/);
 });
 
 test("with callsOnly, simulated replicas run the keys", async () => {
