@@ -45,6 +45,8 @@ export interface StateTable {
   readonly database?: object;
   /** Whether the process that last used the table did not close it. */
   readonly wasInterrupted?: boolean;
+  /** In a simulation, reports the messages from other children, so that polling can end. */
+  watch?(onSent: () => void): void;
   /** Returns whether a `keyed()` child with this name has ever used the database. */
   hasName(name: string): Promise<boolean>;
   readStatus(): DurableStatus["storage"];

@@ -37,7 +37,6 @@ export class ShardHost {
       table: this.table,
       // The first `ttl` passes before another replica takes the key.
       quarantineMs: 3 * membership.options.ttl,
-      needsPolling: true,
       owns: (key) => this.held.get(this.#shardOf(key))?.phase === "open",
       epochOf: (key) => this.held.get(this.#shardOf(key))?.lease.epoch,
       call: (key, method, args, meta) => this.#call(key, method, args, meta),

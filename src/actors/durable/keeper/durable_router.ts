@@ -22,12 +22,10 @@ export async function startDurableRouter(
   let router: Router | undefined = undefined;
   // The keeper is a separate actor, because a stopping router rejects messages while its keys save.
   const definition = proxyActor((own) => {
-    const { cell, node } = internalsOf(own);
-    ACTOR_ROLES.set(cell, "storage");
+    ACTOR_ROLES.set(internalsOf(own).cell, "storage");
     keeper = new StateKeeper(own, settings, {
       table,
       quarantineMs: QUARANTINE_MS,
-      needsPolling: node.host.real === undefined,
       owns: () => true,
       epochOf: () => undefined,
       call: (key, method, args, meta) => router!.call(key, method, args, undefined, meta),

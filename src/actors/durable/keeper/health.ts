@@ -75,10 +75,10 @@ export class Health {
     return findOldest(this.#keeper.alarms.waiting);
   }
 
-  /** A queue counts while it runs, because its other messages are waiting. */
+  /** A message counts after its job has begun, because it may wait for its key's other messages. */
   get #oldestMessage(): Work | undefined {
     const { queues, delayed } = this.#keeper;
-    return findOldest([...queues.waiting, ...queues.begun, ...delayed.waiting]);
+    return findOldest([...queues.waiting, ...queues.begun, ...delayed.waiting, ...delayed.begun]);
   }
 
   /** Programs set an alarm to 0 to run it at once, so that time says nothing about its delay. */

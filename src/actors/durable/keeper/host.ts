@@ -11,8 +11,6 @@ export interface KeeperHost {
   readonly table: StateTable;
   /** The milliseconds that a key first waits after its handler may have ended a process. */
   readonly quarantineMs: number;
-  /** Whether hints can be lost, so that the table must be polled. */
-  readonly needsPolling: boolean;
   /** Returns whether the work of `key` may start in this process. */
   owns(key: string): boolean;
   epochOf(key: string): number | undefined;

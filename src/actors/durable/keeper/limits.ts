@@ -1,12 +1,19 @@
 // Limits how many alarms and sent messages of one `keyed()` child run at the same time.
 
+import type { Clock } from "../../clock.ts";
 import { LinkedQueue } from "../../util/linked_queue.ts";
 import type { Timing } from "./timing.ts";
 
-/** The limit on concurrent first attempts. Retries have a separate limit of the same size. */
+/** The limit on keys with first attempts. Retries have a separate limit of the same size. */
 const MAX_CONCURRENT_ATTEMPTS = 128;
 /** An attempt stops counting toward that limit after this time, because its key may hang. */
 const SLOW_ATTEMPT_MS = 5_000;
+
+/** Above this number of attempts in total, a key with many attempts gets no further ones. */
+const CROWDED_ATTEMPTS = 4_000;
+/** Calls wait behind the messages that a key has been given, which should take only this long. */
+export const BATCH_MS = 500;
+export const MAX_BATCH_MESSAGES = 128;
 
 /** Frees a slot. Further calls have no effect. */
 export type Release = () => void;
@@ -45,7 +52,8 @@ export class Limits {
   readonly #retries: Slots;
   /** Even a hanging key keeps its place, so that half of `maxActive` remains for calls. */
   readonly #places: Slots;
-  readonly #keys = new Map<string, { attempts: number; readonly place: Promise<Release> }>();
+  readonly #keys = new Map<string, { attempts: number; readonly release: Release }>();
+  #attempts = 0;
 
   constructor(timing: Timing, maxActive: number) {
     const limit = Math.max(1, Math.min(MAX_CONCURRENT_ATTEMPTS, Math.floor(maxActive / 4)));
@@ -54,17 +62,65 @@ export class Limits {
     this.#places = new Slots(Math.max(1, Math.floor(maxActive / 2)));
   }
 
-  /** Resolves when an attempt for `key` may begin. Call the result once when it has ended. */
+  isCrowded(key: string): boolean {
+    return this.#attempts >= CROWDED_ATTEMPTS &&
+      (this.#keys.get(key)?.attempts ?? 0) >= MAX_BATCH_MESSAGES;
+  }
+
+  /**
+   * Resolves when an attempt for `key` may begin. Call the result once when it has ended. The
+   * attempts of one key share a slot, so that one slow key cannot take all slots.
+   */
   async admit(key: string, isRetry: boolean): Promise<() => void> {
-    const releaseSlot = await (isRetry ? this.#retries : this.#firstAttempts).take();
-    const running = this.#keys.get(key) ?? { attempts: 0, place: this.#places.take() };
-    if (running.attempts++ === 0) this.#keys.set(key, running);
-    const releasePlace = await running.place;
+    if (!this.#keys.has(key)) {
+      const releaseSlot = await (isRetry ? this.#retries : this.#firstAttempts).take();
+      const releasePlace = await this.#places.take();
+      const release = (): void => (releaseSlot(), releasePlace());
+      if (this.#keys.has(key)) release();
+      else this.#keys.set(key, { attempts: 0, release });
+    }
+    const running = this.#keys.get(key)!;
+    running.attempts++;
+    this.#attempts++;
     return () => {
-      releaseSlot();
+      this.#attempts--;
       if (--running.attempts > 0) return;
       this.#keys.delete(key);
-      releasePlace();
+      running.release();
     };
+  }
+}
+
+/** Runs only as many tasks of each key together as finish within `BATCH_MS`. */
+export class Pacer {
+  readonly #keys = new Map<
+    string,
+    { size: number; running: number; waiting: LinkedQueue<() => void> }
+  >();
+
+  async run<T>(key: string, clock: Clock, task: () => Promise<T>): Promise<T> {
+    const window = this.#keys.get(key) ??
+      { size: 1, running: 0, waiting: new LinkedQueue<() => void>() };
+    this.#keys.set(key, window);
+    if (window.running < window.size) window.running++;
+    else await new Promise<void>((resolve) => window.waiting.push(resolve));
+    const began = clock.now();
+    try {
+      return await task();
+    } finally {
+      const isQuick = clock.now() - began < BATCH_MS;
+      window.size = Math.min(
+        MAX_BATCH_MESSAGES,
+        isQuick ? window.size + 1 : Math.ceil(window.size / 2),
+      );
+      for (
+        window.running--;
+        window.running < window.size && window.waiting.size > 0;
+        window.running++
+      ) {
+        window.waiting.shift()!();
+      }
+      if (window.running === 0) this.#keys.delete(key);
+    }
   }
 }

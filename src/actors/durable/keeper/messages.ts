@@ -7,12 +7,10 @@ import type { MessageBody, MessageProgress, StoredMessage } from "../records.ts"
 import { MIN_PARTIAL_READ_BYTES } from "../table.ts";
 import { classifyFailure, FIRST_RETRY_MS, retryDelay, summarizeError } from "./failures.ts";
 import type { StateKeeper } from "./keeper.ts";
+import { BATCH_MS, MAX_BATCH_MESSAGES, Pacer } from "./limits.ts";
 import type { Next, Work, WorkSource } from "./scheduler.ts";
 import { PROCESS_ENDED } from "./suspicions.ts";
 
-const MAX_BATCH_MESSAGES = 128;
-/** Calls wait behind a batch, so it contains only as many messages as should take this long. */
-const BATCH_MS = 500;
 /** A message is kept as failed after this many recorded attempts that ended their processes. */
 const MAX_FATAL_ATTEMPTS = 3;
 
@@ -26,6 +24,7 @@ export class Messages {
   readonly #keeper: StateKeeper;
   /** The milliseconds per message of the latest batch in which each method succeeded. */
   readonly #costs = new Map<string, number>();
+  readonly #pacer = new Pacer();
 
   constructor(keeper: StateKeeper) {
     this.#keeper = keeper;
@@ -39,7 +38,8 @@ export class Messages {
   };
 
   readonly delayed: WorkSource = {
-    ...this.queues,
+    report: this.queues.report,
+    run: (work) => this.#pacer.run(work.key, this.#keeper.timing.ctx.clock, () => this.#run(work)),
     list: async (since, last, limit) => {
       const from = { due: last?.position ?? since, id: Number(last?.id ?? -1) + 1 };
       const heads = await this.#keeper.table.listDelayed(from, limit);
@@ -51,7 +51,7 @@ export class Messages {
     const { table, host, suspicions, settings, timing: { ctx: { clock } } } = this.#keeper;
     const { id, key, isHurried } = work;
     work.isHurried = false;
-    if (!host.owns(key)) return "done";
+    if (!host.owns(key) || this.#keeper.timing.isStopped) return "done";
     if (work.failures > 0 && !isHurried && work.due > clock.wall()) {
       return { ms: work.due - clock.wall() };
     }

@@ -15,6 +15,7 @@ const CLOCK_CHECK_MS = 10_000;
 
 /** A key's alarm, a key's queue of messages, or one delayed message. */
 export interface Work {
+  /** The ID of a delayed message, or else the key. */
   readonly id: string | number;
   readonly key: string;
   /** The time by which scans order the work. It is 0 for all queues. */
@@ -173,7 +174,10 @@ export class Scheduler {
       const page = await this.#read(since, last, rows);
       for (last of page) {
         if (last.position > until) return this.expect(last.position);
-        if (!this.#join(last)) await this.#start(last, isRetry);
+        if (this.#join(last)) continue;
+        const isSkipped = last.id !== last.key && this.#limits.isCrowded(last.key);
+        if (isSkipped) this.#postpone(last.position);
+        else await this.#start(last, isRetry);
       }
       if (page.length < rows) return;
     }

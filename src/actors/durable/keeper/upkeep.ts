@@ -17,6 +17,7 @@ const PAUSE_MS_PER_FAILED_MESSAGE = 0.05;
 export class Upkeep {
   failed: { count: number; latest: readonly MessageHead[] } = { count: 0, latest: [] };
   readonly #keeper: StateKeeper;
+  #pollTimer: Disposable | undefined;
   #polls = 0;
   #tidyAt = -Infinity;
   #isCounting = false;
@@ -24,18 +25,24 @@ export class Upkeep {
 
   constructor(keeper: StateKeeper) {
     this.#keeper = keeper;
-    if (keeper.host.needsPolling) keeper.timing.after(POLL_INTERVAL_MS, () => this.#poll());
+    if (keeper.table.watch === undefined) this.#pollLater();
+    else keeper.table.watch(() => this.#pollLater());
+  }
+
+  #pollLater(): void {
+    this.#pollTimer ??= this.#keeper.timing.after(POLL_INTERVAL_MS, () => this.#poll());
   }
 
   #poll(): void {
-    const { alarms, queues, delayed, health, timing } = this.#keeper;
+    const { alarms, queues, delayed, health, table } = this.#keeper;
+    this.#pollTimer = undefined;
     queues.expect(0);
     delayed.expect(0);
     if (++this.#polls % POLLS_PER_ALARM_SCAN === 0) alarms.expect(0);
     health.checkDelays();
     this.tidy();
     this.recountFailed();
-    timing.after(POLL_INTERVAL_MS, () => this.#poll());
+    if (table.watch === undefined) this.#pollLater();
   }
 
   /** Removes the expired outcomes, unless that was done recently. */

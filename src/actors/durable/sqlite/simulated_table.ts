@@ -5,13 +5,14 @@ import { type ActorContext, type ActorId, nodeOf } from "../../mod.ts";
 import type { SharedResources } from "../../simulation/shared_resources.ts";
 import { MemoryStore } from "../memory_rows.ts";
 import { type Commit, measureCommit } from "../records.ts";
-import type { SqliteTable } from "./sqlite_table.ts";
+import type { StateTable } from "../table.ts";
 
 /** The file whose operations give the table the latency and the faults of its disk. */
 const PLACEHOLDER_PATH = "/troupe_state";
 
 /** The databases of each world, which outlive all actors and threads. */
 const worlds = new WeakMap<object, Record<"byName" | "bySource", Map<unknown, MemoryStore>>>();
+const watchers = new WeakMap<object, () => void>();
 
 /**
  * Opens the table of the `keyed()` child `name` on that child's disk. A save has a step before its
@@ -21,7 +22,7 @@ export async function openSimulatedTable(
   ctx: ActorContext,
   source: unknown,
   name: string,
-): Promise<Pick<SqliteTable, keyof SqliteTable>> {
+): Promise<StateTable> {
   const { clock, system } = internalsOf(ctx).node.host;
   const resources = system as SharedResources;
   if (!worlds.has(resources)) worlds.set(resources, { byName: new Map(), bySource: new Map() });
@@ -50,6 +51,9 @@ export async function openSimulatedTable(
     await written;
     if (by && !isAlive(resources, by)) throw new Error("the write was lost in a crash");
     rows.save(key, commit);
+    for (const sent of commit.sent ?? []) {
+      if (sent.name !== name) watchers.get(database.rows(sent.name))?.();
+    }
     await file.sync();
     totals.commits++;
     totals.bytes += measureCommit(commit);
@@ -59,6 +63,7 @@ export async function openSimulatedTable(
   return {
     database,
     wasInterrupted: false,
+    watch: (onSent) => void watchers.set(rows, onSent),
     hasName: (other) => Promise.resolve(byName.get(other) === database),
     readStatus: () => ({ ...totals, problem: undefined }),
     save,

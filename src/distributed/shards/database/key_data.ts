@@ -23,7 +23,7 @@ export interface MessageRead extends RowAddress {
   readonly limit: number;
 }
 
-type Table = Omit<StateTable, "database" | "wasInterrupted">;
+type Table = Omit<StateTable, "database" | "wasInterrupted" | "watch">;
 type OfName<M extends keyof Table> = (
   name: string,
   ...args: Parameters<Table[M]>

@@ -11,7 +11,7 @@ export function storageWith(
 ): KeyedStorage {
   const methods = Object.getOwnPropertyNames(MemoryRows.prototype)
     .map((name) => [name, (...args) => Promise.resolve().then(() => rows[name](...args))]);
-  const table = { ...Object.fromEntries(methods), readStatus: () => ({}) };
+  const table = { ...Object.fromEntries(methods), readStatus: () => ({}), watch() {} };
   return {
     startRouter: (ctx, settings) => startDurableRouter(ctx, settings, { ...table, ...create(ctx) }),
   };

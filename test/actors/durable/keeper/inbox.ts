@@ -2,6 +2,7 @@
 
 import {
   actor,
+  child,
   keyed,
   keyedStatus,
   refuse,
@@ -24,7 +25,7 @@ export async function openInboxes(
   const start = actor(async (ctx, key) => {
     const log = await ctx.state([]);
     async function add(item) {
-      log.value = [...log.value, item];
+      if (item !== "unlogged") log.value = [...log.value, item];
       if (item === "refuse") refuse("no");
       if (item === "stop") ctx.stop();
       await onRun(item, ctx);
@@ -43,7 +44,8 @@ export async function openInboxes(
   });
   const children = Object.entries({ inbox: storage, ...others })
     .map(([name, storage]) => keyed({ name, start, storage, ...options }));
-  const world = await simulate({ seed: 1, root: supervisor({ intensity: 100 }, children) });
+  const tree = child({ id: "tree", name: "tree", start: supervisor({ intensity: 20 }, children) });
+  const world = await simulate({ seed: 1, root: supervisor({}, [tree]) });
   const [failures, warnings] = [[], []];
   world.system.on("message.failed", ({ data }) => failures.push(data));
   world.system.on("storage.warning", ({ data }) => warnings.push(data.message));
@@ -52,6 +54,7 @@ export async function openInboxes(
     world.faults.actors().find(({ name }) => name === `inbox/${key}`).thread;
   return {
     world,
+    tree: world.registry.via("tree").ask,
     failures,
     warnings,
     via,

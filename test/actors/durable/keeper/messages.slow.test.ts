@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { sqliteStorage } from "../../../../src/actor.ts";
+import { actor, child, keyed, sqliteStorage, storedKeys, supervisor } from "../../../../src/mod.ts";
 import { MemoryRows } from "../../../../src/actors/durable/memory_rows.ts";
+import { simulate } from "../../../../src/testing.ts";
 import { storageWith } from "./fake_storage.ts";
 import { openInboxes, STORAGES } from "./inbox.ts";
 
@@ -70,6 +71,33 @@ for (const [title, storage] of Object.entries(STORAGES)) {
       assert.ok((await app.readAfter(2_000, "a")).length < 12);
     });
 
+    test("that form an endless chain do not hold up a stop", async () => {
+      const onRun = (item, ctx) => ctx.registry.via("inbox/a").send.add(item + 1);
+      await using app = await openInboxes(storage(), { onRun });
+      await app.post("a", [0]);
+      const before = await app.readAfter(100, "a");
+      const began = app.world.now;
+      await app.tree.terminateChild("inbox");
+      assert.ok(app.world.now - began < 1_000, `${app.world.now - began} ms`);
+      await app.tree.restartChild("inbox");
+      const log = await app.readAfter(100, "a");
+      assert.ok(log.length > before.length);
+      assert.deepEqual([log, app.failures], [range(log.length), []]);
+    });
+
+    test("run at once when their key is repaired, and not after it is deleted", async () => {
+      let isBroken = true;
+      await using app = await openInboxes(storage(), { onRun: () => assert.ok(!isBroken) });
+      for (const key of ["a", "b"]) await Promise.all([app.post(key, [1]), app.post(key, [1], 10)]);
+      await app.world.advance(20_000);
+      isBroken = false;
+      const stored = storedKeys(app.world.registry, "inbox");
+      await Promise.all([stored.set("a", [0]), stored.delete("b")]);
+      assert.deepEqual(await app.readAfter(500, "a"), [0, 1, 1]);
+      assert.equal((await app.statusAt("b")).failingMessages.count, 0);
+      assert.deepEqual(await app.readAfter(20_000, "b"), []);
+    });
+
     test("lose no attempt to a full mailbox", async () => {
       const onRun = (item, ctx) => item === "slow" && ctx.sleep(3_000);
       await using app = await openInboxes(storage(), {
@@ -94,9 +122,9 @@ for (const [title, storage] of Object.entries(STORAGES)) {
       await using app = await openInboxes(shared, { others });
       await app.via("a").ask.post("mail/a", [1]);
       assert.deepEqual(await app.readAfter(300, "a", "mail"), [1]);
-      await app.world.system.root.ask.terminateChild("mail");
+      await app.tree.terminateChild("mail");
       await app.via("a").ask.post("mail/a", [2]);
-      await app.world.system.root.ask.restartChild("mail");
+      await app.tree.restartChild("mail");
       assert.deepEqual(await app.readAfter(1_000, "a", "mail"), [1, 2]);
       await assert.rejects(app.via("a").ask.post("foreign/a", [1]), /database/);
     });
@@ -118,6 +146,42 @@ test("a message a year ahead survives a restart, and the simulation then settles
   assert.deepEqual(await app.via("a").ask.read(), [1]);
 });
 
+test("thousands of slow delayed messages to one key hold up neither calls nor other keys", async () => {
+  let [jobMs, jobs] = [1_000, 0];
+  const onRun = (item, ctx) => item === "unlogged" && ++jobs && jobMs > 0 && ctx.sleep(jobMs);
+  await using app = await openInboxes(STORAGES.SQLite(), { onRun });
+  await app.post("a", new Array(4_200).fill("unlogged"), 100);
+  await app.post("b", [1], 200);
+  assert.deepEqual(await app.readAfter(1_000, "b"), [1]);
+  await app.via("a").ask.read();
+  jobMs = 0;
+  await app.world.advance(4_000);
+  assert.equal(jobs, 4_200);
+});
+
+test("a poll finds a message whose hint from another thread is lost", async () => {
+  const storage = STORAGES.SQLite();
+  let mails = 0;
+  const start = actor((ctx) => ({
+    post: () => ctx.sleep(100).then(() => ctx.registry.via("mail/a").send.add()),
+    add: () => void mails++,
+  }));
+  const far = supervisor({}, [keyed({ name: "mail", start, storage })]);
+  const root = supervisor({}, [
+    keyed({ name: "shop", start, storage }),
+    child({ id: "far", name: "far", start: far, placement: "thread" }),
+  ]);
+  await using world = await simulate({ seed: 1, root });
+  for (const loss of [0, 1]) {
+    world.world.link("main", "far", { loss });
+    await world.registry.via("shop/a").ask.post();
+    await world.advance(100);
+    assert.equal(mails, 1);
+    await world.world.settle();
+  }
+  assert.equal(mails, 2);
+});
+
 test("a failed save is not an attempt", async () => {
   const rows = new MemoryRows();
   let outages = 3;
@@ -126,7 +190,7 @@ test("a failed save is not an attempt", async () => {
       ? Promise.reject(new Error("down"))
       : Promise.resolve(rows.save(key, commit));
   const body = JSON.stringify({ method: "add", args: [1] });
-  rows.send({ name: "", key: "a", body, status: "queued", due: 0 });
+  rows.indexMessage({ id: 1, attempts: 0, error: null, key: "a", body, status: "queued", due: 0 });
   await using app = await openInboxes(storageWith(() => ({ save }), rows), { maxAttempts: 1 });
   assert.deepEqual(await app.readAfter(8_000, "a"), [1]);
 });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { MemoryRows } from "../../../../src/actors/durable/memory_rows.ts";
+import { MemoryRows, MemoryStore } from "../../../../src/actors/durable/memory_rows.ts";
 import { storageWith } from "./fake_storage.ts";
 import { openInboxes, STORAGES } from "./inbox.ts";
 
@@ -20,10 +20,22 @@ async function openFatal(storage) {
     if (storage.simulatedReplicas) app.world.world.crash(app.threadOf("fatal"));
     else await app.world.system.kill(await app.world.registry.whereis("inbox"));
   });
+  await app.world.advance(10);
   return { ...app, deaths };
 }
 
-for (const [title, storage] of Object.entries(STORAGES)) {
+/** A killed child saves nothing more, like a process that has ended. */
+function crashingStorage() {
+  const rows = new MemoryStore().rows("inbox");
+  return storageWith((ctx) => ({
+    wasInterrupted: true,
+    save: async (key, commit) => await ctx.sleep(1).then(() => rows.save(key, commit)),
+  }), rows);
+}
+
+for (
+  const [title, storage] of [["one process", crashingStorage], ["replicas", STORAGES.replicas]]
+) {
   test(`a fatal alarm backs off and is named, and the keys beside it recover (${title})`, async () => {
     await using app = await openFatal(storage());
     await Promise.all(["fatal", ...INNOCENT].map((key) => app.via(key).ask.remind(1_000)));
@@ -43,12 +55,26 @@ for (const [title, storage] of Object.entries(STORAGES)) {
   });
 }
 
+test("a replica that loses its lease names the key whose alarm was running", async () => {
+  await using app = await openInboxes(STORAGES.replicas(), {
+    onRun: (_item, ctx) => ctx.sleep(500),
+  });
+  await app.via("blocker").ask.remind(0);
+  await app.world.advance(200);
+  const thread = app.threadOf("blocker");
+  app.world.world.hang(thread);
+  await app.world.advance(12_000);
+  app.world.world.resume(thread);
+  assert.deepEqual(await app.readAfter(3_000, "blocker"), ["blocker"]);
+  assert.match(app.warnings.join("\n"), /lost its lease.*blocker/);
+});
+
 test("an overdue alarm takes one commit after a clean stop", async () => {
-  await using app = await openInboxes(STORAGES.SQLite());
-  await app.via("a").ask.remind(1_000);
-  await app.world.system.root.ask.terminateChild("inbox");
+  await using app = await openInboxes(STORAGES.replicas());
+  await app.via("a").ask.remind(1_900);
+  await app.tree.terminateChild("inbox");
   await app.world.advance(2_000);
-  await app.world.system.root.ask.restartChild("inbox");
+  await app.tree.restartChild("inbox");
   assert.deepEqual(await app.readAfter(1_000, "a"), ["a"]);
   assert.equal((await app.statusAt("a")).storage.commits, 1);
 });
