@@ -21,9 +21,9 @@ export interface Meter {
   /**
    * Messages to the actor `to`, which may run on another thread, were lost.
    *
-   * @param keyed the name of a `keyed()` child, if the messages may have been for one of its keys
+   * @param name the addressed name, which may be that of a key or of its `keyed()` child
    */
-  onLost(to: ActorId, loss: Loss, count: number, keyed?: string): void;
+  onLost(to: ActorId, loss: Loss, count: number, name?: string): void;
   /** Returns the label of the actor's group, if the actor is unnamed or keyed. */
   onExited(cell: ActorCell): string | undefined;
 }

@@ -147,6 +147,16 @@ for (const placement of ["local", "thread"] as const) {
     });
     assert.deepEqual(listLosses(row), ["3 dropped", "2 rejected", "1 timed out"]);
   });
+
+  test(`a timeout counts for its key, and once for the group (placement ${placement})`, async (t) => {
+    const users = keyed({ name: "user", start: stuckModule, placement });
+    const system = await startMeasured(t, { root: supervisor({}, [users]) });
+    const ref = system.registry.via(users, "ada");
+    await ref.ask.ping();
+    await assert.rejects(ref.with({ timeout: 20 }).ask.wait(), { code: "timeout" });
+    await eventually("the timeout", async () => (await rowOf(system, "user/ada")).timeouts === 1);
+    assert.equal((await rowOf(system, "user/*")).timeouts, 1);
+  });
 }
 
 test("a blocked thread keeps its last known rows, marked as stale", async (t) => {

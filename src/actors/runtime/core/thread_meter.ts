@@ -1,7 +1,7 @@
 // Measures the actors of one thread of an observed system, and groups the unnamed and keyed actors.
 
 import type { ActorCell } from "../../cell/actor_cell.ts";
-import type { RouterBacklog } from "../../keyed/keys.ts";
+import { keyOf, prefixOf, type RouterBacklog } from "../../keyed/keys.ts";
 import { ACTOR_ROLES, DEFINITION_SITES, type Loss, type Meter } from "../../meter.ts";
 import type { ActorDefinition, ActorId, Protocol } from "../../mod.ts";
 import { kernelId, nodeOf, NOWHERE } from "../../mod.ts";
@@ -110,21 +110,28 @@ export class ThreadMeter implements Meter {
     if (account !== undefined) countUntil(account, this.#node.host.clock.now());
   }
 
-  onLost(to: ActorId, loss: Loss, count: number, keyed?: string): void {
+  onLost(to: ActorId, loss: Loss, count: number, name?: string): void {
     const node = nodeOf(to);
     // The runtime's own messages, such as an inspection that timed out, are not the user's losses.
     if (to === kernelId(node)) return;
     if (node !== this.#node.id && node !== NOWHERE && this.#node.host.down(node) === undefined) {
-      return this.#remoteLosses.add(to, loss, count, keyed);
+      return this.#remoteLosses.add(to, loss, count, name);
     }
     const cell = this.#node.cell(to);
+    const keyed = name ? prefixOf(name) ?? name : undefined;
+    if (name && name !== keyed && cell?.name === keyed) {
+      for (const routers of this.#node.base.routers.values()) {
+        const running = routers.get(keyed!)?.findActor(keyOf(name));
+        if (running !== undefined) return this.onLost(running, loss, count, keyed);
+      }
+    }
     const group = cell?.keyed === undefined ? this.#routedGroup(keyed ?? cell?.name) : undefined;
     const account = group === undefined ? cell && this.#accounts.get(cell) : undefined;
     if (group !== undefined) group.past[loss] += count;
     (account?.usage ?? this.#past)[loss] += count;
   }
 
-  /** Returns the group of the `keyed()` child `name`, if a router on this thread serves it. */
+  /** Returns the group of the `keyed()` child `name`, if its router or keys run on this thread. */
   #routedGroup(name: string | undefined): Group | undefined {
     for (const [id, routers] of this.#node.base.routers) {
       if (name === undefined || !routers.has(name)) continue;
@@ -132,6 +139,7 @@ export class ThreadMeter implements Meter {
       if (group.members.size === 0) group.parent = group.ancestor = id;
       return group;
     }
+    return this.#groups.get(`\n${name}/*`);
   }
 
   #keyGroup(name: string): Group {
