@@ -2,8 +2,7 @@
 
 import { toJson } from "../../codec/json.ts";
 import { InvalidOptionError } from "../../errors.ts";
-import type { ActorContext } from "../../mod.ts";
-import { platformHashing } from "../../runtime/core/platform.ts";
+import type { ActorContext, Hashing } from "../../mod.ts";
 import { checkNumber } from "../../validate.ts";
 import { type Commit, MAX_VALUE_MIB, type StoredMessage } from "../records.ts";
 import type { KeyContents, StateTable } from "../table.ts";
@@ -43,8 +42,8 @@ export function encodeValue(value: unknown): string {
 }
 
 /** Identifies the old value in an update, because two large values would not fit in one call. */
-export function hashValue(json: string): string {
-  return platformHashing().sha256().update(new TextEncoder().encode(json)).digest().join();
+export function hashValue(hashing: Hashing, json: string): string {
+  return hashing.sha256().update(new TextEncoder().encode(json)).digest().join();
 }
 
 /** Serves {@linkcode READ_STORED_METHOD}. */
@@ -86,7 +85,7 @@ export async function repairKey(
     case "set": {
       const value = encodeValue(JSON.parse(repair.json));
       const row = await table.load(key, epoch);
-      if (repair.expected === undefined || repair.expected === (row && hashValue(row.value))) {
+      if (repair.expected === undefined || repair.expected === (row && hashValue(ctx.hashing, row.value))) {
         await save({ row: { value, alarm: row?.alarm ?? null } });
       }
       return row?.value;

@@ -11,8 +11,9 @@ import {
   READ_STORED_METHOD,
   type Repair,
   type StoredRead,
-} from "./keeper/stored_keys.ts";
-import type { MessageBody } from "./records.ts";
+} from "../durable/keeper/stored_keys.ts";
+import type { MessageBody } from "../durable/records.ts";
+import { platformHashing } from "./core/platform.ts";
 
 const TIMEOUT_MS = 60_000;
 const FIRST_PAUSE_MS = 15;
@@ -150,7 +151,8 @@ export function storedKeys<T = unknown>(
         const unchanged = JSON.stringify(value);
         const json = encodeValue(await change(value));
         if (json === unchanged) break;
-        if (await repair(key, { kind: "set", json, expected: hashValue(expected) }) === expected) {
+        const hash = hashValue(platformHashing(), expected);
+        if (await repair(key, { kind: "set", json, expected: hash }) === expected) {
           return true;
         }
         if (ms > MAX_PAUSE_MS) {
