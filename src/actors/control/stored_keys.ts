@@ -1,6 +1,6 @@
 // The `keys` method of an observed system's socket, and the permission that it needs.
 
-import { storedKeys } from "../runtime/stored_keys.ts";
+import { storedKeys } from "../observer/stored_keys.ts";
 import { InvalidOptionError, type Registry, toError } from "../mod.ts";
 import type { KeysReply, KeysRequest, ProgramInfo } from "../observer/protocol.ts";
 import { ROUTER_META } from "../keyed/keys.ts";

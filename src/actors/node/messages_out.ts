@@ -29,7 +29,7 @@ import {
 } from "../errors.ts";
 import { NOPROC } from "../exit_reason.ts";
 import type { ActorId, NodeId } from "../ids.ts";
-import { prefixOf, PROBE_METHOD } from "../keyed/keys.ts";
+import { PROBE_METHOD } from "../keyed/keys.ts";
 import { isOn, labelOf, nodeOf, NOWHERE } from "../ids.ts";
 import { offAbort, onAbort, suppressUnhandled } from "../cell/lifetime.ts";
 import type { NodeBase } from "./node_base.ts";
@@ -59,7 +59,7 @@ export class MessagesOut {
         return "maybe";
       },
       ({ to, name = "", method }) => {
-        if (method !== PROBE_METHOD) base.host.meter?.onLost(to, "timeouts", 1, prefixOf(name));
+        if (method !== PROBE_METHOD) base.host.meter?.onLost(to, "timeouts", 1, name);
       },
       base.host.afterHeldMessages?.bind(base.host),
     );

@@ -1,7 +1,7 @@
 // Describes the status and the stored data of durable keys, for the terminal and the page.
 
 import type { DurableStatus, Failures } from "../durable/status.ts";
-import type { StoredKey } from "../runtime/stored_keys.ts";
+import type { StoredKey } from "./stored_keys.ts";
 import { printable } from "../util/text.ts";
 import { formatBytes, formatDuration } from "../util/units.ts";
 import { formatCount, formatQuantity } from "./describe.ts";

@@ -1,6 +1,6 @@
 // Decides which members of a group the tree shows while the group is collapsed.
 
-import { STUCK_MS } from "../runtime/core/usage.ts";
+import { HOT_MESSAGES, STUCK_MS } from "../runtime/core/usage.ts";
 import type { ActorRow } from "./protocol.ts";
 
 const MAX_NOTABLE_MEMBERS = 5;
@@ -8,8 +8,8 @@ const MAX_NOTABLE_MEMBERS = 5;
 const NOTABLE_QUEUE_LENGTH = 10;
 /** A member is a hot spot if it has worked for `HOT_MS`, and `HOT_FACTOR` times the group's mean. */
 const [HOT_MS, HOT_FACTOR] = [1_000, 10];
-/** A hot key has handled at least this many messages, and this fraction of its group's. */
-const [HOT_MESSAGES, HOT_SHARE] = [1_000, 0.2];
+/** A hot key has handled at least this fraction of its group's messages. */
+const HOT_SHARE = 0.2;
 
 /**
  * Returns a key's fraction of the messages of the group `above`, if the key is hot. Such a key need
@@ -32,10 +32,10 @@ export function findNotableMembers(rows: readonly ActorRow[]): Set<ActorRow> {
       const hotMs = Math.max(HOT_MS, HOT_FACTOR * busyMs / (group.running + group.exited));
       groupsByDepth[depth] = { hotMs, room: MAX_NOTABLE_MEMBERS };
     }
+    if (row.hotShare !== undefined) notable.add(row);
     const above = isMember ? groupsByDepth[depth - 1] : undefined;
     if (above === undefined || above.room === 0) continue;
-    const isHot = busyMs >= above.hotMs || row.hotShare !== undefined;
-    if (queued >= NOTABLE_QUEUE_LENGTH || blockedMs >= STUCK_MS || isHot) {
+    if (queued >= NOTABLE_QUEUE_LENGTH || blockedMs >= STUCK_MS || busyMs >= above.hotMs) {
       notable.add(row);
       above.room--;
     }

@@ -2,11 +2,11 @@
 
 import type { ActorCell } from "../../cell/actor_cell.ts";
 import { matchesSearch, splitSearch } from "../../util/search_words.ts";
-import { countLosses, STUCK_MS, type Usage } from "./usage.ts";
+import { countLosses, HOT_MESSAGES, STUCK_MS, type Usage } from "./usage.ts";
 
 /** A group lists this many of its busiest members, and this many matches for each search. */
 export const MAX_LISTED_MEMBERS = 20;
-/** A group also lists this many stuck members, and this many that have lost messages. */
+/** A group also lists this many members each that are stuck, have lost messages or may be hot. */
 const MAX_TROUBLED_MEMBERS = 5;
 
 interface Member {
@@ -55,7 +55,8 @@ export function chooseMembers<M extends Member>(
   const byBlockedMs = (a: M, b: M): number =>
     measureBlockedMs(b.cell, now) - measureBlockedMs(a.cell, now);
   const byLosses = (a: M, b: M): number => countLosses(b.usage) - countLosses(a.usage);
-  const [busiest, stuck, lossy, held]: [M[], M[], M[], M[]] = [[], [], [], []];
+  const byHandled = (a: M, b: M): number => b.usage.handled - a.usage.handled;
+  const [busiest, stuck, lossy, held, hot]: [M[], M[], M[], M[], M[]] = [[], [], [], [], []];
   for (const member of members) {
     const { cell, usage } = member;
     keepIfFirst(busiest, member, MAX_LISTED_MEMBERS, byLoad);
@@ -63,9 +64,10 @@ export function chooseMembers<M extends Member>(
       keepIfFirst(stuck, member, MAX_TROUBLED_MEMBERS, byBlockedMs);
     }
     if (countLosses(usage) > 0) keepIfFirst(lossy, member, MAX_TROUBLED_MEMBERS, byLosses);
+    if (usage.handled >= HOT_MESSAGES) keepIfFirst(hot, member, MAX_TROUBLED_MEMBERS, byHandled);
     if (backlogged.size > 0 && backlogged.has(cell.name)) held.push(member);
   }
-  const chosen = new Set([...busiest, ...held, ...stuck, ...lossy]);
+  const chosen = new Set([...busiest, ...held, ...stuck, ...lossy, ...hot]);
   for (const search of searches) {
     const words = splitSearch(search);
     let matches = 0;

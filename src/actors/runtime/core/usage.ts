@@ -6,6 +6,8 @@ import type { ActorId, NodeId } from "../../mod.ts";
 
 /** An actor counts as stuck if one call has held up its mailbox for this long. */
 export const STUCK_MS = 1_000;
+/** A key that has handled fewer messages is never reported as hot. */
+export const HOT_MESSAGES: number = 1_000;
 
 /** The work of one or more actors since their start. */
 export interface Usage {

@@ -5,7 +5,7 @@ import { describeReason } from "../../../mod.ts";
 import type { HostedActor } from "../thread_management/owned_thread.ts";
 import { errorText } from "../platform.ts";
 import { foldOwnFrames, isUserLocation, listLocations } from "../stack_frames.ts";
-import { pluralize } from "../../../util/text.ts";
+import { pluralize, printable } from "../../../util/text.ts";
 import { isError } from "../../../util/is_error.ts";
 
 /**
@@ -484,5 +484,8 @@ function formatError(error: unknown): string {
 /** Escapes control characters, so that untrusted error messages cannot control the terminal. */
 function escapeControls(text: string): string {
   // deno-lint-ignore no-control-regex
-  return text.replace(/[\x00-\x08\x0b-\x1f\x7f-\x9f]/g, (c) => JSON.stringify(c).slice(1, -1));
+  return text.replace(
+    /[\x00-\x08\x0b-\x1f\x7f-\x9f]/g,
+    (c) => c < " " ? JSON.stringify(c).slice(1, -1) : printable(c),
+  );
 }

@@ -381,11 +381,11 @@ test("a failing message is reported once, and again when it is kept as failed", 
   const lines: string[] = [];
   const reports = new CrashReports((line) => lines.push(line));
   for (const delay of [100, 200, undefined]) {
-    const data = { keyed: "a", key: "b", method: "pay", error: new Error("no"), delay };
+    const data = { keyed: "a", key: "b", method: "pay", error: new Error("no\x9b"), delay };
     reports.handleEvent({ kind: "message.failed", at: 0, data } as never);
   }
   assert.match(
     lines.join("\n"),
-    /^The message "pay" to "a\/b" .* 100 ms: Error: no\n.*kept as failed.*$/,
+    /^The message "pay" to "a\/b" .* 100 ms: Error: no\\x9b\n.*kept as failed.*$/,
   );
 });

@@ -1,7 +1,13 @@
 // `storedKeys()`: lists, reads and repairs the stored keys of a running `keyed()` child.
 
 import { REPAIR_METHOD } from "../keyed/keys.ts";
-import { InvalidOptionError, NoSuchMethodError, type Registry, StoreError } from "../mod.ts";
+import {
+  InvalidOptionError,
+  NoSuchMethodError,
+  RefusedError,
+  type Registry,
+  StoreError,
+} from "../mod.ts";
 import { checkFunction, checkKeys, checkNumber, COUNT } from "../validate.ts";
 import {
   encodeValue,
@@ -13,7 +19,7 @@ import {
   type StoredRead,
 } from "../durable/keeper/stored_keys.ts";
 import type { MessageBody } from "../durable/records.ts";
-import { platformHashing } from "./core/platform.ts";
+import { platformHashing } from "../runtime/core/platform.ts";
 
 const TIMEOUT_MS = 60_000;
 const FIRST_PAUSE_MS = 15;
@@ -81,7 +87,8 @@ export interface StoredKeys<T = unknown> {
 
 /**
  * Gives access to the stored keys of a durable `keyed()` child, from any replica, without starting
- * their actors. Before a change, the key's owner stops its actor, and its messages wait.
+ * their actors. Before a change, the key's owner stops its actor, and its messages wait. A key must
+ * therefore not await a change to itself.
  *
  * Invalid input rejects with an `InvalidOptionError`, and changes nothing. After an `OwnerLostError`
  * or the timeout of one minute, a change may or may not have been saved.
@@ -109,7 +116,9 @@ export function storedKeys<T = unknown>(
     try {
       return await ref.with({ timeout: TIMEOUT_MS }).ask[method]!(request) as R;
     } catch (error) {
-      if (!(error instanceof NoSuchMethodError)) throw error;
+      // A router without a storage refuses every call that has no key.
+      const isKeyless = error instanceof RefusedError && error.message.includes(method);
+      if (!isKeyless && !(error instanceof NoSuchMethodError)) throw error;
       throw new InvalidOptionError("child", name, "a keyed() child with a storage", {
         hint: "If it has one, update troupe on all replicas.",
       });
