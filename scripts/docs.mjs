@@ -90,10 +90,11 @@ async function exitCodes() {
   return table(["Exit code", "Meaning"], EXIT_CODES.map((row) => [String(row.code), row.means]));
 }
 
-async function postgresTables() {
+/** @param {"CREATE_TABLES" | "CREATE_ADDITIONS"} part */
+async function postgresTables(part) {
   /** @type {typeof import("../src/distributed/shards/database/schema.ts")} */
-  const { CREATE_TABLES, Schema } = await load("distributed/shards/database/schema");
-  return `\`\`\`sql\n${new Schema("public").qualify(CREATE_TABLES)}\n\`\`\`\n`;
+  const { [part]: sql, Schema } = await load("distributed/shards/database/schema");
+  return `\`\`\`sql\n${new Schema("public").qualify(sql)}\n\`\`\`\n`;
 }
 
 function errorTable() {
@@ -207,7 +208,8 @@ const PARTS = {
   faults,
   glossary,
   invariants,
-  "postgres tables": postgresTables,
+  "postgres tables": () => postgresTables("CREATE_TABLES"),
+  "postgres additions": () => postgresTables("CREATE_ADDITIONS"),
 };
 
 /**

@@ -83,9 +83,3 @@ async function lockAllNames(database: Database): Promise<Database> {
   for (const { name } of names as { name: string }[]) await database.lock(name);
   return database;
 }
-
-export async function* readSqliteRows(
-  storage: KeyedStorage,
-): AsyncGenerator<Page<"state", StateRow>["rows"], void> {
-  for await (const page of readSqlitePages(storage)) if (page.table === "state") yield page.rows;
-}

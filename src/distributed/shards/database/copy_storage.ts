@@ -1,36 +1,66 @@
-// `copyStorage()`: moves the state and alarms of keys from SQLite to PostgreSQL.
+// `copyStorage()`: moves the data of keys from SQLite to PostgreSQL.
 
 import type { KeyedStorage } from "../../../actors/keyed/storage.ts";
 import { InvalidOptionError, StoreError, toError } from "../../../actors/mod.ts";
-import { readSqliteRows } from "../../../actors/durable/sqlite/read_rows.ts";
+import { readSqlitePages, type StoredPage } from "../../../actors/durable/sqlite/read_rows.ts";
 import { clockStart, threadClock } from "../../../actors/runtime/threads/clock.ts";
 import { unescapeKey } from "../../../actors/durable/table.ts";
-import { PostgresLane } from "../../database/postgres.ts";
+import { PostgresLane, type Row } from "../../database/postgres.ts";
 import { PostgresStorage } from "../postgres_storage.ts";
 import { shardOf } from "../table.ts";
+import { encodeBytes } from "./postgres_changes.ts";
+import { USE_INDEXES } from "./postgres_statements.ts";
 import { SHARDS } from "./schema.ts";
-import { TableSetup } from "./table_setup.ts";
+import { digest } from "./schema_records.ts";
+import { type Query, TableSetup } from "./table_setup.ts";
 
 const LIMITS = { timeout: 60_000 };
 
+/** The columns of each table: its primary key, the other columns, and the source of `digest`. */
+const COLUMNS = {
+  state: ["name, key", "value, alarm", ""],
+  entries: ["digest, collection, id", "name, key, size, value, bytes", "name || '/' || key"],
+  outcomes: ["name, key, digest", "id, expires, outcome", "id"],
+  messages: ["name, status, key, id", "due, attempts, error, body", ""],
+} as const;
+
 // A running replica would not see the new rows, and would overwrite them. The lock keeps a replica
 // from starting during the statement. The last query sees only the rows that existed before.
-const COPY = `LOCK troupe_shards IN SHARE MODE;
-  WITH page AS (SELECT * FROM unnest($1::text[], $2::text[], $3::int[], $4::text[], $5::bigint[])
-    p (name, key, shard, value, alarm)),
+function copyInto(table: StoredPage["table"]): string {
+  const [key, rest, hashed] = COLUMNS[table];
+  const all = `${key}, ${rest}${hashed ? "" : ", shard"}`;
+  const ofPage = (columns: string): string => columns.replace(/\w+/g, "p.$&");
+  return `LOCK troupe_shards IN SHARE MODE; ${USE_INDEXES}
+  WITH page (${all}) AS (SELECT ${all.replace("digest", digest(hashed))}
+    FROM json_populate_recordset(NULL::troupe_${table}, $1)),
   running AS (SELECT name FROM troupe_shards JOIN troupe_members ON id = owner
     WHERE name IN (SELECT name FROM page) AND expires > clock_timestamp() LIMIT 1),
-  copied AS (INSERT INTO troupe_state (name, key, shard, value, alarm)
+  copied AS (INSERT INTO troupe_${table} (${all})
     SELECT * FROM page WHERE NOT EXISTS (SELECT FROM running) ON CONFLICT DO NOTHING)
   SELECT (SELECT name FROM running) AS running,
     (SELECT name || '/' || key FROM page p WHERE (
-      SELECT (s.value, s.alarm) IS DISTINCT FROM (p.value, p.alarm) FROM troupe_state s
-      WHERE s.name = p.name AND s.key = p.key) LIMIT 1) AS different`;
+      SELECT (${rest}) IS DISTINCT FROM (${ofPage(rest)}) FROM troupe_${table}
+      WHERE (${key}) = (${ofPage(key)})) LIMIT 1) AS different`;
+}
+
+function encodePage({ table, rows }: StoredPage): string {
+  return JSON.stringify(
+    table !== "entries"
+      ? rows.map((row) => ({ ...row, shard: shardOf(unescapeKey(row.key), SHARDS) }))
+      : rows.map(({ id, value, ...row }) => ({
+        ...row,
+        id: `\\x${id}`,
+        size: value.length,
+        ...typeof value === "string" ? { value } : { bytes: encodeBytes(value) },
+      })),
+  );
+}
 
 /**
- * Copies the state and alarms of all keys from a `sqliteStorage()` to a `postgresStorage()`, and
- * returns the number of keys. Stop the service first, and start it only after the copy has
- * succeeded. No row is changed or overwritten, so an interrupted copy can be repeated.
+ * Copies the values, alarms, entries, outcomes and messages of all keys from a `sqliteStorage()` to
+ * a `postgresStorage()`, and returns the number of keys with a value. Stop the service first, and
+ * start it only after the copy has succeeded. No row is changed or overwritten, so an interrupted
+ * copy can be repeated. Once the service has run, a repetition can bring back handled messages.
  *
  * @throws StoreError if a process runs the keys, if PostgreSQL has different state for one of them,
  * or if either database fails
@@ -53,18 +83,16 @@ export async function copyStorage(from: KeyedStorage, to: KeyedStorage): Promise
   const fail = (cause: unknown): never => {
     throw new StoreError("save", "troupe_state", toError(cause), "database");
   };
-  await new TableSetup(schema, () => {}).prepare((sql, values) =>
-    lane.query(schema.qualify(sql), values, LIMITS)
-  ).catch(fail);
+  const query: Query = (sql, values) => lane.query(schema.qualify(sql), values, LIMITS);
+  const tables = new TableSetup(schema, () => {});
+  const copy = async (page: StoredPage): Promise<Row[]> => {
+    if (page.table !== "state" && !tables.hasRecords) tables.rejectUse();
+    return await query(copyInto(page.table), [encodePage(page)]);
+  };
+  await tables.prepare(query).catch(fail);
   let count = 0;
-  for await (const page of readSqliteRows(from)) {
-    const [{ running, different } = {}] = await lane.query(schema.qualify(COPY), [
-      page.map(({ name }) => name),
-      page.map(({ key }) => key),
-      page.map(({ key }) => shardOf(unescapeKey(key), SHARDS)),
-      page.map(({ value }) => value),
-      page.map(({ alarm }) => alarm),
-    ], LIMITS).catch(fail);
+  for await (const page of readSqlitePages(from)) {
+    const [{ running, different } = {}] = await copy(page).catch(fail);
     if (running) {
       fail(new Error(`a replica runs the keys of "${running}". Stop all replicas first.`));
     }
@@ -76,7 +104,7 @@ export async function copyStorage(from: KeyedStorage, to: KeyedStorage): Promise
         ),
       );
     }
-    count += page.length;
+    if (page.table === "state") count += page.rows.length;
   }
   return count;
 }

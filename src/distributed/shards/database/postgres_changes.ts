@@ -20,6 +20,10 @@ export function rowColumns(writes: readonly Write[]): SqlValue[] {
   ];
 }
 
+export function encodeBytes(bytes: Uint8Array): string {
+  return `\\x${Buffer.from(bytes).toString("hex")}`;
+}
+
 /** Returns the argument `changes`, or undefined if `troupe_save` is sufficient. */
 export function encodeChanges(writes: readonly Write[]): string | undefined {
   let changes: Record<string, object[]> | undefined;
@@ -35,7 +39,7 @@ export function encodeChanges(writes: readonly Write[]): string | undefined {
       const [c, i] = [escapeKey(collection), `\\x${id}`];
       if (v === null) add("removed", { n, k, kind: "entry", c, i });
       else if (typeof v === "string") add("entries", { n, k, c, i, z: v.length, v });
-      else add("entries", { n, k, c, i, z: v.length, b: `\\x${Buffer.from(v).toString("hex")}` });
+      else add("entries", { n, k, c, i, z: v.length, b: encodeBytes(v) });
     }
     for (const i of commit.handled ?? []) add("handled", { n, k, i });
     for (const { id: i, status: q, due: t, attempts: a, error } of commit.progress ?? []) {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import { it } from "node:test";
 import {
+  actor,
   copyStorage,
   createSystem,
   keyed,
@@ -12,6 +13,7 @@ import {
 import { eventually } from "../../../support/eventually.ts";
 import { tempDir } from "../../../support/temp_dir.ts";
 import { FORMAT_1_KEYS, FORMAT_1_ROWS, FORMAT_1_TABLES } from "./format_1.ts";
+import { ADDITIONS_ROWS, ADDITIONS_TABLES } from "./format_1_additions.ts";
 import { counter, describeOnServer, type Service, untilShared } from "./service.ts";
 
 const ADDRESSES = "SELECT name, key, shard FROM troupe_state ORDER BY key";
@@ -21,6 +23,44 @@ const untilAlarmRan = (service: Service) =>
     "the alarm",
     async () => (await service.sql("SELECT FROM troupe_state WHERE alarm = 1")).length === 0,
   );
+
+const diary = actor((ctx) => {
+  const notes = ctx.entries("notes");
+  return {
+    write(id, value) {
+      notes.set(id, value);
+      ctx.registry.via("diary/bob").with({ delay: 1e12 }).send.note(id);
+    },
+    note: async (value) => notes.set((await notes.list()).length, value),
+    list: () => notes.list(),
+  };
+});
+const NOTES = [[-1, new Uint8Array([0, 255])], ["é", { text: "\\\0" }]];
+
+async function startDiary(storage) {
+  const system = await createSystem({
+    root: supervisor({}, [keyed({ name: "diary", start: diary, storage })]),
+  });
+  const key = (name: string) => system.registry.via(`diary/${name}`).with({ timeout: 60_000 });
+  const writeOnce = () => key("a\\da").with({ idempotencyKey: "\\once" }).ask.write(...NOTES[1]);
+  return { key, writeOnce, [Symbol.asyncDispose]: () => system.shutdown() };
+}
+
+/** Asserts that the stored entries, outcome and messages of the diary take effect. */
+async function assertDiary(service: Service): Promise<void> {
+  await service.sql("UPDATE troupe_messages SET status = 'queued', due = 0");
+  await using app = await startDiary(
+    postgresStorage(service.createPool(), { schema: service.schema }),
+  );
+  assert.deepEqual(await app.key("a\\da").ask.list(), NOTES);
+  await app.writeOnce();
+  await app.key("bob").send.note("new");
+  await eventually(
+    "no messages",
+    async () => (await service.sql("TABLE troupe_messages")).length === 0,
+  );
+  assert.deepEqual(await app.key("bob").ask.list(), [[0, -1], [1, "é"], [2, "new"]]);
+}
 
 describeOnServer("the tables of postgresStorage()", (open) => {
   it("can be created in advance, and need only minimal grants", async () => {
@@ -47,6 +87,29 @@ describeOnServer("the tables of postgresStorage()", (open) => {
     assert.deepEqual(await Promise.all(keys.map((key) => key.add())), [11, 22, 31, 41]);
     assert.deepEqual(await Promise.all(keys.map((key) => key.alarm())), [null, null, 8e15, null]);
     assert.deepEqual(await service.sql(ADDRESSES), addresses);
+  });
+
+  it("open with the first additions to format 1", async () => {
+    await using service = await open();
+    await service.sql(FORMAT_1_TABLES + ADDITIONS_TABLES + ADDITIONS_ROWS);
+    await assertDiary(service);
+  });
+
+  it("receive entries, outcomes and messages from copyStorage()", async () => {
+    await using service = await open();
+    await using folder = await tempDir();
+    const from = sqliteStorage(join(folder.path, "state.db"));
+    const to = postgresStorage(service.createPool(), { schema: service.schema });
+    {
+      await using app = await startDiary(from);
+      await app.key("a\\da").ask.write(...NOTES[0]);
+      await app.writeOnce();
+    }
+    await copyStorage(from, to);
+    await copyStorage(from, to);
+    await assertDiary(service);
+    await service.sql("UPDATE troupe_entries SET bytes = 'other' WHERE value IS NULL");
+    await assert.rejects(copyStorage(from, to), /already has different state/);
   });
 
   it("are rejected in a newer format", async () => {

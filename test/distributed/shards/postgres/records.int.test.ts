@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { createHash } from "node:crypto";
 import process from "node:process";
 import { it } from "node:test";
+import { checkTable, checkTableLimits } from "../../../actors/durable/table_contract.ts";
 import { joinMember, message, RANGE, ROW } from "./member.ts";
 import { describeOnServer, KEYS, type Service } from "./service.ts";
 
@@ -31,7 +32,24 @@ function intercept(
   };
 }
 
+describeOnServer("the records of keys behind PgBouncer", (open) => {
+  it("follow the contract of tables", async () => {
+    await using service = await open();
+    await checkTable((await joinMember(service)).open, 1, 4);
+  });
+}, "pgbouncer");
+
 describeOnServer("the records of keys in PostgreSQL", (open) => {
+  it("follow the contract of tables", async () => {
+    await using service = await open();
+    await checkTable((await joinMember(service)).open, 2, 10);
+  });
+
+  it("follow the limits of tables", async () => {
+    await using service = await open();
+    await checkTableLimits((await joinMember(service)).open);
+  });
+
   it("are stored once and in order if replies are lost or requests arrive late", async () => {
     await using service = await open();
     const late: (() => Promise<unknown>)[] = [];
