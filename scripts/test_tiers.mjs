@@ -38,7 +38,7 @@ export const RUNTIME_TESTS = [
   // Disks
   "/store.int.",
   "/durable/kills.int.",
-  "/durable/sqlite.int.",
+  "/durable/sqlite",
   "/scan.int.",
   "/folder_watch.int.",
   // Sockets

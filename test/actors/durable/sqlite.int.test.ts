@@ -5,12 +5,12 @@ import process from "node:process";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { sqliteStorage } from "../../../src/actor.ts";
-import { loadDriver, type SqliteConnection } from "../../../src/actors/durable/sqlite/driver.ts";
+import type { SqliteConnection } from "../../../src/actors/durable/sqlite/driver.ts";
 import { readSqlitePages } from "../../../src/actors/durable/sqlite/read_rows.ts";
 import { root } from "../../root.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { openRecords } from "./contract.ts";
-import { useTables } from "./sqlite_tables.ts";
+import { createDatabase, useTables } from "./sqlite_tables.ts";
 import { checkTable, checkTableLimits } from "./table_contract.ts";
 
 const open = (source: string | SqliteConnection) =>
@@ -18,24 +18,6 @@ const open = (source: string | SqliteConnection) =>
 
 /** Rejects if the system does not start. */
 const tryToOpen = async (path: string) => await (await open(path))[Symbol.asyncDispose]();
-
-/** Creates an empty database, with a connection such as another program would have. */
-async function createDatabase() {
-  const folder = await tempDir();
-  const path = join(folder.path, "state.db");
-  const connection = new (loadDriver())(path);
-  return {
-    folder: folder.path,
-    path,
-    connection,
-    query: (sql: string) =>
-      connection.prepare(sql).all().map((row) => Object.values(row as object)),
-    async [Symbol.asyncDispose]() {
-      connection.close();
-      await folder[Symbol.asyncDispose]();
-    },
-  };
-}
 
 test("another connection can list the rows and take a backup, and reads store nothing", async () => {
   await using db = await createDatabase();
@@ -135,6 +117,8 @@ test("a read-only file is rejected at the start", { skip: process.getuid?.() ===
 test("a newer format is rejected", async () => {
   await using db = await createDatabase();
   await tryToOpen(db.path);
+  db.connection.exec("UPDATE troupe_additions SET version = 2");
+  await assert.rejects(tryToOpen(db.path), /additions version is 2.*Upgrade troupe/);
   db.connection.exec("UPDATE troupe_format SET version = 2");
   await assert.rejects(tryToOpen(db.path), /format version is 2.*Upgrade troupe/);
 });

@@ -1,11 +1,32 @@
 // Opens SQLite tables without an actor system.
 
+import { join } from "node:path";
 import { setImmediate } from "node:timers";
 import { Database } from "../../../src/actors/durable/sqlite/database.ts";
+import { loadDriver } from "../../../src/actors/durable/sqlite/driver.ts";
 import type { SqliteSource } from "../../../src/actors/durable/sqlite/handle.ts";
 import { SqliteTable } from "../../../src/actors/durable/sqlite/sqlite_table.ts";
 import { escapeKey } from "../../../src/actors/durable/table.ts";
 import type { Clock } from "../../../src/actors/mod.ts";
+import { tempDir } from "../../support/temp_dir.ts";
+
+/** Creates an empty database, with a connection such as another program would have. */
+export async function createDatabase() {
+  const folder = await tempDir();
+  const path = join(folder.path, "state.db");
+  const connection = new (loadDriver())(path);
+  return {
+    folder: folder.path,
+    path,
+    connection,
+    query: (sql: string) =>
+      connection.prepare(sql).all().map((row) => Object.values(row as object)),
+    async [Symbol.asyncDispose]() {
+      connection.close();
+      await folder[Symbol.asyncDispose]();
+    },
+  };
+}
 
 /** Each wait for a lock takes 100 ms of virtual time, and calls `onWait`. */
 export function useTables(source: SqliteSource) {

@@ -41,8 +41,8 @@ const KEY_SOURCES = [
   ...["state", "entries", "outcomes"].map((table) => `troupe_${table} WHERE`),
   ...STATUSES.map((status) => `troupe_messages WHERE status = '${status}' AND`),
 ].map((source) => `SELECT (SELECT min(key) FROM ${source} name = n AND key >= k) AS key FROM p`);
-const NEXT_KEY = `WITH p (n, k) AS (SELECT ?, max(?, ?)) SELECT ${selectText("key")}
-  FROM (${KEY_SOURCES.join(" UNION ALL ")}) t WHERE t.key IS NOT NULL ORDER BY t.key LIMIT 1`;
+const NEXT_KEY = `WITH p (n, k) AS (SELECT ?, max(?, ?)) SELECT CAST(min(key) AS BLOB) AS key
+  FROM (${KEY_SOURCES.join(" UNION ALL ")})`;
 
 export class SqliteTable implements StateTable {
   readonly database: object;
@@ -166,8 +166,8 @@ export class SqliteTable implements StateTable {
   listKeys(prefix: string, after: string | undefined, limit: number): Promise<string[]> {
     return this.#scan(() =>
       walkKeys(after, limit, (from) => {
-        const next = this.#get<{ key: string }>(NEXT_KEY, escapeKey(prefix), from);
-        return next?.key.startsWith(prefix) ? next : undefined;
+        const { key } = this.#get<{ key: string | null }>(NEXT_KEY, escapeKey(prefix), from)!;
+        return key?.startsWith(prefix) ? { key } : undefined;
       }).map(({ key }) => key)
     );
   }
