@@ -23,6 +23,7 @@ import { updatePerformancePage } from "./performance_page/update.ts";
 import { replicaFaults, replicas } from "./replicas.ts";
 import { restarts } from "./restarts.ts";
 import { sentMessages } from "./sent_messages.ts";
+import { rooms } from "./rooms.ts";
 import { service } from "./service.ts";
 import { simulation } from "./simulation.ts";
 import { singleton } from "./singleton.ts";
@@ -38,6 +39,7 @@ const SECTIONS: readonly Section[] = [
   actors,
   keys,
   durableKeys,
+  rooms,
   sentMessages,
   overload,
   observer,
@@ -71,6 +73,7 @@ const VARIABLES: Readonly<Record<string, string>> = {
   "--size": "BENCH_MIB", // MiB, for file transfers
   "--rounds": "BENCH_ROUNDS", // for `actors`, `start` and failovers; 1 for a quick check
   "--minutes": "BENCH_MINUTES", // for `service`, `overload` and `sent-messages`
+  "--entries": "BENCH_ENTRIES", // for `rooms`
   "--messages": "BENCH_MESSAGES", // for `sent-messages`
   "--warm": "BENCH_WARM", // for `tasks`
   "--part": "BENCH_PART", // for `small-files`, `machines`, `start` and `simulation`
