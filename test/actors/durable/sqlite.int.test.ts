@@ -4,10 +4,11 @@ import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { sqliteStorage } from "../../../src/actor.ts";
+import { actor, createSystem, keyed, sqliteStorage, supervisor } from "../../../src/actor.ts";
 import type { SqliteConnection } from "../../../src/actors/durable/sqlite/driver.ts";
 import { readSqlitePages } from "../../../src/actors/durable/sqlite/read_rows.ts";
 import { root } from "../../root.ts";
+import { eventually } from "../../support/eventually.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { openRecords } from "./contract.ts";
 import { createDatabase, useTables } from "./sqlite_tables.ts";
@@ -177,3 +178,33 @@ for (const source of ["path", "connection"] as const) {
     await checkTableLimits(tables.open);
   });
 }
+
+test("a database with additions of version 1 keeps its entries, messages and outcomes", async () => {
+  await using folder = await tempDir();
+  const path = join(folder.path, "state.db");
+  copyFileSync(join(root(), "test/actors/durable/additions_1.db"), path);
+  const pages = [];
+  for await (const page of readSqlitePages(sqliteStorage(path))) {
+    pages.push(`${page.table}: ${page.rows.map(({ key }) => key)}`);
+  }
+  assert.deepEqual(pages, ["state: é", "entries: é,é", "outcomes: é", "messages: z,z,é"]);
+  const start = actor(async (ctx) => {
+    const words = await ctx.state("");
+    return { add: (word: string) => words.value += word, list: () => ctx.entries("c").list() };
+  });
+  const [a, b] = ["a", "b"].map((name) => keyed({ name, start, storage: sqliteStorage(path) }));
+  await using system = await createSystem({ root: supervisor({}, [a!, b!]) });
+  const [sender, receiver] = [system.registry.via(a!, "é"), system.registry.via(b!, "z")];
+  assert.deepEqual(await sender.ask.list(), [[-1, { n: 1 }], ["😀", Uint8Array.of(0, 255)]]);
+  assert.equal(await sender.with({ idempotencyKey: "once" }).ask.add("x"), "x");
+  await eventually("both messages", async () => await receiver.ask.add("") === "12");
+});
+
+test("readSqlitePages() reads a database that has no additions", async () => {
+  await using folder = await tempDir();
+  const path = join(folder.path, "state.db");
+  copyFileSync(join(root(), "test/actors/durable/version_1.db"), path);
+  const tables = [];
+  for await (const { table } of readSqlitePages(sqliteStorage(path))) tables.push(table);
+  assert.deepEqual(tables, ["state"]);
+});

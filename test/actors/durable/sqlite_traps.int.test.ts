@@ -45,25 +45,29 @@ test("writes before and after the loss of the log survive a kill", DELETES_OPEN_
   }
 });
 
-test("a commit that loses its log is neither confirmed nor repeated", DELETES_OPEN_FILES, async () => {
-  await using folder = await tempDir();
-  const path = `${folder.path}/state.db`;
-  using tables = useTables(path);
-  const table = await tables.open("a");
-  const message = { name: "a", key: "k", body: "1", status: "queued", due: 0 } as const;
-  const faults = [() => deleteLog(path)];
-  const commit = {
-    get erases() {
-      faults.pop()?.();
-      return false;
-    },
-  };
-  const writes = [table.send(message), table.save("other", commit)];
-  await Promise.all(writes.map((write) => assert.rejects(write, /log was deleted/)));
-  assert.equal((await table.describe("k")).messages.queued, 1);
-  await table.save("k", set(1));
-  assert.equal(table.readStatus().problem, undefined);
-});
+test(
+  "a commit that loses its log is neither confirmed nor repeated",
+  DELETES_OPEN_FILES,
+  async () => {
+    await using folder = await tempDir();
+    const path = `${folder.path}/state.db`;
+    using tables = useTables(path);
+    const table = await tables.open("a");
+    const message = { name: "a", key: "k", body: "1", status: "queued", due: 0 } as const;
+    const faults = [() => deleteLog(path)];
+    const commit = {
+      get erases() {
+        faults.pop()?.();
+        return false;
+      },
+    };
+    const writes = [table.send(message), table.save("other", commit)];
+    await Promise.all(writes.map((write) => assert.rejects(write, /log was deleted/)));
+    assert.equal((await table.describe("k")).messages.queued, 1);
+    await table.save("k", set(1));
+    assert.equal(table.readStatus().problem, undefined);
+  },
+);
 
 test("writes fail while the log of another client is in the way", DELETES_OPEN_FILES, async () => {
   await using folder = await tempDir();
@@ -122,7 +126,9 @@ test("the busy timeout of a connection applies only to the user's statements", a
   await using db = await createDatabase();
   const read = () => db.query("PRAGMA busy_timeout")[0]![0];
   const during = new Set();
-  using tables = useTables(wrap(db.connection, (sql) => /BEGIN|WAL/.test(sql) && during.add(read())));
+  using tables = useTables(
+    wrap(db.connection, (sql) => /BEGIN|WAL/.test(sql) && during.add(read())),
+  );
   db.connection.exec("PRAGMA busy_timeout = 5000");
   const table = await tables.open("a");
   db.connection.exec("PRAGMA busy_timeout = 7000");
@@ -176,10 +182,12 @@ test("a name knows whether its previous process was killed, and which names shar
   assert.equal((await killed.open("a")).wasInterrupted, false);
 });
 
-test("no statement scans or sorts the records of a name", async () => {
+test("no statement scans or sorts the records of a name, even after ANALYZE", async () => {
   await using db = await createDatabase();
   const statements = new Set<string>();
   using tables = useTables(wrap(db.connection, (sql) => statements.add(sql)));
+  await (await tables.open("small")).save("k", { ...set(1), entries: [["c", "00", "1"]] });
+  db.connection.exec("ANALYZE");
   await checkTable(tables.open, 1, 4);
   for (const sql of statements) {
     if (/^CREATE/.test(sql) || !/troupe_(state|entries|messages|outcomes)/.test(sql)) continue;

@@ -58,17 +58,17 @@ export function applyCommits(handle: Handle, name: string, commits: readonly Key
     for (let start = 0; start < rows.length; start += ROWS_PER_STATEMENT) {
       const part = rows.slice(start, start + ROWS_PER_STATEMENT);
       const marks = new Array(part.length).fill(`(${part[0]!.map(() => "?")})`).join();
-      const result = handle.prepare(STEPS[step].replace("$", marks))
+      handle.prepare(STEPS[step].replace("$", marks))
         .run(...([] as SqlValue[]).concat(...part));
-      if (step === "handle" && countChanges(result) < part.length) {
+      if (step === "handle" && countChanges(handle) < part.length) {
         throw new Error("a handled message is no longer stored");
       }
     }
   }
 }
 
-export function countChanges(result: unknown): number {
-  return Number((result as { changes: number | bigint }).changes);
+export function countChanges(handle: Handle): number {
+  return Number((handle.prepare("SELECT changes() AS n").get() as { n: number | bigint }).n);
 }
 
 function planSteps(name: string, commits: readonly KeyCommit[]): { [S in Step]?: SqlValue[][] } {

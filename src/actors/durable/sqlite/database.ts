@@ -4,7 +4,7 @@ import { createHash } from "node:crypto";
 import { type Clock, StoreError, toError } from "../../mod.ts";
 import { attempt, connectLike, isBusy, retryIfBusy, type SqliteConnection } from "./driver.ts";
 import { Handle, LOST_LOG, type SqliteSource } from "./handle.ts";
-import { createMissingParts, findMissingParts } from "./schema.ts";
+import { findMissingParts, prepareTables } from "./schema.ts";
 
 /** How long an operation waits for another program's transaction. */
 export const BUSY_TIMEOUT_MS = 30_000;
@@ -104,7 +104,7 @@ export class Database {
     await this.run(() => handle.withoutBlocking(() => handle.configure()));
     return await this.run(() =>
       handle.commit(() => {
-        createMissingParts(handle.attachment);
+        prepareTables(handle.attachment);
         const running = handle.prepare("SELECT 1 FROM troupe_running WHERE name = ?").get(name);
         handle.prepare(
           "INSERT INTO troupe_names VALUES (?, 1) ON CONFLICT (name) DO UPDATE SET epoch = epoch + 1",

@@ -1,6 +1,6 @@
 // The tables of durable keys. Names, keys, collections, errors and outcome IDs are escaped.
 
-import type { Attachment } from "./driver.ts";
+import { type Attachment, attempt } from "./driver.ts";
 
 const VERSION = 1;
 
@@ -62,9 +62,14 @@ export function findMissingParts({ connection, schema }: Attachment): Part[] {
   throw new Error("its text encoding is not UTF-8. Use a separate database.");
 }
 
-export function createMissingParts({ connection, schema }: Attachment): void {
+export function prepareTables({ connection, schema }: Attachment): void {
   for (const part of findMissingParts({ connection, schema })) {
     connection.exec(`CREATE TABLE ${schema}.${part} (version INTEGER NOT NULL);
       INSERT INTO ${part} VALUES (${VERSION}); ${PARTS[part].replaceAll("main.", `${schema}.`)}`);
   }
+  // Statistics from a time when a table was nearly empty would turn its searches into scans.
+  attempt(() =>
+    connection.exec(`DELETE FROM ${schema}.sqlite_stat1 WHERE tbl GLOB 'troupe_*';
+      ANALYZE ${schema}.sqlite_master`)
+  );
 }

@@ -27,7 +27,7 @@ import type { SqlValue } from "./driver.ts";
 import { Writer } from "./writer.ts";
 
 /** A larger value is read on its own, so that a read can end at its size limit. */
-const MAX_INLINE_BYTES = 2_048;
+const MAX_INLINE_BYTES = 1_024;
 const MAX_BODIES_BYTES = 256 * 2 ** 10;
 
 const OF_KEY = "WHERE name = ? AND key = ?";
@@ -82,10 +82,11 @@ export class SqliteTable implements StateTable {
   removeOutcomes(time: number, limit: number): Promise<number> {
     const expired = `SELECT rowid FROM troupe_outcomes WHERE name = ? AND expires < ? ${LIMIT}`;
     const sql = `DELETE FROM troupe_outcomes WHERE rowid IN (${expired})`;
-    const remove = (): unknown => this.#database.handle.prepare(sql).run(this.#name, time, limit);
-    return this.#scan(() =>
-      this.#get(expired, time, 1) ? countChanges(this.#database.commit(remove)) : 0
-    );
+    const remove = (): number => {
+      this.#database.handle.prepare(sql).run(this.#name, time, limit);
+      return countChanges(this.#database.handle);
+    };
+    return this.#scan(() => this.#get(expired, time, 1) ? this.#database.commit(remove) : 0);
   }
 
   hasName(name: string): Promise<boolean> {
@@ -122,12 +123,13 @@ export class SqliteTable implements StateTable {
   }
 
   readMessages(key: string, status: string, from: number, limit: number): Promise<StoredMessage[]> {
-    const source = `${HEAD} FROM troupe_messages ${OF_KEY}`;
-    const sql = `SELECT ${selectSmall("body")}, ${source} AND status = +? AND id >= ?
-      ORDER BY id ${LIMIT}`;
+    const source =
+      `${HEAD} FROM troupe_messages INDEXED BY troupe_queues ${OF_KEY} AND status = +?`;
+    const address = [escapeKey(key), status];
+    const sql = `SELECT ${selectSmall("body")}, ${source} AND id >= ? ORDER BY id ${LIMIT}`;
     return this.#run(() => {
-      const rows = this.#all<StoredMessage>(sql, escapeKey(key), status, from, limit);
-      return this.#complete(rows, "body", source, [escapeKey(key)], MAX_BODIES_BYTES);
+      const rows = this.#all<StoredMessage>(sql, ...address, from, limit);
+      return this.#complete(rows, "body", source, address, MAX_BODIES_BYTES);
     });
   }
 

@@ -75,6 +75,6 @@ export class Writer {
     this.problem = undefined;
     this.totals.commits += batch.length;
     this.totals.bytes += bytes;
-    this.totals.commitMs += this.#host.clock.now() - start;
+    this.totals.commitMs += batch.length * (this.#host.clock.now() - start);
   }
 }
