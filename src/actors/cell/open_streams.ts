@@ -151,7 +151,9 @@ export class OpenStreams {
     const { scopes } = this.#node.base.contexts;
     const next = (): Promise<IteratorResult<unknown>> => items.next();
     const step = (): Promise<IteratorResult<unknown> | unknown[]> => {
-      if (items instanceof Subscription) return items.nextBatch();
+      if (items instanceof Subscription || this.#cell.work.forward && "nextBatch" in items) {
+        return (items as Subscription<unknown>).nextBatch();
+      }
       const hasChannels = this.subscriptions !== undefined;
       return relayed ??
         context.runInAsyncScope(hasChannels ? () => scopes.run(request, next) : next);

@@ -92,6 +92,11 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
     }
   }
 
+  /** Whether the latest reply has unread items. */
+  get isWithinBatch(): boolean {
+    return this.#items.length > 0;
+  }
+
   /** Returns the items of the next reply without widening the window, as a proxy needs. */
   relay(): Promise<unknown[]> {
     if (this.#failure !== undefined) return this.#rejectWithFailure();

@@ -59,6 +59,8 @@ export interface ReplyMessage {
   readonly k: "result" | "error" | "refused" | "stream" | "item" | "end";
   readonly n: number;
   readonly body?: Body;
+  /** Set for an item that is not the last of its batch. */
+  readonly continues?: true | undefined;
 }
 
 /** A hint that a key has a new stored message. A replica of an older release ignores it. */
