@@ -138,9 +138,11 @@ export class OpenStreams {
     // that the generator makes are attributed to that request.
     if (!(items instanceof Subscription)) work.current = request;
     work.track(itemRequest);
-    const over = (): boolean => {
-      // The reader must learn of the exit, instead of seeing the stream end normally.
-      if (this.#cell.isStopped && request.cancelledAt !== undefined) return false;
+    const over = (isEnd: boolean): boolean => {
+      const { isStopped, durability, terminateCallbacks } = this.#cell;
+      // The reader must learn of the exit, unless `onTerminate` may have ended the stream on purpose.
+      const isCutOff = request.cancelledAt !== undefined || isEnd && !terminateCallbacks;
+      if (isStopped && durability && isCutOff) return false;
       work.untrack(itemRequest);
       return this.#cell.state !== "dead";
     };
@@ -163,7 +165,7 @@ export class OpenStreams {
       (result) => {
         const batch = Array.isArray(result) ? result : result.done ? [] : wrapItem(result.value);
         if (batch.length === 0) this.delete(stream);
-        if (!over() || work.succeed(itemRequest, batch)) return;
+        if (!over(batch.length === 0) || work.succeed(itemRequest, batch)) return;
         // The item could not be sent, so the reader has received an error. The reader then
         // considers the stream finished and will not cancel it, so close the stream here.
         this.cancelStream(itemRequest.origin, ask, new Error("an item could not be sent"));
@@ -172,7 +174,7 @@ export class OpenStreams {
         this.delete(stream);
         const expected = request.isCancellationError(thrown) ||
           request.cancelledAt !== undefined && isPrematureClose(thrown);
-        if (over() && !expected) work.fail(itemRequest, thrown, request);
+        if (over(true) && !expected) work.fail(itemRequest, thrown, request);
       },
     ).then(() => {
       if (stream.sent === sent) stream.sent = undefined;

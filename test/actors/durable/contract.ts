@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { setTimeout } from "node:timers/promises";
+import { deserialize, serialize } from "node:v8";
 import {
   child,
   createSystem,
@@ -114,17 +115,19 @@ export function describeStorageContract(title: string, options: ContractOptions)
 
   describe(title, () => {
     check("runs random transactions like a plain Map", async ({ key, restart }) => {
+      const run = (at: number, program: unknown) =>
+        key(`${at}`).run(serialize(program)).then(deserialize, ({ code }) => code);
       const runs = [1, 2, 3].map((seed) => samplePrograms(seed, 120));
       const actual = await Promise.all(
         runs.map((programs, at) =>
           Promise.all(
-            programs.map((program) => key(`${at}`).run(program).catch(({ code }) => code)),
+            programs.map((program) => run(at, program)),
           )
         ),
       );
       await restart();
       for (const [at, programs] of runs.entries()) {
-        const last = await key(`${at}`).run(READ_ALL);
+        const last = await run(at, READ_ALL);
         assert.deepEqual([...actual[at], last], predict([...programs, READ_ALL]));
       }
     });

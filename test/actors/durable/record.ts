@@ -47,7 +47,8 @@ export const record = actor(async (ctx: ActorContext, key: string) => {
     return count() < 0 ? refuse("too low") : count();
   };
   return {
-    run: (program: Program) => runProgram(ctx, state, program),
+    /** Takes and returns bytes, because calls between replicas cannot carry lone surrogates. */
+    run: (program: Uint8Array) => runProgram(ctx, state, deserialize(program)).then(serialize),
     add,
     transfer(to: string, amount: number, delay?: number) {
       ctx.registry.via(to).with({ delay }).send.add(amount);

@@ -61,7 +61,10 @@ async function open(
   ]);
   const world = await simulate({ seed: 1, root, onCrash: false });
   t.after(() => world[Symbol.asyncDispose]());
-  world.system.on("storage.warning", ({ data }) => warnings.push(String(data.problem)));
+  world.system.on(
+    "storage.warning",
+    ({ data }) => warnings.push(String(data.message).replace('keyed("k"): ', "")),
+  );
   const [a, b]: any[] = [world.registry.via("k/a"), world.registry.via("k/b")];
   await Promise.all([a.ask.read(), b.ask.read()]);
   return { world, log, warnings, a, b };

@@ -75,6 +75,7 @@ export function clientWorld(): ClientWorld {
     cancelAsk: () => {},
     drop: () => {},
     tellAfterLookup: (send) => void send(plain.tell),
+    findTransaction: () => undefined,
     findCached: () => undefined,
     isKeyed: () => false,
     resolve: (name, stale) => client.resolve(name, stale),
