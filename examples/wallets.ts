@@ -18,7 +18,7 @@ await everySeed(100, async (world) => {
   await world.advance(100);
   await world.calm();
   await world.advance(60_000);
-  const total = (await ada.read()).balance + (await bob.read()).balance;
+  const total = await ada.balance() + await bob.balance();
   if (total !== 2 * OPENING_BALANCE) throw new Error(`The total is ${total}`);
 }, { root, faults: true });
 console.log("No money was lost");

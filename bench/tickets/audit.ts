@@ -1,8 +1,8 @@
 // The rules of the ticket shop, for its simulation and its run on real processes.
 
 import assert from "node:assert/strict";
-import { PRICE, type SeatMap } from "../../examples/tickets/show.ts";
-import { type Account, OPENING_BALANCE } from "../../examples/tickets/wallet.ts";
+import type { SeatMap } from "../../examples/tickets/show.ts";
+import { type Account, OPENING_BALANCE, PRICE } from "../../examples/tickets/wallet.ts";
 
 /**
  * Throws if a shop has broken a rule. Call it after all holds and payments have had time to end.
@@ -14,7 +14,9 @@ export function audit(
   accounts: readonly Account[],
   paid: readonly string[],
 ): void {
-  const tickets = accounts.flatMap((account) => account.tickets);
+  const payments = accounts.flatMap((account) => account.payments)
+    .map(([booking, payment]) => ({ booking, ...payment }));
+  const tickets = payments.filter((payment) => payment.status === "paid");
   const owned = tickets.map(({ show, seat }) => `${show}/${seat}`);
   assert.ok(new Set(owned).size === owned.length, "a seat was sold twice");
   const sold = [...shows].flatMap(([show, seats]) =>

@@ -8,9 +8,9 @@ import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { HOLD_MS, type SeatMap, SEATS } from "../../examples/tickets/show.ts";
 import type { Account } from "../../examples/tickets/wallet.ts";
+import { type ExampleServer, startExample } from "../example_server.ts";
 import { startDatabase } from "../singleton/databases.ts";
 import { audit } from "./audit.ts";
-import { type Shop, startShop } from "./shop.ts";
 
 const [seconds = 300, rate = 50] = process.argv.slice(2).map(Number);
 assert.ok(seconds >= 60 && rate > 0, "Pass at least 60 seconds, and a positive rate");
@@ -18,10 +18,11 @@ assert.ok(seconds >= 60 && rate > 0, "Pass at least 60 seconds, and a positive r
 const MAX_GROWTH = 1.1;
 
 await using database = await startDatabase("postgres");
-const start = (): Promise<Shop> => startShop({ databasePort: database.port });
+const start = (): Promise<ExampleServer> =>
+  startExample("tickets", { databasePort: database.port });
 /** The first replica is never replaced, so that a leak would show in its memory. */
 const shops = [await start(), await start(), await start()];
-const pickShop = (): Shop => shops[randomInt(shops.length)]!;
+const pickShop = (): ExampleServer => shops[randomInt(shops.length)]!;
 const [shows, buyers] = [new Set<string>(), new Set<string>()];
 const paid: string[] = [];
 const failures = new Map<string, number>();
@@ -55,7 +56,10 @@ async function visit(number: number): Promise<void> {
   const held = await request<{ booking: string }>(`POST /hold?${query}&seat=${seat}`);
   if (held === undefined) return;
   const pay = () => request<{ status: string }>(`POST /pay?${query}&booking=${held.booking}`);
-  const replies = await Promise.all(Array.from({ length: randomInt(3) }, pay));
+  let replies = await Promise.all(Array.from({ length: randomInt(3) }, pay));
+  for (let poll = 0; poll < 30 && replies.some((reply) => reply?.status === "pending"); poll++) {
+    replies = [await setTimeout(1_000).then(pay)];
+  }
   if (replies.some((reply) => reply?.status === "paid")) paid.push(held.booking);
 }
 

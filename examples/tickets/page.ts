@@ -1,5 +1,6 @@
 /** The seat map. The query string selects the show and the buyer. */
-import { HOLD_MS, PRICE, SEATS } from "./show.ts";
+import { HOLD_MS, SEATS } from "./show.ts";
+import { PRICE } from "./wallet.ts";
 
 export const PAGE: string = `<!doctype html>
 <html lang="en">
@@ -38,9 +39,17 @@ export const PAGE: string = `<!doctype html>
   async function showBalance() {
     print("wallet", buyer + " has €" + (await call("GET", "/wallet")).balance + ".");
   }
+  async function pay(booking) {
+    while (true) {
+      const { status } = await call("POST", "/pay", { booking });
+      if (status !== "pending") return status;
+      print("message", "The payment is pending.");
+      await new Promise((resolve) => setTimeout(resolve, 200));
+    }
+  }
   async function select(seat, isFree) {
     const { booking } = await call("POST", "/hold", { seat });
-    const status = isFree ? "held for you" : (await call("POST", "/pay", { booking })).status;
+    const status = isFree ? "held for you" : await pay(booking);
     print("message", "Seat " + seat + " is " + status + ".");
     await showBalance();
   }

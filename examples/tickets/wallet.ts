@@ -1,62 +1,37 @@
-/** One buyer's money and tickets. There are no transactions across keys, so it pays by outbox. */
-import { actor, type ActorContext, type ActorDefinition, refuse } from "../../src/actor.ts";
-import { PRICE, type Show } from "./show.ts";
+/** One buyer's money and payments. The show settles each payment with a seat or a refund. */
+import { actor, type ActorDefinition, refuse } from "../../src/actor.ts";
+import type { Show } from "./show.ts";
 
 export const OPENING_BALANCE = 100;
-const RETRY_MS = 2_000;
+export const PRICE = 10;
 
-interface Payment {
-  readonly show: string;
-  readonly booking: string;
-}
-
-export interface Account {
-  readonly balance: number;
-  /** The payments that were debited, and whose shows have not replied. */
-  readonly outbox: readonly Payment[];
-  readonly tickets: readonly (Payment & { readonly seat: number })[];
-}
+type Payment = { status: "pending" | "refunded" } | { status: "paid"; show: string; seat: number };
+export type Account = { balance: number; payments: [booking: string, payment: Payment][] };
 
 export interface Wallet {
-  /** Charges at most once for a booking. A pending payment completes without another call. */
-  pay(show: string, booking: string): Promise<"paid" | "pending" | "refunded">;
-  read(): Account;
+  /** Charges at most once for a booking. A repeated call returns the current status. */
+  pay(show: string, booking: string): Promise<Payment["status"]>;
+  settle(booking: string, payment: Payment): void;
+  read(): Promise<Account>;
 }
 
-export const wallet: ActorDefinition<string, Wallet> = actor(async (ctx: ActorContext, buyer) => {
-  const account = await ctx.state<Account>({ balance: OPENING_BALANCE, outbox: [], tickets: [] });
-  const save = (next: Account): Promise<void> =>
-    account.set(next, { alarm: next.outbox.length > 0 ? ctx.clock.wall() + RETRY_MS : null });
-
-  async function deliver(payment: Payment): ReturnType<Wallet["pay"]> {
-    const show = ctx.registry.via<Show>(`show/${payment.show}`).with({ timeout: RETRY_MS });
-    const seat = await show.ask.sell(payment.booking, buyer).catch(() => undefined);
-    // A failed call may have sold the seat, so only the show's reply can justify a refund.
-    if (seat === undefined) return "pending";
-    const { balance, outbox, tickets } = account.value;
-    await save({
-      balance: seat === null ? balance + PRICE : balance,
-      outbox: outbox.filter(({ booking }) => booking !== payment.booking),
-      tickets: seat === null ? tickets : [...tickets, { ...payment, seat }],
-    });
-    return seat === null ? "refunded" : "paid";
-  }
-
-  ctx.onAlarm(async () => {
-    for (const payment of account.value.outbox) await deliver(payment);
-    await save(account.value); // sets the alarm again if a payment is still pending
-  });
-
+export const wallet: ActorDefinition<string, Wallet> = actor(async (ctx, buyer) => {
+  const balance = await ctx.state(OPENING_BALANCE);
+  const payments = ctx.entries<Payment, string>("payments");
   return {
     async pay(show, booking) {
-      const { balance, outbox, tickets } = account.value;
-      if (tickets.some((ticket) => ticket.booking === booking)) return "paid";
-      if (outbox.some((payment) => payment.booking === booking)) return "pending";
-      if (balance < PRICE) refuse("The balance is too low");
-      // One write saves the debit, the outbox entry and the alarm.
-      await save({ balance: balance - PRICE, outbox: [...outbox, { show, booking }], tickets });
-      return await deliver({ show, booking });
+      const earlier = await payments.get(booking);
+      if (earlier) return earlier.status;
+      if (balance.value < PRICE) refuse("The balance is too low");
+      balance.value -= PRICE;
+      payments.set(booking, { status: "pending" });
+      ctx.registry.via<Show>(`show/${show}`).send.sell(booking, buyer); // saved with the debit
+      return "pending";
     },
-    read: () => account.value,
+    settle(booking, payment) {
+      payments.set(booking, payment);
+      if (payment.status === "refunded") balance.value += PRICE;
+    },
+    read: async () => ({ balance: balance.value, payments: await payments.list() }),
   };
 });

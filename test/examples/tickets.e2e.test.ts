@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { startDatabase } from "../../bench/singleton/databases.ts";
-import { startShop } from "../../bench/tickets/shop.ts";
+import { startExample } from "../../bench/example_server.ts";
 import { needs } from "../distributed/singleton/databases/requirement.ts";
 import { noBrowser, openPage } from "../support/browser.ts";
 import { eventually } from "../support/eventually.ts";
@@ -13,14 +13,14 @@ const seat = (page: Page, name: string) => page.getByRole("button", { name, exac
 
 test("the shop on SQLite charges once for a payment that is repeated after SIGKILL", async () => {
   await using dir = await tempDir();
-  await using first = await startShop({ folder: dir.path });
+  await using first = await startExample("tickets", { folder: dir.path });
   const { body } = await first.request("POST /hold?show=lear&seat=1&buyer=ada");
   const pay = `POST /pay?show=lear&buyer=ada&booking=${body.booking}`;
-  assert.deepEqual((await first.request(pay)).body, { status: "paid" });
+  assert.deepEqual((await first.request(pay)).body, { status: "pending" });
   await first.stop("SIGKILL");
 
-  await using second = await startShop({ folder: dir.path });
-  assert.deepEqual((await second.request(pay)).body, { status: "paid" });
+  await using second = await startExample("tickets", { folder: dir.path });
+  await eventually("the sale", async () => (await second.request(pay)).body.status === "paid");
   assert.equal((await second.request("GET /wallet?buyer=ada")).body.balance, 90);
   for (const [seat, status] of [[1, 409], [0, 409], [25, 409], ["x", 409], ["", 400]]) {
     const reply = await second.request(`POST /hold?show=lear&buyer=bob&seat=${seat}`);
@@ -35,9 +35,9 @@ test("a seat bought through one replica changes on another's page, also after a 
   skip: noBrowser || needs("postgres").skip,
 }, async () => {
   await using database = await startDatabase("postgres");
-  await using first = await startShop({ databasePort: database.port });
+  await using first = await startExample("tickets", { databasePort: database.port });
   const [{ id }] = await database.run("SELECT id FROM troupe_members");
-  await using second = await startShop({ databasePort: database.port });
+  await using second = await startExample("tickets", { databasePort: database.port });
   await eventually("the first move", async () => {
     const [{ members }] = (await second.request("GET /ready")).body;
     return members.some(({ isLocal, shards }) => isLocal && shards > 0);

@@ -2,35 +2,12 @@ import { everySeed, simulate, type TestWorld } from "../../src/testing.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { audit } from "../../bench/tickets/audit.ts";
-import { HOLD_MS, PRICE, type Show, show } from "../../examples/tickets/show.ts";
-import {
-  type Account,
-  OPENING_BALANCE,
-  type Wallet,
-  wallet,
-} from "../../examples/tickets/wallet.ts";
-import { actor, keyed, postgresStorage, sqliteStorage, supervisor } from "../../src/mod.ts";
+import { HOLD_MS, type Show, show } from "../../examples/tickets/show.ts";
+import { OPENING_BALANCE, PRICE, type Wallet, wallet } from "../../examples/tickets/wallet.ts";
+import { keyed, supervisor } from "../../src/mod.ts";
+import { STORAGES, withTellForSend } from "./durable.ts";
 
-/** Deliberately broken: nothing completes or refunds a payment that fails after its debit. */
-const naiveWallet: typeof wallet = actor(async (ctx, buyer) => {
-  const account = await ctx.state<Account>({ balance: OPENING_BALANCE, outbox: [], tickets: [] });
-  return {
-    async pay(show, booking) {
-      const { balance, tickets } = account.value;
-      if (tickets.some((ticket) => ticket.booking === booking)) return "paid";
-      await account.set({ ...account.value, balance: balance - PRICE });
-      const seat = await ctx.registry.via<Show>(`show/${show}`).ask.sell(booking, buyer);
-      const change = seat === null
-        ? { balance }
-        : { tickets: [...tickets, { show, booking, seat }] };
-      await account.set({ ...account.value, ...change });
-      return seat === null ? "refunded" : "paid";
-    },
-    read: () => account.value,
-  };
-});
-
-/** Two buyers compete for seats, send each payment twice, and abandon one hold. */
+/** Two buyers compete for seats, repeat each payment, and abandon one hold. */
 async function sellSeats(world: TestWorld): Promise<void> {
   const hamlet = world.registry.via<Show>("show/hamlet").ask;
   const walletOf = (buyer: string) => world.registry.via<Wallet>(`wallet/${buyer}`).ask;
@@ -39,9 +16,10 @@ async function sellSeats(world: TestWorld): Promise<void> {
   async function buy(buyer: string, seats: readonly number[]): Promise<void> {
     for (const seat of seats) {
       const booking = await hamlet.hold(seat, buyer).catch(() => undefined);
-      for (let attempt = 1; booking !== undefined && attempt <= 2; attempt++) {
+      for (let attempt = 1; booking !== undefined && attempt <= 3; attempt++) {
         const status = await walletOf(buyer).pay("hamlet", booking).catch(() => "unknown");
         if (status === "paid") paid.push(booking);
+        if (attempt === 2) await world.advance(100);
       }
     }
   }
@@ -53,12 +31,7 @@ async function sellSeats(world: TestWorld): Promise<void> {
   audit(new Map([["hamlet", await hamlet.seats()]]), accounts, paid);
 }
 
-const SETUPS = [
-  { name: "SQLite", seeds: 100, storage: sqliteStorage("never_created.db") },
-  { name: "replicas", seeds: 25, storage: postgresStorage({ query: () => assert.fail() }) },
-];
-
-for (const { name, seeds, storage } of SETUPS) {
+for (const { name, seeds, storage } of STORAGES) {
   const shopWith = (start: typeof wallet) =>
     supervisor({ intensity: 100 }, [
       keyed({ name: "show", start: show, storage, idleTimeout: 10_000 }),
@@ -69,8 +42,8 @@ for (const { name, seeds, storage } of SETUPS) {
     await everySeed(seeds, sellSeats, { root: shopWith(wallet), faults: true });
   });
 
-  test(`the search finds that a wallet without an outbox loses money on ${name}`, async () => {
-    const root = shopWith(naiveWallet);
+  test(`the search finds that a wallet with tell for send loses money on ${name}`, async () => {
+    const root = shopWith(withTellForSend(wallet));
     await everySeed(1, sellSeats, { root });
     await assert.rejects(everySeed(300, sellSeats, { root, faults: true }), /money was lost/);
   });
@@ -84,6 +57,11 @@ for (const { name, seeds, storage } of SETUPS) {
     for await (const [first] of await hamlet.watch()) if (seen.push(first) === 2) break;
     assert.deepEqual(seen, ["held", "free"]);
     const renewed = await hamlet.hold(1, "ada");
+    const bob = world.registry.via<Wallet>("wallet/bob").ask;
+    assert.equal(await bob.pay("hamlet", renewed), "pending");
+    for (const booking of [expired, renewed]) await ada.pay("hamlet", booking);
+    await world.advance(1_000);
+    assert.equal(await bob.pay("hamlet", renewed), "refunded");
     assert.equal(await ada.pay("hamlet", expired), "refunded");
     assert.equal(await ada.pay("hamlet", renewed), "paid");
     assert.equal((await ada.read()).balance, OPENING_BALANCE - PRICE);

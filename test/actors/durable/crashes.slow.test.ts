@@ -71,7 +71,7 @@ test("wallets lose no money if their keyed() child is killed", async () => {
     await world.system.kill(router!);
     await world.advance(10_000);
     assert.equal(
-      (await ada!.ask.read()).balance + (await bob!.ask.read()).balance,
+      await ada!.ask.balance() + await bob!.ask.balance(),
       2 * OPENING_BALANCE,
     );
   }, { root: supervisor({}, [keyed({ name: "wallet", start: wallet, storage })]) });

@@ -7,7 +7,7 @@ import { createInterface } from "node:readline";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { type Account, OPENING_BALANCE, wallet } from "../../../examples/wallets/wallet.ts";
+import { OPENING_BALANCE, wallet } from "../../../examples/wallets/wallet.ts";
 import { createSystem, keyed, moduleUrl, sqliteStorage, supervisor } from "../../../src/actor.ts";
 import { loadDriver } from "../../../src/actors/durable/sqlite/driver.ts";
 import { tempDir } from "../../support/temp_dir.ts";
@@ -53,22 +53,21 @@ test(`wallets lose no money and no acknowledged transfer in ${KILLS} SIGKILLs`, 
         key: string;
         value: string;
       }[])
-        .map(({ key, value }) => [key, JSON.parse(value) as Account]),
+        .map(({ key, value }) => [key, Number(value)]),
     );
-  const countUnfinished = () => [...read().values()].flatMap(({ outbox }) => outbox).length;
+  const countUnfinished = () => reader.prepare("SELECT id FROM troupe_messages").all().length;
   const unfinished = countUnfinished();
   assert.ok(unfinished > 0, "the kills interrupted no transfer");
-  // Nothing calls the wallets, so their alarms must finish the transfers.
+  // Nothing calls the wallets, so the stored messages must finish the transfers.
   await using _system = await createSystem({ root });
   for (let waited = 0; countUnfinished() > 0; waited += await setTimeout(100, 100)) {
-    assert.ok(waited < 60_000, "the outboxes are not empty");
+    assert.ok(waited < 60_000, "some credits were not delivered");
   }
-  const accounts = read();
-  const total = [...accounts.values()].reduce((sum, { balance }) => sum + balance, 0);
-  assert.equal(total, accounts.size * OPENING_BALANCE);
+  const balances = read();
+  const total = [...balances.values()].reduce((sum, balance) => sum + balance, 0);
+  assert.equal(total, balances.size * OPENING_BALANCE);
   for (const [line, count] of acknowledged) {
-    const [from, to] = line.split(/[ .]/);
-    assert.ok(accounts.get(to!)!.received[`wallet/${from}`]! >= count, line);
+    assert.ok(balances.get(`to-${line.slice(0, -1)}`)! >= OPENING_BALANCE + count, line);
   }
   const transfers = [...acknowledged.values()].reduce((a, b) => a + b);
   t.diagnostic(`${transfers} acknowledged transfers, ${unfinished} unfinished after the last kill`);

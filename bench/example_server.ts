@@ -1,17 +1,16 @@
-// Runs `examples/tickets` as a process.
+// Runs the server of an example as a process.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { moduleUrl, RUNTIME } from "../../src/actor.ts";
-import { freePort } from "../free_port.ts";
+import { moduleUrl, RUNTIME } from "../src/actor.ts";
+import { freePort } from "./free_port.ts";
 
-const MAIN = fileURLToPath(moduleUrl("../../examples/tickets/main.ts", import.meta.url));
 const START_TIMEOUT_MS = 60_000;
 
-export interface Shop extends AsyncDisposable {
+export interface ExampleServer extends AsyncDisposable {
   readonly url: string;
   readonly pid: number;
   /** Returns the HTTP status and the JSON of a request such as `GET /ready`. */
@@ -20,12 +19,14 @@ export interface Shop extends AsyncDisposable {
   stop(signal: NodeJS.Signals): Promise<number | null>;
 }
 
-/** Starts a shop on SQLite in `folder`, or as a replica on `databasePort`. Waits until it is ready. */
-export async function startShop(
+/** Starts a server on SQLite in `folder`, or as a replica on `databasePort`, and awaits readiness. */
+export async function startExample(
+  name: "tickets" | "chat",
   { folder, databasePort }: { readonly folder?: string; readonly databasePort?: number },
-): Promise<Shop> {
+): Promise<ExampleServer> {
+  const main = fileURLToPath(moduleUrl(`../examples/${name}/main.ts`, import.meta.url));
   const port = await freePort();
-  const child = spawn(process.execPath, RUNTIME === "deno" ? ["run", "-A", MAIN] : [MAIN], {
+  const child = spawn(process.execPath, RUNTIME === "deno" ? ["run", "-A", main] : [main], {
     cwd: folder,
     stdio: ["ignore", "ignore", "inherit"],
     env: {
@@ -39,26 +40,26 @@ export async function startShop(
   const kill = (): void => void child.kill("SIGKILL");
   process.once("exit", kill);
   const exited = once(child, "exit").finally(() => process.off("exit", kill));
-  const shop: Shop = {
+  const server: ExampleServer = {
     url: `http://127.0.0.1:${port}`,
     pid: child.pid!,
     async request<T>(line: string) {
       const [method = "", path] = line.split(" ");
-      const response = await fetch(shop.url + path, { method });
+      const response = await fetch(server.url + path, { method });
       return { status: response.status, body: await response.json() as T };
     },
     async stop(signal) {
       // After `child.kill()`, Deno reports the signal instead of the exit code.
-      if (child.exitCode === null && child.signalCode === null) process.kill(shop.pid, signal);
+      if (child.exitCode === null && child.signalCode === null) process.kill(server.pid, signal);
       return (await exited)[0];
     },
-    [Symbol.asyncDispose]: async () => void await shop.stop("SIGKILL"),
+    [Symbol.asyncDispose]: async () => void await server.stop("SIGKILL"),
   };
   const end = performance.now() + START_TIMEOUT_MS;
   while (child.exitCode === null && performance.now() < end) {
-    if ((await shop.request("GET /ready").catch(() => undefined))?.status === 200) return shop;
+    if ((await server.request("GET /ready").catch(() => undefined))?.status === 200) return server;
     await setTimeout(100);
   }
   kill();
-  throw new Error("The shop did not become ready");
+  throw new Error("The server did not become ready");
 }
