@@ -1,0 +1,116 @@
+import { everySeed, simulate, type TestWorld } from "../../src/testing.ts";
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { bot } from "../../examples/chat/bot.ts";
+import { type Message, PAGE_SIZE, type Room, room, type Token } from "../../examples/chat/room.ts";
+import { keyed, supervisor } from "../../src/mod.ts";
+import { STORAGES, withTellForSend } from "./durable.ts";
+
+const lobbyOf = (world: TestWorld) => world.registry.via<Room>("room/lobby");
+
+/** Reads the room like a client, which resumes after its last message if the stream ends. */
+function follow(world: TestWorld) {
+  const [messages, tokens] = [[] as Message[], [] as Token[]];
+  const closed = new AbortController();
+  const { ask } = lobbyOf(world).with({ signal: closed.signal });
+  async function read(): Promise<void> {
+    for await (const update of await ask.watch(messages.at(-1)?.id ?? 0)) {
+      "id" in update ? messages.push(update) : tokens.push(update);
+    }
+  }
+  void (async () => {
+    while (!closed.signal.aborted) {
+      await read().catch(() => closed.signal.aborted || world.advance(500));
+    }
+  })();
+  return { messages, tokens, [Symbol.dispose]: () => closed.abort() };
+}
+
+/** Two authors repeat each post until it is confirmed. */
+async function converse(world: TestWorld): Promise<void> {
+  using reader = follow(world);
+  const texts = ["hello", "@bot why?", "bye"];
+  await Promise.all(["ada", "bob"].map(async (author) => {
+    for (const text of texts) {
+      const { ask } = lobbyOf(world).with({ idempotencyKey: `${author} ${text}` });
+      for (let attempt = 1; await ask.post(author, text).catch(() => true); attempt++) {
+        assert.ok(attempt < 1_000, "a post keeps failing");
+        await world.advance(500);
+      }
+    }
+  }));
+  await world.advance(5_000);
+  await world.calm();
+  await world.advance(30_000);
+
+  const history = (await lobbyOf(world).ask.history()).toReversed();
+  const postsOf = (name: string) => history.filter(({ author }) => author === name);
+  for (const name of ["ada", "bob"]) assert.deepEqual(postsOf(name).map(({ text }) => text), texts);
+  assert.deepEqual(
+    postsOf("bot").map(({ replyTo }) => replyTo),
+    history.filter(({ text }) => text === "@bot why?").map(({ id }) => id),
+    "each question needs one reply",
+  );
+  for (const { text } of postsOf("bot")) assert.match(text, /^You wrote "@bot why\?"[^"]+that\.$/);
+  assert.deepEqual(reader.messages, history);
+}
+
+for (const { name, seeds, storage } of STORAGES) {
+  const chatWith = (start: typeof room) =>
+    supervisor({ intensity: 100 }, [
+      keyed({ name: "room", start, storage }),
+      keyed({ name: "bot", start: bot, storage }),
+    ]);
+  const root = chatWith(room);
+
+  test(`the chat stores and shows each post and reply once, despite faults on ${name}`, async () => {
+    await everySeed(seeds, converse, { root, faults: true });
+  });
+
+  test(`the search finds that a room with tell for send loses replies on ${name}`, async () => {
+    const root = chatWith(withTellForSend(room));
+    await everySeed(1, converse, { root });
+    await assert.rejects(everySeed(300, converse, { root, faults: true }), /needs one reply/);
+  });
+
+  test(`the room accepts a post while the bot streams a reply on ${name}`, async () => {
+    await using world = await simulate({ seed: 1, root });
+    using reader = follow(world);
+    await lobbyOf(world).ask.post("ada", "@bot why?");
+    await world.until("a token", () => reader.tokens.length > 0);
+    await lobbyOf(world).ask.post("bob", "hello");
+    assert.equal(reader.tokens.length, 1);
+    await world.advance(5_000);
+    assert.deepEqual(reader.messages.map(({ author }) => author), ["ada", "bob", "bot"]);
+    assert.equal(reader.tokens.map(({ token }) => token).join(""), reader.messages[2]!.text);
+  });
+
+  test(`a reply that a crash interrupts is produced again and stored once on ${name}`, async () => {
+    await using world = await simulate({ seed: 1, root });
+    using reader = follow(world);
+    await lobbyOf(world).ask.post("ada", "@bot why?");
+    await world.until("three tokens", () => reader.tokens.length === 3);
+    for (const victim of name === "SQLite" ? ["bot/lobby"] : ["bot.1", "bot.2", "bot.3"]) {
+      await world.system.kill((await world.registry.whereis(victim))!);
+    }
+    await world.advance(30_000);
+    assert.deepEqual(reader.messages.map(({ author }) => author), ["ada", "bot"]);
+    const repeated = reader.tokens.slice(3).map(({ token }) => token);
+    assert.equal(repeated.join(""), reader.messages[1]!.text);
+  });
+
+  test(`a late reader and the history's pages have every message on ${name}`, async () => {
+    await using world = await simulate({ seed: 1, root });
+    const { ask } = lobbyOf(world);
+    const texts = Array.from({ length: 3 * PAGE_SIZE }, (_, index) => `post ${index}`);
+    await Promise.all(texts.slice(0, -10).map((text) => ask.post("ada", text)));
+    using reader = follow(world);
+    for (const text of texts.slice(-10)) await ask.post("ada", text);
+    await world.advance(1_000);
+    assert.deepEqual(reader.messages.map(({ text }) => text), texts);
+    const pages = [await ask.history()];
+    while (pages.length < 4) pages.push(await ask.history(pages.flat().at(-1)!.id));
+    assert.deepEqual(pages.map((page) => page.length), [PAGE_SIZE, PAGE_SIZE, PAGE_SIZE, 0]);
+    assert.deepEqual(pages.flat().reverse(), reader.messages);
+  });
+}
