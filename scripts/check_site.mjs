@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync , mkdtempSync, rmSync } from "node:fs";
 import { createServer } from "node:http";
+import { tmpdir } from "node:os";
 import { extname, join, posix } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
@@ -194,10 +195,13 @@ checkLinks();
 checkExports();
 // The example on the front page prints what its comment says.
 const env = { ...process.env, FORCE_COLOR: "0" };
-assert.equal(
-  execFileSync(process.execPath, ["site/example.mjs"], { cwd: root, env, encoding: "utf8" }),
-  "ada has 1\n",
-);
+const cwd = mkdtempSync(join(tmpdir(), "troupe-site-"));
+try {
+  const example = join(root, "site/example.mjs");
+  assert.equal(execFileSync(process.execPath, [example], { cwd, env, encoding: "utf8" }), "70\n");
+} finally {
+  rmSync(cwd, { recursive: true });
+}
 const server = createServer(({ url = "" }, response) => {
   const path = decodeURIComponent(new URL(url, "http://localhost").pathname).replace(
     /^\/troupe\//,

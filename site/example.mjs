@@ -1,12 +1,18 @@
-import { actor, createSystem, keyed, supervisor } from "troupe/actor";
+import { actor, createSystem, keyed, sqliteStorage, supervisor } from "troupe/actor";
 
-const cart = actor((_ctx, user) => {
-  const items = []; // private to this user's actor
-  return { add: (item) => `${user} has ${items.push(item)}` };
+const wallet = actor(async (ctx) => {
+  const balance = await ctx.state(100);
+  return {
+    pay(to, amount) {
+      balance.value -= amount;
+      ctx.registry.via(wallets, to).send.credit(amount); // saved with the debit
+      return balance.value;
+    },
+    credit: (amount) => balance.value += amount,
+  };
 });
-const root = supervisor({}, [keyed({ name: "cart", start: cart })]);
-const system = await createSystem({ root });
+const wallets = keyed({ name: "wallet", start: wallet, storage: sqliteStorage("bank.db") });
+const system = await createSystem({ root: supervisor({}, [wallets]) });
 
-const ada = system.registry.via("cart/ada"); // starts on its first call
-console.log(await ada.ask.add("tea")); // ada has 1
+console.log(await system.registry.via(wallets, "ada").ask.pay("bob", 30)); // 70
 await system.shutdown();

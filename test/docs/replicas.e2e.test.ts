@@ -15,14 +15,14 @@ async function readBlocks(page: string): Promise<string[]> {
   return [...text.matchAll(/^```\w+\n([^]*?)^```$/gm)].map(([, code = ""]) => code);
 }
 
-const [program = "", grants, listing = ""] = await readBlocks("docs/how-to/replicas.md");
-const [tables] = await readBlocks("docs/postgres_tables.md");
+const [program = "", listing = ""] = await readBlocks("docs/how-to/replicas.md");
+const [grants, tables, additions] = await readBlocks("docs/postgres_tables.md");
 
 test("the replicas guide's program shares a count, with only the documented grants", {
   skip: ON_DENO || needs("postgres").skip,
 }, async (t) => {
   await using database = await startDatabase("postgres");
-  await database.run(`CREATE ROLE app LOGIN; ${tables} ${grants}`);
+  await database.run(`CREATE ROLE app LOGIN; ${tables} ${additions} ${grants}`);
 
   async function startReplica() {
     const env = {

@@ -152,7 +152,7 @@ export const RUNTIME: Rows = {
   "storage.warning": {
     fields: { message: "text" },
     when:
-      "A `postgresStorage()` needs attention, for example because the database or another replica is unreachable. The message is also printed to stderr.",
+      "Durable keys need attention, for example because their database is locked or unreachable, work is over a minute late, or an actor loses updates. The message is also printed to stderr.",
   },
   "singleton.warning": {
     fields: { singleton: "text", voter: "text", message: "text" },
