@@ -9,7 +9,7 @@ import { createSandbox, typeLine } from "./shell.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
 import { missingFrom, tasksOf } from "./tutorial.ts";
 
-const GUIDES = { "find_a_race.md": 7, "inject_random_faults.md": 5 };
+const GUIDES = { "find_a_race.md": 8, "inject_random_faults.md": 5 };
 
 for (const [page, taskCount] of Object.entries(GUIDES)) {
   test(

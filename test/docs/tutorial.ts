@@ -11,21 +11,37 @@ export type Task =
   | { readonly file: string; readonly text: string }
   | Shown;
 
-const BLOCKS = /^```(yaml|js|sh)(?: exit=(\d+))?\n([^]*?)^```$(?:\n\n```text\n([^]*?)^```$)?/gm;
+const BLOCKS =
+  /^```(yaml|js|sh|diff)(?: exit=(\d+))?\n([^]*?)^```$(?:\n\n```text\n([^]*?)^```$)?/gm;
 
 /**
  * Returns the steps of a page. A block whose first comment names a file is saved, and an `sh` block
  * is run. `exit=1` after `sh` states the exit code, and a following `text` block states the output.
+ * A `diff` block changes the saved file that contains its old lines.
  */
 export function tasksOf(text: string): Task[] {
+  const files = new Map<string, string>();
   return [...text.matchAll(BLOCKS)].flatMap(
     ([, kind, exit = "0", body = "", shown = ""]): Task[] => {
       const prints = shown.split("\n").filter((line) => line !== "" && line !== "...");
       if (kind === "sh") return [{ command: body.trim(), exit: Number(exit), prints }];
-      const file = /^(?:#|\/\/) (\S+)\n/.exec(body)?.[1];
-      return file === undefined ? [] : [{ file, text: body }];
+      const [file, text] = kind === "diff"
+        ? applyDiff(files, body)
+        : [/^(?:#|\/\/) (\S+)\n/.exec(body)?.[1], body];
+      if (file === undefined) return [];
+      files.set(file, text);
+      return [{ file, text }];
     },
   );
+}
+
+function applyDiff(files: ReadonlyMap<string, string>, diff: string): [file: string, text: string] {
+  const before = diff.replace(/^\+.*\n|^[- ]/gm, "");
+  const after = diff.replace(/^-.*\n|^[+ ]/gm, "");
+  for (const [file, text] of files) {
+    if (text.includes(before)) return [file, text.replace(before, () => after)];
+  }
+  throw new Error(`No saved file contains these lines:\n${before}`);
 }
 
 /** Removes the parts of a line that differ between runs: numbers, folders and spaces. */

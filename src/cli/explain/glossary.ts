@@ -432,12 +432,36 @@ const ACTORS: readonly Row[] = [
     "A durable key has one JSON value, collections of entries, and one timer, its alarm. All are stored in a database and survive restarts.",
     "how-to/durable_keys",
   ],
-  ["transaction", "The changes that one message makes to a durable key. They are saved together when the method returns, and discarded if it throws.", "how-to/durable_keys"],
-["entries, collection", "An ordered set of IDs and values that belongs to a durable key, and is read on demand. Open it with `ctx.entries()`.", "how-to/durable_keys"],
-["channel", "A source of live updates, from `ctx.channel()`. It delivers each published item to the streams of its current readers, and stores nothing.", "how-to/durable_keys"],
-["send, outbox", "`ref.send` stores a message for a durable key in the sender's transaction, which replaces a hand-written outbox. The receiver's changes take effect exactly once, but its method and its `fetch` can run again.", "how-to/durable_keys"],
-["idempotency key", "The ID of a request to a durable key. A repeated call with the same ID returns the saved result. After a crash before the save, the method and its `fetch` can run again.", "how-to/durable_keys"],
-["load shedding", "Rejecting calls to overloaded keys before they start, so that the other calls finish within their timeouts.", "key_guarantees"],
+  [
+    "transaction",
+    "The changes that one message makes to a durable key. They are saved together when the method returns, and discarded if it throws.",
+    "how-to/durable_keys",
+  ],
+  [
+    "entries, collection",
+    "An ordered set of IDs and values that belongs to a durable key, and is read on demand. Open it with `ctx.entries()`.",
+    "how-to/durable_keys",
+  ],
+  [
+    "channel",
+    "A source of live updates, from `ctx.channel()`. It delivers each published item to the streams of its current readers, and stores nothing.",
+    "how-to/durable_keys",
+  ],
+  [
+    "send, outbox",
+    "`ref.send` stores a message for a durable key in the sender's transaction, which replaces a hand-written outbox. The receiver's changes take effect exactly once, but its method and its `fetch` can run again.",
+    "how-to/durable_keys",
+  ],
+  [
+    "idempotency key",
+    "The ID of a request to a durable key. A repeated call with the same ID returns the saved result. After a crash before the save, the method and its `fetch` can run again.",
+    "how-to/durable_keys",
+  ],
+  [
+    "load shedding",
+    "Rejecting calls to overloaded keys before they start, so that the other calls finish within their timeouts.",
+    "key_guarantees",
+  ],
 
   [
     "replica, shard",
