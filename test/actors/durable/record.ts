@@ -1,5 +1,6 @@
 // A durable actor for the storage tests. It reports its alarms with the event `record.alarm`.
 
+import { deserialize, serialize } from "node:v8";
 import {
   actor,
   type ActorContext,
