@@ -42,6 +42,7 @@ export class StateKeeper {
   readonly alarms: Scheduler;
   readonly queues: Scheduler;
   readonly delayed: Scheduler;
+  readonly #messages: Messages;
   readonly #siblings: Siblings;
   /** The last unfinished save of each key, which can outlive a killed actor. Never rejects. */
   readonly #saving = new Map<string, Promise<void>>();
@@ -63,7 +64,8 @@ export class StateKeeper {
     this.suspicions = new Suspicions(this);
     this.health = new Health(this);
     this.upkeep = new Upkeep(this);
-    const [limits, messages] = [new Limits(timing, maxActive), new Messages(this)];
+    const limits = new Limits(timing, maxActive);
+    const messages = this.#messages = new Messages(this);
     this.alarms = new Scheduler(timing, limits, alarmSource(this));
     this.queues = new Scheduler(timing, limits, messages.queues);
     this.delayed = new Scheduler(timing, limits, messages.delayed);
@@ -105,7 +107,8 @@ export class StateKeeper {
   }
 
   #save([key, epoch, commit, isAlarmNew]: SaveArgs, writer?: ActorId): Promise<void> {
-    const { row, sent, outcomes } = commit;
+    const { row, handled, sent, outcomes } = commit;
+    if (handled?.length) this.#messages.markHandled(handled);
     const write = (): Promise<void> => this.table.save(key, commit, epoch, writer);
     const saved = this.#saving.get(key)?.then(write) ?? write();
     const finish = (isSaved: boolean): void => {

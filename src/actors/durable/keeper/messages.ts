@@ -24,6 +24,8 @@ export class Messages {
   readonly #keeper: StateKeeper;
   /** The milliseconds per message of the latest batch in which each method succeeded. */
   readonly #costs = new Map<string, number>();
+  /** When the removal of the last message of each running batch reached the keeper, by its ID. */
+  readonly #handledAt = new Map<number, number>();
   readonly #pacer = new Pacer();
 
   constructor(keeper: StateKeeper) {
@@ -46,6 +48,12 @@ export class Messages {
       return heads.map((head) => ({ ...queueOf(head), id: head.id, position: head.due }));
     },
   };
+
+  /** A batch is timed without its last commit, so that a slow database does not shrink batches. */
+  markHandled(ids: readonly number[]): void {
+    const now = this.#keeper.timing.ctx.clock.now();
+    for (const id of ids) if (this.#handledAt.has(id)) this.#handledAt.set(id, now);
+  }
 
   async #run(work: Work): Promise<Next> {
     const { table, host, suspicions, settings, timing: { ctx: { clock } } } = this.#keeper;
@@ -119,11 +127,16 @@ export class Messages {
       methods.add(method);
       replies.push(host.call(key, method + SENT_SUFFIX, [delivery, ...args], meta));
     }
-    for (const [index, result] of (await Promise.allSettled(replies)).entries()) {
+    const last = messages[replies.length - 1]!.id;
+    this.#handledAt.set(last, began);
+    const results = await Promise.allSettled(replies);
+    const ms = this.#handledAt.get(last)! - began;
+    this.#handledAt.delete(last);
+    for (const [index, result] of results.entries()) {
       if (result.status === "rejected") return this.#recover(work, messages[index]!, result.reason);
       if (result.value !== true) return index > 0 ? "again" : { ms: FIRST_RETRY_MS };
     }
-    for (const method of methods) this.#costs.set(method, (clock.now() - began) / replies.length);
+    for (const method of methods) this.#costs.set(method, ms / replies.length);
     return replies.length < messages.length ? "again" : "done";
   }
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { actor, child, keyed, sqliteStorage, storedKeys, supervisor } from "../../../../src/mod.ts";
-import { MemoryRows } from "../../../../src/actors/durable/memory_rows.ts";
+import { MemoryRows, MemoryStore } from "../../../../src/actors/durable/memory_rows.ts";
 import { simulate } from "../../../../src/testing.ts";
 import { storageWith } from "./fake_storage.ts";
 import { openInboxes, STORAGES } from "./inbox.ts";
@@ -180,6 +180,17 @@ test("a poll finds a message whose hint from another thread is lost", async () =
     await world.world.settle();
   }
   assert.equal(mails, 2);
+});
+
+test("queued messages share commits on a slow database", async () => {
+  const rows = new MemoryStore().rows("inbox");
+  const storage = storageWith(
+    (ctx) => ({ save: (key, commit) => ctx.sleep(600).then(() => rows.save(key, commit)) }),
+    rows,
+  );
+  await using app = await openInboxes(storage);
+  await app.post("a", range(200));
+  assert.deepEqual(await app.readAfter(6_000, "a"), range(200));
 });
 
 test("a failed save is not an attempt", async () => {
