@@ -132,8 +132,8 @@ async function compareStreams(): Promise<Row[]> {
     lag: async () => (await broadcast("channel", 10, 3_000)).lag,
   });
   const rates = await runRounds(ROUNDS, {
-    channel: async () => (await broadcast("channel", READERS, 200)).rate,
-    generator: async () => (await broadcast("generator", READERS, 200)).rate,
+    channel: async () => (await broadcast("channel", READERS, WRITERS)).rate,
+    generator: async () => (await broadcast("generator", READERS, WRITERS)).rate,
   });
   return [
     { name: "most posts that a reader is behind 100 writers", unit: "", value: Math.max(...lag) },

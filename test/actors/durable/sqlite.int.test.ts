@@ -193,7 +193,7 @@ test("a database with additions of version 1 keeps its entries, messages and out
     return { add: (word: string) => words.value += word, list: () => ctx.entries("c").list() };
   });
   const [a, b] = ["a", "b"].map((name) => keyed({ name, start, storage: sqliteStorage(path) }));
-  await using system = await createSystem({ root: supervisor({}, [a!, b!]) });
+  await using system = await createSystem({ root: supervisor({}, [a!, b!]), onCrash: false });
   const [sender, receiver] = [system.registry.via(a!, "é"), system.registry.via(b!, "z")];
   assert.deepEqual(await sender.ask.list(), [[-1, { n: 1 }], ["😀", Uint8Array.of(0, 255)]]);
   assert.equal(await sender.with({ idempotencyKey: "once" }).ask.add("x"), "x");

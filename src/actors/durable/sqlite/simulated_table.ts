@@ -36,19 +36,13 @@ export async function openSimulatedTable(
   const file = await ctx.disk.open(PLACEHOLDER_PATH, mode);
   const byte = new Uint8Array(1);
   const totals = { commits: 0, bytes: 0, commitMs: 0 };
-  let previous: Promise<unknown> = Promise.resolve();
 
   const delay = <A extends unknown[], R>(read: (...args: A) => R) => (...args: A): Promise<R> =>
     file.read(byte, 0).then(() => read.apply(rows, args));
 
   async function save(key: string, commit: Commit, _epoch?: number, by?: ActorId): Promise<void> {
     const start = clock.now();
-    const written = file.write(byte, 0);
-    // The disk may reorder operations, but messages keep their order.
-    if (commit.sent?.length) {
-      await (previous = Promise.allSettled([previous, written]).then(() => {}));
-    }
-    await written;
+    await file.write(byte, 0);
     if (by && !isAlive(resources, by)) throw new Error("the write was lost in a crash");
     rows.save(key, commit);
     for (const sent of commit.sent ?? []) {
