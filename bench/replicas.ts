@@ -1,7 +1,7 @@
 import { runSelectedParts } from "./parts.ts";
 import { PHASES } from "./replicas/phases.ts";
 import type { Load } from "./replicas/replica.ts";
-import { ReplicaProcess, waitForOwners } from "./replicas/replica_process.ts";
+import { ReplicaProcess, waitForMessages, waitForOwners } from "./replicas/replica_process.ts";
 import { Trial } from "./replicas/trial.ts";
 import { compare, runRounds } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
@@ -15,7 +15,14 @@ const LOADS: Readonly<Record<string, Load>> = {
   "3,000 keys": MANY_KEYS,
   "lone caller": { ...MANY_KEYS, callers: 1, ms: 600 },
   "one key": { ...MANY_KEYS, keys: 1, ms: 600 },
-  "one key, interleaving": { ...MANY_KEYS, keys: 1, method: "addTogether", ms: 600 },
+};
+const ASSIGNMENT: Load = { ...MANY_KEYS, method: "assign", keys: 1_000, ms: 3_000 };
+const TRANSFERS: Load = { ...ASSIGNMENT, method: "assignBoth" };
+const TRANSACTIONS: Readonly<Record<string, Load & { readonly aim: string }>> = {
+  "one key": { ...ASSIGNMENT, keys: 1, aim: ">= 8" },
+  "1,000 keys": { ...ASSIGNMENT, aim: ">= 2" },
+  "idempotent calls": { ...ASSIGNMENT, isIdempotent: true, aim: ">= 1" },
+  "transfers": { ...TRANSFERS, aim: ">= 1" },
 };
 /** The time for each replica to compile its code and load the keys. */
 const WARM_UP_MS = { troupe: 8_000, plain: 4_000 };
@@ -29,12 +36,16 @@ export const replicas: Section = {
   title: "writes to keys across replicas, on PostgreSQL",
   async run(report) {
     const rows = await runSelectedParts(report, {
-      one: () => compareFleets(1, "1 replica", ">= 2"),
-      three: () => compareFleets(3, "3 replicas", ">= 1.2"),
+      one: () => withFleets(1, (...setup) => compareFleets(...setup, "1 replica", ">= 2")),
+      three: () => withFleets(3, (...setup) => compareFleets(...setup, "3 replicas", ">= 1.2")),
+      transactions: () => withFleets(1, compareTransactions),
     });
     return {
       rows,
-      notes: ['Each replica has 64 callers or a lone caller, and placement "local".'],
+      notes: [
+        'Each replica has 64 callers or a lone caller, and placement "local".',
+        "Transactions are compared with prepared statements. A transfer includes its credit.",
+      ],
     };
   },
 };
@@ -61,9 +72,13 @@ export const replicaFaults: Section = {
   },
 };
 
-async function compareFleets(size: number, label: string, aim: string): Promise<Row[]> {
+async function withFleets(
+  size: number,
+  measure: (database: Database, fleets: Fleets) => Promise<Row[]>,
+): Promise<Row[]> {
   await using database = await startDatabase("postgres", { fsync: true });
   await database.run(`CREATE TABLE plain (key text PRIMARY KEY, count int NOT NULL);
+    CREATE TABLE requests (id text PRIMARY KEY);
     INSERT INTO plain SELECT 'k' || n, 0 FROM generate_series(0, ${KEYS}) n; ANALYZE plain`);
   const { port } = database;
   const fleets: Fleets = {
@@ -75,19 +90,37 @@ async function compareFleets(size: number, label: string, aim: string): Promise<
     await Promise.all(all.map((replica) => replica.ready()));
     await waitForOwners(database, size);
     for (const kind of ["plain", "troupe"] as const) {
-      await countCalls(fleets[kind], { ...MANY_KEYS, ms: size * WARM_UP_MS[kind] });
+      await countCalls(database, fleets[kind], { ...MANY_KEYS, ms: size * WARM_UP_MS[kind] });
     }
-    const rows: Row[] = [];
-    for (const [name, load] of Object.entries(LOADS)) {
-      const [rate, cpu] = await compareLoad(database, fleets, `${label}, ${name}`, load);
-      rows.push(
-        ...load === MANY_KEYS ? [{ ...rate, aim }, { ...cpu, aim: "<= 0.33" }] : [rate, cpu],
-      );
-    }
-    return rows;
+    return await measure(database, fleets);
   } finally {
     await Promise.all(all.map((replica) => replica[Symbol.asyncDispose]()));
   }
+}
+
+async function compareFleets(
+  database: Database,
+  fleets: Fleets,
+  label: string,
+  aim: string,
+): Promise<Row[]> {
+  const rows: Row[] = [];
+  for (const [name, load] of Object.entries(LOADS)) {
+    const [rate, cpu] = await compareLoad(database, fleets, `${label}, ${name}`, load);
+    rows.push(
+      ...load === MANY_KEYS ? [{ ...rate, aim }, { ...cpu, aim: "<= 0.33" }] : [rate, cpu],
+    );
+  }
+  return rows;
+}
+
+async function compareTransactions(database: Database, fleets: Fleets): Promise<Row[]> {
+  const rows: Row[] = [];
+  for (const [name, { aim, ...load }] of Object.entries(TRANSACTIONS)) {
+    const [rate, cpu] = await compareLoad(database, fleets, `transactions, ${name}`, load);
+    rows.push({ ...rate, aim }, cpu);
+  }
+  return rows;
 }
 
 async function compareLoad(
@@ -98,9 +131,9 @@ async function compareLoad(
 ): Promise<[Row, Row]> {
   const cpu: Record<Contestant, number[]> = { troupe: [], plain: [] };
   const measure = (kind: Contestant) => async (): Promise<number> => {
-    await countCalls(fleets[kind], { ...load, ms: load.ms / 4 });
+    await countCalls(database, fleets[kind], { ...load, ms: load.ms / 4 });
     const [cpuBefore, startedAt] = [database.cpuTime(), performance.now()];
-    const calls = await countCalls(fleets[kind], load);
+    const calls = await countCalls(database, fleets[kind], load);
     const ms = performance.now() - startedAt;
     cpu[kind].push((database.cpuTime() - cpuBefore) / calls);
     return calls * 1_000 / ms;
@@ -112,11 +145,16 @@ async function compareLoad(
   ];
 }
 
-async function countCalls(fleet: readonly ReplicaProcess[], load: Load): Promise<number> {
+async function countCalls(
+  database: Database,
+  fleet: readonly ReplicaProcess[],
+  load: Load,
+): Promise<number> {
   let calls = 0;
   for (const reply of await Promise.all(fleet.map((replica) => replica.send(load)))) {
     if ("error" in reply) throw new Error(reply.error);
     calls += reply.value;
   }
+  if (load.method === "assignBoth") await waitForMessages(database);
   return calls;
 }

@@ -41,6 +41,13 @@ export const PHASES: Readonly<Record<string, Phase>> = {
     run: ({ database }) => database.restart(() => sleep(1_000)),
   },
   "database outage": { run: ({ database, options }) => database.restart(() => sleep(options.ttl)) },
+  "lost database replies": {
+    async run({ links, options }) {
+      for (const link of links.values()) link.loseReplies(0.03);
+      await sleep(options.ttl);
+      for (const link of links.values()) link.loseReplies(0);
+    },
+  },
   "hung database connections": {
     async run(trial) {
       const victim = trial.serving.shift()!;

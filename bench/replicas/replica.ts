@@ -11,6 +11,7 @@ import {
   createSystem,
   keyed,
   postgresStorage,
+  refuse,
   supervisor,
 } from "../../src/mod.ts";
 
@@ -28,16 +29,30 @@ export interface TroupeOptions {
   readonly placement: "local" | "thread";
 }
 
-/** `addAfterCall` first reads the key `other`. `addTogether` is an interleaving method. */
+/**
+ * `add` uses `set()`, and `addAfterCall` first reads the key `other`. `assignBoth` also sends to
+ * `other`. `transfer` does so with a ledger entry for both keys, and `decline` then refuses.
+ */
 export interface Call {
   readonly key: string;
-  readonly method: "get" | "add" | "addSlowly" | "addAfterCall" | "addTogether";
-  readonly other?: string;
+  readonly method:
+    | "get"
+    | "add"
+    | "addSlowly"
+    | "addAfterCall"
+    | "assign"
+    | "assignBoth"
+    | "transfer"
+    | "decline";
+  readonly other?: string | undefined;
+  /** The idempotency key. */
+  readonly id?: string | undefined;
 }
 
 /** Calls that the process makes itself for `ms` milliseconds. The reply is their number. */
 export interface Load {
   readonly method: Call["method"];
+  readonly isIdempotent?: boolean;
   readonly keys: number;
   readonly callers: number;
   readonly ms: number;
@@ -53,9 +68,11 @@ interface Service {
   stop?(): Promise<unknown>;
 }
 
-type Counter = Record<Call["method"], (other?: string) => number>;
+type Counter = Record<Call["method"] | "record", (...args: string[]) => number>;
 
 const SLOW_METHOD_MS = 1_500;
+/** Outlasts every fault of the trial. */
+const IDEMPOTENT_TIMEOUT_MS = 80_000;
 
 async function startTroupe(
   pool: pg.Pool,
@@ -63,17 +80,34 @@ async function startTroupe(
 ): Promise<Service> {
   const start = actor(async (ctx: ActorContext) => {
     const count = await ctx.state(0);
-    let latest = count.value;
-    const add = (): Promise<number> => count.set(++latest).then(() => count.value);
+    const add = (): Promise<number> => count.set(count.value + 1).then(() => count.value);
+    function record(id: string): number {
+      ctx.entries<string>("ledger").set(++count.value, id);
+      return count.value;
+    }
+    function transfer(other: string, id: string): number {
+      ctx.registry.via<Counter>(`counter/${other}`).send.record(id);
+      return record(id);
+    }
     return {
       get: () => count.value,
       add,
-      addTogether: add,
+      assign: () => ++count.value,
+      assignBoth(other: string): number {
+        ctx.registry.via<Counter>(`counter/${other}`).send.assign();
+        return ++count.value;
+      },
+      record,
+      transfer,
+      decline(other: string, id: string): never {
+        transfer(other, id);
+        refuse("declined");
+      },
       addSlowly: () => ctx.sleep(SLOW_METHOD_MS).then(add),
       addAfterCall: (other: string) =>
         ctx.registry.via<Counter>(`counter/${other}`).with({ timeout }).ask.get().then(add),
     };
-  }, { interleaving: ["addTogether"] });
+  });
   const counters = keyed({ name: "counter", start, storage: postgresStorage(pool, { ttl }) });
   const system = await createSystem({ root: supervisor({}, [counters]) });
   await connectMachines(system, {
@@ -82,23 +116,41 @@ async function startTroupe(
     placement,
   });
   return {
-    call: ({ key, method, other }) =>
-      system.registry.via<Counter>(`counter/${key}`).with({ timeout }).ask[method](other),
+    call: ({ key, method, other = "", id = "" }) =>
+      system.registry.via<Counter>(`counter/${key}`)
+        .with(id ? { timeout: IDEMPOTENT_TIMEOUT_MS, idempotencyKey: id } : { timeout })
+        .ask[method](other, id),
     stop: () => system.shutdown(),
   };
 }
 
 function startPlain(pool: pg.Pool): Service {
   const update = "UPDATE plain SET count = count + 1 WHERE key = $1 RETURNING count";
-  return { call: async ({ key }) => (await pool.query(update, [key])).rows[0].count };
+  const once =
+    `WITH request AS (INSERT INTO requests VALUES ($2) ON CONFLICT DO NOTHING RETURNING id)
+    UPDATE plain SET count = count + 1 WHERE key = $1 AND EXISTS (TABLE request) RETURNING count`;
+  // Locking in a fixed order avoids deadlocks.
+  const both = `WITH locked AS (SELECT key FROM plain WHERE key IN ($1, $2) ORDER BY key FOR UPDATE)
+    UPDATE plain SET count = count + 1 + ($1 = $2)::int
+    WHERE key = ANY(ARRAY(TABLE locked)) RETURNING count`;
+  function toQuery({ key, method, other, id }: Call): pg.QueryConfig {
+    if (id) return { name: "once", text: once, values: [key, id] };
+    if (other) return { name: "both", text: both, values: [key, other] };
+    return { ...method === "assign" && { name: "update" }, text: update, values: [key] };
+  }
+  return { call: async (call) => (await pool.query(toQuery(call))).rows[0].count };
 }
 
-async function runLoad(service: Service, { method, keys, callers, ms }: Load): Promise<number> {
+async function runLoad(service: Service, load: Load): Promise<number> {
+  const { method, isIdempotent, keys, callers, ms } = load;
+  const chooseKey = (): string => `k${Math.floor(Math.random() * keys)}`;
   const end = performance.now() + ms;
   let calls = 0;
   await Promise.all(Array.from({ length: callers }, async () => {
     for (; performance.now() < end; calls++) {
-      await service.call({ key: `k${Math.floor(Math.random() * keys)}`, method });
+      const other = method === "assignBoth" ? chooseKey() : undefined;
+      const id = isIdempotent ? crypto.randomUUID() : undefined;
+      await service.call({ key: chooseKey(), method, other, id });
     }
   }));
   return calls;

@@ -40,6 +40,10 @@ export class ReplicaProcess implements AsyncDisposable {
     });
   }
 
+  get hasExited(): boolean {
+    return this.#exit !== undefined;
+  }
+
   send(request: Call | Load): Promise<Reply> {
     if (this.#exit !== undefined) return Promise.resolve(this.#exit);
     this.#child.stdin.write(`${JSON.stringify([++this.#requests, request])}\n`);
@@ -81,6 +85,13 @@ export async function waitFor(
   for (const end = performance.now() + WAIT_LIMIT_MS; !await isDone(); await sleep(100)) {
     if (performance.now() > end) throw new Error(`Timed out while waiting for ${what}`);
   }
+}
+
+export function waitForMessages(database: Database): Promise<void> {
+  return waitFor(
+    "all sent messages to be handled",
+    async () => (await database.run("SELECT FROM troupe_messages LIMIT 1") as []).length === 0,
+  );
 }
 
 /** Waits until all shards belong to `count` live members, and each has a fair share. */

@@ -4,13 +4,15 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { Database } from "../singleton/databases.ts";
 import { type StallingProxy, startProxy } from "../singleton/proxy.ts";
 import { CounterHistory } from "./counter_history.ts";
-import type { Call, TroupeOptions } from "./replica.ts";
-import { ReplicaProcess, waitFor, waitForOwners } from "./replica_process.ts";
+import type { Call, Reply, TroupeOptions } from "./replica.ts";
+import { ReplicaProcess, waitFor, waitForMessages, waitForOwners } from "./replica_process.ts";
+import { TransferHistory } from "./transfer_history.ts";
 
 const REPLICAS = 3;
 const TICK_MS = 20;
 /** The time for which the load continues after the replicas have recovered. */
 const TAIL_MS = 500;
+const WALLETS = 20;
 export const HOT_KEYS = 8;
 
 export interface TrialOptions extends TroupeOptions {
@@ -44,6 +46,7 @@ export class Trial implements AsyncDisposable {
   /** Each replica's link to the database. */
   readonly links: Map<ReplicaProcess, StallingProxy> = new Map();
   readonly #histories = new Map<string, CounterHistory>();
+  readonly #transfers = new TransferHistory();
   #current!: { readonly phase: Phase; readonly result: PhaseResult };
   #openCalls = 0;
 
@@ -96,6 +99,27 @@ export class Trial implements AsyncDisposable {
     result.problems.push(`${call.key} has ${violation}`);
   }
 
+  /** No fault may fail a transfer. Some transfers are repeated, both at once and afterwards. */
+  async #transfer(): Promise<void> {
+    const call: Call = {
+      key: `payer${randomBelow(1 + randomBelow(WALLETS))}`,
+      method: Math.random() < 0.05 ? "decline" : "transfer",
+      other: `payee${randomBelow(WALLETS)}`,
+      id: crypto.randomUUID(),
+    };
+    const attempt = async (): Promise<Reply> => {
+      const replica = this.serving[randomBelow(this.serving.length)]!;
+      const reply = await replica.send(call);
+      return replica.hasExited && !this.serving.includes(replica) ? attempt() : reply;
+    };
+    this.#openCalls++;
+    const first = attempt();
+    const repetitions = Math.random() < 0.1 ? [attempt(), first.then(attempt)] : [];
+    const problem = this.#transfers.record(call, await Promise.all([first, ...repetitions]));
+    if (problem !== undefined) this.#current.result.problems.push(problem);
+    this.#openCalls--;
+  }
+
   /** Starts any missing replicas, and runs `phase` under load. */
   async run(phase: Phase): Promise<PhaseResult> {
     const result: PhaseResult = { calls: 0, failed: 0, longestMs: 0, problems: [] };
@@ -111,6 +135,8 @@ export class Trial implements AsyncDisposable {
       clearInterval(load);
     }
     await waitFor("all calls to end", () => this.#openCalls === 0);
+    await waitForMessages(this.database);
+    result.problems.push(...await this.#transfers.checkStored(this.database));
     const rows = await this.database.run("SELECT key, value::int FROM troupe_state");
     const stored = new Map(
       (rows as { key: string; value: number }[]).map((row) => [row.key, row.value]),
@@ -127,6 +153,7 @@ export class Trial implements AsyncDisposable {
     for (let sent = 0; sent < this.options.callsPerSecond * TICK_MS / 1_000; sent++) {
       const method = Math.random() < 0.8 ? "add" : "get";
       void this.call(replica, phase.chooseCall?.(this) ?? { key: this.chooseKey(), method });
+      if (Math.random() < 0.25) void this.#transfer();
     }
   }
 

@@ -9,6 +9,8 @@ export interface StallingProxy extends Disposable {
   stall(): void;
   /** Silences the open connections for good, and also those that are opened before `resume()`. */
   hang(): void;
+  /** Closes the connection instead of forwarding this fraction of the replies. */
+  loseReplies(fraction: number): void;
   /** Forwards new connections to another loopback port. */
   redirect(port: number): void;
   /** Ends a stall or a hang, and delivers the data that was held back. */
@@ -20,6 +22,7 @@ export async function startProxy(target: number): Promise<StallingProxy> {
   const sockets = new Set<Socket>();
   let heldBack: (() => void)[] | undefined;
   let hangs = 0;
+  let loss = 0;
   let isHung = false;
   const server = createServer((client) => {
     if (isHung) return void sockets.add(client.on("error", () => {}).resume());
@@ -32,7 +35,10 @@ export async function startProxy(target: number): Promise<StallingProxy> {
     };
     for (const [from, to] of [[client, upstream], [upstream, client]] as const) {
       sockets.add(from.setNoDelay());
-      from.on("data", (chunk) => pass(() => to.write(chunk))).on("error", () => {});
+      from.on("data", (chunk) => {
+        if (from === upstream && Math.random() < loss) upstream.destroy();
+        else pass(() => to.write(chunk));
+      }).on("error", () => {});
       from.on("close", () => {
         sockets.delete(from);
         pass(() => to.end());
@@ -43,6 +49,7 @@ export async function startProxy(target: number): Promise<StallingProxy> {
   return {
     port: (server.address() as AddressInfo).port,
     stall: () => void (heldBack ??= []),
+    loseReplies: (fraction) => void (loss = fraction),
     redirect: (port) => void (target = port),
     hang() {
       hangs++;
