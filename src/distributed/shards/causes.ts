@@ -47,7 +47,6 @@ export function readStatus(membership: Membership, name: string): KeyedStatus {
   const shards = table?.shards.get(name) ?? [];
   const members = (table?.members ?? [])
     .filter(({ names, leftMs }) => leftMs > 0 && names.includes(name))
-    .filter(({ machine }) => machine !== membership.options.router)
     .map(({ id, machine }) => ({
       machine,
       shards: shards.filter(([owner]) => owner === id).length,

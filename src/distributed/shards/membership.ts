@@ -36,8 +36,6 @@ export interface MembershipOptions {
   readonly replica: string;
   /** The replica's name unless it has called `connectMachines()`. */
   readonly machine: string;
-  /** The name of the member that only routes calls in a simulation, and is not a replica. */
-  readonly router?: string;
   /** Whether the member never runs keys. Other members then ignore it in their decisions. */
   readonly callsOnly?: boolean;
   readonly database: Database;
