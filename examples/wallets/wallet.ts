@@ -1,4 +1,4 @@
-/** A wallet that moves money to other keys exactly once. */
+/** A wallet that moves money to other keys, and loses none in a crash. */
 import { actor, type ActorDefinition, refuse } from "../../src/actor.ts";
 
 export const OPENING_BALANCE = 1_000;
