@@ -2,7 +2,7 @@
 
 /** The groups in reading order. The first pattern that matches a source path wins. */
 const TASKS = /** @type {const} */ ([
-  ["Define an actor", /^src\/actors\/(definition|context|options|store)\.ts/],
+  ["Define an actor", /^src\/actors\/(definition|context|options|store|cell\/channel)\.ts/],
   ["Call an actor", /^src\/actors\/(ref|protocol|codec\/transfer|ids)\.ts/],
   [
     "Start a system",
@@ -10,7 +10,7 @@ const TASKS = /** @type {const} */ ([
   ],
   [
     "Store the state of keys",
-    /^src\/(actors\/(durable\/|keyed\/storage)|distributed\/(shards|database)\/)/,
+    /^src\/(actors\/(durable\/|keyed\/storage|observer\/stored_keys)|distributed\/(shards|database)\/)/,
   ],
   ["Supervise actors", /^src\/actors\/(supervision\/|keyed\/|exit_reason\.ts)/],
   ["Find actors by name", /^src\/actors\/(registry\/|naming\.ts)/],

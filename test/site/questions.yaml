@@ -109,3 +109,13 @@ add a field to data that is already saved:
   - durable_keys#change-the-shape-of-stored-state
 delete all data of one user:
   - durable_keys#store-state
+alarm not firing:
+  - troubleshooting#why-is-my-alarm-not-firing-or-firing-repeatedly
+share a big object between workers:
+  - troubleshooting#can-workers-share-memory-or-a-large-object
+can I deploy on Heroku or Lambda:
+  - replicas#choose-a-hosting-platform
+push updates over a websocket:
+  - durable_keys#broadcast-live-updates-to-websocket-clients
+customer was charged twice after a retry:
+  - durable_keys#retry-a-request-without-charging-twice

@@ -39,7 +39,7 @@ export interface PostgresStorageOptions {
 
 /**
  * Returns a `storage` for `keyed()` that runs each key on one of the replicas that use the
- * database, and keeps its state and alarm in the table `troupe_state`. Several replicas must also
+ * database, and keeps its data in the tables named `troupe_*`. Several replicas must also
  * call `connectMachines()`. A simulation runs three replicas, and does not use the pool.
  *
  * Missing tables are created. The system starts even if the database is down, and calls wait for it
@@ -53,7 +53,7 @@ export interface PostgresStorageOptions {
  * import { actor, keyed, type PostgresPool, postgresStorage } from "troupe";
  * const counter = actor(async (ctx) => {
  *   const count = await ctx.state(0);
- *   return { add: () => count.set(count.value + 1) };
+ *   return { add: () => count.value += 1 };
  * });
  * const counters = (pool: PostgresPool) =>
  *   keyed({ name: "counter", start: counter, storage: postgresStorage(pool) });

@@ -35,7 +35,7 @@ const IN_MEMORY = ":memory:";
  * import { actor, keyed, sqliteStorage } from "troupe/actor";
  * const counter = actor(async (ctx) => {
  *   const count = await ctx.state(0);
- *   return { add: () => count.set(count.value + 1) };
+ *   return { add: () => count.value += 1 };
  * });
  * const counters = keyed({ name: "counter", start: counter, storage: sqliteStorage("counts.db") });
  * ```
