@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { Histogram } from "../../examples/service/histogram.ts";
 import { metrics } from "../../examples/service/metrics.ts";
 import { handle } from "../../examples/service/routes.ts";
-import { actor, keyed, supervisor } from "../../src/actor.ts";
+import { actor, keyed, refuse, sqliteStorage, supervisor } from "../../src/actor.ts";
 import { simulate } from "../../src/testing.ts";
 
 const POOL = { state: { ready: 1 }, waiting: 0, running: 0 };
@@ -44,4 +44,20 @@ test("the example times POST requests in seconds, and no health checks", async (
   await handle(service, { method: "GET", url: "/health" }, response);
   assert.equal(seconds.length, 1);
   assert.ok(seconds[0]! <= elapsedMs / 1_000);
+});
+
+test("the metrics report the status of durable keys without naming a key", async () => {
+  const start = actor(async (ctx) => {
+    const state = await ctx.state(0);
+    ctx.onAlarm(() => refuse("no"));
+    return { arm: () => void (state.alarm = 0) };
+  });
+  const root = supervisor({}, [keyed({ name: "job", start, storage: sqliteStorage(":memory:") })]);
+  await using world = await simulate({ root, seed: 1 });
+  await world.registry.via("job/ada").ask.arm();
+  await world.advance(500);
+  const text = metrics(await world.inspect(), POOL, new Map(), new Histogram());
+  assert.match(text, /^troupe_failing_alarms{actor="job"} 1$/m);
+  assert.match(text, /^troupe_commits_total{actor="job"} 1$/m);
+  assert.doesNotMatch(text, /ada/);
 });

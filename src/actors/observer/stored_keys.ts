@@ -7,6 +7,8 @@ import {
   RefusedError,
   type Registry,
   StoreError,
+  toError,
+  TroupeError,
 } from "../mod.ts";
 import { checkFunction, checkKeys, checkNumber, COUNT } from "../validate.ts";
 import {
@@ -90,7 +92,8 @@ export interface StoredKeys<T = unknown> {
  * their actors. Before a change, the key's owner stops its actor, and its messages wait. A key must
  * therefore not await a change to itself.
  *
- * Invalid input rejects with an `InvalidOptionError`, and changes nothing. After an `OwnerLostError`
+ * Invalid input rejects with an `InvalidOptionError`, and changes nothing. A change needs a place
+ * under `maxActive`. If the storage fails, it rejects with a `StoreError`. After an `OwnerLostError`
  * or the timeout of one minute, a change may or may not have been saved.
  *
  * @param child the result of `keyed()`, or its name
@@ -116,6 +119,14 @@ export function storedKeys<T = unknown>(
     try {
       return await ref.with({ timeout: TIMEOUT_MS }).ask[method]!(request) as R;
     } catch (error) {
+      if (!(error instanceof TroupeError)) {
+        throw new StoreError(
+          method === REPAIR_METHOD ? "save" : "load",
+          to,
+          toError(error),
+          "state",
+        );
+      }
       // A router without a storage refuses every call that has no key.
       const isKeyless = error instanceof RefusedError && error.message.includes(method);
       if (!isKeyless && !(error instanceof NoSuchMethodError)) throw error;
@@ -139,7 +150,9 @@ export function storedKeys<T = unknown>(
     },
     async *[Symbol.asyncIterator]() {
       let page: string[] = [];
-      do yield* (page = await keys.list({ after: page.at(-1) })); while (page.length > 0);
+      do yield* (page = await keys.list({ after: page.at(-1), limit: 1_000 })); while (
+        page.length > 0
+      );
     },
     async get(key) {
       const found = await read<KeyDetails | undefined>({

@@ -45,7 +45,7 @@ for (const [title, open] of Object.entries(STORAGES)) {
     it("lists and reads keys in pages without starting their actors", async () => {
       await using service = await start(open());
       const { keys, starts } = service;
-      const all = ["", "a/b", "%", "\0\\", ...Array.from({ length: 120 }, (_, n) => `k${n}`)];
+      const all = ["", "a/b", "%", "\0\\", ...Array.from({ length: 1_010 }, (_, n) => `k${n}`)];
       await Promise.all(all.map((key) => keys.set(key, key)));
       const values = [];
       for await (const key of keys) values.push((await keys.get(key)).value);
