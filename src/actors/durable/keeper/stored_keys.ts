@@ -85,7 +85,10 @@ export async function repairKey(
     case "set": {
       const value = encodeValue(JSON.parse(repair.json));
       const row = await table.load(key, epoch);
-      if (repair.expected === undefined || repair.expected === (row && hashValue(ctx.hashing, row.value))) {
+      if (
+        repair.expected === undefined ||
+        repair.expected === (row && hashValue(ctx.hashing, row.value))
+      ) {
         await save({ row: { value, alarm: row?.alarm ?? null } });
       }
       return row?.value;
