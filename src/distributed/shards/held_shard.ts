@@ -66,17 +66,26 @@ export class HeldShard implements KeyGroup {
     }, this);
   }
 
-  call(key: string, method: string, args: unknown[], meta: MessageBody["meta"]): Promise<unknown> {
+  call(
+    key: string,
+    method: string,
+    args: unknown[],
+    meta: MessageBody["meta"],
+    onSettled: () => void,
+  ): Promise<unknown> {
     this.#running++;
-    return this.#router.call(key, method, args, this, meta).finally(() => this.#running--);
+    const reply = this.#router.call(key, method, args, this, meta);
+    const finish = (): void => (this.#running--, onSettled());
+    reply.then(finish, finish);
+    return reply;
   }
 
-  save(key: string, commit: Commit): Promise<void> {
+  save(key: string, commit: Commit, onSaved: () => void): Promise<void> {
     const { name } = this.#router.settings;
     const saved = this.term.data.save(name, key, this.#shard, commit);
     const count = (): void => void this.#saves--;
     this.#saves++;
-    saved.then(count, count);
+    saved.then(() => (count(), onSaved()), count);
     return saved;
   }
 

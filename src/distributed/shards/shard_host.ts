@@ -110,21 +110,19 @@ export class ShardHost {
     this.#attempts.clear();
   }
 
-  async #call(
+  #call(
     key: string,
     method: string,
     args: unknown[],
     meta: MessageBody["meta"],
   ): Promise<unknown> {
     const held = this.held.get(this.#shardOf(key));
-    if (held?.phase !== "open") throw notOwnerError();
+    if (held?.phase !== "open") return Promise.reject(notOwnerError());
     const attempt = { key };
     this.#attempts.add(attempt);
-    try {
-      return await held.call(key, method, args, meta);
-    } finally {
+    return held.call(key, method, args, meta, () => {
       if (leaseHolds(held.lease, this.router.ctx.clock)) this.#attempts.delete(attempt);
-    }
+    });
   }
 
   #shardOf(key: string): number {

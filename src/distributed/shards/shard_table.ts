@@ -44,12 +44,13 @@ export function openShardTable(
     readOutcome: (key, id, epoch) =>
       find(key, epoch)?.term.data.readOutcome(name, key, id) ?? disown(),
     readMessages: (...read) => membership.term?.data.readMessages(name, ...read) ?? disown(),
-    async save(key, commit, epoch) {
+    save(key, commit, epoch) {
       const began = clock.now();
-      await (find(key, epoch)?.save(key, commit) ?? disown());
-      totals.commits++;
-      totals.bytes += measureCommit(commit);
-      totals.commitMs += clock.now() - began;
+      return find(key, epoch)?.save(key, commit, () => {
+        totals.commits++;
+        totals.bytes += measureCommit(commit);
+        totals.commitMs += clock.now() - began;
+      }) ?? disown();
     },
     send: (message, request) =>
       new Promise((resolve) => {

@@ -22,7 +22,10 @@ export type Release = () => void;
 export class Slots {
   #free: number;
   readonly #timing: Timing | undefined;
-  readonly #waiting = new LinkedQueue<() => void>();
+  readonly #waiting = new LinkedQueue<(release: Release) => void>();
+  /** The times at which the holders become slow, in order. They share one timer. */
+  readonly #holders = new LinkedQueue<{ readonly slowAt: number; readonly release: Release }>();
+  #timer: Disposable | undefined;
 
   /** With `timing`, a slow holder loses its slot. */
   constructor(count: number, timing?: Timing) {
@@ -30,20 +33,35 @@ export class Slots {
     this.#timing = timing;
   }
 
-  async take(): Promise<Release> {
-    if (this.#free > 0) this.#free--;
-    else await new Promise<void>((resolve) => this.#waiting.push(resolve));
+  tryTake(): Release | undefined {
+    if (this.#free === 0) return undefined;
+    this.#free--;
     let isHeld = true;
     const release = (): void => {
       if (!isHeld) return;
       isHeld = false;
-      timer?.[Symbol.dispose]();
-      const next = this.#waiting.shift();
-      if (next === undefined) this.#free++;
-      else next();
+      this.#free++;
+      if (entry) this.#holders.remove(entry);
+      if (this.#holders.size === 0) this.#timer?.[Symbol.dispose]();
+      this.#waiting.shift()?.(this.tryTake()!);
     };
-    const timer = this.#timing?.after(SLOW_ATTEMPT_MS, release);
+    const entry = this.#timing &&
+      this.#holders.push({ slowAt: this.#timing.ctx.clock.now() + SLOW_ATTEMPT_MS, release });
+    if (this.#holders.size === 1) this.#releaseSlow();
     return release;
+  }
+
+  take(): Promise<Release> | Release {
+    return this.tryTake() ?? new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
+  #releaseSlow(): void {
+    const now = this.#timing!.ctx.clock.now();
+    let oldest;
+    while ((oldest = this.#holders.first?.item) && oldest.slowAt <= now) oldest.release();
+    this.#timer?.[Symbol.dispose]();
+    this.#timer = oldest &&
+      this.#timing!.after(Math.ceil(oldest.slowAt - now), () => this.#releaseSlow());
   }
 }
 
@@ -73,8 +91,9 @@ export class Limits {
    */
   async admit(key: string, isRetry: boolean): Promise<() => void> {
     if (!this.#keys.has(key)) {
-      const releaseSlot = await (isRetry ? this.#retries : this.#firstAttempts).take();
-      const releasePlace = await this.#places.take();
+      const slots = isRetry ? this.#retries : this.#firstAttempts;
+      const releaseSlot = slots.tryTake() ?? await slots.take();
+      const releasePlace = this.#places.tryTake() ?? await this.#places.take();
       const release = (): void => (releaseSlot(), releasePlace());
       if (this.#keys.has(key)) release();
       else this.#keys.set(key, { attempts: 0, release });

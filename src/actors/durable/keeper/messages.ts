@@ -81,11 +81,9 @@ export class Messages {
     this.#keeper.health.checkDelay("a message", work);
     const mayHaveMore = messages.length === limit ||
       messages.reduce((sum, { body }) => sum + 3 * body.length, 0) >= MIN_PARTIAL_READ_BYTES;
-    const next = await suspicions.guard(work, async (deaths) => {
-      if (work.isHurried) return { ms: 0 };
-      return await (deaths > 0
-        ? this.#retryFatal(work, head, deaths)
-        : this.#deliver(work, messages));
+    const next = await suspicions.guard(work, (deaths) => {
+      if (work.isHurried) return Promise.resolve({ ms: 0 });
+      return deaths > 0 ? this.#retryFatal(work, head, deaths) : this.#deliver(work, messages);
     });
     if (typeof next === "object") return next;
     [work.failures, work.error] = [0, null];

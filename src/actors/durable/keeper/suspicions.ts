@@ -48,7 +48,10 @@ export class Suspicions {
   adopt(wasInterrupted: boolean, isGained: (key: string) => boolean): void {
     if (wasInterrupted) [this.#interruptedAt, this.#attemptsLeft] = [this.#now, RECORDED_ATTEMPTS];
     for (const key of this.#suspects.keys()) if (isGained(key)) this.#suspects.delete(key);
-    this.#loaded = Promise.all([this.#loaded, this.#load(isGained)]).then(() => {});
+    const loaded: Promise<void> = this.#loaded = Promise.all([this.#loaded, this.#load(isGained)])
+      .then(() => {
+        if (this.#loaded === loaded) this.#loaded = undefined;
+      });
   }
 
   async #load(isGained: (key: string) => boolean): Promise<void> {
@@ -74,14 +77,15 @@ export class Suspicions {
   }
 
   /** Calls `run` with the number of processes that the key may have ended, or postpones it. */
-  async guard(work: Work, run: (deaths: number) => Promise<Next>): Promise<Next> {
-    await this.#loaded;
+  guard(work: Work, run: (deaths: number) => Promise<Next>): Promise<Next> {
+    if (this.#loaded) return this.#loaded.then(() => this.guard(work, run));
     const suspect = this.#suspects.get(work.key);
-    if (suspect && work.due <= suspect.foundAt) return await this.#probe(work, suspect, run);
-    if (work.due > this.#interruptedAt || this.#attemptsLeft <= 0) return await run(0);
-    const next = await this.#runRecorded(work.key, 0, run);
-    if (typeof next === "string") this.#attemptsLeft--;
-    return next;
+    if (suspect && work.due <= suspect.foundAt) return this.#probe(work, suspect, run);
+    if (work.due > this.#interruptedAt || this.#attemptsLeft <= 0) return run(0);
+    return this.#runRecorded(work.key, 0, run).then((next) => {
+      if (typeof next === "string") this.#attemptsLeft--;
+      return next;
+    });
   }
 
   async #probe(
