@@ -6,7 +6,7 @@ import { ROUTER_META } from "../../actors/keyed/keys.ts";
 import { ACTOR_ROLES } from "../../actors/meter.ts";
 import { actor, type ActorContext } from "../../actors/mod.ts";
 import { type Forward, proxyActor } from "../../actors/proxy.ts";
-import { RECOVERY_CHECKS } from "../../actors/simulation/nemesis/calm.ts";
+import { RECOVERY_CHECKS } from "../../actors/cell/recovery.ts";
 import { child, supervisor } from "../../actors/supervision/mod.ts";
 import type { Bodies } from "./calls/messages.ts";
 import { type Database, REQUEST_FRACTION } from "./database/database.ts";

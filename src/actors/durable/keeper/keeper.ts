@@ -5,7 +5,7 @@ import type { Request } from "../../cell/request.ts";
 import type { ActorContext } from "../../context.ts";
 import type { ActorId } from "../../ids.ts";
 import type { KeyedSettings } from "../../keyed/keyed.ts";
-import { RECOVERY_CHECKS } from "../../simulation/nemesis/calm.ts";
+import { RECOVERY_CHECKS } from "../../cell/recovery.ts";
 import {
   ENTRIES_METHOD,
   LOAD_METHOD,

@@ -48,7 +48,10 @@ export class Suspicions {
   adopt(wasInterrupted: boolean, isGained: (key: string) => boolean): void {
     if (wasInterrupted) [this.#interruptedAt, this.#attemptsLeft] = [this.#now, RECORDED_ATTEMPTS];
     for (const key of this.#suspects.keys()) if (isGained(key)) this.#suspects.delete(key);
-    const loaded: Promise<void> = this.#loaded = Promise.all([this.#loaded, this.#load(isGained)])
+    const loaded: Promise<unknown> = this.#loaded = Promise.all([
+      this.#loaded,
+      this.#load(isGained),
+    ])
       .then(() => {
         if (this.#loaded === loaded) this.#loaded = undefined;
       });

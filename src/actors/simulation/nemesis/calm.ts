@@ -1,6 +1,6 @@
 // Implements `world.calm()`: ends all faults, and waits until the actors have recovered.
 
-import type { ActorCell } from "../../cell/actor_cell.ts";
+import { RECOVERY_CHECKS } from "../../cell/recovery.ts";
 import type { SystemFaults } from "../../runtime/core/faults/api.ts";
 import { NotReachedError, StalledError } from "../errors.ts";
 import type { SharedResources } from "../shared_resources.ts";
@@ -21,9 +21,6 @@ const RESTART_MS = 1_000;
  * (`look`). Such events occur even while all actors are idle, so they do not count as pending work.
  */
 const TIMER_EVENT = /^(timer|look)/;
-
-/** For each actor whose recovery depends on a timer, returns whether the actor has recovered. */
-export const RECOVERY_CHECKS: WeakMap<ActorCell, () => boolean> = new WeakMap();
 
 /** Resolves when all faults have ended and the actors are idle, or after a time limit. */
 export async function calm(

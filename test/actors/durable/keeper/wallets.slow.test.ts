@@ -5,7 +5,7 @@ import { keyedRandom } from "../../../../src/actors/mod.ts";
 import { everySeed } from "../../../../src/testing.ts";
 import { STORAGES } from "./inbox.ts";
 
-/** `TROUPE_SEEDS=1000` runs the full search. */
+/** `TROUPE_SEEDS=1-1000` runs the full search. */
 const SEEDS = 20;
 const USERS = ["ada", "bob", "eve"];
 
