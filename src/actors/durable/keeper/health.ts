@@ -1,6 +1,5 @@
 // Assembles the status of one durable `keyed()` child, and warns of late work and large values.
 
-import { Buffer } from "node:buffer";
 import type { StateRow } from "../records.ts";
 import { type DurableStatus, type Failures, LARGE_VALUE_BYTES, MAX_EXAMPLES } from "../status.ts";
 import type { StateKeeper } from "./keeper.ts";
@@ -41,7 +40,7 @@ export class Health {
   /** Records the size of a value that was loaded or saved. */
   measure(key: string, row: StateRow | null | undefined): void {
     const bytes = row && 3 * row.value.length > LARGE_VALUE_BYTES
-      ? Buffer.byteLength(row.value)
+      ? new TextEncoder().encode(row.value).length
       : 0;
     if (bytes <= LARGE_VALUE_BYTES && !this.#largeValues.some((large) => large.key === key)) return;
     this.#largeValues = [...this.#largeValues.filter((large) => large.key !== key), { key, bytes }]
