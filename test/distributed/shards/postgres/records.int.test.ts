@@ -3,6 +3,7 @@ import { createHash } from "node:crypto";
 import process from "node:process";
 import { it } from "node:test";
 import { checkTable, checkTableLimits } from "../../../actors/durable/table_contract.ts";
+import { eventually } from "../../../support/eventually.ts";
 import { joinMember, message, RANGE, ROW } from "./member.ts";
 import { describeOnServer, KEYS, type Service } from "./service.ts";
 
@@ -209,4 +210,35 @@ describeOnServer("the records of keys in PostgreSQL", (open) => {
       assert.deepEqual(expensive, []);
     });
   }
+});
+
+describeOnServer("a batch whose wait for the standby was cancelled", (open) => {
+  it("is neither repeated nor acknowledged before a later commit is confirmed", async () => {
+    await using service = await open();
+    const { data } = await joinMember(service);
+    const requireStandby = (name: string) =>
+      service.sql(`ALTER SYSTEM SET synchronous_standby_names = '${name}'`)
+        .then(() => service.sql("SELECT pg_reload_conf()"));
+    const cancel =
+      "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'";
+    await requireStandby("absent");
+    // The setting takes effect after a delay, during which messages are acknowledged.
+    let [acknowledged, cancelled] = [0, 0];
+    let isSettled = false;
+    const sending = (async () => {
+      while (cancelled === 0) await data.send(message("k")).then(() => acknowledged++);
+      isSettled = true;
+    })();
+    try {
+      await eventually(
+        "retries",
+        async () => isSettled || (cancelled += (await service.sql(cancel)).length) > 3,
+      );
+      assert.equal(isSettled, false);
+    } finally {
+      await requireStandby("");
+    }
+    await sending;
+    assert.equal((await readBodies(service)).length, acknowledged);
+  });
 });
