@@ -12,6 +12,8 @@ import { startDatabase } from "./singleton/databases.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 const LOAD_FACTOR = 3;
+/** With shorter lines, one read would yield far more calls than a real protocol can. */
+const REQUEST_BYTES = 100;
 const SEND_INTERVAL_MS = 5;
 
 /** Parts have names such as `sqlite-1-set` and `postgres-1000-assign-thread`. */
@@ -57,7 +59,9 @@ async function runLoad(options: ServiceOptions): Promise<[peak: number, samples:
   const timer = setInterval(() => {
     const due = LOAD_FACTOR * peak * (performance.now() - startedAt) / 1_000;
     let text = "";
-    for (; sent < due; sent++) text += `${Math.floor(Math.random() * options.keys)}\n`;
+    for (; sent < due; sent++) {
+      text += `${Math.floor(Math.random() * options.keys)}\n`.padStart(REQUEST_BYTES);
+    }
     service.stdin.write(text);
   }, SEND_INTERVAL_MS);
   const samples: Sample[] = [];

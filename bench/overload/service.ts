@@ -46,7 +46,7 @@ const { registry } = await createSystem({
   threads: hasThread ? { keys: { size: 1 } } : {},
 });
 
-function call(key: string | number): Promise<void> {
+function call(key: number): Promise<void> {
   return registry.via<Record<typeof method, () => void>>(`counter/${key}`).ask[method]();
 }
 
@@ -69,7 +69,7 @@ setInterval(() => {
 createInterface({ input: process.stdin }).on("close", () => process.exit()).on(
   "line",
   (key) =>
-    call(key).then(
+    call(Number(key)).then(
       () => totals.succeeded++,
       ({ delivered }: ActorError) => totals[delivered === "no" ? "undelivered" : "uncertain"]++,
     ),

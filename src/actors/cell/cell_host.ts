@@ -12,8 +12,8 @@ import type { ActorId, NodeId } from "../ids.ts";
 import type { CallOptions } from "../options.ts";
 import type { AnyRef } from "../ref.ts";
 import type { Sender } from "../refs/make_ref.ts";
-import type { Entrance } from "../keyed/entrance.ts";
-import type { Shedder } from "../keyed/shedder.ts";
+import type { KeyEntrance } from "../keyed/keys.ts";
+import type { Shedder } from "../overload/shedder.ts";
 import type { Request } from "./request.ts";
 import type { BlockingWork } from "./request_runner.ts";
 
@@ -49,7 +49,7 @@ export interface CellHost {
     readonly outside: Sender;
     readonly contexts: AsyncContexts;
     readonly marks: AsyncMarks<BlockingWork> | undefined;
-    readonly entrances: ReadonlyMap<ActorId, Entrance>;
+    readonly entrances: ReadonlyMap<ActorId, KeyEntrance>;
     readonly shedder: Shedder;
     post(to: NodeId, envelope: Envelope): void;
     event(

@@ -13,10 +13,11 @@ import {
   StashFullError,
 } from "../mod.ts";
 import { MaxActiveError } from "../supervision/errors.ts";
-import { OverloadedError } from "./errors.ts";
+import { OverloadedError } from "../overload/errors.ts";
 import type { Done } from "./keyed_actor.ts";
-import { KEY_META } from "./keys.ts";
-import { isTimeout } from "./shedder.ts";
+import { KEY_META, type KeyEntrance } from "./keys.ts";
+import { isTimeout } from "../overload/shedder.ts";
+import { Surge, SURGE_MESSAGES } from "../overload/surge.ts";
 import type { Trouble } from "./trouble.ts";
 
 /** A stopping router forwards this many messages from its mailbox in each event loop turn. */
@@ -31,14 +32,16 @@ export interface EntranceOptions {
   readonly trouble: Trouble;
   /** Whether all keys run in this thread. */
   readonly isLocal: boolean;
+  readonly interleaving: readonly string[];
+  /** Whether a stopping child can deliver messages. Otherwise, tells stay in its mailbox. */
+  readonly isOpen: () => boolean;
   readonly findActor?: (key: string) => ActorId | undefined;
 }
 
-export class Entrance {
+export class Entrance implements KeyEntrance {
   readonly name: string;
   readonly trouble: Trouble;
-  /** Whether a stopping child can deliver messages. Otherwise, tells stay in its mailbox. */
-  isOpen: () => boolean = () => true;
+  surge: Surge | undefined;
   readonly #inside: ContextInternals;
   readonly #options: EntranceOptions;
   #tells = 0;
@@ -57,13 +60,29 @@ export class Entrance {
   /** Keeps `request` open until it is passed to `done`. The proxy must return the result. */
   defer(request: Request): symbol {
     if (request.replyTo === undefined) this.#tells++;
-    return this.#inside.cell.work.defer(request);
+    const { cell, node: { base, host } } = this.#inside;
+    if (this.surge === undefined && this.#countOpen() >= SURGE_MESSAGES) {
+      this.surge = new Surge(
+        this.#countOpen.bind(this),
+        this.#options.interleaving,
+        host.clock.now(),
+      );
+      base.shedder.sampleLater();
+    }
+    this.surge?.routed(request.meta[KEY_META] as string);
+    return cell.work.defer(request);
+  }
+
+  #countOpen(): number {
+    const { inbox, work } = this.#inside.cell;
+    return inbox.size + work.overlapping - this.#tells;
   }
 
   /** Replies to an ask. Reports the failure of a tell in the same way as for any other actor. */
   readonly done: Done = (request, value, error) => {
     const { cell, node } = this.#inside;
     this.#onProgress?.();
+    this.surge?.finished(request.meta[KEY_META] as string);
     if (request.replyTo !== undefined && error !== undefined) this.#countFailure(request, error);
     if (request.replyTo === undefined && request.progress !== undefined) this.#tells--;
     if (request.replyTo !== undefined || error === undefined || isOverload(error)) {
@@ -101,9 +120,9 @@ export class Entrance {
     const { cell } = this.#inside;
     const { replyTo, from, meta } = request;
     if (cell.state !== "stopping" || !(KEY_META in meta)) return false;
-    if (replyTo !== undefined && (from === undefined || !this.isOpen())) return false;
+    if (replyTo !== undefined && (from === undefined || !this.#options.isOpen())) return false;
     cell.inbox.offer(request);
-    void Promise.resolve().then(() => this.isOpen() && cell.serveQueued(1));
+    void Promise.resolve().then(() => this.#options.isOpen() && cell.serveQueued(1));
     return true;
   }
 
@@ -133,7 +152,7 @@ export class Entrance {
     const asksEnd = (shutdownAt ?? clock.now()) + ASK_WAIT_MS;
     await this.forwardQueued(end);
     for (let wasQuiet = false; clock.now() < end && cell.state !== "dead";) {
-      const group = shutdownAt === undefined ? [this] : [...entrances.values()];
+      const group = shutdownAt === undefined ? [this] : [...entrances.values()] as Entrance[];
       const busy = group.find((each) => each.#isBusy(clock.now() < asksEnd));
       if (!busy && (wasQuiet || group.every((each) => each.#options.isLocal))) return;
       const progress = new Promise<void>((resolve) => {

@@ -1,5 +1,7 @@
 // The conventions by which a name such as `cart/ada` addresses one key of a `keyed()` child.
 
+import type { Request } from "../cell/request.ts";
+import type { Surge } from "../overload/surge.ts";
 import type { ActorId } from "../ids.ts";
 import type { StateHome } from "../durable/protocol.ts";
 import type { DurableStatus } from "../durable/status.ts";
@@ -49,6 +51,15 @@ export interface KeyListener {
   readBacklog(): RouterBacklog;
   /** Called when the router's actor has died, before its children are stopped. */
   abandon(): void;
+}
+
+/** The actor at which the messages of a `keyed()` child arrive, as its node sees it. */
+export interface KeyEntrance {
+  readonly name: string;
+  readonly trouble: { timedOut: number };
+  surge: Surge | undefined;
+  countShed(): void;
+  admitLate(request: Request): boolean;
 }
 
 /** A method that no actor has. The rejection shows that the actor has reached it in its mailbox. */

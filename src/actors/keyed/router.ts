@@ -31,8 +31,8 @@ import {
   STATUS_METHOD,
 } from "./keys.ts";
 import { Entrance } from "./entrance.ts";
-import { overloadedError } from "./errors.ts";
-import { isTimeout } from "./shedder.ts";
+import { overloadedError } from "../overload/errors.ts";
+import { isTimeout } from "../overload/shedder.ts";
 import { StopWindow } from "./stop_window.ts";
 import { Trouble, type TroubleStatus } from "./trouble.ts";
 
@@ -99,9 +99,10 @@ export class Router implements KeyOwner, KeyListener {
       name,
       trouble: this.trouble,
       isLocal: (settings.options.placement ?? "local") === "local",
+      interleaving: settings.start.interleaving,
+      isOpen: () => !this.#isClosed,
       findActor: (key) => this.#keys.get(key)?.id,
     });
-    this.#entrance.isOpen = () => !this.#isClosed;
     this.#stopTimeout = typeof shutdown === "number" ? shutdown : Infinity;
     this.#stops = new StopWindow(this.#clock, this.#stopTimeout, (actor) => this.#expired(actor));
     const routers = node.base.routers.get(cell.id) ?? new Map();
@@ -404,7 +405,6 @@ export class Router implements KeyOwner, KeyListener {
       await this.#drainAndStop(deadline);
     }
     // The remaining messages are rejected and counted.
-    this.#entrance.isOpen = () => true;
     await this.#entrance.forwardQueued(Infinity);
   }
 

@@ -30,6 +30,7 @@ import {
 import { NOPROC } from "../exit_reason.ts";
 import type { ActorId, NodeId } from "../ids.ts";
 import { PROBE_METHOD } from "../keyed/keys.ts";
+import { rejectAsShed } from "../overload/errors.ts";
 import { isOn, labelOf, nodeOf, NOWHERE } from "../ids.ts";
 import { offAbort, onAbort, suppressUnhandled } from "../cell/lifetime.ts";
 import type { NodeBase } from "./node_base.ts";
@@ -84,13 +85,16 @@ export class MessagesOut {
     spent: number = 0,
   ): Promise<unknown> {
     const refused = this.#precheck(by, to, method, options, spent) ??
-      detectDeadlock(by, to, method, options) ??
-      this.#base.shedder.checkAsk(to, method, options, timeoutOf(options) - spent);
+      detectDeadlock(by, to, method, options);
     if (refused !== undefined) {
       const answer = Promise.reject(refused);
       return by?.state === "dead" ? suppressUnhandled(answer) : answer;
     }
     const chain = options.background ? undefined : by?.chain;
+    const overload = chain
+      ? undefined
+      : this.#base.shedder.checkAsk(to, method, options, timeoutOf(options) - spent);
+    if (overload !== undefined) return rejectAsShed(overload);
     let encoded: Encoded;
     try {
       encoded = this.#encodeFor(to, args, options);

@@ -8,9 +8,8 @@ import { NOPROC } from "../exit_reason.ts";
 import type { Host, NameService } from "../host.ts";
 import type { ActorId, NodeId } from "../ids.ts";
 import { isOn, nodeOf, NOWHERE } from "../ids.ts";
-import type { KeyListener } from "../keyed/keys.ts";
-import type { Entrance } from "../keyed/entrance.ts";
-import { Shedder } from "../keyed/shedder.ts";
+import type { KeyEntrance, KeyListener } from "../keyed/keys.ts";
+import { Shedder } from "../overload/shedder.ts";
 import { RecentExits } from "./recent_exits.ts";
 import type { Sender } from "../refs/make_ref.ts";
 import type { BlockingWork } from "../cell/request_runner.ts";
@@ -38,7 +37,7 @@ export class NodeBase {
   readonly recentExits: RecentExits<ActorId> = new RecentExits();
   /** The routers of keys on this node, by their actor and their name. */
   readonly routers: Map<ActorId, Map<string, KeyListener>> = new Map();
-  readonly entrances: Map<ActorId, Entrance> = new Map();
+  readonly entrances: Map<ActorId, KeyEntrance> = new Map();
   readonly shedder: Shedder = new Shedder(this);
   /** The time at which the system began to shut down. Set only in the main thread. */
   shutdownAt: number | undefined;

@@ -97,8 +97,14 @@ export class ShardedChild implements ReplicaChild {
     this.#inside = inside;
     this.#host = host;
     this.route = routeDurably(host.keeper, (request, args) => this.#route(request, args));
-    const { trouble } = host.router;
-    const { done } = this.#entrance = new Entrance(inside, { name, trouble, isLocal: false });
+    const { trouble, settings: { start: { interleaving } } } = host.router;
+    const { done } = this.#entrance = new Entrance(inside, {
+      name,
+      trouble,
+      interleaving,
+      isLocal: false,
+      isOpen: () => this.intent !== "release" || membership.hasSuccessor(name),
+    });
     this.#dispatcher = new Dispatcher({ inside, name, shards, membership, bodies, done });
     REPLICA_READERS.set(
       inside.cell,
@@ -184,7 +190,6 @@ export class ShardedChild implements ReplicaChild {
     const [{ clock }, { router }] = [this.#inside.node.host, this.#host];
     const deadline = router.drainDeadline();
     await this.#entrance.drain(deadline);
-    this.#entrance.isOpen = () => this.membership.hasSuccessor(this.name);
     this.intent = "release";
     await this.#waitForMoves(() => this.#hasWithdrawn);
     await this.#host.stopAll();
@@ -195,7 +200,7 @@ export class ShardedChild implements ReplicaChild {
       isFlushed && (this.#dispatcher.isIdle || !this.membership.hasSuccessor(this.name));
     await this.#wait(Math.max(LEAVE_WAIT_MS, router.drainDeadline() - clock.now()), isDone);
     // The last methods may have sent tells.
-    if (this.#entrance.isOpen()) await this.#entrance.drain(deadline);
+    if (this.membership.hasSuccessor(this.name)) await this.#entrance.drain(deadline);
     await this.#entrance.forwardQueued(Infinity);
   }
 

@@ -84,3 +84,20 @@ for (const [where, setup] of Object.entries(SETUPS)) {
     });
   });
 }
+
+it("a hopeless surge is shed before the first timeout, and spares other keys", async () => {
+  await using app = await open({});
+  const codes = new Set();
+  for (let step = 0; step < 28; step++) {
+    for (let n = 0; n < 300; n++) app.job().ask.work(5).catch(({ code }) => codes.add(code));
+    await app.world.advance(100);
+  }
+  assert.deepEqual([...codes], ["overloaded"]);
+  await app.job("other").ask.note();
+});
+
+it("a surge that can finish in time is not shed", async () => {
+  await using app = await open({});
+  const wave = () => Promise.all(Array.from({ length: 250 }, () => app.job().ask.work(1)));
+  assert.deepEqual(await app.load(30, 100, wave), { ok: 30 });
+});

@@ -2,7 +2,7 @@
 // replaced connection. The messages of one event loop turn travel together as one frame.
 
 import type { Host } from "../../../actors/host.ts";
-import type { ReadQueue } from "../../../actors/keyed/congestion.ts";
+import type { ReadQueue } from "../../../actors/overload/congestion.ts";
 import type { ActorRef } from "../../../actors/mod.ts";
 import { FRAME_BYTES, isBytes, type Message } from "./messages.ts";
 

@@ -4,8 +4,8 @@
 import type { ContextInternals } from "../../../actors/cell/context_impl.ts";
 import type { Request } from "../../../actors/cell/request.ts";
 import { type Done, keyLabel, withoutKey } from "../../../actors/keyed/keyed_actor.ts";
-import { overloadedError } from "../../../actors/keyed/errors.ts";
-import { isTimeout } from "../../../actors/keyed/shedder.ts";
+import { overloadedError } from "../../../actors/overload/errors.ts";
+import { isTimeout } from "../../../actors/overload/shedder.ts";
 import type { Loss } from "../../../actors/meter.ts";
 import {
   ActorError,

@@ -2,13 +2,14 @@
 // requests to a storage, and the channels to other replicas. A healthy queue has no record here.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
-import type { Request } from "../cell/request.ts";
+import { NO_META, type Request } from "../cell/request.ts";
 import type { NodeBase } from "../node/node_base.ts";
 import type { ActorId } from "../ids.ts";
 import type { NamedCallOptions } from "../refs/make_ref.ts";
 import { Congestion, type ReadQueue, WAIT_FRACTION } from "./congestion.ts";
 import { overloadedError } from "./errors.ts";
-import { KEY_META } from "./keys.ts";
+import { KEY_META } from "../keyed/keys.ts";
+import type { Surge } from "./surge.ts";
 
 const SAMPLE_INTERVAL_MS = 100;
 /** A cancellation has no reason, and a deadline moves by the time in transit between threads. */
@@ -40,7 +41,7 @@ export class Shedder {
     const congestion = this.#queues.get(queue) ?? new Congestion(read, this.#base.host.clock.now());
     this.#queues.set(queue, congestion);
     congestion.recordLoss();
-    this.#sampleLater();
+    this.sampleLater();
   }
 
   /** Called when `request` leaves the mailbox of `cell` because its caller has given up. */
@@ -62,8 +63,29 @@ export class Shedder {
   /** Returns the error with which the mailbox of `cell` must reject `request`, if any. */
   checkMailbox(cell: ActorCell, at: "entry" | "exit", request: Request): Error | undefined {
     if (!this.isActive || !isForKey(cell, request)) return undefined;
-    const { method, deadline } = request;
-    return this.sheds(cell, at, method, deadline) ? this.#reject(cell, method) : undefined;
+    const { method, deadline, replyTo, meta, chain } = request;
+    // A router admits the ask of a blocked actor, whose own work would otherwise be wasted.
+    if (at === "entry" && cell.keyed === undefined && chain.length > 0) return undefined;
+    if (this.sheds(cell, at, method, deadline)) return this.#reject(cell, method);
+    const surge = replyTo && this.#findSurge(cell);
+    if (!surge || !isSheddable(method)) return undefined;
+    const leftMs = deadline - this.#base.host.clock.now();
+    if (at === "exit") {
+      return cell.inbox.size > 0 && surge.isTooLate(leftMs)
+        ? this.#reject(cell, method)
+        : undefined;
+    }
+    if (cell.keyed !== undefined) return undefined;
+    if (surge.sheds(meta[KEY_META]!, method, leftMs, cell.inbox.size)) {
+      return this.#reject(cell, method);
+    }
+    surge.admitted(method, leftMs);
+  }
+
+  #findSurge({ id, keyed }: ActorCell): Surge | undefined {
+    for (const [at, { name, surge }] of this.#base.entrances) {
+      if (surge !== undefined && (at === id || name === keyed)) return surge;
+    }
   }
 
   /** Like {@linkcode checkMailbox} for an ask by name, before the cost of sending it. */
@@ -74,12 +96,13 @@ export class Shedder {
     leftMs: number,
   ): Error | undefined {
     if (!this.isActive) return undefined;
-    const { name = "" } = options;
+    const { name = "", meta: { [KEY_META]: key } = NO_META } = options;
     const { cells, entrances, host: { clock } } = this.#base;
-    const cell = entrances.has(to) && name.includes("/") ? cells.get(to) : undefined;
+    const cell = key !== undefined && entrances.has(to) ? cells.get(to) : undefined;
     if (cell === undefined || !isSheddable(method)) return undefined;
     const deadline = clock.now() + leftMs;
-    const isShed = deadline < (this.#paused.get(name)?.deadline ?? -Infinity) ||
+    const isShed = entrances.get(to)!.surge?.sheds(key!, method, leftMs, cell.inbox.size) ||
+      deadline < (this.#paused.get(name)?.deadline ?? -Infinity) ||
       this.sheds(cell, "entry", method, deadline);
     return isShed ? this.#reject(cell, method) : undefined;
   }
@@ -90,7 +113,7 @@ export class Shedder {
     const ms = Math.min(MAX_PAUSE_MS, (deadline - now) * WAIT_FRACTION / 2);
     if (deadline + ms < (this.#paused.get(name)?.deadline ?? now)) return;
     this.#paused.set(name, { until: now + ms, deadline: deadline + ms });
-    this.#sampleLater();
+    this.sampleLater();
   }
 
   #reject({ id, name = id }: ActorCell, method: string): Error {
@@ -98,7 +121,7 @@ export class Shedder {
     return overloadedError(name, method);
   }
 
-  #sampleLater(): void {
+  sampleLater(): void {
     const { host, closed } = this.#base;
     if (this.isActive || closed) return;
     const sample = (): void => {
@@ -106,7 +129,12 @@ export class Shedder {
       for (const [queue, state] of this.#queues) if (!state.sample(now)) this.#queues.delete(queue);
       for (const [name, { until }] of this.#paused) if (until <= now) this.#paused.delete(name);
       this.#timer = undefined;
-      if (this.#queues.size + this.#paused.size > 0) this.#sampleLater();
+      for (const [id, entrance] of this.#base.entrances) {
+        if (entrance.surge?.sample(now, this.#base.cells.get(id)?.inbox.size ?? 0)) {
+          this.sampleLater();
+        } else entrance.surge = undefined;
+      }
+      if (this.#queues.size + this.#paused.size > 0) this.sampleLater();
     };
     this.#timer = host.setUnrefTimeout?.(sample, SAMPLE_INTERVAL_MS) ??
       host.clock.setTimeout(sample, SAMPLE_INTERVAL_MS);

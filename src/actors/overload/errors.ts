@@ -25,3 +25,16 @@ export function overloadedError(target: string, method: string): OverloadedError
   Error.stackTraceLimit = limit;
   return error;
 }
+
+const RESOLVED = Promise.resolve();
+let latestShed: Promise<never> | undefined;
+
+/** Rejects after the caller has added its handler, which skips the tracking of unhandled rejections. */
+export function rejectAsShed(error: Error): Promise<never> {
+  return latestShed = new Promise((_resolve, reject) => void RESOLVED.then(() => reject(error)));
+}
+
+/** Returns whether `answer` belongs to an ask that has just been shed. */
+export function wasShed(answer: Promise<unknown>): boolean {
+  return answer === latestShed;
+}

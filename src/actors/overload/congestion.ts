@@ -7,7 +7,7 @@ export const WAIT_FRACTION = 0.2;
 /** The time that a call should have left at its start, for its commit and its reply. */
 const RESERVE_MS = 1_000;
 /** A queue has recovered after this time without a lost call. */
-const RECOVERY_MS = 5_000;
+export const RECOVERY_MS = 5_000;
 /** The weight that the earlier samples keep with each new sample. */
 const DECAY = 0.8;
 
