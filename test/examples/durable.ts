@@ -1,17 +1,13 @@
 // Shared by the fault searches of the examples with durable keys.
-// `TEST_SEEDS=1000` sets the number of seeds for each storage.
 
 import assert from "node:assert/strict";
-import process from "node:process";
 import { type ActorDefinition, postgresStorage, sqliteStorage } from "../../src/mod.ts";
 
-const SEEDS = Number(process.env["TEST_SEEDS"]);
-
 export const STORAGES = [
-  { name: "SQLite", seeds: SEEDS || 100, storage: sqliteStorage("never_created.db") },
+  { name: "SQLite", seeds: 100, storage: sqliteStorage("never_created.db") },
   {
     name: "replicas",
-    seeds: SEEDS || 25,
+    seeds: 25,
     storage: postgresStorage({ query: () => assert.fail() }),
   },
 ];
