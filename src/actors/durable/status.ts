@@ -36,6 +36,7 @@ export interface DurableStatus {
   /** The largest values above 1 MiB that this process has loaded or saved, largest first. */
   readonly largeValues: readonly { readonly key: string; readonly bytes: number }[];
   readonly storage: {
+    /** The number of commits of single keys. Several can share one transaction of the database. */
     readonly commits: number;
     /** The approximate total size of the committed data. */
     readonly bytes: number;

@@ -9,7 +9,7 @@ describeOnServer("storedKeys() on three replicas", (open) => {
     const replicas = await Promise.all([1, 2, 3].map(() => service.start({ connect: {} })));
     await untilShared(replicas);
     await replicas[0].addAll(1);
-    const stores = replicas.map(({ system }) => storedKeys<any>(system.registry, "a"));
+    const stores = replicas.map(({ system }) => storedKeys(system.registry, "a"));
     let isRepairing = true;
     const callers = KEYS.map(async (key) => {
       let count = 1;

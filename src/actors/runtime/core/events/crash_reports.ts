@@ -483,8 +483,8 @@ function formatError(error: unknown): string {
 
 /** Escapes control characters, so that untrusted error messages cannot control the terminal. */
 function escapeControls(text: string): string {
-  // deno-lint-ignore no-control-regex
   return text.replace(
+    // deno-lint-ignore no-control-regex
     /[\x00-\x08\x0b-\x1f\x7f-\x9f]/g,
     (c) => c < " " ? JSON.stringify(c).slice(1, -1) : printable(c),
   );
