@@ -1,18 +1,19 @@
-import { actor, createSystem, keyed, sqliteStorage, supervisor } from "troupe/actor";
+import { actor, createSystem, supervisor } from "troupe/actor";
+import { keyed, sqliteStorage } from "troupe/actor";
 
 const wallet = actor(async (ctx) => {
   const balance = await ctx.state(100);
   return {
-    pay(to, amount) {
-      balance.value -= amount;
-      ctx.registry.via(wallets, to).send.credit(amount); // saved with the debit
-      return balance.value;
+    pay(to, amount) { // the message and the debit are saved together
+      ctx.registry.via(wallets, to).send.credit(amount);
+      return balance.value -= amount;
     },
     credit: (amount) => balance.value += amount,
   };
 });
-const wallets = keyed({ name: "wallet", start: wallet, storage: sqliteStorage("bank.db") });
+const storage = sqliteStorage("bank.db");
+const wallets = keyed({ name: "wallet", start: wallet, storage });
 const system = await createSystem({ root: supervisor({}, [wallets]) });
-
-console.log(await system.registry.via(wallets, "ada").ask.pay("bob", 30)); // 70
+const ada = system.registry.via(wallets, "ada");
+console.log(await ada.ask.pay("bob", 30)); // 70
 await system.shutdown();

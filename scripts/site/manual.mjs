@@ -145,7 +145,7 @@ function withSiteHeader({ url, contents }) {
       head.replace(/(href|action)="/g, `$1="${up}`),
     )
     // TypeDoc links to the README by its folder, which does not work from disk.
-    .replaceAll('href="../"', 'href="../index.html"')
+    .replace(/href="\.\.\/(?=["#])/g, "$&index.html")
     // A script inlines the icons, because browsers block an external icon file on a page from disk.
     .replace(/<use href="[^"#]*#/g, '<use href="#')
     .replace(/ src="[^"]*"(?= id="tsd-search-script")/, "")

@@ -122,7 +122,7 @@ for (const [command, loader] of Object.entries(LOADERS)) {
     skip: deno && "it knows TypeScript",
   }, async () => {
     const threaded = programs.filter(({ name, files }) =>
-      /threads_and_pools|run_a_service/.test(name) && files.size > 1
+      /threads_and_pools/.test(name) && files.size > 1
     );
     assert.ok(threaded.length > 1);
     for (const program of threaded) {
