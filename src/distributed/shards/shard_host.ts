@@ -12,7 +12,8 @@ import { wakeOwners } from "./calls/wake.ts";
 import type { ServedCall } from "./calls/served_call.ts";
 import { HeldShard } from "./held_shard.ts";
 import type { Membership } from "./membership.ts";
-import { openShardTable, type ShardTable } from "./shard_table.ts";
+import { SendQueue } from "./send_queue.ts";
+import { openShardTable } from "./shard_table.ts";
 import { type Assignment, shardOf } from "./table.ts";
 import { notOwnerError, type Term } from "./term.ts";
 
@@ -21,7 +22,7 @@ export class ShardHost {
   readonly held: Map<number, HeldShard> = new Map();
   readonly router: Router;
   readonly keeper: StateKeeper;
-  readonly table: ShardTable;
+  readonly sends: SendQueue = new SendQueue();
   readonly #membership: Membership;
   /** The alarms and messages that are running, or were running when the lease expired. */
   readonly #attempts = new Set<{ readonly key: string }>();
@@ -32,9 +33,8 @@ export class ShardHost {
 
   constructor(ctx: ActorContext, settings: KeyedSettings, membership: Membership) {
     this.#membership = membership;
-    this.table = openShardTable(settings.name, membership, this.held, ctx.clock);
     this.keeper = new StateKeeper(ctx, settings, {
-      table: this.table,
+      table: openShardTable(settings.name, membership, this.held, this.sends, ctx.clock),
       // The first `ttl` passes before another replica takes the key.
       quarantineMs: 3 * membership.options.ttl,
       owns: (key) => this.held.get(this.#shardOf(key))?.phase === "open",
@@ -77,7 +77,7 @@ export class ShardHost {
       const wasAbandoned = [...gained].some((shard) => this.#membership.wasAbandoned(name, shard));
       this.keeper.adopt(wasAbandoned, (key) => gained.has(this.#shardOf(key)));
     }
-    this.table.releaseSends(term);
+    this.sends.resume(term);
     for (const call of this.#early.splice(0)) this.serve(call);
     this.#observedAt = this.router.ctx.clock.now();
   }

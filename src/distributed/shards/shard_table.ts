@@ -5,23 +5,19 @@ import type { StateTable } from "../../actors/durable/table.ts";
 import type { Clock } from "../../actors/mod.ts";
 import type { HeldShard } from "./held_shard.ts";
 import type { Membership } from "./membership.ts";
+import type { SendQueue } from "./send_queue.ts";
 import { shardOf } from "./table.ts";
-import { notOwnerError, type Term } from "./term.ts";
-
-export interface ShardTable extends StateTable {
-  /** Stores the messages that have waited for a term, or rejects them if none will come. */
-  releaseSends(term: Term | undefined): void;
-}
+import { notOwnerError } from "./term.ts";
 
 export function openShardTable(
   name: string,
   membership: Membership,
   held: ReadonlyMap<number, HeldShard>,
+  sends: SendQueue,
   clock: Clock,
-): ShardTable {
+): StateTable {
   const { database, shards } = membership.options;
   const totals = { commits: 0, bytes: 0, commitMs: 0 };
-  const waitingSends = new Set<(term: Term | undefined) => void>();
 
   function find(key: string, epoch: number | undefined): HeldShard | undefined {
     const shard = held.get(shardOf(key, shards));
@@ -52,16 +48,7 @@ export function openShardTable(
         totals.commitMs += clock.now() - began;
       }) ?? disown();
     },
-    send: (message, request) =>
-      new Promise((resolve) => {
-        const store = (term: Term | undefined): void => {
-          if (waitingSends.delete(store)) resolve(term?.data.send(message) ?? disown());
-        };
-        if (waitingSends.add(store).size === 1 && membership.term) store(membership.term);
-        else if (request?.signal.aborted) store(undefined);
-        else request?.signal.addEventListener("abort", () => store(undefined));
-      }),
-    releaseSends: (term) => waitingSends.forEach((store) => store(term)),
+    send: (message, request) => sends.add(message, request),
     listAlarms: (...page) => scan((open) => database.listAlarms(name, open, ...page)),
     listQueues: (...page) => scan((open) => database.listQueues(name, open, ...page)),
     listDelayed: (...page) => scan((open) => database.listDelayed(name, open, ...page)),

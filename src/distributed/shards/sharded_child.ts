@@ -207,7 +207,7 @@ export class ShardedChild implements ReplicaChild {
   /** Ends the child's calls. Shards that it has not handed over are freed by a new term. */
   abandon(): void {
     if (!this.#hasWithdrawn) this.membership.term?.end();
-    this.#host.table.releaseSends(undefined);
+    this.#host.sends.close();
     this.#dispatcher.close();
     this.#entrance.close();
   }

@@ -1,6 +1,7 @@
 // The requests to a durable `keyed()` child that the receiving process serves without a key's actor.
 
 import { internalsOf } from "../../cell/context_impl.ts";
+import { NoProcError } from "../../errors.ts";
 import { KEY_META, type KeyedStatus, STATUS_METHOD } from "../../keyed/keys.ts";
 import type { Forward } from "../../proxy.ts";
 import { SEND_METHOD } from "../../refs/call_kinds.ts";
@@ -22,8 +23,13 @@ export function routeDurably(keeper: StateKeeper, route: Forward): Forward {
       return keeper.send({ ...args[0] as SentMessage, name, key }, request);
     }
     if (method === WAKE_METHOD) return host.wake(args[0] as Hint[]);
-    if (method === READ_STORED_METHOD) return readStored(table, args);
+    if (method === READ_STORED_METHOD) return readStored(table, args).catch(failRead);
     const result = route(request, args);
     return method === STATUS_METHOD ? { ...result as KeyedStatus, durable: health.read() } : result;
   };
+}
+
+/** From a `NoProcError`, all refs would infer that the router has exited. */
+function failRead(error: unknown): never {
+  throw error instanceof NoProcError ? new Error("this replica is waiting for its lease") : error;
 }
