@@ -64,6 +64,8 @@ export class Scheduler {
   readonly #pushed = new Map<Work["id"], Work>();
   /** The work that is next in line for a slot. */
   readonly #starting = new Set<Work>();
+  /** For each running scan, the keys that have been repaired since it requested its page. */
+  readonly #repaired = new Set<Set<string>>();
   #isDraining = false;
   /** The time at which the next scan is due, and from which it reads. */
   #earliest = Infinity;
@@ -112,8 +114,9 @@ export class Scheduler {
     this.expect(position);
   }
 
-  /** Ends the backoff of all work of `key`. */
+  /** Ends the backoff of all work of `key`, and voids what the scans have read about it. */
   hurry(key: string): void {
+    for (const keys of this.#repaired) keys.add(key);
     for (const job of this.#jobs.values()) {
       if (job.work.key !== key) continue;
       job.work.isHurried = true;
@@ -168,16 +171,24 @@ export class Scheduler {
 
   /** Starts the work from the position `since` until now. */
   async #scan(since: number, isRetry: boolean): Promise<void> {
+    const repaired = new Set<string>();
+    this.#repaired.add(repaired);
+    await this.#scanPages(since, isRetry, repaired);
+    this.#repaired.delete(repaired);
+  }
+
+  async #scanPages(since: number, isRetry: boolean, repaired: Set<string>): Promise<void> {
     const until = this.#wall();
     let last: Work | undefined;
     for (let rows = FIRST_PAGE_ROWS;; rows = Math.min(4 * rows, MAX_PAGE_ROWS)) {
+      repaired.clear();
       const page = await this.#read(since, last, rows);
       for (last of page) {
         if (last.position > until) return this.expect(last.position);
         if (this.#join(last)) continue;
         const isSkipped = last.id !== last.key && this.#limits.isCrowded(last.key);
         if (isSkipped) this.#postpone(last.position);
-        else await this.#start(last, isRetry);
+        else await this.#start(last, isRetry, repaired);
       }
       if (page.length < rows) return;
     }
@@ -210,10 +221,14 @@ export class Scheduler {
   }
 
   /** Resolves when the attempt has begun. */
-  async #start(work: Work, isRetry: boolean): Promise<void> {
+  async #start(work: Work, isRetry: boolean, repaired?: ReadonlySet<string>): Promise<void> {
     this.#starting.add(work);
     const release = await this.#limits.admit(work.key, isRetry);
     this.#starting.delete(work);
+    if (repaired?.has(work.key)) {
+      this.expect(work.position);
+      return release();
+    }
     this.#pushed.delete(work.id);
     if (this.#join(work)) return release();
     const job = { work, isRunning: true, next: Infinity, pushed: undefined, retryTimer: undefined };

@@ -1,7 +1,7 @@
 // Reads and repairs the stored data of keys, on behalf of `storedKeys()`.
 
 import { toJson } from "../../codec/json.ts";
-import { InvalidOptionError } from "../../errors.ts";
+import { InvalidOptionError, NoProcError } from "../../errors.ts";
 import type { ActorContext, Hashing } from "../../mod.ts";
 import { checkNumber } from "../../validate.ts";
 import { type Commit, MAX_VALUE_MIB, type StoredMessage } from "../records.ts";
@@ -74,7 +74,13 @@ export async function repairKey(
 ): Promise<unknown> {
   const repair = args[0] as Repair | undefined;
   const { table } = keeper;
-  const save = (commit: Commit): Promise<void> => keeper.repair(key, epoch, commit);
+  const save = (commit: Commit): Promise<void> =>
+    keeper.repair(key, epoch, commit).catch((error) => {
+      // The commit may have outlived the lease, so the next owner must not repeat the repair.
+      throw error instanceof NoProcError
+        ? new NoProcError(key, "repair", error.reason, "maybe")
+        : error;
+    });
   await keeper.settled(key);
   switch (repair?.kind) {
     case "value":
