@@ -17,15 +17,19 @@ export type ReadQueue = () => readonly [size: number, served: number];
 /** A queue in which a call has timed out. Without a timeout, a burst of any size is admitted. */
 export class Congestion {
   readonly #read: ReadQueue;
+  readonly #minWaitMs: number;
   #served: number;
   #servedAt: number;
-  #hasLoss = false;
+  #hasTimeout = false;
+  #hasShed = false;
   #lostAt = 0;
   #samples = 0;
   #recentMs = 0;
   #recentItems = 0;
 
-  constructor(read: ReadQueue, now: number) {
+  /** @param minWaitMs a queue with a shorter wait is not the cause of a timeout */
+  constructor(read: ReadQueue, minWaitMs: number, now: number) {
+    this.#minWaitMs = minWaitMs;
     this.#read = read;
     this.#served = read()[1];
     this.#servedAt = now;
@@ -36,15 +40,16 @@ export class Congestion {
     return this.#samples < OVERLOAD_SAMPLES ? 0 : this.#recentMs / this.#recentItems;
   }
 
-  recordLoss(): void {
-    this.#hasLoss = true;
+  recordTimeout(): void {
+    this.#hasTimeout = true;
   }
 
   /** Measures the queue's speed. Returns false if the queue has recovered. */
   sample(now: number): boolean {
     const [size, served] = this.#read();
-    if (this.#hasLoss) this.#lostAt = now;
-    this.#hasLoss = false;
+    const waitMs = size * (now - this.#servedAt) / Math.max(1, served - this.#served);
+    if (this.#hasShed || this.#hasTimeout && waitMs >= this.#minWaitMs) this.#lostAt = now;
+    this.#hasShed = this.#hasTimeout = false;
     if (served > this.#served) {
       // The time until the first progress may be a stall.
       if (this.#samples > 0) {
@@ -64,6 +69,6 @@ export class Congestion {
       ? waitMs / WAIT_FRACTION
       : Math.min(waitMs, RESERVE_MS + this.#msPerItem);
     if (waitMs === 0 || leftMs >= neededMs) return false;
-    return this.#hasLoss = true;
+    return this.#hasShed = true;
   }
 }

@@ -15,6 +15,8 @@ const SAMPLE_INTERVAL_MS = 100;
 /** A cancellation has no reason, and a deadline moves by the time in transit between threads. */
 const DEADLINE_DRIFT_MS = 500;
 const MAX_PAUSE_MS = 1_000;
+/** Calls also time out at a hanging key, so a queue that keys share is blamed only if it is slow. */
+const SLOW_QUEUE_MS = 500;
 
 /** Returns whether a cancellation of `request` at the time `now` is a timeout. */
 export function isTimeout({ deadline }: Request, now: number): boolean {
@@ -37,10 +39,11 @@ export class Shedder {
   }
 
   /** Records that a call has timed out, possibly because of `queue`. */
-  suspect(queue: object, read: ReadQueue): void {
-    const congestion = this.#queues.get(queue) ?? new Congestion(read, this.#base.host.clock.now());
+  suspect(queue: object, read: ReadQueue, minWaitMs: number = SLOW_QUEUE_MS): void {
+    const congestion = this.#queues.get(queue) ??
+      new Congestion(read, minWaitMs, this.#base.host.clock.now());
     this.#queues.set(queue, congestion);
-    congestion.recordLoss();
+    congestion.recordTimeout();
     this.sampleLater();
   }
 
@@ -52,7 +55,7 @@ export class Shedder {
     // Otherwise, the call only had a shorter timeout than the calls before it.
     if (!wasFirst) return;
     const { inbox, work } = cell;
-    this.suspect(cell, () => [inbox.size + Number(work.isBlocked), work.handled]);
+    this.suspect(cell, () => [inbox.size + Number(work.isBlocked), work.handled], 0);
   }
 
   sheds(queue: object, at: "entry" | "exit", method: string, deadline: number): boolean {
