@@ -41,6 +41,8 @@ const UNREAD_STREAM_GRACE_MS = 1_000;
 export class OpenStreams {
   /** The readers of the actor's channels. Undefined if it has no channel. */
   subscriptions: Set<Subscription<unknown>> | undefined;
+  /** The number of requests that wait for a channel, which has no end that a stop could await. */
+  channelReads = 0;
   /** The requests for items that a key serves before its next message. */
   readonly #itemRequests: Request[] = [];
   readonly #node: CellHost;
@@ -136,7 +138,8 @@ export class OpenStreams {
     stream.begun = true;
     // While the generator runs, `ctx.request` must be the request that opened the stream. Calls
     // that the generator makes are attributed to that request.
-    if (!(items instanceof Subscription)) work.current = request;
+    if (items instanceof Subscription) this.channelReads++;
+    else work.current = request;
     work.track(itemRequest);
     const over = (isEnd: boolean): boolean => {
       const { isStopped, durability, terminateCallbacks } = this.#cell;
@@ -144,6 +147,7 @@ export class OpenStreams {
       const isCutOff = request.cancelledAt !== undefined || isEnd && !terminateCallbacks;
       if (isStopped && durability && isCutOff) return false;
       work.untrack(itemRequest);
+      if (items instanceof Subscription) this.channelReads--;
       return this.#cell.state !== "dead";
     };
     const context = request.context as AsyncContext;
@@ -191,7 +195,7 @@ export class OpenStreams {
     if (this.#onRead.length > 0) this.#notifyIfRead();
   }
 
-  /** Calls `fn` once no stream is being read. */
+  /** Calls `fn` once no stream is being read, except for channels. */
   whenRead(fn: () => void): void {
     this.#onRead.push(fn);
     this.#notifyIfRead();
@@ -204,7 +208,9 @@ export class OpenStreams {
    */
   #notifyIfRead(): void {
     const notify = (): void => {
-      for (const { begun } of this.#open.values()) if (begun) return;
+      for (const { begun, items } of this.#open.values()) {
+        if (begun && !(items instanceof Subscription)) return;
+      }
       for (const fn of this.#onRead.splice(0)) fn();
     };
     this.#graceTimer?.[Symbol.dispose]();

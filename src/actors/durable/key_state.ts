@@ -165,7 +165,8 @@ export class KeyState {
       // The scheduler must not mistake the exit of an actor that the handler called for a move.
       throw thrown instanceof NoProcError ? new Error(thrown.message, { cause: thrown }) : thrown;
     }
-    if (this.#directAlarm !== undefined) await saved.settled();
+    // An interleaving method that uses `set()` must not take the old alarm for a pending one.
+    if (this.#directAlarm !== undefined || !this.#hasAssigned) await saved.settled();
   }
 }
 

@@ -149,6 +149,8 @@ export class SavedData {
 
   #fail(error: unknown): never {
     this.#failure = error;
+    // The key's crash reports the error, which must not also end the process if nothing awaits it.
+    if (this.isBehind) markAfterExit(error as Error);
     for (const batch of [this.#saving, this.#queued]) {
       for (const listener of batch?.listeners?.splice(0) ?? []) listener(error);
     }

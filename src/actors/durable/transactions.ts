@@ -110,7 +110,10 @@ export class Transactions {
         saved.whenSaved((error) => error === undefined ? settle(value) : reject(error));
       const run = (): Promise<void> => {
         this.#waiting?.delete(waiting);
-        return new Promise((done) => done(bound())).then(settleWith(resolve), settleWith(reject));
+        return new Promise((done) => done(bound())).then(settleWith(resolve), (thrown) => {
+          settleWith(reject)(thrown);
+          if (thrown instanceof StopSignal) saved.cell.end(markAfterExit(thrown).reason);
+        });
       };
       const waiting = { run, reject };
       (this.#waiting ??= new Set()).add(waiting);

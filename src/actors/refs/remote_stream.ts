@@ -34,7 +34,9 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
   /** The number of prefetched items that have already arrived. */
   #arrived = 0;
   #window = 1;
-  #done = false;
+  #requests = 0;
+  /** The earliest request that ended the stream. A stopping actor rejects later requests first. */
+  #lastRequest = Infinity;
   #signal: AbortSignal | undefined;
   /** The abort error that the reader has not received yet. */
   #failure: Error | undefined;
@@ -66,6 +68,10 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
     this.#sender = reader;
     this.#onEnd = onEnd;
     if (this.#done) onEnd();
+  }
+
+  get #done(): boolean {
+    return this.#lastRequest < Infinity;
   }
 
   /** Closes the stream with an `AskAbortedError` when `signal` is aborted. */
@@ -132,6 +138,7 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
    */
   async #askNext(): Promise<unknown[]> {
     const options = { timeout: Infinity, background: true, signal: this.#closed.signal };
+    const request = ++this.#requests;
     try {
       const items = await this.#sender.ask(
         this.#actor,
@@ -139,11 +146,11 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
         [this.#ask],
         options,
       ) as unknown[];
-      if (items.length === 0) this.#end();
+      if (items.length === 0) this.#end(request);
       return items;
     } catch (error) {
-      if (this.#done) return [];
-      this.#end();
+      if (request > this.#lastRequest) return [];
+      this.#end(request);
       throw error;
     } finally {
       this.#arrived++;
@@ -151,8 +158,8 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
   }
 
   /** Marks the stream as finished, removes its abort listener, and calls its `onEnd` callback. */
-  #end(): void {
-    this.#done = true;
+  #end(request: number): void {
+    this.#lastRequest = Math.min(this.#lastRequest, request);
     offAbort(this.#signal, this.#abort);
     this.#onEnd?.();
   }
@@ -160,8 +167,9 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
   /** Closes the stream. The producing generator is cancelled, and runs its `finally` block. */
   return(): Promise<IteratorResult<unknown, void>> {
     this.#items = [];
-    if (!this.#done) {
-      this.#end();
+    if (this.#done) this.#lastRequest = 0;
+    else {
+      this.#end(0);
       this.#prefetched.length = 0;
       this.#sender.cancelAsk(this.#actor, this.#ask);
       this.#closed.abort(new Error("the reader closed the stream"));

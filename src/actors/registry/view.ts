@@ -109,10 +109,35 @@ export function registryView(client: RegistryClient, sender: Sender): Registry {
     return removed;
   };
 
+  async function tellGroup(
+    group: string,
+    method: string,
+    args: unknown[],
+    options: NamedCallOptions,
+  ): Promise<number> {
+    let copy: unknown[] | undefined;
+    for (;;) {
+      calls.checkOpen();
+      const members = client.groups.members(group);
+      if (members === undefined) {
+        // Copy the arguments before waiting for the member list, because the caller could modify
+        // them during the wait. Skip the copy if the arguments contain buffers to transfer,
+        // because such arguments cannot be copied.
+        copy ??= transfersOfCall(args).length > 0
+          ? args
+          : decode(encode(args, "args", sender), sender) as unknown[];
+        await client.groups.ready(group, calls.closing);
+        continue;
+      }
+      for (const member of members) sender.tell(member, method, copy ?? args, options);
+      return members.length;
+    }
+  }
+
   // Each method that changes a name also invalidates this node's cached owner of that name. The
   // registry's own invalidation can arrive after the reply, and until then the caller would still
   // see the old owner.
-  const view: Registry = {
+  return {
     async register(name, ref, options = {}) {
       const { meta = {} } = options;
       checkSpelling(options, ["meta"]);
@@ -238,30 +263,17 @@ export function registryView(client: RegistryClient, sender: Sender): Registry {
           sender,
         ) as typeof args;
         const drop = (): void => sender.drop(placeholderId(group), method, "stopped");
-        transaction.delayTell(() => void view.publish(group, method, ...held).catch(drop));
-        return client.groups.members(group)?.length ?? (await view.members(group)).length;
+        const options: NamedCallOptions = {
+          isPublished: true,
+          background: true,
+          meta: transaction.meta ?? {},
+        };
+        transaction.delayTell(() => void tellGroup(group, method, held, options).catch(drop));
+        return (client.groups.members(group) ?? await calls.call("members", [group])).length;
       }
-      let copy: unknown[] | undefined;
-      for (;;) {
-        calls.checkOpen();
-        const members = client.groups.members(group);
-        if (members === undefined) {
-          // Copy the arguments before waiting for the member list, because the caller could modify
-          // them during the wait. Skip the copy if the arguments contain buffers to transfer,
-          // because such arguments cannot be copied.
-          copy ??= transfersOfCall(args).length > 0
-            ? args
-            : decode(encode(args, "args", sender), sender) as unknown[];
-          await client.groups.ready(group, calls.closing);
-          continue;
-        }
-        const options: NamedCallOptions = { isPublished: true };
-        for (const member of members) sender.tell(member, method, copy ?? args, options);
-        return members.length;
-      }
+      return await tellGroup(group, method, args, { isPublished: true });
     },
   };
-  return view;
 }
 
 /** @throws InvalidOptionError unless the arguments are a `keyed()` child and a string */

@@ -1,6 +1,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
+import { setImmediate } from "node:timers/promises";
 import {
   actor,
   type ActorContext,
@@ -377,3 +378,83 @@ test("each trap causes one warning for all keys", async (t) => {
     assert.match(warnings.splice(0).join("\n"), pattern);
   }
 });
+
+test("an interleaving method that uses set() never sees an alarm that has run", async (t) => {
+  const { a, world, log } = await open(t, (ctx, state) => {
+    let alarms = 0;
+    ctx.onAlarm(() => {
+      log.push("alarm");
+      if (++alarms === 1) ctx.selfAs<any>().tell.beside();
+      return ctx.sleep(100);
+    });
+    return { beside: () => state.set(1, state.alarm === null ? { alarm: 0 } : {}) };
+  });
+  await a.ask.beside();
+  await world.advance(60_000);
+  assert.equal(log.filter((entry) => entry === "alarm").length, 2);
+});
+
+test("a failed save ends only the key, although nothing awaits its transaction", async (t) => {
+  const { a, world } = await open(t, (ctx, state, other) => ({
+    beside: () => void ctx.transaction(() => state.value = 13),
+    report: () => void other.ask.note(state.value),
+  }));
+  await a.ask.beside();
+  await world.advance(1_000);
+  await codes([a.ask.put(13), a.ask.report()]);
+  await world.advance(1_000);
+  // A simulation raises unhandled rejections only after it has paused for some turns.
+  for (let turn = 0; turn < 10; turn++) await setImmediate();
+  assert.equal(await a.ask.read(), 0);
+});
+
+test("ctx.stop() in ctx.transaction() saves and stops the key", async (t) => {
+  const { a, world, log } = await open(t, (ctx, state) => {
+    ctx.onTerminate(({ kind }) => void log.push(kind));
+    return { beside: () => void ctx.transaction(() => ++state.value && ctx.stop()) };
+  });
+  await a.ask.beside();
+  await world.advance(1_000);
+  assert.deepEqual(new Set(log), new Set(["saved 1", "normal"]));
+});
+
+test("a held message to a group keeps the meta of its own call", async (t) => {
+  const { a, world, log } = await open(t, (ctx, state) => ({
+    announce: () => void ctx.registry.publish("all", "noteMeta", ++state.value),
+    wait: () => ctx.sleep(500),
+  }));
+  a.with({ meta: { ada: "1" } }).tell.announce();
+  a.with({ meta: { bob: "2" } }).tell.wait();
+  await world.advance(1_000);
+  assert.deepEqual(log, ["saved 1", { ada: "1" }]);
+});
+
+for (const kind of ["key", "actor"]) {
+  for (const stop of ["ctx.stop()", "a slow onTerminate", "drain"]) {
+    test(`with ${stop}, the ${kind}'s reader gets the last item and then an error`, async (t) => {
+      const define = (ctx: ActorContext) => {
+        const items = ctx.channel<string>();
+        if (stop === "a slow onTerminate") ctx.onTerminate(() => ctx.sleep(100));
+        return {
+          self: () => ctx.self,
+          watch: () => items.subscribe(),
+          finish() {
+            items.publish("last");
+            if (stop !== "drain") ctx.stop();
+          },
+        };
+      };
+      const { a, world } = await open(t, define);
+      const ref = kind === "key" ? a : await world.system.spawn(actor(define));
+      const [self, stream, seen] = [await ref.ask.self(), await ref.ask.watch(), [] as unknown[]];
+      (async () => {
+        for await (const item of stream) seen.push(item);
+      })().catch(({ reason }) => seen.push(reason.kind));
+      await world.advance(100);
+      self.tell.finish();
+      if (stop === "drain") await world.system.stop(self, { drain: true });
+      await world.advance(1_000);
+      assert.deepEqual(seen, ["last", stop === "drain" ? "shutdown" : "normal"]);
+    });
+  }
+}

@@ -80,8 +80,9 @@ export class SqliteStorage implements KeyedStorage {
     if (typeof source === "string") await makeDurableDirectoryFor(ctx.disk, source);
     const name = escapeKey(settings.name);
     const table = await Database.open(source, host.clock, async (database) => {
-      database.warn = (problem) =>
+      const warn = (problem: string): void =>
         ctx.emit("storage.warning", { message: `sqliteStorage(): ${problem}` });
+      database.warn = warn;
       const wasInterrupted = await database.claim(name);
       // A killed router runs no `onTerminate` callback.
       void cell.ended.then(() => database.close());
