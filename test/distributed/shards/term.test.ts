@@ -29,7 +29,7 @@ async function open() {
 test("a shard does not move before the save of a killed actor has finished", async () => {
   await using app = await open();
   const log: string[] = [];
-  app.shard.save("k", { row: null }).then(() => log.push("saved"));
+  app.shard.save("k", { row: null }, () => {}).then(() => log.push("saved"));
   app.shard.stop().then(() => log.push("closed"));
   await app.world.advance(2_000);
   assert.deepEqual(log, ["saved", "closed"]);
