@@ -26,6 +26,7 @@ export const counter = actor(async (ctx, key) => {
     add,
     read: () => state.value.count,
     append: (entry) => update({ log: [...state.value.log, entry] }),
+    note: (entry) => void (state.value = { ...state.value, log: [...state.value.log, entry] }),
     log: () => state.value.log,
     arm: (ms) => update({}, { alarm: ctx.clock.wall() + ms }),
     slowAdd: (ms) => ctx.sleep(ms).then(add),

@@ -5,6 +5,8 @@ import { Limits } from "../../../../src/actors/durable/keeper/limits.ts";
 import { Scheduler } from "../../../../src/actors/durable/keeper/scheduler.ts";
 import { Timing } from "../../../../src/actors/durable/keeper/timing.ts";
 import { simulate } from "../../../../src/testing.ts";
+import fc from "../../../support/fast_check.ts";
+import { runInVirtualTime } from "../../../support/virtual_time.ts";
 
 /** Schedules `count` overdue alarms, and the alarm of the key `healthy` after 100 seconds. */
 async function open(
@@ -75,6 +77,8 @@ test("12,000 failing keys delay no other alarm, and all recover", async () => {
   );
   await run.world.advance(101_000);
   assert.ok(run.seen.late < 10, `${run.seen.late} ms late`);
+  // The keys that do not fit in memory fail in a later scan too.
+  await run.world.advance(100_000);
   error = undefined;
   await run.world.advance(300_000);
   assert.equal(run.seen.done.size, 12_001);
@@ -85,4 +89,37 @@ test("a moving key is tried again without a report or a backoff", async () => {
   await using run = await open(1, () => Promise.reject(moving));
   await run.world.advance(9_500);
   assert.deepEqual([run.seen.attempts, run.seen.reports], [10, 0]);
+});
+
+test("work runs when it is due, and again at each announced time until it succeeds", () => {
+  const check = (plans) =>
+    runInVirtualTime(async (ctx) => {
+      const began = Math.ceil(ctx.clock.wall());
+      const toSeconds = (time) => Math.round((time - began) / 1_000);
+      const alarms = plans.map(([due, failures], n) => (
+        { key: `${n}`, position: began + due * 1_000 + n, due, failures, runs: [], announced: [] }
+      ));
+      const list = (since, last, limit) =>
+        alarms.filter(({ position, runs, failures }) =>
+          position >= (last ? last.position + 1 : since) && runs.length <= failures
+        ).sort((a, b) => a.position - b.position).slice(0, limit)
+          .map(({ key, position }) => ({ id: key, key, position, failures: 0 }));
+      function run({ key, position, retryAt }) {
+        const { runs, announced, failures } = alarms[key];
+        announced.push(toSeconds(retryAt ?? position));
+        runs.push(toSeconds(ctx.clock.wall()));
+        return runs.length > failures ? Promise.resolve("done") : Promise.reject(new Error("no"));
+      }
+      const timing = new Timing(ctx);
+      const scheduler = new Scheduler(timing, new Limits(timing, 8), { list, run, report() {} });
+      for (const { position } of alarms) scheduler.expect(position);
+      await ctx.sleep(60_000);
+      for (const { due, failures, runs, announced } of alarms) {
+        const expected = Array.from({ length: failures + 1 }, (_, n) => due + 2 ** n - 1);
+        assert.deepEqual([runs, announced], [expected, expected]);
+      }
+      assert.deepEqual([scheduler.isIdle, scheduler.waiting, scheduler.begun], [true, [], []]);
+    });
+  const plans = fc.array(fc.tuple(fc.integer({ min: 1, max: 30 }), fc.nat(4)), { size: "medium" });
+  return fc.assert(fc.asyncProperty(plans, check), { numRuns: 15 });
 });
