@@ -1,6 +1,7 @@
 // One actor's access to its key's stored data: the cached row, other reads, and the queue of saves.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
+import { leaveScope } from "../cell/async_context.ts";
 import type { CellHost } from "../cell/cell_host.ts";
 import type { SaveListener } from "../cell/durability.ts";
 import { markAfterExit, StopSignal } from "../cell/lifetime.ts";
@@ -133,7 +134,7 @@ export class SavedData {
       if (changes.value === null) this.value = undefined;
       else if (changes.value !== undefined) this.value = parseValue(changes.value);
       // A listener can add further listeners, which must not overtake the others.
-      for (const listener of listeners ?? []) listener();
+      for (const listener of listeners ?? []) leaveScope(this.node.base.contexts.scopes, listener);
       this.#saving = undefined;
       this.node.scheduler.ready(this.cell);
     }, (error) => this.#fail(this.#toFailure("save", error)));

@@ -82,8 +82,7 @@ export class ActorNode {
       resolve: (name, stale, waitOptions) => names.resolve(name, stale, waitOptions, closing),
       findTransaction: () => findTransaction(contexts.scopes),
       divert: (transaction, call) => divertCall(this.outside, transaction, call),
-      send: (call, by) =>
-        sendMessage(by?.sender ?? this.outside, this.base.cells, call, by?.current?.meta),
+      send: (call, by) => sendMessage(by?.sender ?? this.outside, this.base.cells, call, by),
       signal: closing,
     };
     this.outside = host.wrapOutsideSender?.(outside) ?? outside;

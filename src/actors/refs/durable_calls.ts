@@ -66,16 +66,12 @@ export interface DivertedCall {
   readonly options: CallOptions;
 }
 
-/**
- * Implements {@linkcode Sender.send}.
- *
- * @param inherited the `meta` of the request that the sender is handling
- */
+/** Implements {@linkcode Sender.send}. */
 export function sendMessage(
   sender: Sender,
   cells: ReadonlyMap<ActorId, ActorCell>,
   { ref, method, args, options }: SendCall,
-  inherited?: CallOptions["meta"],
+  by?: ActorCell,
 ): Promise<void> {
   const target = findKeyName(ref, cells);
   const { delay, idempotencyKey, ...callOptions } = options;
@@ -102,10 +98,16 @@ export function sendMessage(
   if (transaction !== undefined) {
     return transaction.send(createMessage(transaction.meta), sender.system);
   }
-  return new Promise((resolve) => {
-    const message = createMessage(inherited);
+  return new Promise((resolve, reject) => {
+    const message = createMessage(by?.current?.meta);
     const router = makeNameRef<Protocol>(sender, target as string, callOptions);
-    resolve(router.ask[SEND_METHOD]!(message) as Promise<void>);
+    const store = (error?: unknown): void =>
+      error === undefined
+        ? resolve(router.ask[SEND_METHOD]!(message) as Promise<void>)
+        : reject(error);
+    // The message must not overtake those of the key's earlier transactions.
+    if (by?.durability === undefined) store();
+    else by.durability.whenSaved(store);
   });
 }
 

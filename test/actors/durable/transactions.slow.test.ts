@@ -216,6 +216,17 @@ test("send joins through any ref, but a called actor does not inherit the transa
   assert.equal(await a.ask.read(), 3);
 });
 
+test("a send from other code does not overtake an unsaved send of its key", async (t) => {
+  const { a, b, world } = await open(t, (ctx, state) => ({
+    first: () => ctx.sleep(0).then(() => ctx.registry.via("k/b").send.append(1)),
+    beside: () => ctx.registry.via("k/b").send.append(2),
+    append: (digit: number) => state.value = 10 * state.value + digit,
+  }));
+  await Promise.all([a.ask.put(1), a.ask.first(), a.ask.beside()]);
+  await world.advance(1_000);
+  assert.equal(await b.ask.read(), 12);
+});
+
 test("a killed method saves and sends nothing, although it continues", async (t) => {
   const { a, b, world, log } = await open(t, (ctx, state) => ({
     async hang() {

@@ -15,7 +15,7 @@ test("a new thread is not notified of a registry whose thread has exited", async
     kernel: (node: NodeId) => ({
       with: () => ({ ask: { registryIs: (id: string) => Promise.resolve(tell(node)(id)) } }),
     }),
-    sender: { tell: () => {} },
+    sender: { tell: () => {}, findTransaction: () => undefined },
   } as unknown as AnnouncerContext);
   await announcer.announce("t1/1" as ActorId);
   announcer.threadStarted("t2" as NodeId);
