@@ -255,6 +255,9 @@ test("calls that cannot be honored are rejected, and change nothing", async (t) 
     setThenAssign: () => state.set(2).then(() => state.value++),
     date: () => new Date(state.value++),
     async *stream() {},
+    flood(count: number, size: number) {
+      while (count-- > 0) ctx.registry.via("k/b").send.put("x".repeat(size));
+    },
     fill(count: number, size: number) {
       while (count-- > 0) ctx.entries("e").set(count, new Uint8Array(size));
     },
@@ -272,6 +275,7 @@ test("calls that cannot be honored are rejected, and change nothing", async (t) 
   await assert.rejects(a.with({ delay: 1 }).ask.read(), /Use send/);
   await assert.rejects(a.ask.fill(25_001, 0), /limit of one transaction/);
   await assert.rejects(a.ask.fill(5, 2 ** 22), /limit of one transaction/);
+  await assert.rejects(a.ask.flood(33, 2 ** 19), /limit of one transaction/);
   await assert.rejects(a.ask.fill(1, 2 ** 22 + 1), /4 MiB/);
   assert.throws(() => a.with({ idempotencyKey: "" }), /1 to 255/);
   for (const ref of [world.registry.via("other"), world.registry.via("plain/a")]) {

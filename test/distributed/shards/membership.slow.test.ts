@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { explainDial } from "../../../src/distributed/shards/calls/peers.ts";
+import { MemoryDatabase } from "../../../src/distributed/shards/database/memory_database.ts";
 import { keyed, keyedStatus, postgresStorage, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
 import { counter, KEYS, simulateCounters, TTL } from "./simulated.ts";
@@ -51,4 +52,25 @@ test("explainDial() names listen and announce if every address leads to this mac
   assert.match(explain("192.0.2.1:1"), /"listen" and "announce"/);
   assert.doesNotMatch(explain("127.0.0.1:1 192.0.2.2:1"), /listen/);
   assert.equal(explain("127.0.0.1:1", { message: "passphrase", isRejection: true }), "passphrase");
+});
+
+test("idle replicas read the database only as often as they renew their leases", async (t) => {
+  const { serve } = MemoryDatabase.prototype;
+  const counts = { read: 0, renew: 0, move: 0, remove: 0 };
+  let isIdle = false;
+  t.mock.method(MemoryDatabase.prototype, "serve", function (...args) {
+    const served = serve.apply(this, args);
+    const count = (name) => (...args) => {
+      if (isIdle) counts[name]++;
+      return served[name](...args);
+    };
+    return { ...served, ...Object.fromEntries(Object.keys(counts).map((n) => [n, count(n)])) };
+  });
+  await using counters = await simulateCounters(1, 2);
+  await counters.world.advance(TTL / 2);
+  isIdle = true;
+  await counters.world.advance(TTL);
+  const { read, renew, move, remove } = counts;
+  assert.ok(renew > 0 && renew <= 18 && read <= renew + 3, JSON.stringify(counts));
+  assert.deepEqual([move, remove], [0, 0]);
 });

@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { actor, keyed, NoProcError, OwnerLostError, supervisor } from "../../../src/mod.ts";
+import {
+  actor,
+  keyed,
+  NoProcError,
+  OwnerLostError,
+  StoreError,
+  supervisor,
+} from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
 import { simulatedStorage, TTL } from "./simulated.ts";
 
@@ -10,10 +17,11 @@ async function open() {
     const count = await ctx.state(0);
     return {
       add: (firstMs) => ctx.sleep(runs++ === 0 ? firstMs : 0).then(() => ++count.value),
-      async fail(ms, isLost) {
+      async fail(ms, code) {
         runs++;
         await ctx.sleep(ms);
-        throw isLost
+        if (code === "store_failed") throw new StoreError("save", "other", new Error("full"));
+        throw code === "owner_lost"
           ? new OwnerLostError("other", "add", false)
           : new NoProcError("other", "add", { kind: "shutdown" }, "no");
       },
@@ -53,10 +61,10 @@ describe("an idempotent call", () => {
     assert.deepEqual([code, delivered], ["timeout", "maybe"]);
   });
 
-  for (const code of ["owner_lost", "noproc"]) {
+  for (const code of ["owner_lost", "noproc", "store_failed"]) {
     it(`is not repeated if its method throws ${code} during a move`, async () => {
       await using app = await open();
-      const result = app.once(30_000).fail(5_700, code === "owner_lost").catch((error) => error);
+      const result = app.once(30_000).fail(5_700, code).catch((error) => error);
       await app.world.advance(100);
       await app.world.faults.restart(app.owner);
       assert.deepEqual([(await result).code, app.runs()], [code, 1]);

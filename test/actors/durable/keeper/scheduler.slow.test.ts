@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, type ActorContext, NoProcError } from "../../../../src/actor.ts";
 import { Limits } from "../../../../src/actors/durable/keeper/limits.ts";
-import { Scheduler } from "../../../../src/actors/durable/keeper/scheduler.ts";
+import { type Next, Scheduler } from "../../../../src/actors/durable/keeper/scheduler.ts";
 import { Timing } from "../../../../src/actors/durable/keeper/timing.ts";
 import { simulate } from "../../../../src/testing.ts";
 import fc from "../../../support/fast_check.ts";
@@ -11,7 +11,7 @@ import { runInVirtualTime } from "../../../support/virtual_time.ts";
 /** Schedules `count` overdue alarms, and the alarm of the key `healthy` after 100 seconds. */
 async function open(
   count: number,
-  handle: (ctx: ActorContext) => Promise<void>,
+  handle: (ctx: ActorContext) => Promise<Next | void>,
   maxActive = Infinity,
 ) {
   const world = await simulate({ seed: 1 });
@@ -38,7 +38,8 @@ async function open(
         else {
           seen.attempts++;
           seen.peak = Math.max(seen.peak, ++seen.running);
-          await handle(ctx).finally(() => seen.running--);
+          const next = await handle(ctx).finally(() => seen.running--);
+          if (next) return next;
         }
         seen.done.add(key);
         return "done";
@@ -77,11 +78,15 @@ test("12,000 failing keys delay no other alarm, and all recover", async () => {
   );
   await run.world.advance(101_000);
   assert.ok(run.seen.late < 10, `${run.seen.late} ms late`);
-  // The keys that do not fit in memory fail in a later scan too.
-  await run.world.advance(100_000);
   error = undefined;
   await run.world.advance(300_000);
   assert.equal(run.seen.done.size, 12_001);
+});
+
+test("work that does not fit in memory is retried as often as other work", async () => {
+  await using run = await open(10_200, () => Promise.resolve({ ms: 60_000 }));
+  await run.world.advance(150_000);
+  assert.equal(run.seen.attempts, 3 * 10_200);
 });
 
 test("a moving key is tried again without a report or a backoff", async () => {
@@ -123,3 +128,22 @@ test("work runs when it is due, and again at each announced time until it succee
   const plans = fc.array(fc.tuple(fc.integer({ min: 1, max: 30 }), fc.nat(4)), { size: "medium" });
   return fc.assert(fc.asyncProperty(plans, check), { numRuns: 15 });
 });
+
+test("a scheduler needs few timers for a simulated hour, and none for removed work", (t) =>
+  runInVirtualTime(async (ctx) => {
+    const timing = new Timing(ctx);
+    const after = timing.after.bind(timing);
+    let fired = 0;
+    t.mock.method(timing, "after", (ms, fn) => after(ms, () => (fired++, fn())));
+    const work = { id: "a", key: "a", position: ctx.clock.wall() + 3_600_000, failures: 0 };
+    const source = { list: () => [work], run: () => Promise.resolve({ ms: 60_000 }) };
+    const scheduler = new Scheduler(timing, new Limits(timing, 8), source);
+    scheduler.expect(work.position);
+    await ctx.sleep(3_601_000);
+    assert.deepEqual(scheduler.begun, [work]);
+    assert.ok(fired < 60, `${fired} timers`);
+    fired = 0;
+    scheduler.replace("a", Infinity);
+    await ctx.sleep(100_000);
+    assert.deepEqual([fired, scheduler.isIdle], [0, true]);
+  }));

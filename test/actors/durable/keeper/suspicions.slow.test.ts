@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryRows, MemoryStore } from "../../../../src/actors/durable/memory_rows.ts";
+import { storedKeys } from "../../../../src/mod.ts";
 import { storageWith } from "./fake_storage.ts";
 import { openInboxes, STORAGES } from "./inbox.ts";
 
@@ -77,6 +78,15 @@ test("an overdue alarm takes one commit after a clean stop", async () => {
   await app.tree.restartChild("inbox");
   assert.deepEqual(await app.readAfter(1_000, "a"), ["a"]);
   assert.equal((await app.statusAt("a")).storage.commits, 1);
+});
+
+test("a repair ends the quarantine of a key, also for the next process", async () => {
+  const rows = new MemoryRows();
+  rows.save("a", { row: { value: "[]", alarm: 0 }, suspicion: { attempts: 3, retryAt: 8e15 } });
+  await using app = await openInboxes(storageWith(() => ({}), rows));
+  assert.deepEqual(await app.readAfter(10_000, "a"), []);
+  await storedKeys(app.world.registry, "inbox").set("a", [0]);
+  assert.deepEqual([await app.readAfter(100, "a"), rows.listSuspicions()], [[0, "a"], []]);
 });
 
 test("if an attempt cannot be recorded, the log names its key before it runs", async () => {
