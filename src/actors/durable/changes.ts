@@ -113,7 +113,6 @@ export class Changes {
     }
   }
 
-  /** Unused fields are absent, because the commit is copied for the keeper. */
   toCommit(row: Commit["row"]): Commit {
     const commit: { -readonly [Field in keyof Commit]: Commit[Field] } = { row };
     const [cleared, entries]: [string[], EntryChange[]] = [[], []];

@@ -5,12 +5,13 @@ import { leaveScope } from "../cell/async_context.ts";
 import type { CellHost } from "../cell/cell_host.ts";
 import type { SaveListener } from "../cell/durability.ts";
 import { markAfterExit, StopSignal } from "../cell/lifetime.ts";
+import { EncodedArgs } from "../codec/encode.ts";
 import { parseFrozen } from "../codec/json.ts";
 import { NoProcError, StoreError } from "../errors.ts";
 import { errorReason, toError } from "../exit_reason.ts";
 import type { Changes, Value } from "./changes.ts";
 import { LOAD_METHOD, SAVE_METHOD, type StateHome, WARN_METHOD } from "./protocol.ts";
-import type { Commit, StateRow } from "./records.ts";
+import { type Commit, measureCommit, type StateRow } from "./records.ts";
 
 const KEEPER_CALL = { name: "storage", timeout: Infinity, background: true } as const;
 
@@ -164,7 +165,11 @@ export class SavedData {
 
   #ask(method: string, ...args: unknown[]): Promise<unknown> {
     const { cell: { sender, lease }, home: { keeper, key } } = this;
-    return sender.ask(keeper.id, method, [key, lease?.epoch, ...args], KEEPER_CALL);
+    // The arguments are plain data that never changes, so they need no copy.
+    const value = [key, lease?.epoch, ...args];
+    const bytes = method === SAVE_METHOD ? measureCommit(args[0] as Commit) : 0;
+    const encoded = new EncodedArgs({ value, coded: false, transfer: [], bytes });
+    return sender.ask(keeper.id, method, encoded, KEEPER_CALL);
   }
 
   #toFailure(operation: "load" | "save", cause: unknown): unknown {
