@@ -8,9 +8,12 @@ import { filesUnder, fromRoot, root } from "../files.mjs";
 import { addLicences, packageOf } from "./licences.mjs";
 import { put } from "./put.mjs";
 
-/** The browser replacement for each module that needs the platform or real threads. */
+/** The browser replacement for each module that needs the platform, or that the page never runs. */
 const BROWSER_REPLACEMENTS = new Map([
   ["src/actors/runtime/core/platform.ts", "src/web/page/simulator/platform.ts"],
+  ["src/actors/durable/durable_key.ts", "src/web/page/simulator/no_keys.ts"],
+  ["src/actors/cell/key_activity.ts", "src/web/page/simulator/no_keys.ts"],
+  ["src/actors/cell/channel.ts", "src/web/page/simulator/no_keys.ts"],
   ["src/lab/run/cluster/live_stage.ts", "src/web/page/simulator/no_threads.ts"],
   ["src/lab/system/system_subject.ts", "src/web/page/simulator/no_modules.ts"],
   ["src/lab/system/load_module.ts", "src/web/page/simulator/no_modules.ts"],
@@ -21,7 +24,10 @@ const browserReplacementsPlugin = {
   name: "stand-ins",
   setup(build) {
     build.onResolve(
-      { filter: /\/(platform|live_stage|system_subject|load_module)\.ts$/ },
+      {
+        filter:
+          /\/(platform|durable_key|key_activity|channel|live_stage|system_subject|load_module)\.ts$/,
+      },
       ({ path, resolveDir }) => {
         const asked = fromRoot(join(resolveDir, path));
         const other = BROWSER_REPLACEMENTS.get(asked);
