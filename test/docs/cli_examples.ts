@@ -21,6 +21,11 @@ export interface Otherwise {
 }
 
 const watches = { endless: true, exit: 130, why: "it goes on until Ctrl-C" } as const;
+const needsKeys = {
+  exit: 2,
+  refused: true,
+  why: "a cluster has no keys; observer/keys.int.test.ts uses a program that has some",
+} as const;
 
 /** The examples that are not run verbatim, or whose exit code is not 0. */
 export const OTHERWISE: Readonly<Record<string, Otherwise>> = {
@@ -61,6 +66,10 @@ export const OTHERWISE: Readonly<Record<string, Otherwise>> = {
   },
   "troupe net forget laptop": { exit: 2, refused: true, why: "that cluster is alone" },
   "troupe net admit laptop": { exit: 2, refused: true, why: "as before" },
+  "troupe keys cart --prefix a": needsKeys,
+  "troupe keys cart/ada": needsKeys,
+  "troupe keys cart/ada --set '[]'": needsKeys,
+  "troupe keys cart/ada --retry": needsKeys,
   "troupe ps --watch": watches,
   "troupe status brisk-otter --watch": watches,
   "troupe tree --watch": watches,
