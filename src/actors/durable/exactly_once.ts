@@ -6,47 +6,26 @@ import { discardResult, isStream } from "../cell/stream_source.ts";
 import { ActorError, Refusal, refuse } from "../errors.ts";
 import { checkIdempotencyKey } from "../validate.ts";
 import { Changes } from "./changes.ts";
+import { OutcomeLookups } from "./outcome_lookups.ts";
 import { encodeRefusal, encodeResult, hashCall, replay } from "./outcomes.ts";
-import { type Delivery, OUTCOME_METHOD } from "./protocol.ts";
-import { MAX_TIME, type StoredOutcome } from "./records.ts";
+import type { Delivery } from "./protocol.ts";
+import { MAX_TIME } from "./records.ts";
 import type { Transaction } from "./transaction.ts";
 import type { Transactions } from "./transactions.ts";
 
-/** The lookups of cancelled calls are removed when there may be this many. */
-const MAX_UNUSED_LOOKUPS = 256;
-
-/** What is known about an idempotency key while a call needs it, or its outcome is unsaved. */
-interface Lookup {
-  /** Set until the read has succeeded. */
-  reading: Promise<void> | undefined;
-  outcome: StoredOutcome | undefined;
-}
-
 export class ExactlyOnce {
   readonly #transactions: Transactions;
-  /** Any lookup may be dropped, because it can be repeated. */
-  readonly #lookups = new Map<string, Lookup>();
-  readonly #unsaved = new Map<string, Lookup>();
+  readonly #outcomes: OutcomeLookups;
   #lastQueuedId: number | undefined;
 
   constructor(transactions: Transactions) {
     this.#transactions = transactions;
+    this.#outcomes = new OutcomeLookups(transactions.saved);
   }
 
   /** Called when a call enters the mailbox, so that the reads of waiting calls overlap. */
-  lookUp(id: string): Lookup {
-    const known = this.#unsaved.get(id) ?? this.#lookups.get(id);
-    if (known !== undefined) return known;
-    const { saved } = this.#transactions;
-    if (this.#lookups.size > 2 * saved.cell.inbox.size + MAX_UNUSED_LOOKUPS) this.#lookups.clear();
-    const lookup: Lookup = { reading: undefined, outcome: undefined };
-    lookup.reading = saved.read<StoredOutcome | undefined>(OUTCOME_METHOD, id).then((outcome) => {
-      lookup.reading = undefined;
-      lookup.outcome = outcome;
-    });
-    lookup.reading.catch(() => {});
-    this.#lookups.set(id, lookup);
-    return lookup;
+  lookUp(id: string): void {
+    this.#outcomes.find(id);
   }
 
   serve(request: Request, args: unknown[], method: () => unknown): unknown {
@@ -56,10 +35,10 @@ export class ExactlyOnce {
     checkIdempotencyKey(id);
     const { host } = this.#transactions.saved.node;
     const call = hashCall(host.hashing, request.method, args);
-    const lookup = this.lookUp(id);
+    const lookup = this.#outcomes.find(id);
     const proceed = (): unknown => {
       const { outcome } = lookup;
-      this.#lookups.delete(id);
+      this.#outcomes.release(id);
       return outcome !== undefined && outcome.expires > host.clock.wall()
         ? this.#run(request, () => replay(id, call, outcome.outcome))
         : this.#run(request, method, call);
@@ -110,14 +89,8 @@ export class ExactlyOnce {
     const { home, node } = transaction.saved;
     const expires = Math.ceil(node.host.clock.wall() + home.keeper.idempotencyTtl);
     const outcome = { id, outcome: text, expires: Math.min(expires, MAX_TIME) };
-    const lookup = { reading: undefined, outcome };
     (transaction.changes ??= new Changes()).setOutcome(outcome);
-    // A duplicate that arrived while the method ran has read too early.
-    this.#lookups.delete(id);
-    this.#unsaved.set(id, lookup);
-    transaction.whenSaved(() => {
-      if (this.#unsaved.get(id) === lookup) this.#unsaved.delete(id);
-    });
+    this.#outcomes.add(outcome, transaction);
   }
 }
 

@@ -140,6 +140,10 @@ export class MemoryRows {
     return this.#outcomes.get([key, id])?.outcome;
   }
 
+  readOutcomeIds(key: string, limit: number): string[] {
+    return take(this.#outcomes.scan([key]), limit).map(({ outcome }) => outcome.id);
+  }
+
   readMessages(key: string, status: string, from: number, limit: number): StoredMessage[] {
     return take(this.#byStatus.scan([key, status], [from]), limit);
   }

@@ -2,7 +2,7 @@
 
 import type { ActorId } from "../ids.ts";
 import { SENT_SUFFIX } from "../refs/call_kinds.ts";
-import type { Commit, EntryRange } from "./records.ts";
+import type { Commit } from "./records.ts";
 
 /** What the actors of all keys of one durable `keyed()` child have in common. */
 export interface KeeperLink {
@@ -27,21 +27,20 @@ export type LoadArgs = [key: string, epoch: number | undefined];
 export const SAVE_METHOD = "troupe.save";
 export type SaveArgs = [...LoadArgs, commit: Commit, isAlarmNew: boolean];
 
-/** Returns `StoredEntry[]`. The actor has loaded its row, so the read need not wait for a save. */
+/** Returns the entries in an `EntryRange`. After the load, a read need not wait for a save. */
 export const ENTRIES_METHOD = "troupe.entries";
-export type EntriesArgs = [...LoadArgs, range: EntryRange];
 
-/** Returns the `StoredOutcome`, if there is one. This read need not wait for a save either. */
+/** Returns the `StoredOutcome` with the given ID, if there is one. */
 export const OUTCOME_METHOD = "troupe.outcome";
-export type OutcomeArgs = [...LoadArgs, id: string];
 
-/** Returns whether the `keyed()` child `name` uses the same database. */
+/** Returns the IDs of stored outcomes, up to the given number. */
+export const OUTCOME_IDS_METHOD = "troupe.outcomeIds";
+
+/** Returns whether the named `keyed()` child uses the same database. */
 export const TARGET_METHOD = "troupe.target";
-export type TargetArgs = [...LoadArgs, name: string];
 
-/** Emits `storage.warning` with `problem`, once for each `topic` and `keyed()` child. */
+/** Takes a topic and a problem. Emits `storage.warning` once for each topic and `keyed()` child. */
 export const WARN_METHOD = "troupe.warn";
-export type WarnArgs = [...LoadArgs, topic: string, problem: string];
 
 /** The method of a key's actor that runs its alarm. It returns an {@linkcode AlarmReply}. */
 export const ALARM_METHOD = "troupe.alarm";
@@ -64,9 +63,15 @@ export interface Delivery {
   readonly idempotencyKey?: string | undefined;
 }
 
-const KEEPER_METHODS = new Set(
-  [LOAD_METHOD, SAVE_METHOD, ENTRIES_METHOD, OUTCOME_METHOD, TARGET_METHOD, WARN_METHOD],
-);
+const KEEPER_METHODS = new Set([
+  LOAD_METHOD,
+  SAVE_METHOD,
+  ENTRIES_METHOD,
+  OUTCOME_METHOD,
+  OUTCOME_IDS_METHOD,
+  TARGET_METHOD,
+  WARN_METHOD,
+]);
 
 /** Returns whether the keeper serves `method`. */
 export function isKeeperMethod(method: string): boolean {

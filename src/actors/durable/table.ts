@@ -61,6 +61,8 @@ export interface StateTable {
   readEntries(key: string, range: EntryRange, epoch?: number): Promise<readonly StoredEntry[]>;
   /** The outcome may have expired. */
   readOutcome(key: string, id: string, epoch?: number): Promise<StoredOutcome | undefined>;
+  /** Returns the IDs of any `limit` outcomes of the key, or of all if it has fewer. */
+  readOutcomeIds(key: string, limit: number, epoch?: number): Promise<readonly string[]>;
   /** Removes up to `limit` outcomes that expired before `time`, and returns their number. */
   removeOutcomes(time: number, limit: number): Promise<number>;
   /**

@@ -39,6 +39,8 @@ export function openShardTable(
       find(key, epoch)?.term.data.readEntries(name, key, range) ?? disown(),
     readOutcome: (key, id, epoch) =>
       find(key, epoch)?.term.data.readOutcome(name, key, id) ?? disown(),
+    readOutcomeIds: (key, limit, epoch) =>
+      find(key, epoch)?.term.data.readOutcomeIds(name, key, limit) ?? disown(),
     readMessages: (...read) => membership.term?.data.readMessages(name, ...read) ?? disown(),
     save(key, commit, epoch) {
       const began = clock.now();

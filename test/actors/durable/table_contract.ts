@@ -125,6 +125,9 @@ export async function checkTable(open: Open, seed: number, rounds = 20): Promise
     for (const id of OUTCOME_IDS) {
       assert.deepEqual(await table.readOutcome(key, id), model.outcomes.find((o) => o.id === id));
     }
+    const ids = model.outcomes.map(({ id }) => id).sort();
+    assert.deepEqual([...await table.readOutcomeIds(key, 99)].sort(), ids);
+    assert.equal((await table.readOutcomeIds(key, 1)).length, Math.min(1, ids.length));
     const contents = await table.describe(key);
     for (const status of STATUSES) {
       const stored = await table.readMessages(key, status, 0, 99);

@@ -10,6 +10,7 @@ import {
   ENTRIES_METHOD,
   LOAD_METHOD,
   type LoadArgs,
+  OUTCOME_IDS_METHOD,
   OUTCOME_METHOD,
   type SaveArgs,
   TARGET_METHOD,
@@ -90,6 +91,8 @@ export class StateKeeper {
         return this.table.readEntries(key, subject as EntryRange, epoch);
       case OUTCOME_METHOD:
         return this.table.readOutcome(key, subject as string, epoch);
+      case OUTCOME_IDS_METHOD:
+        return this.table.readOutcomeIds(key, subject as number, epoch);
       case TARGET_METHOD:
         return this.#siblings.has(subject as string);
       case WARN_METHOD:

@@ -66,6 +66,7 @@ export async function openSimulatedTable(
     load: delay(rows.load),
     readEntries: delay(rows.readEntries),
     readOutcome: delay(rows.readOutcome),
+    readOutcomeIds: delay(rows.readOutcomeIds),
     readMessages: delay(rows.readMessages),
     listAlarms: delay(rows.listAlarms),
     listQueues: delay(rows.listQueues),

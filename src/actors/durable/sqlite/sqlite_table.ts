@@ -109,6 +109,13 @@ export class SqliteTable implements StateTable {
     });
   }
 
+  readOutcomeIds(key: string, limit: number): Promise<string[]> {
+    const sql = `SELECT id FROM troupe_outcomes ${OF_KEY} ${LIMIT}`;
+    return this.#run(() =>
+      this.#all<{ id: string }>(sql, escapeKey(key), limit).map(({ id }) => id)
+    );
+  }
+
   readEntries(key: string, range: EntryRange): Promise<StoredEntry[]> {
     const source = `${IS_BINARY} FROM troupe_entries ${OF_KEY} AND collection = ?`;
     const address = [escapeKey(key), escapeKey(range.collection)];

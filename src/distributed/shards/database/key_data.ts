@@ -16,6 +16,7 @@ export interface Write extends RowAddress {
 
 export type EntryRead = RowAddress & Records.EntryRange;
 export type OutcomeRead = RowAddress & { readonly id: string };
+export type OutcomeIdsRead = RowAddress & { readonly limit: number };
 
 export interface MessageRead extends RowAddress {
   readonly status: Records.MessageProgress["status"];
@@ -39,6 +40,7 @@ export interface KeyData {
   load(addresses: readonly RowAddress[]): Promise<(Records.StateRow | undefined)[]>;
   readEntries(reads: readonly EntryRead[]): Promise<(readonly Records.StoredEntry[])[]>;
   readOutcomes(reads: readonly OutcomeRead[]): Promise<(Records.StoredOutcome | undefined)[]>;
+  readOutcomeIds(reads: readonly OutcomeIdsRead[]): Promise<(readonly string[])[]>;
   readMessages(reads: readonly MessageRead[]): Promise<(readonly Records.StoredMessage[])[]>;
   /**
    * Applies all writes, which have different keys. Returns false and applies none unless the member

@@ -32,6 +32,8 @@ export class MemoryData {
       load: (reads) => reads.map(({ name, key }) => rows(name).load(key)),
       readEntries: (reads) => reads.map((read) => rows(read.name).readEntries(read.key, read)),
       readOutcomes: (reads) => reads.map(({ name, key, id }) => rows(name).readOutcome(key, id)),
+      readOutcomeIds: (reads) =>
+        reads.map(({ name, key, limit }) => rows(name).readOutcomeIds(key, limit)),
       readMessages: (reads) =>
         reads.map(({ name, key, status, from, limit }) =>
           rows(name).readMessages(key, status, from, limit)

@@ -92,6 +92,12 @@ export abstract class PostgresData implements KeyData {
     );
   };
 
+  readonly readOutcomeIds: KeyData["readOutcomeIds"] = async (reads) => {
+    const values = [...addressColumns(reads), reads.map(({ limit }) => limit)];
+    const rows = await this.#queryRecords(SQL.READ_OUTCOME_IDS, values) ?? this.tables.rejectUse();
+    return rows.map(({ ids }) => JSON.parse(ids!).map(unescapeKey));
+  };
+
   readonly readMessages: KeyData["readMessages"] = async (reads) => {
     const rows = await this.#queryRecords(SQL.READ_MESSAGES, [
       ...addressColumns(reads),

@@ -61,6 +61,11 @@ export const READ_OUTCOMES: string = `SELECT outcome, expires FROM (${
   )
 }) r ORDER BY position`;
 
+export const READ_OUTCOME_IDS = `SELECT to_json(ARRAY(
+    SELECT id FROM troupe_outcomes WHERE name = n AND key = k LIMIT max)) AS ids
+  FROM unnest($1::text[], $2::text[], $3::int[]) WITH ORDINALITY a (n, k, max, position)
+  ORDER BY position`;
+
 const HEAD = "key, id, status, due, attempts, error";
 const MESSAGES = `SELECT ${HEAD}, body, octet_length(body) AS size FROM troupe_messages
   WHERE name = n AND status = q AND key = k AND id >= low`;

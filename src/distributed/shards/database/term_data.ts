@@ -6,7 +6,14 @@ import { OwnerLostError } from "../errors.ts";
 import type { Term, TermOptions } from "../term.ts";
 import { Batcher, RETRY_DELAY_MS } from "./batcher.ts";
 import { classifyFailure } from "./database.ts";
-import type { EntryRead, MessageRead, OutcomeRead, RowAddress, Write } from "./key_data.ts";
+import type {
+  EntryRead,
+  MessageRead,
+  OutcomeIdsRead,
+  OutcomeRead,
+  RowAddress,
+  Write,
+} from "./key_data.ts";
 
 /** What each record adds to the size of a batch, so that many small records also fill it. */
 const RECORD_BYTES = 256;
@@ -17,6 +24,7 @@ export class TermData {
   readonly #loads: Batcher<RowAddress, Records.StateRow | undefined>;
   readonly #entries: Batcher<EntryRead, readonly Records.StoredEntry[]>;
   readonly #outcomes: Batcher<OutcomeRead, Records.StoredOutcome | undefined>;
+  readonly #outcomeIds: Batcher<OutcomeIdsRead, readonly string[]>;
   readonly #messages: Batcher<MessageRead, readonly Records.StoredMessage[]>;
   readonly #saves: Batcher<Write, void>;
   readonly #sends: Batcher<Records.SentMessage, unknown>;
@@ -33,6 +41,7 @@ export class TermData {
     this.#loads = new Batcher(batching, (addresses) => database.load(addresses));
     this.#entries = new Batcher(batching, (reads) => database.readEntries(reads));
     this.#outcomes = new Batcher(batching, (reads) => database.readOutcomes(reads));
+    this.#outcomeIds = new Batcher(batching, (reads) => database.readOutcomeIds(reads));
     this.#messages = new Batcher(batching, (reads) => database.readMessages(reads));
     this.#saves = new Batcher(batching, (writes) => this.#save(writes));
     this.#sends = new Batcher(batching, (messages) => this.#send(messages));
@@ -52,6 +61,10 @@ export class TermData {
 
   readOutcome(name: string, key: string, id: string): Promise<Records.StoredOutcome | undefined> {
     return this.#outcomes.add({ name, key, id }, RECORD_BYTES);
+  }
+
+  readOutcomeIds(name: string, key: string, limit: number): Promise<readonly string[]> {
+    return this.#outcomeIds.add({ name, key, limit }, limit * RECORD_BYTES);
   }
 
   readMessages(

@@ -25,7 +25,7 @@ export async function joinMember(service: Service, pool = service.createPool(), 
     const bind = (target, methods: string[], ...first: unknown[]) =>
       Object.fromEntries(methods.map((method) => [method, target[method].bind(target, ...first)]));
     return {
-      ...bind(data, ["load", "readEntries", "readOutcome", "readMessages"], name),
+      ...bind(data, ["load", "readEntries", "readOutcome", "readOutcomeIds", "readMessages"], name),
       ...bind(
         database,
         ["listAlarms", "listQueues", "listDelayed", "listSuspicions"],
