@@ -132,7 +132,8 @@ export class Suspicions {
     let isSaved = false;
     try {
       isSaved = await record.isSaved;
-      return await run(deaths);
+      // A key that has begun to move must remove its record while it still can.
+      return this.#keeper.host.owns(key) ? await run(deaths) : "done";
     } finally {
       if (--record.users === 0 && this.#records.delete(key) && isSaved) await this.#clear(key);
     }

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryRows, MemoryStore } from "../../../../src/actors/durable/memory_rows.ts";
+import { TermData } from "../../../../src/distributed/shards/database/term_data.ts";
+import { HeldShard } from "../../../../src/distributed/shards/held_shard.ts";
 import { storedKeys } from "../../../../src/mod.ts";
 import { storageWith } from "./fake_storage.ts";
 import { openInboxes, STORAGES } from "./inbox.ts";
@@ -78,6 +80,27 @@ test("an overdue alarm takes one commit after a clean stop", async () => {
   await app.tree.restartChild("inbox");
   assert.deepEqual(await app.readAfter(1_000, "a"), ["a"]);
   assert.equal((await app.statusAt("a")).storage.commits, 1);
+});
+
+test("a graceful move during a recorded attempt leaves no suspect", async (t) => {
+  await using app = await openInboxes(STORAGES.replicas());
+  const { save } = HeldShard.prototype;
+  let moves = 0;
+  t.mock.method(HeldShard.prototype, "save", function (key, commit, onSaved) {
+    const saved = save.call(this, key, commit, onSaved);
+    if (commit.suspicion && moves++ === 0) this.drain();
+    return saved;
+  });
+  const { readMessages } = TermData.prototype;
+  t.mock.method(TermData.prototype, "readMessages", function (...read) {
+    return app.world.advance(100).then(() => readMessages.apply(this, read));
+  });
+  await app.post("a", [1], 2_000);
+  await app.via("a").ask.read();
+  app.world.world.crash(app.threadOf("a"));
+  assert.deepEqual(await app.readAfter(20_000, "a"), [1]);
+  assert.ok(moves > 0);
+  assert.doesNotMatch(app.warnings.join(), /may be the cause/);
 });
 
 test("a repair ends the quarantine of a key, also for the next process", async () => {
