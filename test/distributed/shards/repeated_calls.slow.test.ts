@@ -8,6 +8,7 @@ import {
   StoreError,
   supervisor,
 } from "../../../src/mod.ts";
+import { Peers } from "../../../src/distributed/shards/calls/peers.ts";
 import { simulate } from "../../../src/testing.ts";
 import { simulatedStorage, TTL } from "./simulated.ts";
 
@@ -25,6 +26,7 @@ async function open() {
           ? new OwnerLostError("other", "add", false)
           : new NoProcError("other", "add", { kind: "shutdown" }, "no");
       },
+      crash: () => (runs++, ctx.emit("c.fatal", {}), ctx.sleep(60_000)),
       read: () => count.value,
     };
   });
@@ -59,6 +61,27 @@ describe("an idempotent call", () => {
     for (const name of ["c.1", "c.2"]) app.world.faults.pause(name).after(4 * TTL);
     const { code, delivered } = await result;
     assert.deepEqual([code, delivered], ["timeout", "maybe"]);
+  });
+
+  it("is not repeated forever if it crashes every owner", async () => {
+    await using app = await open();
+    const { world, system, faults } = app.world;
+    system.on(
+      "c.fatal",
+      () => world.crash(faults.actors().find(({ name }) => name === "c/a").thread),
+    );
+    await assert.rejects(app.once(20 * TTL).crash(), { code: "owner_lost", delivered: "maybe" });
+    assert.equal(app.runs(), 4);
+  });
+
+  it("is never delivered to an owner of the previous release", async (t) => {
+    const { update } = Peers.prototype;
+    t.mock.method(Peers.prototype, "update", function (id, members) {
+      update.call(this, id, members.map((member) => ({ ...member, protocol: 1 })));
+    });
+    await using app = await open();
+    await assert.rejects(app.once(TTL).add(0), { delivered: "no", message: /Update troupe/ });
+    assert.equal(app.runs(), 0);
   });
 
   for (const code of ["owner_lost", "noproc", "store_failed"]) {

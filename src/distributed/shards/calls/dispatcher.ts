@@ -28,6 +28,8 @@ import { StreamReader } from "./streams.ts";
 const MAX_WAITING_COST = 2 ** 18;
 /** A stuck call is rejected this long before its timeout, so that its error can name the cause. */
 const DEADLINE_MARGIN_MS = 100;
+/** An idempotent call that crashes its process must not keep crashing replicas. */
+const MAX_LOSSES = 4;
 
 interface Call extends Outgoing {
   /** The order of arrival, which is restored when calls are repeated. */
@@ -39,8 +41,8 @@ interface Call extends Outgoing {
   /** The call's number on `lane.peer`, while it is open. */
   n: number;
   timer: Disposable | undefined;
-  /** Whether an earlier attempt was lost with its owner. */
-  mayHaveRun: boolean;
+  /** The number of attempts that were lost with their owners. */
+  losses: number;
 }
 
 /** The calls to one shard. To keep their order, calls are open in only one epoch at a time. */
@@ -113,7 +115,7 @@ export class Dispatcher {
       body,
       n: 0,
       timer: undefined,
-      mayHaveRun: false,
+      losses: 0,
       receive: (reply) => this.#receive(call, reply),
       lose: () => this.#lose(call),
     };
@@ -264,10 +266,9 @@ export class Dispatcher {
   #fail(call: Call, error: unknown): void {
     // An error that the method threw has `delivered: "yes"`.
     const isLost = error instanceof OwnerLostError && error.delivered === "maybe";
-    if (!isLost || !isIdempotent(call) || this.#isClosed) {
+    if (!isLost || !isIdempotent(call) || this.#isClosed || ++call.losses === MAX_LOSSES) {
       return this.#settle(call, undefined, error);
     }
-    call.mayHaveRun = true;
     this.#repeat(call);
   }
 
@@ -305,7 +306,7 @@ export class Dispatcher {
     const { request } = call;
     this.#dequeue(call);
     request.onCancel = undefined;
-    if (call.mayHaveRun && error instanceof ActorError && error.delivered === "no") {
+    if (call.losses > 0 && error instanceof ActorError && error.delivered === "no") {
       Object.assign(error, { delivered: "maybe" });
     }
     this.#options.done(request, value, error);
