@@ -21,9 +21,21 @@ export function hashCall(hashing: Hashing, method: string, args: readonly unknow
     const digest = hashing.sha256().update(bytes).digest();
     return Array.from(digest, (byte) => byte.toString(16).padStart(2, "0")).join("");
   };
+  const parents = new Set<object>();
   const normalize = (value: unknown): unknown => {
     if (typeof value === "bigint") return { bigint: String(value) };
     if (typeof value !== "object" || value === null) return value;
+    if (parents.has(value)) {
+      refuse(
+        `The arguments of "${method}" have a circular reference. Remove it to use idempotencyKey.`,
+      );
+    }
+    parents.add(value);
+    const normalized = normalizeObject(value);
+    parents.delete(value);
+    return normalized;
+  };
+  const normalizeObject = (value: object): unknown => {
     if (value instanceof ArrayBuffer) return { bytes: hash(new Uint8Array(value)) };
     if (ArrayBuffer.isView(value)) {
       return { bytes: hash(new Uint8Array(value.buffer, value.byteOffset, value.byteLength)) };
