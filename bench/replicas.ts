@@ -57,6 +57,7 @@ export const replicaFaults: Section = {
   async run(report) {
     await using database = await startDatabase("postgres", { fsync: true });
     await using trial = new Trial(database, { ...TROUPE, keys: KEYS, callsPerSecond: 500 });
+    await trial.warmUp(WARM_UP_MS.troupe);
     const rows: Row[] = [];
     for (const [name, phase] of Object.entries(PHASES)) {
       report(name);

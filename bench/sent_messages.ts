@@ -45,7 +45,9 @@ export const sentMessages: Section = {
     const size = countMessages().toLocaleString("en-US");
     return {
       rows,
-      notes: [`A backlog has ${size} messages. The three replicas share one process.`],
+      notes: [
+        `Each backlog has ${size} messages. For the latency, three replicas share one process.`,
+      ],
     };
   },
 };

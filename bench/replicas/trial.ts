@@ -120,6 +120,16 @@ export class Trial implements AsyncDisposable {
     this.#openCalls--;
   }
 
+  /** Starts the replicas and their keys, which a service has done long before its next deployment. */
+  async warmUp(ms: number): Promise<void> {
+    await this.add(REPLICAS);
+    await this.settle();
+    const load = { method: "get", keys: this.options.keys, callers: 16, ms } as const;
+    for (const reply of await Promise.all(this.serving.map((replica) => replica.send(load)))) {
+      if ("error" in reply) throw new Error(reply.error);
+    }
+  }
+
   /** Starts any missing replicas, and runs `phase` under load. */
   async run(phase: Phase): Promise<PhaseResult> {
     const result: PhaseResult = { calls: 0, failed: 0, longestMs: 0, problems: [] };
