@@ -21,6 +21,7 @@ export type DataLane = "reads" | "writes";
 export abstract class PostgresData implements KeyData {
   protected readonly tables: TableSetup;
   readonly #stateTable: string;
+  readonly #outcomeTable: string;
   protected readonly warn: Warn;
   #hasRecordedBatches = false;
   readonly #read: Query = (sql, values) => this.query("reads", sql, values);
@@ -29,6 +30,7 @@ export abstract class PostgresData implements KeyData {
   constructor(schema: Schema, warn: Warn) {
     this.tables = new TableSetup(schema, warn);
     this.#stateTable = schema.qualify("troupe_state");
+    this.#outcomeTable = schema.qualify("troupe_outcomes");
     this.warn = warn;
   }
 
@@ -39,7 +41,7 @@ export abstract class PostgresData implements KeyData {
     lockTimeout?: number,
   ): Promise<Row[]>;
 
-  /** Returns undefined if the additions are unusable. They can come and go at any time. */
+  /** Returns undefined if the additions are unusable. That can change at any time. */
   async #withRecords(run: () => Promise<Row[]>): Promise<Row[] | undefined> {
     if (!this.tables.hasRecords && !await this.tables.inspect(this.#read)) return undefined;
     return await run().catch(async (error) => {
@@ -93,8 +95,11 @@ export abstract class PostgresData implements KeyData {
   };
 
   readonly readOutcomeIds: KeyData["readOutcomeIds"] = async (reads) => {
-    const values = [...addressColumns(reads), reads.map(({ limit }) => limit)];
+    const values = [...addressColumns(reads), reads.map(({ limit }) => limit), this.#outcomeTable];
     const rows = await this.#queryRecords(SQL.READ_OUTCOME_IDS, values) ?? this.tables.rejectUse();
+    if (rows[0]?.["secured"] === "t" && !await this.tables.inspect(this.#read)) {
+      this.tables.rejectUse();
+    }
     return rows.map(({ ids }) => JSON.parse(ids!).map(unescapeKey));
   };
 

@@ -62,7 +62,8 @@ export const READ_OUTCOMES: string = `SELECT outcome, expires FROM (${
 }) r ORDER BY position`;
 
 export const READ_OUTCOME_IDS = `SELECT to_json(ARRAY(
-    SELECT id FROM troupe_outcomes WHERE name = n AND key = k LIMIT max)) AS ids
+    SELECT id FROM troupe_outcomes WHERE name = n AND key = k LIMIT max)) AS ids,
+  (SELECT row_security_active($4::text)) AS secured
   FROM unnest($1::text[], $2::text[], $3::int[]) WITH ORDINALITY a (n, k, max, position)
   ORDER BY position`;
 

@@ -99,6 +99,16 @@ describeOnServer("the setup of PostgreSQL's tables", (open) => {
     assert.deepEqual([await table.load("k"), await table.load("absent")], [ROW, undefined]);
   });
 
+  it("does not mistake hidden outcomes for an empty list", async () => {
+    await using service = await open();
+    const table = await (await joinMember(service, await restrict(service))).open();
+    await table.save("k", { outcomes: [{ id: "i", outcome: "1", expires: 1 }] });
+    await service.sql("ALTER TABLE troupe_outcomes ENABLE ROW LEVEL SECURITY");
+    await assert.rejects(table.readOutcomeIds("k", 9), /row-level security/);
+    await service.sql(`CREATE POLICY own ON troupe_outcomes TO ${service.schema} USING (true)`);
+    assert.deepEqual(await table.readOutcomeIds("k", 9), ["i"]);
+  });
+
   it("restores the row of troupe_format, or names it", async () => {
     await using service = await open();
     const pool = await restrict(service);
