@@ -17,7 +17,7 @@ export interface Durability
   readonly current: OpenTransaction | undefined;
   /** Whether a finished transaction is not saved. */
   readonly isBehind: boolean;
-  /** Whether so much is unsaved that the mailbox must pause. */
+  /** Whether the unsaved changes have reached the limit that pauses the mailbox. */
   readonly isFull: boolean;
   readonly needsCleanup: boolean;
   /** Calls `listener` when all finished transactions are saved, which may be at once. */

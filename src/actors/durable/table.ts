@@ -66,7 +66,7 @@ export interface StateTable {
   /** Removes up to `limit` outcomes that expired before `time`, and returns their number. */
   removeOutcomes(time: number, limit: number): Promise<number>;
   /**
-   * Stores a message at most once, whoever owns its key. Calls keep their order. The signal of
+   * Stores a message at most once, even if another process owns its key. Calls keep their order. The signal of
    * `request` ends a wait for the database.
    */
   send(message: SentMessage, request?: { readonly signal: AbortSignal }): Promise<void>;

@@ -85,7 +85,7 @@ export class Suspicions {
     const suspect = this.#suspects.get(work.key);
     if (suspect && work.due <= suspect.foundAt) return this.#probe(work, suspect, run);
     if (work.due > this.#interruptedAt || this.#attemptsLeft <= 0) return run(0);
-    return this.#runRecorded(work.key, 0, run).then((next) => {
+    return this.#runRecorded(work, 0, run).then((next) => {
       if (typeof next === "string") this.#attemptsLeft--;
       return next;
     });
@@ -114,7 +114,7 @@ export class Suspicions {
     const endTurn = await turn.take();
     const endIsolation = suspect.survived === 0 ? await this.#isolation.take() : undefined;
     try {
-      return await this.#runRecorded(key, deaths, run);
+      return await this.#runRecorded(work, deaths, run);
     } finally {
       if (++suspect.survived === PROBATION_ATTEMPTS) this.#suspects.delete(key);
       endIsolation?.();
@@ -123,7 +123,7 @@ export class Suspicions {
   }
 
   async #runRecorded(
-    key: string,
+    { key, position }: Work,
     deaths: number,
     run: (deaths: number) => Promise<Next>,
   ): Promise<Next> {
@@ -133,7 +133,7 @@ export class Suspicions {
     try {
       isSaved = await record.isSaved;
       // A key that has begun to move must remove its record while it still can.
-      return this.#keeper.host.owns(key) ? await run(deaths) : "done";
+      return this.#keeper.host.owns(key) ? await run(deaths) : { position };
     } finally {
       if (--record.users === 0 && this.#records.delete(key) && isSaved) await this.#clear(key);
     }
