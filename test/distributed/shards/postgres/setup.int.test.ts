@@ -101,7 +101,10 @@ describeOnServer("the setup of PostgreSQL's tables", (open) => {
 
   it("does not mistake hidden outcomes for an empty list", async () => {
     await using service = await open();
-    const table = await (await joinMember(service, await restrict(service))).open();
+    const pool = await restrict(service);
+    await joinMember(service, undefined, "administrator");
+    await service.sql(`GRANT ALL ON ALL TABLES IN SCHEMA ${service.schema} TO ${service.schema}`);
+    const table = await (await joinMember(service, pool)).open();
     await table.save("k", { outcomes: [{ id: "i", outcome: "1", expires: 1 }] });
     await service.sql("ALTER TABLE troupe_outcomes ENABLE ROW LEVEL SECURITY");
     await assert.rejects(table.readOutcomeIds("k", 9), /row-level security/);
