@@ -12,6 +12,7 @@ import { inspect } from "node:util";
 import { getHeapStatistics } from "node:v8";
 import type { AsyncContexts, AsyncMarks } from "../../cell/async_context.ts";
 import type { Hasher, Hashing } from "../../mod.ts";
+import { AsyncFrames } from "./async_frames.ts";
 
 /** Captured at load time, because test mocks and simulations replace these functions later. */
 const { clearTimeout, setImmediate, setTimeout } = timers;
@@ -87,13 +88,6 @@ export function inPassing(fn: () => void): void {
  */
 const ROOT_CONTEXT = new AsyncResource("troupe");
 
-/** Captures async contexts on this thread with `AsyncResource`. */
-export const ASYNC_CONTEXTS: AsyncContexts = {
-  current: () => new AsyncResource("troupe"),
-  empty: () => ROOT_CONTEXT.runInAsyncScope(ASYNC_CONTEXTS.current),
-  scopes: new AsyncLocalStorage(),
-};
-
 /**
  * Whether an enabled `AsyncLocalStorage` slows down every promise in its thread, as it does before
  * Node 24.
@@ -106,30 +100,26 @@ const STORAGE_SLOWS_PROMISES = RUNTIME === "node" && parseInt(RUNTIME_VERSION) <
  */
 const STORAGE_IDLE_MS = 100;
 
-/**
- * Creates a wrapper around a new `AsyncLocalStorage`. It attaches a value (a "mark") to a function
- * call and to all async work that the call starts.
- */
+let idleTimer: ReturnType<typeof setTimeout> | undefined;
+
+const FRAMES: AsyncFrames = new AsyncFrames(new AsyncLocalStorage(), () => {
+  if (!STORAGE_SLOWS_PROMISES) return;
+  idleTimer ??= setTimeout(() => {
+    idleTimer = undefined;
+    FRAMES.disableIfUnused();
+  }, STORAGE_IDLE_MS).unref();
+});
+
+/** Captures async contexts on this thread with `AsyncResource`. */
+export const ASYNC_CONTEXTS: AsyncContexts = {
+  current: () => new AsyncResource("troupe"),
+  empty: () => ROOT_CONTEXT.runInAsyncScope(ASYNC_CONTEXTS.current),
+  scopes: FRAMES,
+};
+
+/** Creates the marks of one actor system, which follow a call and all async work that it starts. */
 export function asyncMarks<M>(): AsyncMarks<M> {
-  const storage = new AsyncLocalStorage<M>();
-  let marks = 0;
-  let timer: ReturnType<typeof setTimeout> | undefined;
-  const rest = (): void => {
-    timer = undefined;
-    if (marks === 0) storage.disable();
-  };
-  return {
-    run(mark, fn) {
-      marks++;
-      return storage.run(mark, fn);
-    },
-    release() {
-      if (--marks === 0 && STORAGE_SLOWS_PROMISES) {
-        timer ??= setTimeout(rest, STORAGE_IDLE_MS).unref();
-      }
-    },
-    current: () => storage.getStore(),
-  };
+  return FRAMES.createMarks();
 }
 
 /** The event that Deno dispatches for an uncaught exception or an unhandled rejection. */

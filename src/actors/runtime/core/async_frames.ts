@@ -1,0 +1,74 @@
+// Keeps the scope and the marks of running code in one `AsyncLocalStorage`. Before Node 24, each
+// enabled storage slows down every promise in its thread.
+
+import type { AsyncMarks, Scopes } from "../../cell/async_context.ts";
+
+/** A list with at most one mark for each actor system. */
+interface MarkList {
+  readonly owner: object;
+  readonly mark: unknown;
+  readonly rest: MarkList | undefined;
+}
+
+interface Frame {
+  readonly scope: object | undefined;
+  readonly marks: MarkList | undefined;
+}
+
+interface FrameStorage {
+  run<T>(frame: Frame, fn: () => T): T;
+  getStore(): Frame | undefined;
+  disable(): void;
+}
+
+export class AsyncFrames implements Scopes {
+  readonly #storage: FrameStorage;
+  readonly #onUnused: () => void;
+  #openMarks = 0;
+  /** Stays true, because code that outlives a failed transaction must still find it. */
+  #hasScopes = false;
+
+  constructor(storage: FrameStorage, onUnused: () => void) {
+    this.#storage = storage;
+    this.#onUnused = onUnused;
+  }
+
+  run<T>(scope: object | undefined, fn: () => T): T {
+    this.#hasScopes = true;
+    return this.#storage.run({ scope, marks: this.#storage.getStore()?.marks }, fn);
+  }
+
+  getStore(): object | undefined {
+    return this.#hasScopes ? this.#storage.getStore()?.scope : undefined;
+  }
+
+  createMarks<M>(): AsyncMarks<M> {
+    const storage = this.#storage;
+    const owner: AsyncMarks<M> = {
+      run: (mark, fn) => {
+        const outer = storage.getStore();
+        const marks = { owner, mark, rest: without(owner, outer?.marks) };
+        this.#openMarks++;
+        return storage.run({ scope: outer?.scope, marks }, fn);
+      },
+      release: () => {
+        if (--this.#openMarks === 0 && !this.#hasScopes) this.#onUnused();
+      },
+      current() {
+        let list = storage.getStore()?.marks;
+        while (list !== undefined && list.owner !== owner) list = list.rest;
+        return list?.mark as M | undefined;
+      },
+    };
+    return owner;
+  }
+
+  disableIfUnused(): void {
+    if (this.#openMarks === 0 && !this.#hasScopes) this.#storage.disable();
+  }
+}
+
+function without(owner: object, list: MarkList | undefined): MarkList | undefined {
+  if (list === undefined || list.owner === owner) return list?.rest;
+  return { ...list, rest: without(owner, list.rest) };
+}
