@@ -56,7 +56,7 @@ export const replicaFaults: Section = {
   title: "the longest call to three replicas during deployments and faults",
   async run(report) {
     await using database = await startDatabase("postgres", { fsync: true });
-    await using trial = new Trial(database, { ...TROUPE, keys: KEYS, callsPerSecond: 500 });
+    await using trial = new Trial(database, { ...TROUPE, keys: KEYS, callsPerSecond: 250 });
     await trial.warmUp(WARM_UP_MS.troupe);
     const rows: Row[] = [];
     for (const [name, phase] of Object.entries(PHASES)) {
