@@ -6,6 +6,8 @@ import { RUNTIME } from "../../../src/actor.ts";
 import { shellWords } from "./terminal.ts";
 import { ROOT } from "../../docs/troupe.ts";
 
+const DOWNLOAD_TIMEOUT_MS = 200_000;
+
 /**
  * `troupe` as the runtime that these tests do not run on calls it, or why it cannot be called here.
  */
@@ -20,7 +22,7 @@ export function otherRuntime(): Other {
 
 function nodeHere(): Other {
   const main = fileURLToPath(new URL("dist/src/cli/main.js", ROOT));
-  const node = pathOf("node", ["-p", "process.execPath"]);
+  const node = outputOf("node", ["-p", "process.execPath"]);
   if (node === undefined) return { missing: "there is no node on the PATH" };
   if (!existsSync(main)) return { missing: "nothing is built for Node: npm run build" };
   return { name: "node", troupe: shellWords(node, main) };
@@ -30,20 +32,24 @@ function nodeHere(): Other {
 function denoHere(): Other {
   const { scripts } = JSON.parse(readFileSync(new URL("package.json", ROOT), "utf8"));
   const [pinned = "deno"] = /deno@\S+/.exec(scripts["test:deno"]) ?? [];
-  const deno = pathOf("npx", ["--yes", pinned, "eval", "console.log(Deno.execPath())"]);
+  const deno = outputOf("npx", ["--yes", pinned, "eval", "console.log(Deno.execPath())"]);
   if (deno === undefined) return { missing: `npx does not get ${pinned}` };
   const main = fileURLToPath(new URL("src/cli/main.ts", ROOT));
-  // Where it has yet to get the packages, it shows how far it is, and wipes that and what was
-  // printed meanwhile from the screen.
-  return { name: "deno", troupe: shellWords(deno, "run", "-A", "--no-check", "--quiet", main) };
+  const args = ["run", "-A", "--no-check", main];
+  // The first run downloads the packages, which must not count toward the time limits of a test.
+  if (outputOf(deno, [...args, "--version"]) === undefined) {
+    return { missing: "Deno cannot download troupe's packages" };
+  }
+  return { name: "deno", troupe: shellWords(deno, ...args) };
 }
 
-function pathOf(program: string, args: readonly string[]): string | undefined {
+function outputOf(program: string, args: readonly string[]): string | undefined {
   try {
     // What npm was told when it ran these tests is not meant for this one.
     const own = Object.entries(process.env).filter(([key]) => !key.startsWith("npm_"));
     const env = { ...Object.fromEntries(own), DENO_NO_UPDATE_CHECK: "1" };
-    return execFileSync(program, args, { encoding: "utf8", env, timeout: 60_000 }).trim();
+    const timeout = DOWNLOAD_TIMEOUT_MS;
+    return execFileSync(program, args, { encoding: "utf8", env, timeout, stdio: "pipe" }).trim();
   } catch {
     return undefined;
   }
