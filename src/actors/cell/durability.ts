@@ -44,7 +44,8 @@ export interface OpenTransaction {
   readonly meta: Request["meta"] | undefined;
   /** Returns whether a call that is made now must wait for a save. */
   delays(kind: "ask" | "tell"): boolean;
-  delayAsk(ask: () => Promise<unknown>): Promise<unknown>;
+  /** Calls `ask` after the save, or when `signal` is aborted, in which case it must send nothing. */
+  delayAsk(ask: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown>;
   /** Calls `tell` when the changes so far are saved, or never if they are lost. */
   delayTell(tell: () => void): void;
   /** @param system the identity of the target's actor system */

@@ -1,7 +1,7 @@
 // One transaction of a durable key: its changes, and the messages that wait for them.
 
 import type { OpenTransaction, SaveListener } from "../cell/durability.ts";
-import { markAfterExit, suppressUnhandled } from "../cell/lifetime.ts";
+import { markAfterExit, offAbort, onAbort, suppressUnhandled } from "../cell/lifetime.ts";
 import type { Request } from "../cell/request.ts";
 import { TransactionError } from "../errors.ts";
 import { Changes } from "./changes.ts";
@@ -104,16 +104,23 @@ export class Transaction implements OpenTransaction {
     else this.whenSaved(listener);
   }
 
-  delayAsk(ask: () => Promise<unknown>): Promise<unknown> {
+  delayAsk(ask: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown> {
     const release = this.#bind(ask);
     const reply: Promise<unknown> = new Promise((resolve, reject) => {
       const fail = (error: unknown): void => {
         if (this.saved.cell.state === "dead") suppressUnhandled(reply);
         reject(error);
       };
-      this.saved.whenSaved((error) =>
-        void (error === undefined ? release() : Promise.reject(error)).then(resolve, fail)
-      );
+      let isWaiting = true;
+      const endWait: SaveListener = (error) => {
+        if (!isWaiting) return;
+        isWaiting = false;
+        offAbort(signal, endWait);
+        (error === undefined ? release() : Promise.reject(error)).then(resolve, fail);
+      };
+      if (signal?.aborted) return endWait();
+      onAbort(signal, endWait);
+      this.saved.whenSaved(endWait);
     });
     return reply;
   }

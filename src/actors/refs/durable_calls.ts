@@ -51,7 +51,8 @@ export function divertCall(
       const background = options.background === true || transaction.status !== "open";
       return call({ meta, background, transfer: encoded.transfer });
     };
-    return kind === "ask" ? transaction.delayAsk(release) : void transaction.delayTell(release);
+    if (kind === "ask") return transaction.delayAsk(release, options.signal);
+    transaction.delayTell(release);
   } catch (error) {
     if (kind === "tell") throw error;
     return Promise.reject(error);

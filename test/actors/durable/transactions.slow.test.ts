@@ -97,6 +97,23 @@ test("calls share a commit, and their replies, errors and calls wait for it", as
   assert.ok(log.indexOf("told") < log.indexOf("asked 2"));
 });
 
+test("an ask that waits for a save can be aborted, and is then never sent", async (t) => {
+  const { a, log, world } = await open(t, (ctx, _state, other) => ({
+    async report() {
+      const controller = new AbortController();
+      const asks = [other, ctx.registry.via("plain/x"), direct].flatMap((ref) =>
+        [controller.signal, AbortSignal.abort()].map((signal) => ref.with({ signal }).ask.note("x"))
+      );
+      controller.abort();
+      for (const ask of asks) log.push(await ask.catch(({ code, delivered }) => [code, delivered]));
+    },
+  }));
+  const direct = await world.registry.whereis("other");
+  await Promise.all([a.ask.put(1), a.ask.report()]);
+  await world.advance(100);
+  assert.deepEqual(log, [...Array(6).fill(["aborted", "no"]), "saved 1"]);
+});
+
 test("a tell after a change is held with its arguments and meta, or dropped", async (t) => {
   const { a, log, world } = await open(t, (ctx, state, other) => ({
     async change(value: number) {
