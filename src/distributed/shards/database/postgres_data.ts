@@ -163,8 +163,15 @@ export abstract class PostgresData implements KeyData {
   }
 
   readonly listQueues: KeyData["listQueues"] = async (name, shards, after, limit) => {
-    const values = [escapeKey(name), shards, keyAfter(after), toInteger(limit)];
-    return (await this.#queryRecords(SQL.LIST_QUEUES, values) ?? []).map(toHead);
+    const heads: MessageHead[] = [];
+    while (heads.length < limit) {
+      const values = [escapeKey(name), shards, keyAfter(after), toInteger(limit - heads.length)];
+      const rows = await this.#queryRecords(SQL.LIST_QUEUES, values) ?? [];
+      heads.push(...rows.filter(({ is_own }) => is_own === "t").map(toHead));
+      if (rows.at(-1)?.["is_cut"] !== "t") break;
+      after = toHead(rows.at(-1)!).key;
+    }
+    return heads;
   };
 
   readonly listDelayed: KeyData["listDelayed"] = async (name, shards, { due, id }, limit) => {

@@ -106,9 +106,14 @@ const nextQueue = (bound: string): string =>
   `SELECT ${HEAD}, shard FROM troupe_messages
   WHERE name = $1 AND status = 'queued' AND key ${bound} ORDER BY key, id LIMIT 1`;
 
+/** Other reads wait for `LIST_QUEUES`, so it passes only this many keys, whoever owns them. */
+const MAX_QUEUE_STEPS = 1_024;
+
+/** If the last row has `is_cut`, the list continues after it, even if that row is not `is_own`. */
 export const LIST_QUEUES: string = `WITH RECURSIVE heads AS ((${nextQueue(">= $3")})
     UNION ALL SELECT next.* FROM heads, LATERAL (${nextQueue("> heads.key")}) next)
-  SELECT * FROM heads WHERE shard = ANY($2) LIMIT $4`;
+  SELECT * FROM (SELECT *, shard = ANY($2) AS is_own, row_number() OVER () = ${MAX_QUEUE_STEPS} AS is_cut
+    FROM (SELECT * FROM heads LIMIT ${MAX_QUEUE_STEPS}) steps) h WHERE is_own OR is_cut LIMIT $4`;
 
 const mergeDelayed = (condition: string, limit: string): string =>
   `FROM unnest($2::int[]) s,

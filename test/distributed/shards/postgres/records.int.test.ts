@@ -147,6 +147,22 @@ describeOnServer("the records of keys in PostgreSQL", (open) => {
     assert.deepEqual([lists, requests], [[0, 3, 0, 0], 4]);
   });
 
+  it("are found among many queues of other replicas, in short requests", async () => {
+    await using service = await open();
+    let requests = 0;
+    const pool = intercept(service, "RECURSIVE heads", (run) => (requests++, run()));
+    const { database, open: openTable } = await joinMember(service, pool);
+    await (await openTable()).send({ ...message("other"), name: "b" });
+    await service.sql(`INSERT INTO troupe_messages (name, key, shard, status, due, body)
+      SELECT 'a', lpad(n::text, 4, '0'), (n IN (1024, 1025, 3500))::int, 'queued', 1, '1'
+      FROM generate_series(1, 4000) n`);
+    const list = async (shard: number, limit: number) =>
+      (await database.listQueues("a", [shard], undefined, limit)).map(({ key }) => key);
+    assert.deepEqual([await list(1, 9), requests], [["1024", "1025", "3500"], 4]);
+    assert.deepEqual([await list(1, 1), await list(1, 2)], [["1024"], ["1024", "1025"]]);
+    assert.equal(new Set(await list(0, Infinity)).size, 3_997);
+  });
+
   for (const statistics of ["missing", "outdated", "current"]) {
     it(`are read as short index ranges with ${statistics} statistics`, async () => {
       await using service = await open();
