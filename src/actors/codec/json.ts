@@ -2,6 +2,9 @@
 
 import { InvalidOptionError } from "../errors.ts";
 
+/** The name of a value, followed by property names and array indexes. */
+type Path = (string | number)[];
+
 /**
  * Returns `value` as JSON. Properties whose value is `undefined` are omitted.
  *
@@ -12,7 +15,7 @@ import { InvalidOptionError } from "../errors.ts";
  */
 export function toJson(value: unknown, field: string, maxMiB: number = Infinity): string {
   const maxBytes = maxMiB * 2 ** 20;
-  if (checkJson(value, field, new Set(), maxBytes) >= 0) {
+  if (checkJson(value, [field], new Set(), maxBytes) >= 0) {
     const text = JSON.stringify(value);
     // A UTF-16 code unit takes one to three bytes in UTF-8.
     if (3 * text.length <= maxBytes || new TextEncoder().encode(text).length <= maxBytes) {
@@ -29,23 +32,29 @@ export function toJson(value: unknown, field: string, maxMiB: number = Infinity)
  * Recursively checks that `value` survives a JSON round trip. Returns `budget` minus a lower bound
  * of its size, and stops once that is negative. `parents` holds the enclosing objects.
  */
-function checkJson(value: unknown, field: string, parents: Set<unknown>, budget: number): number {
-  const problem = parents.has(value) ? "a circular reference" : describeNonJson(value);
+function checkJson(value: unknown, path: Path, parents: Set<unknown>, budget: number): number {
+  if (typeof value === "string") return budget - value.length - 2;
+  const isObject = typeof value === "object" && value !== null;
+  const problem = isObject && parents.has(value) ? "a circular reference" : describeNonJson(value);
   if (problem !== undefined) {
+    const field = path.map((step) => typeof step === "number" ? `[${step}]` : `.${step}`).join("")
+      .slice(1);
     throw new InvalidOptionError(field, value, "a JSON value", {
       message: `${field} is ${problem} and cannot be stored as JSON`,
       hint: "Use plain objects, arrays, strings, finite numbers, booleans and null.",
     });
   }
-  if (typeof value === "string") return budget - value.length - 2;
-  if (typeof value !== "object" || value === null) return budget - 1;
+  if (!isObject) return budget - 1;
   parents.add(value);
-  for (const [key, item] of Array.isArray(value) ? value.entries() : Object.entries(value)) {
-    if (typeof key === "number") budget = checkJson(item, `${field}[${key}]`, parents, budget - 1);
-    else if (item !== undefined) {
-      budget = checkJson(item, `${field}.${key}`, parents, budget - key.length - 4);
-    }
-    if (budget < 0) break;
+  const keys = Array.isArray(value) ? undefined : Object.keys(value);
+  const { length } = keys ?? value as unknown[];
+  for (let index = 0; index < length && budget >= 0; index++) {
+    const key = keys?.[index];
+    const item = (value as Record<string, unknown>)[key ?? index];
+    if (key !== undefined && item === undefined) continue;
+    path.push(key ?? index);
+    budget = checkJson(item, path, parents, budget - (key === undefined ? 1 : key.length + 4));
+    path.pop();
   }
   parents.delete(value);
   return budget - 1;
