@@ -29,7 +29,8 @@ export async function handleRequest(
         return response.writeHead(200, { "content-type": "text/html; charset=utf-8" }).end(PAGE);
       case "GET /ready": {
         const all = await Promise.all(["room", "bot"].map((id) => keyedStatus(registry, id)));
-        return send(all.every(({ ready }) => ready) ? 200 : 503, all);
+        const { ready, cause } = all.find(({ ready }) => !ready) ?? { ready: true };
+        return send(ready ? 200 : 503, { ready, cause });
       }
       case "GET /history": {
         const before = query.before ? Number(read(query, "before", MESSAGE_ID)) : undefined;
