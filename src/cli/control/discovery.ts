@@ -130,7 +130,7 @@ export function suggestClusterOption(env: Env, words: readonly string[]): string
   const name = words.map((word) => parseClusterTarget(word).cluster ?? word).find((word) =>
     known.includes(word)
   );
-  return name && `${name} is a cluster. Select it with ${formatClusterOption(name)}`;
+  return name && `${name} is a cluster or program. Select it with ${formatClusterOption(name)}`;
 }
 
 /**

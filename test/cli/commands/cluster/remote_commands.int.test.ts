@@ -349,7 +349,7 @@ describe("commands on a running cluster", () => {
     const misplaced: readonly (readonly [argv: string, says: RegExp])[] = [
       [
         "logs brisk-otter",
-        /\n {2}brisk-otter is a cluster\. Select it with --cluster brisk-otter\n$/,
+        /\n {2}brisk-otter is a cluster or program\. Select it with --cluster brisk-otter\n$/,
       ],
       ["logs brisk-otter/1", /Select it with --cluster brisk-otter\n$/],
       ["net brisk-otter", /Select it with --cluster brisk-otter\n$/],
