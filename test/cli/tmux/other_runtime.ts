@@ -35,12 +35,12 @@ function denoHere(): Other {
   const deno = outputOf("npx", ["--yes", pinned, "eval", "console.log(Deno.execPath())"]);
   if (deno === undefined) return { missing: `npx does not get ${pinned}` };
   const main = fileURLToPath(new URL("src/cli/main.ts", ROOT));
-  const args = ["run", "-A", "--no-check", main];
-  // The first run downloads the packages, which must not count toward the time limits of a test.
-  if (outputOf(deno, [...args, "--version"]) === undefined) {
+  // The download must not count toward the time limits of a test.
+  if (outputOf(deno, ["cache", "--no-check", main]) === undefined) {
     return { missing: "Deno cannot download troupe's packages" };
   }
-  return { name: "deno", troupe: shellWords(deno, ...args) };
+  // The progress bar of any later download would erase the program's output from the screen.
+  return { name: "deno", troupe: shellWords(deno, "run", "-A", "--no-check", "--quiet", main) };
 }
 
 function outputOf(program: string, args: readonly string[]): string | undefined {
