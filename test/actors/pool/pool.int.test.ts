@@ -184,13 +184,13 @@ test("a task's progress messages arrive before its result, even if the next task
   const pool = await createPool(system, module, cues, { size: 1 });
   const seen: number[] = [];
   const listener = await system.spawn(
-    actor(() => ({ step: (n: number) => void seen.push(n) })),
+    actor(() => ({ step: (n: number) => void seen.push(n), last: () => seen.at(-1) })),
     undefined,
   );
   for (let round = 1; round <= 20; round++) {
     const [reporting, blocking] = [pool.ask.report(listener, round), pool.ask.blockUntil(round)];
     await reporting;
-    assert.equal(seen.at(-1), round);
+    assert.equal(await listener.ask.last(), round);
     release(cues);
     await blocking;
   }
