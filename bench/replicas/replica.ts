@@ -24,7 +24,7 @@ export interface ReplicaOptions {
 
 export interface TroupeOptions {
   readonly ttl: number;
-  /** The timeout of each call in milliseconds. */
+  /** The milliseconds for each call, and for a running method to finish before its key moves. */
   readonly timeout: number;
   readonly placement: "local" | "thread";
 }
@@ -108,7 +108,8 @@ async function startTroupe(
         ctx.registry.via<Counter>(`counter/${other}`).with({ timeout }).ask.get().then(add),
     };
   });
-  const counters = keyed({ name: "counter", start, storage: postgresStorage(pool, { ttl }) });
+  const storage = postgresStorage(pool, { ttl });
+  const counters = keyed({ name: "counter", start, storage, shutdown: timeout });
   const system = await createSystem({ root: supervisor({}, [counters]) });
   await connectMachines(system, {
     passphrase: "trial passphrase",

@@ -18,6 +18,8 @@ export const HOT_KEYS = 8;
 export interface TrialOptions extends TroupeOptions {
   readonly keys: number;
   readonly callsPerSecond: number;
+  /** The load pauses while this many calls are open. Default: no limit. */
+  readonly maxOpenCalls?: number;
 }
 
 export interface Phase {
@@ -159,6 +161,7 @@ export class Trial implements AsyncDisposable {
   }
 
   #sendCalls(phase: Phase): void {
+    if (this.#openCalls >= (this.options.maxOpenCalls ?? Infinity)) return;
     const replica = this.serving[randomBelow(this.serving.length)]!;
     for (let sent = 0; sent < this.options.callsPerSecond * TICK_MS / 1_000; sent++) {
       const method = Math.random() < 0.8 ? "add" : "get";

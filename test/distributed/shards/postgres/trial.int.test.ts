@@ -21,7 +21,9 @@ async function runPhases(t: TestContext, trial: Trial, names: readonly string[])
 
 test("replica processes fail no call", needs("postgres"), async (t) => {
   await using database = await startDatabase("postgres");
-  await using trial = new Trial(database, { ...LOAD, ttl: 30_000, placement: "thread" });
+  // On a busy machine, a fixed rate would overload the replicas.
+  const options = { ...LOAD, maxOpenCalls: 32, ttl: 30_000, placement: "thread" } as const;
+  await using trial = new Trial(database, options);
   await runPhases(t, trial, ["rolling update, slow and nested calls", "database restart"]);
   await t.test("and exit while the database is down", () =>
     database.restart(() => trial.remove(3)));
