@@ -55,7 +55,9 @@ export async function handle(
         return response.writeHead(200, { "content-type": "text/html; charset=utf-8" }).end(PAGE);
       case "GET /ready": {
         const all = await Promise.all(["show", "wallet"].map((id) => keyedStatus(registry, id)));
-        return send(!stopping.aborted && all.every(({ ready }) => ready) ? 200 : 503, all);
+        // The rest of the status can contain buyers' names and their errors.
+        const body = all.map(({ ready, cause, members }) => ({ ready, cause, members }));
+        return send(!stopping.aborted && all.every(({ ready }) => ready) ? 200 : 503, body);
       }
       case "GET /seats":
         return send(200, await show().seats());

@@ -26,6 +26,8 @@ test("the shop on SQLite charges once for a payment that is repeated after SIGKI
     const reply = await second.request(`POST /hold?show=lear&buyer=bob&seat=${seat}`);
     assert.equal(reply.status, status, `seat ${seat}`);
   }
+  const readiness = { ready: true, members: [] };
+  assert.deepEqual((await second.request("GET /ready")).body, [readiness, readiness]);
   const watching = assert.rejects((await fetch(`${second.url}/watch?show=lear`)).text());
   assert.equal(await second.stop("SIGTERM"), 0);
   await watching;
