@@ -18,16 +18,14 @@ const { DocumentReflection, MinimalSourceFile, ReflectionGroup, ReflectionKind }
 const LANGUAGES = { ".ts": "ts", ".js": "js", ".mjs": "js", ".json": "json", ".yaml": "yaml" };
 
 export function load(app) {
+  app.on("bootstrapEnd", () => app.options.setValue("markdownItLoader", keepCodeInHeadings));
   omitDeprecatedExports(app.converter, typedoc);
   app.converter.on("resolveBegin", ({ project }) => addLinkedFiles(app.converter, project));
   app.converter.on("resolveBegin", ({ project }) => nameRepository(project.readme, process.env));
   // The low priority makes this run after TypeDoc has grouped the exports by kind.
   app.converter.on("resolveEnd", ({ project }) => project.children.forEach(groupExports), -1000);
   app.renderer.on("beginRender", ({ project }) => rename(project));
-  app.renderer.on(
-    "endPage",
-    (page) => page.contents = linkReexports(withWholeHeadings(withSiteHeader(page))),
-  );
+  app.renderer.on("endPage", (page) => page.contents = linkReexports(withSiteHeader(page)));
   app.renderer.on("endRender", ({ outputDirectory }) => {
     rmSync(join(outputDirectory, "assets/search.js"), { force: true });
   });
@@ -155,15 +153,11 @@ function withSiteHeader({ url, contents }) {
     );
 }
 
-/** Restores the inline code that TypeDoc omits from the headings in a page's table of contents. */
-function withWholeHeadings(html) {
-  const headings = new Map(
-    [...html.matchAll(/<h\d id="([^"]+)"[^>]*>(.*?)<a href="#/g)].map((
-      [, id, text],
-    ) => [id, text.replace(/<[^>]+>/g, "")]),
-  );
-  return html.replace(
-    /<a href="#([^"]+)"><span>.*?<\/span><\/a>/g,
-    (link, id) => headings.has(id) ? `<a href="#${id}"><span>${headings.get(id)}</span></a>` : link,
-  );
+/** TypeDoc builds a heading's ID and its entry in the table of contents from text tokens only. */
+function keepCodeInHeadings(parser) {
+  parser.core.ruler.push("code_as_text", ({ tokens }) => {
+    for (const token of tokens.flatMap(({ children }) => children ?? [])) {
+      if (token.type === "code_inline") token.children = [{ type: "text", content: token.content }];
+    }
+  });
 }

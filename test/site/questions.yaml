@@ -50,7 +50,7 @@ two services wait on each other and hang:
 reject invalid input without killing the service:
   - timeouts_and_errors#return-an-error-without-crashing-the-actor
 remember a value after a reboot:
-  - write_an_actor#persist-state-with
+  - write_an_actor#persist-state-with-ctxstore
   - write_an_actor#keep-its-state
 do something every ten seconds:
   - write_an_actor#timers-and-periodic-work
