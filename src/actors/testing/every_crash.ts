@@ -305,8 +305,8 @@ class CrashRun {
   readonly #crashPoint: CrashPoint;
   readonly #from: string | undefined;
   /**
-   * Whether the actor is running. `#wasUp` records whether it has ever run. `#hasBegun` records
-   * whether the test has reached the step at which crashes begin (the `from` option).
+   * Whether the actor is running. `#wasUp` records whether it has ever run in its own thread.
+   * `#hasBegun` records whether the test has reached the step of the `from` option.
    */
   #isUp = false;
   #wasUp = false;
@@ -348,7 +348,9 @@ class CrashRun {
     const where = this.#where;
     this.#isUp = this.#wasUp = world.places().includes(where);
     system.on("actor.started", ({ name }) => {
-      if (name === where) this.#isUp = this.#wasUp = true;
+      if (name !== where) return;
+      this.#isUp = true;
+      this.#wasUp ||= world.places().includes(where);
     });
     world.always(() => this.#afterEvent(testWorld));
     testWorld.step = (what, act) => {
@@ -432,6 +434,7 @@ class CrashRun {
         "where",
         this.#where,
         "the name of an actor that the test starts in its own thread",
+        { hint: 'Set placement: "thread". For keyed(), name one key, such as "cart/ada".' },
       );
     }
     return isSinglePoint
