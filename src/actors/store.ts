@@ -28,6 +28,8 @@ export interface Store<T> {
    * `store.value` does not include pending writes. Update a store from ordinary methods instead.
    *
    * @throws InvalidOptionError if JSON cannot represent `value` exactly. Nothing is written.
+   * @throws TransactionError in a durable key, after a change in the same transaction. Nothing is
+   * written.
    * @throws StoreError if the write fails. The actor then crashes, even if it catches the error,
    * because the file may contain either the old or the new value. The write also fails if another
    * running actor has written to the file, or if the file has changed since it was opened.
@@ -37,7 +39,7 @@ export interface Store<T> {
    * Removes the file, if it exists, and resets `value` to the initial value. The removal is ordered
    * and durable like a write. A later `set()` creates the file again.
    *
-   * @throws StoreError in the same cases as `set()`
+   * @throws StoreError or TransactionError in the same cases as `set()`
    */
   delete(): Promise<void>;
 }
@@ -123,21 +125,25 @@ class FileStore<T> implements Store<T> {
   }
 
   set(value: T): Promise<void> {
-    try {
-      return this.#enqueue(toJson(value, "value"));
-    } catch (error) {
-      return Promise.reject(error);
-    }
+    return this.#enqueue(() => toJson(value, "value"));
   }
 
   delete(): Promise<void> {
-    return this.#enqueue(undefined);
+    return this.#enqueue();
   }
 
-  #enqueue(text: string | undefined): Promise<void> {
-    const write = (this.#opened.lastWrite ?? Promise.resolve()).then(() => this.#save(text));
-    this.#owner.cell.trackWrite(this.#opened.lastWrite = write);
-    return write;
+  #enqueue(serialize?: () => string): Promise<void> {
+    const { cell } = this.#owner;
+    const previous = this.#opened.lastWrite ?? Promise.resolve();
+    try {
+      const text = serialize?.();
+      const ready = cell.durability?.orderStoreWrite(previous) ?? previous;
+      const write = ready.then(() => this.#save(text));
+      cell.trackWrite(this.#opened.lastWrite = write);
+      return write;
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   /** Writes the JSON `text` or removes the file, and updates `value` once that is durable. */

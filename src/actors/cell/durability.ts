@@ -22,6 +22,13 @@ export interface Durability
   readonly needsCleanup: boolean;
   /** Calls `listener` when all finished transactions are saved, which may be at once. */
   whenSaved(listener: SaveListener): void;
+  /**
+   * Resolves when a store may be written: after its `previous` write, and after all finished
+   * transactions are saved.
+   *
+   * @throws TransactionError if the current transaction has changes, which the write would overtake
+   */
+  orderStoreWrite(previous: Promise<void>): Promise<void>;
   /** Runs `init` as a transaction, and waits for its save. */
   start(init: () => unknown): Promise<unknown>;
   /** Runs a callback as a transaction. */

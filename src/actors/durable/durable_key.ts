@@ -4,6 +4,7 @@ import type { ActorCell } from "../cell/actor_cell.ts";
 import type { CellHost } from "../cell/cell_host.ts";
 import type { Durability, SaveListener } from "../cell/durability.ts";
 import type { Request } from "../cell/request.ts";
+import { TransactionError } from "../errors.ts";
 import { IDEMPOTENT_SUFFIX, SENT_SUFFIX } from "../refs/call_kinds.ts";
 import { Collection, type Entries } from "./entries.ts";
 import { ExactlyOnce, refuseOnce } from "./exactly_once.ts";
@@ -50,6 +51,18 @@ export class DurableKey implements Durability {
 
   whenSaved(listener: SaveListener): void {
     this.#saved.whenSaved(listener);
+  }
+
+  orderStoreWrite(previous: Promise<void>): Promise<void> {
+    if (this.current?.changes !== undefined) {
+      throw new TransactionError(
+        "A store from ctx.store() saves at once, so it cannot be written after an unsaved change. " +
+          "Make the change with await state.set(), or send to a method that writes the store.",
+      );
+    }
+    if (!this.isBehind) return previous;
+    const saving = this.#saved.settled();
+    return previous.then(() => saving);
   }
 
   state<T>(initial: T): Promise<State<T>> {
