@@ -22,14 +22,15 @@ export interface Store<T> {
   /**
    * Saves `value` atomically. The promise resolves after the data has been flushed to disk. Until
    * then, the `value` property keeps the previous value. Overlapping calls are saved in call order.
-   * A stopping actor finishes its pending writes before it exits.
+   * A stopping actor finishes its pending writes before it exits. In a durable key, the write
+   * waits until earlier transactions are saved, and fails if they cannot be saved.
    *
    * In an interleaving method, `set(store.value + 1)` can overwrite a concurrent update, because
    * `store.value` does not include pending writes. Update a store from ordinary methods instead.
    *
    * @throws InvalidOptionError if JSON cannot represent `value` exactly. Nothing is written.
-   * @throws TransactionError in a durable key, after a change in the same transaction. Nothing is
-   * written.
+   * @throws TransactionError in a durable key, if the current transaction has an unsaved change.
+   * Nothing is written.
    * @throws StoreError if the write fails. The actor then crashes, even if it catches the error,
    * because the file may contain either the old or the new value. The write also fails if another
    * running actor has written to the file, or if the file has changed since it was opened.

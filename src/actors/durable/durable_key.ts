@@ -57,10 +57,11 @@ export class DurableKey implements Durability {
     if (this.current?.changes !== undefined) {
       throw new TransactionError(
         "A store from ctx.store() saves at once, so it cannot be written after an unsaved change. " +
-          "Make the change with await state.set(), or send to a method that writes the store.",
+          "Move the write to another method, and call that method with send.",
       );
     }
-    if (!this.isBehind) return previous;
+    // An actor that uses only `state.set()` is also behind while its alarm is being cleared.
+    if (!this.isBehind || !this.#saved.hasUsedTransactions) return previous;
     const saving = this.#saved.settled();
     return previous.then(() => saving);
   }

@@ -34,6 +34,8 @@ export class SavedData {
   loadedAlarm: number | null | undefined;
   /** The value of a row that is created for its alarm alone. */
   initial: Value | undefined;
+  /** Whether the actor's own code has ever made a change in a transaction. */
+  hasUsedTransactions = false;
   readonly cell: ActorCell;
   readonly node: CellHost;
   readonly home: StateHome;

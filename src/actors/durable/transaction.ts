@@ -42,6 +42,7 @@ export class Transaction implements OpenTransaction {
         `${operation} cannot follow state.set() or state.delete(), which save at once. ${USE_ASSIGNMENT}`,
       );
     }
+    this.saved.hasUsedTransactions = true;
     const changes = this.changes ??= new Changes();
     if (size !== undefined && (changes.count >= MAX_CHANGES || changes.size + size > MAX_SIZE)) {
       throw new TransactionError(

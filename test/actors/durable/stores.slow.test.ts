@@ -15,6 +15,11 @@ const cart = actor(async (ctx) => {
     fill: () => old.set("tea"),
     read: () => [old.value, state.value],
     copy,
+    fillAtExit() {
+      ctx.onAlarm(() => {});
+      ctx.onTerminate(() => old.set("tea"));
+      return state.set(null, { alarm: ctx.clock.wall() + 1_000 });
+    },
     remove: () => old.delete(),
     copyAndWrite(method) {
       copy();
@@ -68,6 +73,15 @@ for (const [outcome, expected] of [["fulfilled", [null, "tea"]], ["rejected", ["
     assert.deepEqual(await ada.read(), expected);
   });
 }
+
+test("a store's write does not depend on the automatic clearing of an alarm", async () => {
+  await using world = await simulate({ seed: 1, root: createRoot(), onCrash: false });
+  const ada = world.registry.via("cart/ada").ask;
+  await ada.fillAtExit();
+  world.world.disk("cart").change({ full: true });
+  await world.advance(1_500);
+  assert.deepEqual(await ada.read(), ["tea", null]);
+});
 
 for (const move of ["moveWithSet", "moveWithSend"]) {
   test(`${move}() keeps the value at every crash point`, () =>
