@@ -220,9 +220,13 @@ describe("calls", () => {
       actor((ctx) => ({
         noise() {},
         async calls(to: Server, count: number): Promise<number> {
-          const began = ctx.clock.now();
-          for (let i = 0; i < count; i++) await to.ask.echo("x");
-          return ctx.clock.now() - began;
+          let fastestMs = Infinity;
+          for (let i = 0; i < count; i++) {
+            const began = ctx.clock.now();
+            await to.ask.echo("x");
+            fastestMs = Math.min(fastestMs, ctx.clock.now() - began);
+          }
+          return fastestMs;
         },
       })),
       undefined,
@@ -234,9 +238,8 @@ describe("calls", () => {
     const asked = calls();
     for (let i = 0; i < 100_000; i++) caller.tell.noise();
     const crowded = await asked;
-    // Ten thousand times as slow, were the queue searched for each reply; the rest is room for a
-    // busy machine.
-    assert.ok(crowded < 20 * Math.max(alone, 20), `alone ${alone} ms, crowded ${crowded} ms`);
+    // A search of the queue would slow down every ask, while a busy machine delays only some.
+    assert.ok(crowded < 20 * Math.max(alone, 0.1), `alone ${alone} ms, crowded ${crowded} ms`);
     await Promise.all([system().kill(ref), system().kill(caller)]);
   });
 });
