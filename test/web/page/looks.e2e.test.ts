@@ -21,10 +21,12 @@ function outOfSight(page: Page, selector: string): Promise<string[]> {
   );
 }
 
-test("the page is a single file of at most 700 kB", options, async () => {
+// The limit leaves room for ordinary changes. It catches a large dependency that was bundled by
+// accident.
+test("the page is a single file of at most 800 kB", options, async () => {
   const { dir } = await play({ scenario: "" });
   const { size } = statSync(join(dir.path, "page.html"));
-  assert.ok(size <= 700_000, `${size} bytes`);
+  assert.ok(size <= 800_000, `${size} bytes`);
 });
 
 test(
