@@ -1,7 +1,7 @@
 /**
  * Crashes a bank at every possible point of a transfer, and reports the crashes that lose money.
  */
-import { actor, child, supervisor } from "../src/actor.ts";
+import { actor, child, supervisor } from "../src/mod.ts";
 import { CrashFailedError, everyCrash } from "../src/testing.ts";
 import type { TestWorld } from "../src/testing.ts";
 

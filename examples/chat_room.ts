@@ -2,8 +2,8 @@
  * A chat room that tracks presence with monitors. The room notifies the other guests when a guest
  * leaves, crashes or loses its thread.
  */
-import type { ActorDefinition, ActorRef } from "../src/actor.ts";
-import { actor, createSystem, fromModule, moduleUrl, refuse } from "../src/actor.ts";
+import type { ActorDefinition, ActorRef } from "../src/mod.ts";
+import { actor, createSystem, fromModule, moduleUrl, refuse } from "../src/mod.ts";
 import type guest from "./chat_room/guest.ts";
 import type { Guest, Listener, Room } from "./chat_room/guest.ts";
 

@@ -1,8 +1,8 @@
 /**
  * Searches for a lost update with deterministic simulation, then replays the failure from its seed.
  */
-import type { ActorRef } from "../src/actor.ts";
-import { actor } from "../src/actor.ts";
+import type { ActorRef } from "../src/mod.ts";
+import { actor } from "../src/mod.ts";
 import { everySeed, SeedFailedError, simulate, stragglers } from "../src/testing.ts";
 import type { TestWorld } from "../src/testing.ts";
 

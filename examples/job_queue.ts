@@ -2,8 +2,8 @@
  * A rate-limited job queue that retries failed jobs with exponential backoff. A worker pool runs
  * the jobs, and one job crashes its thread.
  */
-import type { ActorDefinition, ActorError } from "../src/actor.ts";
-import { actor, createPool, createSystem, fromModule, moduleUrl, refuse } from "../src/actor.ts";
+import type { ActorDefinition, ActorError } from "../src/mod.ts";
+import { actor, createPool, createSystem, fromModule, moduleUrl, refuse } from "../src/mod.ts";
 import type carrier from "./job_queue/carrier.ts";
 
 const carriers = fromModule<typeof carrier>(moduleUrl("./job_queue/carrier.ts", import.meta.url));

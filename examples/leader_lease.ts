@@ -2,8 +2,8 @@
  * Finds a split brain: a leader pauses for longer than its lease and then overwrites data from its
  * successor. A fencing token fixes the bug.
  */
-import type { ActorContext, ActorRef } from "../src/actor.ts";
-import { actor, refuse } from "../src/actor.ts";
+import type { ActorContext, ActorRef } from "../src/mod.ts";
+import { actor, refuse } from "../src/mod.ts";
 import { everySeed, SeedFailedError, stragglers } from "../src/testing.ts";
 import type { TestWorld } from "../src/testing.ts";
 

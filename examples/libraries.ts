@@ -2,7 +2,7 @@
  * Runs unmodified npm libraries under virtual time, and finds a race that sends a duplicate email.
  */
 import { createHash } from "node:crypto";
-import { moduleUrl } from "../src/actor.ts";
+import { moduleUrl } from "../src/mod.ts";
 import { everySeed, SeedFailedError, stragglers } from "../src/testing.ts";
 import type { TestWorld } from "../src/testing.ts";
 

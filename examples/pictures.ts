@@ -2,7 +2,7 @@
  * Processes images in a worker pool. Pixel buffers are transferred instead of copied, and a long
  * task is cancelled while other tasks continue.
  */
-import { createPool, createSystem, fromModule, moduleUrl } from "../src/actor.ts";
+import { createPool, createSystem, fromModule, moduleUrl } from "../src/mod.ts";
 import type processor from "./pictures/processor.ts";
 
 const WIDTH = 640;

@@ -1,8 +1,8 @@
 /**
  * Checks a replicated register for linearizability, and finds a replica that serves stale reads.
  */
-import type { ActorContext, ActorRef } from "../src/actor.ts";
-import { actor } from "../src/actor.ts";
+import type { ActorContext, ActorRef } from "../src/mod.ts";
+import { actor } from "../src/mod.ts";
 import {
   assertLinearizable,
   everySeed,

@@ -17,7 +17,7 @@ import {
   moduleUrl,
   sqliteStorage,
   supervisor,
-} from "../src/actor.ts";
+} from "../src/mod.ts";
 import type ledger from "./tracing/ledger.ts";
 import type { Collector, Finished } from "./tracing/otel.ts";
 import { callersTrace, startTracing, traced } from "./tracing/otel.ts";

@@ -1,5 +1,5 @@
 /** Transfers money between durable keys under random crashes, and checks that none is lost. */
-import { keyed, sqliteStorage, supervisor } from "../src/actor.ts";
+import { keyed, sqliteStorage, supervisor } from "../src/mod.ts";
 import { everySeed } from "../src/testing.ts";
 import { OPENING_BALANCE, type Wallet, wallet } from "./wallets/wallet.ts";
 

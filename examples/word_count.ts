@@ -2,8 +2,8 @@
  * Counts words in supervised worker threads. One text crashes its worker. The supervisor restarts
  * that worker, and the remaining texts are still counted.
  */
-import type { ActorError } from "../src/actor.ts";
-import { child, createSystem, fromModule, moduleUrl, supervisor } from "../src/actor.ts";
+import type { ActorError } from "../src/mod.ts";
+import { child, createSystem, fromModule, moduleUrl, supervisor } from "../src/mod.ts";
 import type counter from "./word_count/counter.ts";
 import type { CounterProtocol } from "./word_count/counter.ts";
 

@@ -1,5 +1,4 @@
-import { actor, createSystem, supervisor } from "troupe/actor";
-import { keyed, sqliteStorage } from "troupe/actor";
+import { actor, createSystem, keyed, sqliteStorage, supervisor } from "troupe";
 
 const wallet = actor(async (ctx) => {
   const balance = await ctx.state(100);

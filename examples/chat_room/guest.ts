@@ -1,6 +1,6 @@
 /** A chat room guest that runs in its own thread. */
-import type { ActorDefinition, ActorRef } from "../../src/actor.ts";
-import { actor } from "../../src/actor.ts";
+import type { ActorDefinition, ActorRef } from "../../src/mod.ts";
+import { actor } from "../../src/mod.ts";
 
 export type Room = {
   enter(name: string, guest: ActorRef<Listener>): void;

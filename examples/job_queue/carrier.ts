@@ -2,8 +2,8 @@
  * Delivers letters. Some deliveries succeed on the second attempt, and one always crashes the
  * thread.
  */
-import type { ActorDefinition } from "../../src/actor.ts";
-import { actor, refuse } from "../../src/actor.ts";
+import type { ActorDefinition } from "../../src/mod.ts";
+import { actor, refuse } from "../../src/mod.ts";
 
 export type Carrier = { carry(letter: string, attempt: number): string };
 

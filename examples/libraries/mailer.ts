@@ -4,8 +4,8 @@ import { LRUCache } from "lru-cache";
 import PQueue from "p-queue";
 import pRetry from "p-retry";
 import { v7 as uuid } from "uuid";
-import type { ActorDefinition } from "../../src/actor.ts";
-import { actor } from "../../src/actor.ts";
+import type { ActorDefinition } from "../../src/mod.ts";
+import { actor } from "../../src/mod.ts";
 
 interface Mailer {
   send(to: string): Promise<void>;

@@ -1,6 +1,6 @@
 /** Processes greyscale images that have one byte per pixel. */
-import type { ActorDefinition } from "../../src/actor.ts";
-import { actor, transfer } from "../../src/actor.ts";
+import type { ActorDefinition } from "../../src/mod.ts";
+import { actor, transfer } from "../../src/mod.ts";
 
 export type Processor = {
   invert(pixels: ArrayBuffer): { pixels: ArrayBuffer };

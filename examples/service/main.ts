@@ -7,7 +7,7 @@ import { createServer } from "node:http";
 import { type AddressInfo, Server } from "node:net";
 import { availableParallelism } from "node:os";
 import process from "node:process";
-import type { ActorSystem } from "../../src/actor.ts";
+import type { ActorSystem } from "../../src/mod.ts";
 import {
   child,
   createPool,
@@ -15,7 +15,7 @@ import {
   fromModule,
   moduleUrl,
   supervisor,
-} from "../../src/actor.ts";
+} from "../../src/mod.ts";
 import { Histogram } from "./histogram.ts";
 import type { Quota } from "./quota.ts";
 import { quota } from "./quota.ts";

@@ -1,6 +1,6 @@
 /** Formats the state of an actor system and a pool as Prometheus metrics. */
 import process from "node:process";
-import type { ActorTree, Pool, Protocol, SystemInfo } from "../../src/actor.ts";
+import type { ActorTree, Pool, Protocol, SystemInfo } from "../../src/mod.ts";
 import type { Histogram } from "./histogram.ts";
 
 /** A single number, or one number for each value of a label. */

@@ -2,8 +2,8 @@
  * A rate limiter that counts each client's requests per second. The counts expire after a second,
  * so they do not need to survive a restart.
  */
-import type { ActorDefinition } from "../../src/actor.ts";
-import { actor } from "../../src/actor.ts";
+import type { ActorDefinition } from "../../src/mod.ts";
+import { actor } from "../../src/mod.ts";
 
 export type Quota = {
   /** Counts a request from `client`, and returns whether the request is within the limit. */

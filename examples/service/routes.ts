@@ -1,8 +1,8 @@
 /** The service's routes, and the mapping from error codes to HTTP status codes. */
 import { Buffer } from "node:buffer";
 import type { IncomingMessage, ServerResponse } from "node:http";
-import type { ActorSystem, NameRef, Pool } from "../../src/actor.ts";
-import { NoProcError } from "../../src/actor.ts";
+import type { ActorSystem, NameRef, Pool } from "../../src/mod.ts";
+import { NoProcError } from "../../src/mod.ts";
 import type { Histogram } from "./histogram.ts";
 import { metrics } from "./metrics.ts";
 import type { Quota } from "./quota.ts";

@@ -2,8 +2,8 @@
  * The pool's worker. It scales down greyscale images in the binary PGM format, which has a header
  * followed by one byte per pixel.
  */
-import type { ActorDefinition } from "../../src/actor.ts";
-import { actor, refuse, transfer } from "../../src/actor.ts";
+import type { ActorDefinition } from "../../src/mod.ts";
+import { actor, refuse, transfer } from "../../src/mod.ts";
 
 export type Thumbnailer = {
   /**

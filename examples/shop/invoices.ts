@@ -1,5 +1,5 @@
 /** The worker of the shop's pool. A delay stands for the work of rendering an invoice. */
-import { actor, type ActorDefinition } from "../../src/actor.ts";
+import { actor, type ActorDefinition } from "../../src/mod.ts";
 
 type Invoices = { render(order: number): Promise<string> };
 

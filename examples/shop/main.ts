@@ -12,7 +12,7 @@ import {
   fromModule,
   moduleUrl,
   supervisor,
-} from "../../src/actor.ts";
+} from "../../src/mod.ts";
 import type invoices from "./invoices.ts";
 import type paymentsActor from "./payments.ts";
 import type { Payments } from "./payments.ts";

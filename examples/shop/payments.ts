@@ -1,5 +1,5 @@
 /** Charges customers. It crashes on an unknown currency, and its supervisor restarts it. */
-import { actor, type ActorDefinition } from "../../src/actor.ts";
+import { actor, type ActorDefinition } from "../../src/mod.ts";
 
 export type Payments = {
   /** Returns the revenue in euros since the actor started. */

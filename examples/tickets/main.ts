@@ -3,8 +3,14 @@ import { once, setMaxListeners } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, Server } from "node:net";
 import process from "node:process";
-import { createSystem, keyed, sqliteStorage, supervisor } from "../../src/actor.ts";
-import { connectMachines, postgresStorage } from "../../src/mod.ts";
+import {
+  connectMachines,
+  createSystem,
+  keyed,
+  postgresStorage,
+  sqliteStorage,
+  supervisor,
+} from "../../src/mod.ts";
 import { handle } from "./routes.ts";
 import { show } from "./show.ts";
 import { wallet } from "./wallet.ts";

@@ -1,5 +1,5 @@
 /** The seats of one show. A buyer holds a seat, which is released unless it is paid for in time. */
-import { actor, type ActorDefinition, refuse } from "../../src/actor.ts";
+import { actor, type ActorDefinition, refuse } from "../../src/mod.ts";
 import type { Wallet } from "./wallet.ts";
 
 export const SEATS = 24;

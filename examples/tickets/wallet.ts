@@ -1,5 +1,5 @@
 /** One buyer's money and payments. The show settles each payment with a seat or a refund. */
-import { actor, type ActorDefinition, refuse } from "../../src/actor.ts";
+import { actor, type ActorDefinition, refuse } from "../../src/mod.ts";
 import type { Show } from "./show.ts";
 
 export const OPENING_BALANCE = 100;

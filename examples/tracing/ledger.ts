@@ -1,6 +1,6 @@
 /** The pool's tasks. Each task runs in a child of its caller's span. */
-import type { ActorDefinition, ActorRef } from "../../src/actor.ts";
-import { actor } from "../../src/actor.ts";
+import type { ActorDefinition, ActorRef } from "../../src/mod.ts";
+import { actor } from "../../src/mod.ts";
 import type { Collector } from "./otel.ts";
 import { callersTrace, startTracing } from "./otel.ts";
 

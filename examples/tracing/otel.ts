@@ -2,7 +2,7 @@
 import type { Context, Tracer } from "@opentelemetry/api";
 import { context, propagation, trace } from "@opentelemetry/api";
 import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
-import type { ActorContext, ActorRef } from "../../src/actor.ts";
+import type { ActorContext, ActorRef } from "../../src/mod.ts";
 
 export interface Finished {
   readonly name: string;

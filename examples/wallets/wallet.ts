@@ -1,5 +1,5 @@
 /** A wallet that moves money to other keys, and loses none in a crash. */
-import { actor, type ActorDefinition, refuse } from "../../src/actor.ts";
+import { actor, type ActorDefinition, refuse } from "../../src/mod.ts";
 
 export const OPENING_BALANCE = 1_000;
 

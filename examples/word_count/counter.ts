@@ -1,6 +1,6 @@
 /** Counts the words in a text. This actor runs in a worker thread. */
-import type { ActorDefinition } from "../../src/actor.ts";
-import { actor } from "../../src/actor.ts";
+import type { ActorDefinition } from "../../src/mod.ts";
+import { actor } from "../../src/mod.ts";
 
 export type CounterProtocol = {
   count(text: string): Record<string, number>;
