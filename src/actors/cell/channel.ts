@@ -27,7 +27,8 @@ export interface Channel<T> {
   publish(item: T): void;
   /**
    * Returns a stream for a method to return. It has the items of `first`, and then every item that
-   * is published after this call. A reader that falls 10,000 items or 32 MiB behind gets a
+   * is published after this call. Outside a transaction of a durable key, it also has the earlier
+   * items that are not saved yet. A reader that falls 10,000 items or 32 MiB behind gets a
    * `SlowReaderError`.
    *
    * @throws TransactionError if a durable key passes `first` outside a transaction
@@ -43,7 +44,7 @@ interface Item {
 export class ActorChannel<T> implements Channel<T> {
   readonly #cell: ActorCell;
   readonly #scopes: Scopes;
-  /** The number of earlier `publish()` calls for each reader. Their items may still be unsaved. */
+  /** For each reader, the number of `publish()` calls whose items it skips, even if they are unsaved. */
   readonly #readers = new Map<Subscription<T>, number>();
   readonly #allReaders: Set<Subscription<unknown>>;
   #published = 0;
@@ -82,7 +83,8 @@ export class ActorChannel<T> implements Channel<T> {
       this.#readers.delete(reader);
       this.#allReaders.delete(reader);
     });
-    this.#readers.set(reader, this.#published);
+    // Only a transaction can read the changes that the undelivered items announce.
+    this.#readers.set(reader, durability?.current === undefined ? 0 : this.#published);
     this.#allReaders.add(reader);
     if (this.#cell.state === "dead") reader.close();
     durability?.current?.whenSaved((error) => error !== undefined && reader.close());

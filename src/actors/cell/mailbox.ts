@@ -103,6 +103,11 @@ export class Inbox {
     this.#mailbox.pushExempt({ end: reason, last: true });
   }
 
+  /** The oldest message, or undefined if an urgent stop request comes first. */
+  get next(): Message | undefined {
+    return this.#mailbox.nextUserMessage;
+  }
+
   /** Removes and returns the next message, and frees the flow control credits that it used. */
   take(): Message | undefined {
     const message = this.#mailbox.take(isExempt);
@@ -347,6 +352,11 @@ class Mailbox<T> {
     const user = this.#user.shift();
     if (user !== undefined && isExempt(user)) this.#exempt--;
     return user;
+  }
+
+  /** The message that `take()` would return, unless that is a system message. */
+  get nextUserMessage(): T | undefined {
+    return this.#system?.size ? undefined : this.#user.first?.item;
   }
 
   /** The queue entries of the user (non-system) messages, oldest first. */

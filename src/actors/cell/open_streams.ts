@@ -43,6 +43,8 @@ export class OpenStreams {
   subscriptions: Set<Subscription<unknown>> | undefined;
   /** The number of requests that wait for a channel, which has no end that a stop could await. */
   channelReads = 0;
+  /** Whether one of `#itemRequests` starts its generator. */
+  hasFirstItemRequest = false;
   /** The requests for items that a key serves before its next message. */
   readonly #itemRequests: Request[] = [];
   readonly #node: CellHost;
@@ -101,6 +103,7 @@ export class OpenStreams {
     else if (stream === undefined || this.#cell.keyed === undefined) return false;
     else {
       work.track(request);
+      if (!stream.begun) this.hasFirstItemRequest = true;
       if (this.#itemRequests.push(request) === 1) this.#cell.post(() => {});
     }
     return true;
@@ -109,6 +112,7 @@ export class OpenStreams {
   serveItemRequests(now: number): void {
     if (this.#itemRequests.length === 0) return;
     const { work } = this.#cell;
+    this.hasFirstItemRequest = false;
     for (const request of this.#itemRequests.splice(0)) {
       if (this.#cell.isStopped) return;
       work.untrack(request);

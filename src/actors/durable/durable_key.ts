@@ -88,7 +88,11 @@ export class DurableKey implements Durability {
 
   async start(init: () => unknown): Promise<unknown> {
     try {
-      return await this.run(init);
+      const methods = await this.run(init);
+      // The load puts a due alarm before the first call, even if `init` has not opened the state.
+      const isLoaded = this.#saved.loadedAlarm !== undefined;
+      if (this.#state.onAlarm !== undefined && !isLoaded) await this.#saved.settled();
+      return methods;
     } finally {
       // Code outside transactions must not see the data from before `init`.
       if (this.isBehind) await this.#saved.settled();

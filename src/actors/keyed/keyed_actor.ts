@@ -5,7 +5,7 @@ import type { Request } from "../cell/request.ts";
 import { settledWithin } from "../clock.ts";
 import { encodeArgs } from "../codec/encode.ts";
 import type { AskEnvelope } from "../codec/envelope.ts";
-import { isStateMethod } from "../durable/protocol.ts";
+import { ALARM_METHOD, isStateMethod } from "../durable/protocol.ts";
 import type { Cohort } from "./cohort.ts";
 import { FORWARDED_TELL, KEY_META, type KeyReport, PROBE_METHOD, REPAIR_METHOD } from "./keys.ts";
 import {
@@ -114,6 +114,8 @@ export class KeyedActor {
   readonly #messages = new LinkedQueue<Message>();
   /** The oldest message that has not been sent to the current actor. */
   #unsent: QueueEntry<Message> | undefined;
+  /** The message that runs a durable key's alarm. A new actor receives it first. */
+  #alarm: QueueEntry<Message> | undefined;
   /** The number of messages and probes that the current actor has not answered. */
   #unanswered = 0;
   #onAnswered: (() => void) | undefined;
@@ -201,6 +203,7 @@ export class KeyedActor {
     let next = isRepair ? this.#messages.first : undefined;
     while (next !== undefined && this.#isRepair(next.item.request)) next = next.next;
     const entry = this.#messages.insertBefore(next, { request, args, done, ask: 0 });
+    if (this.#isAlarm(request)) this.#alarm = entry;
     const cancel = (): void => this.#cancel(entry);
     if (request.replyTo === undefined) this.#tells++;
     else request.onCancel = cancel;
@@ -224,6 +227,7 @@ export class KeyedActor {
     // can still be in that mailbox.
     const { capacity } = this.#owner.settings;
     if (this.#unsent === undefined || this.#isFinal || this.#isRepair(request)) return undefined;
+    if (this.#state === "starting" && this.#isAlarm(request)) return undefined;
     const waiting = this.backlog + Math.min(BATCH_SIZE, Math.max(0, this.#unanswered - 1));
     if (waiting < capacity) return undefined;
     if (request.replyTo !== undefined) this.#owner.countLoss(request);
@@ -355,6 +359,7 @@ export class KeyedActor {
     if (request.replyTo === undefined) this.#tells--;
     request.onCancel = undefined;
     if (this.#unsent === entry) this.#unsent = entry.next;
+    if (this.#alarm === entry) this.#alarm = undefined;
     this.#messages.remove(entry);
     done(request, value, error);
   }
@@ -414,8 +419,24 @@ export class KeyedActor {
     this.wasUsed = true;
     if (this.#isDismissed) this.#owner.dismissed(this);
     else if (this.#needsRepair) this.#stopForRepair();
+    else this.#moveAlarmToFront();
     this.#sendBatch();
     this.#changed();
+  }
+
+  #isAlarm({ method }: Request): boolean {
+    return method === ALARM_METHOD && this.#owner.settings.keeper !== undefined;
+  }
+
+  /** An earlier attempt may have been interrupted, and no call must see its work half done. */
+  #moveAlarmToFront(): void {
+    const alarm = this.#alarm;
+    if (alarm === undefined) return;
+    this.#messages.remove(alarm);
+    const entry = this.#messages.unshift(alarm.item);
+    entry.item.request.onCancel = () => this.#cancel(entry);
+    this.#alarm = entry;
+    this.#unsent = entry;
   }
 
   /**

@@ -18,7 +18,7 @@ import {
 } from "../protocol.ts";
 import type { Commit, EntryRange, SentMessage, StateRow } from "../records.ts";
 import type { StateTable } from "../table.ts";
-import { alarmSource } from "./alarms.ts";
+import { AlarmSource } from "./alarms.ts";
 import { Health } from "./health.ts";
 import type { Hint, KeeperHost } from "./host.ts";
 import { Limits } from "./limits.ts";
@@ -43,6 +43,7 @@ export class StateKeeper {
   readonly alarms: Scheduler;
   readonly queues: Scheduler;
   readonly delayed: Scheduler;
+  readonly #alarmSource = new AlarmSource(this);
   readonly #messages: Messages;
   readonly #siblings: Siblings;
   /** The last unfinished save of each key, which can outlive a killed actor. Never rejects. */
@@ -67,7 +68,7 @@ export class StateKeeper {
     this.upkeep = new Upkeep(this);
     const limits = new Limits(timing, maxActive);
     const messages = this.#messages = new Messages(this);
-    this.alarms = new Scheduler(timing, limits, alarmSource(this));
+    this.alarms = new Scheduler(timing, limits, this.#alarmSource);
     this.queues = new Scheduler(timing, limits, messages.queues);
     this.delayed = new Scheduler(timing, limits, messages.delayed);
     RECOVERY_CHECKS.set(internalsOf(ctx).cell, () => this.queues.isIdle);
@@ -106,6 +107,8 @@ export class StateKeeper {
     if (this.#saving.has(key)) await this.settled(key);
     const row = await this.table.load(key, epoch);
     this.health.measure(key, row);
+    const alarm = row?.alarm ?? Infinity;
+    if (alarm <= this.timing.ctx.clock.wall()) await this.#alarmSource.enqueue(key, alarm);
     return row;
   }
 

@@ -136,6 +136,11 @@ export class Scheduler {
     if (!this.#isDraining) void this.#timing.detach(() => this.#drain());
   }
 
+  /** Starts `work` without a slot, unless it is running or may be waiting for a retry. */
+  startNow(work: Work): void {
+    if (work.position < this.#untracked) this.#begin(work, () => {});
+  }
+
   async #drain(): Promise<void> {
     this.#isDraining = true;
     await this.#timing.waitForTree();
@@ -229,6 +234,10 @@ export class Scheduler {
       this.expect(work.position);
       return release();
     }
+    this.#begin(work, release);
+  }
+
+  #begin(work: Work, release: () => void): void {
     this.#pushed.delete(work.id);
     if (this.#join(work)) return release();
     const job = { work, isRunning: true, next: Infinity, pushed: undefined, retryTimer: undefined };

@@ -34,12 +34,12 @@ export class Timing {
 
   /** Waits while a supervisor on this thread is still starting actors that a handler may call. */
   async waitForTree(limitMs: number = Infinity): Promise<void> {
-    for (let ms = 0; ms < limitMs && this.#isTreeStarting(); ms += START_CHECK_MS) {
+    for (let ms = 0; ms < limitMs && this.isTreeStarting(); ms += START_CHECK_MS) {
       await this.pause(START_CHECK_MS);
     }
   }
 
-  #isTreeStarting(): boolean {
+  isTreeStarting(): boolean {
     const { cell, node } = internalsOf(this.ctx);
     for (let id = cell.parent; id !== undefined && !this.isStopped; id = node.cell(id)?.parent) {
       if (node.cell(id)?.state === "starting") return true;
