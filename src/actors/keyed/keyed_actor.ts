@@ -264,7 +264,11 @@ export class KeyedActor {
     const call = { method, args, coded, cost, left, meta: withoutKey(meta), chain, from };
     this.#ask(call as Call, message, (value, error) => {
       message.ask = 0;
-      if (!isUnstarted(error) || this.#departure === "sealed") this.#settle(entry, value, error);
+      if (isUnstarted(error) && this.#departure !== "sealed") return;
+      // The router's own stop aborts or kills a handler, which must not count as a failed attempt.
+      const isInterrupted = error !== undefined && isStateMethod(method) &&
+        (this.#isDismissed || this.#needsRepair);
+      this.#settle(entry, value, isInterrupted ? this.#undelivered(method) : error);
     });
   }
 

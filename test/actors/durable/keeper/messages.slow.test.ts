@@ -9,6 +9,11 @@ import { openInboxes, STORAGES } from "./inbox.ts";
 const YEAR_MS = 365 * 24 * 3_600_000;
 const range = (length) => Array.from({ length }, (_, n) => n);
 const failOnBad = (item) => assert.notEqual(item, "bad", "bad item");
+const ENDLESS_WAITS = {
+  "heed the signal": ({ signal }) =>
+    new Promise((_, reject) => signal.addEventListener("abort", () => reject(new Error("abort")))),
+  "ignore the signal": () => new Promise(() => {}),
+};
 
 for (const [title, storage] of Object.entries(STORAGES)) {
   describe(`sent messages on ${title}`, () => {
@@ -98,6 +103,18 @@ for (const [title, storage] of Object.entries(STORAGES)) {
       assert.deepEqual(await app.readAfter(20_000, "b"), []);
     });
 
+    for (const [behavior, wait] of Object.entries(ENDLESS_WAITS)) {
+      test(`lose no attempt to a repair, if they ${behavior}`, async () => {
+        let runs = 0;
+        const onRun = (_item, ctx) => ++runs === 1 && wait(ctx);
+        await using app = await openInboxes(storage(), { onRun, maxAttempts: 1 });
+        await app.post("a", [1]);
+        await app.world.advance(100);
+        await storedKeys(app.world.registry, "inbox").set("a", [0]);
+        assert.deepEqual([await app.readAfter(2_000, "a"), app.failures], [[0, 1], []]);
+      });
+    }
+
     test("lose no attempt to a full mailbox", async () => {
       const onRun = (item, ctx) => item === "slow" && ctx.sleep(3_000);
       await using app = await openInboxes(storage(), {
@@ -130,6 +147,23 @@ for (const [title, storage] of Object.entries(STORAGES)) {
     });
   });
 }
+
+test("a message loses no attempt to a move, even while its shard waits for another key", async () => {
+  let isMoving = true;
+  const onRun = (item, ctx) => {
+    if (item === "slow") ctx.onTerminate(() => new Promise(() => {}));
+    return isMoving && ENDLESS_WAITS["heed the signal"](ctx);
+  };
+  const options = { onRun, maxAttempts: 1, shutdown: 1_000 };
+  await using app = await openInboxes(STORAGES.replicas(), options);
+  for (const key of range(40)) await app.post(key, [key % 2 ? "slow" : "quick"]);
+  await app.world.advance(100);
+  isMoving = false;
+  await app.world.registry.via("tree").with({ timeout: 60_000 }).ask.terminateChild("inbox");
+  await app.tree.restartChild("inbox");
+  await app.world.advance(10_000);
+  for (const key of range(40)) assert.equal((await app.via(key).ask.read()).length, 1);
+});
 
 test("a message reaches a child with another storage object for the same file", async () => {
   await using app = await openInboxes(STORAGES.SQLite(), { others: { mail: STORAGES.SQLite() } });
