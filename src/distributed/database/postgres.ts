@@ -22,6 +22,8 @@ export type Row = Readonly<Record<string, string | null>>;
 export interface RequestLimits {
   /** The limit for obtaining a connection, and then the limit for the reply. */
   readonly timeout: number;
+  /** The time that each full 64 KiB of SQL adds to `timeout`. Default: 0. */
+  readonly timeoutPer64KiB?: number;
   /** The limit for each wait for a lock. Default: the limit of the statement. */
   readonly lockTimeout?: number;
 }
@@ -35,6 +37,7 @@ export const SQLSTATE = {
   insufficientPrivilege: "42501",
   syntaxError: "42601",
   undefinedTable: "42P01",
+  queryCanceled: "57014",
 } as const;
 
 /** A failed request. Unless the server has rejected the request, it may still be committed. */
@@ -107,8 +110,10 @@ export class PostgresLane {
    * @throws PostgresFailure
    */
   async query(sql: string, values: readonly SqlValue[], limits: RequestLimits): Promise<Row[]> {
-    const timeout = roundLimit(limits.timeout);
-    const text = `${selectSettings(limits)}; ${inlineValues(sql, values)}`;
+    const statements = inlineValues(sql, values);
+    const extra = Math.floor(statements.length / 2 ** 16) * (limits.timeoutPer64KiB ?? 0);
+    const timeout = roundLimit(limits.timeout + extra);
+    const text = `${selectSettings(timeout, limits.lockTimeout)}; ${statements}`;
     if (text.includes("\0")) {
       const code = SQLSTATE.invalidCharacter;
       throw new PostgresFailure("PostgreSQL cannot store the character U+0000", { code });
@@ -222,7 +227,7 @@ function roundLimit(ms: number): number {
 }
 
 /** Returns a statement that configures its transaction, or returns no row in the application's. */
-function selectSettings({ timeout, lockTimeout }: RequestLimits): string {
+function selectSettings(timeout: number, lockTimeout: number | undefined): string {
   // PostgreSQL 12 keeps a preset `statement_timeout` for the whole message, so locks need a limit.
   const limit = roundLimit(SERVER_FRACTION * timeout);
   return `SELECT ${READ_ONLY_COLUMN}, set_config('client_min_messages', 'warning', true),

@@ -6,6 +6,7 @@ import { escapeKey, type MessageHead, unescapeKey } from "../../../actors/durabl
 import type { Row } from "../../database/postgres.ts";
 import type { SqlValue } from "../../database/sql.ts";
 import { shardOf } from "../table.ts";
+import { ConfirmedWrites, isSaved } from "./confirmed_writes.ts";
 import { classifyFailure } from "./database.ts";
 import type { KeyData } from "./key_data.ts";
 import { addressColumns, encodeChanges, rowColumns } from "./postgres_changes.ts";
@@ -23,6 +24,7 @@ export abstract class PostgresData implements KeyData {
   readonly #stateTable: string;
   readonly #outcomeTable: string;
   protected readonly warn: Warn;
+  protected confirmed: ConfirmedWrites = new ConfirmedWrites();
   #hasRecordedBatches = false;
   readonly #read: Query = (sql, values) => this.query("reads", sql, values);
   readonly #write: Query = (sql, values) => this.query("writes", sql, values, ROW_LOCK_TIMEOUT_MS);
@@ -118,24 +120,36 @@ export abstract class PostgresData implements KeyData {
     const withRows = writes.filter(({ commit }) => commit.row !== undefined);
     const values = [id, generation, ...rowColumns(withRows)];
     const changes = encodeChanges(writes);
-    if (changes !== undefined) {
+    const { confirmed } = this;
+    if (changes !== undefined || (confirmed.hasBatch && this.tables.hasRecords)) {
       const rows = await this.#withRecords(() => {
         this.#hasRecordedBatches = true;
-        return this.#write(SQL.COMMIT, [...values, batch, changes]);
+        return this.#write(confirmed.guard(id, SQL.COMMIT, true), [
+          ...values,
+          batch,
+          changes ?? "{}",
+        ]);
       });
-      if (rows !== undefined) return rows[0]?.["saved"] === "t";
+      if (rows !== undefined) {
+        if (!isSaved(rows)) return false;
+        confirmed.addBatch(id, batch);
+        return true;
+      }
       // Without the additions, there is nothing to clear.
       if (writes.some(({ commit }) => countRecords(commit) > 1 || commit.suspicion)) {
         this.tables.rejectUse();
       }
     }
-    return withRows.length === 0 || (await this.#write(SQL.SAVE, values))[0]?.["saved"] === "t";
+    if (withRows.length === 0) return true;
+    return isSaved(await this.#write(confirmed.guard(id, SQL.SAVE, false), values));
   };
 
   readonly advance: KeyData["advance"] = async (id, generation) => {
     const sql = this.#hasRecordedBatches ? SQL.ADVANCE_AND_READ : SQL.ADVANCE;
     const [row] = await this.query("writes", sql, [id, generation]);
-    return row && Number(row["batch"]);
+    if (row === undefined) return undefined;
+    this.confirmed.addBatch(id, Number(row["batch"]));
+    return Number(row["batch"]);
   };
 
   readonly hasName: KeyData["hasName"] = async (name) =>

@@ -7,6 +7,7 @@ import { type PostgresFailure, PostgresLane, type Row, SQLSTATE } from "../../da
 import { isLendingPool, type PostgresPool } from "../../database/postgres_pool.ts";
 import type { SqlValue } from "../../database/sql.ts";
 import { type Announcement, type Assignment, type Move, NEWCOMER, type Table } from "../table.ts";
+import { ConfirmedWrites } from "./confirmed_writes.ts";
 import { type Database, REQUEST_FRACTION } from "./database.ts";
 import { type DataLane, PostgresData } from "./postgres_data.ts";
 import { Primary } from "./primary.ts";
@@ -18,6 +19,9 @@ export const CONNECTIONS = 3;
 
 /** The intervals between searches for a new primary, as multiples of `ttl`. */
 const PROBE_INTERVALS = { usual: 6, whileMemberIsLate: 0.15 };
+
+/** About half a second for each MiB, so that `ttl` does not limit the size of a transaction. */
+const TIMEOUT_PER_64_KIB_MS = 32;
 
 const EXPIRY = "clock_timestamp() + $2::float8 * interval '1 millisecond'";
 
@@ -100,6 +104,7 @@ export class PostgresDatabase extends PostgresData implements Database {
     await this.#primary.adopt(this.#control).catch(this.#addAdvice);
     await this.tables.prepare((sql, values) => this.#query(this.#control, sql, values));
     await this.#query(this.#control, JOIN, [id, ttl]);
+    this.confirmed = new ConfirmedWrites(id);
   }
 
   async checkPrivileges(): Promise<void> {
@@ -115,7 +120,9 @@ export class PostgresDatabase extends PostgresData implements Database {
   ): Promise<boolean> {
     const info = JSON.stringify(mapNames(announcement, escapeKey));
     const values = [id, this.#settings.ttl, serial, info, confirmed];
-    return (await this.#query(this.#control, RENEW, values)).length > 0;
+    const isMember = (await this.#query(this.#control, RENEW, values)).length > 0;
+    if (isMember) this.confirmed.addRenewal(id, serial);
+    return isMember;
   }
 
   async read(names: readonly string[]): Promise<Table> {
@@ -173,7 +180,7 @@ export class PostgresDatabase extends PostgresData implements Database {
     values: readonly SqlValue[],
     lockTimeout: number = 0,
   ): Promise<Row[]> {
-    const limits = { timeout: this.#timeout, lockTimeout };
+    const limits = { timeout: this.#timeout, timeoutPer64KiB: TIMEOUT_PER_64_KIB_MS, lockTimeout };
     // After a failover, a member removes its former row from the new primary.
     const guard = sql === REMOVE ? "" : this.#primary.guard;
     // Nothing ends a commit's wait for an absent standby. Later writes wait for this lock instead,
@@ -199,7 +206,10 @@ export class PostgresDatabase extends PostgresData implements Database {
     } else if (error.timedOut !== undefined && !isLendingPool(pool)) {
       error.message += ". A Client does not connect or reconnect automatically. Use a Pool";
     } else if (error.timedOut === "reply") {
-      error.message += ". Check the network, the server's load and any synchronous standby";
+      error.message +=
+        ". Check the network, the server's load and any synchronous standby, or increase ttl";
+    } else if (error.code === SQLSTATE.queryCanceled) {
+      error.message += ". Check the server's load, or increase ttl";
     }
     throw error;
   };

@@ -79,8 +79,8 @@ export const READ_MESSAGES: string = `SELECT position, rank, ${HEAD}, body FROM 
   )
 }) r`;
 
-export const SAVE = "SELECT troupe_save($1, $2, $3, $4, $5, $6, $7) AS saved";
-export const COMMIT = "SELECT troupe_commit($1, $2, $3, $4, $5, $6, $7, $8, $9) AS saved";
+export const SAVE = "troupe_save($1, $2, $3, $4, $5, $6, $7)";
+export const COMMIT = "troupe_commit($1, $2, $3, $4, $5, $6, $7, $8, $9)";
 
 // Even a repetition writes, so that its commit waits until a standby has all earlier commits.
 export const ADVANCE = `UPDATE troupe_members SET generation = greatest(generation, $2)

@@ -1,4 +1,4 @@
-// Keeps the requests of a member on the primary server that it has joined, and detects a failover.
+// Keeps the requests of a member on the primary server that it has joined, and detects a new one.
 
 import type { Timers } from "../../database/clients.ts";
 import { type PostgresFailure, PostgresLane, type RequestLimits } from "../../database/postgres.ts";
@@ -10,9 +10,13 @@ import {
 } from "../../database/postgres_pool.ts";
 import { DatabaseChanged } from "./database.ts";
 
-/** Grows with each promotion of a standby. */
-const TIMELINE = "left(pg_walfile_name(pg_current_wal_lsn()), 8)";
-/** Replaces the timeline on a server that hides its log. It also changes with a restart. */
+/**
+ * The identifier of the installation, which differs on a logical subscriber, and its timeline,
+ * which grows with each promotion of a standby.
+ */
+const TIMELINE = `(pg_control_system()).system_identifier::text || '/' ||
+  left(pg_walfile_name(pg_current_wal_lsn()), 8)`;
+/** Replaces the timeline on a server that hides it. It also changes with a restart. */
 const START_TIME = "extract(epoch FROM pg_postmaster_start_time())::text";
 /** Matches the SQLSTATE of a function that is missing, forbidden or disabled. */
 const UNAVAILABLE_FUNCTION = /^(0A000|42...|55000|XX000)$/;
@@ -68,7 +72,7 @@ export class Primary {
       this.#identify(new PostgresLane(client, this.#timers));
     withNewConnection(this.#pool, this.#limits.timeout, identify).then((found) => {
       if (found === undefined || known === undefined || known !== this.#identity) return;
-      if (this.#source === TIMELINE ? found > known : found !== known) this.#failIf("true");
+      if (found !== known && !isEarlierTimeline(found, known)) this.#failIf("true");
     }, () => {});
   }
 
@@ -85,4 +89,8 @@ export class Primary {
     const [row] = await lane.query(`SELECT ${this.#expression} AS identity`, [], this.#limits);
     return String(row?.["identity"]);
   }
+}
+
+function isEarlierTimeline(found: string, known: string): boolean {
+  return found.split("/")[0] === known.split("/")[0] && found < known;
 }

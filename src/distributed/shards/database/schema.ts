@@ -21,7 +21,7 @@ export const SHARDS = 256;
 //
 // The first statement is the fence. Others can take a shard only by deleting its owner's row. Without
 // the lock on that row, a save could commit after the next owner has loaded the key.
-const CREATE_SAVE = `CREATE OR REPLACE FUNCTION troupe_save(
+export const CREATE_SAVE: string = `CREATE OR REPLACE FUNCTION troupe_save(
   member text, sent_in bigint, names text[], keys text[], shards int[], texts text[], alarms bigint[]
 ) RETURNS boolean LANGUAGE plpgsql
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off AS $$

@@ -7,6 +7,7 @@ import {
   ADD_FORMAT,
   BASE_TABLES,
   CREATE_ADDITIONS,
+  CREATE_SAVE,
   CREATE_TABLES,
   FORMAT_VERSION,
   type Schema,
@@ -53,8 +54,10 @@ export class TableSetup {
   /** Creates missing tables, but the additions only if it may. Throws for another format. */
   async prepare(query: Query): Promise<void> {
     await this.inspect(query);
-    if (!this.#found.has("troupe_format")) await query(LOCK + CREATE_TABLES, []);
+    const isNew = !this.#found.has("troupe_format");
+    if (isNew) await query(LOCK + CREATE_TABLES, []);
     await this.#checkFormat(query);
+    if (!isNew && !this.#found.has("troupe_save")) await this.#restoreFunction(query);
     if (!ADDITIONS.every((name) => this.#found.has(name))) {
       await query(LOCK + CREATE_ADDITIONS, []).catch((error) => {
         if (!["denied", "rejected"].includes(classifyFailure(error))) throw error;
@@ -82,9 +85,21 @@ export class TableSetup {
     }
   }
 
+  /** A dump of selected tables contains no functions. */
+  async #restoreFunction(query: Query): Promise<void> {
+    await query(LOCK + CREATE_SAVE, []).catch((error) => {
+      if (classifyFailure(error) !== "denied") throw error;
+      throw new Error(
+        "the function troupe_save is missing, and this role cannot create it. As an administrator, " +
+          'run the SQL under "Format 1" and "Additions" in docs/postgres_tables.md',
+      );
+    });
+  }
+
   /** Updates and returns `hasRecords`. Throws if stored state would appear to be missing. */
   async inspect(query: Query): Promise<boolean> {
-    const rows = await query(INSPECT, [this.#schema.quoted, [...BASE_TABLES, ...ADDITIONS]]);
+    const names = [...BASE_TABLES, "troupe_save", ...ADDITIONS];
+    const rows = await query(INSPECT, [this.#schema.quoted, names]);
     const found = new Map(rows.map((row) => [row["name"]!, row]));
     const lost = [...this.#found].filter(([name, { oid }]) =>
       oid && found.get(name)?.["oid"] !== oid

@@ -29,6 +29,11 @@ export const counter = actor(async (ctx) => {
   ctx.onAlarm(add);
   return {
     add,
+    /** Adds 1 and an entry in one transaction. */
+    append() {
+      ctx.entries("items").set(++count.value, true);
+      return count.value;
+    },
     get: () => count.value,
     alarm: () => count.alarm,
     set: (value: number, alarm?: number) => count.set(value, { alarm }),
