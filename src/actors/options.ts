@@ -172,7 +172,26 @@ export interface CallOptions {
    * cannot be cancelled, and is not ordered with other messages. Default: none.
    */
   readonly delay?: number | undefined;
+  /**
+   * Your own open SQL transaction, in which `ref.send` stores its message. The message takes effect
+   * exactly once if that transaction commits, and never otherwise. `timeout` and `signal` do not
+   * apply to the statement. A simulation stores the message without using the transaction.
+   *
+   * On SQLite, `send` stores the message or throws before it returns. On PostgreSQL, await `send`.
+   * A pool, a connection outside a transaction, `ask`, `tell` and a call inside a key's own
+   * transaction are rejected. Default: none.
+   */
+  readonly transaction?: SqlTransaction | undefined;
 }
+
+/**
+ * A PostgreSQL client, or the connection that was passed to `sqliteStorage()`, with an open
+ * transaction. `query` is called once for each message, with one string for the placeholder `$1`.
+ * Its result is awaited and ignored.
+ */
+export type SqlTransaction =
+  | { query(text: string, values: string[]): unknown }
+  | { prepare(sql: string): unknown; exec(sql: string): unknown };
 
 /** Options for stopping an actor gracefully. */
 export interface StopOptions {

@@ -2,6 +2,7 @@
 // would crash an unrelated actor or the whole process.
 
 import { InvalidOptionError, show } from "./errors.ts";
+import { checkSqlTransaction } from "./refs/sql_transaction.ts";
 import { nearest } from "./util/text.ts";
 import type { ExitReason } from "./exit_reason.ts";
 import type { CallOptions } from "./options.ts";
@@ -246,7 +247,7 @@ export function checkCallOptions(
   }
 }
 
-const REF_OPTIONS = [...CALL_OPTIONS, "idempotencyKey", "delay"];
+const REF_OPTIONS = [...CALL_OPTIONS, "idempotencyKey", "delay", "transaction"];
 const DELAY_RANGE = { unit: "milliseconds", from: 0, to: 1e12 } as const;
 
 /** @throws InvalidOptionError unless `options` are valid for `ref.with()` */
@@ -254,6 +255,7 @@ export function checkRefOptions(options: CallOptions): void {
   checkCallOptions(options, REF_OPTIONS);
   if (options.idempotencyKey !== undefined) checkIdempotencyKey(options.idempotencyKey);
   if (options.delay !== undefined) checkNumber(options.delay, "delay", DELAY_RANGE);
+  if (options.transaction !== undefined) checkSqlTransaction(options.transaction);
 }
 
 /** @throws InvalidOptionError unless `id` is a string of 1 to 255 characters */

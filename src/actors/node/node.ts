@@ -1,6 +1,7 @@
 // Assembles a node, which runs all actors of one thread independently of the transport.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
+import { whenAwaited } from "../util/when_awaited.ts";
 import { divertCall, findTransaction, sendMessage } from "../refs/durable_calls.ts";
 import { type AsyncContexts, type AsyncMarks, NO_CONTEXTS } from "../cell/async_context.ts";
 import { seal } from "../codec/encode.ts";
@@ -82,7 +83,7 @@ export class ActorNode {
       resolve: (name, stale, waitOptions) => names.resolve(name, stale, waitOptions, closing),
       findTransaction: () => findTransaction(contexts.scopes),
       divert: (transaction, call) => divertCall(this.outside, transaction, call),
-      send: (call, by) => sendMessage(by?.sender ?? this.outside, this.base.cells, call, by),
+      send: (call, by) => sendMessage(by?.sender ?? this.outside, this.base, call, by),
       signal: closing,
     };
     this.outside = host.wrapOutsideSender?.(outside) ?? outside;
@@ -190,28 +191,4 @@ export class ActorNode {
     this.out.asks.abandonAll(new Error("the system was shut down"));
     this.out.sendCredits.clear();
   }
-}
-
-/**
- * Wraps `work` in a thenable that runs a callback when code awaits the thenable or a promise
- * derived from it.
- *
- * Awaiting is recognized by its timing: `await`, `Promise.all` and `return` call `then` in a later
- * microtask. Code that only attaches a handler calls `then` synchronously, which does not count.
- */
-function whenAwaited<T>(work: Promise<T>, onAwaited: () => void): Promise<T> {
-  let later = false;
-  void Promise.resolve().then(() => (later = true));
-  const derived = <R>(next: Promise<R>): Promise<R> => whenAwaited(next, onAwaited);
-  // Return a plain thenable. With a native promise, `await` would not call `then`, so the wait
-  // could not be detected.
-  return {
-    then(fulfilled, rejected) {
-      if (later) onAwaited();
-      return derived(work.then(fulfilled, rejected));
-    },
-    catch: (rejected) => derived(work.catch(rejected)),
-    finally: (settled) => derived(work.finally(settled)),
-    [Symbol.toStringTag]: "Promise",
-  };
 }

@@ -13,6 +13,12 @@ export const SENT_SUFFIX = " (sent)";
  */
 export const SEND_METHOD = "troupe.send";
 
+/** The method of a PostgreSQL router that returns the `SqlStatement` for a `SentMessage`. */
+export const STATEMENT_METHOD = "troupe.statement";
+
+/** The method of a PostgreSQL router that takes the `Hint` of a message that may commit soon. */
+export const EXPECT_METHOD = "troupe.expect";
+
 export function needsDurableKey(method: string): boolean {
   return method === SEND_METHOD || method.endsWith(IDEMPOTENT_SUFFIX);
 }

@@ -12,12 +12,14 @@ import { transfersOfCall } from "../codec/transfer.ts";
 import { MAX_VALUE_MIB, type MessageBody, type SentMessage } from "../durable/records.ts";
 import { InvalidOptionError, TransactionError } from "../errors.ts";
 import { keyOf, prefixOf } from "../keyed/keys.ts";
+import type { NodeBase } from "../node/node_base.ts";
 import type { CallOptions } from "../options.ts";
 import type { Protocol } from "../protocol.ts";
 import type { Addressable } from "../ref.ts";
 import { IDEMPOTENT_SUFFIX, SEND_METHOD } from "./call_kinds.ts";
 import type { Sender } from "./make_ref.ts";
 import { makeNameRef } from "./name_refs.ts";
+import { sendInSqlTransaction } from "./sql_send.ts";
 
 /** Implements {@linkcode Sender.findTransaction}. */
 export function findTransaction(scopes: Scopes): OpenTransaction | undefined {
@@ -33,6 +35,13 @@ export function divertCall(
 ): Promise<unknown> | undefined {
   try {
     const { idempotencyKey, delay } = options;
+    if (options.transaction !== undefined) {
+      const message = `${kind} does not support the option transaction`;
+      throw new InvalidOptionError("transaction", undefined, "none", {
+        message,
+        hint: "Use send.",
+      });
+    }
     if (delay !== undefined) {
       const message = `${kind} does not support the option delay`;
       throw new InvalidOptionError("delay", delay, "none", { message, hint: "Use send." });
@@ -70,12 +79,12 @@ export interface DivertedCall {
 /** Implements {@linkcode Sender.send}. */
 export function sendMessage(
   sender: Sender,
-  cells: ReadonlyMap<ActorId, ActorCell>,
+  node: NodeBase,
   { ref, method, args, options }: SendCall,
   by?: ActorCell,
 ): Promise<void> {
-  const target = findKeyName(ref, cells);
-  const { delay, idempotencyKey, ...callOptions } = options;
+  const target = findKeyName(ref, node.cells);
+  const { delay, idempotencyKey, transaction: sql, ...callOptions } = options;
   const createMessage = (meta: CallOptions["meta"]): SentMessage => {
     const name = prefixOf(target ?? "");
     if (target === undefined || name === undefined) {
@@ -95,6 +104,9 @@ export function sendMessage(
       due: delay === undefined ? Math.floor(now) : Math.ceil(now + delay),
     };
   };
+  if (sql !== undefined) {
+    return sendInSqlTransaction(sender, node, sql, createMessage(by?.current?.meta), callOptions);
+  }
   const transaction = sender.findTransaction();
   if (transaction !== undefined) {
     return transaction.send(createMessage(transaction.meta), sender.system);

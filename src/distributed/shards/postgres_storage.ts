@@ -16,6 +16,7 @@ import {
   type PostgresSettings,
 } from "./database/postgres_database.ts";
 import { Schema, SHARDS } from "./database/schema.ts";
+import { acceptPostgresSends } from "./postgres_sends.ts";
 import { Replica, SharedReplica } from "./replica.ts";
 import { startShardedChild } from "./sharded_child.ts";
 import { startSimulatedReplicas } from "./simulation.ts";
@@ -32,7 +33,8 @@ export interface PostgresStorageOptions {
   readonly schema?: string;
   /**
    * Whether this process only calls keys and never runs them, as in a script or a web tier. It must
-   * still define the `keyed()` children and call `connectMachines()`. Default: false.
+   * still define the `keyed()` children. It must also call `connectMachines()`, unless it only uses
+   * `send`. Default: false.
    */
   readonly callsOnly?: boolean;
 }
@@ -107,7 +109,8 @@ export class PostgresStorage implements KeyedStorage {
     const replica = this.#replicas.get(node) ?? new SharedReplica((own) => this.#startReplica(own));
     this.#replicas.set(node, replica);
     const intent = this.#callsOnly ? "release" : "serve";
-    return (await startShardedChild(ctx, settings, { ...common, replica, intent })).route;
+    const child = await startShardedChild(ctx, settings, { ...common, replica, intent });
+    return acceptPostgresSends(ctx, child, this.settings);
   }
 
   async #startReplica(parent: ActorContext): Promise<Replica> {

@@ -128,6 +128,21 @@ export async function retryIfBusy<T>(clock: Clock, ms: number, work: () => T): P
   }
 }
 
+/** Returns whether `connection` has an open transaction. */
+export function isInTransaction(connection: SqliteConnection): boolean {
+  const { inTransaction, isTransaction } = connection as unknown as Record<string, unknown>;
+  const flag = inTransaction ?? isTransaction;
+  if (typeof flag === "boolean") return flag;
+  // Wrappers and early versions of `node:sqlite` have neither property.
+  try {
+    connection.exec("BEGIN; COMMIT");
+    return false;
+  } catch (error) {
+    if (isBusy(error)) return true;
+    throw error;
+  }
+}
+
 /** Runs `work` in a write transaction. */
 export function transact<T>(connection: SqliteConnection, work: () => T): T {
   connection.exec("BEGIN IMMEDIATE");

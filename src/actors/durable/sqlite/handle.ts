@@ -7,6 +7,7 @@ import {
   connect,
   disconnect,
   findFile,
+  isInTransaction,
   type SqliteConnection,
   type SqliteStatement,
   transact,
@@ -26,6 +27,8 @@ const handles = new Map<SqliteSource, Handle>();
 export class Handle {
   /** The path with symlinks resolved, or the empty string for an in-memory database. */
   readonly file: string;
+  /** Whether the user's transaction may have stored a message, and may still be open. */
+  mayHaveUncommittedMessages = false;
   readonly #source: SqliteSource;
   #attachment: Attachment | undefined;
   readonly #statements = new Map<string, SqliteStatement>();
@@ -113,6 +116,17 @@ export class Handle {
     this.#checkFile();
     if (!this.#hasLog()) throw new LostFileError(LOST_LOG);
     return result;
+  }
+
+  /**
+   * Throws a busy error if a read could return an uncommitted message. After a rollback, such a
+   * message would take effect, and remove the next message, which reuses its ID.
+   */
+  checkMessagesAreCommitted(): void {
+    this.mayHaveUncommittedMessages &&= isInTransaction(this.attachment.connection);
+    if (this.mayHaveUncommittedMessages) {
+      throw new Error("messages cannot be read inside a transaction that has used send");
+    }
   }
 
   /** Suspends the busy timeout of the user's connection, during which SQLite blocks the thread. */

@@ -13,6 +13,7 @@ import { Database } from "./database.ts";
 import type { SqliteSource } from "./handle.ts";
 import { loadDriver, type SqliteConnection } from "./driver.ts";
 import { openSimulatedTable } from "./simulated_table.ts";
+import { acceptSqliteSends } from "./sqlite_sends.ts";
 import { SqliteTable } from "./sqlite_table.ts";
 
 const IN_MEMORY = ":memory:";
@@ -27,7 +28,8 @@ const IN_MEMORY = ":memory:";
  *
  * @param database a path on a local disk, `":memory:"`, or a connection of `node:sqlite`,
  * better-sqlite3 or libsql. A missing file and its directory are created. Before Node.js 22.13, a
- * path needs the package `libsql`. A connection is switched to WAL mode, and is never closed.
+ * path needs the package `libsql`. A connection is switched to WAL mode, and is never closed. Only
+ * a connection supports the call option `transaction`.
  * @throws InvalidOptionError if `database` is neither a path nor a connection
  *
  * @example
@@ -79,15 +81,18 @@ export class SqliteStorage implements KeyedStorage {
     const { source } = this;
     if (typeof source === "string") await makeDurableDirectoryFor(ctx.disk, source);
     const name = escapeKey(settings.name);
-    const table = await Database.open(source, host.clock, async (database) => {
+    const { table, handle } = await Database.open(source, host.clock, async (database) => {
       const warn = (problem: string): void =>
         ctx.emit("storage.warning", { message: `sqliteStorage(): ${problem}` });
       database.warn = warn;
       const wasInterrupted = await database.claim(name);
       // A killed router runs no `onTerminate` callback.
       void cell.ended.then(() => database.close());
-      return new SqliteTable(database, name, wasInterrupted, host);
+      const table = new SqliteTable(database, name, wasInterrupted, host);
+      return { table, handle: database.handle };
     });
-    return await startDurableRouter(ctx, settings, table);
+    const route = await startDurableRouter(ctx, settings, table);
+    acceptSqliteSends(ctx, settings.name, handle);
+    return route;
   }
 }

@@ -135,6 +135,7 @@ export class SqliteTable implements StateTable {
     const address = [escapeKey(key), status];
     const sql = `SELECT ${selectSmall("body")}, ${source} AND id >= ? ORDER BY id ${LIMIT}`;
     return this.#run(() => {
+      this.#database.handle.checkMessagesAreCommitted();
       const rows = this.#all<StoredMessage>(sql, ...address, from, limit);
       return this.#complete(rows, "body", source, address, MAX_BODIES_BYTES);
     });
@@ -229,10 +230,13 @@ export class SqliteTable implements StateTable {
     });
   }
 
-  /** A scan of many pages must not keep other work from the thread. */
+  /** A scan of many pages must not keep other work from the thread, nor find uncommitted messages. */
   async #scan<T>(work: () => T): Promise<T> {
     await new Promise<void>((resolve) => this.#host.yield(resolve));
-    return await this.#run(work);
+    return await this.#run(() => {
+      this.#database.handle.checkMessagesAreCommitted();
+      return work();
+    });
   }
 }
 

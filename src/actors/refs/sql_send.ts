@@ -1,0 +1,151 @@
+// Stores a sent message in the application's own SQL transaction.
+
+import type { ActorCell } from "../cell/actor_cell.ts";
+import type { SentMessage } from "../durable/records.ts";
+import { NoProcError, NoSuchMethodError, RefusedError, TransactionError } from "../errors.ts";
+import type { NodeBase } from "../node/node_base.ts";
+import type { CallOptions, SqlTransaction } from "../options.ts";
+import type { Protocol } from "../protocol.ts";
+import { errorMessage } from "../util/is_error.ts";
+import { whenAwaited } from "../util/when_awaited.ts";
+import { EXPECT_METHOD, SEND_METHOD, STATEMENT_METHOD } from "./call_kinds.ts";
+import type { Sender } from "./make_ref.ts";
+import { makeNameRef } from "./name_refs.ts";
+import { isSqliteClient, type PostgresClient, type SqliteClient } from "./sql_transaction.ts";
+
+export interface SqlStatement {
+  readonly text: string;
+  readonly values: string[];
+}
+
+/** A `keyed()` child, as the senders on its own thread use it without waiting. */
+export interface SqlTarget {
+  /** On SQLite, stores the message. */
+  insert?(connection: SqliteClient, message: SentMessage): void;
+  /** On PostgreSQL, returns the statement, or undefined while the tables are being created. */
+  prepare?(client: PostgresClient, message: SentMessage): SqlStatement | undefined;
+}
+
+const TARGETS = new WeakMap<NodeBase, Map<string, SqlTarget>>();
+
+/** Makes `target` available under `name` until the actor `router` exits. */
+export function addSqlTarget(
+  node: NodeBase,
+  router: ActorCell,
+  name: string,
+  target: SqlTarget,
+): void {
+  const targets = TARGETS.get(node) ?? new Map<string, SqlTarget>();
+  TARGETS.set(node, targets.set(name, target));
+  router.lifetime.add(() => {
+    if (targets.get(name) === target) targets.delete(name);
+  });
+}
+
+/**
+ * Throws instead of rejecting whenever it can, so that a transaction function that does not await
+ * the result is rolled back.
+ */
+export function sendInSqlTransaction(
+  sender: Sender,
+  node: NodeBase,
+  transaction: SqlTransaction,
+  message: SentMessage,
+  options: CallOptions,
+): Promise<void> {
+  const { name, key } = message;
+  if (sender.findTransaction() !== undefined) {
+    throw new TransactionError(
+      "send cannot use the option transaction inside a key's own transaction, because the two " +
+        "cannot commit together. Remove the option, or run the SQL in a job.",
+    );
+  }
+  const isSimulated = node.host.real !== undefined;
+  if (isSimulated) {
+    const router = makeNameRef<Protocol>(sender, `${name}/${key}`, options);
+    return router.ask[SEND_METHOD]!(message) as Promise<void>;
+  }
+  const target = TARGETS.get(node)?.get(name);
+  if (isSqliteClient(transaction)) {
+    if (target?.insert === undefined) {
+      throw new TransactionError(
+        `Cannot send to "${name}" in a SQLite transaction, because no keyed() child with that name ` +
+          "and sqliteStorage() is running on this thread. Start the child first, and send from " +
+          "the thread of its supervisor.",
+      );
+    }
+    target.insert(transaction, message);
+    return Promise.resolve();
+  }
+  checkIsOpen(transaction);
+  const statement = target?.prepare?.(transaction, message);
+  if (statement !== undefined) return runStatement(node, transaction, statement, message);
+  let isAwaited = false;
+  const stored = requestStatement(sender, message, options).then((requested) => {
+    // Otherwise, the statement could follow the end of the transaction.
+    if (isAwaited) return runStatement(node, transaction, requested, message);
+    throw new TransactionError(
+      `The message to "${name}" was not stored, because send was not awaited. ` +
+        "Await it before the next statement of the transaction.",
+    );
+  });
+  return whenAwaited(stored, () => isAwaited = true);
+}
+
+/** Only recent clients of the `pg` package report their status. */
+function checkIsOpen(client: PostgresClient & { getTransactionStatus?(): unknown }): void {
+  if (client.getTransactionStatus?.() !== "I") return;
+  throw new TransactionError(
+    "The client in the option transaction has no open transaction. " +
+      'Await client.query("BEGIN") first, or remove the option.',
+  );
+}
+
+async function requestStatement(
+  sender: Sender,
+  message: SentMessage,
+  options: CallOptions,
+): Promise<SqlStatement> {
+  const router = makeNameRef<Protocol>(sender, message.name, options);
+  try {
+    return await router.ask[STATEMENT_METHOD]!(message) as SqlStatement;
+  } catch (cause) {
+    const wrongTargetErrors = [NoProcError, NoSuchMethodError, RefusedError];
+    if (!wrongTargetErrors.some((kind) => cause instanceof kind)) throw cause;
+    throw new TransactionError(
+      `Cannot send to "${message.name}" in a PostgreSQL transaction, because no keyed() child ` +
+        "with that name and postgresStorage() is running in this system. Start the child first. " +
+        "With sqliteStorage(), pass its connection as the transaction.",
+      { cause },
+    );
+  }
+}
+
+async function runStatement(
+  node: NodeBase,
+  client: PostgresClient,
+  { text, values }: SqlStatement,
+  { body: _body, ...hint }: SentMessage,
+): Promise<void> {
+  try {
+    await client.query(text, values);
+  } catch (cause) {
+    // Other errors stay unchanged, so that the application can retry a serialization failure.
+    if (!isMissingTable(cause)) throw cause;
+    throw new TransactionError(
+      "The database of the option transaction has no table troupe_messages in the schema of " +
+        "postgresStorage(). Use the same database for both, and start a replica that may create " +
+        "the tables, or run the SQL in docs/postgres_tables.md.",
+      { cause },
+    );
+  }
+  // The sending actor may exit at once. If the hint is lost, the poll finds the message.
+  const router = makeNameRef<Protocol>(node.outside, hint.name, { background: true });
+  (router.ask[EXPECT_METHOD]!(hint) as Promise<void>).catch(() => {});
+}
+
+/** Drizzle wraps the driver's error, and Prisma quotes its code. */
+function isMissingTable(error: unknown): boolean {
+  const { code, cause } = Object(error);
+  return [code, cause?.code].includes("42P01") || errorMessage(error).includes("`42P01`");
+}
