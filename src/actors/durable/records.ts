@@ -25,6 +25,9 @@ export type StoredEntry = readonly [id: StoredId, value: StoredValue];
 /** A value of null deletes the entry. A collection's name has up to 64 printable characters. */
 export type EntryChange = readonly [collection: string, id: StoredId, value: StoredValue | null];
 
+/** Sets or removes the marker of an unfinished clear. See `clears.ts`. */
+export type ClearMarker = readonly [scope: string, entries: string | null];
+
 /** A read ends early with the entry that takes the size of its values above this limit. */
 export const MAX_READ_BYTES: number = 16 * 2 ** 20;
 
@@ -96,6 +99,8 @@ export interface Commit {
   readonly cleared?: readonly string[] | "all" | undefined;
   /** At most one change for each entry. */
   readonly entries?: readonly EntryChange[] | undefined;
+  /** Only for a table that has `clears`. */
+  readonly markers?: readonly ClearMarker[] | undefined;
   /** The IDs of incoming messages to remove. The whole commit fails if one of them is missing. */
   readonly handled?: readonly number[] | undefined;
   /** Changes incoming messages. Missing messages are ignored. */
@@ -114,9 +119,10 @@ export function countRecords({ entries, handled, progress, sent, outcomes }: Com
 }
 
 /** Returns the approximate size of the data in `commit`, in bytes. */
-export function measureCommit({ row, entries, sent, outcomes }: Commit): number {
+export function measureCommit({ row, entries, markers, sent, outcomes }: Commit): number {
   let size = row?.value.length ?? 0;
   for (const [, id, value] of entries ?? []) size += id.length + (value?.length ?? 0);
+  for (const [, deferred] of markers ?? []) size += deferred?.length ?? 0;
   for (const { body } of sent ?? []) size += body.length;
   for (const { id, outcome } of outcomes ?? []) size += id.length + outcome.length;
   return size;

@@ -1,6 +1,7 @@
 // The interface to the stored rows of one `keyed()` child, and the form of keys in a database.
 
 import type { ActorId } from "../ids.ts";
+import type { ClearTable } from "./clears.ts";
 import type {
   Commit,
   EntryRange,
@@ -37,14 +38,16 @@ export const MIN_PARTIAL_READ_BYTES: number = 64 * 2 ** 10;
 
 /**
  * The records of one `keyed()` child. Keys are not escaped. Every call must settle, and a key has at
- * most one save in progress. A `NoProcError` means that this process no longer owns the key.
- * `epoch` is the epoch of the calling actor's lease, if it has one.
+ * most one save in progress, apart from the save that completes a clear. A `NoProcError` means that
+ * this process no longer owns the key. `epoch` is the epoch of the calling actor's lease, if it has one.
  */
 export interface StateTable {
   /** The same object for all tables of one SQLite database in this thread. */
   readonly database?: object;
   /** Whether the process that last used the table did not close it. */
   readonly wasInterrupted?: boolean;
+  /** If this is set, `save()` can reject with a `LargeClearError`. Simulations omit it. */
+  readonly clears?: ClearTable | undefined;
   /** In a simulation, reports the messages from other children, so that polling can end. */
   watch?(onSent: () => void): void;
   /** Returns whether a `keyed()` child with this name has ever used the database. */

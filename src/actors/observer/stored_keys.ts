@@ -19,11 +19,13 @@ import {
   READ_STORED_METHOD,
   type Repair,
   type StoredRead,
+  UNFINISHED,
 } from "../durable/keeper/stored_keys.ts";
 import type { MessageBody } from "../durable/records.ts";
 import { platformHashing } from "../runtime/core/platform.ts";
 
 const TIMEOUT_MS = 60_000;
+const REMOVAL_TIMEOUT_MS = 3_600_000;
 const FIRST_PAUSE_MS = 15;
 
 /** What is stored for one key. Times are in milliseconds since the Unix epoch. */
@@ -78,7 +80,8 @@ export interface StoredKeys<T = unknown> {
   update(key: string, change: (value: T) => T | Promise<T>): Promise<boolean>;
   /**
    * Removes the value, the alarm, the entries, the incoming messages and the saved outcomes. Returns
-   * whether anything was stored.
+   * whether anything was stored. The removal of a large collection may take up to an hour before
+   * the call times out, and continues after that.
    */
   delete(key: string): Promise<boolean>;
   /** Queues the key's failed messages again, or only the message `id`, and returns their number. */
@@ -116,8 +119,9 @@ export function storedKeys<T = unknown>(
   }
   async function call<R>(to: string, method: string, request: StoredRead | Repair): Promise<R> {
     const ref = registry.via<Record<string, (request: unknown) => unknown>>(to);
+    const timeout = request.kind === "finishClears" ? REMOVAL_TIMEOUT_MS : TIMEOUT_MS;
     try {
-      return await ref.with({ timeout: TIMEOUT_MS }).ask[method]!(request) as R;
+      return await ref.with({ timeout }).ask[method]!(request) as R;
     } catch (error) {
       if (!(error instanceof TroupeError)) {
         throw new StoreError(
@@ -189,7 +193,11 @@ export function storedKeys<T = unknown>(
       }
       return false;
     },
-    delete: (key) => repair(key, { kind: "delete" }),
+    async delete(key) {
+      const result = await repair(key, { kind: "delete", reportsUnfinished: true });
+      if (result === UNFINISHED) await repair(key, { kind: "finishClears" });
+      return result !== false;
+    },
     retry: (key, id) => repair(key, { kind: "retry", id }),
     discard: (key, id) => repair(key, { kind: "discard", id }),
   };

@@ -3,6 +3,7 @@
 import { measureCommit } from "../../actors/durable/records.ts";
 import type { StateTable } from "../../actors/durable/table.ts";
 import type { Clock } from "../../actors/mod.ts";
+import { PostgresData } from "./database/postgres_data.ts";
 import type { HeldShard } from "./held_shard.ts";
 import type { Membership } from "./membership.ts";
 import type { SendQueue } from "./send_queue.ts";
@@ -34,6 +35,7 @@ export function openShardTable(
   }
 
   return {
+    clears: database instanceof PostgresData ? database.openClears(name) : undefined,
     load: (key, epoch) => find(key, epoch)?.term.data.load(name, key) ?? disown(),
     readEntries: (key, range, epoch) =>
       find(key, epoch)?.term.data.readEntries(name, key, range) ?? disown(),

@@ -21,6 +21,7 @@ import type { StateTable } from "../table.ts";
 import { AlarmSource } from "./alarms.ts";
 import { Health } from "./health.ts";
 import type { Hint, KeeperHost } from "./host.ts";
+import { LargeClears } from "./large_clears.ts";
 import { Limits } from "./limits.ts";
 import { Messages, queueOf } from "./messages.ts";
 import { Scheduler } from "./scheduler.ts";
@@ -38,6 +39,7 @@ export class StateKeeper {
   readonly table: StateTable;
   readonly timing: Timing;
   readonly suspicions: Suspicions;
+  readonly clears: LargeClears;
   readonly health: Health;
   readonly upkeep: Upkeep;
   readonly alarms: Scheduler;
@@ -64,6 +66,7 @@ export class StateKeeper {
       repair: (key, epoch, args) => repairKey(ctx, this, key, epoch, args),
     };
     this.suspicions = new Suspicions(this);
+    this.clears = new LargeClears(this, this.table);
     this.health = new Health(this);
     this.upkeep = new Upkeep(this);
     const limits = new Limits(timing, maxActive);
@@ -76,6 +79,7 @@ export class StateKeeper {
 
   /** Starts the stored work of gained keys. `wasInterrupted` says that their owner may have died. */
   adopt(wasInterrupted: boolean, isGained: (key: string) => boolean = () => true): void {
+    this.clears.adopt();
     this.suspicions.adopt(wasInterrupted, isGained);
     for (const scheduler of [this.alarms, this.queues, this.delayed]) scheduler.expect(0);
     this.upkeep.tidy();
@@ -89,7 +93,7 @@ export class StateKeeper {
       case LOAD_METHOD:
         return this.#load(key, epoch);
       case ENTRIES_METHOD:
-        return this.table.readEntries(key, subject as EntryRange, epoch);
+        return this.clears.readEntries(key, subject as EntryRange, epoch);
       case OUTCOME_METHOD:
         return this.table.readOutcome(key, subject as string, epoch);
       case OUTCOME_IDS_METHOD:
@@ -115,7 +119,7 @@ export class StateKeeper {
   #save([key, epoch, commit, isAlarmNew]: SaveArgs, writer?: ActorId): Promise<void> {
     const { row, handled, sent, outcomes } = commit;
     if (handled?.length) this.#messages.markHandled(handled);
-    const write = (): Promise<void> => this.table.save(key, commit, epoch, writer);
+    const write = (): Promise<void> => this.clears.save(key, commit, epoch, writer);
     const saved = this.#saving.get(key)?.then(write) ?? write();
     const finish = (isSaved: boolean): void => {
       if (this.#saving.get(key) === settled) this.#saving.delete(key);
@@ -164,9 +168,9 @@ export class StateKeeper {
     await this.#saving.get(key);
   }
 
-  /** Resolves when all saves and sends that have been requested so far have settled. */
+  /** Ends the removal of cleared entries, and resolves when all saves and sends have settled. */
   async flush(): Promise<void> {
-    await Promise.all([this.#sending, ...this.#saving.values()]);
+    await Promise.all([this.clears.stop(), this.#sending, ...this.#saving.values()]);
   }
 
   emit(kind: "alarm.failed" | "message.failed", data: object): void {

@@ -6,9 +6,13 @@ import type { ActorContext, Hashing } from "../../mod.ts";
 import { checkNumber } from "../../validate.ts";
 import { type Commit, MAX_VALUE_MIB, type StoredMessage } from "../records.ts";
 import type { KeyContents, StateTable } from "../table.ts";
+import type { LargeClears } from "./large_clears.ts";
 
 /** The method of a durable router, on any replica, whose argument is a {@linkcode StoredRead}. */
 export const READ_STORED_METHOD = "troupe.stored";
+
+/** The result of `delete` with `reportsUnfinished`, if its entries are still being removed. */
+export const UNFINISHED = "unfinished";
 
 export const MAX_PAUSE_MS: number = 2_000;
 const MAX_SHOWN_MESSAGES = 20;
@@ -25,13 +29,15 @@ export interface KeyDetails extends KeyContents {
 
 /** The argument of `REPAIR_METHOD`. `set` changes nothing unless the old hash is `expected`. */
 export type Repair =
-  | { kind: "value" | "delete" }
+  | { kind: "value" | "finishClears" }
+  | { kind: "delete"; reportsUnfinished?: true }
   | { kind: "pause"; ms: number }
   | { kind: "set"; json: string; expected?: string }
   | { kind: "retry" | "discard"; id: number | undefined };
 
 interface Keeper {
   readonly table: StateTable;
+  readonly clears: LargeClears;
   settled(key: string): Promise<void>;
   repair(key: string, epoch: number | undefined, commit: Commit): Promise<void>;
 }
@@ -102,8 +108,11 @@ export async function repairKey(
     case "delete": {
       const existed = await isStored(table, key);
       await save({ erases: true, row: null, cleared: "all", suspicion: null });
-      return existed;
+      if (!existed || keeper.clears.isFinished(key)) return existed;
+      return repair.reportsUnfinished ? UNFINISHED : existed;
     }
+    case "finishClears":
+      return await keeper.clears.finish(key);
     case "retry":
     case "discard": {
       const due = Math.floor(ctx.clock.wall());

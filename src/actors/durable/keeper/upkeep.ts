@@ -34,11 +34,12 @@ export class Upkeep {
   }
 
   #poll(): void {
-    const { alarms, queues, delayed, health, table } = this.#keeper;
+    const { alarms, queues, delayed, clears, health, table } = this.#keeper;
     this.#pollTimer = undefined;
     queues.expect(0);
     delayed.expect(0);
     if (++this.#polls % POLLS_PER_ALARM_SCAN === 0) alarms.expect(0);
+    clears.resume();
     health.checkDelays();
     this.tidy();
     this.recountFailed();

@@ -1,5 +1,6 @@
 // Turns the commits of different keys into a few SQL statements.
 
+import { LargeClearError, markerName, MAX_CLEARED_WEIGHT, WEIGHT } from "../clears.ts";
 import type { Commit } from "../records.ts";
 import { escapeKey } from "../table.ts";
 import type { SqlValue } from "./driver.ts";
@@ -9,10 +10,18 @@ import type { Handle } from "./handle.ts";
 const ROWS_PER_STATEMENT = 32;
 
 /** `CROSS JOIN` fixes the order of the loops, so that each row is one search in an index. */
-function remove(table: string, ...columns: string[]): string {
+function match(table: string, ...columns: string[]): string {
   const matches = ["name", "key", ...columns].map((column, i) => `${column} = column${i + 1}`);
-  return `DELETE FROM troupe_${table} WHERE rowid IN (
-    SELECT t.rowid FROM (VALUES $) CROSS JOIN troupe_${table} t ON ${matches.join(" AND ")})`;
+  return `FROM (VALUES $) CROSS JOIN troupe_${table} t ON ${matches.join(" AND ")}`;
+}
+
+function remove(table: string, ...columns: string[]): string {
+  return `DELETE FROM troupe_${table} WHERE rowid IN (SELECT t.rowid ${match(table, ...columns)})`;
+}
+
+function weigh(...columns: string[]): string {
+  return `SELECT total(${WEIGHT}) AS weight
+    FROM (SELECT size ${match("entries", ...columns)} LIMIT ${MAX_CLEARED_WEIGHT + 1})`;
 }
 
 /** The statements in the order of their execution. `$` stands for the rows. */
@@ -42,6 +51,9 @@ const STEPS = {
 
 type Step = keyof typeof STEPS;
 
+/** The queries for the weight of the entries that a step would remove. */
+const WEIGHTS: { [S in Step]?: string } = { clearAll: weigh(), clear: weigh("collection") };
+
 export const STATUSES = ["queued", "delayed", "failed"] as const;
 
 /** The commit of an escaped key. */
@@ -50,16 +62,26 @@ export interface KeyCommit {
   readonly commit: Commit;
 }
 
-/** Applies `commits` inside the caller's transaction. */
+/**
+ * Applies `commits` inside the caller's transaction.
+ *
+ * @throws LargeClearError if they clear too many entries together
+ */
 export function applyCommits(handle: Handle, name: string, commits: readonly KeyCommit[]): void {
   const plan = planSteps(name, commits);
+  let clearedWeight = 0;
   for (const step of Object.keys(STEPS) as Step[]) {
     const rows = plan[step] ?? [];
     for (let start = 0; start < rows.length; start += ROWS_PER_STATEMENT) {
       const part = rows.slice(start, start + ROWS_PER_STATEMENT);
       const marks = new Array(part.length).fill(`(${part[0]!.map(() => "?")})`).join();
-      handle.prepare(STEPS[step].replace("$", marks))
-        .run(...([] as SqlValue[]).concat(...part));
+      const values = ([] as SqlValue[]).concat(...part);
+      if (WEIGHTS[step] !== undefined) {
+        const found = handle.prepare(WEIGHTS[step].replace("$", marks)).get(...values);
+        clearedWeight += (found as { weight: number }).weight;
+        if (clearedWeight > MAX_CLEARED_WEIGHT) throw new LargeClearError();
+      }
+      handle.prepare(STEPS[step].replace("$", marks)).run(...values);
       if (step === "handle" && countChanges(handle) < part.length) {
         throw new Error("a handled message is no longer stored");
       }
@@ -88,6 +110,11 @@ function planSteps(name: string, commits: readonly KeyCommit[]): { [S in Step]?:
     for (const [collection, id, value] of commit.entries ?? []) {
       if (value === null) add("deleteEntry", escapeKey(collection), id);
       else add("setEntry", escapeKey(collection), id, value.length, value);
+    }
+    for (const [scope, value] of commit.markers ?? []) {
+      const address = [markerName(name), key, escapeKey(scope), ""];
+      if (value === null) (plan.deleteEntry ??= []).push(address);
+      else (plan.setEntry ??= []).push([...address, value.length, value]);
     }
     for (const id of commit.handled ?? []) add("handle", id);
     for (const { id, status, due, attempts, error } of commit.progress ?? []) {

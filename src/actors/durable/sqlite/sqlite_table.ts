@@ -24,6 +24,7 @@ import { countChanges, STATUSES } from "./apply_commits.ts";
 import { decodeColumns, IS_BINARY, selectText } from "./columns.ts";
 import type { Database } from "./database.ts";
 import type { SqlValue } from "./driver.ts";
+import { SqliteClears } from "./sqlite_clears.ts";
 import { Writer } from "./writer.ts";
 
 /** A larger value is read on its own, so that a read can end at its size limit. */
@@ -47,6 +48,7 @@ const NEXT_KEY = `WITH p (n, k) AS (SELECT ?, max(?, ?)) SELECT CAST(min(key) AS
 export class SqliteTable implements StateTable {
   readonly database: object;
   readonly wasInterrupted: boolean;
+  readonly clears: SqliteClears;
   readonly #database: Database;
   readonly #name: string;
   readonly #host: Pick<Host, "yield">;
@@ -61,6 +63,7 @@ export class SqliteTable implements StateTable {
   ) {
     this.database = database.handle;
     this.wasInterrupted = wasInterrupted;
+    this.clears = new SqliteClears(database, name, host);
     this.#database = database;
     this.#name = name;
     this.#host = host;

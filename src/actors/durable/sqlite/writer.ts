@@ -2,6 +2,7 @@
 
 import type { Host } from "../../host.ts";
 import { errorMessage } from "../../util/is_error.ts";
+import { LargeClearError } from "../clears.ts";
 import { type Commit, countRecords, measureCommit } from "../records.ts";
 import { applyCommits, type KeyCommit } from "./apply_commits.ts";
 import { BUSY_TIMEOUT_MS, type Database } from "./database.ts";
@@ -62,7 +63,9 @@ export class Writer {
         } else if (count > 1 && !(error instanceof LostFileError)) {
           limit = count >> 1;
           continue;
-        } else this.problem = `the latest write failed: ${errorMessage(error)}`;
+        } else if (!(error instanceof LargeClearError)) {
+          this.problem = `the latest write failed: ${errorMessage(error)}`;
+        }
         const failure = database.explain(error);
         for (const { reject } of writes.splice(0, count)) reject(failure);
       }

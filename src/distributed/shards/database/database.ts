@@ -1,5 +1,6 @@
 // The operations that replicas need from PostgreSQL, or from its replacement in a simulation.
 
+import { LargeClearError } from "../../../actors/durable/clears.ts";
 import type { Announcement, Move, Table } from "../table.ts";
 import type { KeyData } from "./key_data.ts";
 
@@ -43,6 +44,7 @@ export type FailureKind = "unavailable" | "busy" | "rejected" | "denied";
 
 /** Classifies an error by its SQLSTATE. */
 export function classifyFailure(error: unknown): FailureKind {
+  if (error instanceof LargeClearError) return "rejected";
   const code = String(Object(error).code);
   if (/^(55P03|57014|40001|40P01)$/.test(code)) return "busy";
   if (/^(21|22|23|54|P0)\w{3}$|^XX00[12]$|^refused$/.test(code)) return "rejected";

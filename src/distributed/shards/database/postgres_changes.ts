@@ -1,6 +1,7 @@
 // Converts a batch of commits to the arguments of `troupe_save` and `troupe_commit`. Pure.
 
 import { Buffer } from "node:buffer";
+import { listScopes, markerName } from "../../../actors/durable/clears.ts";
 import { escapeKey } from "../../../actors/durable/table.ts";
 import type { SqlValue } from "../../database/sql.ts";
 import { shardOf } from "../table.ts";
@@ -18,6 +19,15 @@ export function rowColumns(writes: readonly Write[]): SqlValue[] {
     writes.map(({ commit }) => commit.row?.value ?? null),
     writes.map(({ commit }) => commit.row?.alarm ?? null),
   ];
+}
+
+/** Returns the names, keys and scopes that `writes` clear, or undefined if they clear nothing. */
+export function clearColumns(writes: readonly Write[]): string[][] | undefined {
+  const clears = writes.flatMap(({ name, key, commit }) =>
+    listScopes(commit).map((scope) => ({ name, key, scope }))
+  );
+  if (clears.length === 0) return undefined;
+  return [...addressColumns(clears), clears.map(({ scope }) => escapeKey(scope))];
 }
 
 export function encodeBytes(bytes: Uint8Array): string {
@@ -40,6 +50,11 @@ export function encodeChanges(writes: readonly Write[]): string | undefined {
       if (v === null) add("removed", { n, k, kind: "entry", c, i });
       else if (typeof v === "string") add("entries", { n, k, c, i, z: v.length, v });
       else add("entries", { n, k, c, i, z: v.length, b: encodeBytes(v) });
+    }
+    for (const [scope, v] of commit.markers ?? []) {
+      const address = { n: markerName(n), k, c: escapeKey(scope), i: "\\x" };
+      if (v === null) add("removed", { ...address, kind: "entry" });
+      else add("entries", { ...address, z: v.length, v });
     }
     for (const i of commit.handled ?? []) add("handled", { n, k, i });
     for (const { id: i, status: q, due: t, attempts: a, error } of commit.progress ?? []) {

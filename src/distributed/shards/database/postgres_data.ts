@@ -1,6 +1,7 @@
 // Reads and writes the data of keys in PostgreSQL.
 
 import { Buffer } from "node:buffer";
+import { type ClearTable, LargeClearError } from "../../../actors/durable/clears.ts";
 import { countRecords } from "../../../actors/durable/records.ts";
 import { escapeKey, type MessageHead, unescapeKey } from "../../../actors/durable/table.ts";
 import type { Row } from "../../database/postgres.ts";
@@ -9,7 +10,8 @@ import { shardOf } from "../table.ts";
 import { ConfirmedWrites, isSaved } from "./confirmed_writes.ts";
 import { classifyFailure } from "./database.ts";
 import type { KeyData } from "./key_data.ts";
-import { addressColumns, encodeChanges, rowColumns } from "./postgres_changes.ts";
+import { addressColumns, clearColumns, encodeChanges, rowColumns } from "./postgres_changes.ts";
+import { PostgresClears } from "./postgres_clears.ts";
 import * as SQL from "./postgres_statements.ts";
 import { type Schema, SHARDS } from "./schema.ts";
 import { type Query, TableSetup, type Warn } from "./table_setup.ts";
@@ -58,6 +60,11 @@ export abstract class PostgresData implements KeyData {
     query: Query = this.#read,
   ): Promise<Row[] | undefined> {
     return this.#withRecords(() => query(SQL.USE_INDEXES + sql, values));
+  }
+
+  openClears(name: string): ClearTable {
+    const readIfUsable = this.#queryRecords.bind(this);
+    return new PostgresClears({ read: this.#read, write: this.#write, readIfUsable }, name);
   }
 
   readonly load: KeyData["load"] = async (addresses) => {
@@ -122,21 +129,23 @@ export abstract class PostgresData implements KeyData {
     const changes = encodeChanges(writes);
     const { confirmed } = this;
     if (changes !== undefined || (confirmed.hasBatch && this.tables.hasRecords)) {
+      const clears = clearColumns(writes);
       const rows = await this.#withRecords(() => {
         this.#hasRecordedBatches = true;
-        return this.#write(confirmed.guard(id, SQL.COMMIT, true), [
-          ...values,
-          batch,
-          changes ?? "{}",
-        ]);
+        const commit = confirmed.guard(id, SQL.COMMIT, true);
+        const sql = clears === undefined ? commit : SQL.limitClears(commit);
+        return this.#write(sql, [...values, batch, changes ?? "{}", ...clears ?? []]);
       });
+      if (rows?.length === 0) throw new LargeClearError();
       if (rows !== undefined) {
         if (!isSaved(rows)) return false;
         confirmed.addBatch(id, batch);
         return true;
       }
       // Without the additions, there is nothing to clear.
-      if (writes.some(({ commit }) => countRecords(commit) > 1 || commit.suspicion)) {
+      if (
+        writes.some(({ commit }) => countRecords(commit) > 1 || commit.suspicion || commit.markers)
+      ) {
         this.tables.rejectUse();
       }
     }

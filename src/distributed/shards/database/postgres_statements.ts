@@ -1,5 +1,6 @@
 // The statements that read and write the data of keys.
 
+import { ALL_COLLECTIONS, MAX_CLEARED_WEIGHT, WEIGHT } from "../../../actors/durable/clears.ts";
 import { MAX_READ_BYTES } from "../../../actors/durable/records.ts";
 import { SHARDS } from "./schema.ts";
 import { digest } from "./schema_records.ts";
@@ -81,6 +82,24 @@ export const READ_MESSAGES: string = `SELECT position, rank, ${HEAD}, body FROM 
 
 export const SAVE = "troupe_save($1, $2, $3, $4, $5, $6, $7)";
 export const COMMIT = "troupe_commit($1, $2, $3, $4, $5, $6, $7, $8, $9)";
+
+// Each branch uses the index of its deletion in `troupe_commit`.
+const CLEARED_ENTRIES = `SELECT size FROM unnest($10::text[], $11::text[], $12::text[]) w (n, k, c),
+  LATERAL (
+    (SELECT size FROM troupe_entries WHERE c = '${ALL_COLLECTIONS}' AND name = n AND key = k
+      LIMIT ${MAX_CLEARED_WEIGHT + 1})
+    UNION ALL (SELECT size FROM troupe_entries WHERE c <> '${ALL_COLLECTIONS}'
+      AND digest = ${digest("n || '/' || k")} AND collection = c LIMIT ${
+  MAX_CLEARED_WEIGHT + 1
+})) e`;
+
+/** Makes `commit` save nothing and return no row if its batch clears too many entries. */
+export function limitClears(commit: string): string {
+  return `${USE_INDEXES} ${commit} WHERE ${MAX_CLEARED_WEIGHT} >= (
+    SELECT coalesce(sum(${WEIGHT}), 0) FROM (${CLEARED_ENTRIES} LIMIT ${
+    MAX_CLEARED_WEIGHT + 1
+  }) e)`;
+}
 
 // Even a repetition writes, so that its commit waits until a standby has all earlier commits.
 export const ADVANCE = `UPDATE troupe_members SET generation = greatest(generation, $2)
