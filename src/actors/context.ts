@@ -12,6 +12,7 @@ import type { Random } from "./random.ts";
 import type { ActorRef, AnyRef } from "./ref.ts";
 import type { Channel } from "./cell/channel.ts";
 import type { Entries } from "./durable/entries.ts";
+import type { Job, JobSpec } from "./durable/jobs/job.ts";
 import type { State } from "./durable/key_state.ts";
 import type { Store } from "./store.ts";
 
@@ -166,6 +167,36 @@ export interface ActorContext {
    * @throws InvalidOptionError if there is no storage, or `name` is invalid
    */
   entries<T, Id extends string | number = string | number>(name: string): Entries<T, Id>;
+  /**
+   * Defines a job of this actor's durable key: work that follows a transaction, such as a call to
+   * another service. `run` begins once the job's start is saved, and is retried. Exactly one of
+   * `done` and `failed` then runs as a transaction. Call this method in `init`.
+   *
+   * @param name 1 to 64 printable characters, which are stored with each job
+   * @throws InvalidOptionError if there is no storage, if an argument is invalid, if `name` is
+   * already defined, or after `init`
+   *
+   * @example
+   * ```ts
+   * import { actor } from "troupe";
+   * declare function charge(amount: number, idempotencyKey: string): Promise<void>;
+   * const order = actor(async (ctx) => {
+   *   const status = await ctx.state("new");
+   *   const payment = ctx.job("payment", {
+   *     run: (amount: number, { idempotencyKey }) => charge(amount, idempotencyKey),
+   *     done: () => status.value = "paid",
+   *     failed: () => status.value = "needs review",
+   *   });
+   *   return {
+   *     place(amount: number) {
+   *       status.value = "paying";
+   *       payment.start(amount);
+   *     },
+   *   };
+   * });
+   * ```
+   */
+  job<Input = unknown, Result = unknown>(name: string, spec: JobSpec<Input, Result>): Job<Input>;
   /**
    * Runs `fn` through the mailbox as a transaction, and resolves with its result once its changes
    * are saved. Generators and interleaving methods need it to make changes. If `fn` throws, nothing

@@ -248,7 +248,8 @@ export function checkCallOptions(
 }
 
 const REF_OPTIONS = [...CALL_OPTIONS, "idempotencyKey", "delay", "transaction"];
-const DELAY_RANGE = { unit: "milliseconds", from: 0, to: 1e12 } as const;
+/** The delay of a sent message or a job, which can be 31 years. */
+export const DELAY_RANGE = { unit: "milliseconds", from: 0, to: 1e12 } as const;
 
 /** @throws InvalidOptionError unless `options` are valid for `ref.with()` */
 export function checkRefOptions(options: CallOptions): void {

@@ -40,7 +40,14 @@ export type TellOrigin = Pick<ActorCell, "id" | "state" | "current">;
 export interface CellHost {
   readonly host: Pick<
     Host,
-    "clock" | "hashing" | "yield" | "meter" | "onWorkStarted" | "onWorkFinished" | "setUnrefTimeout"
+    | "clock"
+    | "hashing"
+    | "random"
+    | "yield"
+    | "meter"
+    | "onWorkStarted"
+    | "onWorkFinished"
+    | "setUnrefTimeout"
   >;
   readonly names: Pick<NameService, "known" | "isKeyed" | "resolve" | "holds">;
   /** Sends envelopes and emits events. */

@@ -11,7 +11,7 @@ export type SaveListener = (error?: unknown) => void;
 
 /** The stored data of the actor of a key whose `keyed()` child has a storage. */
 export interface Durability
-  extends Pick<ActorContext, "state" | "entries" | "transaction" | "onAlarm"> {
+  extends Pick<ActorContext, "state" | "entries" | "job" | "transaction" | "onAlarm"> {
   readonly key: string;
   /** The open transaction of this actor to which the running code belongs. */
   readonly current: OpenTransaction | undefined;
@@ -36,7 +36,7 @@ export interface Durability
   /** Prepares a request that is entering the mailbox. */
   receive(request: Request): void;
   /** Returns the runtime's own method `name`, if there is one. */
-  findMethod(name: string): (() => unknown) | undefined;
+  findMethod(name: string): ((...args: never[]) => unknown) | undefined;
   /** Calls `method`, as a transaction unless it interleaves. */
   serve(request: Request, args: unknown[], method: () => unknown, interleaves: boolean): unknown;
   /** Closes the streams of an actor that stops gracefully, and lets their cleanup save. */

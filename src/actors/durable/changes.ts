@@ -31,7 +31,10 @@ export class Changes {
   /** The number of changes other than to the value and the alarm, and their size in characters. */
   count = 0;
   size = 0;
+  /** The changes under the name that holds the key's jobs. `count` and `size` estimate them too. */
+  jobs: Changes | undefined;
   #clearsAll = false;
+  #erases = false;
   #collections: Map<string, Overlay> | undefined;
   #sent: SentMessage[] | undefined;
   #handled: number[] | undefined;
@@ -57,13 +60,19 @@ export class Changes {
     }
     const old = overlay.entries.get(id);
     overlay.entries.set(id, value);
-    if (old === undefined) this.#grow(id.length / 2);
+    if (old === undefined) this.grow(id.length / 2);
     this.size += (value?.length ?? 0) - (old?.length ?? 0);
   }
 
   send(message: SentMessage): void {
     (this.#sent ??= []).push(message);
-    this.#grow(message.body.length);
+    this.grow(message.body.length);
+  }
+
+  /** Removes the key's incoming messages, and forgets the unsaved messages. */
+  eraseMessages(): void {
+    this.#erases = true;
+    this.#sent = undefined;
   }
 
   removeMessage(id: number): void {
@@ -73,10 +82,10 @@ export class Changes {
 
   setOutcome(outcome: StoredOutcome): void {
     (this.#outcomes ??= new Map()).set(outcome.id, outcome);
-    this.#grow(outcome.outcome.length);
+    this.grow(outcome.outcome.length);
   }
 
-  #grow(size: number): void {
+  grow(size: number): void {
     this.count++;
     this.size += size;
   }
@@ -89,9 +98,14 @@ export class Changes {
       if (isCleared) this.clearCollection(name);
       for (const [id, value] of entries) this.setEntry(name, id, value);
     });
+    if (later.#erases) this.eraseMessages();
     later.#sent?.forEach((message) => this.send(message));
     later.#handled?.forEach((id) => this.removeMessage(id));
     later.#outcomes?.forEach((outcome) => this.setOutcome(outcome));
+    if (later.jobs === undefined) return;
+    (this.jobs ??= new Changes()).append(later.jobs);
+    this.count += later.jobs.count;
+    this.size += later.jobs.size;
   }
 
   /** Returns the entry's new value, null if it is removed, or undefined if it is unchanged. */
@@ -126,6 +140,8 @@ export class Changes {
     if (this.#handled) commit.handled = this.#handled;
     if (this.#sent) commit.sent = this.#sent;
     if (this.#outcomes) commit.outcomes = [...this.#outcomes.values()];
+    if (this.#erases) commit.erases = true;
+    if (this.jobs) commit.jobs = this.jobs.toCommit(undefined);
     return commit;
   }
 }

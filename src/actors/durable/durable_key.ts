@@ -8,8 +8,20 @@ import { TransactionError } from "../errors.ts";
 import { IDEMPOTENT_SUFFIX, SENT_SUFFIX } from "../refs/call_kinds.ts";
 import { Collection, type Entries } from "./entries.ts";
 import { ExactlyOnce, refuseOnce } from "./exactly_once.ts";
+import type { Job, JobSpec } from "./jobs/job.ts";
+import { KeyJobs } from "./jobs/key_jobs.ts";
+import type { JobRecord } from "./jobs/stored_jobs.ts";
 import { KeyState, type State } from "./key_state.ts";
-import { ALARM_METHOD, type Delivery, type StateHome } from "./protocol.ts";
+import {
+  ALARM_METHOD,
+  type Delivery,
+  FAILED_JOB_METHOD,
+  FINISH_JOBS_METHOD,
+  isJobMethod,
+  type JobSuspicion,
+  RUN_JOBS_METHOD,
+  type StateHome,
+} from "./protocol.ts";
 import { SavedData } from "./saved_data.ts";
 import type { Transaction } from "./transaction.ts";
 import { Transactions } from "./transactions.ts";
@@ -21,6 +33,7 @@ export class DurableKey implements Durability {
   readonly #saved: SavedData;
   readonly #transactions: Transactions;
   readonly #state: KeyState;
+  #openedJobs: KeyJobs | undefined;
   #exactlyOnce: ExactlyOnce | undefined;
 
   constructor(node: CellHost, cell: ActorCell, home: StateHome) {
@@ -74,6 +87,14 @@ export class DurableKey implements Durability {
     return new Collection(this.#transactions, name);
   }
 
+  job<Input, Result>(name: string, spec: JobSpec<Input, Result>): Job<Input> {
+    return this.#jobs.define(name, spec as JobSpec<Input, unknown>);
+  }
+
+  get #jobs(): KeyJobs {
+    return this.#openedJobs ??= new KeyJobs(this.#transactions);
+  }
+
   onAlarm(fn: () => unknown): void {
     this.#state.onAlarm = fn;
   }
@@ -82,8 +103,17 @@ export class DurableKey implements Durability {
     return this.#transactions.request(fn) as Promise<Awaited<T>>;
   }
 
-  findMethod(name: string): (() => unknown) | undefined {
-    return name === ALARM_METHOD ? () => this.#state.runAlarm() : undefined;
+  findMethod(name: string): ((...args: never[]) => unknown) | undefined {
+    switch (name) {
+      case ALARM_METHOD:
+        return () => this.#state.runAlarm();
+      case RUN_JOBS_METHOD:
+        return (suspicion?: JobSuspicion) => this.#jobs.runner.runTurn(suspicion);
+      case FINISH_JOBS_METHOD:
+        return () => this.#jobs.runner.finish();
+      case FAILED_JOB_METHOD:
+        return (job: string, record: JobRecord) => this.#jobs.restore(job, record);
+    }
   }
 
   async start(init: () => unknown): Promise<unknown> {
@@ -105,6 +135,7 @@ export class DurableKey implements Durability {
   }
 
   receive(request: Request): void {
+    if (isJobMethod(request.method)) return this.#saved.cell.work.interleave([request.method]);
     const isSent = request.method.endsWith(SENT_SUFFIX);
     if (!isSent && !request.method.endsWith(IDEMPOTENT_SUFFIX)) return;
     const [first, ...args] = request.args as unknown[];
@@ -143,5 +174,6 @@ export class DurableKey implements Durability {
 
   close(): void {
     this.#transactions.close();
+    this.#openedJobs?.close();
   }
 }

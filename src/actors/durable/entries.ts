@@ -57,9 +57,7 @@ export class Collection<T, Id extends string | number> implements Entries<T, Id>
   readonly #name: string;
 
   constructor(transactions: Transactions, name: string) {
-    if (typeof name !== "string" || !/^[^\p{Cc}\p{Cs}]{1,64}$/u.test(name)) {
-      throw new InvalidOptionError("name", name, "a string of 1 to 64 printable characters");
-    }
+    checkName(name);
     this.#transactions = transactions;
     this.#name = name;
   }
@@ -121,6 +119,13 @@ export class Collection<T, Id extends string | number> implements Entries<T, Id>
   }
 }
 
+/** Checks the name of a collection or a job. */
+export function checkName(name: string): void {
+  if (typeof name !== "string" || !/^[^\p{Cc}\p{Cs}]{1,64}$/u.test(name)) {
+    throw new InvalidOptionError("name", name, "a string of 1 to 64 printable characters");
+  }
+}
+
 function encodeValue(value: unknown): StoredValue {
   // `instanceof` would miss arrays from other realms.
   if (Object(value)[Symbol.toStringTag] !== "Uint8Array") {
@@ -135,7 +140,7 @@ function decodeValue<T>(value: StoredValue): T {
   return typeof value === "string" ? parseFrozen(value) : new Uint8Array(value) as T;
 }
 
-function mayBeTruncated(entries: readonly StoredEntry[]): boolean {
+export function mayBeTruncated(entries: readonly StoredEntry[]): boolean {
   const exceeds = (measure: (text: string) => number): boolean =>
     entries.reduce(
       (sum, [, value]) => sum + (typeof value === "string" ? measure(value) : value.length),

@@ -1,5 +1,6 @@
 // A database of durable keys in memory, for simulations.
 
+import { jobsNameOf } from "./jobs/stored_jobs.ts";
 import { MemoryIndex } from "./memory_index.ts";
 import {
   type Commit,
@@ -23,7 +24,7 @@ export class MemoryStore {
   #lastId = 0;
 
   rows(name: string): MemoryRows {
-    if (!this.#names.has(name)) this.#names.set(name, new MemoryRows(this));
+    if (!this.#names.has(name)) this.#names.set(name, new MemoryRows(this, name));
     return this.#names.get(name)!;
   }
 
@@ -35,6 +36,7 @@ export class MemoryStore {
 /** A synchronous `StateTable`. `owns` restricts a list to some keys. */
 export class MemoryRows {
   readonly #store: MemoryStore;
+  readonly #name: string;
   readonly #rows = new MemoryIndex<Keyed<{ row: StateRow }>>();
   readonly #alarms = new MemoryIndex<KeyAlarm>();
   readonly #entries = new MemoryIndex<Keyed<{ collection: string; entry: StoredEntry }>>();
@@ -45,8 +47,13 @@ export class MemoryRows {
   readonly #expiries = new MemoryIndex<Keyed<StoredOutcome>>();
   readonly #suspicions = new Map<string, Keyed<Suspicion>>();
 
-  constructor(store: MemoryStore = new MemoryStore()) {
+  constructor(store: MemoryStore = new MemoryStore(), name: string = "") {
     this.#store = store;
+    this.#name = name;
+  }
+
+  get jobs(): MemoryRows {
+    return this.#store.rows(jobsNameOf(this.#name));
   }
 
   /** Returns whether every message that `commit` has handled is present. */
@@ -85,6 +92,7 @@ export class MemoryRows {
     for (const outcome of commit.outcomes ?? []) this.#setOutcome(key, outcome.id, outcome);
     if (suspicion) this.#suspicions.set(key, { ...suspicion, key });
     else if (suspicion === null) this.#suspicions.delete(key);
+    if (commit.jobs) this.jobs.save(key, commit.jobs);
   }
 
   send(message: SentMessage): void {

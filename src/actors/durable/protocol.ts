@@ -11,6 +11,10 @@ export interface KeeperLink {
   readonly targets: readonly string[];
   /** Milliseconds for which the outcome of an idempotent call is kept. */
   readonly idempotencyTtl: number;
+  /** The default number of attempts of a job. */
+  readonly maxAttempts: number;
+  /** Milliseconds for which running jobs may continue before a stop. */
+  readonly graceMs: number;
 }
 
 /** The spawn option `home`, with which the actor of a key finds its data. */
@@ -29,6 +33,9 @@ export type SaveArgs = [...LoadArgs, commit: Commit, isAlarmNew: boolean];
 
 /** Returns the entries in an `EntryRange`. After the load, a read need not wait for a save. */
 export const ENTRIES_METHOD = "troupe.entries";
+
+/** Like {@linkcode ENTRIES_METHOD}, for the entries that hold the key's jobs. */
+export const JOB_ENTRIES_METHOD = "troupe.jobEntries";
 
 /** Returns the `StoredOutcome` with the given ID, if there is one. */
 export const OUTCOME_METHOD = "troupe.outcome";
@@ -49,6 +56,28 @@ export const ALARM_METHOD = "troupe.alarm";
 export type AlarmReply = number | undefined;
 
 /**
+ * The interleaving method of a key's actor that runs its due jobs. It takes an optional
+ * {@linkcode JobSuspicion}, and returns the time of the next call, or null if no job is left.
+ */
+export const RUN_JOBS_METHOD = "troupe.jobs";
+
+/** Says that a job of the key may have caused the latest `crashes`, which `error` describes. */
+export interface JobSuspicion {
+  readonly crashes: number;
+  readonly error: string;
+}
+
+/** Lets the running jobs end before a stop, and returns when no job runs anymore. */
+export const FINISH_JOBS_METHOD = "troupe.finishJobs";
+
+/** The method of the sent message that holds a failed job. It starts the job again. */
+export const FAILED_JOB_METHOD = "troupe.job";
+
+export function isJobMethod(method: string): boolean {
+  return method === RUN_JOBS_METHOD || method === FINISH_JOBS_METHOD;
+}
+
+/**
  * The first argument of the ask that delivers a sent message. The ask has the message's `meta` and
  * further arguments. It returns true once the message's removal is saved, or false if the message
  * did not run because of `after`. It rejects with a `Refusal` only if no retry can succeed.
@@ -67,6 +96,7 @@ const KEEPER_METHODS = new Set([
   LOAD_METHOD,
   SAVE_METHOD,
   ENTRIES_METHOD,
+  JOB_ENTRIES_METHOD,
   OUTCOME_METHOD,
   OUTCOME_IDS_METHOD,
   TARGET_METHOD,
@@ -80,5 +110,6 @@ export function isKeeperMethod(method: string): boolean {
 
 /** Returns whether `method` belongs to this protocol, whose messages no link fault may lose. */
 export function isStateMethod(method: string): boolean {
-  return isKeeperMethod(method) || method === ALARM_METHOD || method.endsWith(SENT_SUFFIX);
+  return isKeeperMethod(method) || method === ALARM_METHOD || isJobMethod(method) ||
+    method.endsWith(SENT_SUFFIX);
 }

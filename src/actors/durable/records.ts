@@ -46,6 +46,8 @@ export interface MessageBody {
   readonly args: readonly unknown[];
   readonly meta?: Readonly<Record<string, string>> | undefined;
   readonly idempotencyKey?: string | undefined;
+  /** Set for a failed job. While the message is delayed, it is marked as failed instead of run. */
+  readonly failure?: Pick<MessageProgress, "attempts" | "error"> | undefined;
 }
 
 /** A message to `key` of the `keyed()` child `name`. */
@@ -110,20 +112,22 @@ export interface Commit {
   readonly outcomes?: readonly StoredOutcome[] | undefined;
   /** Null removes the record. */
   readonly suspicion?: Suspicion | null | undefined;
+  /** The changes under the name that holds the key's jobs. They include no `row`. */
+  readonly jobs?: Commit | undefined;
 }
 
 /** Returns the number of records that `commit` changes. */
-export function countRecords({ entries, handled, progress, sent, outcomes }: Commit): number {
+export function countRecords({ entries, handled, progress, sent, outcomes, jobs }: Commit): number {
   return 1 + (entries?.length ?? 0) + (handled?.length ?? 0) + (progress?.length ?? 0) +
-    (sent?.length ?? 0) + (outcomes?.length ?? 0);
+    (sent?.length ?? 0) + (outcomes?.length ?? 0) + (jobs ? countRecords(jobs) - 1 : 0);
 }
 
 /** Returns the approximate size of the data in `commit`, in bytes. */
-export function measureCommit({ row, entries, markers, sent, outcomes }: Commit): number {
+export function measureCommit({ row, entries, markers, sent, outcomes, jobs }: Commit): number {
   let size = row?.value.length ?? 0;
   for (const [, id, value] of entries ?? []) size += id.length + (value?.length ?? 0);
   for (const [, deferred] of markers ?? []) size += deferred?.length ?? 0;
   for (const { body } of sent ?? []) size += body.length;
   for (const { id, outcome } of outcomes ?? []) size += id.length + outcome.length;
-  return size;
+  return jobs ? size + measureCommit(jobs) : size;
 }

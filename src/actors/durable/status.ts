@@ -11,6 +11,8 @@ export interface Failures {
   readonly count: number;
   readonly examples: readonly {
     readonly key: string;
+    /** The name of the job, in a list of jobs. */
+    readonly job?: string | undefined;
     readonly attempts: number;
     /** The latest error, in one line. */
     readonly error: string;
@@ -19,8 +21,32 @@ export interface Failures {
   }[];
 }
 
+/** The jobs of the keys that this process owns. */
+export interface JobStatus {
+  /** The running attempts, longest first, with the milliseconds for which each has run. */
+  readonly runningJobs: {
+    readonly count: number;
+    readonly examples: readonly {
+      readonly key: string;
+      readonly job: string;
+      readonly ms: number;
+    }[];
+  };
+  /**
+   * The queues whose next job is due but does not run, longest wait first. `waiting` is the number
+   * of the key's jobs with that name that have not begun.
+   */
+  readonly lateJobs: {
+    readonly count: number;
+    readonly examples:
+      readonly (JobStatus["runningJobs"]["examples"][0] & { readonly waiting: number })[];
+  };
+  /** The jobs that failed and will be retried. An example without `job` concerns all jobs of its key. */
+  readonly failingJobs: Failures;
+}
+
 /** The health of the keys that this process owns. Totals count from the start of the child. */
-export interface DurableStatus {
+export interface DurableStatus extends JobStatus {
   /** Milliseconds for which the oldest due alarm has waited to start, or 0. */
   readonly alarmDelayMs: number;
   /** Milliseconds for which the oldest due message has waited to start, or 0. */
@@ -31,7 +57,7 @@ export interface DurableStatus {
   readonly failingAlarms: Failures;
   /** The keys with a sent message that failed and will be retried. */
   readonly failingMessages: Failures;
-  /** The messages that are kept as failed, for the keys of all replicas. */
+  /** The messages and jobs that are kept as failed, for the keys of all replicas. */
   readonly failedMessages: Failures;
   /** The largest values above 1 MiB that this process has loaded or saved, largest first. */
   readonly largeValues: readonly { readonly key: string; readonly bytes: number }[];

@@ -44,6 +44,8 @@ export const MIN_PARTIAL_READ_BYTES: number = 64 * 2 ** 10;
 export interface StateTable {
   /** The same object for all tables of one SQLite database in this thread. */
   readonly database?: object;
+  /** The records under the name that holds the child's jobs. Entries can be read for any owner. */
+  readonly jobs: Pick<StateTable, "clears" | "readEntries" | "listDelayed" | "listKeys">;
   /** Whether the process that last used the table did not close it. */
   readonly wasInterrupted?: boolean;
   /** If this is set, `save()` can reject with a `LargeClearError`. Simulations omit it. */
@@ -113,4 +115,12 @@ export function escapeKey(key: string): string {
 /** Reverses {@linkcode escapeKey}. */
 export function unescapeKey(stored: string): string {
   return stored.replace(/\\u([\da-f]{4})/g, (_, hex) => String.fromCharCode(parseInt(hex, 16)));
+}
+
+/** Compares keys in the order of both databases: by the code points of their stored forms. */
+export function compareKeys(first: string, second: string): number {
+  const [a, b] = [escapeKey(first), escapeKey(second)];
+  let index = 0;
+  while (index < a.length && a[index] === b[index]) index++;
+  return (a.codePointAt(index) ?? -1) - (b.codePointAt(index) ?? -1);
 }

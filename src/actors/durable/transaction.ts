@@ -16,6 +16,12 @@ const RESOLVED = Promise.resolve();
 
 export const USE_ASSIGNMENT = "Assign state.value or state.alarm, or call state.clear(), instead.";
 
+/** Completes its changes after the user's code, and learns whether the transaction has finished. */
+export interface Participant {
+  prepare(): Promise<void>;
+  commit(): void;
+}
+
 export class Transaction implements OpenTransaction {
   status: "open" | "finished" | "undone" = "open";
   changes: Changes | undefined;
@@ -25,8 +31,10 @@ export class Transaction implements OpenTransaction {
   runsOnce = false;
   /** The promises for which the transaction waits, and with which it fails. */
   parts: Promise<unknown>[] | undefined;
+  participant: Participant | undefined;
   readonly meta: Request["meta"] | undefined;
   readonly saved: SavedData;
+  #isPrepared = false;
   #listeners: SaveListener[] | undefined;
   #checkedTargets: Map<string, Promise<void>> | undefined;
 
@@ -57,6 +65,14 @@ export class Transaction implements OpenTransaction {
     (this.parts ??= []).push(part);
     part.catch(() => {});
     return part;
+  }
+
+  /** Returns the next promise for which the transaction must wait, now that its code has returned. */
+  takePart(): Promise<unknown> | undefined {
+    if (this.parts?.length) return this.parts.pop();
+    if (this.participant === undefined || this.#isPrepared) return undefined;
+    this.#isPrepared = true;
+    return this.participant.prepare();
   }
 
   send(message: SentMessage, system: object): Promise<void> {
@@ -139,6 +155,7 @@ export class Transaction implements OpenTransaction {
   commit(): void {
     const { changes, saved } = this;
     if (changes !== undefined) void saved.save(changes, true);
+    this.participant?.commit();
     this.#close("finished")?.forEach((listener) => saved.whenSaved(listener));
   }
 
@@ -152,6 +169,7 @@ export class Transaction implements OpenTransaction {
     this.status = status;
     this.changes =
       this.parts =
+      this.participant =
       this.#listeners =
       this.#checkedTargets =
         undefined;

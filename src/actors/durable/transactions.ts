@@ -1,6 +1,7 @@
 // Runs the code of a durable key's actor in transactions, one at a time.
 
 import { isAfterExit, markAfterExit, StopSignal } from "../cell/lifetime.ts";
+import type { Request } from "../cell/request.ts";
 import { asPromise } from "../cell/request_runner.ts";
 import { TransactionError } from "../errors.ts";
 import { isAbnormal, SHUTDOWN } from "../exit_reason.ts";
@@ -79,7 +80,7 @@ export class Transactions {
     complete?: Completion,
     stop?: StopSignal,
   ): unknown {
-    const part = transaction.parts?.pop();
+    const part = transaction.takePart();
     if (part !== undefined) {
       return part.then(
         () => this.#end(transaction, result, complete, stop),
@@ -99,8 +100,12 @@ export class Transactions {
     return result;
   }
 
-  /** Implements `ctx.transaction()`. */
-  request(fn: () => unknown): Promise<unknown> {
+  /**
+   * Implements `ctx.transaction()`.
+   *
+   * @param request becomes `ctx.request`, and passes its `meta` on
+   */
+  request(fn: () => unknown, request?: Request): Promise<unknown> {
     const { current, saved } = this;
     if (current !== undefined) return current.join(new Promise((resolve) => resolve(fn())));
     if (this.#isClosed) return Promise.reject(stoppedSignal());
@@ -110,6 +115,7 @@ export class Transactions {
         saved.whenSaved((error) => error === undefined ? settle(value) : reject(error));
       const run = (): Promise<void> => {
         this.#waiting?.delete(waiting);
+        if (request !== undefined) saved.cell.work.current = request;
         return new Promise((done) => done(bound())).then(settleWith(resolve), (thrown) => {
           settleWith(reject)(thrown);
           if (thrown instanceof StopSignal) saved.cell.end(markAfterExit(thrown).reason);

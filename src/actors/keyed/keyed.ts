@@ -2,7 +2,12 @@
 
 import type { KeeperLink } from "../durable/protocol.ts";
 import { ROUTER_META } from "./keys.ts";
-import { type ActorDefinition, InvalidOptionError, type Methods } from "../mod.ts";
+import {
+  type ActorDefinition,
+  DEFAULT_ASK_TIMEOUT,
+  InvalidOptionError,
+  type Methods,
+} from "../mod.ts";
 import { proxyActor } from "../proxy.ts";
 import { checkFunction, checkKeys, checkNumber, TIMEOUT } from "../validate.ts";
 import { startRouter } from "./router.ts";
@@ -62,8 +67,8 @@ export interface KeyedSpec<A, P extends Methods<P>>
    */
   readonly storage?: KeyedStorage | undefined;
   /**
-   * The number of attempts after which a sent message is kept as failed, or `Infinity`. Default: 70,
-   * which takes about an hour.
+   * The number of attempts after which a sent message or a job has failed, or `Infinity`.
+   * Default: 70, which takes about an hour.
    */
   readonly maxAttempts?: number;
   /**
@@ -76,6 +81,11 @@ export interface KeyedSpec<A, P extends Methods<P>>
 export interface KeyedSettings extends Pick<CompleteSpec, "start" | "options" | "shutdown"> {
   readonly name: string;
   readonly args: (key: string) => unknown;
+  /**
+   * Milliseconds for which running work may delay a stop. It is finite even without a stop timeout,
+   * because a method may be waiting for `ctx.signal`.
+   */
+  readonly graceMs: number;
   readonly idleTimeout: number;
   readonly maxActive: number;
   readonly handlerTimeout: number;
@@ -120,6 +130,11 @@ export function keyed<A, P extends Methods<P>>(
   const { storage = { startRouter } } = spec;
   const start = { ...proxyActor((ctx) => storage.startRouter(ctx, settings)), kind: "supervisor" };
   return { id: name, name, meta: { [ROUTER_META]: true }, start };
+}
+
+function toGraceMs(shutdown: CompleteSpec["shutdown"]): number {
+  if (shutdown === "brutal_kill") return 0;
+  return typeof shutdown === "number" && shutdown < Infinity ? shutdown : DEFAULT_ASK_TIMEOUT;
 }
 
 function checkKeyed<A, P extends Methods<P>>(spec: KeyedSpec<A, P>): KeyedSettings {
@@ -174,6 +189,7 @@ function checkKeyed<A, P extends Methods<P>>(spec: KeyedSpec<A, P>): KeyedSettin
     start,
     options,
     shutdown,
+    graceMs: toGraceMs(shutdown),
     args,
     idleTimeout,
     maxActive,

@@ -5,7 +5,7 @@ import type { Request } from "../cell/request.ts";
 import { settledWithin } from "../clock.ts";
 import { encodeArgs } from "../codec/encode.ts";
 import type { AskEnvelope } from "../codec/envelope.ts";
-import { ALARM_METHOD, isStateMethod } from "../durable/protocol.ts";
+import { ALARM_METHOD, isStateMethod, RUN_JOBS_METHOD } from "../durable/protocol.ts";
 import type { Cohort } from "./cohort.ts";
 import { FORWARDED_TELL, KEY_META, type KeyReport, PROBE_METHOD, REPAIR_METHOD } from "./keys.ts";
 import {
@@ -91,6 +91,8 @@ export class KeyedActor {
   idleSince = 0;
   /** Whether the idle time restarts when the actor next becomes idle. */
   wasUsed = true;
+  /** Whether the keeper's call that runs the key's jobs is open. */
+  runsJobs = false;
   readonly cohort: Cohort<KeyedActor>;
   readonly #owner: KeyOwner;
   /**
@@ -208,6 +210,7 @@ export class KeyedActor {
     if (request.replyTo === undefined) this.#tells++;
     else request.onCancel = cancel;
     this.wasUsed = true;
+    if (request.method === RUN_JOBS_METHOD) this.runsJobs = true;
     if (isRepair) this.#stopForRepair();
     else if (this.#unsent === undefined) {
       this.#unsent = entry;
@@ -361,6 +364,7 @@ export class KeyedActor {
   #settle(entry: QueueEntry<Message>, value: unknown, error: unknown): void {
     const { request, done } = entry.item;
     if (request.replyTo === undefined) this.#tells--;
+    if (request.method === RUN_JOBS_METHOD) this.runsJobs = false;
     request.onCancel = undefined;
     if (this.#unsent === entry) this.#unsent = entry.next;
     if (this.#alarm === entry) this.#alarm = undefined;
@@ -438,7 +442,8 @@ export class KeyedActor {
     if (alarm === undefined) return;
     this.#messages.remove(alarm);
     const entry = this.#messages.unshift(alarm.item);
-    entry.item.request.onCancel = () => this.#cancel(entry);
+    const cancel = (): void => this.#cancel(entry);
+    entry.item.request.onCancel = cancel;
     this.#alarm = entry;
     this.#unsent = entry;
   }
@@ -544,7 +549,9 @@ export class KeyedActor {
 
   #stopForRepair(): void {
     if (!this.isAlive || this.#isFinal) return;
-    const { inside: { node: { termination } }, graceMs: timeout } = this.#owner;
+    const { inside: { node: { termination } }, graceMs } = this.#owner;
+    // The actor aborts its jobs after `graceMs`, and then needs time to stop.
+    const timeout = this.runsJobs ? 2 * graceMs : graceMs;
     const to = this.#actor as ActorId;
     this.#state = "stopping";
     this.#isUnproven = false;

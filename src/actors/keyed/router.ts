@@ -3,13 +3,14 @@
 
 import { type ContextInternals, internalsOf } from "../cell/context_impl.ts";
 import { Request } from "../cell/request.ts";
+import { settledWithin } from "../clock.ts";
+import { FINISH_JOBS_METHOD } from "../durable/protocol.ts";
 import type { AskEnvelope } from "../codec/envelope.ts";
 import { type Lease, leaseHolds } from "../lease.ts";
 import {
   type ActorContext,
   type ActorId,
   type Clock,
-  DEFAULT_ASK_TIMEOUT,
   NoProcError,
   refuse,
   SHUTDOWN,
@@ -397,6 +398,8 @@ export class Router implements KeyOwner, KeyListener {
    * they have exited. Call it from `onTerminate`.
    */
   async close(): Promise<void> {
+    const jobs = this.finishJobs();
+    if (jobs !== undefined) await Promise.all([jobs, this.#entrance.drain(this.drainDeadline())]);
     const deadline = this.drainDeadline();
     await this.#drainAndStop(deadline);
     // Slow methods and `onTerminate` can send tells. Their receivers run once more.
@@ -406,6 +409,20 @@ export class Router implements KeyOwner, KeyListener {
     }
     // The remaining messages are rejected and counted.
     await this.#entrance.forwardQueued(Infinity);
+  }
+
+  /**
+   * Lets the running jobs of `group` end for up to `shutdown` milliseconds, while its keys keep
+   * serving calls. Returns undefined if no job runs.
+   */
+  finishJobs(group?: KeyGroup): Promise<unknown> | undefined {
+    const keys = [...this.#cohortOf(group).keys ?? this.#keys.values()];
+    const finished = keys.filter(({ runsJobs }) => runsJobs)
+      .map(({ key }) => this.call(key, FINISH_JOBS_METHOD, [], group));
+    if (finished.length === 0) return undefined;
+    this.reportProgress();
+    const ms = Math.max(0, this.drainDeadline() - this.#clock.now());
+    return settledWithin(this.#clock, Promise.allSettled(finished), ms);
   }
 
   async #drainAndStop(deadline: number): Promise<void> {
@@ -423,10 +440,8 @@ export class Router implements KeyOwner, KeyListener {
     return Math.min(this.#clock.now() + this.graceMs, this.inside.node.base.drainDeadline);
   }
 
-  /** Finite even without a stop timeout, because a method may be waiting for `ctx.signal`. */
   get graceMs(): number {
-    if (this.settings.shutdown === "brutal_kill") return 0;
-    return this.#stopTimeout === Infinity ? DEFAULT_ASK_TIMEOUT : this.#stopTimeout;
+    return this.settings.graceMs;
   }
 
   #cohorts(): Set<Cohort<KeyedActor>> {

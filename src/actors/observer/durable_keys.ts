@@ -1,6 +1,6 @@
 // Describes the status and the stored data of durable keys, for the terminal and the page.
 
-import type { DurableStatus, Failures } from "../durable/status.ts";
+import type { DurableStatus, Failures, JobStatus } from "../durable/status.ts";
 import type { StoredKey } from "./stored_keys.ts";
 import { printable } from "../util/text.ts";
 import { formatBytes, formatDuration } from "../util/units.ts";
@@ -10,6 +10,7 @@ import type { ActorRow } from "./protocol.ts";
 
 /** Shorter delays are normal in a healthy system. */
 const NOTABLE_DELAY_MS = 2_000;
+const SLOW_JOB_MS = 10_000;
 const MAX_SHOWN_EXAMPLES = 3;
 const MAX_DETAIL_LENGTH = 200;
 
@@ -34,9 +35,10 @@ function listProblems(keyed: string, status: DurableStatus, time: number): KeyPr
     if (ms >= NOTABLE_DELAY_MS) add(`${what} are up to ${formatDuration(ms)} late`);
   };
   const addFailures = ({ count, examples }: Failures, one: string, many: string): void => {
-    const described = examples.map(({ key, attempts, error, retryAt = 0 }) => {
+    const described = examples.map(({ key, job, attempts, error, retryAt = 0 }) => {
       const next = retryAt > time ? `, next in ${formatDuration(retryAt - time)}` : "";
-      return { key, text: `${shorten(error)} (${formatQuantity(attempts, "attempt")}${next})` };
+      const text = `${shorten(error)} (${formatQuantity(attempts, "attempt")}${next})`;
+      return { key, text: job === undefined ? text : `${printable(job)}: ${text}` };
     });
     if (count > 0) add(formatQuantity(count, one, many), described);
   };
@@ -46,6 +48,13 @@ function listProblems(keyed: string, status: DurableStatus, time: number): KeyPr
   addFailures(status.failingStarts, "key fails to start", "keys fail to start");
   addFailures(status.failingAlarms, "alarm is failing", "alarms are failing");
   addFailures(status.failingMessages, "key has a failing message", "keys have failing messages");
+  // A running system of an earlier release reports no jobs.
+  if (status.failingJobs !== undefined) {
+    addFailures(status.failingJobs, "job is failing", "jobs are failing");
+    const [slow, late] = [describeSlowJobs(status), describeLateJobs(status)];
+    if (slow.length > 0) add("jobs are slow or hang", slow);
+    if (late.length > 0) add("jobs are late", late);
+  }
   addFailures(status.failedMessages, "message is kept as failed", "messages are kept as failed");
   if (largeValues.length > 0) {
     const sizes = largeValues.map(({ key, bytes }) => ({ key, text: formatBytes(bytes) }));
@@ -57,9 +66,25 @@ function listProblems(keyed: string, status: DurableStatus, time: number): KeyPr
   return problems;
 }
 
+function describeSlowJobs({ runningJobs }: JobStatus): KeyProblem["examples"] {
+  return runningJobs.examples.filter(({ ms }) => ms >= SLOW_JOB_MS).map(({ key, job, ms }) => (
+    { key, text: `${printable(job)} has been running for ${formatDuration(ms)}` }
+  ));
+}
+
+function describeLateJobs({ lateJobs }: JobStatus): KeyProblem["examples"] {
+  const late = lateJobs.examples.filter(({ ms }) => ms >= NOTABLE_DELAY_MS);
+  return late.map(({ key, job, ms, waiting }) => (
+    {
+      key,
+      text: `${printable(job)} is ${formatDuration(ms)} late, with ${formatCount(waiting)} waiting`,
+    }
+  ));
+}
+
 /** Returns the facts about a stored key, except its value, as printable terms and descriptions. */
 export function listStoredFacts(stored: StoredKey): [string, string][] {
-  const { bytes, alarm, collections, messageCounts, messages } = stored;
+  const { bytes, alarm, collections, jobs = [], messageCounts, messages } = stored;
   const sizes = collections.map(({ name, entries }) =>
     `${printable(name)} (${formatQuantity(entries, "entry", "entries")})`
   );
@@ -68,6 +93,7 @@ export function listStoredFacts(stored: StoredKey): [string, string][] {
     ["Size", formatBytes(bytes)],
     ["Alarm", alarm === null ? "none" : formatTime(alarm)],
     ["Collections", sizes.join(", ") || "none"],
+    ...jobs.map((queue): [string, string] => [`Job ${printable(queue.name)}`, describeJobs(queue)]),
     ["Messages", counts.map(([status, n]) => `${formatCount(n)} ${status}`).join(", ") || "none"],
     ...messages.map(({ id, status, method, args, due, attempts, error }): [string, string] => [
       `Message ${id}`,
@@ -76,6 +102,18 @@ export function listStoredFacts(stored: StoredKey): [string, string][] {
       (error === null ? "" : `, ${formatQuantity(attempts, "attempt")}: ${shorten(error)}`),
     ]),
   ];
+}
+
+function describeJobs({ waiting, due, begun }: StoredKey["jobs"][0]): string {
+  const parts = [`${formatCount(begun.length)} begun`, `${formatCount(waiting)} waiting`];
+  if (due !== null) parts.push(`next due ${formatTime(due)}`);
+  const failing = begun.find(({ error }) => error !== null);
+  if (failing !== undefined) {
+    parts.push(
+      `${formatQuantity(failing.attempts, "attempt")}: ${shorten(failing.error as string)}`,
+    );
+  }
+  return parts.join(", ");
 }
 
 /** Returns a stored value as printable JSON, which parses to the same value. */

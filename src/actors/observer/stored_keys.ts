@@ -21,6 +21,7 @@ import {
   type StoredRead,
   UNFINISHED,
 } from "../durable/keeper/stored_keys.ts";
+import { dueOf } from "../durable/jobs/schedule.ts";
 import type { MessageBody } from "../durable/records.ts";
 import { platformHashing } from "../runtime/core/platform.ts";
 
@@ -37,6 +38,21 @@ export interface StoredKey<T = unknown> {
   readonly alarm: number | null;
   /** The name and the number of entries of each collection. */
   readonly collections: readonly { readonly name: string; readonly entries: number }[];
+  /** The jobs of each name. A job that is kept as failed is among the failed `messages`. */
+  readonly jobs: readonly {
+    readonly name: string;
+    /** The number of jobs that have not begun, and the time at which the first is due. */
+    readonly waiting: number;
+    readonly due: number | null;
+    /** The jobs that have begun, with their failed attempts and the time of their next attempt. */
+    readonly begun: readonly {
+      readonly id: string | number | undefined;
+      readonly idempotencyKey: string;
+      readonly due: number;
+      readonly attempts: number;
+      readonly error: string | null;
+    }[];
+  }[];
   /** The number of incoming messages with each status. */
   readonly messageCounts: Readonly<Record<"queued" | "delayed" | "failed", number>>;
   /** The first 20 incoming messages of each status, or fewer if they are large. */
@@ -79,9 +95,9 @@ export interface StoredKeys<T = unknown> {
    */
   update(key: string, change: (value: T) => T | Promise<T>): Promise<boolean>;
   /**
-   * Removes the value, the alarm, the entries, the incoming messages and the saved outcomes. Returns
-   * whether anything was stored. The removal of a large collection may take up to an hour before
-   * the call times out, and continues after that.
+   * Removes the value, the alarm, the entries, the jobs, the incoming messages and the saved
+   * outcomes. Returns whether anything was stored. The removal of a large collection may take up to
+   * an hour before the call times out, and continues after that.
    */
   delete(key: string): Promise<boolean>;
   /** Queues the key's failed messages again, or only the message `id`, and returns their number. */
@@ -218,12 +234,22 @@ function parse<T>(json: string | undefined): T | undefined {
   }
 }
 
-function toStoredKey<T>({ row, collections, messages, first }: KeyDetails): StoredKey<T> {
+function toStoredKey<T>(
+  { row, collections, messages, first, queues = [] }: KeyDetails,
+): StoredKey<T> {
   return {
     value: parse(row?.value),
     bytes: new TextEncoder().encode(row?.value).length,
     alarm: row?.alarm ?? null,
     collections,
+    jobs: queues.map(({ name, waiting, next, begun }) => ({
+      name,
+      waiting,
+      due: next === null ? null : dueOf(next),
+      begun: begun.map(({ id, idempotencyKey, at, attempts, error }) => (
+        { id, idempotencyKey, due: at, attempts, error }
+      )),
+    })),
     messageCounts: messages,
     messages: first.map(({ id, status, body, due, attempts, error }) => {
       const { method = "", args = [] } = parse<Partial<MessageBody>>(body) ?? {};

@@ -29,6 +29,8 @@ export class HeldShard implements KeyGroup {
   #runningLate = 0;
   #saves = 0;
   #slowAt = Infinity;
+  /** Whether a draining shard still serves all calls, because it waits for running jobs. */
+  #awaitsJobs = false;
   #stopped: Promise<void> | undefined;
 
   constructor(router: Router, term: Term, shard: number, epoch: number) {
@@ -50,7 +52,7 @@ export class HeldShard implements KeyGroup {
 
   /** Once a call has been refused, all later calls are refused too, which keeps their order. */
   serve(call: ServedCall): void {
-    if (this.phase === "open") this.#start(call, 0);
+    if (this.phase === "open" || this.#awaitsJobs && !this.isLeaving) this.#start(call, 0);
     else if (this.phase === "closed") call.refuse();
     else this.#postponed.push(call);
   }
@@ -97,6 +99,12 @@ export class HeldShard implements KeyGroup {
     const { ctx: { clock }, graceMs } = this.#router;
     this.phase = "draining";
     this.#slowAt = clock.now() + SLOW_DRAIN_MS;
+    const jobs = this.#router.finishJobs(this);
+    if (jobs !== undefined) {
+      this.#awaitsJobs = true;
+      await jobs;
+      this.#awaitsJobs = false;
+    }
     const isQuiet = await waitUntil(clock, graceMs, () => {
       if (this.#running === 0 || this.isLeaving) return true;
       this.#router.reportProgress();

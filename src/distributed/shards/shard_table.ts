@@ -1,5 +1,6 @@
 // The records of one `keyed()` child, as a replica reads and saves them under its leases.
 
+import { jobsNameOf } from "../../actors/durable/jobs/stored_jobs.ts";
 import { measureCommit } from "../../actors/durable/records.ts";
 import type { StateTable } from "../../actors/durable/table.ts";
 import type { Clock } from "../../actors/mod.ts";
@@ -18,6 +19,7 @@ export function openShardTable(
   clock: Clock,
 ): StateTable {
   const { database, shards } = membership.options;
+  const jobs = jobsNameOf(name);
   const totals = { commits: 0, bytes: 0, commitMs: 0 };
 
   function find(key: string, epoch: number | undefined): HeldShard | undefined {
@@ -36,6 +38,12 @@ export function openShardTable(
 
   return {
     clears: database instanceof PostgresData ? database.openClears(name) : undefined,
+    jobs: {
+      clears: database instanceof PostgresData ? database.openClears(jobs) : undefined,
+      readEntries: (key, range) => membership.term?.data.readEntries(jobs, key, range) ?? disown(),
+      listDelayed: (...page) => scan((open) => database.listDelayed(jobs, open, ...page)),
+      listKeys: (...page) => database.listKeys(jobs, ...page),
+    },
     load: (key, epoch) => find(key, epoch)?.term.data.load(name, key) ?? disown(),
     readEntries: (key, range, epoch) =>
       find(key, epoch)?.term.data.readEntries(name, key, range) ?? disown(),

@@ -10,14 +10,6 @@ import {
 import { isAbnormal } from "../../exit_reason.ts";
 import { MaxActiveError } from "../../supervision/errors.ts";
 
-export const FIRST_RETRY_MS = 1_000;
-export const MAX_RETRY_MS = 60_000;
-const MAX_ERROR_CHARS = 1_000;
-
-export function retryDelay(failures: number): number {
-  return Math.min(FIRST_RETRY_MS * 2 ** (failures - 1), MAX_RETRY_MS);
-}
-
 /** Returns whether `error` says only that the key's actor was stopped, or runs elsewhere. */
 export function isMove(error: unknown): boolean {
   return error instanceof NoProcError && (error.delivered === "no" || !isAbnormal(error.reason));
@@ -36,10 +28,4 @@ function unwrap(error: unknown): unknown {
   return error instanceof NoProcError && error.reason?.kind === "error"
     ? error.reason.error
     : error;
-}
-
-/** Returns a short line that every database accepts. */
-export function summarizeError(error: Error): string {
-  return `${error.name}: ${error.message}`.slice(0, MAX_ERROR_CHARS)
-    .replace(/\s+/g, " ").replace(/[\0\p{Cs}]/gu, "\ufffd");
 }

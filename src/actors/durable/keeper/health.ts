@@ -31,6 +31,7 @@ export class Health {
           { key, attempts, error: error ?? "" }
         )),
       },
+      ...this.#keeper.turns.readStatus(),
       largeValues: this.#largeValues.filter(({ key }) => host.owns(key)),
       storage: table.readStatus(),
       ...host.readTrouble(),

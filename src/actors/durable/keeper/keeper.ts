@@ -8,6 +8,7 @@ import type { KeyedSettings } from "../../keyed/keyed.ts";
 import { RECOVERY_CHECKS } from "../../cell/recovery.ts";
 import {
   ENTRIES_METHOD,
+  JOB_ENTRIES_METHOD,
   LOAD_METHOD,
   type LoadArgs,
   OUTCOME_IDS_METHOD,
@@ -22,6 +23,7 @@ import { AlarmSource } from "./alarms.ts";
 import { Health } from "./health.ts";
 import type { Hint, KeeperHost } from "./host.ts";
 import { LargeClears } from "./large_clears.ts";
+import { JobTurns } from "./job_turns.ts";
 import { Limits } from "./limits.ts";
 import { Messages, queueOf } from "./messages.ts";
 import { Scheduler } from "./scheduler.ts";
@@ -40,12 +42,15 @@ export class StateKeeper {
   readonly timing: Timing;
   readonly suspicions: Suspicions;
   readonly clears: LargeClears;
+  readonly jobClears: LargeClears;
   readonly health: Health;
   readonly upkeep: Upkeep;
   readonly alarms: Scheduler;
   readonly queues: Scheduler;
   readonly delayed: Scheduler;
   readonly #alarmSource = new AlarmSource(this);
+  readonly jobs: Scheduler;
+  readonly turns: JobTurns;
   readonly #messages: Messages;
   readonly #siblings: Siblings;
   /** The last unfinished save of each key, which can outlive a killed actor. Never rejects. */
@@ -55,18 +60,29 @@ export class StateKeeper {
 
   /** @param ctx the actor that receives the requests. Its exit stops the keeper. */
   constructor(ctx: ActorContext, settings: KeyedSettings, host: KeeperHost) {
-    const { idempotencyTtl, maxActive } = settings;
+    const { idempotencyTtl, maxActive, maxAttempts, graceMs } = settings;
     const timing = this.timing = new Timing(ctx);
     this.host = host;
     this.table = host.table;
     this.#siblings = new Siblings(timing, settings, host);
     this.settings = {
       ...settings,
-      keeper: { id: ctx.self.id, targets: this.#siblings.names, idempotencyTtl },
+      keeper: {
+        id: ctx.self.id,
+        targets: this.#siblings.names,
+        idempotencyTtl,
+        maxAttempts,
+        graceMs,
+      },
       repair: (key, epoch, args) => repairKey(ctx, this, key, epoch, args),
     };
     this.suspicions = new Suspicions(this);
     this.clears = new LargeClears(this, this.table);
+    this.jobClears = new LargeClears(this, {
+      clears: this.table.jobs.clears,
+      readEntries: (key, range) => this.table.jobs.readEntries(key, range),
+      save: (key, jobs, epoch) => this.table.save(key, { jobs }, epoch),
+    });
     this.health = new Health(this);
     this.upkeep = new Upkeep(this);
     const limits = new Limits(timing, maxActive);
@@ -74,14 +90,21 @@ export class StateKeeper {
     this.alarms = new Scheduler(timing, limits, this.#alarmSource);
     this.queues = new Scheduler(timing, limits, messages.queues);
     this.delayed = new Scheduler(timing, limits, messages.delayed);
+    this.turns = new JobTurns(this);
+    this.jobs = new Scheduler(timing, new Limits(timing, maxActive, limits), this.turns);
     RECOVERY_CHECKS.set(internalsOf(ctx).cell, () => this.queues.isIdle);
+  }
+
+  get #schedulers(): Scheduler[] {
+    return [this.alarms, this.queues, this.delayed, this.jobs];
   }
 
   /** Starts the stored work of gained keys. `wasInterrupted` says that their owner may have died. */
   adopt(wasInterrupted: boolean, isGained: (key: string) => boolean = () => true): void {
     this.clears.adopt();
+    this.jobClears.adopt();
     this.suspicions.adopt(wasInterrupted, isGained);
-    for (const scheduler of [this.alarms, this.queues, this.delayed]) scheduler.expect(0);
+    for (const scheduler of this.#schedulers) scheduler.expect(0);
     this.upkeep.tidy();
     this.upkeep.recountFailed();
   }
@@ -94,6 +117,8 @@ export class StateKeeper {
         return this.#load(key, epoch);
       case ENTRIES_METHOD:
         return this.clears.readEntries(key, subject as EntryRange, epoch);
+      case JOB_ENTRIES_METHOD:
+        return this.jobClears.readEntries(key, subject as EntryRange, epoch);
       case OUTCOME_METHOD:
         return this.table.readOutcome(key, subject as string, epoch);
       case OUTCOME_IDS_METHOD:
@@ -128,6 +153,7 @@ export class StateKeeper {
       if (isAlarmNew && isSaved) this.alarms.replace(key, row?.alarm ?? Infinity);
       else if (isAlarmNew) this.alarms.expect(row?.alarm ?? Infinity);
       if (isSaved && row !== undefined) this.health.measure(key, row);
+      if (commit.jobs !== undefined) this.turns.expect(key, commit.jobs);
       if (outcomes?.length) this.upkeep.tidy();
     };
     const settled = saved.then(() => finish(true), () => finish(false));
@@ -145,7 +171,7 @@ export class StateKeeper {
     await this.#save([key, epoch, commit, commit.row !== undefined]);
     await this.suspicions.acquit(key);
     const due = this.timing.ctx.clock.wall();
-    for (const scheduler of [this.alarms, this.queues, this.delayed]) scheduler.hurry(key);
+    for (const scheduler of this.#schedulers) scheduler.hurry(key);
     this.queues.push(queueOf({ key, due }));
     if (commit.erases || commit.handled || commit.progress) this.upkeep.recountFailed();
   }
@@ -170,10 +196,15 @@ export class StateKeeper {
 
   /** Ends the removal of cleared entries, and resolves when all saves and sends have settled. */
   async flush(): Promise<void> {
-    await Promise.all([this.clears.stop(), this.#sending, ...this.#saving.values()]);
+    await Promise.all([
+      this.clears.stop(),
+      this.jobClears.stop(),
+      this.#sending,
+      ...this.#saving.values(),
+    ]);
   }
 
-  emit(kind: "alarm.failed" | "message.failed", data: object): void {
+  emit(kind: "alarm.failed" | "job.failed" | "message.failed", data: object): void {
     if (!this.timing.isStopped) this.timing.ctx.emit(kind, { keyed: this.settings.name, ...data });
   }
 

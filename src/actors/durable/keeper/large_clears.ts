@@ -98,10 +98,11 @@ export class LargeClears {
     const needsCare = commit.cleared !== undefined ||
       commit.entries !== undefined && !this.isFinished(key);
     if (!needsCare) return this.#table.save(key, commit, epoch, writer);
-    return this.#saveEntries(key, commit, (final) => this.#table.save(key, final, epoch, writer));
+    return this.saveWith(key, commit, (final) => this.#table.save(key, final, epoch, writer));
   }
 
-  async #saveEntries(
+  /** Passes `commit`, or its replacement with markers, to `save`. */
+  async saveWith(
     key: string,
     commit: Commit,
     save: (commit: Commit) => Promise<void>,

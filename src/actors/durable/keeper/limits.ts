@@ -1,4 +1,4 @@
-// Limits how many alarms and sent messages of one `keyed()` child run at the same time.
+// Limits how many alarms, sent messages and jobs of one `keyed()` child run at the same time.
 
 import type { Clock } from "../../clock.ts";
 import { LinkedQueue } from "../../util/linked_queue.ts";
@@ -8,6 +8,10 @@ import type { Timing } from "./timing.ts";
 const MAX_CONCURRENT_ATTEMPTS = 128;
 /** An attempt stops counting toward that limit after this time, because its key may hang. */
 const SLOW_ATTEMPT_MS = 5_000;
+
+/** Jobs usually wait for other services, so more keys run them, and they count only briefly. */
+const MAX_CONCURRENT_TURNS = 1_024;
+const SLOW_TURN_MS = 500;
 
 /** Above this number of attempts in total, a key with many attempts gets no further ones. */
 const CROWDED_ATTEMPTS = 4_000;
@@ -25,10 +29,12 @@ export class Slots {
   readonly #waiting = new LinkedQueue<(release: Release) => void>();
   /** The times at which the holders become slow, in order. They share one timer. */
   readonly #holders = new LinkedQueue<{ readonly slowAt: number; readonly release: Release }>();
+  readonly #slowMs: number;
   #timer: Disposable | undefined;
 
-  /** With `timing`, a slow holder loses its slot. */
-  constructor(count: number, timing?: Timing) {
+  /** With `timing`, a holder loses its slot after `slowMs`. */
+  constructor(count: number, timing?: Timing, slowMs: number = SLOW_ATTEMPT_MS) {
+    this.#slowMs = slowMs;
     this.#free = count;
     this.#timing = timing;
   }
@@ -46,7 +52,7 @@ export class Slots {
       this.#waiting.shift()?.(this.tryTake()!);
     };
     const entry = this.#timing &&
-      this.#holders.push({ slowAt: this.#timing.ctx.clock.now() + SLOW_ATTEMPT_MS, release });
+      this.#holders.push({ slowAt: this.#timing.ctx.clock.now() + this.#slowMs, release });
     if (this.#holders.size === 1) this.#releaseSlow();
     return release;
   }
@@ -73,11 +79,16 @@ export class Limits {
   readonly #keys = new Map<string, { attempts: number; readonly release: Release }>();
   #attempts = 0;
 
-  constructor(timing: Timing, maxActive: number) {
-    const limit = Math.max(1, Math.min(MAX_CONCURRENT_ATTEMPTS, Math.floor(maxActive / 4)));
-    this.#firstAttempts = new Slots(limit, timing);
-    this.#retries = new Slots(limit, timing);
-    this.#places = new Slots(Math.max(1, Math.floor(maxActive / 2)));
+  /** @param ofMessages if set, the new limits are for jobs, and share their places with these */
+  constructor(timing: Timing, maxActive: number, ofMessages?: Limits) {
+    const most = ofMessages ? MAX_CONCURRENT_TURNS : MAX_CONCURRENT_ATTEMPTS;
+    const slowMs = ofMessages ? SLOW_TURN_MS : SLOW_ATTEMPT_MS;
+    const limit = Math.max(1, Math.min(most, Math.floor(maxActive / 4)));
+    this.#firstAttempts = new Slots(limit, timing, slowMs);
+    this.#retries = new Slots(limit, timing, slowMs);
+    this.#places = ofMessages
+      ? ofMessages.#places
+      : new Slots(Math.max(1, Math.floor(maxActive / 2)));
   }
 
   isCrowded(key: string): boolean {

@@ -5,14 +5,12 @@ import { SENT_SUFFIX } from "../../refs/call_kinds.ts";
 import type { Delivery } from "../protocol.ts";
 import type { MessageBody, MessageProgress, StoredMessage } from "../records.ts";
 import { MIN_PARTIAL_READ_BYTES } from "../table.ts";
-import { classifyFailure, FIRST_RETRY_MS, retryDelay, summarizeError } from "./failures.ts";
+import { FIRST_RETRY_MS, MAX_FATAL_ATTEMPTS, retryDelay, summarizeError } from "../retries.ts";
+import { classifyFailure } from "./failures.ts";
 import type { StateKeeper } from "./keeper.ts";
 import { BATCH_MS, MAX_BATCH_MESSAGES, Pacer } from "./limits.ts";
 import type { Next, Work, WorkSource } from "./scheduler.ts";
 import { PROCESS_ENDED } from "./suspicions.ts";
-
-/** A message is kept as failed after this many recorded attempts that ended their processes. */
-const MAX_FATAL_ATTEMPTS = 3;
 
 export function queueOf(
   { key, due, attempts = 0, error = null }: Pick<Work, "key" | "due"> & Partial<MessageProgress>,
@@ -117,7 +115,8 @@ export class Messages {
     const replies: Promise<unknown>[] = [];
     let cost = 0;
     for (const { id, key, status, body } of messages) {
-      const { method, args, meta, idempotencyKey } = parseBody(body);
+      const { method, args, meta, idempotencyKey, failure } = parseBody(body);
+      if (failure !== undefined && status === "delayed") return this.#keep(messages[0]!, failure);
       cost += this.#costs.get(method) ?? BATCH_MS;
       if (cost > BATCH_MS && replies.length > 0) break;
       const after = status === "queued" ? messages[replies.length - 1]?.id ?? null : undefined;
@@ -136,6 +135,13 @@ export class Messages {
     }
     for (const method of methods) this.#costs.set(method, ms / replies.length);
     return replies.length < messages.length ? "again" : "done";
+  }
+
+  /** A commit cannot insert a failed message, so a failed job is first stored as a delayed one. */
+  async #keep(message: StoredMessage, failure: MessageBody["failure"]): Promise<Next> {
+    await this.#update(message, { ...failure, status: "failed" });
+    this.#keeper.upkeep.recountFailed();
+    return "done";
   }
 
   /** The message's removal may have been saved although its delivery has failed. */

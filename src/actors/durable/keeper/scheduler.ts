@@ -1,7 +1,8 @@
 // Finds the due work of one kind in a table, runs it, and retries failures.
 
 import { toError } from "../../exit_reason.ts";
-import { FIRST_RETRY_MS, isMove, MAX_RETRY_MS, retryDelay, summarizeError } from "./failures.ts";
+import { FIRST_RETRY_MS, MAX_RETRY_MS, retryDelay, summarizeError } from "../retries.ts";
+import { isMove } from "./failures.ts";
 import type { Limits } from "./limits.ts";
 import type { Timing } from "./timing.ts";
 

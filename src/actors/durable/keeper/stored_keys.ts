@@ -4,8 +4,10 @@ import { toJson } from "../../codec/json.ts";
 import { InvalidOptionError, NoProcError } from "../../errors.ts";
 import type { ActorContext, Hashing } from "../../mod.ts";
 import { checkNumber } from "../../validate.ts";
+import { NO_JOBS, type Queue } from "../jobs/schedule.ts";
+import { parseSchedule, SCHEDULE_ENTRY } from "../jobs/stored_jobs.ts";
 import { type Commit, MAX_VALUE_MIB, type StoredMessage } from "../records.ts";
-import type { KeyContents, StateTable } from "../table.ts";
+import { compareKeys, type KeyContents, type StateTable } from "../table.ts";
 import type { LargeClears } from "./large_clears.ts";
 
 /** The method of a durable router, on any replica, whose argument is a {@linkcode StoredRead}. */
@@ -25,6 +27,8 @@ export type StoredRead =
 /** The result of the read `get`. */
 export interface KeyDetails extends KeyContents {
   readonly first: readonly StoredMessage[];
+  /** Missing in the reply of a release without jobs. */
+  readonly queues?: readonly Queue[];
 }
 
 /** The argument of `REPAIR_METHOD`. `set` changes nothing unless the old hash is `expected`. */
@@ -38,6 +42,7 @@ export type Repair =
 interface Keeper {
   readonly table: StateTable;
   readonly clears: LargeClears;
+  readonly jobClears: LargeClears;
   settled(key: string): Promise<void>;
   repair(key: string, epoch: number | undefined, commit: Commit): Promise<void>;
 }
@@ -55,7 +60,7 @@ export function hashValue(hashing: Hashing, json: string): string {
 /** Serves {@linkcode READ_STORED_METHOD}. */
 export async function readStored(table: StateTable, args: unknown[]): Promise<unknown> {
   const read = args[0] as StoredRead;
-  if (read.kind === "list") return await table.listKeys(read.prefix, read.after, read.limit);
+  if (read.kind === "list") return await listKeys(table, read);
   const contents = await table.describe(read.key);
   if (read.kind === "value") return contents.row?.value;
   if (contents.row === undefined && !await isStored(table, read.key)) return undefined;
@@ -63,10 +68,27 @@ export async function readStored(table: StateTable, args: unknown[]): Promise<un
     (["failed", "queued", "delayed"] as const).filter((status) => contents.messages[status] > 0)
       .map((status) => table.readMessages(read.key, status, 0, MAX_SHOWN_MESSAGES)),
   );
-  return { ...contents, first: first.flat() } satisfies KeyDetails;
+  const { queues } = await isListed(table.jobs, read.key)
+    ? parseSchedule(await table.jobs.readEntries(read.key, SCHEDULE_ENTRY))
+    : NO_JOBS;
+  return { ...contents, first: first.flat(), queues } satisfies KeyDetails;
+}
+
+/** Merges the keys that have data with the keys that have jobs, in the order of the databases. */
+async function listKeys(
+  table: StateTable,
+  { prefix, after, limit }: StoredRead & { kind: "list" },
+): Promise<readonly string[]> {
+  const keys = await table.listKeys(prefix, after, limit);
+  const withJobs = await table.jobs.listKeys(prefix, after, limit);
+  return [...new Set([...keys, ...withJobs])].sort(compareKeys).slice(0, limit);
 }
 
 async function isStored(table: StateTable, key: string): Promise<boolean> {
+  return await isListed(table, key) || await isListed(table.jobs, key);
+}
+
+async function isListed(table: Pick<StateTable, "listKeys">, key: string): Promise<boolean> {
   return (await table.listKeys(key, undefined, 1))[0] === key;
 }
 
@@ -79,7 +101,7 @@ export async function repairKey(
   args: unknown[],
 ): Promise<unknown> {
   const repair = args[0] as Repair | undefined;
-  const { table } = keeper;
+  const { table, clears, jobClears } = keeper;
   const save = (commit: Commit): Promise<void> =>
     keeper.repair(key, epoch, commit).catch((error) => {
       // The commit may have outlived the lease, so the next owner must not repeat the repair.
@@ -107,12 +129,16 @@ export async function repairKey(
     }
     case "delete": {
       const existed = await isStored(table, key);
-      await save({ erases: true, row: null, cleared: "all", suspicion: null });
-      if (!existed || keeper.clears.isFinished(key)) return existed;
+      const all = { erases: true, cleared: "all" } as const;
+      const saveWith = (jobs?: Commit): Promise<void> =>
+        save({ ...all, row: null, suspicion: null, jobs });
+      await (await isListed(table.jobs, key) ? jobClears.saveWith(key, all, saveWith) : saveWith());
+      if (!existed || clears.isFinished(key) && jobClears.isFinished(key)) return existed;
       return repair.reportsUnfinished ? UNFINISHED : existed;
     }
     case "finishClears":
-      return await keeper.clears.finish(key);
+      await clears.finish(key);
+      return await jobClears.finish(key);
     case "retry":
     case "discard": {
       const due = Math.floor(ctx.clock.wall());

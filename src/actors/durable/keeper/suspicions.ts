@@ -1,7 +1,8 @@
 // Protects a service from an alarm or a sent message that ends its process. After an unclean exit,
 // an attempt at overdue work is recorded while it runs. A record that remains marks a suspect.
 
-import { FIRST_RETRY_MS, isMove } from "./failures.ts";
+import { FIRST_RETRY_MS } from "../retries.ts";
+import { isMove } from "./failures.ts";
 import type { StateKeeper } from "./keeper.ts";
 import { Slots } from "./limits.ts";
 import type { Next, Work } from "./scheduler.ts";

@@ -6,7 +6,7 @@ import type { StateKeeper } from "./keeper.ts";
 
 /** A poll finds the messages whose hints were lost. */
 const POLL_INTERVAL_MS = 5_000;
-/** Only a change from outside this process can add an alarm that its scheduler does not expect. */
+/** Only a change from outside this process can add an alarm or a job that its scheduler does not expect. */
 const POLLS_PER_ALARM_SCAN = 12;
 const TIDY_INTERVAL_MS = 30_000;
 const OUTCOMES_PER_REMOVAL = 1_000;
@@ -34,12 +34,16 @@ export class Upkeep {
   }
 
   #poll(): void {
-    const { alarms, queues, delayed, clears, health, table } = this.#keeper;
+    const { alarms, queues, delayed, jobs, clears, jobClears, health, table } = this.#keeper;
     this.#pollTimer = undefined;
     queues.expect(0);
     delayed.expect(0);
-    if (++this.#polls % POLLS_PER_ALARM_SCAN === 0) alarms.expect(0);
+    if (++this.#polls % POLLS_PER_ALARM_SCAN === 0) {
+      alarms.expect(0);
+      jobs.expect(0);
+    }
     clears.resume();
+    jobClears.resume();
     health.checkDelays();
     this.tidy();
     this.recountFailed();

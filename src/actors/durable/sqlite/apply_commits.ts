@@ -1,6 +1,7 @@
 // Turns the commits of different keys into a few SQL statements.
 
 import { LargeClearError, markerName, MAX_CLEARED_WEIGHT, WEIGHT } from "../clears.ts";
+import { jobsNameOf } from "../jobs/stored_jobs.ts";
 import type { Commit } from "../records.ts";
 import { escapeKey } from "../table.ts";
 import type { SqlValue } from "./driver.ts";
@@ -95,7 +96,7 @@ export function countChanges(handle: Handle): number {
 
 function planSteps(name: string, commits: readonly KeyCommit[]): { [S in Step]?: SqlValue[][] } {
   const plan: { [S in Step]?: SqlValue[][] } = {};
-  for (const { key, commit } of commits) {
+  const addCommit = (name: string, key: string, commit: Commit): void => {
     const add = (step: Step, ...values: SqlValue[]): unknown =>
       (plan[step] ??= []).push([name, key, ...values]);
     const { row, cleared = [], suspicion } = commit;
@@ -128,6 +129,8 @@ function planSteps(name: string, commits: readonly KeyCommit[]): { [S in Step]?:
     }
     if (suspicion) add("setSuspicion", suspicion.attempts, suspicion.retryAt);
     else if (suspicion === null) add("deleteSuspicion");
-  }
+    if (commit.jobs) addCommit(jobsNameOf(name), key, commit.jobs);
+  };
+  for (const { key, commit } of commits) addCommit(name, key, commit);
   return plan;
 }

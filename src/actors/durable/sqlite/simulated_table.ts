@@ -4,7 +4,7 @@ import { internalsOf } from "../../cell/context_impl.ts";
 import { type ActorContext, type ActorId, nodeOf } from "../../mod.ts";
 import type { SharedResources } from "../../simulation/shared_resources.ts";
 import { MemoryStore } from "../memory_rows.ts";
-import { type Commit, measureCommit } from "../records.ts";
+import { type Commit, type EntryRange, measureCommit } from "../records.ts";
 import type { StateTable } from "../table.ts";
 
 /** The file whose operations give the table the latency and the faults of its disk. */
@@ -56,6 +56,11 @@ export async function openSimulatedTable(
 
   return {
     database,
+    jobs: {
+      readEntries: delay((key: string, range: EntryRange) => rows.jobs.readEntries(key, range)),
+      listDelayed: delay((from, limit) => rows.jobs.listDelayed(from, limit)),
+      listKeys: delay((prefix, after, limit) => rows.jobs.listKeys(prefix, after, limit)),
+    },
     wasInterrupted: false,
     watch: (onSent) => void watchers.set(rows, onSent),
     hasName: (other) => Promise.resolve(byName.get(other) === database),

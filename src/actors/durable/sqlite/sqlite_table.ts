@@ -1,6 +1,7 @@
 // The records of one `keyed()` child in SQLite. Every read is a range of an index.
 
 import type { Host } from "../../host.ts";
+import { jobsNameOf } from "../jobs/stored_jobs.ts";
 import {
   type Commit,
   type EntryRange,
@@ -51,8 +52,9 @@ export class SqliteTable implements StateTable {
   readonly clears: SqliteClears;
   readonly #database: Database;
   readonly #name: string;
-  readonly #host: Pick<Host, "yield">;
+  readonly #host: Pick<Host, "yield" | "clock">;
   readonly #writer: Writer;
+  #jobs: SqliteTable | undefined;
 
   /** @param wasInterrupted the result of `database.claim()` for the escaped `name` */
   constructor(
@@ -68,6 +70,15 @@ export class SqliteTable implements StateTable {
     this.#name = name;
     this.#host = host;
     this.#writer = new Writer(database, name, host);
+  }
+
+  get jobs(): SqliteTable {
+    return this.#jobs ??= new SqliteTable(
+      this.#database,
+      jobsNameOf(this.#name),
+      false,
+      this.#host,
+    );
   }
 
   readStatus(): Writer["totals"] & { problem: string | undefined } {

@@ -2,6 +2,7 @@
 
 import { Buffer } from "node:buffer";
 import { listScopes, markerName } from "../../../actors/durable/clears.ts";
+import { jobsNameOf } from "../../../actors/durable/jobs/stored_jobs.ts";
 import { escapeKey } from "../../../actors/durable/table.ts";
 import type { SqlValue } from "../../database/sql.ts";
 import { shardOf } from "../table.ts";
@@ -23,9 +24,10 @@ export function rowColumns(writes: readonly Write[]): SqlValue[] {
 
 /** Returns the names, keys and scopes that `writes` clear, or undefined if they clear nothing. */
 export function clearColumns(writes: readonly Write[]): string[][] | undefined {
-  const clears = writes.flatMap(({ name, key, commit }) =>
-    listScopes(commit).map((scope) => ({ name, key, scope }))
-  );
+  const clears = writes.flatMap(({ name, key, commit }) => [
+    ...listScopes(commit).map((scope) => ({ name, key, scope })),
+    ...listScopes(commit.jobs ?? {}).map((scope) => ({ name: jobsNameOf(name), key, scope })),
+  ]);
   if (clears.length === 0) return undefined;
   return [...addressColumns(clears), clears.map(({ scope }) => escapeKey(scope))];
 }
@@ -38,7 +40,7 @@ export function encodeBytes(bytes: Uint8Array): string {
 export function encodeChanges(writes: readonly Write[]): string | undefined {
   let changes: Record<string, object[]> | undefined;
   const add = (field: string, row: object): void => void ((changes ??= {})[field] ??= []).push(row);
-  for (const { name, key, shard: s, commit } of writes) {
+  const addWrite = ({ name, key, shard: s, commit }: Write): void => {
     const [n, k] = [escapeKey(name), escapeKey(key)];
     const { cleared = [], suspicion, outcomes } = commit;
     if (commit.row === undefined && s !== null) add("fenced", { n, s });
@@ -70,6 +72,9 @@ export function encodeChanges(writes: readonly Write[]): string | undefined {
     if (suspicion) {
       add("suspicions", { n, k, s, a: suspicion.attempts, t: Math.ceil(suspicion.retryAt) });
     }
-  }
+    // The fence of the key's own name also covers its jobs.
+    if (commit.jobs) addWrite({ name: jobsNameOf(name), key, shard: null, commit: commit.jobs });
+  };
+  writes.forEach(addWrite);
   return changes && JSON.stringify(changes);
 }

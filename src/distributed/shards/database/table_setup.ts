@@ -129,7 +129,7 @@ export class TableSetup {
       `GRANT SELECT, INSERT, UPDATE, DELETE ON ${RECORD_TABLES.join(", ")} TO <role>; ` +
       "GRANT EXECUTE ON FUNCTION troupe_commit TO <role>";
     throw new PostgresFailure(
-      "entries, send and idempotencyKey need tables that are missing, not granted, or hidden by " +
+      "entries, jobs, send and idempotencyKey need tables that are missing, not granted, or hidden by " +
         'row-level security. As an administrator, run the SQL under "Additions" in ' +
         `docs/postgres_tables.md, and then: ${this.#schema.qualify(grants)}`,
       { code: "P0001" },

@@ -5,13 +5,22 @@ import { startDurableRouter } from "../../../../src/actors/durable/keeper/durabl
 import { MemoryRows } from "../../../../src/actors/durable/memory_rows.ts";
 import type { StateTable } from "../../../../src/actors/durable/table.ts";
 
+function delayAll(rows: MemoryRows) {
+  const methods = Object.getOwnPropertyNames(MemoryRows.prototype)
+    .map((name) => [name, (...args) => Promise.resolve().then(() => rows[name](...args))]);
+  return Object.fromEntries(methods);
+}
+
 export function storageWith(
   create: (ctx: ActorContext) => Partial<StateTable>,
   rows = new MemoryRows(),
 ): KeyedStorage {
-  const methods = Object.getOwnPropertyNames(MemoryRows.prototype)
-    .map((name) => [name, (...args) => Promise.resolve().then(() => rows[name](...args))]);
-  const table = { ...Object.fromEntries(methods), readStatus: () => ({}), watch() {} };
+  const table = {
+    ...delayAll(rows),
+    jobs: delayAll(rows.jobs),
+    readStatus: () => ({}),
+    watch() {},
+  };
   return {
     startRouter: (ctx, settings) => startDurableRouter(ctx, settings, { ...table, ...create(ctx) }),
   };

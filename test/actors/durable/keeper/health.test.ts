@@ -11,6 +11,7 @@ function open() {
     queues,
     delayed,
     host: { owns: (key) => key !== "moved", readTrouble() {} },
+    turns: { readStatus() {} },
     table: { readStatus() {} },
     upkeep: { failed: { count: 0, latest: [] } },
     timing: { ctx: { clock: { now: () => seen.now, wall: () => seen.now } } },

@@ -114,6 +114,8 @@ export class CrashReports {
         return this.#stopTimedOut(who(), Number(data["timeout"]), data["shutdown"] === true);
       case "alarm.failed":
         return this.#deliveryFailed("alarm", data);
+      case "job.failed":
+        return this.#deliveryFailed("job", data);
       case "message.failed":
         return this.#deliveryFailed("message", data);
       case "key.stuck":
@@ -251,23 +253,18 @@ export class CrashReports {
   }
 
   /** Reports a failed delivery or search for work, once a minute for each kind of error. */
-  #deliveryFailed(work: "alarm" | "message", data: SystemEvent["data"]): void {
-    const { keyed, key, method, error, delay } = data;
+  #deliveryFailed(work: "alarm" | "job" | "message", data: SystemEvent["data"]): void {
+    const { keyed, key, job, error, delay, kept } = data;
     const { name, code } = error as { name?: string; code?: unknown };
-    const isKept = key !== undefined && delay === undefined;
+    const isFinal = key !== undefined && delay === undefined;
     const period = Math.floor(this.#lastEventAt / DUPLICATE_WINDOW_MS);
-    if (!this.#recordIfNew(`${work} ${isKept} ${period} ${keyed} ${name} ${code}`)) return;
-    const subject = work === "alarm"
-      ? "The alarm of"
-      : method === undefined
-      ? "A message to"
-      : `The message ${quote(method)} to`;
+    if (!this.#recordIfNew(`${work} ${isFinal} ${period} ${keyed} ${job} ${name} ${code}`)) return;
     const what = key === undefined
       ? `Reading the ${work}s of ${quote(keyed)}`
-      : `${subject} ${quote(`${keyed}/${key}`)}`;
-    const outcome = isKept
-      ? "is kept as failed until it is retried or discarded with troupe keys"
-      : `failed and is retried${formatDelay(delay)}`;
+      : `${nameStoredWork(work, data)} ${quote(`${keyed}/${key}`)}`;
+    let outcome = "is kept as failed until it is retried or discarded with troupe keys";
+    if (!isFinal) outcome = `failed and is retried${formatDelay(delay)}`;
+    else if (kept === false) outcome = "has failed and is not retried";
     this.#write(`${what} ${outcome}: ${escapeControls(String(error))}`);
   }
 
@@ -448,6 +445,12 @@ function listActors(labels: readonly string[]): string {
   const listed = labels.slice(0, MAX_LISTED_ACTORS).join(", ");
   const more = labels.length - MAX_LISTED_ACTORS;
   return more > 0 ? `${listed} and ${more} more` : listed;
+}
+
+function nameStoredWork(work: string, { job, method }: SystemEvent["data"]): string {
+  if (work === "alarm") return "The alarm of";
+  if (work === "job") return job === undefined ? "Running the jobs of" : `The job ${quote(job)} of`;
+  return method === undefined ? "A message to" : `The message ${quote(method)} to`;
 }
 
 function formatDelay(delay: unknown): string {

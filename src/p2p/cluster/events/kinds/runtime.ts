@@ -68,6 +68,19 @@ export const RUNTIME: Rows = {
     when:
       "The alarm of a key failed, and is retried after `delay` milliseconds. Without `key`, the alarms could not be read.",
   },
+  "job.failed": {
+    fields: {
+      keyed: "text",
+      key: "text",
+      job: "text",
+      error: "object",
+      failures: "number",
+      delay: "number",
+      kept: "flag",
+    },
+    when:
+      "An attempt at a job failed, and is retried after `delay` milliseconds. Without `delay`, the job has ended: `failed` has run, or the job is `kept` as failed. Without `job`, the jobs could not be read or run.",
+  },
   "message.failed": {
     fields: {
       keyed: "text",

@@ -1,0 +1,240 @@
+// One attempt at a job: its call of `run`, and the transaction that records the outcome.
+
+import type { CellHost } from "../../cell/cell_host.ts";
+import { isAfterExit, markAfterExit, StopSignal } from "../../cell/lifetime.ts";
+import { Request } from "../../cell/request.ts";
+import { SharedGetters } from "../../cell/shared_getters.ts";
+import type { RequestEnvelope } from "../../codec/envelope.ts";
+import { AskTimeoutError, Refusal, StoreError } from "../../errors.ts";
+import { toError } from "../../exit_reason.ts";
+import { nodeOf } from "../../ids.ts";
+import { DELAY_RANGE } from "../../validate.ts";
+import { MAX_FATAL_ATTEMPTS, retryDelay, summarizeError } from "../retries.ts";
+import { FAILED_JOB_METHOD, type JobSuspicion } from "../protocol.ts";
+import type { MessageBody } from "../records.ts";
+import type { Transaction } from "../transaction.ts";
+import type { JobAttempt, JobDefinition } from "./job.ts";
+import { readJobEntries } from "./job_changes.ts";
+import type { KeyJobs } from "./key_jobs.ts";
+import { type BegunJob, findBegun, type Schedule } from "./schedule.ts";
+import { type JobRecord, jobsIn, selectEntry } from "./stored_jobs.ts";
+
+/** If this many further crashes follow a job's last attempt, `failed` is taken to be their cause. */
+const MAX_FATAL_HANDLERS = 2;
+
+const LAZY_SIGNAL = new SharedGetters<Request, Pick<JobAttempt, "signal">>({
+  signal: (request) => request.signal,
+});
+
+type Outcome = { readonly result: unknown } | { readonly error: Error } | "abandoned";
+
+export class Attempt {
+  readonly #jobs: KeyJobs;
+  readonly #name: string;
+  readonly #definition: JobDefinition;
+  readonly #job: BegunJob;
+  #record!: JobRecord;
+  /** Gives the user's code its `meta` and its signal, and appears as `ctx.request`. */
+  #request: Request | undefined;
+  /** Set while `run` is pending. */
+  #abort: ((reason: Error, outcome: Outcome) => void) | undefined;
+  #isAbandoned = false;
+
+  constructor(jobs: KeyJobs, name: string, job: BegunJob) {
+    this.#jobs = jobs;
+    this.#name = name;
+    this.#definition = jobs.definitionOf(name);
+    this.#job = job;
+  }
+
+  /** Aborts `run`, and ignores its outcome. Has no effect once `run` has settled. */
+  abandon(reason: string): void {
+    this.#isAbandoned = true;
+    this.#abort?.(new Error(reason), "abandoned");
+  }
+
+  /**
+   * Resolves with false if the actor is stopping. Rejects if the storage fails.
+   *
+   * @param json the job's record, if it is known
+   */
+  async perform(json: string | undefined, suspicion: JobSuspicion | undefined): Promise<boolean> {
+    try {
+      json ??= await this.#readRecord();
+      if (json === undefined) return true;
+      this.#record = JSON.parse(json);
+      const envelope = { kind: "tell", method: this.#name, meta: this.#record.meta, cost: 0 };
+      const origin = nodeOf(this.#jobs.transactions.saved.cell.id);
+      this.#request = new Request(envelope as RequestEnvelope, origin, Infinity);
+      if (suspicion === undefined || await this.#isolate(suspicion)) {
+        await this.#recordOutcome(await this.#run());
+      }
+      return true;
+    } catch (thrown) {
+      if (thrown instanceof StopSignal) return false;
+      throw thrown;
+    }
+  }
+
+  get #node(): CellHost {
+    return this.#jobs.transactions.saved.node;
+  }
+
+  /** Resolves with undefined if the job has been cancelled meanwhile. */
+  async #readRecord(): Promise<string | undefined> {
+    const range = selectEntry(jobsIn(this.#name), this.#job.position);
+    const [entry] = await readJobEntries(this.#jobs.transactions.saved, range);
+    // The transaction also waits until a cancellation is saved.
+    if (entry === undefined && await this.#transact(() => {})) {
+      throw new Error(`A job named "${this.#name}" is missing from the storage`);
+    }
+    return entry?.[1] as string | undefined;
+  }
+
+  /** Marks the job before it runs alone, or ends it if it keeps crashing. Returns whether it may run. */
+  async #isolate({ crashes, error }: JobSuspicion): Promise<boolean> {
+    const job = this.#job;
+    const limit = this.#definition.maxAttempts === Infinity ? Infinity : MAX_FATAL_ATTEMPTS;
+    if (!job.isIsolated || crashes < limit) {
+      const marked = { ...job, error, isIsolated: true };
+      return await this.#transact(() => this.#jobs.change("job").update(this.#name, marked));
+    }
+    if (crashes < limit + MAX_FATAL_HANDLERS) await this.#fail(new Error(error));
+    else await this.#keepAsFailed(new Error(error));
+    return false;
+  }
+
+  #run(): Promise<Outcome> | Outcome {
+    if (this.#isAbandoned) return "abandoned";
+    const { cell, node: { base, host: { clock } } } = this.#jobs.transactions.saved;
+    const { run, timeout } = this.#definition;
+    const request = this.#request as Request;
+    const { idempotencyKey, attempts } = this.#job;
+    const attempt = LAZY_SIGNAL.addTo({ idempotencyKey, attempt: attempts + 1 }, request);
+    return new Promise((resolve) => {
+      const settle = (outcome: Outcome): void => {
+        timer?.[Symbol.dispose]();
+        this.#abort = undefined;
+        resolve(outcome);
+      };
+      const abort = (reason: Error, outcome: Outcome): void => {
+        settle(outcome);
+        request.cancel(markAfterExit(reason), clock.now());
+      };
+      this.#abort = abort;
+      const timer = timeout === Infinity ? undefined : clock.setTimeout(() => {
+        const message = `The job "${this.#name}" timed out after ${timeout} ms. ` +
+          "Set a longer timeout in ctx.job().";
+        const error = new AskTimeoutError(cell.label, this.#name, timeout, "maybe", message);
+        abort(error, { error });
+      }, timeout);
+      const call = async (): Promise<unknown> => await run(this.#record.input, attempt);
+      const { current } = cell.work;
+      cell.work.current = request;
+      base.contexts.empty().runInAsyncScope(call).then(
+        (result) => settle({ result }),
+        (thrown) => settle(this.#toOutcome(thrown)),
+      );
+      cell.work.current = current;
+    });
+  }
+
+  #toOutcome(thrown: unknown): Outcome {
+    if (thrown instanceof StopSignal) {
+      if (!isAfterExit(thrown)) {
+        return {
+          error: new Error("A job cannot call ctx.stop() in run. Call it in done or failed."),
+        };
+      }
+      void this.#jobs.runner.finish();
+    }
+    // The stop may have caused the error, such as through `ctx.signal`.
+    const isInterrupted = this.#jobs.runner.isFinishing && !(thrown instanceof Refusal);
+    return isInterrupted ? "abandoned" : { error: toError(thrown) };
+  }
+
+  async #recordOutcome(outcome: Outcome): Promise<void> {
+    if (outcome === "abandoned") return;
+    const { done, maxAttempts } = this.#definition;
+    const error = "error" in outcome
+      ? outcome.error
+      : await this.#end(() => done?.(outcome.result, this.#record.input));
+    if (error === undefined) return;
+    const attempts = this.#job.attempts + 1;
+    if (error instanceof Refusal || attempts >= maxAttempts) return await this.#fail(error);
+    const delay = readRetryAfter(error) ?? retryDelay(attempts);
+    const at = Math.ceil(this.#node.host.clock.wall() + delay);
+    const job = { ...this.#job, at, attempts, error: summarizeError(error), isIsolated: undefined };
+    if (await this.#transact(() => this.#jobs.change("job").update(this.#name, job))) {
+      this.#report(error, { delay });
+    }
+  }
+
+  async #fail(error: Error): Promise<void> {
+    const { failed } = this.#definition;
+    if (failed === undefined) return await this.#keepAsFailed(error);
+    const thrown = await this.#end(() => failed(error, this.#record.input));
+    if (thrown !== undefined) {
+      const message = `failed() threw ${thrown} after ${error}`;
+      await this.#keepAsFailed(new Error(message, { cause: thrown }));
+    } else if (!(error instanceof Refusal)) this.#report(error, { kept: false });
+  }
+
+  /** Replaces the job with a message that starts it again if an operator retries the message. */
+  async #keepAsFailed(error: Error): Promise<void> {
+    const { transactions } = this.#jobs;
+    const { cell, home: { key } } = transactions.saved;
+    const body: MessageBody = {
+      method: FAILED_JOB_METHOD,
+      args: [this.#name, this.#record],
+      failure: {
+        attempts: this.#job.attempts + 1,
+        error: `job ${JSON.stringify(this.#name)}: ${summarizeError(error)}`,
+      },
+    };
+    const due = Math.floor(this.#node.host.clock.wall());
+    const message = { name: cell.keyed as string, key, status: "delayed", due } as const;
+    const isKept = await this.#transact(() => {
+      this.#jobs.change("job").end(this.#name, this.#job);
+      transactions.change("job").send({ ...message, body: JSON.stringify(body) });
+    });
+    if (isKept) this.#report(error, { kept: true });
+  }
+
+  /** Removes the job in one transaction with `handler`, and returns the handler's error. */
+  async #end(handler: () => unknown): Promise<Error | undefined> {
+    try {
+      await this.#transact(() => {
+        (this.#jobs.transactions.current as Transaction).runsOnce = true;
+        this.#jobs.change("job").end(this.#name, this.#job);
+        return handler();
+      });
+    } catch (thrown) {
+      if (thrown instanceof StopSignal || thrown instanceof StoreError) throw thrown;
+      return toError(thrown);
+    }
+  }
+
+  /** Calls `fn` in a transaction unless the job has been removed, and returns whether it did. */
+  #transact(fn: () => unknown): Promise<boolean> {
+    const jobs = this.#jobs;
+    return jobs.transactions.request(async () => {
+      if (!findBegun(jobs.latest as Schedule, this.#name, this.#job.idempotencyKey)) return false;
+      await fn();
+      return true;
+    }, this.#request) as Promise<boolean>;
+  }
+
+  #report(error: Error, detail: { delay: number } | { kept: boolean }): void {
+    const { cell, home: { key } } = this.#jobs.transactions.saved;
+    const failures = this.#job.attempts + 1;
+    const data = { keyed: cell.keyed, key, job: this.#name, error, failures, ...detail };
+    this.#node.base.event("job.failed", cell, data);
+  }
+}
+
+function readRetryAfter(error: Error): number | undefined {
+  // `toError()` keeps a thrown object that is not an error as the cause.
+  const ms: unknown = Object(error).retryAfter ?? Object(error.cause).retryAfter;
+  return typeof ms === "number" && ms >= 0 ? Math.min(ms, DELAY_RANGE.to) : undefined;
+}

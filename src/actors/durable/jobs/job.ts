@@ -1,0 +1,117 @@
+// The public types of `ctx.job()`, and the validation of its arguments.
+
+import { InvalidOptionError } from "../../errors.ts";
+import { checkFunction, checkKeys, checkNumber, TIMEOUT } from "../../validate.ts";
+
+const DEFAULT_TIMEOUT_MS = 300_000;
+/** Each commit of a key's jobs lists the jobs that have begun. */
+const MAX_CONCURRENCY = 1_000;
+
+/** The second argument of a job's `run`. */
+export interface JobAttempt {
+  /**
+   * At most 40 ASCII characters that are the same in every attempt, and never belong to another job.
+   * Pass them to the other service, so that it can ignore a repeated request.
+   */
+  readonly idempotencyKey: string;
+  /** Counts from 1. An attempt that a crash, a stop or a move interrupts keeps its number. */
+  readonly attempt: number;
+  /** Aborted after `timeout`, after `cancel(id, { abort: true })`, and when the key's actor stops. */
+  readonly signal: AbortSignal;
+}
+
+/** The second argument of `ctx.job()`. */
+export interface JobSpec<Input, Result> {
+  /**
+   * Does the work, at least once, after the job's start is saved. Like an interleaving method, it
+   * runs beside other messages, reads saved data, and needs `ctx.transaction()` for a change.
+   *
+   * If it throws, it is retried after a delay that doubles from 1 to 60 seconds, or after the
+   * error's `retryAfter` in milliseconds. `refuse()` ends the job without a retry.
+   */
+  readonly run: (input: Input, attempt: JobAttempt) => Result;
+  /** Records the result, in the transaction that removes the job. If it throws, `run` is retried. */
+  readonly done?: ((result: Awaited<Result>, input: Input) => void) | undefined;
+  /**
+   * Runs instead of `done` after a refusal or the last attempt. The other service may have acted
+   * nevertheless, because a reply can be lost. If `failed` is missing or throws, the job is kept as
+   * failed until `storedKeys()` retries or discards it.
+   */
+  readonly failed?: ((error: Error, input: Input) => void) | undefined;
+  /** The number of attempts, or `Infinity`. Default: the `maxAttempts` of `keyed()`. */
+  readonly maxAttempts?: number | undefined;
+  /**
+   * How many of this key's jobs with this name may have begun and not ended, up to 1,000. A job that
+   * waits for a retry keeps its place. Default: 1.
+   */
+  readonly concurrency?: number | undefined;
+  /** Milliseconds after which an attempt has failed, or `Infinity`. Default: five minutes. */
+  readonly timeout?: number | undefined;
+}
+
+/** The options of a job's `start()`. */
+export interface JobStartOptions {
+  /**
+   * A safe integer, or a string of up to 1,024 bytes. The job replaces a job with the same name and
+   * ID that has not begun. Default: none, so the job cannot be replaced or cancelled.
+   */
+  readonly id?: string | number | undefined;
+  /** Milliseconds before the job is due, up to 31 years. Default: 0. */
+  readonly delay?: number | undefined;
+}
+
+/** Starts and cancels one kind of job of a durable key. Define it with `ctx.job()`. */
+export interface Job<Input = unknown> {
+  /**
+   * Adds a job as part of the transaction. Jobs begin in order of their due time, and then of their
+   * start.
+   *
+   * @throws InvalidOptionError if `input` is not JSON of at most 4 MiB, or an option is invalid
+   * @throws TransactionError outside a transaction
+   */
+  start(
+    ...args: undefined extends Input ? [input?: Input, options?: JobStartOptions]
+      : [input: Input, options?: JobStartOptions]
+  ): void;
+  /**
+   * Removes the job with `id` that has not begun, as part of the transaction. Resolves with true if
+   * there was such a job, and no job with that ID is in progress.
+   *
+   * @param options `abort` also removes a job that has begun, which may already have taken effect.
+   * Its `signal` is aborted after the save, and neither `done` nor `failed` runs. Default: false.
+   * @throws InvalidOptionError if `id` or an option is invalid
+   * @throws TransactionError outside a transaction
+   */
+  cancel(id: string | number, options?: { readonly abort?: boolean | undefined }): Promise<boolean>;
+}
+
+/** A validated {@linkcode JobSpec} with all defaults applied. */
+export interface JobDefinition extends Pick<JobSpec<unknown, unknown>, "run" | "done" | "failed"> {
+  readonly maxAttempts: number;
+  readonly concurrency: number;
+  readonly timeout: number;
+}
+
+export function checkJob(spec: JobSpec<never, unknown>, defaultAttempts: number): JobDefinition {
+  checkKeys(spec, ["run", "done", "failed", "maxAttempts", "concurrency", "timeout"]);
+  const { run, done, failed } = spec as JobSpec<unknown, unknown>;
+  const { maxAttempts = defaultAttempts, concurrency = 1, timeout = DEFAULT_TIMEOUT_MS } = spec;
+  checkFunction(run, "run");
+  if (done !== undefined) checkFunction(done, "done");
+  if (failed !== undefined) checkFunction(failed, "failed");
+  checkNumber(maxAttempts, "maxAttempts", { whole: true, from: 1, orInfinity: true });
+  checkNumber(concurrency, "concurrency", { whole: true, from: 1, to: MAX_CONCURRENCY });
+  checkNumber(timeout, "timeout", TIMEOUT);
+  return { run, done, failed, maxAttempts, concurrency, timeout };
+}
+
+/** Stands in for a stored job that the code no longer defines. A later release may define it again. */
+export function defineMissingJob(name: string, maxAttempts: number): JobDefinition {
+  const run = (): never => {
+    throw new InvalidOptionError("name", name, "a defined job", {
+      message: `The key does not define the job ${JSON.stringify(name)}`,
+      hint: "Call ctx.job() with that name in init.",
+    });
+  };
+  return checkJob({ run }, maxAttempts);
+}

@@ -1,0 +1,142 @@
+// Runs the due jobs of one key during a turn, which is a call from the keeper. Because that call is
+// open while any job runs, the key stays active, and the keeper notices a crash.
+
+import type { JobSuspicion } from "../protocol.ts";
+import { Attempt } from "./attempt.ts";
+import type { LoadedJob } from "./job_changes.ts";
+import type { KeyJobs } from "./key_jobs.ts";
+import { type BegunJob, findBeginTime, findWakeTime, type Schedule } from "./schedule.ts";
+
+/** After this time, a turn ends as soon as no job runs, so that other keys get their turns. */
+const TURN_MS = 1_000;
+/** How often the wall clock is read during a long wait, because it can jump. */
+const CLOCK_CHECK_MS = 10_000;
+
+export class JobRunner {
+  readonly #jobs: KeyJobs;
+  /** The attempts that are running or recording their outcome, by idempotency key. */
+  readonly #attempts = new Map<string, Attempt>();
+  /** The records of the jobs that have just begun, which therefore need not be read again. */
+  readonly #records = new Map<string, string>();
+  #turn: Promise<number | null> | undefined;
+  #isFinishing = false;
+  #graceTimer: Disposable | undefined;
+  /** The reason why an attempt could not record its outcome. */
+  #failure: { readonly error: unknown } | undefined;
+  #onChange: (() => void) | undefined;
+
+  constructor(jobs: KeyJobs) {
+    this.#jobs = jobs;
+  }
+
+  /** Resolves with the time at which the key needs its next turn, or null if it has no jobs. */
+  runTurn(suspicion: JobSuspicion | undefined): Promise<number | null> {
+    const { lifetime } = this.#jobs.transactions.saved.cell;
+    const finish = (): void => void this.finish();
+    this.#isFinishing ||= lifetime.aborted;
+    lifetime.add(finish);
+    return this.#turn ??= this.#run(suspicion).finally(() => {
+      this.#turn = undefined;
+      this.#graceTimer?.[Symbol.dispose]();
+      lifetime.delete(finish);
+    });
+  }
+
+  /** Begins no further attempts. Resolves when the others have ended, or have been interrupted. */
+  async finish(): Promise<void> {
+    const { home, node: { host: { clock } } } = this.#jobs.transactions.saved;
+    this.#isFinishing = true;
+    if (this.#turn === undefined) return;
+    this.#graceTimer ??= clock.setTimeout(() => this.interrupt(), home.keeper.graceMs);
+    await this.#turn.catch(() => {});
+  }
+
+  /** Aborts the running attempts without counting them. */
+  interrupt(): void {
+    this.#isFinishing = true;
+    for (const attempt of this.#attempts.values()) attempt.abandon("the key's actor is stopping");
+    this.#onChange?.();
+  }
+
+  /** Whether the actor is about to stop, which can be the reason why an attempt throws. */
+  get isFinishing(): boolean {
+    return this.#isFinishing || this.#jobs.transactions.saved.cell.activity?.isSealed === true;
+  }
+
+  /** Called when a change to the jobs has been saved. */
+  scheduleSaved(begun: readonly LoadedJob[]): void {
+    const schedule = this.#jobs.saved as Schedule;
+    for (const { idempotencyKey, record } of begun) this.#records.set(idempotencyKey, record);
+    const remaining = new Set(listBegun(schedule).map(([, job]) => job.idempotencyKey));
+    for (const key of this.#records.keys()) if (!remaining.has(key)) this.#records.delete(key);
+    for (const [key, attempt] of this.#attempts) {
+      if (!remaining.has(key)) attempt.abandon("the job was cancelled");
+    }
+    this.#onChange?.();
+  }
+
+  async #run(suspicion: JobSuspicion | undefined): Promise<number | null> {
+    const jobs = this.#jobs;
+    const { clock } = jobs.transactions.saved.node.host;
+    const end = clock.now() + TURN_MS;
+    let launched = 0;
+    const mayLaunch = (): boolean => {
+      if (this.isFinishing) return false;
+      // A suspect runs alone, so that a crash shows which job is fatal.
+      if (suspicion !== undefined) return launched === 0;
+      return launched === 0 || this.#attempts.size > 0 || clock.now() < end;
+    };
+    await jobs.load();
+    while (this.#failure === undefined) {
+      const schedule = jobs.saved as Schedule;
+      const now = clock.wall();
+      let next = jobs.findEarliest(schedule.queues, findBeginTime);
+      for (const [name, job] of listBegun(schedule)) {
+        if (this.#attempts.has(job.idempotencyKey)) continue;
+        if (job.at > now) next = Math.min(next, job.at);
+        else if (mayLaunch()) {
+          launched++;
+          this.#launch(name, job, suspicion);
+        }
+      }
+      if (!mayLaunch()) next = Infinity;
+      // Every change to the jobs also begins those that are due.
+      if (next <= now) await jobs.transactions.request(() => void jobs.change("job"));
+      else if (this.#attempts.size > 0) await this.#waitForChange(next - now);
+      else return schedule.wake === null ? null : jobs.findEarliest(schedule.queues, findWakeTime);
+    }
+    throw this.#failure.error;
+  }
+
+  #launch(name: string, job: BegunJob, suspicion: JobSuspicion | undefined): void {
+    const key = job.idempotencyKey;
+    const attempt = new Attempt(this.#jobs, name, job);
+    this.#attempts.set(key, attempt);
+    void attempt.perform(this.#records.get(key), suspicion).then(
+      (isRecorded) => this.#isFinishing ||= !isRecorded,
+      (error) => this.#failure ??= { error },
+    ).then(() => {
+      this.#attempts.delete(key);
+      this.#onChange?.();
+    });
+    this.#records.delete(key);
+  }
+
+  #waitForChange(ms: number): Promise<void> {
+    const { clock } = this.#jobs.transactions.saved.node.host;
+    return new Promise((resolve) => {
+      const timer = ms === Infinity
+        ? undefined
+        : clock.setTimeout(resolve, Math.min(Math.ceil(ms), CLOCK_CHECK_MS));
+      const onChange = (): void => {
+        timer?.[Symbol.dispose]();
+        resolve();
+      };
+      this.#onChange = onChange;
+    });
+  }
+}
+
+function listBegun({ queues }: Schedule): (readonly [name: string, job: BegunJob])[] {
+  return queues.flatMap(({ name, begun }) => begun.map((job) => [name, job] as const));
+}

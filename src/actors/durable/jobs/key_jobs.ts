@@ -1,0 +1,156 @@
+// Implements `ctx.job()`: the job definitions and the schedule of one key, inside its actor.
+
+import { toJson } from "../../codec/json.ts";
+import { NO_META } from "../../cell/request.ts";
+import { InvalidOptionError } from "../../errors.ts";
+import { checkKeys, checkNumber, DELAY_RANGE } from "../../validate.ts";
+import { Changes } from "../changes.ts";
+import { checkName } from "../entries.ts";
+import { encodeId } from "../entry_ids.ts";
+import { MAX_VALUE_MIB } from "../records.ts";
+import type { Transaction } from "../transaction.ts";
+import type { Transactions } from "../transactions.ts";
+import {
+  checkJob,
+  defineMissingJob,
+  type Job,
+  type JobDefinition,
+  type JobSpec,
+  type JobStartOptions,
+} from "./job.ts";
+import { JobChanges, type LoadedJob, readJobEntries } from "./job_changes.ts";
+import { JobRunner } from "./job_runner.ts";
+import type { findWakeTime, JobId, Queue, Schedule } from "./schedule.ts";
+import { type JobRecord, parseSchedule, SCHEDULE_ENTRY } from "./stored_jobs.ts";
+
+const KEY_PREFIX_BYTES = 12;
+
+/** Reads nothing until a job is started, cancelled or due. */
+export class KeyJobs {
+  readonly transactions: Transactions;
+  /** The schedule after all finished transactions, and after all saved transactions. */
+  latest: Schedule | undefined;
+  saved: Schedule | undefined;
+  readonly #definitions = new Map<string, JobDefinition>();
+  #loading: Promise<void> | undefined;
+  #runner: JobRunner | undefined;
+  #keyPrefix: string | undefined;
+  #keyCount = 0;
+
+  constructor(transactions: Transactions) {
+    this.transactions = transactions;
+  }
+
+  get runner(): JobRunner {
+    return this.#runner ??= new JobRunner(this);
+  }
+
+  define<Input>(name: string, spec: JobSpec<Input, unknown>): Job<Input> {
+    const { cell, home } = this.transactions.saved;
+    checkName(name);
+    if (cell.state !== "starting" || this.#definitions.has(name)) {
+      throw new InvalidOptionError("name", name, "a new name", {
+        message: `The job "${name}" is defined twice, or after init`,
+        hint:
+          "Call ctx.job() once for each name in init, so that stored jobs can run after a crash.",
+      });
+    }
+    this.#definitions.set(name, checkJob(spec, home.keeper.maxAttempts));
+    return {
+      start: (input?: unknown, options: JobStartOptions = {}) => this.#start(name, input, options),
+      cancel: (id, options = {}) => this.#cancel(name, id, options),
+    };
+  }
+
+  definitionOf(name: string): JobDefinition {
+    const { maxAttempts } = this.transactions.saved.home.keeper;
+    return this.#definitions.get(name) ?? defineMissingJob(name, maxAttempts);
+  }
+
+  /** Returns the earliest of the times that `find` returns for `queues`. */
+  findEarliest(queues: readonly Queue[], find: typeof findWakeTime): number {
+    return Math.min(...queues.map((each) => find(each, this.definitionOf(each.name).concurrency)));
+  }
+
+  #start(name: string, input: unknown, options: JobStartOptions): void {
+    checkKeys(options, ["id", "delay"]);
+    const { id, delay = 0 } = options;
+    if (id !== undefined) encodeId(id);
+    checkNumber(delay, "delay", DELAY_RANGE);
+    const inherited = this.transactions.current?.meta;
+    const meta = inherited === NO_META ? undefined : inherited;
+    const record: JobRecord = { idempotencyKey: this.#createIdempotencyKey(), id, meta, input };
+    const json = toJson(record, "job", MAX_VALUE_MIB);
+    const now = this.transactions.saved.cell.sender.clock.wall();
+    const due = delay === 0 ? Math.floor(now) : Math.ceil(now + delay);
+    this.change("job.start()", json.length).add(name, id, json, due);
+  }
+
+  #cancel(name: string, id: JobId, options: { abort?: boolean | undefined }): Promise<boolean> {
+    encodeId(id);
+    checkKeys(options, ["abort"]);
+    const { abort = false } = options;
+    if (typeof abort !== "boolean") throw new InvalidOptionError("abort", abort, "true or false");
+    return this.change("job.cancel()", 0).cancel(name, id, abort);
+  }
+
+  /** Starts a job again that was kept as failed. Without its ID, it cannot replace a newer job. */
+  restore(name: string, record: JobRecord): void {
+    const json = JSON.stringify({ ...record, id: undefined });
+    const now = this.transactions.saved.cell.sender.clock.wall();
+    this.change("job.start()", json.length).add(name, undefined, json, Math.floor(now));
+  }
+
+  /** A stored counter would repeat its values after the key is deleted. */
+  #createIdempotencyKey(): string {
+    if (this.#keyPrefix === undefined) {
+      const { cell, home, node: { host } } = this.transactions.saved;
+      const origin = [cell.keyed, home.key, cell.id, host.clock.wall(), host.random.hex(16)];
+      const hash = host.hashing.sha256().update(new TextEncoder().encode(JSON.stringify(origin)));
+      const bytes = hash.digest().subarray(0, KEY_PREFIX_BYTES);
+      this.#keyPrefix = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
+    }
+    return `${this.#keyPrefix}-${++this.#keyCount}`;
+  }
+
+  /** Resolves with `latest`. */
+  async load(): Promise<Schedule> {
+    if (this.latest !== undefined) return this.latest;
+    await (this.#loading ??= readJobEntries(this.transactions.saved, SCHEDULE_ENTRY)
+      .then((entries) => void (this.latest = this.saved = parseSchedule(entries)))
+      .finally(() => this.#loading = undefined));
+    return this.load();
+  }
+
+  /**
+   * Returns the current transaction's changes to the jobs.
+   *
+   * @param size the size of a new record, which counts toward the limits of the transaction
+   * @throws TransactionError outside a transaction
+   */
+  change(operation: string, size?: number): JobChanges {
+    const own = this.transactions.change(operation, size);
+    const transaction = this.transactions.current as Transaction;
+    own.grow(size ?? 0);
+    if (own.jobs === undefined) {
+      own.jobs = new Changes();
+      transaction.participant = new JobChanges(this, own.jobs);
+    }
+    return transaction.participant as JobChanges;
+  }
+
+  /** Called when a transaction that has changed the jobs has finished. */
+  adopt(schedule: Schedule, begun: readonly LoadedJob[]): void {
+    this.latest = schedule;
+    this.transactions.saved.whenSaved((error) => {
+      if (error !== undefined) return;
+      this.saved = schedule;
+      if (begun.length > 0 || this.#runner !== undefined) this.runner.scheduleSaved(begun);
+    });
+  }
+
+  /** Aborts the running attempts, because the actor exits. */
+  close(): void {
+    this.#runner?.interrupt();
+  }
+}

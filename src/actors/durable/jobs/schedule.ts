@@ -1,0 +1,116 @@
+// Decides which jobs of a key begin, and when the key must next be woken. Pure.
+
+import type { StoredId } from "../records.ts";
+
+/** The ID of a job's entry. Positions sort by due time, and then by the order of the starts. */
+export type Position = StoredId;
+
+export type JobId = string | number;
+
+/** The part of a waiting job that scheduling needs. */
+export interface WaitingJob {
+  readonly position: Position;
+  readonly idempotencyKey: string;
+  readonly id?: JobId | undefined;
+}
+
+/** A job that has begun and not ended. It is running, interrupted, or waiting for a retry. */
+export interface BegunJob extends WaitingJob {
+  /** The time from which the next attempt may run. */
+  readonly at: number;
+  /** The number of failed attempts, and the latest error in one line. */
+  readonly attempts: number;
+  readonly error: string | null;
+  /** Whether the latest attempt ran alone, so that a crash can be attributed to this job. */
+  readonly isIsolated?: boolean | undefined;
+}
+
+/** The jobs of one name. Only their number is kept of the waiting jobs, which can be millions. */
+export interface Queue {
+  readonly name: string;
+  readonly waiting: number;
+  /** The position of the first waiting job. */
+  readonly next: Position | null;
+  readonly begun: readonly BegunJob[];
+}
+
+/** The summary of a key's jobs. This JSON is part of the stored format. */
+export interface Schedule {
+  /** The number of jobs that have been started since the key last had none. */
+  readonly started: number;
+  /** The time from which the key has work, or null if it has no jobs. */
+  readonly wake: number | null;
+  readonly queues: readonly Queue[];
+}
+
+export const NO_JOBS: Schedule = { started: 0, wake: null, queues: [] };
+
+const POSITION_TAG = "03";
+const POSITION_DIGITS = 14;
+
+/** Above every position. */
+export const LAST_POSITION: Position = "04";
+
+export function toPosition(due: number, number: number): Position {
+  const toHex = (value: number): string => value.toString(16).padStart(POSITION_DIGITS, "0");
+  return POSITION_TAG + toHex(due) + toHex(number);
+}
+
+export function dueOf(position: Position): number {
+  return parseInt(position.slice(POSITION_TAG.length, -POSITION_DIGITS), 16);
+}
+
+export function createQueue(name: string): Queue {
+  return { name, waiting: 0, next: null, begun: [] };
+}
+
+export function addWaiting(queue: Queue, position: Position): Queue {
+  const next = queue.next !== null && queue.next < position ? queue.next : position;
+  return { ...queue, waiting: queue.waiting + 1, next };
+}
+
+/** If the first job is removed, `next` is only a lower bound until {@linkcode beginDueJobs}. */
+export function removeWaiting(queue: Queue): Queue {
+  return { ...queue, waiting: queue.waiting - 1, next: queue.waiting > 1 ? queue.next : null };
+}
+
+/** Returns the time at which the first waiting job may begin, or `Infinity` if it has no place. */
+export function findBeginTime({ next, begun }: Queue, concurrency: number): number {
+  return next === null || begun.length >= concurrency ? Infinity : dueOf(next);
+}
+
+/** Returns how many waiting jobs {@linkcode beginDueJobs} needs: one for each place, and the next. */
+export function countCandidates({ waiting, begun }: Queue, concurrency: number): number {
+  return Math.min(waiting, Math.max(0, concurrency - begun.length) + 1);
+}
+
+/** @param candidates the first waiting jobs, in order */
+export function beginDueJobs(
+  queue: Queue,
+  candidates: readonly WaitingJob[],
+  concurrency: number,
+  now: number,
+): Queue {
+  const begun = [...queue.begun];
+  for (const { position, idempotencyKey, id } of candidates) {
+    if (begun.length >= concurrency || dueOf(position) > now) break;
+    begun.push({ position, idempotencyKey, id, at: Math.floor(now), attempts: 0, error: null });
+  }
+  const count = begun.length - queue.begun.length;
+  const next = candidates[count]?.position ?? null;
+  return { name: queue.name, waiting: queue.waiting - count, next, begun };
+}
+
+/** Returns the earliest time at which a job of the queue may run, which can be in the past. */
+export function findWakeTime(queue: Queue, concurrency: number): number {
+  return Math.min(findBeginTime(queue, concurrency), ...queue.begun.map(({ at }) => at));
+}
+
+export function findBegun(
+  { queues }: Schedule,
+  name: string,
+  idempotencyKey: string,
+): BegunJob | undefined {
+  const queue = queues.find((each) => each.name === name);
+  return queue?.begun.find((job) => job.idempotencyKey === idempotencyKey);
+}

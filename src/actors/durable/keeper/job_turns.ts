@@ -1,0 +1,145 @@
+// The keys with due jobs, as work for a scheduler. The actor of a key decides which jobs run.
+
+import { NoProcError, StoreError } from "../../errors.ts";
+import { describeReason } from "../../exit_reason.ts";
+import { dueOf, type Schedule } from "../jobs/schedule.ts";
+import { findNewSchedule } from "../jobs/stored_jobs.ts";
+import { type JobSuspicion, RUN_JOBS_METHOD } from "../protocol.ts";
+import type { Commit } from "../records.ts";
+import { type JobStatus, MAX_EXAMPLES } from "../status.ts";
+import { FIRST_RETRY_MS } from "../retries.ts";
+import { classifyFailure } from "./failures.ts";
+import type { StateKeeper } from "./keeper.ts";
+import type { Next, Work, WorkSource } from "./scheduler.ts";
+import { PROCESS_ENDED } from "./suspicions.ts";
+
+/** A single crash is usually unrelated to the jobs that it interrupts. */
+const MIN_SUSPICIOUS_CRASHES = 2;
+
+interface Wake extends Work {
+  /** The ID of the stored message, from which a scan continues. */
+  readonly message?: number;
+  /** The consecutive turns that ended in a crash which a job may have caused. */
+  suspicion?: JobSuspicion | undefined;
+}
+
+export class JobTurns implements WorkSource {
+  readonly #keeper: StateKeeper;
+  /** The latest schedules of the keys that have jobs in progress. */
+  readonly #schedules = new Map<string, Schedule>();
+  /** When each running turn began, by key. */
+  readonly #running = new Map<string, number>();
+
+  constructor(keeper: StateKeeper) {
+    this.#keeper = keeper;
+  }
+
+  async list(since: number, last: Wake | undefined, limit: number): Promise<Wake[]> {
+    const from = { due: last?.position ?? since, id: (last?.message ?? -1) + 1 };
+    const heads = await this.#keeper.table.jobs.listDelayed(from, limit);
+    return heads.map(({ key, due, id }) => ({ ...createWake(key, due), message: id }));
+  }
+
+  report(failure: object): void {
+    this.#keeper.emit("job.failed", failure);
+  }
+
+  /** Schedules the key's next turn after a save of `jobs`, which may have failed. */
+  expect(key: string, jobs: Commit): void {
+    const schedule = findNewSchedule(jobs);
+    if (schedule === undefined) return;
+    this.#remember(key, schedule);
+    this.#wakeAt(key, schedule.wake);
+  }
+
+  #remember(key: string, schedule: Schedule): void {
+    if (schedule.queues.some(({ begun }) => begun.length > 0)) this.#schedules.set(key, schedule);
+    else this.#schedules.delete(key);
+  }
+
+  #wakeAt(key: string, time: number | null): void {
+    if (time === null) return;
+    const { jobs, timing: { ctx: { clock } } } = this.#keeper;
+    if (time <= clock.wall()) jobs.push(createWake(key, time));
+    else jobs.expect(time);
+  }
+
+  async run(work: Wake): Promise<Next> {
+    const { host, suspicions, timing } = this.#keeper;
+    if (!host.owns(work.key) || timing.isStopped) return "done";
+    return await suspicions.guard(work, async (deaths) => {
+      const { key } = work;
+      const suspicion = deaths > 0 ? { crashes: deaths, error: PROCESS_ENDED } : work.suspicion;
+      const isSuspect = deaths > 0 || (suspicion?.crashes ?? 0) >= MIN_SUSPICIOUS_CRASHES;
+      const args = isSuspect ? [suspicion] : [];
+      this.#running.set(key, timing.ctx.clock.wall());
+      try {
+        this.#wakeAt(key, await host.call(key, RUN_JOBS_METHOD, args) as number | null);
+        return "done";
+      } catch (error) {
+        return this.#recover(work, error);
+      } finally {
+        this.#running.delete(key);
+      }
+    });
+  }
+
+  /** The scheduler reports a thrown error, and retries with a growing delay. */
+  #recover(work: Wake, error: unknown): Next {
+    const kind = classifyFailure(error);
+    if (kind === "busy") return { ms: FIRST_RETRY_MS };
+    if (kind === "storage" || !(error instanceof NoProcError) || !error.reason) throw error;
+    // A job's own errors never crash its key, but it can end a thread or have its save rejected.
+    const { reason } = error;
+    if (reason.kind !== "error" || reason.error instanceof StoreError) {
+      const crashes = (work.suspicion?.crashes ?? 0) + 1;
+      work.suspicion = { crashes, error: `the key crashed (${describeReason(reason)})` };
+    }
+    return { ms: FIRST_RETRY_MS };
+  }
+
+  readStatus(): JobStatus {
+    const { host, jobs, timing } = this.#keeper;
+    const now = timing.ctx.clock.wall();
+    const running: JobStatus["runningJobs"]["examples"][number][] = [];
+    const late: JobStatus["lateJobs"]["examples"][number][] = [];
+    const failing: JobStatus["failingJobs"]["examples"][number][] = [];
+    for (const { key, failures, error, retryAt } of jobs.begun) {
+      if (error !== null && host.owns(key)) {
+        failing.push({ key, attempts: failures, error, retryAt });
+      }
+    }
+    for (const [key, { queues }] of this.#schedules) {
+      const since = this.#running.get(key);
+      if (since === undefined && !host.owns(key)) {
+        this.#schedules.delete(key);
+        continue;
+      }
+      for (const { name: job, waiting, next, begun } of queues) {
+        const delay = next === null ? 0 : now - dueOf(next);
+        if (delay > 0) late.push({ key, job, ms: Math.round(delay), waiting });
+        for (const { at, attempts, error } of begun) {
+          if (error !== null) failing.push({ key, job, attempts, error, retryAt: at });
+          if (at > now) continue;
+          if (since === undefined) late.push({ key, job, ms: Math.round(now - at), waiting });
+          else running.push({ key, job, ms: Math.round(now - Math.max(at, since)) });
+        }
+      }
+    }
+    return {
+      runningJobs: listLongest(running),
+      lateJobs: listLongest(late),
+      failingJobs: { count: failing.length, examples: failing.slice(0, MAX_EXAMPLES) },
+    };
+  }
+}
+
+function createWake(key: string, due: number): Wake {
+  return { id: key, key, position: due, due, failures: 0, error: null };
+}
+
+function listLongest<T extends { readonly ms: number }>(
+  all: T[],
+): { count: number; examples: T[] } {
+  return { count: all.length, examples: all.sort((a, b) => b.ms - a.ms).slice(0, MAX_EXAMPLES) };
+}

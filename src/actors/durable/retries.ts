@@ -1,0 +1,17 @@
+// The delays and the recorded errors of failed alarms, messages and jobs.
+
+export const FIRST_RETRY_MS = 1_000;
+export const MAX_RETRY_MS = 60_000;
+/** Work is kept as failed after this many recorded attempts that ended their processes. */
+export const MAX_FATAL_ATTEMPTS = 3;
+const MAX_ERROR_CHARS = 1_000;
+
+export function retryDelay(failures: number): number {
+  return Math.min(FIRST_RETRY_MS * 2 ** (failures - 1), MAX_RETRY_MS);
+}
+
+/** Returns a short line that every database accepts. */
+export function summarizeError(error: Error): string {
+  return `${error.name}: ${error.message}`.slice(0, MAX_ERROR_CHARS)
+    .replace(/\s+/g, " ").replace(/[\0\p{Cs}]/gu, "\ufffd");
+}
