@@ -59,6 +59,11 @@ export interface StateTable {
   /** Resolves when `commit` is durable. After a rejection, it cannot take effect any later. */
   save(key: string, commit: Commit, epoch?: number, writer?: ActorId): Promise<void>;
   /**
+   * Returns whether `error`, or a copy of it, says that the database refuses the data itself, as a
+   * constraint does. Other errors are outages.
+   */
+  isRejection?(error: unknown): boolean;
+  /**
    * Returns the first `limit` alarms at or after `from`, whether they are due or not. They are
    * ordered by time, and then by any fixed order of keys that begins with the empty string.
    */
@@ -106,10 +111,12 @@ export interface StateTable {
  * `\uXXXX` sequence, because databases reject or merge the last two.
  */
 export function escapeKey(key: string): string {
-  return key.replace(
-    /[\\\0\p{Cs}]/gu,
-    (c) => `\\u${c.charCodeAt(0).toString(16).padStart(4, "0")}`,
-  );
+  return key.replace(/[\\\0\p{Cs}]/gu, escapeCharacter);
+}
+
+/** Returns the `\uXXXX` sequence of one UTF-16 code unit. */
+export function escapeCharacter(character: string): string {
+  return `\\u${character.charCodeAt(0).toString(16).padStart(4, "0")}`;
 }
 
 /** Reverses {@linkcode escapeKey}. */

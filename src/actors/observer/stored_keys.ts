@@ -102,7 +102,10 @@ export interface StoredKeys<T = unknown> {
   delete(key: string): Promise<boolean>;
   /** Queues the key's failed messages again, or only the message `id`, and returns their number. */
   retry(key: string, id?: number): Promise<number>;
-  /** Removes the key's failed messages, or only the message `id`, and returns their number. */
+  /**
+   * Removes the key's failed messages, or only the message `id`, which may also be queued or
+   * delayed. Returns the number of removed messages.
+   */
   discard(key: string, id?: number): Promise<number>;
 }
 

@@ -4,6 +4,7 @@ import { jobsNameOf } from "../../actors/durable/jobs/stored_jobs.ts";
 import { measureCommit } from "../../actors/durable/records.ts";
 import type { StateTable } from "../../actors/durable/table.ts";
 import type { Clock } from "../../actors/mod.ts";
+import { classifyFailure } from "./database/database.ts";
 import { PostgresData } from "./database/postgres_data.ts";
 import type { HeldShard } from "./held_shard.ts";
 import type { Membership } from "./membership.ts";
@@ -60,6 +61,7 @@ export function openShardTable(
         totals.commitMs += clock.now() - began;
       }) ?? disown();
     },
+    isRejection: (error) => classifyFailure(error) === "rejected",
     send: (message, request) => sends.add(message, request),
     listAlarms: (...page) => scan((open) => database.listAlarms(name, open, ...page)),
     listQueues: (...page) => scan((open) => database.listQueues(name, open, ...page)),

@@ -11,6 +11,7 @@ import { root } from "../../root.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { openRecords } from "./contract.ts";
+import { sendRejectedValue } from "./keeper/rejections.ts";
 import { createDatabase, useTables } from "./sqlite_tables.ts";
 import { checkTable, checkTableLimits } from "./table_contract.ts";
 
@@ -207,4 +208,18 @@ test("readSqlitePages() reads a database that has no additions", async () => {
   const tables = [];
   for await (const { table } of readSqlitePages(sqliteStorage(path))) tables.push(table);
   assert.deepEqual(tables, ["state"]);
+});
+
+test("a message whose value a trigger or an index rejects is kept as failed", async () => {
+  for (
+    const sql of [
+      `CREATE TRIGGER guard BEFORE INSERT ON troupe_state WHEN new.value LIKE '%bad%'
+        BEGIN SELECT RAISE(ABORT, 'forbidden'); END`,
+      `CREATE INDEX guard ON troupe_state (json(replace(value, 'bad', '"')))`,
+    ]
+  ) {
+    await using db = await createDatabase();
+    const error = await sendRejectedValue(sqliteStorage(db.path), () => db.connection.exec(sql));
+    assert.match(error, /forbidden|malformed JSON/);
+  }
 });

@@ -9,17 +9,22 @@ import {
 } from "../../errors.ts";
 import { isAbnormal } from "../../exit_reason.ts";
 import { MaxActiveError } from "../../supervision/errors.ts";
+import type { StateTable } from "../table.ts";
 
 /** Returns whether `error` says only that the key's actor was stopped, or runs elsewhere. */
 export function isMove(error: unknown): boolean {
   return error instanceof NoProcError && (error.delivered === "no" || !isAbnormal(error.reason));
 }
 
-/** Only `thrown` and `refused` count as attempts of a message. */
-export function classifyFailure(error: unknown): "busy" | "storage" | "refused" | "thrown" {
+/** `busy` and `outage` do not count as attempts of a message. */
+export function classifyFailure(
+  error: unknown,
+  table: Pick<StateTable, "isRejection">,
+): "busy" | "outage" | "rejected" | "refused" | "thrown" {
   const isFull = error instanceof MailboxFullError || error instanceof MaxActiveError;
   if (isFull || isMove(error)) return "busy";
-  if (unwrap(error) instanceof StoreError) return "storage";
+  const inner = unwrap(error);
+  if (inner instanceof StoreError) return table.isRejection?.(inner.cause) ? "rejected" : "outage";
   return error instanceof Refusal ? "refused" : "thrown";
 }
 

@@ -121,18 +121,29 @@ export class Limits {
   }
 }
 
+interface Window {
+  size: number;
+  running: number;
+  /** The number of running and waiting tasks that must run alone. */
+  alone: number;
+  readonly waiting: LinkedQueue<() => void>;
+}
+
 /** Runs only as many tasks of each key together as finish within `BATCH_MS`. */
 export class Pacer {
-  readonly #keys = new Map<
-    string,
-    { size: number; running: number; waiting: LinkedQueue<() => void> }
-  >();
+  readonly #keys = new Map<string, Window>();
 
-  async run<T>(key: string, clock: Clock, task: () => Promise<T>): Promise<T> {
+  async run<T>(
+    key: string,
+    clock: Clock,
+    task: () => Promise<T>,
+    isAlone: boolean = false,
+  ): Promise<T> {
     const window = this.#keys.get(key) ??
-      { size: 1, running: 0, waiting: new LinkedQueue<() => void>() };
+      { size: 1, running: 0, alone: 0, waiting: new LinkedQueue<() => void>() };
     this.#keys.set(key, window);
-    if (window.running < window.size) window.running++;
+    if (isAlone) window.alone++;
+    if (hasRoom(window)) window.running++;
     else await new Promise<void>((resolve) => window.waiting.push(resolve));
     const began = clock.now();
     try {
@@ -143,14 +154,17 @@ export class Pacer {
         MAX_BATCH_MESSAGES,
         isQuick ? window.size + 1 : Math.ceil(window.size / 2),
       );
-      for (
-        window.running--;
-        window.running < window.size && window.waiting.size > 0;
-        window.running++
-      ) {
+      if (isAlone) window.alone--;
+      window.running--;
+      while (hasRoom(window) && window.waiting.size > 0) {
+        window.running++;
         window.waiting.shift()!();
       }
       if (window.running === 0) this.#keys.delete(key);
     }
   }
+}
+
+function hasRoom({ size, running, alone }: Window): boolean {
+  return running < (alone > 0 ? 1 : size);
 }

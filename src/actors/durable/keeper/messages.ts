@@ -25,6 +25,8 @@ export class Messages {
   /** When the removal of the last message of each running batch reached the keeper, by its ID. */
   readonly #handledAt = new Map<number, number>();
   readonly #pacer = new Pacer();
+  /** After a rejected commit, the messages up to this ID run alone, which shows the cause. */
+  readonly #aloneThrough = new WeakMap<Work, number>();
 
   constructor(keeper: StateKeeper) {
     this.#keeper = keeper;
@@ -39,7 +41,10 @@ export class Messages {
 
   readonly delayed: WorkSource = {
     report: this.queues.report,
-    run: (work) => this.#pacer.run(work.key, this.#keeper.timing.ctx.clock, () => this.#run(work)),
+    run: (work) => {
+      const { clock } = this.#keeper.timing.ctx;
+      return this.#pacer.run(work.key, clock, () => this.#run(work), this.#aloneThrough.has(work));
+    },
     list: async (since, last, limit) => {
       const from = { due: last?.position ?? since, id: Number(last?.id ?? -1) + 1 };
       const heads = await this.#keeper.table.listDelayed(from, limit);
@@ -63,12 +68,13 @@ export class Messages {
     }
     const isQueue = typeof id === "string";
     const room = Math.min(MAX_BATCH_MESSAGES, Math.ceil(settings.capacity / 2));
-    const limit = work.failures > 0 ? 1 : room;
+    const limit = work.failures > 0 || this.#aloneThrough.has(work) ? 1 : room;
     const messages = isQueue
       ? await table.readMessages(key, "queued", 0, limit)
       : await this.#reread({ key, id, status: "delayed" });
     const [head] = messages;
     if (head === undefined) return "done";
+    if (head.id > (this.#aloneThrough.get(work) ?? Infinity)) this.#aloneThrough.delete(work);
     work.due = head.due;
     // A queued message does not wait for the clock of its sender.
     const ms = (head.attempts === 0 ? isQueue : isHurried) ? 0 : head.due - clock.wall();
@@ -130,7 +136,9 @@ export class Messages {
     const ms = this.#handledAt.get(last)! - began;
     this.#handledAt.delete(last);
     for (const [index, result] of results.entries()) {
-      if (result.status === "rejected") return this.#recover(work, messages[index]!, result.reason);
+      if (result.status === "rejected") {
+        return this.#recover(work, messages[index]!, last, result.reason);
+      }
       if (result.value !== true) return index > 0 ? "again" : { ms: FIRST_RETRY_MS };
     }
     for (const method of methods) this.#costs.set(method, ms / replies.length);
@@ -144,15 +152,28 @@ export class Messages {
     return "done";
   }
 
-  /** The message's removal may have been saved although its delivery has failed. */
-  async #recover(work: Work, delivered: StoredMessage, error: unknown): Promise<Next> {
+  /**
+   * The message's removal may have been saved although its delivery has failed.
+   *
+   * @param last the ID of the last message in the same batch
+   */
+  async #recover(
+    work: Work,
+    delivered: StoredMessage,
+    last: number,
+    error: unknown,
+  ): Promise<Next> {
     await this.#keeper.settled(work.key);
     if (this.#keeper.timing.isStopped) return "done";
     const [message] = await this.#reread(delivered);
     if (message === undefined) return "again";
-    const kind = classifyFailure(error);
-    if (kind === "storage") throw error;
+    const kind = classifyFailure(error, this.#keeper.table);
+    if (kind === "outage") throw error;
     if (kind === "busy") return { ms: FIRST_RETRY_MS };
+    if (kind === "rejected" && !this.#aloneThrough.has(work)) {
+      this.#aloneThrough.set(work, last);
+      return { ms: 0 };
+    }
     return await this.#recordAttempt(work, message, toError(error), kind === "refused");
   }
 

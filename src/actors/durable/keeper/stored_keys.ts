@@ -144,10 +144,15 @@ export async function repairKey(
       const due = Math.floor(ctx.clock.wall());
       const fresh = { status: "queued", due, attempts: 0, error: null } as const;
       let count = 0;
-      for await (const ids of listFailedIds(table, key, repair.id)) {
-        const progress = ids.map((id) => ({ id, ...fresh }));
-        await save(repair.kind === "retry" ? { progress } : { handled: ids });
-        count += ids.length;
+      const isAnyStatus = repair.kind === "discard" && repair.id !== undefined;
+      // A message can fail meanwhile, so the failed messages are read last.
+      const statuses = isAnyStatus ? ["queued", "delayed", "failed"] as const : ["failed"] as const;
+      for (const status of statuses) {
+        for await (const ids of listIds(table, key, status, repair.id)) {
+          const progress = ids.map((id) => ({ id, ...fresh }));
+          await save(repair.kind === "retry" ? { progress } : { handled: ids });
+          count += ids.length;
+        }
       }
       return count;
     }
@@ -156,13 +161,14 @@ export async function repairKey(
   }
 }
 
-async function* listFailedIds(
+async function* listIds(
   table: StateTable,
   key: string,
+  status: StoredMessage["status"],
   only: number | undefined,
 ): AsyncGenerator<number[]> {
   for (let from = only ?? 0;;) {
-    const messages = await table.readMessages(key, "failed", from, MESSAGES_PER_COMMIT);
+    const messages = await table.readMessages(key, status, from, MESSAGES_PER_COMMIT);
     const ids = messages.map(({ id }) => id).filter((id) => id === (only ?? id));
     if (ids.length === 0) return;
     yield ids;

@@ -8,6 +8,8 @@ import type { Clock } from "../../mod.ts";
 import { errorMessage } from "../../util/is_error.ts";
 
 const BUSY_POLL_MS = 10;
+/** The low byte of the extended result codes of all constraints. */
+const SQLITE_CONSTRAINT = 19;
 
 export type SqlValue = string | number | Uint8Array | null;
 
@@ -114,6 +116,14 @@ export function isBusy(error: unknown): boolean {
   return /database is locked|(within|inside) a transaction|busy executing a query/.test(
     errorMessage(error),
   );
+}
+
+/** Returns whether a constraint, a trigger or the expression of an index has refused a row. */
+export function isRejection(error: unknown): boolean {
+  // `node:sqlite` has the numeric code, and the other drivers have its name.
+  const { errcode, code } = Object(error);
+  return (errcode & 0xff) === SQLITE_CONSTRAINT || /^SQLITE_CONSTRAINT/.test(code) ||
+    /malformed JSON|integer overflow|string or blob too big/.test(errorMessage(error));
 }
 
 /** Repeats `work` for up to `ms` while the database is busy. SQLite's own wait blocks the thread. */

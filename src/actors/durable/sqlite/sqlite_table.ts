@@ -24,7 +24,7 @@ import {
 import { countChanges, STATUSES } from "./apply_commits.ts";
 import { decodeColumns, IS_BINARY, selectText } from "./columns.ts";
 import type { Database } from "./database.ts";
-import type { SqlValue } from "./driver.ts";
+import { isRejection, type SqlValue } from "./driver.ts";
 import { SqliteClears } from "./sqlite_clears.ts";
 import { Writer } from "./writer.ts";
 
@@ -87,6 +87,10 @@ export class SqliteTable implements StateTable {
 
   save(key: string, commit: Commit): Promise<void> {
     return this.#writer.write(escapeKey(key), commit);
+  }
+
+  isRejection(error: unknown): boolean {
+    return isRejection(Object(error).cause);
   }
 
   send(message: SentMessage): Promise<void> {

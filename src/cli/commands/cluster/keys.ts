@@ -47,7 +47,9 @@ export const keys: CliCommand = {
       new Option("--set <json>", "replace the value; - reads it from stdin"),
       new Option("--delete", "delete the key with its entries, messages and saved outcomes"),
       new Option("--retry [id]", "retry a failed message (default: all)").argParser(parseId),
-      new Option("--discard [id]", "discard a failed message (default: all)").argParser(parseId),
+      new Option("--discard [id]", "discard any message (default: all failed ones)").argParser(
+        parseId,
+      ),
     ];
     for (const option of changes) {
       command.addOption(option.conflicts(CHANGES.filter((name) => name !== option.name())));
@@ -110,7 +112,8 @@ function describeReply(name: string, { action, id }: KeysRequest, reply: KeysRep
       ? [`set the value of ${name}, which had none`]
       : [`replaced the value of ${name}, which was:`, formatValue(previous)];
   }
-  if (id && count === 0) throw new ConsoleError(`${name} has no failed message ${id}`);
+  const noun = id && action === "discard" ? "message" : "failed message";
+  if (id && count === 0) throw new ConsoleError(`${name} has no ${noun} ${id}`);
   const verb = action === "retry" ? "queued" : "discarded";
-  return [`${verb} ${pluralize(count, "failed message")} of ${name}`];
+  return [`${verb} ${pluralize(count, noun)} of ${name}`];
 }

@@ -3,7 +3,7 @@
 import { Buffer } from "node:buffer";
 import { listScopes, markerName } from "../../../actors/durable/clears.ts";
 import { jobsNameOf } from "../../../actors/durable/jobs/stored_jobs.ts";
-import { escapeKey } from "../../../actors/durable/table.ts";
+import { escapeCharacter, escapeKey } from "../../../actors/durable/table.ts";
 import type { SqlValue } from "../../database/sql.ts";
 import { shardOf } from "../table.ts";
 import type { RowAddress, Write } from "./key_data.ts";
@@ -36,6 +36,11 @@ export function encodeBytes(bytes: Uint8Array): string {
   return `\\x${Buffer.from(bytes).toString("hex")}`;
 }
 
+/** Every server encoding accepts the result, and `unescapeKey()` reverses it. */
+function escapeToAscii(text: string): string {
+  return escapeKey(text).replace(/[\x80-\uffff]/g, escapeCharacter);
+}
+
 /** Returns the argument `changes`, or undefined if `troupe_save` is sufficient. */
 export function encodeChanges(writes: readonly Write[]): string | undefined {
   let changes: Record<string, object[]> | undefined;
@@ -60,7 +65,7 @@ export function encodeChanges(writes: readonly Write[]): string | undefined {
     }
     for (const i of commit.handled ?? []) add("handled", { n, k, i });
     for (const { id: i, status: q, due: t, attempts: a, error } of commit.progress ?? []) {
-      add("progress", { n, k, i, q, t: Math.ceil(t), a, e: error && escapeKey(error) });
+      add("progress", { n, k, i, q, t: Math.ceil(t), a, e: error && escapeToAscii(error) });
     }
     for (const { name, key, status: q, due: t, body: v } of commit.sent ?? []) {
       add("messages", { n: escapeKey(name), k: escapeKey(key), s: shardOf(key, SHARDS), q, t, v });

@@ -35,6 +35,7 @@ const INSPECT = `SELECT relname AS name, c.oid,
   FROM pg_proc WHERE pronamespace = to_regnamespace($1) AND proname = ANY($2)`;
 
 const LOCK = "SELECT pg_advisory_xact_lock(hashtext('troupe'));";
+const READ_ENCODING = "SELECT current_setting('server_encoding') AS encoding";
 const READ_FORMAT = "SELECT max(version) AS version FROM troupe_format";
 const REMOVE_BATCHES = `DELETE FROM troupe_batches WHERE id IN (SELECT id FROM troupe_batches
   WHERE id NOT IN (SELECT id FROM troupe_members) FOR UPDATE SKIP LOCKED)`;
@@ -64,11 +65,21 @@ export class TableSetup {
       });
     }
     if (await this.inspect(query)) await query(REMOVE_BATCHES, []);
+    await this.#checkEncoding(query);
     const exposed = [...this.#found.values()].filter((row) => row["exposed"]);
     if (exposed.length === 0) return;
     const tables = this.#schema.qualify(exposed.map(({ name }) => name).join(", "));
     const fix = `REVOKE ALL ON ${tables} FROM PUBLIC, ${exposed[0]!["exposed"]}`;
     this.#warn("grants", `the clients of a data API may have access to all keys. Run: ${fix}`);
+  }
+
+  async #checkEncoding(query: Query): Promise<void> {
+    const encoding = (await query(READ_ENCODING, []))[0]?.["encoding"];
+    // SQL_ASCII stores any bytes.
+    if (encoding === "UTF8" || encoding === "SQL_ASCII") return;
+    const problem = `the database's encoding is ${encoding}, so it rejects keys, values and ` +
+      "messages with characters outside that encoding. Use a database with the encoding UTF8";
+    this.#warn("encoding", problem);
   }
 
   async #checkFormat(query: Query): Promise<void> {

@@ -103,6 +103,19 @@ for (const [title, storage] of Object.entries(STORAGES)) {
       assert.deepEqual(await app.readAfter(20_000, "b"), []);
     });
 
+    test("can be discarded by their IDs while they wait", async () => {
+      await using app = await openInboxes(storage(), { onRun: failOnBad });
+      await app.post("a", ["bad", 1]);
+      await app.post("a", [2], 30_000);
+      await app.world.advance(20_000);
+      const stored = storedKeys(app.world.registry, "inbox");
+      const [bad, , delayed] = (await stored.get("a")).messages;
+      assert.deepEqual([await stored.discard("a"), await stored.retry("a", bad.id)], [0, 0]);
+      for (const { id } of [bad, delayed]) assert.equal(await stored.discard("a", id), 1);
+      assert.deepEqual(await app.readAfter(1_500, "a"), [1]);
+      assert.deepEqual(await app.readAfter(20_000, "a"), [1]);
+    });
+
     for (const [behavior, wait] of Object.entries(ENDLESS_WAITS)) {
       test(`lose no attempt to a repair, if they ${behavior}`, async () => {
         let runs = 0;
@@ -239,6 +252,26 @@ test("a failed save is not an attempt", async () => {
   await using app = await openInboxes(storageWith(() => ({ save }), rows), { maxAttempts: 1 });
   assert.deepEqual(await app.readAfter(8_000, "a"), [1]);
 });
+
+for (const delay of [0, 10]) {
+  test(`a rejected save fails only the message that causes it (delay: ${delay})`, async () => {
+    const rows = new MemoryStore().rows("inbox");
+    const storage = storageWith((ctx) => ({
+      async save(key, commit) {
+        await ctx.sleep(5);
+        if (commit.row?.value.includes("bad")) throw new Error("constraint");
+        rows.save(key, commit);
+      },
+      isRejection: (error) => error.message === "constraint",
+    }), rows);
+    await using app = await openInboxes(storage, { maxAttempts: 1 });
+    await app.post("a", range(60).map((n) => n % 20 === 15 ? "bad" : n), delay);
+    const log = await app.readAfter(2_000, "a");
+    if (delay > 0) log.sort((a, b) => a - b);
+    assert.deepEqual(log, range(60).filter((n) => n % 20 !== 15));
+    assert.equal((await app.statusAt("a")).failedMessages.count, 3);
+  });
+}
 
 test("expired outcomes are removed although their keys never start", async () => {
   const rows = new MemoryRows();

@@ -1,0 +1,38 @@
+import assert from "node:assert/strict";
+import { it } from "node:test";
+import { postgresStorage } from "../../../../src/mod.ts";
+import { sendRejectedValue } from "../../../actors/durable/keeper/rejections.ts";
+import { joinMember, message } from "./member.ts";
+import { describeOnServer, type Service } from "./service.ts";
+
+/** Creates another database with the service's schema, and returns its name. */
+async function createDatabase(service: Service, options = ""): Promise<string> {
+  const database = `${service.schema}_other`;
+  await service.sql(`CREATE DATABASE ${database} TEMPLATE template0 ${options}`);
+  await service.createPool({ database }).query(`CREATE SCHEMA ${service.schema}`);
+  return database;
+}
+
+describeOnServer("sent messages on PostgreSQL", (open) => {
+  it("are kept as failed if a constraint rejects their value", async () => {
+    await using service = await open();
+    const storage = postgresStorage(service.createPool(), { schema: service.schema, ttl: 60_000 });
+    const forbid = () => service.sql(`ALTER TABLE troupe_state ADD CHECK (value NOT LIKE '%bad%')`);
+    assert.match(await sendRejectedValue(storage, forbid), /check constraint/);
+  });
+
+  it("record any error in a LATIN1 database, which causes a warning", async () => {
+    await using service = await open();
+    const database = await createDatabase(service, "ENCODING 'LATIN1' LOCALE 'C'");
+    const pool = service.createPool({ database });
+    const sql = (text) => pool.query(`SET search_path = ${service.schema}; ${text}`);
+    const member = await joinMember({ ...service, sql }, pool);
+    const table = await member.open();
+    await table.send(message("k"));
+    const [head] = await table.readMessages("k", "queued", 0, 1);
+    const error = "new → shipped 😀 \ufffd é \\u0041";
+    await table.save("k", { progress: [{ ...head, error }] });
+    assert.equal((await table.readMessages("k", "queued", 0, 1))[0].error, error);
+    assert.match(member.warnings.join(), /encoding is LATIN1/);
+  });
+});
