@@ -86,9 +86,9 @@ export class JobTurns implements WorkSource {
 
   /** The scheduler reports a thrown error, and retries with a growing delay. */
   #recover(work: Wake, error: unknown): Next {
-    const kind = classifyFailure(error);
+    const kind = classifyFailure(error, this.#keeper.table);
     if (kind === "busy") return { ms: FIRST_RETRY_MS };
-    if (kind === "storage" || !(error instanceof NoProcError) || !error.reason) throw error;
+    if (kind === "outage" || !(error instanceof NoProcError) || !error.reason) throw error;
     // A job's own errors never crash its key, but it can end a thread or have its save rejected.
     const { reason } = error;
     if (reason.kind !== "error" || reason.error instanceof StoreError) {
