@@ -54,6 +54,7 @@ export const office = actor(async (ctx, { key, ...options }) => {
     },
     startOther: (input) => other.start(input),
     cancel: (id, options) => job.cancel(id, options),
+    abortAll: (ids) => Promise.all(ids.map((id) => job.cancel(id, { abort: true }))),
     async startAndCancel(input, id) {
       job.start(input, { id });
       return await job.cancel(id);
