@@ -24,14 +24,12 @@ evict inactive entries from memory:
 make sure a cron job does not run twice with several pods:
   - singleton
   - singleton#define-a-singleton
-  - README#run-an-actor-on-exactly-one-machine
 which SQL table and grants does the lock need:
   - singleton#prepare-the-database
 offload heavy computation so the event loop is not blocked:
   - threads_and_pools
   - threads_and_pools#run-tasks-in-a-worker-pool
   - threads_and_pools#run-an-actor-in-a-worker-thread
-  - README#run-tasks-in-a-worker-pool
 cap how much RAM a worker may use:
   - threads_and_pools#memory-limits
 can I pass a function or class instance as an argument:
@@ -66,10 +64,8 @@ dashboard of queue lengths in my app:
   - observe_a_system
   - observe_a_system#read-the-page
   - observe_a_system#enable-the-observer
-  - README#watch-your-actors-live
 reproduce a bug that only happens sometimes:
   - find_a_race
-  - README#find-race-conditions
   - simulation#test-many-seeds
 fast-forward the clock in a test:
   - simulation#virtual-time-advance-the-clock
