@@ -44,7 +44,7 @@ export const MACHINES: Rows = {
   "network.passphrase": {
     fields: { why: "text" },
     when:
-      "This machine continues a saved network, although the passphrase has `changed`, or is `unknown` because an earlier release saved the network.",
+      "This machine continues a saved network, although the passphrase has `changed`, or is `unknown` because the saved network has no record of it.",
     message: ({ text }) =>
       (text("why") === "unknown"
         ? "no member has confirmed the passphrase since the upgrade"
@@ -66,7 +66,7 @@ export const MACHINES: Rows = {
   },
   "network.yields": {
     fields: { to: "text", join: "list" },
-    when: "No longer emitted. See `network.merged`.",
+    when: "Never emitted. Listen for `network.merged` instead.",
   },
   "network.rejected": {
     fields: { address: "text", skipped: "number" },
