@@ -14,8 +14,6 @@ interface Export {
   readonly description: string;
 }
 
-const MAX_ACTOR_EXPORTS = 100;
-
 const importScript = (path: string) => import(pathToFileURL(join(root(), "scripts", path)).href);
 const { ENTRY_MODULES, listExports } = await importScript("site/api_exports.mjs");
 const { findGroup } = await importScript("site/api_groups.mjs");
@@ -55,9 +53,13 @@ function findSpecifier(from: string): string | undefined {
   );
 }
 
-test(`troupe/actor has at most ${MAX_ACTOR_EXPORTS} supported exports`, () => {
-  const { length } = supported("troupe/actor");
-  assert.ok(length > 0 && length <= MAX_ACTOR_EXPORTS, `${length} exports`);
+test("troupe/actor has every supported export of troupe that src/actors/ defines", () => {
+  const names = supported("troupe/actor").map(({ name }) => name);
+  const missing = supported("troupe").filter(({ name, path }) =>
+    path.startsWith("src/actors/") && !names.includes(name)
+  );
+  // These are the results of functions in src/distributed/.
+  assert.deepEqual(missing.map(({ name }) => name).sort(), ["KeyedStatus", "SingletonLeader"]);
 });
 
 for (const specifier of Object.keys(entries)) {
