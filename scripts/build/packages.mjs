@@ -1,5 +1,3 @@
-import { readFileSync } from "node:fs";
-
 /**
  * The packages to bundle, because troupe uses them only internally. Unbundled, they consist of
  * dozens of files or of CommonJS, and load four times slower. Other packages stay external, because
@@ -9,10 +7,7 @@ const BUNDLED_PACKAGES = [
   "@scure/bip39/wordlists/english.js",
   "cborg",
   "cborg/taglib",
-  "commander",
-  "eventemitter3",
   "ignore",
-  "lru-cache",
   "uqr",
   "yaml",
   "zod",
@@ -53,10 +48,5 @@ export const packages = {
           ? undefined
           : { path, external: true },
     );
-    // commander loads built-in modules with `require`, which an ES module bundle lacks.
-    build.onLoad({ filter: /[\\/]node_modules[\\/]commander[\\/].*\.js$/ }, ({ path }) => ({
-      contents: readFileSync(path, "utf8")
-        .replace(/\brequire\((["']node:\w+["'])\)/g, "globalThis.process.getBuiltinModule($1)"),
-    }));
   },
 };

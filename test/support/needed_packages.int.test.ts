@@ -63,7 +63,7 @@ test("the SBOM lists the locked version of each bundled package", { skip }, () =
   const listed = read("dist/sbom.cdx.json").components.map(({ purl }) => decodeURIComponent(purl));
   const locked = read("package-lock.json").packages;
   // One package for each kind of bundle, and one indirect dependency.
-  for (const name of ["commander", "comlink", "libp2p", "preact", "@noble/hashes"]) {
+  for (const name of ["yaml", "comlink", "libp2p", "preact", "@noble/hashes"]) {
     const purl = `pkg:npm/${name}@${locked[`node_modules/${name}`].version}`;
     assert.ok(listed.includes(purl), purl);
   }

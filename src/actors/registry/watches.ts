@@ -1,6 +1,5 @@
 // A node's registry watches, which recover from lost notifications and registry restarts.
 
-import { LRUCache } from "lru-cache";
 import { withTimeout } from "../clock.ts";
 import type { Abortable } from "../cell/lifetime.ts";
 import {
@@ -249,10 +248,10 @@ export class GroupLists {
   readonly #clock: Clock;
   readonly #watches: Watches;
   /**
-   * The cached groups. Allocated on first use, because the allocation costs more than starting a
-   * simulated node.
+   * The cached groups, least recently used first. Every thread loads this module, and loading
+   * lru-cache would slow its startup.
    */
-  #lists: LRUCache<string, GroupList> | undefined;
+  readonly #lists = new Map<string, GroupList>();
 
   constructor(clock: Clock, watches: Watches) {
     this.#clock = clock;
@@ -264,7 +263,7 @@ export class GroupLists {
    * {@linkcode GroupLists.ready} loads them.
    */
   members(group: string): readonly ActorId[] | undefined {
-    const list = this.#lists?.get(group);
+    const list = this.#use(group);
     return list?.synced ? list.members : undefined;
   }
 
@@ -275,20 +274,32 @@ export class GroupLists {
    * aborted
    */
   async ready(group: string, signal: Abortable | undefined): Promise<void> {
-    this.#lists ??= new LRUCache<string, GroupList>({
-      max: MAX_CACHED_GROUPS,
-      dispose: (list) => list[Symbol.dispose](),
-    });
-    let list = this.#lists.get(group);
-    if (list === undefined) {
-      list = new GroupList(this.#watches, group);
-      this.#lists.set(group, list);
-    }
+    const list = this.#use(group) ?? this.#add(group);
     await withTimeout(this.#clock, list.settled, {
       ms: DEFAULT_ASK_TIMEOUT,
       timeoutError: () => registryTimeout("publish"),
       signal,
     });
+  }
+
+  /** Returns the cached list of `group`, if any, and makes it the most recently used. */
+  #use(group: string): GroupList | undefined {
+    const list = this.#lists.get(group);
+    if (list === undefined) return undefined;
+    this.#lists.delete(group);
+    this.#lists.set(group, list);
+    return list;
+  }
+
+  #add(group: string): GroupList {
+    const list = new GroupList(this.#watches, group);
+    this.#lists.set(group, list);
+    if (this.#lists.size > MAX_CACHED_GROUPS) {
+      const [oldestGroup, oldest] = this.#lists.entries().next().value!;
+      this.#lists.delete(oldestGroup);
+      oldest[Symbol.dispose]();
+    }
+    return list;
   }
 }
 

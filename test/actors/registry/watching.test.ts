@@ -346,7 +346,7 @@ describe("registry.publish()", () => {
     assert.equal(await view.publish("g", "m"), 1);
   });
 
-  it("watches a bounded number of groups", async () => {
+  it("watches a bounded number of groups, and keeps those that are in use", async () => {
     const full = new World();
     const view = full.world.client.view(full.world.sender());
     for (let i = 0; i < 1_100; i++) {
@@ -354,6 +354,9 @@ describe("registry.publish()", () => {
       full.snapshot();
       await published;
       full.world.sent.splice(0);
+      const again = view.publish("g0", "m");
+      assert.deepEqual(full.world.sent, []);
+      await again;
     }
     assert.equal(full.world.client.watches.size, 1_024);
   });
