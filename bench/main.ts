@@ -76,7 +76,7 @@ const VARIABLES: Readonly<Record<string, string>> = {
   "--entries": "BENCH_ENTRIES", // for `rooms`
   "--messages": "BENCH_MESSAGES", // for `sent-messages`
   "--warm": "BENCH_WARM", // for `tasks`
-  "--part": "BENCH_PART", // for `small-files`, `machines`, `start` and `simulation`
+  "--part": "BENCH_PART", // for the sections that have parts, such as `replica-faults`
 };
 
 await main(process.argv.slice(2));

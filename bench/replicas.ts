@@ -6,6 +6,7 @@ import { Trial } from "./replicas/trial.ts";
 import { compare, runRounds } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
 import { type Database, startDatabase } from "./singleton/databases.ts";
+import { killOnPostgres, killOnSqlite } from "./sql_transactions/kills.ts";
 
 const ROUNDS = 3;
 const KEYS = 3_000;
@@ -50,28 +51,38 @@ export const replicas: Section = {
   },
 };
 
-/** Runs all phases of the trial, and fails if a guarantee does not hold. */
+/** Fails if a guarantee does not hold. */
 export const replicaFaults: Section = {
   name: "replica-faults",
-  title: "the longest call to three replicas during deployments and faults",
+  title:
+    "calls to three replicas during deployments and faults, and SQL transactions under SIGKILL",
   async run(report) {
-    await using database = await startDatabase("postgres", { fsync: true });
-    await using trial = new Trial(database, { ...TROUPE, keys: KEYS, callsPerSecond: 250 });
-    await trial.warmUp(WARM_UP_MS.troupe);
-    const rows: Row[] = [];
-    for (const [name, phase] of Object.entries(PHASES)) {
-      report(name);
-      const { calls, failed, longestMs, problems } = await trial.run(phase);
-      if (problems.length > 0) throw new Error(`${name}:\n${problems.slice(0, 10).join("\n")}`);
-      rows.push({
-        name: `${name}: ${failed} of ${calls} calls failed`,
-        value: longestMs,
-        unit: "ms",
-      });
-    }
+    const rows = await runSelectedParts(report, {
+      phases: () => runPhases(report),
+      "sql-transactions": async () => [...await killOnSqlite(), ...await killOnPostgres()],
+    });
     return { rows };
   },
 };
+
+/** Runs all phases of the trial, and returns the longest call of each. */
+async function runPhases(report: (text: string) => void): Promise<Row[]> {
+  await using database = await startDatabase("postgres", { fsync: true });
+  await using trial = new Trial(database, { ...TROUPE, keys: KEYS, callsPerSecond: 250 });
+  await trial.warmUp(WARM_UP_MS.troupe);
+  const rows: Row[] = [];
+  for (const [name, phase] of Object.entries(PHASES)) {
+    report(name);
+    const { calls, failed, longestMs, problems } = await trial.run(phase);
+    if (problems.length > 0) throw new Error(`${name}:\n${problems.slice(0, 10).join("\n")}`);
+    rows.push({
+      name: `${name}: ${failed} of ${calls} calls failed`,
+      value: longestMs,
+      unit: "ms",
+    });
+  }
+  return rows;
+}
 
 async function withFleets(
   size: number,

@@ -14,6 +14,7 @@ import {
   Service,
   type StorageKind,
 } from "./sent_messages/service.ts";
+import { measureCommitLatency } from "./sql_transactions/latency.ts";
 import { median } from "./statistics.ts";
 
 const ROUNDS = 3;
@@ -35,6 +36,7 @@ export const sentMessages: Section = {
     ];
     const rows = await runSelectedParts(report, {
       latency: compareLatency,
+      "sql-latency": measureCommitLatency,
       backlog: onBoth(drainBacklog),
       delayed: onBoth((kind) =>
         compareBeside(kind, "delayed", { method: "credit", keys: KEYS, delay: YEAR_MS })

@@ -1,0 +1,47 @@
+// Measures the time from the commit of a short SQL transaction to the start of its message.
+
+import { setTimeout as sleep } from "node:timers/promises";
+import pg from "pg";
+import { connectMachines } from "../../src/mod.ts";
+import { waitForOwners } from "../replicas/replica_process.ts";
+import type { Row } from "../section.ts";
+import { accountOf, Service } from "../sent_messages/service.ts";
+import { median } from "../statistics.ts";
+
+const TRANSACTIONS = 200;
+const IDLE_MS = 5;
+
+/** Three connected replicas share this process. Each transaction sends to another key. */
+export async function measureCommitLatency(): Promise<Row[]> {
+  await using service = await Service.create("PostgreSQL");
+  await using first = await service.start();
+  await using second = await service.start();
+  await using third = await service.start();
+  for (const [machine, system] of Object.entries({ first, second, third })) {
+    const listen = "127.0.0.1:0";
+    await connectMachines(system, { machine, passphrase: "bench passphrase", listen });
+  }
+  await accountOf(first, 0).debit();
+  await waitForOwners(service.server!, 3);
+
+  const client = new pg.Client({ host: "127.0.0.1", port: service.server!.port, user: "postgres" });
+  await client.connect();
+  const samples: number[] = [];
+  try {
+    await client.query("CREATE TABLE payments (account int)");
+    for (let key = 0; key < TRANSACTIONS; key++) {
+      await client.query("BEGIN");
+      await client.query("INSERT INTO payments VALUES ($1)", [key]);
+      await first.registry.via(`account/${key}`).with({ transaction: client }).send.credit!();
+      const committedAt = performance.now();
+      await client.query("COMMIT");
+      await service.waitForCredits(key + 1);
+      samples.push(service.creditedAt - committedAt);
+      await sleep(IDLE_MS);
+    }
+  } finally {
+    await client.end();
+  }
+  const name = "from a SQL transaction's COMMIT to the method, 3 idle replicas";
+  return [{ name, unit: "ms", value: median(samples), samples }];
+}
