@@ -52,6 +52,11 @@ export abstract class Refusal extends TroupeError {}
  */
 export class RefusedError extends Refusal {
   readonly code = "refused";
+  /**
+   * Set if troupe, not the actor, rejected the call, because its `idempotencyKey` was already used
+   * with another method or other arguments.
+   */
+  declare readonly isIdempotencyKeyReused?: true;
 }
 
 /**

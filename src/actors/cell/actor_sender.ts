@@ -61,6 +61,10 @@ export class ActorSender implements Sender {
     return this.#node.base.outside.findTransaction();
   }
 
+  checkOwner(transaction: OpenTransaction, kind: "tell" | "send"): void {
+    this.#cell.durability?.checkOwner(transaction, kind);
+  }
+
   divert(transaction: OpenTransaction | undefined, call: DivertedCall): unknown {
     return this.#node.base.outside.divert(transaction, call);
   }

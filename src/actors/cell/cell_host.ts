@@ -58,6 +58,8 @@ export interface CellHost {
     readonly marks: AsyncMarks<BlockingWork> | undefined;
     readonly entrances: ReadonlyMap<ActorId, KeyEntrance>;
     readonly shedder: Shedder;
+    /** The time until which a system that shuts down may wait for queued work. */
+    readonly drainDeadline: number;
     post(to: NodeId, envelope: Envelope): void;
     event(
       kind: string,

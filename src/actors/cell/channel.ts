@@ -64,7 +64,7 @@ export class ActorChannel<T> implements Channel<T> {
     };
     const { durability } = this.#cell;
     if (durability === undefined) deliver();
-    else (durability.current ?? durability).whenSaved(deliver);
+    else durability.whenPublishable(deliver);
   }
 
   subscribe(first?: readonly T[]): AsyncIterableIterator<T> {

@@ -22,6 +22,12 @@ export interface Durability
   readonly needsCleanup: boolean;
   /** Calls `listener` when all finished transactions are saved, which may be at once. */
   whenSaved(listener: SaveListener): void;
+  /** Like `whenSaved()`, but includes the running code's transaction, even if that has failed. */
+  whenPublishable(listener: SaveListener): void;
+  /** @throws TransactionError if this key's message could be lost with another key's `transaction` */
+  checkOwner(transaction: OpenTransaction, kind: "tell" | "send"): void;
+  /** Stores a message from code outside transactions. `askRouter` is the usual way to do that. */
+  sendAlone(message: SentMessage, askRouter: () => Promise<void>): Promise<void>;
   /**
    * Resolves when a store may be written: after its `previous` write, and after all finished
    * transactions are saved.
@@ -39,6 +45,8 @@ export interface Durability
   findMethod(name: string): ((...args: never[]) => unknown) | undefined;
   /** Calls `method`, as a transaction unless it interleaves. */
   serve(request: Request, args: unknown[], method: () => unknown, interleaves: boolean): unknown;
+  /** Makes a graceful stop wait for a cancelled stream. `closed` must not reject. */
+  trackClosingStream(closed: Promise<void>): void;
   /** Closes the streams of an actor that stops gracefully, and lets their cleanup save. */
   cleanUp(): Promise<void>;
   /** Rejects the waiting and all later calls of `ctx.transaction()`. */

@@ -230,7 +230,9 @@ export class OpenStreams {
     if (stream === undefined) return;
     this.delete(stream);
     stream.request.cancel(why, this.#node.host.clock.now());
-    stream.request.context?.runInAsyncScope(() => closeSource(stream.source, stream.items));
+    const { request: { context }, source, items } = stream;
+    const closed = context?.runInAsyncScope(() => closeSource(source, items));
+    if (closed !== undefined) this.#cell.durability?.trackClosingStream(closed);
   }
 
   /** Closes all streams because the actor has exited. */

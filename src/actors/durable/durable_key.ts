@@ -2,10 +2,12 @@
 
 import type { ActorCell } from "../cell/actor_cell.ts";
 import type { CellHost } from "../cell/cell_host.ts";
-import type { Durability, SaveListener } from "../cell/durability.ts";
+import type { Durability, OpenTransaction, SaveListener } from "../cell/durability.ts";
 import type { Request } from "../cell/request.ts";
-import { TransactionError } from "../errors.ts";
+import { NoProcError, TransactionError } from "../errors.ts";
 import { IDEMPOTENT_SUFFIX, SENT_SUFFIX } from "../refs/call_kinds.ts";
+import { Changes } from "./changes.ts";
+import { ClosingStreams } from "./closing_streams.ts";
 import { Collection, type Entries } from "./entries.ts";
 import { ExactlyOnce, refuseOnce } from "./exactly_once.ts";
 import type { Job, JobSpec } from "./jobs/job.ts";
@@ -22,6 +24,7 @@ import {
   RUN_JOBS_METHOD,
   type StateHome,
 } from "./protocol.ts";
+import type { SentMessage } from "./records.ts";
 import { SavedData } from "./saved_data.ts";
 import type { Transaction } from "./transaction.ts";
 import { Transactions } from "./transactions.ts";
@@ -35,6 +38,7 @@ export class DurableKey implements Durability {
   readonly #state: KeyState;
   #openedJobs: KeyJobs | undefined;
   #exactlyOnce: ExactlyOnce | undefined;
+  #closingStreams: ClosingStreams | undefined;
 
   constructor(node: CellHost, cell: ActorCell, home: StateHome) {
     this.#saved = new SavedData(node, cell, home);
@@ -59,11 +63,46 @@ export class DurableKey implements Durability {
   }
 
   get needsCleanup(): boolean {
-    return this.#transactions.hasWaiting || this.#saved.cell.work.hasStreams;
+    return this.#transactions.hasWaiting || this.#saved.cell.work.hasStreams ||
+      this.#closingStreams?.isEmpty === false;
   }
 
   whenSaved(listener: SaveListener): void {
     this.#saved.whenSaved(listener);
+  }
+
+  whenPublishable(listener: SaveListener): void {
+    const { own } = this.#transactions;
+    if (own?.status === "open") own.whenSaved(listener);
+    else if (own?.hasChanges) own.warnOfDiscardedMessage();
+    else this.#saved.whenSaved(listener);
+  }
+
+  checkOwner(transaction: OpenTransaction, kind: "tell" | "send"): void {
+    this.#transactions.checkOwner(transaction as Transaction, kind);
+  }
+
+  async sendAlone(message: SentMessage, askRouter: () => Promise<void>): Promise<void> {
+    const saved = this.#saved;
+    const { cell, home } = saved;
+    const isSibling = home.keeper.targets.includes(message.name);
+    // The target's router may stop before this key does, but the key's own keeper does not.
+    const saveDirectly = (): Promise<void> => {
+      const changes = new Changes();
+      changes.send(message);
+      return saved.save(changes, false);
+    };
+    if (isSibling && cell.state === "stopping") return await saveDirectly();
+    try {
+      // The message must not overtake those of the key's earlier transactions.
+      await new Promise<void>((resolve, reject) =>
+        saved.whenSaved((error) => error === undefined ? resolve(askRouter()) : reject(error))
+      );
+    } catch (error) {
+      const isUnsent = error instanceof NoProcError && error.delivered === "no";
+      if (!isUnsent || !isSibling || cell.state === "dead") throw error;
+      await saveDirectly();
+    }
   }
 
   orderStoreWrite(previous: Promise<void>): Promise<void> {
@@ -155,6 +194,10 @@ export class DurableKey implements Durability {
     return this.#exactlyOnce?.serve(request, args, method);
   }
 
+  trackClosingStream(closed: Promise<void>): void {
+    (this.#closingStreams ??= new ClosingStreams(this.#saved)).add(closed);
+  }
+
   async cleanUp(): Promise<void> {
     const { cell, node: { host } } = this.#saved;
     const advance = async (): Promise<void> => {
@@ -165,7 +208,7 @@ export class DurableKey implements Durability {
     // Readers first receive the items that the last transactions have published.
     await advance();
     cell.work.closeStreams();
-    // A generator that ignores its signal never closes, so only its saves are awaited.
+    await this.#closingStreams?.wait(advance);
     for (let saves = 0; saves <= MAX_CLEANUP_SAVES; saves++) {
       await advance();
       if (!cell.isWriting && !this.#transactions.hasWaiting) return;

@@ -102,15 +102,28 @@ export class Collection<T, Id extends string | number> implements Entries<T, Id>
     for (const changes of this.#transactions.listVisibleChanges().reverse()) {
       changes.addTo(overlay, range);
     }
-    const stored = await this.#read({ ...range, limit: countEntriesToRead(overlay, limit) });
-    const entries = applyOverlay(stored, overlay, range);
-    if (entries.length > MAX_LISTED_ENTRIES || mayBeTruncated(stored)) {
+    const entries = applyOverlay(await this.#readUnchanged(range, overlay), overlay, range);
+    if (entries.length > MAX_LISTED_ENTRIES || mayBeTruncated(entries)) {
       throw new InvalidOptionError("limit", wanted, "a lower limit", {
         message: `list() of "${this.#name}" would read more than 100,000 entries or 16 MiB`,
         hint: "Read it in pages with list({ after, limit }).",
       });
     }
     return entries.map(([id, value]) => [decodeId(id) as Id, decodeValue(value)]);
+  }
+
+  /** Reads the entries that `overlay` leaves alone, until they reach the range's or the size limit. */
+  async #readUnchanged(range: EntryRange, overlay: Overlay): Promise<StoredEntry[]> {
+    let unchanged: StoredEntry[] = [];
+    let rest = { ...range, limit: countEntriesToRead(overlay, range.limit) };
+    while (true) {
+      const page = await this.#read(rest);
+      unchanged = unchanged.concat(page.filter(([id]) => !overlay.entries.has(id)));
+      const isComplete = unchanged.length >= range.limit || !mayBeTruncated(page);
+      if (isComplete || mayBeTruncated(unchanged)) return unchanged;
+      const [last] = page.at(-1) as StoredEntry;
+      rest = range.reverse ? { ...rest, to: last } : { ...rest, from: idAfter(last) };
+    }
   }
 
   #read(range: EntryRange): Promise<readonly StoredEntry[]> | [] {

@@ -3,7 +3,7 @@
 import { decodeError, encodeError } from "../codec/error_codec.ts";
 import { toJson } from "../codec/json.ts";
 import type { Hashing } from "../context.ts";
-import { refuse, show } from "../errors.ts";
+import { refuse, RefusedError, show } from "../errors.ts";
 import { MAX_VALUE_MIB } from "./records.ts";
 
 interface Outcome {
@@ -71,10 +71,11 @@ export function encodeRefusal(call: string, error: Error): string {
 export function replay(id: string, call: string, text: string): unknown {
   const outcome: Outcome = JSON.parse(text);
   if (outcome.call !== call) {
-    refuse(
+    const error = new RefusedError(
       `The idempotencyKey ${show(id)} was already used with another method or other arguments. ` +
         "Use a new idempotencyKey for each request.",
     );
+    throw Object.assign(error, { isIdempotencyKeyReused: true });
   }
   if (outcome.refusal === undefined) return outcome.result;
   throw decodeError(outcome.refusal, (error) => error, (field) => field);

@@ -21,6 +21,8 @@ export interface KeeperLink {
 export interface StateHome {
   readonly keeper: KeeperLink;
   readonly key: string;
+  /** The milliseconds that a graceful stop may take. Always finite. */
+  readonly graceMs: number;
 }
 
 /** Returns the `StateRow`, after any save of the key's previous actor has settled. */

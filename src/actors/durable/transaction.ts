@@ -35,12 +35,18 @@ export class Transaction implements OpenTransaction {
   readonly meta: Request["meta"] | undefined;
   readonly saved: SavedData;
   #isPrepared = false;
+  #hasLostChanges = false;
   #listeners: SaveListener[] | undefined;
   #checkedTargets: Map<string, Promise<void>> | undefined;
 
   constructor(saved: SavedData) {
     this.saved = saved;
     this.meta = saved.cell.current?.meta;
+  }
+
+  /** Whether the transaction has changes, or had changes when it failed. */
+  get hasChanges(): boolean {
+    return this.changes !== undefined || this.#hasLostChanges;
   }
 
   /** @param size the size of the new record. Undefined for the value and the alarm. */
@@ -96,7 +102,7 @@ export class Transaction implements OpenTransaction {
   }
 
   delays(kind: "ask" | "tell"): boolean {
-    if (this.status !== "open") return false;
+    if (this.status !== "open") return kind === "tell" && this.#hasLostChanges;
     if (this.changes !== undefined) {
       if (kind === "tell") return true;
       this.saved.warn(
@@ -109,6 +115,7 @@ export class Transaction implements OpenTransaction {
   }
 
   delayTell(tell: () => void): void {
+    if (this.#hasLostChanges) return this.warnOfDiscardedMessage();
     const release = this.#bind(tell);
     const listener: SaveListener = (error) => {
       try {
@@ -119,6 +126,14 @@ export class Transaction implements OpenTransaction {
     };
     if (this.changes === undefined) this.saved.whenSaved(listener);
     else this.whenSaved(listener);
+  }
+
+  warnOfDiscardedMessage(): void {
+    this.saved.warn(
+      "message after a failure",
+      "tells or publishes from code that outlives a failed transaction, so the message is " +
+        "discarded with the changes. Await all branches before a refusal, and use ctx.after() for timers",
+    );
   }
 
   delayAsk(ask: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<unknown> {
@@ -160,6 +175,7 @@ export class Transaction implements OpenTransaction {
   }
 
   undo(): void {
+    this.#hasLostChanges = this.hasChanges;
     this.#close("undone")?.forEach((listener) => listener("the transaction failed"));
   }
 

@@ -29,11 +29,27 @@ export class Transactions {
     this.saved = saved;
   }
 
-  /** The open transaction of this key to which the running code belongs. */
-  get current(): Transaction | undefined {
+  /** The transaction of this key to which the running code belongs, even if it has ended. */
+  get own(): Transaction | undefined {
     const scope = this.saved.node.base.contexts.scopes.getStore();
-    const isOwn = scope instanceof Transaction && scope.saved === this.saved;
-    return isOwn && scope.status === "open" ? scope : undefined;
+    return scope instanceof Transaction && scope.saved === this.saved ? scope : undefined;
+  }
+
+  /** Like `own`, but only while the transaction is open. */
+  get current(): Transaction | undefined {
+    const { own } = this;
+    return own?.status === "open" ? own : undefined;
+  }
+
+  /** Implements `Durability.checkOwner()`. */
+  checkOwner(found: Transaction, kind: "tell" | "send"): void {
+    if (found.saved === this.saved) return;
+    // A tell belongs to a transaction only after a change.
+    if (kind === "tell" && !found.hasChanges && this.#latest?.changes === undefined) return;
+    throw new TransactionError(
+      `A message of ${this.saved.cell.name} cannot join a transaction of ${found.saved.cell.name}. ` +
+        "If keys share a queue, wrap each task in AsyncResource.bind(). Do not share refs between keys.",
+    );
   }
 
   /** See {@linkcode Transaction.change}. */

@@ -199,9 +199,15 @@ export class KeyedActor {
     const refusal = this.#findRefusal(request);
     if (refusal !== undefined) return done(request, undefined, refusal);
     const isRepair = this.#isRepair(request);
-    // Arguments that needed no decoding are still a private copy.
-    const { sender } = this.#owner.inside.cell;
-    const args = request.coded && !isRepair ? encodeArgs(decoded, sender).value : decoded;
+    let args: unknown = decoded;
+    try {
+      // Arguments that needed no decoding are still a private copy.
+      const { sender } = this.#owner.inside.cell;
+      if (request.coded && !isRepair) args = encodeArgs(decoded, sender).value;
+    } catch (cause) {
+      // An earlier release may have stored such a message. A refusal prevents useless retries.
+      return done(request, undefined, new RefusedError(toError(cause).message, { cause }));
+    }
     let next = isRepair ? this.#messages.first : undefined;
     while (next !== undefined && this.#isRepair(next.item.request)) next = next.next;
     const entry = this.#messages.insertBefore(next, { request, args, done, ask: 0 });
@@ -395,7 +401,7 @@ export class KeyedActor {
     const all = {
       name: this.#name,
       keyed: name,
-      home: keeper && { keeper, key },
+      home: keeper && { keeper, key, graceMs: this.#owner.graceMs },
       route: { key, handlerTimeout: handlerTimeout === Infinity ? undefined : handlerTimeout },
       chain: [...this.#messages.first?.item.request.chain ?? [], this.#startLink],
       link: "with_parent" as const,

@@ -95,11 +95,14 @@ export function sendMessage(
     }
     meta = mergeMeta(meta, options);
     const body: MessageBody = { method, args: trimArguments(args), meta, idempotencyKey };
+    const json = toJson(body, "message", MAX_VALUE_MIB);
+    // The delivery copies the arguments, which allows less nesting than JSON does.
+    encodeArgs(args, sender);
     const now = sender.clock.wall();
     return {
       name,
       key: keyOf(target),
-      body: toJson(body, "message", MAX_VALUE_MIB),
+      body: json,
       status: delay === undefined ? "queued" : "delayed",
       due: delay === undefined ? Math.floor(now) : Math.ceil(now + delay),
     };
@@ -109,18 +112,14 @@ export function sendMessage(
   }
   const transaction = sender.findTransaction();
   if (transaction !== undefined) {
+    sender.checkOwner?.(transaction, "send");
     return transaction.send(createMessage(transaction.meta), sender.system);
   }
-  return new Promise((resolve, reject) => {
+  return new Promise((resolve) => {
     const message = createMessage(by?.current?.meta);
     const router = makeNameRef<Protocol>(sender, target as string, callOptions);
-    const store = (error?: unknown): void =>
-      error === undefined
-        ? resolve(router.ask[SEND_METHOD]!(message) as Promise<void>)
-        : reject(error);
-    // The message must not overtake those of the key's earlier transactions.
-    if (by?.durability === undefined) store();
-    else by.durability.whenSaved(store);
+    const askRouter = (): Promise<void> => router.ask[SEND_METHOD]!(message) as Promise<void>;
+    resolve(by?.durability?.sendAlone(message, askRouter) ?? askRouter());
   });
 }
 

@@ -257,6 +257,7 @@ export function registryView(client: RegistryClient, sender: Sender): Registry {
       checkName(group, "group");
       if (typeof method !== "string") throw new InvalidOptionError("method", method, "a string");
       const transaction = sender.findTransaction();
+      if (transaction !== undefined) sender.checkOwner?.(transaction, "tell");
       if (transaction?.delays("tell")) {
         const held = decode(
           encode(args, "args", sender, transfersOfCall(args)),

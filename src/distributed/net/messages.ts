@@ -487,7 +487,10 @@ export class MessageCodec {
         return undefined;
       }
     });
-    const bytes = this.#cbor.encode({ ...encoded, stack: "" }, this.#encodings);
+    // A message that quotes truncated text must not turn the error into a `NotCloneableError`.
+    const [name, message] = [encoded["name"], encoded["message"]]
+      .map((text) => String(text).replace(new RegExp(LONE_SURROGATE, "gu"), "\ufffd"));
+    const bytes = this.#cbor.encode({ ...encoded, name, message, stack: "" }, this.#encodings);
     errors.set(error, bytes);
     return bytes;
   }
