@@ -13,7 +13,7 @@ import {
   type StoredOutcome,
   type Suspicion,
 } from "./records.ts";
-import type { KeyAlarm, KeyContents, MessageHead } from "./table.ts";
+import { type KeyAlarm, type KeyContents, type MessageHead, THINNING_FACTOR } from "./table.ts";
 
 type Keyed<T> = T & { readonly key: string };
 type Owns = (key: string) => boolean;
@@ -164,8 +164,13 @@ export class MemoryRows {
     return take(scanKeys(this.#schedule, ["queued"], "", after), limit, owns);
   }
 
-  listDelayed(from: Pick<MessageHead, "due" | "id">, limit: number, owns?: Owns): MessageHead[] {
-    return take(this.#schedule.scan(["delayed"], [from.due, from.id]), limit, owns);
+  listDelayed(
+    from: Pick<MessageHead, "due" | "id">,
+    limit: number,
+    thinned: readonly string[] = [],
+    owns?: Owns,
+  ): MessageHead[] {
+    return take(thin(this.#schedule.scan(["delayed"], [from.due, from.id]), thinned), limit, owns);
   }
 
   listFailed(limit: number): { count: number; latest: MessageHead[] } {
@@ -209,6 +214,12 @@ function* scanKeys<T extends Keyed<unknown>>(
 ): Generator<T> {
   if (after !== undefined && after >= from) from = `${after}\0`;
   for (let item; (item = index.get(prefix, [from])); from = `${item.key}\0`) yield item;
+}
+
+function* thin(heads: Iterable<MessageHead>, keys: readonly string[]): Generator<MessageHead> {
+  for (const head of heads) {
+    if (head.id % THINNING_FACTOR === 0 || !keys.includes(head.key)) yield head;
+  }
 }
 
 function take<T extends Keyed<unknown>>(items: Iterable<T>, limit: number, owns?: Owns): T[] {

@@ -37,6 +37,12 @@ export interface KeyContents {
 export const MIN_PARTIAL_READ_BYTES: number = 64 * 2 ** 10;
 
 /**
+ * A scan passes a backlog this much faster. The remaining messages limit the time of one query. The
+ * number is a prime, so that keys whose messages alternate are thinned alike.
+ */
+export const THINNING_FACTOR = 61;
+
+/**
  * The records of one `keyed()` child. Keys are not escaped. Every call must settle, and a key has at
  * most one save in progress, apart from the save that completes a clear. A `NoProcError` means that
  * this process no longer owns the key. `epoch` is the epoch of the calling actor's lease, if it has one.
@@ -92,10 +98,14 @@ export interface StateTable {
    * fixed order of keys. The time does not depend on the lengths of the queues.
    */
   listQueues(after: string | undefined, limit: number): Promise<readonly MessageHead[]>;
-  /** Returns the owned keys' first `limit` delayed messages at or after `from`, by time and ID. */
+  /**
+   * Returns the owned keys' first `limit` delayed messages at or after `from`, by time and ID. Of the
+   * keys in `thinned`, it includes only the IDs that are multiples of {@linkcode THINNING_FACTOR}.
+   */
   listDelayed(
     from: Pick<MessageHead, "due" | "id">,
     limit: number,
+    thinned?: readonly string[],
   ): Promise<readonly MessageHead[]>;
   /** Returns the number of failed messages of all keys, and the latest `limit` of them. */
   listFailed(limit: number): Promise<{ count: number; latest: readonly MessageHead[] }>;

@@ -11,7 +11,7 @@ import {
   type StoredOutcome,
   type Suspicion,
 } from "../../../src/actors/durable/records.ts";
-import type { StateTable } from "../../../src/actors/durable/table.ts";
+import { type StateTable, THINNING_FACTOR } from "../../../src/actors/durable/table.ts";
 
 type Table = StateTable;
 /** Opens a name of one database, and owns all its keys. Each name is opened once. */
@@ -170,6 +170,11 @@ export async function checkTable(open: Open, seed: number, rounds = 20): Promise
     const delayed = heads("delayed").sort((a, b) => a.due - b.due);
     assert.deepEqual(await table.listDelayed({ due: 0, id: 0 }, 999), delayed);
     await comparePage(delayed, 0, (from) => table.listDelayed(from, 2));
+    const thinned = some(KEYS, 0.5);
+    assert.deepEqual(
+      await table.listDelayed({ due: 0, id: 0 }, 999, thinned),
+      delayed.filter(({ key, id }) => !thinned.includes(key) || id % THINNING_FACTOR === 0),
+    );
     const failed = heads("failed").reverse();
     assert.deepEqual(await table.listFailed(2), {
       count: failed.length,

@@ -4,7 +4,7 @@ import { toError } from "../../exit_reason.ts";
 import { SENT_SUFFIX } from "../../refs/call_kinds.ts";
 import type { Delivery } from "../protocol.ts";
 import type { MessageBody, MessageProgress, StoredMessage } from "../records.ts";
-import { MIN_PARTIAL_READ_BYTES } from "../table.ts";
+import { type MessageHead, MIN_PARTIAL_READ_BYTES } from "../table.ts";
 import { FIRST_RETRY_MS, MAX_FATAL_ATTEMPTS, retryDelay, summarizeError } from "../retries.ts";
 import { classifyFailure } from "./failures.ts";
 import type { StateKeeper } from "./keeper.ts";
@@ -16,6 +16,10 @@ export function queueOf(
   { key, due, attempts = 0, error = null }: Pick<Work, "key" | "due"> & Partial<MessageProgress>,
 ): Work {
   return { id: key, key, position: 0, due, failures: attempts, error };
+}
+
+function toDelayedWork(head: MessageHead): Work {
+  return { ...queueOf(head), id: head.id, position: head.due };
 }
 
 export class Messages {
@@ -45,10 +49,17 @@ export class Messages {
       const { clock } = this.#keeper.timing.ctx;
       return this.#pacer.run(work.key, clock, () => this.#run(work), this.#aloneThrough.has(work));
     },
-    list: async (since, last, limit) => {
+    list: async (since, last, limit, backlogged) => {
       const from = { due: last?.position ?? since, id: Number(last?.id ?? -1) + 1 };
-      const heads = await this.#keeper.table.listDelayed(from, limit);
-      return heads.map((head) => ({ ...queueOf(head), id: head.id, position: head.due }));
+      return (await this.#keeper.table.listDelayed(from, limit, backlogged)).map(toDelayedWork);
+    },
+    listBacklog: async (key, last) => {
+      const { host, table } = this.#keeper;
+      if (!host.owns(key)) return [];
+      const from = Number(last?.id ?? -1) + 1;
+      return (await table.readMessages(key, "delayed", from, MAX_BATCH_MESSAGES)).map(
+        toDelayedWork,
+      );
     },
   };
 

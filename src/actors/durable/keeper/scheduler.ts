@@ -13,6 +13,10 @@ const MAX_PAGE_ROWS = 512;
 const MAX_TRACKED_JOBS = 10_000;
 /** How often the wall clock is read during a long wait, because it can jump. */
 const CLOCK_CHECK_MS = 10_000;
+/** How often a crowded key checks whether it has room for more of its backlog. */
+const ROOM_CHECK_MS = 50;
+/** A backlog is read again after this time, because work that was passed may have become due. */
+const BACKLOG_PASS_MS = 60_000;
 
 /** A key's alarm, a key's queue of messages, or one delayed message. */
 export interface Work {
@@ -33,8 +37,21 @@ export interface Work {
 export type Next = "done" | "again" | { readonly ms: number } | { readonly position: number };
 
 export interface WorkSource {
-  /** Returns at least `limit` items, if they exist, from the position `since` or after `last`. */
-  list(since: number, last: Work | undefined, limit: number): Promise<readonly Work[]>;
+  /**
+   * Returns at least `limit` items, if they exist, from the position `since` or after `last`. It may
+   * omit work of the `backlogged` keys.
+   */
+  list(
+    since: number,
+    last: Work | undefined,
+    limit: number,
+    backlogged: readonly string[],
+  ): Promise<readonly Work[]>;
+  /**
+   * Returns the next work of `key` after `last` in any fixed order, or nothing at the end. Only a
+   * source in which one key can have much work needs this method.
+   */
+  listBacklog?(key: string, last: Work | undefined): Promise<readonly Work[]>;
   /** Updates `work` with what it learns. After a rejection, the work is retried with backoff. */
   run(work: Work): Promise<Next>;
   /** Without `key`, a scan has failed. */
@@ -67,6 +84,11 @@ export class Scheduler {
   readonly #starting = new Set<Work>();
   /** For each running scan, the keys that have been repaired since it requested its page. */
   readonly #repaired = new Set<Set<string>>();
+  /** The keys that read their own work, because they have too much of it. Scans pass them. */
+  readonly #backlogged = new Set<string>();
+  /** The position from which the next scan beside the regular scans reads. */
+  #rescanFrom = Infinity;
+  #isRescanning = false;
   #isDraining = false;
   /** The time at which the next scan is due, and from which it reads. */
   #earliest = Infinity;
@@ -96,6 +118,7 @@ export class Scheduler {
 
   get isIdle(): boolean {
     return this.#jobs.size === 0 && !this.#isDraining && !this.#isScanning &&
+      !this.#isRescanning && this.#backlogged.size === 0 &&
       Math.min(this.#earliest, this.#postponed) > this.#wall();
   }
 
@@ -104,6 +127,23 @@ export class Scheduler {
     if (position >= this.#earliest) return;
     this.#earliest = position;
     if (!this.#isScanning) this.#setWakeTimer();
+  }
+
+  /** Like `expect()`, but work that becomes due does not wait while this scan passes a backlog. */
+  rescan(position: number): void {
+    if (this.#backlogged.size === 0) return this.expect(position);
+    this.#rescanFrom = Math.min(this.#rescanFrom, position);
+    if (!this.#isRescanning) void this.#runRescans();
+  }
+
+  async #runRescans(): Promise<void> {
+    this.#isRescanning = true;
+    while (this.#rescanFrom < Infinity) {
+      const from = this.#rescanFrom;
+      this.#rescanFrom = Infinity;
+      await this.#scan(from, false);
+    }
+    this.#isRescanning = false;
   }
 
   /** Records that the work `id` has moved or is gone, which ends its backoff. */
@@ -188,23 +228,49 @@ export class Scheduler {
     let last: Work | undefined;
     for (let rows = FIRST_PAGE_ROWS;; rows = Math.min(4 * rows, MAX_PAGE_ROWS)) {
       repaired.clear();
-      const page = await this.#read(since, last, rows);
+      const page = await this.#read(() =>
+        this.#source.list(since, last, rows, [...this.#backlogged])
+      );
       for (last of page) {
         if (last.position > until) return this.expect(last.position);
-        if (this.#join(last)) continue;
-        const isSkipped = last.id !== last.key && this.#limits.isCrowded(last.key);
-        if (isSkipped) this.#postpone(last.position);
+        if (this.#join(last) || this.#backlogged.has(last.key)) continue;
+        const isCrowded = this.#source.listBacklog && this.#limits.isCrowded(last.key);
+        if (isCrowded) void this.#runBacklog(last.key);
         else await this.#start(last, isRetry, repaired);
       }
       if (page.length < rows) return;
     }
   }
 
+  async #runBacklog(key: string): Promise<void> {
+    this.#backlogged.add(key);
+    await this.#startBacklog(key);
+    this.#backlogged.delete(key);
+    // Meanwhile, the scans have passed the key's other work.
+    this.#postpone(0);
+  }
+
+  /** Starts the due work of `key` as fast as the key has room for it. */
+  async #startBacklog(key: string): Promise<void> {
+    const timing = this.#timing;
+    const end = timing.ctx.clock.now() + BACKLOG_PASS_MS;
+    let last: Work | undefined;
+    while (timing.ctx.clock.now() < end) {
+      const page = await this.#read(() => this.#source.listBacklog!(key, last));
+      if (page.length === 0) return;
+      for (last of page) {
+        if (last.position > this.#wall() || this.#join(last)) continue;
+        while (this.#limits.isCrowded(key) && !timing.isStopped) await timing.pause(ROOM_CHECK_MS);
+        await this.#start(last, false);
+      }
+    }
+  }
+
   /** Reads a page, and retries until that succeeds. The page is empty after a stop. */
-  async #read(since: number, last: Work | undefined, limit: number): Promise<readonly Work[]> {
+  async #read(list: () => Promise<readonly Work[]>): Promise<readonly Work[]> {
     while (!this.#timing.isStopped) {
       try {
-        const page = await this.#source.list(since, last, limit);
+        const page = await list();
         this.#failedScans = 0;
         return page;
       } catch (error) {
@@ -276,7 +342,7 @@ export class Scheduler {
     if (position > this.#wall()) return this.expect(position);
     if (this.#postponed === Infinity) {
       this.#timing.after(FIRST_RETRY_MS, () => {
-        this.expect(this.#postponed);
+        this.rescan(this.#postponed);
         this.#postponed = Infinity;
       });
     }

@@ -37,7 +37,7 @@ export class Upkeep {
     const { alarms, queues, delayed, jobs, clears, jobClears, health, table } = this.#keeper;
     this.#pollTimer = undefined;
     queues.expect(0);
-    delayed.expect(0);
+    delayed.rescan(0);
     if (++this.#polls % POLLS_PER_ALARM_SCAN === 0) {
       alarms.expect(0);
       jobs.expect(0);

@@ -20,6 +20,7 @@ import {
   type KeyContents,
   type MessageHead,
   type StateTable,
+  THINNING_FACTOR,
 } from "../table.ts";
 import { countChanges, STATUSES } from "./apply_commits.ts";
 import { decodeColumns, IS_BINARY, selectText } from "./columns.ts";
@@ -37,7 +38,8 @@ const HEAD = `id, ${selectText("key")}, status, due, attempts, error`;
 // Without the plus sign, SQLite would compile the statement again for each use.
 const LIMIT = "LIMIT +?";
 const DELAYED = `SELECT ${HEAD} FROM troupe_messages INDEXED BY troupe_delayed
-  WHERE name = ? AND status = 'delayed'`;
+  WHERE name = ? AND status = 'delayed'
+  AND (id % ${THINNING_FACTOR} = 0 OR key NOT IN (SELECT value FROM json_each(?)))`;
 const FAILED = "FROM troupe_messages INDEXED BY troupe_failed WHERE name = ? AND status = 'failed'";
 const KEY_SOURCES = [
   ...["state", "entries", "outcomes"].map((table) => `troupe_${table} WHERE`),
@@ -171,11 +173,16 @@ export class SqliteTable implements StateTable {
     return this.#scan(() => walkKeys(after, limit, (from) => this.#get<MessageHead>(sql, from)));
   }
 
-  listDelayed({ due, id }: Pick<MessageHead, "due" | "id">, limit: number): Promise<MessageHead[]> {
+  listDelayed(
+    { due, id }: Pick<MessageHead, "due" | "id">,
+    limit: number,
+    thinned: readonly string[] = [],
+  ): Promise<MessageHead[]> {
+    const keys = JSON.stringify(thinned.map(escapeKey));
     // SQLite would not search by ID in `(due, id) >= (?, ?)`.
     const sql = `${DELAYED} AND due = ? AND id >= ? UNION ALL ${DELAYED} AND due > ?
       ORDER BY due, id ${LIMIT}`;
-    return this.#scan(() => this.#all(sql, due, id, this.#name, due, limit));
+    return this.#scan(() => this.#all(sql, keys, due, id, this.#name, keys, due, limit));
   }
 
   listFailed(limit: number): Promise<{ count: number; latest: MessageHead[] }> {

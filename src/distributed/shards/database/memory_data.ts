@@ -61,7 +61,8 @@ export class MemoryData {
       hasName: (name) => ownership.shards(name) !== undefined,
       listAlarms: (name, shards, ...page) => rows(name).listAlarms(...page, among(shards)),
       listQueues: (name, shards, ...page) => rows(name).listQueues(...page, among(shards)),
-      listDelayed: (name, shards, ...page) => rows(name).listDelayed(...page, among(shards)),
+      listDelayed: (name, shards, from, limit, thinned) =>
+        rows(name).listDelayed(from, limit, thinned, among(shards)),
       listSuspicions: (name, shards) => rows(name).listSuspicions(among(shards)),
       removeOutcomes: (name, ...args) => rows(name).removeOutcomes(...args),
       listFailed: (name, limit) => rows(name).listFailed(limit),

@@ -197,9 +197,16 @@ export abstract class PostgresData implements KeyData {
     return heads;
   };
 
-  readonly listDelayed: KeyData["listDelayed"] = async (name, shards, { due, id }, limit) => {
+  readonly listDelayed: KeyData["listDelayed"] = async (
+    name,
+    shards,
+    { due, id },
+    limit,
+    thinned = [],
+  ) => {
     if (shards.length === 0) return [];
-    const values = [escapeKey(name), shards, toInteger(due), id, toInteger(limit)];
+    const keys = thinned.map(escapeKey);
+    const values = [escapeKey(name), shards, toInteger(due), id, toInteger(limit), keys];
     return (await this.#queryRecords(SQL.LIST_DELAYED, values) ?? []).map(toHead);
   };
 

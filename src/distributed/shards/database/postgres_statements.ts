@@ -2,6 +2,7 @@
 
 import { ALL_COLLECTIONS, MAX_CLEARED_WEIGHT, WEIGHT } from "../../../actors/durable/clears.ts";
 import { MAX_READ_BYTES } from "../../../actors/durable/records.ts";
+import { THINNING_FACTOR } from "../../../actors/durable/table.ts";
 import { SHARDS } from "./schema.ts";
 import { digest } from "./schema_records.ts";
 
@@ -137,6 +138,7 @@ export const LIST_QUEUES: string = `WITH RECURSIVE heads AS ((${nextQueue(">= $3
 const mergeDelayed = (condition: string, limit: string): string =>
   `FROM unnest($2::int[]) s,
   LATERAL (SELECT ${HEAD} FROM troupe_messages WHERE name = $1 AND status = 'delayed' AND shard = s
+    AND (id % ${THINNING_FACTOR} = 0 OR key <> ALL($6::text[]))
     AND (due, id) >= ($3::bigint, $4::bigint) ${condition} ORDER BY due, id LIMIT ${limit}) m`;
 
 // Reading each shard on its own skips the messages of other replicas. A few messages of each shard

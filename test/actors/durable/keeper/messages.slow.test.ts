@@ -206,6 +206,40 @@ test("thousands of slow delayed messages to one key hold up neither calls nor ot
   assert.equal(jobs, 4_200);
 });
 
+test("one key's backlog of delayed messages is not read again for other keys", async () => {
+  const rows = new MemoryStore().rows("inbox");
+  const body = JSON.stringify({ method: "add", args: ["unlogged"] });
+  for (const _ of range(20_000)) {
+    rows.send({ name: "inbox", key: "a", body, status: "delayed", due: 1 });
+  }
+  const storage = storageWith((ctx) => ({
+    watch: undefined,
+    async listDelayed(...page) {
+      const heads = rows.listDelayed(...page);
+      await ctx.sleep(heads.length);
+      return heads;
+    },
+  }), rows);
+  const onRun = (item, ctx) => item === "unlogged" && ctx.sleep(100);
+  await using app = await openInboxes(storage, { onRun });
+  await app.world.advance(6_000);
+  for (const n of range(30)) {
+    await app.post("b", [n], 100);
+    assert.equal((await app.readAfter(200, "b")).at(-1), n);
+  }
+});
+
+test("a delayed message that becomes due during its key's backlog runs, but not early", async () => {
+  const times = [];
+  const onRun = (item, ctx) => item === "unlogged" ? ctx.sleep(10) : times.push(ctx.clock.now());
+  await using app = await openInboxes(STORAGES.SQLite(), { onRun });
+  await app.post("a", [1], 3_000);
+  await app.post("a", new Array(4_500).fill("unlogged"), 100);
+  assert.deepEqual(await app.readAfter(50_000, "a"), [1]);
+  assert.ok(times[0] >= 3_000);
+  assert.equal((await storedKeys(app.world.registry, "inbox").get("a")).messageCounts.delayed, 0);
+});
+
 test("a poll finds a message whose hint from another thread is lost", async () => {
   const storage = STORAGES.SQLite();
   let mails = 0;
