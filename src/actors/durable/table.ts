@@ -48,8 +48,6 @@ export const THINNING_FACTOR = 61;
  * this process no longer owns the key. `epoch` is the epoch of the calling actor's lease, if it has one.
  */
 export interface StateTable {
-  /** The same object for all tables of one SQLite database in this thread. */
-  readonly database?: object;
   /** The records under the name that holds the child's jobs. Entries can be read for any owner. */
   readonly jobs: Pick<StateTable, "clears" | "readEntries" | "listDelayed" | "listKeys">;
   /** Whether the process that last used the table did not close it. */
@@ -58,6 +56,8 @@ export interface StateTable {
   readonly clears?: ClearTable | undefined;
   /** In a simulation, reports the messages from other children, so that polling can end. */
   watch?(onSent: () => void): void;
+  /** Returns the same value for all tables of one database in this thread. */
+  identifyDatabase(): Promise<unknown>;
   /** Returns whether a `keyed()` child with this name has ever used the database. */
   hasName(name: string): Promise<boolean>;
   readStatus(): DurableStatus["storage"];

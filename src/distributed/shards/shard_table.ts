@@ -72,6 +72,8 @@ export function openShardTable(
     listFailed: (limit) => membership.term ? database.listFailed(name, limit) : disown(),
     listKeys: (...page) => database.listKeys(name, ...page),
     describe: (key) => database.describe(name, key),
+    identifyDatabase: () =>
+      database instanceof PostgresData ? database.identify() : Promise.resolve(),
     hasName: (other) => database.hasName(other),
     readStatus: () => ({ ...totals, problem: membership.problem }),
   };

@@ -176,7 +176,7 @@ test("a name knows whether its previous process was killed, and which names shar
   using killed = useSnapshot(path);
   const [a, b] = [await killed.open("a"), await killed.open("b")];
   assert.deepEqual([a.wasInterrupted, b.wasInterrupted], [true, false]);
-  assert.equal(a.database, b.database);
+  assert.equal(await a.identifyDatabase(), await b.identifyDatabase());
   assert.deepEqual([await a.hasName("b"), await a.hasName("c")], [true, false]);
   killed[Symbol.dispose]();
   assert.equal((await killed.open("a")).wasInterrupted, false);

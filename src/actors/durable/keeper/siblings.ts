@@ -36,21 +36,27 @@ export class Siblings {
   }
 
   async has(name: string): Promise<boolean> {
-    if (!await this.#lookUp(name)) {
-      await this.#timing.waitForTree(START_WAIT_MS);
-      await this.#timing.pause(JOIN_WAIT_MS);
-      if (!await this.#lookUp(name)) return false;
-    }
+    if (!await this.#isKnown(name)) return false;
     if (!this.names.includes(name)) this.names.push(name);
     return true;
   }
 
-  #lookUp(name: string): Promise<boolean> | boolean {
-    const table = this.#table;
+  async #isKnown(name: string): Promise<boolean> {
     if (this.names.includes(name) || this.#declared.has(name)) return true;
+    if (this.#running.has(name) && await this.#lookUp(name)) return true;
+    // Only a child that has started can show that it has joined or left this database.
+    await this.#timing.waitForTree(START_WAIT_MS);
+    if (await this.#lookUp(name)) return true;
+    await this.#timing.pause(JOIN_WAIT_MS);
+    return await this.#lookUp(name);
+  }
+
+  async #lookUp(name: string): Promise<boolean> {
+    const table = this.#table;
+    if (!await table.hasName(name)) return false;
     // A database keeps the name of a child that has since moved to another storage.
-    const { database } = this.#running.get(name)?.table ?? table;
-    return database === table.database && table.hasName(name);
+    const other = this.#running.get(name)?.table;
+    return other === undefined || await other.identifyDatabase() === await table.identifyDatabase();
   }
 
   wake(messages: readonly Hint[]): void {

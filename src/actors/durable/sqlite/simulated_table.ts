@@ -55,7 +55,6 @@ export async function openSimulatedTable(
   }
 
   return {
-    database,
     jobs: {
       readEntries: delay((key: string, range: EntryRange) => rows.jobs.readEntries(key, range)),
       listDelayed: delay((from, limit) => rows.jobs.listDelayed(from, limit)),
@@ -63,6 +62,7 @@ export async function openSimulatedTable(
     },
     wasInterrupted: false,
     watch: (onSent) => void watchers.set(rows, onSent),
+    identifyDatabase: () => Promise.resolve(database),
     hasName: (other) => Promise.resolve(byName.get(other) === database),
     readStatus: () => ({ ...totals, problem: undefined }),
     save,

@@ -49,7 +49,6 @@ const NEXT_KEY = `WITH p (n, k) AS (SELECT ?, max(?, ?)) SELECT CAST(min(key) AS
   FROM (${KEY_SOURCES.join(" UNION ALL ")})`;
 
 export class SqliteTable implements StateTable {
-  readonly database: object;
   readonly wasInterrupted: boolean;
   readonly clears: SqliteClears;
   readonly #database: Database;
@@ -65,7 +64,6 @@ export class SqliteTable implements StateTable {
     wasInterrupted: boolean,
     host: Pick<Host, "yield" | "clock">,
   ) {
-    this.database = database.handle;
     this.wasInterrupted = wasInterrupted;
     this.clears = new SqliteClears(database, name, host);
     this.#database = database;
@@ -107,6 +105,10 @@ export class SqliteTable implements StateTable {
       return countChanges(this.#database.handle);
     };
     return this.#scan(() => this.#get(expired, time, 1) ? this.#database.commit(remove) : 0);
+  }
+
+  identifyDatabase(): Promise<object> {
+    return Promise.resolve(this.#database.handle);
   }
 
   hasName(name: string): Promise<boolean> {

@@ -161,6 +161,12 @@ export abstract class PostgresData implements KeyData {
     return Number(row["batch"]);
   };
 
+  /** Returns the same text for all pools that reach this schema of this database. */
+  async identify(): Promise<string> {
+    const [row] = await this.#read(SQL.IDENTIFY, []);
+    return JSON.stringify([row, this.#stateTable]);
+  }
+
   readonly hasName: KeyData["hasName"] = async (name) =>
     (await this.#read(SQL.HAS_NAME, [escapeKey(name)])).length > 0;
 

@@ -111,6 +111,10 @@ export const ADVANCE_AND_READ: string = `WITH advanced AS (${ADVANCE})
   INSERT INTO troupe_batches AS b TABLE advanced
   ON CONFLICT (id) DO UPDATE SET batch = b.batch RETURNING batch`;
 
+// The start time tells servers apart even if one is a copy of the other.
+export const IDENTIFY =
+  "SELECT extract(epoch FROM pg_postmaster_start_time()) AS started, current_database() AS name";
+
 export const HAS_NAME = "SELECT 1 FROM troupe_shards WHERE name = $1 AND shard = 0";
 
 export const LIST_ALARMS: string = `${USE_INDEXES} SELECT key, alarm, shard FROM troupe_state

@@ -1,7 +1,15 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
-import { postgresStorage } from "../../../../src/mod.ts";
+import {
+  actor,
+  createSystem,
+  keyed,
+  keyedStatus,
+  postgresStorage,
+  supervisor,
+} from "../../../../src/mod.ts";
 import { sendRejectedValue } from "../../../actors/durable/keeper/rejections.ts";
+import { eventually } from "../../../support/eventually.ts";
 import { joinMember, message } from "./member.ts";
 import { describeOnServer, type Service } from "./service.ts";
 
@@ -19,6 +27,40 @@ describeOnServer("sent messages on PostgreSQL", (open) => {
     const storage = postgresStorage(service.createPool(), { schema: service.schema, ttl: 60_000 });
     const forbid = () => service.sql(`ALTER TABLE troupe_state ADD CHECK (value NOT LIKE '%bad%')`);
     assert.match(await sendRejectedValue(storage, forbid), /check constraint/);
+  });
+
+  it("reach a child through another pool, but not one that has left the schema or database", async () => {
+    await using service = await open();
+    const [{ schema }, database] = [service, await createDatabase(service)];
+    await service.sql(`CREATE SCHEMA ${schema}_mail`);
+    async function post(mailSchema: string, pool = service.createPool()) {
+      let hasArrived = false;
+      const start = actor((ctx) => ({
+        post: () => void ctx.registry.via("mail/a").send.deliver(),
+        deliver: () => void (hasArrived = true),
+      }));
+      const root = supervisor({}, [
+        keyed({
+          name: "shop",
+          start,
+          storage: postgresStorage(service.createPool(), { schema, ttl: 60_000 }),
+        }),
+        keyed({
+          name: "mail",
+          start,
+          storage: postgresStorage(pool, { schema: mailSchema, ttl: 60_000 }),
+        }),
+      ]);
+      await using system = await createSystem({ root, onCrash: false });
+      for (const name of ["shop", "mail"]) {
+        await eventually(name, async () => (await keyedStatus(system.registry, name)).ready);
+      }
+      await system.registry.via("shop/a").with({ timeout: 30_000 }).ask.post();
+      await eventually("the message", () => hasArrived);
+    }
+    await post(schema);
+    await assert.rejects(post(`${schema}_mail`), /Cannot send to "mail"/);
+    await assert.rejects(post(schema, service.createPool({ database })), /Cannot send to "mail"/);
   });
 
   it("record any error in a LATIN1 database, which causes a warning", async () => {
