@@ -107,6 +107,11 @@ export interface StateTable {
     limit: number,
     thinned?: readonly string[],
   ): Promise<readonly MessageHead[]>;
+  /**
+   * Returns the names in the database whose next queued or delayed message was due before `time`.
+   * It may omit names that are known to be served. Simulations omit this method.
+   */
+  listOverdueNames?(time: number): Promise<readonly string[]>;
   /** Returns the number of failed messages of all keys, and the latest `limit` of them. */
   listFailed(limit: number): Promise<{ count: number; latest: readonly MessageHead[] }>;
   listSuspicions(): Promise<readonly (Suspicion & { readonly key: string })[]>;

@@ -1,6 +1,6 @@
 // The records of one `keyed()` child, as a replica reads and saves them under its leases.
 
-import { jobsNameOf } from "../../actors/durable/jobs/stored_jobs.ts";
+import { childOf, jobsNameOf } from "../../actors/durable/jobs/stored_jobs.ts";
 import { measureCommit } from "../../actors/durable/records.ts";
 import type { StateTable } from "../../actors/durable/table.ts";
 import type { Clock } from "../../actors/mod.ts";
@@ -66,6 +66,12 @@ export function openShardTable(
     listAlarms: (...page) => scan((open) => database.listAlarms(name, open, ...page)),
     listQueues: (...page) => scan((open) => database.listQueues(name, open, ...page)),
     listDelayed: (...page) => scan((open) => database.listDelayed(name, open, ...page)),
+    async listOverdueNames(time) {
+      if (!(database instanceof PostgresData) || !membership.term) return [];
+      const overdue = await database.listOverdueNames(time);
+      const served = membership.table?.members.flatMap(({ serves }) => serves) ?? [];
+      return overdue.filter((other) => !served.includes(childOf(other)));
+    },
     listSuspicions: () => scan((open) => database.listSuspicions(name, open)),
     removeOutcomes: async (...args) =>
       held.size > 0 ? await database.removeOutcomes(name, ...args) : 0,

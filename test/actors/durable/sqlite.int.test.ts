@@ -13,7 +13,7 @@ import { tempDir } from "../../support/temp_dir.ts";
 import { openRecords } from "./contract.ts";
 import { sendRejectedValue } from "./keeper/rejections.ts";
 import { createDatabase, useTables } from "./sqlite_tables.ts";
-import { checkTable, checkTableLimits } from "./table_contract.ts";
+import { checkOverdueNames, checkTable, checkTableLimits } from "./table_contract.ts";
 
 const open = (source: string | SqliteConnection) =>
   openRecords({ create: () => ({ storage: sqliteStorage(source) }) });
@@ -222,4 +222,11 @@ test("a message whose value a trigger or an index rejects is kept as failed", as
     const error = await sendRejectedValue(sqliteStorage(db.path), () => db.connection.exec(sql));
     assert.match(error, /forbidden|malformed JSON/);
   }
+});
+
+test("the names with overdue messages are listed", async () => {
+  await using db = await createDatabase();
+  using tables = useTables(db.path);
+  const table = await tables.open("a");
+  await checkOverdueNames(table, (time) => table.listOverdueNames(time));
 });

@@ -260,3 +260,17 @@ export async function checkTableLimits(open: Open): Promise<void> {
   const stored = [...STATUSES, "entries", "outcome", "row"];
   assertSameItems(await table.listKeys("", undefined, 99), stored, String);
 }
+
+/** Checks `list`, which is `listOverdueNames()` of the database of `table`. */
+export async function checkOverdueNames(
+  table: Table,
+  list: (time: number) => Promise<readonly string[]>,
+): Promise<void> {
+  assert.deepEqual(await list(20), []);
+  for (const status of ["queued", "delayed"] as const) {
+    for (const due of [10, 30]) {
+      await table.send({ name: `${status}\\${due}`, key: "k", body: "1", status, due });
+    }
+  }
+  assert.deepEqual(await list(20), ["delayed\\10", "queued\\10"]);
+}

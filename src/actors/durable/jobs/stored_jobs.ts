@@ -21,6 +21,11 @@ export function jobsNameOf(child: string): string {
   return `/jobs/${child}`;
 }
 
+/** Returns the child that serves the records under `name`, which may be the name of its jobs. */
+export function childOf(name: string): string {
+  return name.slice(name.lastIndexOf("/") + 1);
+}
+
 export function jobsIn(name: string): string {
   return `jobs/${name}`;
 }

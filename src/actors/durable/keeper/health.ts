@@ -1,5 +1,6 @@
 // Assembles the status of one durable `keyed()` child, and warns of late work and large values.
 
+import { childOf } from "../jobs/stored_jobs.ts";
 import type { StateRow } from "../records.ts";
 import { type DurableStatus, type Failures, LARGE_VALUE_BYTES, MAX_EXAMPLES } from "../status.ts";
 import type { StateKeeper } from "./keeper.ts";
@@ -57,6 +58,23 @@ export class Health {
   checkDelays(): void {
     this.checkDelay("the alarm", this.#oldestAlarm);
     this.checkDelay("a message", this.#oldestMessage);
+  }
+
+  /** Warns of overdue work for a child that this system does not run. Never rejects. */
+  async checkUnserved(): Promise<void> {
+    const { table, timing: { ctx } } = this.#keeper;
+    try {
+      const names = await table.listOverdueNames?.(ctx.clock.wall() - LATE_MS) ?? [];
+      for (const name of names.map(childOf)) {
+        if (await ctx.registry.whereis(name) !== undefined) continue;
+        this.#keeper.warnOnce(
+          `unserved ${name}`,
+          `the database has overdue messages or jobs for ${JSON.stringify(name)}, which does not ` +
+            "run in this system. If that child was renamed or removed, run it under its old name " +
+            "until they are done, and stop sending to it",
+        );
+      }
+    } catch { /* The scans report the storage's problem. */ }
   }
 
   checkDelay(subject: "the alarm" | "a message", work: Work | undefined): void {

@@ -8,6 +8,7 @@ import type { StateKeeper } from "./keeper.ts";
 const POLL_INTERVAL_MS = 5_000;
 /** Only a change from outside this process can add an alarm or a job that its scheduler does not expect. */
 const POLLS_PER_ALARM_SCAN = 12;
+const POLLS_PER_NAME_CHECK = 12;
 const TIDY_INTERVAL_MS = 30_000;
 const OUTCOMES_PER_REMOVAL = 1_000;
 /** Counting takes longer the more messages have failed, so each of them delays the next count. */
@@ -38,6 +39,7 @@ export class Upkeep {
     this.#pollTimer = undefined;
     queues.expect(0);
     delayed.rescan(0);
+    if (this.#polls % POLLS_PER_NAME_CHECK === 0) void health.checkUnserved();
     if (++this.#polls % POLLS_PER_ALARM_SCAN === 0) {
       alarms.expect(0);
       jobs.expect(0);

@@ -47,6 +47,12 @@ const KEY_SOURCES = [
 ].map((source) => `SELECT (SELECT min(key) FROM ${source} name = n AND key >= k) AS key FROM p`);
 const NEXT_KEY = `WITH p (n, k) AS (SELECT ?, max(?, ?)) SELECT CAST(min(key) AS BLOB) AS key
   FROM (${KEY_SOURCES.join(" UNION ALL ")})`;
+const OVERDUE_NAMES = `WITH RECURSIVE names (n) AS (SELECT min(name) FROM troupe_messages
+    UNION ALL SELECT (SELECT min(name) FROM troupe_messages WHERE name > n) FROM names WHERE n NOT NULL)
+  SELECT n AS name FROM names
+  WHERE (SELECT due FROM troupe_messages WHERE name = n AND status = 'queued' ORDER BY key, id LIMIT 1) < ?
+    OR EXISTS (SELECT 1 FROM troupe_messages INDEXED BY troupe_delayed
+      WHERE name = n AND status = 'delayed' AND due < ?)`;
 
 export class SqliteTable implements StateTable {
   readonly wasInterrupted: boolean;
@@ -185,6 +191,13 @@ export class SqliteTable implements StateTable {
     const sql = `${DELAYED} AND due = ? AND id >= ? UNION ALL ${DELAYED} AND due > ?
       ORDER BY due, id ${LIMIT}`;
     return this.#scan(() => this.#all(sql, keys, due, id, this.#name, keys, due, limit));
+  }
+
+  listOverdueNames(time: number): Promise<string[]> {
+    return this.#scan(() =>
+      this.#database.handle.prepare(OVERDUE_NAMES).all(time, time)
+        .map((raw) => decodeColumns<{ name: string }>(raw).name)
+    );
   }
 
   listFailed(limit: number): Promise<{ count: number; latest: MessageHead[] }> {

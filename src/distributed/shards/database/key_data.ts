@@ -24,7 +24,7 @@ export interface MessageRead extends RowAddress {
   readonly limit: number;
 }
 
-type Table = Omit<StateTable, "wasInterrupted" | "clears" | "jobs" | "watch">;
+type Table = Omit<StateTable, "wasInterrupted" | "clears" | "jobs" | "watch" | "listOverdueNames">;
 type OfName<M extends keyof Table> = (
   name: string,
   ...args: Parameters<Table[M]>

@@ -216,6 +216,11 @@ export abstract class PostgresData implements KeyData {
     return (await this.#queryRecords(SQL.LIST_DELAYED, values) ?? []).map(toHead);
   };
 
+  async listOverdueNames(time: number): Promise<string[]> {
+    const rows = await this.#queryRecords(SQL.LIST_OVERDUE_NAMES, [toInteger(time)]) ?? [];
+    return rows.map(({ name }) => unescapeKey(name!));
+  }
+
   readonly listSuspicions: KeyData["listSuspicions"] = async (name, shards) => {
     const rows = await this.#queryRecords(SQL.LIST_SUSPICIONS, [escapeKey(name), shards]) ?? [];
     return rows.map(({ key, attempts, retry_at }) => (

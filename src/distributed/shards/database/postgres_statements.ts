@@ -156,6 +156,17 @@ export const LIST_DELAYED: string = `WITH bound AS (
 }
   ORDER BY due, id LIMIT $5`;
 
+export const LIST_OVERDUE_NAMES: string = `WITH RECURSIVE names (n) AS (
+    (SELECT name FROM troupe_messages ORDER BY name LIMIT 1)
+    UNION ALL SELECT (SELECT name FROM troupe_messages WHERE name > n ORDER BY name LIMIT 1)
+    FROM names WHERE n IS NOT NULL)
+  SELECT n AS name FROM names WHERE $1::bigint > least(
+    (SELECT due FROM troupe_messages WHERE name = n AND status = 'queued' ORDER BY key, id LIMIT 1),
+    (SELECT min(due) FROM generate_series(0, ${
+  SHARDS - 1
+}) s, LATERAL (SELECT due FROM troupe_messages
+      WHERE name = n AND status = 'delayed' AND shard = s ORDER BY due LIMIT 1) m))`;
+
 const FAILED = "FROM troupe_messages WHERE name = $1 AND status = 'failed'";
 
 export const LIST_FAILED: string = `SELECT * FROM (SELECT count(*) ${FAILED}) total

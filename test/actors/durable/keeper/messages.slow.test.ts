@@ -338,3 +338,10 @@ test("values above 1 MiB cause one warning, and are listed until they shrink", a
   assert.deepEqual(await listLarge(), ["a"]);
   assert.deepEqual(app.warnings.map((text) => /"a" has 1.1 MiB/.test(text)), [true]);
 });
+
+test("overdue messages and jobs of a child that does not run cause one warning", async () => {
+  const listOverdueNames = () => Promise.resolve(["inbox", "/jobs/inbox", "old", "/jobs/old"]);
+  await using app = await openInboxes(storageWith(() => ({ watch: undefined, listOverdueNames })));
+  await app.world.advance(200_000);
+  assert.deepEqual(app.warnings.map((text) => /overdue .* for "old"/.test(text)), [true]);
+});

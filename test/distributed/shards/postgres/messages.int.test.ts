@@ -9,6 +9,7 @@ import {
   supervisor,
 } from "../../../../src/mod.ts";
 import { sendRejectedValue } from "../../../actors/durable/keeper/rejections.ts";
+import { checkOverdueNames } from "../../../actors/durable/table_contract.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { joinMember, message } from "./member.ts";
 import { describeOnServer, type Service } from "./service.ts";
@@ -61,6 +62,12 @@ describeOnServer("sent messages on PostgreSQL", (open) => {
     await post(schema);
     await assert.rejects(post(`${schema}_mail`), /Cannot send to "mail"/);
     await assert.rejects(post(schema, service.createPool({ database })), /Cannot send to "mail"/);
+  });
+
+  it("are listed by name when they are overdue", async () => {
+    await using service = await open();
+    const member = await joinMember(service);
+    await checkOverdueNames(await member.open(), (time) => member.database.listOverdueNames(time));
   });
 
   it("record any error in a LATIN1 database, which causes a warning", async () => {
