@@ -8,6 +8,8 @@ import type { Params } from "./connection.ts";
 import { UsageError } from "./errors.ts";
 import { checkParams } from "./params.ts";
 
+const STRING_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
+
 /** Serves a {@linkcode KeysRequest}, if `access` allows it. */
 export async function serveKeys(
   registry: Registry,
@@ -51,9 +53,20 @@ function checkAccess(access: ProgramInfo["storedKeys"], action: string): void {
 
 function parseValue(json: string | undefined): unknown {
   checkParams({ json: "text" }, { json });
+  let value: unknown;
   try {
-    return JSON.parse(json!);
+    value = JSON.parse(json!);
   } catch (error) {
     throw new UsageError(`The value is not valid JSON: ${toError(error).message}`);
   }
+  const rounded = json!.match(STRING_OR_NUMBER)?.find(isRoundedInteger);
+  if (rounded === undefined) return value;
+  throw new UsageError(`The integer ${rounded} would be rounded to ${Number(rounded)}`, {
+    hint: "Store integers above 2^53 as strings.",
+  });
+}
+
+/** Returns whether `token` is an integer that would be stored with other digits. */
+function isRoundedInteger(token: string): boolean {
+  return /^-?\d{16,}$/.test(token) && String(Number(token)) !== token;
 }
