@@ -13,6 +13,8 @@ export const PROCESS_ENDED = "the process ended or lost its lease during the att
 const RECORDED_ATTEMPTS = 1_000;
 /** The attempts of a suspect that run one by one. They cover the batch that was interrupted. */
 const PROBATION_ATTEMPTS = 128;
+/** Any kill interrupts many innocent keys. Before a second death, the key has begun to run alone. */
+const MIN_REPORTED_DEATHS = 2;
 const QUARANTINE_FACTOR = 4;
 const MAX_QUARANTINE_MS = 3_600_000;
 const RECORD_LIFETIME_MS = 24 * 3_600_000;
@@ -100,7 +102,7 @@ export class Suspicions {
     const [{ key }, { deaths, retryAt, turn }] = [work, suspect];
     if (!this.#keeper.host.owns(key)) return "done";
     const ms = Math.max(0, retryAt - this.#now);
-    if (!suspect.isReported) {
+    if (!suspect.isReported && deaths >= MIN_REPORTED_DEATHS) {
       suspect.isReported = true;
       this.#keeper.warn(
         `a process ended or lost its lease during an alarm or a message of ${JSON.stringify(key)}` +

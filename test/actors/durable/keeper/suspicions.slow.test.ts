@@ -125,3 +125,12 @@ test("if an attempt cannot be recorded, the log names its key before it runs", a
   assert.deepEqual(await app.readAfter(1_000, "a"), ["a"]);
   assert.match(log, /check: "a"/);
 });
+
+test("a key that one crash has interrupted is not blamed", async () => {
+  const rows = new MemoryRows();
+  rows.save("a", { row: { value: "[]", alarm: 0 }, suspicion: { attempts: 1, retryAt: 8e15 } });
+  rows.save("b", { row: { value: "[]", alarm: 0 }, suspicion: { attempts: 2, retryAt: 8e15 } });
+  await using app = await openInboxes(storageWith(() => ({}), rows));
+  await app.world.advance(1_000);
+  assert.deepEqual(app.warnings.map((text) => /"b" .* may be the cause/.test(text)), [true]);
+});
