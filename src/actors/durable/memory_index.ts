@@ -1,5 +1,7 @@
 // An ordered index in memory, with the operations of a database index.
 
+import { compareKeys } from "./table.ts";
+
 const MAX_PAGE_ITEMS = 512;
 
 /** The indexed columns of an item, or their beginning. */
@@ -47,7 +49,10 @@ export class MemoryIndex<T> {
 /** Returns 0 if `path` begins with `prefix`. */
 function compare(path: Path, prefix: Path): number {
   const i = prefix.findIndex((part, i) => part !== path[i]);
-  return i < 0 ? 0 : path[i]! < prefix[i]! ? -1 : 1;
+  if (i < 0) return 0;
+  const [a, b] = [path[i]!, prefix[i]!];
+  if (typeof a === "string" && typeof b === "string") return compareKeys(a, b);
+  return a < b ? -1 : 1;
 }
 
 function bisect(length: number, isBefore: (index: number) => boolean): number {

@@ -13,7 +13,13 @@ import {
   type StoredOutcome,
   type Suspicion,
 } from "./records.ts";
-import { type KeyAlarm, type KeyContents, type MessageHead, THINNING_FACTOR } from "./table.ts";
+import {
+  compareKeys,
+  type KeyAlarm,
+  type KeyContents,
+  type MessageHead,
+  THINNING_FACTOR,
+} from "./table.ts";
 
 type Keyed<T> = T & { readonly key: string };
 type Owns = (key: string) => boolean;
@@ -186,7 +192,7 @@ export class MemoryRows {
     const keys = [this.#rows, this.#entries, this.#messages, this.#outcomes]
       .flatMap((index) => take(scanKeys<Keyed<unknown>>(index, [], prefix, after), limit))
       .map(({ key }) => key).filter((key) => key.startsWith(prefix));
-    return [...new Set(keys)].sort().slice(0, limit);
+    return [...new Set(keys)].sort(compareKeys).slice(0, limit);
   }
 
   describe(key: string): KeyContents {
@@ -212,8 +218,9 @@ function* scanKeys<T extends Keyed<unknown>>(
   from: string,
   after: string | undefined,
 ): Generator<T> {
-  if (after !== undefined && after >= from) from = `${after}\0`;
-  for (let item; (item = index.get(prefix, [from])); from = `${item.key}\0`) yield item;
+  // A stored key contains no NUL, so `\x01` gives the next possible key.
+  if (after !== undefined && compareKeys(after, from) >= 0) from = `${after}\x01`;
+  for (let item; (item = index.get(prefix, [from])); from = `${item.key}\x01`) yield item;
 }
 
 function* thin(heads: Iterable<MessageHead>, keys: readonly string[]): Generator<MessageHead> {

@@ -1,6 +1,7 @@
 // The behavior that every table must have, compared with a model that consists of plain arrays.
 
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import {
   type Commit,
   type EntryChange,
@@ -11,14 +12,14 @@ import {
   type StoredOutcome,
   type Suspicion,
 } from "../../../src/actors/durable/records.ts";
-import { type StateTable, THINNING_FACTOR } from "../../../src/actors/durable/table.ts";
+import { escapeKey, type StateTable, THINNING_FACTOR } from "../../../src/actors/durable/table.ts";
 
 type Table = StateTable;
 /** Opens a name of one database, and owns all its keys. Each name is opened once. */
 type Open = (name: string) => Promise<Table>;
 
 const KEYS = ["", "a", "A", "a\0", "a\x01", "a%", "a\\u0000", "\ud800", "\ufeffé'", "😀"];
-const COLLECTIONS = ["c", "C", "é\\u0041'"];
+const COLLECTIONS = ["c", "C", "é\\u0041'", "ｃ", "😀"];
 const IDS = ["00", "0000", "01", "09", "0a", "10", "1e10", "7f", "80", "fe".repeat(1_025)];
 const JSONS = ["1.0", "null", '"é😀\\u0000\\\\"', `"${"x".repeat(2_500)}"`];
 const BYTES = [[], [49], [0, 255, 92], new Array(2_500).fill(200)].map((b) => Uint8Array.from(b));
@@ -48,6 +49,11 @@ class KeyModel {
       .concat(outcomes ?? []);
     if (suspicion !== undefined) this.suspicion = suspicion ?? undefined;
   }
+}
+
+/** Both databases sort by the bytes of the stored text. */
+function compareStored(a: string, b: string): number {
+  return Buffer.compare(Buffer.from(escapeKey(a)), Buffer.from(escapeKey(b)));
 }
 
 function assertSameItems<T>(actual: readonly T[], expected: T[], order: (item: T) => string) {
@@ -143,9 +149,9 @@ export async function checkTable(open: Open, seed: number, rounds = 20): Promise
       assert.deepEqual(await table.readMessages(key, status, stored[1]!.id, 1), [stored[1]]);
     }
     assert.deepEqual(contents.row, model.row);
-    const collections = COLLECTIONS
+    const collections = [...COLLECTIONS].sort(compareStored)
       .map((name) => ({ name, entries: model.entries.filter(([c]) => c === name).length }));
-    assertSameItems(contents.collections, collections.filter((c) => c.entries), (c) => c.name);
+    assert.deepEqual(contents.collections, collections.filter((c) => c.entries));
   }
 
   async function compareLists(table: Table, keys: [string, KeyModel][]) {
@@ -187,7 +193,7 @@ export async function checkTable(open: Open, seed: number, rounds = 20): Promise
       const listed = await table.listKeys(prefix, undefined, 99);
       const stored = keys.filter(([, m]) => m.row ?? m.entries[0] ?? m.messages[0] ?? m.outcomes[0])
         .map(([key]) => key).filter((key) => key.startsWith(prefix));
-      assertSameItems(listed, stored, String);
+      assert.deepEqual(listed, stored.sort(compareStored));
       await comparePage(listed, 1, (after) => table.listKeys(prefix, after, 2));
     }
   }
