@@ -24,7 +24,10 @@ export interface MessageRead extends RowAddress {
   readonly limit: number;
 }
 
-type Table = Omit<StateTable, "wasInterrupted" | "clears" | "jobs" | "watch" | "listOverdueNames">;
+type Table = Omit<
+  StateTable,
+  "wasInterrupted" | "clears" | "jobs" | "watch" | "listOverdueNames" | "isRejection"
+>;
 type OfName<M extends keyof Table> = (
   name: string,
   ...args: Parameters<Table[M]>
