@@ -5,6 +5,7 @@ import type { ActorCell } from "./cell/actor_cell.ts";
 import type { ActorDefinition } from "./definition.ts";
 import type { ActorId } from "./ids.ts";
 import type { Protocol } from "./protocol.ts";
+import { withStackLimit } from "./util/stack_limit.ts";
 
 /** A tell was dropped, a full mailbox rejected an ask, or an ask timed out. */
 export type Loss = "dropped" | "rejected" | "timeouts";
@@ -41,9 +42,6 @@ export const DEFINITION_SITES: WeakMap<object, { readonly stack?: string }> = ne
 export function recordDefinitionSite(init: object, define: (...args: never[]) => unknown): void {
   if (DEFINITION_SITES.has(init)) return;
   const site = {};
-  const limit = Reflect.get(Error, "stackTraceLimit");
-  Reflect.set(Error, "stackTraceLimit", 1);
-  Reflect.get(Error, "captureStackTrace")?.(site, define);
-  Reflect.set(Error, "stackTraceLimit", limit);
+  withStackLimit(1, () => Reflect.get(Error, "captureStackTrace")?.(site, define));
   DEFINITION_SITES.set(init, site);
 }

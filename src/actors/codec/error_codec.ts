@@ -4,6 +4,7 @@ import * as actorErrors from "../errors.ts";
 import { sharedAcrossCopies } from "../util/package_copies.ts";
 import { DiskError } from "../disk.ts";
 import { errorClassNames } from "../util/is_error.ts";
+import { withStackLimit } from "../util/stack_limit.ts";
 
 type ErrorClass =
   & { readonly prototype: Error; readonly name: string }
@@ -157,13 +158,7 @@ export function decodeError(
 
 /** Creates an Error without capturing a stack trace, which is most of the cost of an error. */
 export function errorWithoutStack(message: string): Error {
-  const limit = Error.stackTraceLimit;
-  Error.stackTraceLimit = 0;
-  try {
-    return new Error(message);
-  } finally {
-    Error.stackTraceLimit = limit;
-  }
+  return withStackLimit(0, () => new Error(message));
 }
 
 /**

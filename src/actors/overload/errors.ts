@@ -2,6 +2,7 @@
 
 import { reviveError } from "../codec/error_codec.ts";
 import { ActorError } from "../errors.ts";
+import { withStackLimit } from "../util/stack_limit.ts";
 
 /**
  * A call to a key was rejected before it started, because calls arrive faster than they finish and
@@ -19,11 +20,7 @@ reviveError(OverloadedError);
 
 /** Omits the stack trace, which can cost more than serving the call. */
 export function overloadedError(target: string, method: string): OverloadedError {
-  const limit = Error.stackTraceLimit;
-  Error.stackTraceLimit = 0;
-  const error = new OverloadedError(target, method);
-  Error.stackTraceLimit = limit;
-  return error;
+  return withStackLimit(0, () => new OverloadedError(target, method));
 }
 
 const RESOLVED = Promise.resolve();

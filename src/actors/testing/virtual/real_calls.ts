@@ -4,6 +4,7 @@
 import timers from "node:timers";
 import timersPromises from "node:timers/promises";
 import type { SimulatedEnvironment } from "../../simulation/ambient.ts";
+import { withStackLimit } from "../../util/stack_limit.ts";
 import { inSources } from "./bundles.ts";
 import { type Fn, onBehalfOf, REAL_CALLER } from "./patch.ts";
 
@@ -20,11 +21,8 @@ const PROMISIFY_FRAME = /internal\/util[.:]|new Promise /;
  * as ` at /src/shop.js:12`.
  */
 export function findCaller(callee: Fn): { isRuntime: boolean; at: string } {
-  const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = STACK_SEARCH_DEPTH;
   const trace = { stack: "" };
-  Error.captureStackTrace(trace, callee);
-  Error.stackTraceLimit = stackTraceLimit;
+  withStackLimit(STACK_SEARCH_DEPTH, () => Error.captureStackTrace(trace, callee));
   // Skip the header line and the frame of the wrapper that called `callee`.
   const frames = inSources(trace.stack).split("\n").slice(2)
     .filter((frame) => !PROMISIFY_FRAME.test(frame));
