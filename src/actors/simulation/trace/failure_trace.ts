@@ -1,5 +1,6 @@
 // Selects the trace entries that led to a failure, and formats them as lines.
 
+import { LOAD_METHOD, OUTCOME_METHOD } from "../../durable/protocol.ts";
 import { TEST, type TraceEntry } from "./trace_recorder.ts";
 
 /** The events that led to the failure of a test. */
@@ -44,12 +45,19 @@ function blamedReplyTime(error: unknown): number | undefined {
 const MAX_TRACE_LINES = 40;
 /** The maximum number of older faults that are shown in addition to the most recent lines. */
 const MAX_EARLIER_FAULTS = 40;
-/**
- * A failure report shows only the end of the trace in full. It also shows up to
- * `MAX_EARLIER_CRASHES` older crashes together with the `CRASH_CONTEXT_LINES` lines that precede
- * each.
- */
-const [MAX_EARLIER_CRASHES, CRASH_CONTEXT_LINES] = [3, 4];
+/** The maximum number of older crashes that are shown together with the lines around them. */
+const MAX_EARLIER_CRASHES = 3;
+/** The number of lines that are shown before an older crash. */
+const LINES_BEFORE_CRASH = 4;
+/** The number of the crashed actor's own lines that are shown after an older crash. */
+const LINES_AFTER_CRASH = 12;
+/** Internal calls that explain nothing about the user's code, unless they fail. */
+const ROUTINE_METHODS: readonly unknown[] = [
+  LOAD_METHOD,
+  OUTCOME_METHOD,
+  "holdRestart",
+  "releaseRestart",
+];
 /**
  * A failure report collapses a block of trace lines that repeats. This is the maximum number of
  * lines in such a block.
@@ -114,20 +122,21 @@ interface Row {
 
 /**
  * Formats the end of a trace as lines of text. Shows the most recent entries that may have caused
- * the last entry, and older injected faults. Repeating blocks of lines, such as polling, are
- * collapsed.
+ * the last entry, older injected faults, and what a crashed actor did next. Repeating blocks of
+ * lines, such as polling, are collapsed.
  */
 export function formatTrace(entries: readonly TraceEntry[]): string[] {
-  const rows = foldRepeats(selectCausalEntries(entries));
+  const rows = foldRepeats(selectCausalEntries(entries).filter((entry) => !isRoutine(entry)));
   const last = Math.max(0, rows.length - MAX_TRACE_LINES);
   const faults = rows.slice(0, last).flatMap(({ entry }, i) => entry?.kind === "act" ? [i] : [])
     .slice(-MAX_EARLIER_FAULTS);
   const crashes = faults.filter((i) => rows[i]!.entry!.text.startsWith("crash ")).slice(
     -MAX_EARLIER_CRASHES,
   );
+  const afterCrashes = crashes.flatMap((at) => findRowsAfterCrash(rows, at));
   const isShown = (i: number): boolean =>
-    i >= last || faults.includes(i) ||
-    crashes.some((at) => at - CRASH_CONTEXT_LINES <= i && i <= at);
+    i >= last || faults.includes(i) || afterCrashes.includes(i) ||
+    crashes.some((at) => at - LINES_BEFORE_CRASH <= i && i <= at);
   const lines: string[] = [];
   let skipped = 0;
   rows.forEach(({ text, count }, i) => {
@@ -137,6 +146,23 @@ export function formatTrace(entries: readonly TraceEntry[]): string[] {
     lines.push(text);
   });
   return lines;
+}
+
+function isRoutine({ kind, method, lost, came: deliveredAt }: TraceEntry): boolean {
+  const hasFailed = kind === "refusal" || lost !== undefined || deliveredAt === undefined;
+  return ROUTINE_METHODS.includes(method) && !hasFailed;
+}
+
+/** Returns the indexes of the next rows that involve the actor that crashed in the row `at`. */
+function findRowsAfterCrash(rows: readonly Row[], at: number): number[] {
+  const crash = `${rows[at]!.entry!.text} `;
+  const isVictim = (name: string | undefined): boolean => crash.startsWith(`crash ${name} `);
+  const found: number[] = [];
+  for (let i = at + 1; i < rows.length && found.length < LINES_AFTER_CRASH; i++) {
+    const { entry } = rows[i]!;
+    if (entry !== undefined && (isVictim(entry.by) || isVictim(entry.to))) found.push(i);
+  }
+  return found;
 }
 
 /** Keeps the first and last occurrence of a sequence that repeats, and counts the others. */
