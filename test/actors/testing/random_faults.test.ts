@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import type { ActorRef } from "../../../src/actor.ts";
-import { actor, child, keyed, supervisor } from "../../../src/actor.ts";
+import { actor, child, keyed, sqliteStorage, supervisor } from "../../../src/actor.ts";
 import type { ScheduledFault, SeedOptions, SeedTest, TestWorld } from "../../../src/testing.ts";
 import { everySeed, SeedFailedError, simulate, uniform } from "../../../src/testing.ts";
 import { retryWithoutKey } from "./services/faulty.ts";
@@ -111,6 +111,22 @@ describe("everySeed() with random faults", () => {
       print.mock.calls.at(-1)!.arguments[0],
       /Never crashed after handling a message: local\/\*, threaded\/\*\./,
     );
+  });
+
+  it("advises a later calm() if a supervised key has had no work before it", async () => {
+    const keys = keyed({ name: "key", start: echo, storage: sqliteStorage(":memory:") });
+    const searchWith = (ms: number) =>
+      everySeed(10, async (world) => {
+        await world.registry.via<Echo>("key/a").send.echo().catch(() => {});
+        if (ms > 0) await world.advance(ms);
+        await world.calm();
+      }, { root: supervisor({}, [keys]), faults: true, onDone() {} });
+    await assert.rejects(searchWith(0), ({ message }: Error) => {
+      assert.match(message, /await world\.advance\(ms\) before calm\(\)/);
+      assert.doesNotMatch(message, /Crashes need supervised actors/);
+      return true;
+    });
+    await searchWith(1_000);
   });
 
   it("fails if no fault can be injected, or if most seeds are inconclusive", async () => {

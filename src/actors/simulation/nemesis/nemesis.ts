@@ -83,6 +83,11 @@ export class Nemesis implements WorldMonitor {
     return this.#injected.length > 0 && this.#phase !== "recovered";
   }
 
+  /** Whether the test has called `world.calm()`. */
+  get isCalmed(): boolean {
+    return this.#phase !== "active";
+  }
+
   /** The events, actors and timers so far. Events are recorded only if the schedule is empty. */
   get profile(): Profile {
     return this.#triggers.profile(this.targets.list());

@@ -26,7 +26,9 @@ type Counts<Name extends string = string> = Readonly<Partial<Record<Name, number
 /** The behavior that one or more runs exercised. Plain data, so that processes can exchange it. */
 export interface Coverage {
   readonly happened: Happened;
-  readonly counts: Counts<"worlds" | "pauses" | "cancelledAsks" | "inconclusive" | RandomFaultKind>;
+  readonly counts: Counts<
+    "worlds" | "pauses" | "cancelledAsks" | "inconclusive" | "calmed" | RandomFaultKind
+  >;
   /** For each supervised actor or group, how often it crashed after it had handled a message. */
   readonly crashes: Counts;
   /**
@@ -140,9 +142,20 @@ function checkFaults(coverage: Coverage, limits: readonly string[]): Error | und
   if (worlds < MIN_CONCLUSIVE_WORLDS) return undefined;
   if (2 * inconclusive > worlds) return new InconclusiveError(describeInconclusive(coverage));
   if (FAULT_KINDS.some((kind) => coverage.counts[kind])) return undefined;
-  const advice = "No fault could be injected. Crashes need supervised actors, and other faults " +
-    "need actors that handle messages in worker threads.";
-  return new InconclusiveError([advice, ...limits].join(" "));
+  return new InconclusiveError(
+    ["No fault could be injected.", ...adviseOnNoFaults(coverage), ...limits].join(" "),
+  );
+}
+
+/** Returns the likely reasons why no run had an injected fault, with their remedies. */
+function adviseOnNoFaults({ counts, crashes }: Coverage): string[] {
+  const noTargets = "Crashes need supervised actors, and other faults need actors that handle " +
+    "messages in worker threads.";
+  if (!counts.calmed) return [noTargets];
+  const earlyCalm = "world.calm() ends the faults, and may have come before the actors' work " +
+    "began. To let sent messages and timers run first, await world.advance(ms) before calm().";
+  const hasSupervisedActors = Object.keys(crashes).length > 0;
+  return hasSupervisedActors ? [earlyCalm] : [noTargets, earlyCalm];
 }
 
 function describeInconclusive({ counts, inconclusiveReason }: Coverage): string {

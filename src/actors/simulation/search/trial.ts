@@ -105,6 +105,7 @@ async function runTest(world: TestWorld, test: SeedTest, watchdog: StallWatchdog
   const { cancelledAsks, world: { pauses } } = resources;
   const counts: Record<string, number> = { worlds: 1, pauses, cancelledAsks };
   if (inconclusiveReason !== undefined) counts["inconclusive"] = 1;
+  if (nemesis?.isCalmed) counts["calmed"] = 1;
   for (const { fault } of injected) counts[fault.do] = (counts[fault.do] ?? 0) + 1;
   const passed = {
     failure,
