@@ -91,6 +91,14 @@ export interface DownEnvelope {
   readonly coded?: true;
 }
 
+/** Notifies the actor `to` that its child `of` is exiting, and leaves the `survivors` running. */
+interface SurvivorsEnvelope {
+  readonly kind: "survivors";
+  readonly to: ActorId;
+  readonly of: ActorId;
+  readonly survivors: readonly ActorId[];
+}
+
 /** Creates or removes a link between the actors `by` and `to`. */
 interface LinkEnvelope {
   readonly kind: "link" | "unlink";
@@ -221,6 +229,7 @@ export type Envelope =
   | DemonitorEnvelope
   | DownEnvelope
   | LinkEnvelope
+  | SurvivorsEnvelope
   | ExitEnvelope
   | StopEnvelope
   | RetireEnvelope

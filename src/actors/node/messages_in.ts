@@ -1,6 +1,7 @@
 // Dispatches the envelopes that arrive at a node.
 
 import { decode } from "../codec/decode.ts";
+import { SURVIVOR_LISTENERS } from "./survivors.ts";
 import type { Termination } from "./termination.ts";
 import {
   decodeReason,
@@ -72,6 +73,10 @@ export class MessagesIn {
         return this.#linking.receiveLink(envelope.to, envelope.by);
       case "unlink":
         return this.#linking.receiveUnlink(envelope.to, envelope.by);
+      case "survivors": {
+        const cell = cells.get(envelope.to);
+        return cell && SURVIVOR_LISTENERS.get(cell)?.(envelope.of, envelope.survivors);
+      }
       case "exit":
         return this.#linking.exit(envelope.to, envelope.by, this.#reasonOf(envelope));
       case "stop": {

@@ -154,13 +154,14 @@ export class Termination {
 
   /**
    * Stops the children of an exited actor and waits for them, so that their names are free when the
-   * actor is restarted.
+   * actor is restarted. Reports the children that keep running to the actor's supervisor.
    */
   async #stopChildren(
-    { id, children, links, stopsChildren }: ActorCell,
+    { id, parent, children, links, stopsChildren, ownsThread }: ActorCell,
     end: ExitReason,
   ): Promise<void> {
     const abnormal = isAbnormal(end);
+    const survivors: ActorId[] = [];
     await Promise.all([...children ?? []].map(([child, always]) => {
       // After an abnormal exit, a linked child would later get an exit signal through its link.
       // Send that signal now instead, so that the parent can wait until the child's names are
@@ -172,6 +173,7 @@ export class Termination {
       if (linked && !abnormal) return;
       if (end.kind === "killed" && !linked) return this.kill(child);
       if (!abnormal && !always && !stopsChildren) {
+        if (!ownsThread || !isOn(child, this.#base.id)) survivors.push(child);
         return this.#base.post(nodeOf(child), { kind: "unlink", to: child, by: id });
       }
       const reason = linked ? end : abnormal || stopsChildren ? KILLED : SHUTDOWN;
@@ -183,6 +185,9 @@ export class Termination {
       };
       return this.#stopWithin(DEFAULT_ASK_TIMEOUT, child, exit);
     }));
+    if (survivors.length > 0 && parent !== undefined && links?.has(parent)) {
+      this.#base.post(nodeOf(parent), { kind: "survivors", to: parent, of: id, survivors });
+    }
   }
 
   /**

@@ -5,6 +5,7 @@ import { internalsOf } from "../cell/context_impl.ts";
 import {
   type ActorContext,
   type ActorId,
+  AlreadyRegisteredError,
   type AnyRef,
   type Down,
   errorReason,
@@ -14,6 +15,7 @@ import {
   StartIgnoredError,
   toError,
 } from "../mod.ts";
+import { SURVIVOR_LISTENERS } from "../node/survivors.ts";
 import {
   emptyQueue,
   getChild,
@@ -24,13 +26,14 @@ import {
 } from "./child_table.ts";
 import { SUPERVISOR_READERS } from "./child_readers.ts";
 import { decide } from "./decide.ts";
-import { ChildStartError } from "./errors.ts";
+import { ChildStartError, OLD_CHILDREN_REMEDY } from "./errors.ts";
 import type {
   SupervisorCall,
   SupervisorEffect,
   SupervisorEvent,
   SupervisorReply,
 } from "./events.ts";
+import type { CompleteSpec } from "./spec.ts";
 import { isStoppingForRestart, type SupervisorState } from "./state.ts";
 import { isError } from "../util/is_error.ts";
 
@@ -68,6 +71,8 @@ export class EffectRunner {
    * triggers the restart, or undefined if the restart is not due yet.
    */
   readonly #held = new Map<string, SupervisorEvent | undefined>();
+  /** The actors that the earlier instances of each child have left running. */
+  readonly #oldChildren = new WeakMap<CompleteSpec, readonly ActorId[]>();
   #up!: PendingReply;
   #ending = false;
   #ended!: () => void;
@@ -78,6 +83,11 @@ export class EffectRunner {
     this.#state = state;
     this.#end = new Promise((resolve) => (this.#ended = resolve));
     SUPERVISOR_READERS.set(internalsOf(ctx).cell, () => this.#state);
+    SURVIVOR_LISTENERS.set(internalsOf(ctx).cell, (of, survivors) => {
+      const spec = runningChild(this.#state.table, of)?.spec;
+      if (spec === undefined) return;
+      this.#oldChildren.set(spec, [...this.#listOldChildren(spec), ...survivors]);
+    });
     ctx.trapExits((exit) => this.#onLinkedExit(exit));
     ctx.onTerminate((reason) => this.#terminate(reason));
   }
@@ -213,6 +223,10 @@ export class EffectRunner {
    * state machine.
    */
   async #start({ token, spec }: SupervisorEffect & { kind: "start" }): Promise<void> {
+    const actors = this.#listOldChildren(spec);
+    if (actors.length > 0) {
+      this.#ctx.emit("supervisor.old_children", { id: spec.options.name ?? spec.id, actors });
+    }
     let spawned: { readonly ref: AnyRef; readonly ended: Promise<ExitReason> };
     try {
       const options = Object.assign({}, spec.options, { link: true });
@@ -221,12 +235,22 @@ export class EffectRunner {
       if (thrown instanceof StartIgnoredError) {
         return this.#deliver({ kind: "start_ignored", token });
       }
-      return this.#deliver({ kind: "start_failed", token, error: unwrapStartError(thrown) });
+      const error = unwrapStartError(thrown);
+      if (error instanceof AlreadyRegisteredError && actors.includes(error.owner as ActorId)) {
+        blameOldChild(error);
+      }
+      return this.#deliver({ kind: "start_failed", token, error });
     }
     // Report the start before the exit, even if the child has already exited.
     const { ref, ended } = spawned;
     this.#deliver({ kind: "started", token, ref });
     void ended.then((reason) => this.#ctx.post(() => this.#onChildExit(ref.id, reason)));
+  }
+
+  /** Returns the actors that earlier instances of a child spawned, unless they are known to be gone. */
+  #listOldChildren(spec: CompleteSpec): readonly ActorId[] {
+    const { base } = internalsOf(this.#ctx).node;
+    return this.#oldChildren.get(spec)?.filter((id) => base.endOf(id) === undefined) ?? [];
   }
 
   /** Stops or kills a child, and reports its exit to the state machine. */
@@ -337,4 +361,12 @@ export class EffectRunner {
 function unwrapStartError(thrown: unknown): Error {
   if (thrown instanceof StartFailedError && isError(thrown.cause)) return thrown.cause;
   return toError(thrown);
+}
+
+/** Adds the cause and the remedy to the error of a name that an old child still holds. */
+function blameOldChild(error: AlreadyRegisteredError): void {
+  const { message, stack = "" } = error;
+  error.message += `, which this actor spawned before its restart. ${OLD_CHILDREN_REMEDY}`;
+  // Crash reports print the stack, which has its own copy of the message.
+  error.stack = stack.replace(message, () => error.message);
 }

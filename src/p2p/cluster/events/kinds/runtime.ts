@@ -150,6 +150,10 @@ export const RUNTIME: Rows = {
     fields: { text: "text" },
     when: "A supervisor's options are valid but probably a mistake.",
   },
+  "supervisor.old_children": {
+    fields: { id: "text", actors: "list" },
+    when: "A supervised child restarts while the `actors` that it spawned earlier still run.",
+  },
   "supervisor.foreign_exit": {
     fields: { actor: "text", reason: "object" },
     when: "A supervisor noticed the exit of a linked actor that is not one of its children.",
