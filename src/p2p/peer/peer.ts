@@ -70,7 +70,7 @@ function createHandlers(ctx: ActorContext, peer: PeerComponents): PeerProtocol {
       // be newer.
       const isFound = ({ found }: FindAnswer): boolean =>
         toListedFiles(found).some(({ copy }) => copy !== true);
-      const { found, missing, complete } = await finder.find(query, isFound);
+      const { found, missing, complete } = await finder.findAll(query, isFound);
       const page = { found: toListedFiles(found), more: false, last: "", missing };
       return complete || missing.length > 0 ? page : { ...page, truncated: true };
     }, query);

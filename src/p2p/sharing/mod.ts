@@ -85,7 +85,7 @@ export type { HeldFile } from "./upload/chunk_server.ts";
 export { ChunkServer } from "./upload/chunk_server.ts";
 export type { IsIgnored } from "./scan/ignore_rules.ts";
 export { compileIgnorePatterns, IGNORE_FILE, IgnoreRules } from "./scan/ignore_rules.ts";
-export { compileGlob, search } from "./catalogue/query.ts";
+export { compileGlob, search, toWordsQuery } from "./catalogue/query.ts";
 export { LargeMap, SortedNames } from "../../actors/util/large_collections.ts";
 export * from "./limits.ts";
 export type { Manifest } from "./manifest/manifest.ts";

@@ -64,6 +64,25 @@ test("a three-peer cluster that is reused between tests", async (t) => {
     assert.deepEqual(Object.keys(again.from), ["peer-3"]);
   });
 
+  await t.test("search() lists an exact match first, and then the other files of that name", async () => {
+    const names = ["notes.txt", "home/notes.txt", "work/notes.txt"];
+    await test.offer({ "peer-2": Object.fromEntries(names.map((name) => [name, name])) });
+    const found = await find(test, "notes.txt", { count: 3 });
+    assert.deepEqual(found.map(([name]) => name), names);
+    assert.equal((await cluster.peer(1).download("notes.txt")).name, "notes.txt");
+  });
+
+  await t.test("download() reports the requested name if two files have the same content", async () => {
+    await test.offer({ "peer-2": { "april.txt": "a month", "may.txt": "a month" } });
+    await find(test, "april.txt");
+    await find(test, "may.txt");
+    const [may] = await cluster.peer(1).search("may.txt");
+    for (const already of [false, true]) {
+      const done = await cluster.peer(1).download(may!.fileId, { name: "may.txt" });
+      assert.deepEqual([done.name, done.already], ["may.txt", already]);
+    }
+  });
+
   await t.test("download() skips a file that the peer already has", async () => {
     await test.offer({
       "peer-1": { "same.txt": "same" },
@@ -98,7 +117,7 @@ test("a three-peer cluster that is reused between tests", async (t) => {
   });
 
   await t.test("download() handles files of zero bytes, one chunk, and one chunk plus one byte", async () => {
-    const sizes = { "empty": 0, "chunk": 256 * 1024, "chunks": MIB, "more": 256 * 1024 + 1 };
+    const sizes = { "empty": 0, "single": 256 * 1024, "chunks": MIB, "more": 256 * 1024 + 1 };
     const files = Object.fromEntries(
       Object.entries(sizes).map(([name, size]) => [name, bytes(size)]),
     );

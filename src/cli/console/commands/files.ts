@@ -311,6 +311,6 @@ function formatSearchResults(
   const names = new Set(found.map(({ name }) => name)).size;
   const rest = names < MAX_SEARCH_NAMES
     ? ""
-    : `\nShowing the first ${MAX_SEARCH_NAMES} names. Use a more specific search to see others.`;
+    : `\nShowing the first ${names} names. Use a more specific search to see others.`;
   return `${head}\n${table}${rest}`;
 }

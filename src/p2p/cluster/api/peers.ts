@@ -55,8 +55,9 @@ export interface PeerHandle {
   /** The peer's ID, such as `peer-3`. */
   readonly id: string;
   /**
-   * Searches the tracker's file index. The query is tried as an exact name, a file ID prefix, a
-   * substring, a glob pattern (`*`, `?`) and words without accents and punctuation, in that order.
+   * Searches the tracker's file index. The query can be an exact name, a file ID prefix, a
+   * substring, a glob pattern (`*`, `?`) or words without accents and punctuation. The files are
+   * listed in that order, so an exact match is first.
    * Returns an empty array if nothing matches.
    *
    * Rejects with the code `no_tracker` if no tracker responds.

@@ -162,7 +162,7 @@ export interface ChosenVersion {
  */
 export async function chooseVersion(
   { ctx: { clock }, finder, holders, sharedFiles }: DownloadContext,
-  { file, holder }: DownloadRequest,
+  { file, holder, name }: DownloadRequest,
   signal: AbortSignal,
 ): Promise<ChosenVersion> {
   const candidates = ({ by, found }: FindAnswer): readonly Found[] =>
@@ -207,9 +207,12 @@ export async function chooseVersion(
   if (by === "id") {
     const ids = [...new Set(all.map(({ fileId }) => fileId))];
     if (ids.length > 1) throw new AmbiguousError(file, ids);
+    // Several names can have the same content. Prefer the name that was requested.
+    const present = all.filter(({ gone }) => gone !== true);
+    const chosen = present.find((version) => version.name === name) ?? present[0] ?? all[0]!;
     // A file that was requested by ID may be an old version. Mark it with `copy`, because a version
     // with that flag never replaces a newer local file of the same name.
-    return { found: { ...all.find(({ gone }) => gone !== true) ?? all[0]!, copy: true }, by };
+    return { found: { ...chosen, copy: true }, by };
   }
   const meaning = resolveName(
     all,

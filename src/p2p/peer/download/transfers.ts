@@ -205,7 +205,9 @@ export class Transfers {
     const { name, holder } = request;
     await this.#context.sharedFiles.loaded();
     const path = await this.#context.sharedFiles.find(found.fileId, name);
-    if (path !== undefined) return createExistingResult(found, path);
+    if (path !== undefined) {
+      return createExistingResult({ ...found, name: name ?? found.name }, path);
+    }
     for (let running; (running = this.#findRunning(found.fileId)) !== undefined;) {
       const done = await this.#joinTransfer(running, requester.listener, holder, requester.signal);
       if (done !== undefined && (name ?? done.name) === done.name) return done;

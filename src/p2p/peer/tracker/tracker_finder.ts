@@ -7,6 +7,7 @@ import {
   type Clock,
   NoProcError,
 } from "../../../actors/mod.ts";
+import { toWordsQuery } from "../../sharing/mod.ts";
 import type { PeerDirectory } from "../directory.ts";
 import { NoTrackerError, NotTrackerError } from "../errors.ts";
 import type { ChangePage, FindAnswer, PageAnswer, PeerProtocol, PeerRef } from "../protocol.ts";
@@ -126,6 +127,18 @@ export class TrackerFinder {
       (tracker) => tracker.find(query),
       (answer) => answer.missing.length === 0 || isFound(answer),
     );
+  }
+
+  /** Like {@linkcode find}, but lists the other matches after those of an exact name or file ID. */
+  async findAll(query: string, isFound: (answer: FindAnswer) => boolean): Promise<FindAnswer> {
+    const answer = await this.find(query, isFound);
+    if (answer.by !== "name" && answer.by !== "id") return answer;
+    const listed = new Set(answer.found.map(({ name }) => name));
+    const { found } = await this.find(toWordsQuery(query), () => true);
+    return {
+      ...answer,
+      found: [...answer.found, ...found.filter(({ name }) => !listed.has(name))],
+    };
   }
 
   /**

@@ -18,7 +18,7 @@ export type FoundBy = "name" | "id" | "substring" | "glob" | "words" | "none";
 /** The result of a search in the tracker's file index. */
 export interface SearchResult {
   readonly by: FoundBy;
-  /** The matching entries, sorted by name. */
+  /** The matching entries. Those that match in the same way are sorted by name. */
   readonly entries: readonly CatalogueEntry[];
   /** Whether the result was truncated, so that more names may match. */
   readonly more: boolean;
@@ -37,10 +37,12 @@ const ID_PREFIX = /^[0-9a-f]{8,64}$/;
 const MAY_NEED_NORMALIZING = /[^!-~]/;
 
 /**
- * Searches for `text`, and returns the matches of the first strategy that finds any: the exact name
- * in any Unicode normalization, a file ID prefix, a substring, and then a glob pattern with `*` or
- * `?` or else all words, without accents and punctuation. Only the first two strategies respect
- * case. An ID match includes only the versions with that ID.
+ * Searches for `text`. If it is an exact name in any Unicode normalization, or else a file ID
+ * prefix, returns only those matches. An ID match includes only the versions with that ID.
+ *
+ * Otherwise returns the names that contain `text` in any case. They are followed by the names that
+ * match it as a glob pattern if it has `*` or `?`, and else by the names that contain all its words,
+ * without accents and punctuation.
  *
  * @param text 1 to 1,024 characters, or an exact name of any length
  * @param limit the maximum number of names in the result, from 1 to 1,000
@@ -81,15 +83,44 @@ export function search(
     )
     : [];
   if (same.length > 0) return toSearchResult("name", same.map(toEntry), most);
-  const containing = findMatchingNames(catalogue, most, (named) => named.folded.includes(wanted));
-  if (containing.length > 0) return toSearchResult("substring", containing.map(toEntry), most);
-  if (isGlob(text)) return searchGlob(catalogue, wanted, most);
-  const words = [...new Set(simplify(wanted).match(/\S+/g))];
-  const similar = words.length === 0 ? [] : findMatchingNames(catalogue, most, ({ folded }) => {
-    const name = simplify(folded);
-    return words.every((word) => name.includes(word));
+  const contains = ({ folded }: IndexedName): boolean => folded.includes(wanted);
+  const containing = findMatchingNames(catalogue, most, contains).map(toEntry);
+  if (containing.length > most) return toSearchResult("substring", containing, most);
+  const room = most - containing.length;
+  const others = isGlob(text)
+    ? searchGlob(catalogue, wanted, room, contains)
+    : searchWords(catalogue, wanted, room, contains);
+  return {
+    by: containing.length > 0 ? "substring" : others.by,
+    entries: [...containing, ...others.entries],
+    more: others.more,
+  };
+}
+
+/**
+ * Returns a query for the names that contain the words of `text`. An exact name or a file ID ends a
+ * search at once, which keeps downloads fast. This query finds the other matches, also on a tracker
+ * that runs an earlier release: its last character is a space, so it is no file ID and hardly ever
+ * a name.
+ */
+export function toWordsQuery(text: string): string {
+  return `${text.replace(/[*?]/g, "").slice(0, MAX_QUERY_LENGTH - 1)} `;
+}
+
+/** Returns up to `most` names that contain all words of `text` and are not yet listed. */
+function searchWords(
+  catalogue: Catalogue,
+  text: string,
+  most: number,
+  isListed: (named: IndexedName) => boolean,
+): SearchResult {
+  const words = [...new Set(simplify(text).match(/\S+/g))];
+  const similar = words.length === 0 ? [] : findMatchingNames(catalogue, most, (named) => {
+    const name = simplify(named.folded);
+    return words.every((word) => name.includes(word)) && !isListed(named);
   });
-  return toSearchResult(similar.length > 0 ? "words" : "none", similar.map(toEntry), most);
+  const entries = similar.map((named) => catalogue.entryOf(named));
+  return toSearchResult(entries.length > 0 ? "words" : "none", entries, most);
 }
 
 /** Removes accents and punctuation. Slashes stay, so that `trips/` finds only a folder. */
@@ -98,15 +129,20 @@ function simplify(text: string): string {
 }
 
 /**
- * Returns up to `most` names that match a glob pattern. Stops early, and sets `more`, if matching
- * exceeds `MAX_GLOB_STEPS`.
+ * Returns up to `most` names that match a glob pattern and are not yet listed. Stops early, and
+ * sets `more`, if matching exceeds `MAX_GLOB_STEPS`.
  */
-function searchGlob(catalogue: Catalogue, pattern: string, most: number): SearchResult {
+function searchGlob(
+  catalogue: Catalogue,
+  pattern: string,
+  most: number,
+  isListed: (named: IndexedName) => boolean,
+): SearchResult {
   const glob = compileGlob(pattern);
   let cut = false;
   const fitting = findMatchingNames(catalogue, most, (named) => {
     cut ||= glob.steps > MAX_GLOB_STEPS;
-    return !cut && glob.matches(named.folded);
+    return !cut && glob.matches(named.folded) && !isListed(named);
   });
   const found = toSearchResult(
     fitting.length > 0 ? "glob" : "none",

@@ -235,6 +235,17 @@ describe("search()", () => {
     assert.deepEqual(found("nothing"), ["none"]);
   });
 
+  it("lists the matches of words or a pattern after those of a substring", () => {
+    const music = new Catalogue();
+    const files = ["Wu-Tang.mp3", "wu tang live.mp3", "why?.mp3", "whys.mp3"];
+    music.apply(full("p1", files.map((name) => ({ name, size: 1, fileId: ID_A }))));
+    const list = (text: string) => search(music, text).entries.map(({ name }) => name);
+    assert.deepEqual(list("wu tang"), ["wu tang live.mp3", "Wu-Tang.mp3"]);
+    assert.deepEqual(list("WHY?.mp3"), ["why?.mp3", "whys.mp3"]);
+    assert.equal(search(music, "wu tang", 1).more, true);
+    assert.equal(search(music, "wu tang", 2).more, false);
+  });
+
   it("falls back to all words, without accents and punctuation", () => {
     assert.deepEqual(found("song music"), ["words", "music/Song.mp3"]);
     assert.deepEqual(found("ete"), ["words", "e\u0301t\u00e9.txt"]);
