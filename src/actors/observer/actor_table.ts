@@ -8,7 +8,7 @@ import { type Group, Groups } from "./groups.ts";
 import { measureHotShare } from "./notable_members.ts";
 import { truncate } from "./plain_data.ts";
 import type { ActorRow, ThreadRow } from "./protocol.ts";
-import { backlogRows, groupRow, type RestartingChild, restartingRow, runningRow } from "./rows.ts";
+import { type AbsentChild, absentRow, backlogRows, groupRow, runningRow } from "./rows.ts";
 
 /**
  * The table remembers the row positions of exited children, so that a restarted child returns to
@@ -62,7 +62,7 @@ export class ActorTable {
           const key = childKey(parent, child.childId);
           rows.set(
             key,
-            restartingRow(child, { key, label: child.childId, depth: parent.depth + 1 }),
+            absentRow(child, { key, label: child.childId, depth: parent.depth + 1 }),
           );
         } else if (!groups.isMember(child)) addActor(child, parent);
       }
@@ -116,13 +116,18 @@ function labelActor(actor: ActorTree, definition: string | undefined): string {
 }
 
 /**
- * Returns the running and restarting children of an actor. For a pool, returns the children of its
+ * Returns the running and absent children of an actor. For a pool, returns the children of its
  * per-thread supervisors.
  */
-function listChildren(actor: ActorTree): (ActorTree | RestartingChild)[] {
+function listChildren(actor: ActorTree): (ActorTree | AbsentChild)[] {
   // Each thread of a pool has a supervisor of its own, which is an implementation detail.
   if (actor.pool !== undefined) return actor.children.flatMap(listChildren);
-  return [...actor.children, ...actor.restarting ?? []];
+  const { children, restarting = [], stopped = [] } = actor;
+  return [
+    ...children,
+    ...restarting.map((child) => ({ ...child, state: "restarting" as const })),
+    ...stopped.map((child) => ({ ...child, state: "stopped" as const })),
+  ];
 }
 
 /**

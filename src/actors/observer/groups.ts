@@ -83,7 +83,9 @@ export class Groups {
   #merge(parts: readonly MeasuredGroup[]): void {
     const hasChildIds = new Set<string | undefined>(
       [...this.#actors.values()]
-        .filter(({ children, restarting }) => restarting || children.some((c) => c.childId))
+        .filter(({ children, restarting, stopped }) =>
+          restarting || stopped || children.some((c) => c.childId)
+        )
         .map(({ id }) => id),
     );
     for (const part of parts) {

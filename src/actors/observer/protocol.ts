@@ -54,7 +54,7 @@ export type PoolInfo = NonNullable<ActorInfo["pool"]>;
 export interface ActorRow extends Readonly<Usage> {
   /** Identifies the actor across restarts, unlike `id`. */
   readonly key: string;
-  /** The actor ID, or `undefined` for a group and while the actor waits for a restart. */
+  /** The actor ID, or `undefined` for a group and for a child that is not running. */
   readonly id: string | undefined;
   /**
    * The actor's display name. It is the first of these values that exists: the registered name, the
@@ -65,7 +65,7 @@ export interface ActorRow extends Readonly<Usage> {
   readonly depth: number;
   readonly kind: "worker" | "supervisor" | "pool" | "group";
   /** An `unresponsive` actor is on a thread that did not reply, so its counts may be outdated. */
-  readonly state: ActorInfo["state"] | "restarting" | "unresponsive";
+  readonly state: ActorInfo["state"] | "restarting" | "stopped" | "unresponsive";
   readonly thread: string | undefined;
   /** The number of queued messages, or of waiting tasks for a pool. */
   readonly queued: number;

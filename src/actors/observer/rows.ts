@@ -1,4 +1,4 @@
-// Builds the row of a running actor, of a group and of a child that waits for its restart.
+// Builds the row of a running actor, of a group and of a child that is not running.
 
 import { prefixOf } from "../keyed/keys.ts";
 import type { ActorTree } from "../runtime/core/inspect.ts";
@@ -9,8 +9,10 @@ import type { ActorRow } from "./protocol.ts";
 /** The position of a row in the table. */
 type Place = Pick<ActorRow, "key" | "label" | "depth">;
 
-/** A child of a supervisor that waits for its restart. */
-export type RestartingChild = NonNullable<ActorTree["restarting"]>[number];
+/** A child of a supervisor that is not running. */
+export type AbsentChild = NonNullable<ActorTree["restarting"]>[number] & {
+  readonly state: "restarting" | "stopped";
+};
 
 /** Returns the row of an idle worker that has done nothing. */
 export function blankRow({ key, label, depth }: Place): ActorRow {
@@ -100,9 +102,9 @@ export function groupRow({ parts, members }: Group, groups: Groups, place: Place
   };
 }
 
-/** Returns the placeholder row of a child that is waiting to be restarted. */
-export function restartingRow({ kind, restarts }: RestartingChild, place: Place): ActorRow {
-  return { ...blankRow(place), kind, restarts, state: "restarting" };
+/** Returns the placeholder row of a child that is not running. */
+export function absentRow({ kind, restarts, state }: AbsentChild, place: Place): ActorRow {
+  return { ...blankRow(place), kind, restarts, state };
 }
 
 /** Returns the rows of the keys that have a backlog at their router, but no listed actor. */

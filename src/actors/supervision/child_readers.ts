@@ -9,8 +9,10 @@ import type { SupervisorState } from "./state.ts";
 export interface SupervisedChild {
   /** `undefined` for a child of a dynamic supervisor. */
   readonly childId: string | undefined;
-  /** `undefined` while the child waits for a restart. */
+  /** `undefined` while the child is stopped or waits for a restart. */
   readonly actor: ActorId | undefined;
+  /** Whether the child is down, and the supervisor has no start in progress or scheduled for it. */
+  readonly isStopped: boolean;
   readonly name: string | undefined;
   readonly kind: "worker" | "supervisor";
   readonly restarts: number;
@@ -20,20 +22,20 @@ export interface SupervisedChild {
 export const SUPERVISOR_READERS: WeakMap<ActorCell, () => SupervisorState> = new WeakMap();
 
 /**
- * Lists the running and restarting children. For a dynamic supervisor, lists only the running
- * children that have been restarted.
+ * Lists all children. For a dynamic supervisor, lists only the running children that have been
+ * restarted.
  */
-export function listSupervised({ table, template }: SupervisorState): SupervisedChild[] {
+export function listSupervised({ table, template, operation }: SupervisorState): SupervisedChild[] {
+  const starting = new Set(operation?.starts);
   return mapValues(table.children)
     .filter(({ status, restarts }) =>
-      template === undefined
-        ? status.kind === "running" || status.kind === "restarting"
-        : status.kind === "running" && restarts > 0
+      template === undefined || (status.kind === "running" && restarts > 0)
     )
     .sort((a, b) => a.order - b.order)
-    .map(({ status, spec, restarts }) => ({
+    .map(({ key, status, spec, restarts }) => ({
       childId: template === undefined ? spec.id : undefined,
       actor: status.kind === "running" ? status.ref.id : undefined,
+      isStopped: status.kind === "stopped" && !starting.has(key),
       name: spec.options.name,
       kind: spec.type,
       restarts,

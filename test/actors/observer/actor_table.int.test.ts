@@ -5,6 +5,7 @@ import {
   actor,
   child,
   createPool,
+  createSystem,
   dynamicSupervisor,
   fromModule,
   keyed,
@@ -295,4 +296,20 @@ test("the table remembers a child's label for a crash that is reported after the
   const { id } = table.update(survey).find(({ label }) => label === "worker");
   table.update({ ...survey, tree: [] });
   assert.equal(table.findLabel(id), "worker");
+});
+
+test("the tree keeps the row of a child that is stopped", async () => {
+  await using system = await createSystem();
+  const start = actor(() => ({}));
+  const children = ["a", "b"].map((id) => child({ id, start }));
+  const { ask } = await system.spawn(supervisor({}, children));
+  const table = new ActorTable();
+  async function listStates(): Promise<string[]> {
+    const rows = table.update(await system.inspect()).filter(({ label }) => /^[ab]$/.test(label));
+    return rows.map(({ label, state }) => `${label} ${state}`).sort();
+  }
+  await ask.terminateChild("a");
+  assert.deepEqual(await listStates(), ["a stopped", "b idle"]);
+  await ask.restartChild("a");
+  assert.deepEqual(await listStates(), ["a idle", "b idle"]);
 });

@@ -47,6 +47,12 @@ test(
       await page.getByRole("button", { name: /^crash/ }).click();
       await tracker.getByText("Peer-2 leads in epoch 2").waitFor();
 
+      await page.setViewportSize({ width: 1280, height: 720 });
+      await page.getByRole("tab", { name: "Actors" }).click();
+      await page.getByRole("row", { name: /^peer-1 stopped/ }).waitFor();
+      await page.getByRole("cell", { name: "system", exact: true }).waitFor();
+      assert.equal(await page.evaluate("panel.scrollWidth - panel.clientWidth"), 0);
+
       await page.getByRole("tab", { name: "Log" }).click();
       await page.getByLabel("filter events").fill("peer-2 peer.role role=tracker epoch=2");
       await page.locator(".lines li").first().waitFor();

@@ -27,6 +27,8 @@ export interface ActorTree extends ActorInfo {
     readonly kind: "worker" | "supervisor";
     readonly restarts: number;
   }[];
+  /** The children of a static supervisor that are stopped, such as by `terminateChild`, if any. */
+  readonly stopped?: NonNullable<ActorTree["restarting"]>;
   /**
    * Whether the actor's thread failed to respond. If `stale` is true, all fields except `current`
    * hold the last known values.
@@ -302,13 +304,16 @@ function buildActorTree(
     (byParent.get(parent) ?? []).map((actor) => {
       const spec = specs.get(actor.id);
       const isSupervised = parent !== undefined && childrenBySupervisor.has(parent);
-      const restarting = listRestarting(childrenBySupervisor.get(actor.id));
+      const supervised = childrenBySupervisor.get(actor.id);
+      const restarting = listAbsent(supervised?.filter(({ isStopped }) => !isStopped));
+      const stopped = listAbsent(supervised?.filter(({ isStopped }) => isStopped));
       // Use `Object.assign`, because on Node 20 it is several times faster than an object literal
       // that begins with `...actor`.
       return Object.assign({}, actor, {
         restarts: spec?.restarts ?? (isSupervised ? 0 : undefined),
         ...(spec?.childId !== undefined && { childId: spec.childId }),
         ...(restarting.length > 0 && { restarting }),
+        ...(stopped.length > 0 && { stopped }),
         stale: !respondingThreads.has(actor.node),
         children: childrenOf(actor.id),
       });
@@ -328,14 +333,14 @@ function matchStarting(
   const claimed = new Set(children.map(({ actor }) => actor));
   const unclaimed = new Map(actors.flatMap(({ id, name }) => claimed.has(id) ? [] : [[name, id]]));
   return children.map((child) => {
-    if (child.actor !== undefined) return child;
+    if (child.actor !== undefined || child.isStopped) return child;
     const actor = unclaimed.get(child.name);
     unclaimed.delete(child.name);
     return { ...child, actor };
   });
 }
 
-function listRestarting(
+function listAbsent(
   children: readonly SupervisedChild[] = [],
 ): NonNullable<ActorTree["restarting"]> {
   return children.flatMap(({ childId, actor, kind, restarts }) =>

@@ -5,7 +5,9 @@ import { useEffect, useState } from "preact/hooks";
 import { printable } from "../../../../actors/util/text.ts";
 import type { TraceLine } from "../../../../lab/run/mod.ts";
 import type { FoundFile, PeerStatus } from "../../../../p2p/peer/reports.ts";
-import type { ActorTree, SystemInfo } from "../../../../actors/runtime/core/inspect.ts";
+import { ActorTable } from "../../../../actors/observer/actor_table.ts";
+import type { ActorRow } from "../../../../actors/observer/protocol.ts";
+import type { SystemInfo } from "../../../../actors/runtime/core/inspect.ts";
 import { type Download, downloadsAt, formatByteCount } from "../../live/downloads.ts";
 import type { Player } from "../state/player.ts";
 import { Phrase } from "../phrase.tsx";
@@ -76,10 +78,10 @@ function Files(
     ? ["peer.network", { peer: "tracker" }] as const
     : ["peer.search", { peer: "tracker", query }] as const;
   const files = usePolledResult<readonly FoundFile[]>(source, method, params, since) ?? [];
-  const get = async ({ fileId }: FoundFile): Promise<void> => {
+  const get = async ({ fileId, name }: FoundFile): Promise<void> => {
     setProblem("");
     const peer = to || peers[0];
-    await source.ask("peer.download", { peer, file: fileId }).catch((error: Error) =>
+    await source.ask("peer.download", { peer, file: fileId, name }).catch((error: Error) =>
       setProblem(error.message)
     );
   };
@@ -210,8 +212,9 @@ function DownloadSources(
 /** Shows the actor tree as a table with mailbox sizes and restart counts. */
 function Actors({ source }: { readonly source: LiveSource }): JSX.Element {
   const info = usePolledResult<SystemInfo>(source, "inspect", {});
+  const [table] = useState(() => new ActorTable());
   return (
-    <table>
+    <table class="actors">
       <thead>
         <tr>
           {["actor", "state", "mailbox", "peak", "handled", "failed", "restarts", "thread"].map((
@@ -219,27 +222,26 @@ function Actors({ source }: { readonly source: LiveSource }): JSX.Element {
           ) => <th key={head} scope="col">{head}</th>)}
         </tr>
       </thead>
-      <tbody>{info?.tree.flatMap((actor) => renderActorRows(actor, 0))}</tbody>
+      <tbody>{info && table.update(info).map(renderActorRow)}</tbody>
     </table>
   );
 }
 
-/** Returns the table rows for `actor` and all its descendants, indented by depth. */
-function renderActorRows(actor: ActorTree, depth: number): JSX.Element[] {
-  const { id, name, state, stale, mailbox, handled, failed, restarts = 0, node, children } = actor;
-  return [
-    <tr key={id}>
-      <td style={{ paddingLeft: `${depth}rem` }}>{printable(name ?? id)}</td>
-      <td>{stale ? "silent" : state}</td>
-      <td class={`number ${mailbox.size > 0 ? "busy" : ""}`}>{mailbox.size}</td>
-      <td class="number">{mailbox.peak}</td>
+function renderActorRow(row: ActorRow): JSX.Element {
+  const { key, label, depth, state, queued, peak, handled, failed, restarts = 0, thread } = row;
+  const isDown = state === "stopped" || state === "restarting" || state === "unresponsive";
+  return (
+    <tr key={key}>
+      <td style={{ paddingLeft: `${0.6 * depth}rem` }}>{printable(label)}</td>
+      <td class={isDown ? "bad" : ""}>{state}</td>
+      <td class={`number ${queued > 0 ? "busy" : ""}`}>{queued}</td>
+      <td class="number">{peak}</td>
       <td class="number">{handled}</td>
       <td class={`number ${failed > 0 ? "bad" : ""}`}>{failed}</td>
       <td class={`number ${restarts > 0 ? "bad" : ""}`}>{restarts}</td>
-      <td>{node}</td>
-    </tr>,
-    ...children.flatMap((child) => renderActorRows(child, depth + 1)),
-  ];
+      <td>{thread ?? "-"}</td>
+    </tr>
+  );
 }
 
 /** The maximum number of log lines to render. */
