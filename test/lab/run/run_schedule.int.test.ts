@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
+import { InvalidOptionError } from "../../../src/actor.ts";
 import type { TraceLine } from "../../../src/lab/run/mod.ts";
 import { concretise, failoversOf, runMany, runSchedule } from "../../../src/lab/run/mod.ts";
 import { scheduleOf } from "./support.ts";
@@ -318,6 +319,15 @@ test("an isolated follower sends pre-votes but starts no new epoch", async () =>
   });
   assert.ok(lines.some(({ kind, t }) => kind === "election.prevote" && t > 500));
   assert.deepEqual([stats.epochs, stats.failovers, stats.spurious], [1, [], 0]);
+});
+
+test("runMany() rejects with the same class and code on worker threads", async () => {
+  const schedule = scheduleOf({ cluster: { peers: -1 } });
+  for (const jobs of [1, 2]) {
+    const error = await runMany(schedule, { seeds: [1, 2], mode: "sim", jobs }).catch((e) => e);
+    assert.ok(error instanceof InvalidOptionError, `${jobs} jobs: ${error}`);
+    assert.equal(error.code, "invalid_option");
+  }
 });
 
 test("runMany() accepts seeds as numbers or strings", async () => {
