@@ -29,6 +29,8 @@ export interface ReportInput {
    * the individual runs.
    */
   readonly verdict?: Verdict;
+  /** The number of runs that were planned. Default: the number of results. */
+  readonly planned?: number;
   /** Results of the statistic checks that pool the samples of all runs. */
   readonly thresholds?: readonly CheckResult[];
   /** The runs whose traces are included. The report's charts show the first of these runs. */
@@ -53,7 +55,7 @@ export interface ReportInput {
  */
 export interface ReportText {
   readonly title: string;
-  /** The verdict. For a matrix, the verdict and table of all settings come first. */
+  /** The verdict and the checks. For a matrix, the verdict and table of all settings come first. */
   readonly verdict: Markup;
   readonly figures: Markup;
 }
@@ -73,15 +75,15 @@ export function renderReport(input: ReportInput): ReportText {
       first && [renderVotesSection(first), renderOverTimeSection(first)],
     ]
     : first && renderSystemRun(first);
+  const checks = renderChecksSection(summary, results, thresholds);
   return {
     title: `${schedule.name}: troupe report`,
     verdict: html`${
       matrix &&
       html`${renderMatrixHeader(matrix)}<div class="figures">${renderMatrixSection(matrix)}</div>`
-    }${renderVerdictHeader(input, summary)}`,
+    }${renderVerdictHeader(input, summary)}<div class="figures">${checks}</div>`,
     figures: html`
       <div class="figures">
-      ${renderChecksSection(summary, results, thresholds)}
       ${sections}
       ${renderReproduceSection(input)}
       </div>
@@ -93,10 +95,13 @@ export function renderReport(input: ReportInput): ReportText {
  * Renders the header with the verdict, a summary sentence and the command that reproduces the run.
  */
 function renderVerdictHeader(input: ReportInput, summary: Summary): Markup {
-  const { schedule, commands, verdict = summary.verdict } = input;
+  const { schedule, commands, verdict = summary.verdict, planned = 0 } = input;
   const { runs, mode, notes } = summary;
   const where = mode === "live" ? "on real threads" : "in simulation";
   const peers = pluralize(schedule.cluster.peers ?? DEFAULT_PEERS, "peer");
+  const count = runs.all < planned
+    ? `Stopped after ${runs.all} of ${planned} runs`
+    : pluralize(runs.all, "run");
   return html`
     <div class="verdict-of">
       <p class="verdict ${verdict}">${verdict.toUpperCase()}</p>
@@ -104,10 +109,7 @@ function renderVerdictHeader(input: ReportInput, summary: Summary): Markup {
       ${schedule.teaches !== undefined && html`<p class="teaches">${schedule.teaches}</p>`}
       <p>${describeVerdict(verdict, listFailedChecks(input, summary))}${describeInconclusiveRuns(
         runs,
-      )} ${pluralize(
-        runs.all,
-        "run",
-      )} ${where}${schedule.system === undefined && `, ${peers}`}.</p>
+      )} ${count} ${where}${schedule.system === undefined && `, ${peers}`}.</p>
       ${commands[0] !== undefined && commandLine(commands[0])}
       ${notes.map((note) => html`<p class="dim">${note}</p>`)}
     </div>
@@ -200,9 +202,8 @@ function badge(outcomes: readonly CheckResult[]): Markup {
 
 function formatCheckResult({ message, mended, measured, limit }: CheckResult): string {
   const text = mended === undefined ? message : `${message}; ${mended}`;
-  if (measured === undefined) return text;
-  const numbers = `${Math.round(measured * 10) / 10}`;
-  return `${text} (${numbers}${limit === undefined ? "" : `, limit ${limit}`})`;
+  // The message already states the measured value.
+  return measured === undefined || limit === undefined ? text : `${text}; limit ${limit}`;
 }
 
 /** The phases of a failover, in chronological order. */

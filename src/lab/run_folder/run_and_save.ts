@@ -94,13 +94,6 @@ export async function runAndSave(
   });
   const summary = results.length === 0 ? undefined : summarise(results, schedule.cluster);
   const worst = summary?.worst ?? results[0]?.seed;
-  if (mode === "sim" && seeds.length > 1 && worst !== undefined && !signal?.aborted) {
-    await withTraceCollector(writer, async (traces) => {
-      const onLine = (line: TraceLine): void => traces.add(worst, line);
-      const runOptions = { seed: worst, mode, onLine, ...(signal && { signal }) };
-      await (program === undefined ? runSchedule(one, runOptions) : program(runOptions));
-    });
-  }
   const thresholds = evaluateThresholds(schedule, results);
   const seed = worst ?? seeds[0];
   const verdict: VerdictFile = {
@@ -118,6 +111,15 @@ export async function runAndSave(
   };
   if (schedule !== planned) await writer.schedule(schedule);
   await writer.finish(verdict, summary);
+  if (!all && worst !== undefined) {
+    // This run ignores `signal`, so that the report of an interrupted run has a trace too. It comes
+    // last, so that a forced exit loses nothing else.
+    await withTraceCollector(writer, async (traces) => {
+      const onLine = (line: TraceLine): void => traces.add(worst, line);
+      const runOptions = { seed: worst, mode, onLine };
+      await (program === undefined ? runSchedule(one, runOptions) : program(runOptions));
+    });
+  }
   return { verdict, results, summary, schedule };
 }
 

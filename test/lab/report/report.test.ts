@@ -63,3 +63,13 @@ test("the matrix figure marks each failed setting", () => {
   assert.match(text, /FAIL: 2 of 3 settings failed\./);
   assert.doesNotMatch(renderMatrixFigure(createMatrix(["pass", "pass"])).text, /FAIL|verdict/);
 });
+
+test("the checks follow the verdict, above the interactive view, and state each number once", () => {
+  const message = "failover.p95 is 146.2 ms (100 samples)";
+  const { verdict, figures } = renderReport({
+    ...sampleInput(1),
+    thresholds: [{ check: "failover.p95", verdict: "pass", message, measured: 146.2, limit: 900 }],
+  });
+  assert.ok(verdict.text.includes(`${message}; limit 900`));
+  assert.doesNotMatch(figures.text, /id="checks"/);
+});

@@ -66,7 +66,8 @@ async function loadReportInput(
   return {
     schedule: title === undefined ? schedule : { ...schedule, name: title },
     results,
-    ...(verdict && { verdict: verdict.verdict, thresholds: verdict.thresholds }),
+    ...(verdict &&
+      { verdict: verdict.verdict, thresholds: verdict.thresholds, planned: verdict.seeds.length }),
     ...(matrix && verdict?.matrix && {
       matrix: title === undefined ? matrix : { ...matrix, scenario: title },
       settings: verdict.matrix.settings,

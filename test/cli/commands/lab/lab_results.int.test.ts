@@ -219,6 +219,26 @@ describe("saved runs", () => {
     });
   });
 
+  it("that are interrupted get a report that says so, and shows a trace", async () => {
+    await using dir = await tempDir();
+    const [time, schedule, stop] = [new Date(0), crash("fast"), new AbortController()];
+    {
+      await using writer = await RunFolderWriter.create(dir.path, schedule, { now: time });
+      await runAndSave(schedule, {
+        writer,
+        seeds: ["1", "2", "3"],
+        mode: "sim",
+        time,
+        signal: stop.signal,
+        onResult: () => stop.abort(),
+      });
+    }
+    await run(["report", "--out", "report.html"], { cwd: dir.path });
+    const page = await readFile(join(dir.path, "report.html"), "utf8");
+    assert.ok(page.includes("Stopped after 1 of 3 runs"));
+    assert.ok(page.includes('id="votes"'));
+  });
+
   it("that miss a combined threshold are shrunk from the worst seed", async () => {
     await using dir = await tempDir();
     const time = new Date(0);
