@@ -1,6 +1,7 @@
 // Shows and changes the voter set of a running cluster, with warnings and advice about missing
 // voters.
 
+import type { AbsentMachine } from "../../distributed/net/gateway_api.ts";
 import type { Cluster, PeerStatus, PeerView } from "../../p2p/cluster/api.ts";
 import {
   describeRecordProblem,
@@ -61,10 +62,21 @@ export async function assessVoters(
   const isBlank = peers.every(({ status }) => status === undefined || hasPlaceholderVoters(status));
   const isRemote = outlook.missing.some(({ machine }) => machine !== undefined);
   if (!isBlank && !isRemote && outlook.spare >= 0) return outlook;
-  const { self, connected } = await cluster.machines.list();
-  if (isBlank && self !== undefined) return { ...outlook, voters: [], missing: [], unknown: true };
+  const { self, connected, absent = [] } = await cluster.machines.list();
+  if (isBlank && self !== undefined) {
+    return { ...outlook, voters: [], missing: [], unknown: true, ...listRejections(absent) };
+  }
   const exact = voterOutlook(peers, connected.map(({ name }) => name))!;
-  return self !== undefined && exact.spare < 0 ? { ...exact, forceable: true } : exact;
+  if (self === undefined || exact.spare >= 0) return exact;
+  const needed = absent.filter(({ name }) => exact.missing.some(({ machine }) => machine === name));
+  return { ...exact, forceable: true, ...listRejections(needed) };
+}
+
+function listRejections(machines: readonly AbsentMachine[]): Pick<VoterOutlook, "rejections"> {
+  const reasons = machines.flatMap(({ name, why, isRejection }) =>
+    isRejection && why !== undefined ? [[name, why] as const] : []
+  );
+  return reasons.length === 0 ? {} : { rejections: Object.fromEntries(reasons) };
 }
 
 /** Returns the result of a status request, or `undefined` if the request fails or times out. */
@@ -145,8 +157,17 @@ export function formatVoterWarnings(outlook: VoterOutlook | undefined): string[]
  * needed.
  */
 function formatMissingVoters(
-  { missing: all, spare, needed, voters, unknown, forceable }: VoterOutlook,
+  { missing: all, spare, needed, voters, unknown, forceable, rejections }: VoterOutlook,
 ): string[] {
+  // A machine that rejects this one is running, so forcing the voter set could elect two trackers.
+  if (rejections !== undefined) {
+    return [
+      "WARNING  no tracker can be elected: this machine cannot join the voters",
+      ...Object.entries(rejections).map(([machine, why]) =>
+        `  ${machine} is running, but the connection was rejected: ${why}`
+      ),
+    ];
+  }
   if (unknown) {
     return [
       "WARNING  no tracker can be elected: the voter set is not known yet",

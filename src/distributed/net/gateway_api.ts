@@ -196,6 +196,8 @@ export interface AbsentMachine {
   readonly addresses: readonly string[];
   /** Why the last connection attempt failed. Absent until the first attempt has finished. */
   readonly why?: string;
+  /** Set if the machine is running, but the handshake failed, such as for a wrong passphrase. */
+  readonly isRejection?: true;
 }
 
 /**

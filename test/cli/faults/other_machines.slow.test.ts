@@ -84,3 +84,17 @@ test("following the advice for a remote machine's voters repairs the voter set",
   assert.match(await voters(eve, "remove", "bob-1"), /^2 voters, [^\n]*$/);
   await assert.rejects(eve.removeVoter("carl-1"), { message: /expected one of eve-1, / });
 });
+
+test("if the only voter rejects the passphrase, the warning says so and does not advise force", async () => {
+  using machines = new SimulatedMachines(3);
+  await machines.start("ada");
+  await machines.start("bob", { join: ["ada"], learner: true });
+  await machines.advance(5_000);
+  const folder = await machines.stop("bob");
+  const options = { join: ["ada"], learner: true, passphrase: "a mistyped one" };
+  const bob = await machines.start("bob", options, folder);
+  await machines.advance(15_000);
+  const text = formatVoters(await runVotersCommand(bob, [], {}));
+  assert.match(text, /ada is running, but the connection was rejected: Wrong passphrase/);
+  assert.doesNotMatch(text, /is down|force/);
+});

@@ -536,8 +536,11 @@ export class Membership {
     return this.#roster.others
       .filter(({ name, left }) => !left && !here.includes(name))
       .map(({ name, key, addresses }) => {
-        const why = this.#parts?.discovery.lastErrorFor(name)?.message;
-        return { name, key, addresses, ...(why !== undefined && { why }) };
+        const error = this.#parts?.discovery.lastErrorFor(name);
+        if (error === undefined) return { name, key, addresses };
+        // Any program that has taken over the machine's port can cause a protocol error.
+        const isRejection = isRefusal(error) && error.problem !== "protocol";
+        return { name, key, addresses, why: error.message, ...(isRejection && { isRejection }) };
       });
   }
 

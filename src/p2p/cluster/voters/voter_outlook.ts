@@ -50,6 +50,8 @@ export interface VoterOutlook {
   readonly unknown?: true;
   /** Set if a network has lost its quorum, so that an operator may force a new voter set. */
   readonly forceable?: true;
+  /** The reason, by machine name, if machines that a quorum needs run but reject this machine. */
+  readonly rejections?: Readonly<Record<string, string>>;
 }
 
 /** A peer with its reported status. `status` is undefined if the peer did not respond. */
