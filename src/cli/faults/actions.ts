@@ -105,10 +105,22 @@ export async function setTimers(
   return { text, fields: { timers: how, peers } };
 }
 
-/** Removes all active faults and returns a report that lists them. */
-export async function heal(faultCommands: FaultCommands): Promise<CommandReport> {
+/**
+ * Removes all active faults, and returns a report that lists them and the peers that stay down.
+ *
+ * @param view the state of all peers before the faults are removed
+ */
+export async function heal(
+  faultCommands: FaultCommands,
+  view: readonly PeerView[],
+): Promise<CommandReport> {
   const healed = await faultCommands.heal();
-  return { text: formatHealed(healed), fields: { healed } };
+  const down = view.filter(({ up, machine }) => !up && machine === undefined);
+  const notes = down.map(({ id }) => `${id} is down: to start it, run restart ${id}`);
+  const summary = healed.length === 0 && down.length > 0
+    ? "no partition, link fault or pause is active"
+    : formatHealed(healed);
+  return { text: [summary, ...notes].join("\n"), fields: { healed } };
 }
 
 /**

@@ -65,6 +65,25 @@ export function isShown(line: LogLine, level: LogVerbosity): boolean {
   return eventLevel !== undefined && (level === "detail" || eventLevel === "headline");
 }
 
+/**
+ * Recognizes role changes that read like the peer's previous one. During an election, a peer
+ * without a tracker becomes a follower again after each vote and each failed candidacy.
+ */
+export class RepeatedRoles {
+  /** The description of each peer's latest role. */
+  readonly #roles = new Map<string, string>();
+
+  /** Processes the next line, and returns whether it repeats the peer's previous role. */
+  add(line: LogLine): boolean {
+    if (line.kind === "peer.down") this.#roles.delete(line.peer);
+    const role = line.kind === "peer.role" ? narrate(line)?.text : undefined;
+    if (role === undefined) return false;
+    const isRepeated = this.#roles.get(line.peer) === role;
+    this.#roles.set(line.peer, role);
+    return isRepeated;
+  }
+}
+
 /** Formats each field as `key=value`, except for `peer`, which has its own column. */
 export function formatEventFields(data: Readonly<Record<string, unknown>>): string[] {
   return Object.entries(data).filter(([key, value]) => key !== "peer" && value !== undefined)

@@ -270,7 +270,7 @@ export const heal: CliCommand = {
     ["troupe heal --json", "print the removed faults as JSON"],
   ],
   configure: (command: Command) => void addClusterOption(command),
-  run: clusterAction(({ faultCommands }) => verbs.heal(faultCommands)),
+  run: clusterAction((cluster) => verbs.heal(cluster.faultCommands, cluster.view())),
 };
 
 /** The `troupe timers` command, which aligns or spreads election timers. */

@@ -13,6 +13,7 @@ import {
   isShown,
   type LogLine,
   type LogVerbosity,
+  RepeatedRoles,
   TrackerChanges,
 } from "../../logs/log_line.ts";
 import { mergeLogs, openLogSource, Tail, watchFolder } from "../../logs/files.ts";
@@ -108,6 +109,7 @@ async function runLogs(parsed: unknown, context: CommandContext): Promise<number
     Math.max(0, ...peers.map((peer) => peer.length)),
   );
   const [changes, faults] = [new TrackerChanges(), new FaultDescriptions()];
+  const roles = new RepeatedRoles();
   let last: LogLine | undefined;
   /** Yields the new lines of all logs in time order, annotated and filtered by the options. */
   function* readNewLines(): Generator<LogLine> {
@@ -119,6 +121,7 @@ async function runLogs(parsed: unknown, context: CommandContext): Promise<number
       // Annotate before filtering. An annotation, such as the vote count of a new tracker, is built
       // from earlier lines, and the filter may hide those lines.
       const annotated = { ...line, more: changes.add(line), fault: faults.add(line) };
+      if (roles.add(line) && options.level !== "all") continue;
       if (matchesFilters(annotated, options)) yield annotated;
     }
   }

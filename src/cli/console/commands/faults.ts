@@ -114,7 +114,8 @@ export const heal: ConsoleCommand = {
   summary: "undo all partitions, link faults and pauses",
   arity: [0, 0],
   async run(session, _args, signal) {
-    session.print((await unlessAborted(verbs.heal(session.faultCommands), signal)).text);
+    const healing = verbs.heal(session.faultCommands, session.cluster.view());
+    session.print((await unlessAborted(healing, signal)).text);
   },
 };
 

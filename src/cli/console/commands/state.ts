@@ -119,7 +119,7 @@ export const transfers: ConsoleCommand = {
 /** The console command that sets the notice level or prints the path of a peer's log. */
 export const log: ConsoleCommand = {
   name: "log",
-  aliases: [],
+  aliases: ["logs"],
   usage: `[${NOTICE_LEVELS.join("|")}|peer]`,
   summary: "set the notice level, or show a peer's log file path",
   arity: [0, 1],
