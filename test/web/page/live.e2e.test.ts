@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { actor, child, createSystem, supervisor } from "../../../src/actor.ts";
 import { run } from "../../cli/fake_io.ts";
 import { noBrowser, openPage } from "../../support/browser.ts";
 import { eventually } from "../../support/eventually.ts";
@@ -19,11 +20,18 @@ test(
     await dir.write(`shared/peer-1/${HOSTILE}`, "hello");
     await dir.write("shared/peer-1/photo\u202egpj.exe", "no photo");
     for (const peer of ["peer-2", "peer-3"]) await dir.write(`shared/${peer}/common.txt`, "all");
+    // The fake cluster has no actors, so the Actors tab shows those of this system.
+    await using system = await createSystem();
+    const peers = ["peer-1", "peer-2"].map((id) =>
+      child({ id, name: `p2p.peer.${id}`, start: actor(() => ({})) })
+    );
+    await (await system.spawn(supervisor({}, peers))).ask.terminateChild("peer-1");
     let [line, stop] = ["", () => {}];
     const folders = ["--share", "shared", "--downloads", "downloads"];
     const up = run(["up", "-n", "3", ...folders, "--page", "--no-console", "--json"], {
       env: { XDG_RUNTIME_DIR: dir.path },
       cwd: dir.path,
+      started: (cluster) => Object.assign(cluster, { inspect: () => system.inspect() }),
       wrote: (text) => line = text,
       stopper: (end) => stop = () => end("SIGTERM"),
     });
