@@ -44,7 +44,7 @@ try {
   troupe("run", scenario, "--sim", "--runs", "50", "--quiet");
   troupe("report", "--out", "report.html");
   const report = await open("report.html");
-  await report.setViewportSize({ width: 1280, height: 920 });
+  await report.setViewportSize({ width: 1280, height: 1420 });
   // Show the command as a user of the installed package would type it.
   await report.locator(".command code").evaluate((code) => {
     code.textContent = code.textContent?.replace(/^.*? (?=replay )/, "npx troupe ") ?? "";
