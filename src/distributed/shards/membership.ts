@@ -118,6 +118,12 @@ export class Membership {
     return this.failure ?? this.#dataProblem;
   }
 
+  /** Such a member expects to reach no other member. A call still fails with the cause. */
+  get #onlySends(): boolean {
+    const isSimulated = internalsOf(this.#ctx).node.host.real !== undefined;
+    return this.options.callsOnly === true && this.peers.connection === undefined && !isSimulated;
+  }
+
   get #dataProblem(): string | undefined {
     const { cause, until = -Infinity } = this.#dataFailure ?? {};
     return this.#ctx.clock.now() < until ? cause : undefined;
@@ -175,7 +181,7 @@ export class Membership {
 
   #nextRoundAt(since: number): number {
     if (this.term === undefined || this.failure !== undefined) return 0;
-    const isWaiting = this.unreached.length > 0 ||
+    const isWaiting = this.unreached.length > 0 && !this.#onlySends ||
       [...this.#tenants.values()].some(({ isBlocked, held }) =>
         isBlocked || [...held.values()].some(({ phase }) => phase === "draining")
       );
@@ -299,7 +305,7 @@ export class Membership {
       const { dialFailure, outgoing } = this.peers.byId.get(lost.id)!;
       // A slow handshake can reveal the real cause after the first warning.
       const kind = dialFailure?.isRejection ? "handshake" : "unreached";
-      this.warn(kind, this.peers.explainUnreached(lost));
+      if (!this.#onlySends) this.warn(kind, this.peers.explainUnreached(lost));
       // An open call to a member that has withdrawn would block the calls to the next owner.
       if (lost.serves.length > 0) continue;
       for (const call of outgoing.values()) call.lose();

@@ -13,6 +13,7 @@ import { EXPECT_METHOD, STATEMENT_METHOD } from "../../actors/refs/call_kinds.ts
 import { addSqlTarget, type SqlStatement } from "../../actors/refs/sql_send.ts";
 import { invalidTransaction } from "../../actors/refs/sql_transaction.ts";
 import { wakeOwners } from "./calls/wake.ts";
+import { REQUEST_FRACTION } from "./database/database.ts";
 import type { PostgresSettings } from "./database/postgres_database.ts";
 import { type Schema, SHARDS } from "./database/schema.ts";
 import type { Membership } from "./membership.ts";
@@ -25,9 +26,6 @@ const INSERT = "INSERT INTO troupe_messages (name, key, shard, status, due, body
   "SELECT * FROM json_to_record($1::text::json) " +
   "AS message (name text, key text, shard int, status text, due bigint, body text)";
 
-/** How long after its start a child delays messages, so that it can create missing tables. */
-const SETUP_WAIT_MS = 3_000;
-
 /** The pauses before each hint. The message of a later commit waits for the poll. */
 const HINT_PAUSES_MS = [5, 15, 45, 135, 405, 1_215];
 
@@ -35,12 +33,13 @@ const HINT_PAUSES_MS = [5, 15, 45, 135, 405, 1_215];
 export function acceptPostgresSends(
   ctx: ActorContext,
   { name, membership, route }: ShardedChild,
-  { pool, schema }: PostgresSettings,
+  { pool, schema, ttl }: PostgresSettings,
 ): Forward {
   const { cell, node } = internalsOf(ctx);
   const hints = new RepeatedHints(new Timing(ctx), membership);
+  // The first messages wait for the creation of missing tables, but not for a lease.
   let isSetUp = false;
-  const setup = settledWithin(ctx.clock, membership.refresh(), SETUP_WAIT_MS)
+  const setup = settledWithin(ctx.clock, membership.refresh(), REQUEST_FRACTION * ttl)
     .then(() => isSetUp = true);
   addSqlTarget(node.base, cell, name, {
     prepare(client, message) {

@@ -155,6 +155,15 @@ describeOnServer("the call option transaction on PostgreSQL", (open) => {
     assert.deepEqual(await app.settle(), ["no lease"]);
   });
 
+  test("a callsOnly process without a connection gets no warning, but its asks fail", async () => {
+    await using service = await open();
+    const owner = await service.start();
+    await owner.key("a/k").add();
+    const sender = await service.start({ callsOnly: true, ttl: 3_000 });
+    await assert.rejects(sender.key("a/k", 8_000).get(), /must call connectMachines\(\)/);
+    assert.deepEqual(sender.warnings.filter((warning) => /unreachable/.test(warning)), []);
+  });
+
   test("a worker thread can send, but must await", async () => {
     await using service = await open();
     await using app = await start(service);
