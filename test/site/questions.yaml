@@ -113,5 +113,10 @@ can I deploy on Heroku or Lambda:
   - replicas#choose-a-hosting-platform
 push updates over a websocket:
   - durable_keys#broadcast-live-updates-to-websocket-clients
+transactional outbox:
+  - own_tables
+enqueue in the same transaction with prisma:
+  - own_tables#drizzle-kysely-knex-prisma-and-postgresjs
+  - own_tables
 customer was charged twice after a retry:
   - durable_keys#retry-a-request-without-charging-twice

@@ -449,7 +449,7 @@ const ACTORS: readonly Row[] = [
   ],
   [
     "send, outbox",
-    "`ref.send` stores a message for a durable key in the sender's transaction, which replaces a hand-written outbox. The receiver's changes take effect exactly once, but its method and its `fetch` can run again.",
+    "`ref.send` stores a message for a durable key in the sending key's transaction or in your own SQL transaction, which replaces a hand-written outbox. The receiver's changes take effect exactly once, but its method and its `fetch` can run again.",
     "how-to/durable_keys",
   ],
   [
