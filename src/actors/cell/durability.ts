@@ -17,9 +17,13 @@ export interface Durability
   readonly current: OpenTransaction | undefined;
   /** Whether a finished transaction is not saved. */
   readonly isBehind: boolean;
+  /** Whether any change is not saved, which stays true after a failure. */
+  readonly isWriting: boolean;
   /** Whether the unsaved changes have reached the limit that pauses the mailbox. */
   readonly isFull: boolean;
   readonly needsCleanup: boolean;
+  /** Resolves when all changes so far are saved. */
+  settled(): Promise<void>;
   /** Calls `listener` when all finished transactions are saved, which may be at once. */
   whenSaved(listener: SaveListener): void;
   /** Like `whenSaved()`, but includes the running code's transaction, even if that has failed. */

@@ -193,22 +193,27 @@ export function suppressUnhandled<T>(promise: Promise<T>): Promise<T> {
 
 /** A multimap from an actor to the items that it owns, such as its pending asks. */
 export class OwnerIndex<T> {
-  readonly #items = new Map<ActorId, Set<T>>();
+  /** Most owners have one item, which is stored without a set. */
+  readonly #items = new Map<ActorId, T | Set<T>>();
 
   add(owner: ActorId, thing: T): void {
     const own = this.#items.get(owner);
-    if (own === undefined) this.#items.set(owner, new Set([thing]));
-    else own.add(thing);
+    if (own === undefined) this.#items.set(owner, thing);
+    else if (own instanceof Set) own.add(thing);
+    else this.#items.set(owner, new Set([own, thing]));
   }
 
   delete(owner: ActorId, thing: T): void {
     const own = this.#items.get(owner);
-    if (own?.delete(thing) && own.size === 0) this.#items.delete(owner);
+    const wasLast = own instanceof Set ? own.delete(thing) && own.size === 0 : own === thing;
+    if (wasLast) this.#items.delete(owner);
   }
 
   /** Returns the items of `owner`, oldest first. */
   listOwnedBy(owner: ActorId): Iterable<T> {
-    return this.#items.get(owner) ?? [];
+    const own = this.#items.get(owner);
+    if (own === undefined) return [];
+    return own instanceof Set ? own : [own];
   }
 
   /** Removes and returns the items of `owner`, oldest first. */

@@ -15,7 +15,7 @@ type Path = (string | number)[];
  */
 export function toJson(value: unknown, field: string, maxMiB: number = Infinity): string {
   const maxBytes = maxMiB * 2 ** 20;
-  if (checkJson(value, [field], new Set(), maxBytes) >= 0) {
+  if (checkJson(value, [field], undefined, maxBytes) >= 0) {
     const text = JSON.stringify(value);
     // A UTF-16 code unit takes one to three bytes in UTF-8.
     if (3 * text.length <= maxBytes || new TextEncoder().encode(text).length <= maxBytes) {
@@ -30,12 +30,18 @@ export function toJson(value: unknown, field: string, maxMiB: number = Infinity)
 
 /**
  * Recursively checks that `value` survives a JSON round trip. Returns `budget` minus a lower bound
- * of its size, and stops once that is negative. `parents` holds the enclosing objects.
+ * of its size, and stops once that is negative. `parents` holds the enclosing objects, and is
+ * created for the first nested object.
  */
-function checkJson(value: unknown, path: Path, parents: Set<unknown>, budget: number): number {
+function checkJson(
+  value: unknown,
+  path: Path,
+  parents: Set<unknown> | undefined,
+  budget: number,
+): number {
   if (typeof value === "string") return budget - value.length - 2;
   const isObject = typeof value === "object" && value !== null;
-  const problem = isObject && parents.has(value) ? "a circular reference" : describeNonJson(value);
+  const problem = isObject && parents?.has(value) ? "a circular reference" : describeNonJson(value);
   if (problem !== undefined) {
     const field = path.map((step) => typeof step === "number" ? `[${step}]` : `.${step}`).join("")
       .slice(1);
@@ -45,18 +51,19 @@ function checkJson(value: unknown, path: Path, parents: Set<unknown>, budget: nu
     });
   }
   if (!isObject) return budget - 1;
-  parents.add(value);
+  parents?.add(value);
   const keys = Array.isArray(value) ? undefined : Object.keys(value);
   const { length } = keys ?? value as unknown[];
   for (let index = 0; index < length && budget >= 0; index++) {
     const key = keys?.[index];
     const item = (value as Record<string, unknown>)[key ?? index];
     if (key !== undefined && item === undefined) continue;
+    if (typeof item === "object") parents ??= new Set([value]);
     path.push(key ?? index);
     budget = checkJson(item, path, parents, budget - (key === undefined ? 1 : key.length + 4));
     path.pop();
   }
-  parents.delete(value);
+  parents?.delete(value);
   return budget - 1;
 }
 
@@ -77,10 +84,12 @@ function describeNonJson(value: unknown): string | undefined {
 export function parseFrozen<T>(text: string): T {
   const root = JSON.parse(text);
   // A reviver would overflow the stack on deeply nested values that `toJson()` accepts.
-  for (const pending = [root]; pending.length > 0;) {
-    const value = pending.pop();
-    if (typeof value !== "object" || value === null) continue;
-    for (const item of Object.values(Object.freeze(value))) pending.push(item);
+  const pending: object[] = [];
+  for (let value = root; typeof value === "object" && value !== null; value = pending.pop()) {
+    for (const item of Object.values(value)) {
+      if (typeof item === "object" && item !== null) pending.push(item);
+    }
+    Object.freeze(value);
   }
   return root;
 }

@@ -58,6 +58,10 @@ export class DurableKey implements Durability {
     return this.#saved.isBehind;
   }
 
+  get isWriting(): boolean {
+    return this.#saved.isWriting;
+  }
+
   get isFull(): boolean {
     return this.#saved.isFull;
   }
@@ -65,6 +69,10 @@ export class DurableKey implements Durability {
   get needsCleanup(): boolean {
     return this.#transactions.hasWaiting || this.#saved.cell.work.hasStreams ||
       this.#closingStreams?.isEmpty === false;
+  }
+
+  settled(): Promise<void> {
+    return this.#saved.settled();
   }
 
   whenSaved(listener: SaveListener): void {
@@ -90,7 +98,7 @@ export class DurableKey implements Durability {
     const saveDirectly = (): Promise<void> => {
       const changes = new Changes();
       changes.send(message);
-      return saved.save(changes, false);
+      return saved.save(changes);
     };
     if (isSibling && cell.state === "stopping") return await saveDirectly();
     try {

@@ -111,7 +111,7 @@ export class KeyState {
     if (changes.value) this.#warnOfLostUpdate();
     if (current !== undefined) current.hasSavedDirectly = true;
     if (changes.alarm !== undefined) this.#directAlarm = { alarm: changes.alarm };
-    return saved.save(changes, false);
+    return saved.save(changes);
   }
 
   #checkDirectSave(operation: string): void {

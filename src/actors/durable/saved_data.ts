@@ -7,6 +7,7 @@ import type { SaveListener } from "../cell/durability.ts";
 import { markAfterExit, StopSignal } from "../cell/lifetime.ts";
 import { EncodedArgs } from "../codec/encode.ts";
 import { parseFrozen } from "../codec/json.ts";
+import { NO_BUFFERS } from "../codec/transfer.ts";
 import { NoProcError, StoreError } from "../errors.ts";
 import { errorReason, toError } from "../exit_reason.ts";
 import type { Changes, Value } from "./changes.ts";
@@ -24,6 +25,9 @@ interface Batch {
   readonly changes: Changes;
   /** Undefined if the batch has only writes of `set()`, which are invisible until they are saved. */
   listeners: SaveListener[] | undefined;
+  /** Created on demand, because most transactions need only their listeners. */
+  promise: Promise<void> | undefined;
+  settle: SaveListener | undefined;
 }
 
 export class SavedData {
@@ -39,8 +43,8 @@ export class SavedData {
   readonly cell: ActorCell;
   readonly node: CellHost;
   readonly home: StateHome;
-  /** The load or the latest save. After a failure, all later saves reject with the same error. */
-  #last: Promise<void> | undefined;
+  #loading: Promise<void> | undefined;
+  /** After a failure, both batches stay, and all later saves fail with the same error. */
   #saving: Batch | undefined;
   #queued: Batch | undefined;
   #failure: unknown;
@@ -54,11 +58,22 @@ export class SavedData {
 
   /** Resolves when the row has been read, and all earlier changes are saved. */
   settled(): Promise<void> {
-    return this.#last ??= this.#ask(LOAD_METHOD).then((row) => {
+    const batch = this.#queued ?? this.#saving;
+    if (batch === undefined) return this.#load();
+    if (batch.promise !== undefined) return batch.promise;
+    batch.promise = new Promise((resolve, reject) => {
+      batch.settle = (error) => error === undefined ? resolve() : reject(error);
+    });
+    if (this.#failure !== undefined) rejectBatch(batch, this.#failure);
+    return batch.promise;
+  }
+
+  #load(): Promise<void> {
+    return this.#loading ??= this.#ask(LOAD_METHOD).then((row) => {
       if (row !== undefined) this.value = parseFrozen((row as StateRow).value);
       this.loadedAlarm = this.alarm = (row as StateRow | undefined)?.alarm ?? null;
     }).catch((error) => {
-      if (this.#queued === undefined) this.#last = undefined;
+      if (this.#queued === undefined) this.#loading = undefined;
       throw this.#toFailure("load", error);
     });
   }
@@ -89,6 +104,11 @@ export class SavedData {
     return this.#listeners !== undefined;
   }
 
+  /** Whether any change is not saved, which stays true after a failure. */
+  get isWriting(): boolean {
+    return this.#queued !== undefined || this.#saving !== undefined;
+  }
+
   get isFull(): boolean {
     const listeners = this.#listeners;
     if (listeners === undefined || this.#failure !== undefined) return false;
@@ -116,31 +136,66 @@ export class SavedData {
     else listener(this.#failure);
   }
 
-  /** Takes over `changes`, and adds them to the next commit. */
-  save(changes: Changes, isTransaction: boolean): Promise<void> {
-    if (this.#queued === undefined) {
-      this.#queued = { changes, listeners: undefined };
-      this.#last = this.settled().then(() => this.#commit(), (error) => this.#fail(error));
-      this.cell.trackWrite(this.#last);
-    } else this.#queued.changes.append(changes);
-    if (isTransaction) this.#queued.listeners ??= [];
-    return this.#last as Promise<void>;
+  /** Takes over the changes of a finished transaction, and adds them to the next commit. */
+  saveTransaction(changes: Changes): void {
+    this.#enqueue(changes).listeners ??= [];
   }
 
-  #commit(): Promise<void> {
-    const { changes, listeners } = this.#saving = this.#queued as Batch;
+  /** Takes over `changes`, which stay invisible until they are saved. If that fails, the actor crashes. */
+  save(changes: Changes): Promise<void> {
+    this.#enqueue(changes);
+    return this.settled();
+  }
+
+  #enqueue(changes: Changes): Batch {
+    if (this.#queued !== undefined) {
+      this.#queued.changes.append(changes);
+      return this.#queued;
+    }
+    this.#queued = { changes, listeners: undefined, promise: undefined, settle: undefined };
+    if (this.#saving === undefined || this.#failure !== undefined) this.#scheduleCommit();
+    return this.#queued;
+  }
+
+  /** The commit waits for a microtask, so that the messages of one turn share it. */
+  #scheduleCommit(): void {
+    this.#load().then(() => this.#commit(), (error) => this.#fail(error));
+  }
+
+  #commit(): void {
+    if (this.#failure !== undefined) return this.#fail(this.#failure);
+    const batch = this.#saving = this.#queued as Batch;
+    const { changes } = batch;
     this.#queued = undefined;
     this.node.scheduler.ready(this.cell);
-    const row = this.#toRow(changes);
-    return this.#ask(SAVE_METHOD, changes.toCommit(row), changes.alarm !== undefined).then(() => {
+    try {
+      const row = this.#toRow(changes);
+      const commit = changes.toCommit(row);
+      const args = [this.home.key, this.cell.lease?.epoch, commit, changes.alarm !== undefined];
+      this.#askKeeper(SAVE_METHOD, args, measureCommit(commit)).then(
+        () => this.#finish(batch, row),
+        (error) => this.#fail(this.#toFailure("save", error)),
+      );
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #finish(batch: Batch, row: Commit["row"]): void {
+    const { changes: { value }, listeners } = batch;
+    try {
       if (row !== undefined) this.alarm = row?.alarm ?? null;
-      if (changes.value === null) this.value = undefined;
-      else if (changes.value !== undefined) this.value = parseValue(changes.value);
+      if (value !== undefined) this.value = value === null ? undefined : parseValue(value);
       // A listener can add further listeners, which must not overtake the others.
       for (const listener of listeners ?? []) leaveScope(this.node.base.contexts.scopes, listener);
-      this.#saving = undefined;
-      this.node.scheduler.ready(this.cell);
-    }, (error) => this.#fail(this.#toFailure("save", error)));
+    } catch (error) {
+      return this.#fail(error);
+    }
+    this.#saving = undefined;
+    this.node.scheduler.ready(this.cell);
+    batch.settle?.();
+    if (this.#queued === undefined) this.cell.activity?.update();
+    else this.#scheduleCommit();
   }
 
   #toRow({ value, alarm }: Changes): Commit["row"] {
@@ -151,27 +206,31 @@ export class SavedData {
     return { value: text ?? (this.initial as Value).text, alarm };
   }
 
-  #fail(error: unknown): never {
+  #fail(error: unknown): void {
     this.#failure = error;
     // The key's crash reports the error, which must not also end the process if nothing awaits it.
     if (this.isBehind) markAfterExit(error as Error);
     for (const batch of [this.#saving, this.#queued]) {
       for (const listener of batch?.listeners?.splice(0) ?? []) listener(error);
+      if (batch !== undefined) rejectBatch(batch, error);
     }
     // The waiting messages must go to a new actor, because this actor has seen lost changes.
     if (this.isBehind && this.cell.state === "running") {
       this.cell.requestEnd(error instanceof StopSignal ? error.reason : errorReason(error));
     }
-    throw error;
+    this.cell.post(() => {
+      throw error;
+    });
   }
 
   #ask(method: string, ...args: unknown[]): Promise<unknown> {
-    const { cell: { sender, lease }, home: { keeper, key } } = this;
+    return this.#askKeeper(method, [this.home.key, this.cell.lease?.epoch, ...args], 0);
+  }
+
+  #askKeeper(method: string, args: unknown[], bytes: number): Promise<unknown> {
     // The arguments are plain data that never changes, so they need no copy.
-    const value = [key, lease?.epoch, ...args];
-    const bytes = method === SAVE_METHOD ? measureCommit(args[0] as Commit) : 0;
-    const encoded = new EncodedArgs({ value, coded: false, transfer: [], bytes });
-    return sender.ask(keeper.id, method, encoded, KEEPER_CALL);
+    const encoded = new EncodedArgs({ value: args, coded: false, transfer: NO_BUFFERS, bytes });
+    return this.cell.sender.ask(this.home.keeper.id, method, encoded, KEEPER_CALL);
   }
 
   #toFailure(operation: "load" | "save", cause: unknown): unknown {
@@ -183,6 +242,12 @@ export class SavedData {
     const detail = "the process no longer owns the key";
     return markAfterExit(new StopSignal({ kind: "shutdown", detail }));
   }
+}
+
+/** The actor's crash reports `error`, so the promise needs no handler of its own. */
+function rejectBatch({ promise, settle }: Batch, error: unknown): void {
+  promise?.catch(() => {});
+  settle?.(error);
 }
 
 export function parseValue(value: Value): unknown {

@@ -126,6 +126,8 @@ export interface StateTable {
  * `\uXXXX` sequence, because databases reject or merge the last two.
  */
 export function escapeKey(key: string): string {
+  // Few keys need an escape, and a test is much faster than a replacement.
+  if (!/[\\\0\ud800-\udfff]/.test(key)) return key;
   return key.replace(/[\\\0\p{Cs}]/gu, escapeCharacter);
 }
 

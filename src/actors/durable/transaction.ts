@@ -169,7 +169,7 @@ export class Transaction implements OpenTransaction {
 
   commit(): void {
     const { changes, saved } = this;
-    if (changes !== undefined) void saved.save(changes, true);
+    if (changes !== undefined) saved.saveTransaction(changes);
     this.participant?.commit();
     this.#close("finished")?.forEach((listener) => saved.whenSaved(listener));
   }

@@ -27,7 +27,8 @@ export function quoteIdentifier(name: string): string {
 
 function quoteElement(value: Scalar): string {
   if (typeof value !== "string") return String(value);
-  if (!/["\\]/.test(value)) return `"${value}"`;
+  // Apart from control characters and surrogates, JSON escapes the same characters, and is faster.
+  if (!/[^ -\ud7ff]/.test(value)) return JSON.stringify(value);
   return `"${value.replaceAll("\\", "\\\\").replaceAll('"', '\\"')}"`;
 }
 

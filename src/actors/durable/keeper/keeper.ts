@@ -2,8 +2,8 @@
 
 import { internalsOf } from "../../cell/context_impl.ts";
 import type { Request } from "../../cell/request.ts";
+import type { RequestRunner } from "../../cell/request_runner.ts";
 import type { ActorContext } from "../../context.ts";
-import type { ActorId } from "../../ids.ts";
 import type { KeyedSettings } from "../../keyed/keyed.ts";
 import { RECOVERY_CHECKS } from "../../cell/recovery.ts";
 import {
@@ -51,6 +51,7 @@ export class StateKeeper {
   readonly #alarmSource = new AlarmSource(this);
   readonly jobs: Scheduler;
   readonly turns: JobTurns;
+  readonly #requests: RequestRunner;
   readonly #messages: Messages;
   readonly #siblings: Siblings;
   /** The last unfinished save of each key, which can outlive a killed actor. Never rejects. */
@@ -62,6 +63,7 @@ export class StateKeeper {
   constructor(ctx: ActorContext, settings: KeyedSettings, host: KeeperHost) {
     const { idempotencyTtl, maxActive, maxAttempts, graceMs } = settings;
     const timing = this.timing = new Timing(ctx);
+    this.#requests = internalsOf(ctx).cell.work;
     this.host = host;
     this.table = host.table;
     this.#siblings = new Siblings(timing, settings, host);
@@ -110,9 +112,9 @@ export class StateKeeper {
   }
 
   /** Handles a proxy's request for which `isKeeperMethod()` is true. */
-  serve({ method, from }: Request, args: unknown[]): unknown {
+  serve(request: Request, args: unknown[]): unknown {
     const [key, epoch, subject, detail] = args as [...LoadArgs, unknown, unknown];
-    switch (method) {
+    switch (request.method) {
       case LOAD_METHOD:
         return this.#load(key, epoch);
       case ENTRIES_METHOD:
@@ -128,7 +130,8 @@ export class StateKeeper {
       case WARN_METHOD:
         return this.warnOnce(subject as string, detail as string);
       default:
-        return this.#save(args as SaveArgs, from);
+        void this.#save(args as SaveArgs, request);
+        return this.#requests.defer(request);
     }
   }
 
@@ -141,12 +144,13 @@ export class StateKeeper {
     return row;
   }
 
-  #save([key, epoch, commit, isAlarmNew]: SaveArgs, writer?: ActorId): Promise<void> {
+  /** @param request receives the outcome as its reply */
+  #save([key, epoch, commit, isAlarmNew]: SaveArgs, request?: Request): Promise<void> {
     const { row, handled, sent, outcomes } = commit;
     if (handled?.length) this.#messages.markHandled(handled);
-    const write = (): Promise<void> => this.clears.save(key, commit, epoch, writer);
+    const write = (): Promise<void> => this.clears.save(key, commit, epoch, request?.from);
     const saved = this.#saving.get(key)?.then(write) ?? write();
-    const finish = (isSaved: boolean): void => {
+    const finish = (isSaved: boolean, error?: Error): void => {
       if (this.#saving.get(key) === settled) this.#saving.delete(key);
       // A failed save may have taken effect too.
       if (sent?.length) this.#siblings.wake(sent);
@@ -155,8 +159,9 @@ export class StateKeeper {
       if (isSaved && row !== undefined) this.health.measure(key, row);
       if (commit.jobs !== undefined) this.turns.expect(key, commit.jobs);
       if (outcomes?.length) this.upkeep.tidy();
+      if (request !== undefined) this.#requests.answer(request, undefined, error);
     };
-    const settled = saved.then(() => finish(true), () => finish(false));
+    const settled = saved.then(() => finish(true), (error) => finish(false, error));
     this.#saving.set(key, settled);
     return saved;
   }
