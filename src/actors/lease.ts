@@ -66,6 +66,14 @@ export const NO_TERM: Term = Object.freeze({ epoch: 0, holds: () => false });
 
 const [DEADLINE, WALL_DEADLINE, ENDED] = [0, 1, 2];
 
+/** A lease is checked for every message, so its view is reused. */
+const views = new WeakMap<SharedArrayBuffer, BigInt64Array>();
+
+function wordsOf({ memory }: Lease): BigInt64Array {
+  if (!views.has(memory)) views.set(memory, new BigInt64Array(memory));
+  return views.get(memory)!;
+}
+
 /** Creates a lease. See {@linkcode setDeadline} for the deadlines. */
 export function createLease(epoch: number, deadline: number, wallDeadline: number): Lease {
   const lease = { epoch, memory: new SharedArrayBuffer(3 * BigInt64Array.BYTES_PER_ELEMENT) };
@@ -78,20 +86,20 @@ export function createLease(epoch: number, deadline: number, wallDeadline: numbe
  * wall clock. The monotonic clock stops while a machine is suspended, so without the wall clock the
  * lease could outlast its real expiry.
  */
-export function setDeadline({ memory }: Lease, deadline: number, wallDeadline: number): void {
-  const words = new BigInt64Array(memory);
+export function setDeadline(lease: Lease, deadline: number, wallDeadline: number): void {
+  const words = wordsOf(lease);
   Atomics.store(words, DEADLINE, BigInt(Math.floor(deadline)));
   Atomics.store(words, WALL_DEADLINE, BigInt(Math.floor(wallDeadline)));
 }
 
 /** Ends the lease permanently. */
-export function revokeLease({ memory }: Lease): void {
-  Atomics.store(new BigInt64Array(memory), ENDED, 1n);
+export function revokeLease(lease: Lease): void {
+  Atomics.store(wordsOf(lease), ENDED, 1n);
 }
 
 /** Returns whether the lease holds. Revokes an expired lease, so a late renewal has no effect. */
 export function leaseHolds(lease: Lease, clock: Pick<Clock, "now" | "wall">): boolean {
-  const words = new BigInt64Array(lease.memory);
+  const words = wordsOf(lease);
   const isCurrent = Number(Atomics.load(words, DEADLINE)) > clock.now() &&
     Number(Atomics.load(words, WALL_DEADLINE)) > clock.wall();
   if (!isCurrent) revokeLease(lease);

@@ -129,14 +129,17 @@ export class Changes {
 
   toCommit(row: Commit["row"]): Commit {
     const commit: { -readonly [Field in keyof Commit]: Commit[Field] } = { row };
-    const [cleared, entries]: [string[], EntryChange[]] = [[], []];
-    this.#collections?.forEach((overlay, name) => {
-      if (overlay.isCleared) cleared.push(name);
-      for (const [id, value] of overlay.entries) entries.push([name, id, value]);
-    });
+    if (this.#collections) {
+      const cleared: string[] = [];
+      const entries: EntryChange[] = [];
+      for (const [name, overlay] of this.#collections) {
+        if (overlay.isCleared) cleared.push(name);
+        for (const [id, value] of overlay.entries) entries.push([name, id, value]);
+      }
+      if (cleared.length > 0) commit.cleared = cleared;
+      if (entries.length > 0) commit.entries = entries;
+    }
     if (this.#clearsAll) commit.cleared = "all";
-    else if (cleared.length > 0) commit.cleared = cleared;
-    if (entries.length > 0) commit.entries = entries;
     if (this.#handled) commit.handled = this.#handled;
     if (this.#sent) commit.sent = this.#sent;
     if (this.#outcomes) commit.outcomes = [...this.#outcomes.values()];

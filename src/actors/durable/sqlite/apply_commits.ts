@@ -104,7 +104,7 @@ function planSteps(name: string, commits: readonly KeyCommit[]): { [S in Step]?:
       for (const status of STATUSES) add("eraseMessages", status);
       add("eraseOutcomes");
     }
-    if (row) add("setRow", row.value, row.alarm);
+    if (row) (plan.setRow ??= []).push([name, key, row.value, row.alarm]);
     else if (row === null) add("deleteRow");
     if (cleared === "all") add("clearAll");
     else for (const collection of cleared) add("clear", escapeKey(collection));

@@ -27,24 +27,26 @@ export class ConfirmedWrites {
     if (id === this.#id) this.#batch = Math.max(this.#batch, batch);
   }
 
-  /**
-   * Returns a statement that evaluates `save` for the member `$1`, unless a confirmed write is
-   * missing. If the member itself is missing, the fence in `save` decides.
-   */
-  guard(id: string, save: string, checksBatch: boolean): string {
-    if (id !== this.#id) return `SELECT ${save} AS saved`;
-    let isLost = `renewal < ${this.#renewal}`;
-    if (checksBatch && this.hasBatch) {
-      isLost +=
-        ` OR NOT EXISTS (SELECT FROM troupe_batches WHERE id = $1 AND batch >= ${this.#batch})`;
-    }
-    return `SELECT CASE WHEN NOT EXISTS (SELECT FROM troupe_members WHERE id = $1 AND (${isLost}))
-      THEN ${save} END AS saved`;
+  /** Returns a statement that calls `save` for the member `$1`, unless a renewal is missing. */
+  guardSave(id: string, save: string): string {
+    const renewal = id === this.#id ? this.#renewal : 0;
+    // The server would take much longer to plan a subquery.
+    return `SELECT CASE WHEN renewal >= ${renewal} THEN ${save} END AS saved
+      FROM troupe_members WHERE id = $1`;
+  }
+
+  /** Like `guardSave()`, but also checks the batch, and returns a row even for a removed member. */
+  guardCommit(id: string, commit: string): string {
+    if (id !== this.#id) return `SELECT ${commit} AS saved`;
+    return `SELECT CASE WHEN NOT EXISTS (SELECT FROM troupe_members WHERE id = $1 AND (
+      renewal < ${this.#renewal} OR
+      coalesce((SELECT batch FROM troupe_batches WHERE id = $1), 0) < ${this.#batch}
+    )) THEN ${commit} END AS saved`;
   }
 }
 
 /**
- * Returns whether the statement of {@linkcode ConfirmedWrites.guard} has passed the fence.
+ * Returns whether a guarded statement has passed the fence.
  *
  * @throws DatabaseChanged if a confirmed write is missing
  */

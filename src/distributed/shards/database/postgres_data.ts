@@ -132,7 +132,7 @@ export abstract class PostgresData implements KeyData {
       const clears = clearColumns(writes);
       const rows = await this.#withRecords(() => {
         this.#hasRecordedBatches = true;
-        const commit = confirmed.guard(id, SQL.COMMIT, true);
+        const commit = confirmed.guardCommit(id, SQL.COMMIT);
         const sql = clears === undefined ? commit : SQL.limitClears(commit);
         return this.#write(sql, [...values, batch, changes ?? "{}", ...clears ?? []]);
       });
@@ -150,7 +150,7 @@ export abstract class PostgresData implements KeyData {
       }
     }
     if (withRows.length === 0) return true;
-    return isSaved(await this.#write(confirmed.guard(id, SQL.SAVE, false), values));
+    return isSaved(await this.#write(confirmed.guardSave(id, SQL.SAVE), values));
   };
 
   readonly advance: KeyData["advance"] = async (id, generation) => {

@@ -181,16 +181,17 @@ export class PostgresDatabase extends PostgresData implements Database {
     lockTimeout: number = 0,
   ): Promise<Row[]> {
     const limits = { timeout: this.#timeout, timeoutPer64KiB: TIMEOUT_PER_64_KIB_MS, lockTimeout };
+    const checks: string[] = [];
+    const { guard } = this.#primary;
     // After a failover, a member removes its former row from the new primary.
-    const guard = sql === REMOVE ? "" : this.#primary.guard;
+    if (guard !== undefined && sql !== REMOVE) checks.push(guard);
     // Nothing ends a commit's wait for an absent standby. Later writes wait for this lock instead,
     // which times out. A read takes no lock, because a hung socket could block its large result.
-    const lock = lane === this.#reads || sql === READ
-      ? ""
-      : `SELECT pg_advisory_xact_lock(${this.#lockId + Number(lane === this.#writes)});`;
-    return lane.query(guard + lock + this.#settings.schema.qualify(sql), values, limits).catch(
-      this.#addAdvice,
-    );
+    if (lane !== this.#reads && sql !== READ) {
+      checks.push(`pg_advisory_xact_lock(${this.#lockId + Number(lane === this.#writes)})`);
+    }
+    const text = `SELECT ${checks.join(", ")}; ${this.#settings.schema.qualify(sql)}`;
+    return lane.query(text, values, limits).catch(this.#addAdvice);
   }
 
   readonly #addAdvice = (error: PostgresFailure): never => {

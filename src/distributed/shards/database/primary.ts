@@ -29,7 +29,7 @@ export class Primary {
   readonly #limits: RequestLimits;
   #source = TIMELINE;
   #identity: string | undefined;
-  #guard = "";
+  #guard: string | undefined;
   #probedAt: number | undefined;
 
   constructor(pool: PostgresPool, timers: Timers, limits: RequestLimits) {
@@ -38,19 +38,21 @@ export class Primary {
     this.#limits = limits;
   }
 
-  /** A statement that fails its transaction on another primary. */
-  get guard(): string {
+  /** An expression that fails its transaction on another primary. Undefined before `adopt()`. */
+  get guard(): string | undefined {
     return this.#guard;
   }
 
   /** Accepts the server that `lane` reaches now. */
   async adopt(lane: PostgresLane): Promise<void> {
-    this.#identity = await this.#identify(lane).catch((error) => {
+    const { identity, startedAt } = await this.#identify(lane).catch((error) => {
       if (!UNAVAILABLE_FUNCTION.test(error.code)) throw error;
       this.#source = START_TIME;
       return this.#identify(lane);
     });
-    this.#failIf(`${this.#expression} <> '${this.#identity}'`);
+    this.#identity = identity;
+    // The identity is read from a file, and cannot change while the server keeps running.
+    this.#failIf(`${START_TIME} <> '${startedAt}' AND ${this.#expression} <> '${identity}'`);
   }
 
   /** @throws DatabaseChanged if `error` comes from the guard */
@@ -68,8 +70,8 @@ export class Primary {
     if (now - (this.#probedAt ??= now) < intervalMs || !isLendingPool(this.#pool)) return;
     this.#probedAt = now;
     const known = this.#identity;
-    const identify = (client: PostgresPool) =>
-      this.#identify(new PostgresLane(client, this.#timers));
+    const identify = async (client: PostgresPool) =>
+      (await this.#identify(new PostgresLane(client, this.#timers))).identity;
     withNewConnection(this.#pool, this.#limits.timeout, identify).then((found) => {
       if (found === undefined || known === undefined || known !== this.#identity) return;
       if (found !== known && !isEarlierTimeline(found, known)) this.#failIf("true");
@@ -77,7 +79,7 @@ export class Primary {
   }
 
   #failIf(condition: string): void {
-    this.#guard = `SELECT current_setting('${MISSING_SETTING}') WHERE ${condition};`;
+    this.#guard = `CASE WHEN ${condition} THEN current_setting('${MISSING_SETTING}') END`;
   }
 
   /** On a standby, the lane reports that the server is read-only. */
@@ -85,9 +87,10 @@ export class Primary {
     return `CASE WHEN NOT pg_is_in_recovery() THEN ${this.#source} END`;
   }
 
-  async #identify(lane: PostgresLane): Promise<string> {
-    const [row] = await lane.query(`SELECT ${this.#expression} AS identity`, [], this.#limits);
-    return String(row?.["identity"]);
+  async #identify(lane: PostgresLane): Promise<{ identity: string; startedAt: string }> {
+    const sql = `SELECT ${this.#expression} AS identity, ${START_TIME} AS started_at`;
+    const [row] = await lane.query(sql, [], this.#limits);
+    return { identity: String(row?.["identity"]), startedAt: String(row?.["started_at"]) };
   }
 }
 
