@@ -161,7 +161,7 @@ export interface CallOptions {
    * Identifies one request to a durable key, in 1 to 255 characters. The result or refusal is saved
    * with the call's changes, and a repeated call returns it for `idempotencyTtl` (default: 24
    * hours). The result must be JSON or undefined. The changes take effect exactly once, but after a
-   * crash the method can run again, and so can its `fetch`.
+   * crash the method can run again, so call other services in a job.
    *
    * The call is rejected if the ID was used with other arguments, if the target has no storage, or
    * if the method interleaves or returns a stream.

@@ -151,7 +151,7 @@ export type Tell<P extends Methods<P>> = {
  * promise resolves when the message is stored, and rejects like an ask.
  *
  * The receiver's changes take effect exactly once, and in the order of one sender's messages. After
- * a crash or an error, its method can run again, and so can its `fetch`.
+ * a crash or an error, its method can run again, so call other services in a job.
  */
 export type Send<P extends Methods<P>> = {
   readonly [M in keyof P]: (...args: WireArgs<Parameters<P[M]>>) => Promise<void>;

@@ -9,16 +9,24 @@ export interface Program {
 
 /**
  * Returns the programs of a Markdown page. A block whose first comment names a file belongs to the
- * next `main.ts` or `main.js`. Any other block is a whole program. A trailing comment states the
- * output of its line.
+ * next `main.ts`, `main.js` or `*.test.ts`, and to later programs that import it. Any other block is
+ * a whole program. A trailing comment states the output of its line.
  */
 export function programsOf(page: string, text: string): Program[] {
   const programs: Program[] = [];
+  const earlier = new Map<string, string>();
   let files = new Map<string, string>();
   for (const [, language, code = ""] of text.matchAll(/^```([tj]s)\n([\s\S]*?)^```$/gm)) {
     const file = /^\/\/ (\S+\.[tj]s)\n/.exec(code)?.[1] ?? `main.${language}`;
     files.set(file, code);
-    if (!file.startsWith("main.")) continue;
+    earlier.set(file, code);
+    if (!file.startsWith("main.") && !file.endsWith(".test.ts")) continue;
+    // The loop also visits the files that it adds.
+    for (const source of files.values()) {
+      for (const [, name = ""] of source.matchAll(/ from "\.\/(.+)"/g)) {
+        if (earlier.has(name)) files.set(name, earlier.get(name)!);
+      }
+    }
     programs.push({
       name: `${page} ${programs.length + 1}`,
       files,

@@ -449,12 +449,17 @@ const ACTORS: readonly Row[] = [
   ],
   [
     "send, outbox",
-    "`ref.send` stores a message for a durable key in the sending key's transaction or in your own SQL transaction, which replaces a hand-written outbox. The receiver's changes take effect exactly once, but its method and its `fetch` can run again.",
+    "`ref.send` stores a message for a durable key in the sending key's transaction or in your own SQL transaction, which replaces a hand-written outbox. The receiver's changes take effect exactly once, but its method can run again.",
     "how-to/durable_keys",
   ],
   [
+    "job",
+    "Work that follows a durable key's transaction, such as a call to another service. Define it with `ctx.job()`. Its `run` is retried, and exactly one of `done` and `failed` records the outcome.",
+    "how-to/jobs",
+  ],
+  [
     "idempotency key",
-    "The ID of a request to a durable key. A repeated call with the same ID returns the saved result. After a crash before the save, the method and its `fetch` can run again.",
+    "The ID of a request to a durable key. A repeated call with the same ID returns the saved result. After a crash before the save, the method can run again. A job also receives an idempotency key, to pass to the service that it calls.",
     "how-to/durable_keys",
   ],
   [
