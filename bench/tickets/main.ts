@@ -17,6 +17,8 @@ assert.ok(seconds >= 60 && rate > 0, "Pass at least 60 seconds, and a positive r
 /** The limit on the peak memory in the last fifth of the run, relative to the peak before it. */
 const MAX_GROWTH = 1.1;
 
+// The replicas share this output, and log the failures of their banks.
+process.env.BANK_FAILURE_RATE ??= "0.05";
 await using database = await startDatabase("postgres");
 const start = (): Promise<ExampleServer> =>
   startExample("tickets", { databasePort: database.port });

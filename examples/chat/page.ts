@@ -30,6 +30,7 @@ export const PAGE: string = `<!doctype html>
     <input id="text" aria-label="Your message" placeholder="Start with @bot to ask"
       maxlength="${MAX_TEXT_LENGTH}" autocomplete="off" required autofocus>
     <button>Send</button>
+    <button id="stop" type="button" hidden>Stop</button>
   </form>
   <p id="status" role="status">Connecting…</p>
 </main>
@@ -39,7 +40,8 @@ export const PAGE: string = `<!doctype html>
   const print = (id, text) => element(id).textContent = text;
   const url = (path, more) => location.origin + path + "?" + new URLSearchParams({ room, ...more });
   const unconfirmed = new Map();
-  let socket, oldest, newest, lastAnswered = 0, tokens = [];
+  const answered = new Set();
+  let socket, oldest, newest, answering, stopping, tokens = [];
 
   function render({ author, text }) {
     const [line, name] = [document.createElement("p"), document.createElement("b")];
@@ -62,12 +64,19 @@ export const PAGE: string = `<!doctype html>
     else if ("id" in update) {
       newest = update.id;
       element("log").append(render(update));
-      if (update.replyTo) [lastAnswered, tokens] = [update.replyTo, []];
-    } else if (update.replyTo > lastAnswered) { // a token can arrive after its stored reply
+      answered.add(update.replyTo);
+      if (update.replyTo === answering) tokens = [];
+    } else if (!answered.has(update.replyTo)) { // a token can arrive after its stored reply
+      if (update.replyTo !== answering) [answering, tokens] = [update.replyTo, []];
       tokens.length = update.index;
       tokens.push(update.token);
     }
     print("draft", tokens.length > 0 ? "bot: " + tokens.join("") + "…" : "");
+    element("stop").hidden = tokens.length === 0;
+  }
+  function sendStop() {
+    const isOpen = socket.readyState === WebSocket.OPEN;
+    if (isOpen && stopping && !answered.has(stopping)) socket.send(JSON.stringify({ stop: stopping }));
   }
   async function connect() {
     if (newest === undefined) await loadOlder();
@@ -75,6 +84,7 @@ export const PAGE: string = `<!doctype html>
     socket.onopen = () => {
       print("status", "Connected as " + author + ".");
       for (const post of unconfirmed.values()) socket.send(post);
+      sendStop();
     };
     socket.onmessage = ({ data }) => receive(JSON.parse(data));
     socket.onclose = ({ code, reason }) => code === 1008 ? print("status", reason) : reconnect();
@@ -84,6 +94,11 @@ export const PAGE: string = `<!doctype html>
     setTimeout(() => connect().catch(reconnect), 500);
   }
   element("older").onclick = () => loadOlder().catch((error) => print("status", error.message));
+  element("stop").onclick = () => {
+    stopping = answering;
+    sendStop();
+    element("text").focus();
+  };
   element("form").onsubmit = (event) => {
     event.preventDefault();
     const key = crypto.getRandomValues(new Uint32Array(4)).join("-");

@@ -1,6 +1,6 @@
-/** One chat room. It numbers and stores its messages, and passes questions to the bot. */
+/** One chat room. It numbers and stores its messages, and runs a job for each reply of the bot. */
 import { actor, type ActorDefinition } from "troupe";
-import type { Bot } from "./bot.ts";
+import { generate } from "./model.ts";
 
 export const PAGE_SIZE = 50;
 
@@ -10,7 +10,10 @@ export type Token = { replyTo: number; index: number; token: string };
 
 export interface Room {
   post(author: string, text: string, replyTo?: number | null): void;
-  showToken(token: Token): void;
+  /** Queues a reply. The bot answers one question at a time. */
+  answer(question: Message): void;
+  /** Ends the reply to a question, unless that reply is complete. */
+  stop(replyTo: number): Promise<void>;
   /** Returns a page of messages, newest first. */
   history(before?: number): Promise<Message[]>;
   /** Streams everything after a message. A reader that is far behind gets a page, and asks again. */
@@ -21,15 +24,43 @@ export const room: ActorDefinition<string, Room> = actor(async (ctx, name) => {
   const count = await ctx.state(0);
   const messages = ctx.entries<Message, number>("messages");
   const updates = ctx.channel<Message | Token>();
-  const bot = ctx.registry.via<Bot>(`bot/${name}`);
-  return {
-    post(author, text, replyTo = null) {
-      const message = { id: ++count.value, author, text, replyTo };
-      messages.set(message.id, message);
-      updates.publish(message);
-      if (replyTo === null && text.startsWith("@bot")) bot.send.answer(message);
+  /** The text of the latest attempt. It is not stored, because a retry starts over. */
+  let draft = { replyTo: 0, text: "" };
+
+  const reply = ctx.job("reply", {
+    async run({ id, text }: Message, { signal }) {
+      const own = { replyTo: id, text: "" };
+      draft = own;
+      let index = 0;
+      for await (const token of generate(text, signal)) {
+        own.text += token;
+        updates.publish({ replyTo: id, index: index++, token });
+      }
+      return own.text;
     },
-    showToken: (token) => updates.publish(token),
+    done: (text, { id }) => post("bot", text, id),
+    failed: (_error, { id }) => post("bot", "Sorry, I cannot answer right now.", id),
+    maxAttempts: 3,
+  });
+
+  function post(author: string, text: string, replyTo: number | null = null): void {
+    const message = { id: ++count.value, author, text, replyTo };
+    messages.set(message.id, message);
+    updates.publish(message);
+    if (replyTo === null && text.startsWith("@bot")) answer(message);
+  }
+
+  function answer(question: Message): void {
+    reply.start(question, { id: question.id });
+  }
+
+  return {
+    post,
+    answer,
+    async stop(replyTo) {
+      if (!await reply.cancel(replyTo, { abort: true })) return;
+      post("bot", draft.replyTo === replyTo ? `${draft.text} (stopped)` : "(stopped)", replyTo);
+    },
     async history(before) {
       const page = await messages.list({ before, reverse: true, limit: PAGE_SIZE });
       return page.map(([, message]) => message);

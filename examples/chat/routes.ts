@@ -28,8 +28,7 @@ export async function handleRequest(
       case "GET /":
         return response.writeHead(200, { "content-type": "text/html; charset=utf-8" }).end(PAGE);
       case "GET /ready": {
-        const all = await Promise.all(["room", "bot"].map((id) => keyedStatus(registry, id)));
-        const { ready, cause } = all.find(({ ready }) => !ready) ?? { ready: true };
+        const { ready, cause } = await keyedStatus(registry, "room");
         return send(ready ? 200 : 503, { ready, cause });
       }
       case "GET /history": {
@@ -68,6 +67,10 @@ export async function handleSocket(
   async function receivePosts(room: NameRef<Room>): Promise<void> {
     for await (const [data] of on(socket, "message", { signal, highWaterMark: 16 })) {
       const post = JSON.parse(String(data));
+      if (Number.isSafeInteger(post?.stop)) {
+        await room.ask.stop(post.stop);
+        continue;
+      }
       const idempotencyKey = read(post, "key", NAME);
       const [author, text] = [read(post, "author", NAME), read(post, "text", TEXT)];
       await room.with({ idempotencyKey }).ask.post(author, text);

@@ -11,13 +11,15 @@ import {
   sqliteStorage,
   supervisor,
 } from "../../src/mod.ts";
+import { createBank } from "./bank.ts";
 import { handle } from "./routes.ts";
 import { show } from "./show.ts";
-import { wallet } from "./wallet.ts";
+import { createWallet } from "./wallet.ts";
 
 const DRAIN_MS = 15_000;
 const { DATABASE_URL, PASSPHRASE, HOST = "127.0.0.1", PORT = "8080" } = process.env;
 
+const wallet = createWallet(createBank(Number(process.env.BANK_FAILURE_RATE ?? 0.3)));
 const pool = DATABASE_URL && new (await import("pg")).Pool({ connectionString: DATABASE_URL });
 const storage = pool ? postgresStorage(pool) : sqliteStorage("tickets.db");
 const system = await createSystem({

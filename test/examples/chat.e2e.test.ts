@@ -39,7 +39,7 @@ test(
     await using first = await startExample("chat", { databasePort: database.port });
     const [{ id }] = await database.run("SELECT id FROM troupe_members");
     await using second = await startExample("chat", { databasePort: database.port });
-    // Find a room that stays on the first replica, together with its bot.
+    // Find a room that stays on the first replica.
     const place = placeAmong(
       (await database.run("SELECT id FROM troupe_members")).map((m) => m.id),
     );
@@ -97,7 +97,7 @@ test("the chat closes only the socket that sends invalid input", async () => {
   assert.equal(await server.stop("SIGTERM"), 0);
 });
 
-test("the chat's page loads older messages, resumes after a lost connection and shows a draft", {
+test("the chat's page loads older messages, resumes after a lost connection and stops a reply", {
   skip: noBrowser,
 }, async () => {
   await using dir = await tempDir();
@@ -130,6 +130,15 @@ test("the chat's page loads older messages, resumes after a lost connection and 
     ada.messages.map(({ author, text }) => `${author}: ${text}`),
   );
   assert.equal(await page.locator("#draft").textContent(), "");
+
+  const stop = page.getByRole("button", { name: "Stop" });
+  assert.equal(await stop.isVisible(), false);
+  await ada.post("long", `@bot${" why".repeat(400)}`);
+  await stop.waitFor();
   assert.deepEqual(await barriersOf(page), []);
+  await stop.click();
+  await page.getByRole("log").getByText(/You.* \(stopped\)$/).waitFor();
+  assert.equal(await stop.isVisible(), false);
+  assert.equal(await page.locator("#draft").textContent(), "");
   assert.deepEqual(bob.wrong, []);
 });

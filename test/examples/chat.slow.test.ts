@@ -1,10 +1,10 @@
 import { everySeed, simulate, type TestWorld } from "../../src/testing.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { bot } from "../../examples/chat/bot.ts";
+import { oldBot } from "../../examples/chat/old_bot.ts";
 import { type Message, PAGE_SIZE, type Room, room, type Token } from "../../examples/chat/room.ts";
 import { keyed, supervisor } from "../../src/mod.ts";
-import { STORAGES, withTellForSend } from "./durable.ts";
+import { STORAGES } from "./durable.ts";
 
 const lobbyOf = (world: TestWorld) => world.registry.via<Room>("room/lobby");
 
@@ -56,21 +56,39 @@ async function converse(world: TestWorld): Promise<void> {
 }
 
 for (const { name, seeds, storage } of STORAGES) {
-  const chatWith = (start: typeof room) =>
-    supervisor({ intensity: 100 }, [
-      keyed({ name: "room", start, storage }),
-      keyed({ name: "bot", start: bot, storage }),
-    ]);
-  const root = chatWith(room);
+  const root = supervisor({ intensity: 100 }, [keyed({ name: "room", start: room, storage })]);
 
   test(`the chat stores and shows each post and reply once, despite faults on ${name}`, async () => {
     await everySeed(seeds, converse, { root, faults: true });
   });
 
-  test(`the search finds that a room with tell for send loses replies on ${name}`, async () => {
-    const root = chatWith(withTellForSend(room));
-    await everySeed(1, converse, { root });
-    await assert.rejects(everySeed(300, converse, { root, faults: true }), /needs one reply/);
+  test(`stop stores the draft once, and the bot answers the next question on ${name}`, async () => {
+    await using world = await simulate({ seed: 1, root });
+    using reader = follow(world);
+    const { ask } = lobbyOf(world);
+    for (const text of ["@bot one", "@bot two", "@bot three"]) await ask.post("ada", text);
+    await world.until("two tokens", () => reader.tokens.length === 2);
+    for (const question of [2, 1, 1]) await ask.stop(question);
+    await world.advance(5_000);
+    await ask.stop(3);
+    const [waiting, running, last, ...rest] = (await ask.history()).toReversed().slice(3);
+    assert.deepEqual([waiting!.replyTo, waiting!.text], [2, "(stopped)"]);
+    assert.deepEqual([running!.replyTo, running!.text], [1, "You wrote (stopped)"]);
+    assert.match(last!.text, /three.+that\.$/);
+    assert.deepEqual(rest, []);
+    assert.equal(reader.tokens.filter(({ replyTo }) => replyTo !== 3).length, 2);
+  });
+
+  test(`a question that was stored for a bot key gets its reply on ${name}`, async () => {
+    const root = supervisor({}, [
+      keyed({ name: "room", start: room, storage }),
+      keyed({ name: "bot", start: oldBot, storage }),
+    ]);
+    await using world = await simulate({ seed: 1, root });
+    const question = { id: 7, author: "ada", text: "@bot why?", replyTo: null };
+    await world.registry.via<Room>("bot/lobby").send.answer(question);
+    await world.advance(10_000);
+    assert.deepEqual((await lobbyOf(world).ask.history()).map(({ replyTo }) => replyTo), [7]);
   });
 
   test(`the room accepts a post while the bot streams a reply on ${name}`, async () => {
@@ -90,13 +108,12 @@ for (const { name, seeds, storage } of STORAGES) {
     using reader = follow(world);
     await lobbyOf(world).ask.post("ada", "@bot why?");
     await world.until("three tokens", () => reader.tokens.length === 3);
-    for (const victim of name === "SQLite" ? ["bot/lobby"] : ["bot.1", "bot.2", "bot.3"]) {
+    for (const victim of name === "SQLite" ? ["room/lobby"] : ["room.1", "room.2", "room.3"]) {
       await world.system.kill((await world.registry.whereis(victim))!);
     }
     await world.advance(30_000);
     assert.deepEqual(reader.messages.map(({ author }) => author), ["ada", "bot"]);
-    const repeated = reader.tokens.slice(3).map(({ token }) => token);
-    assert.equal(repeated.join(""), reader.messages[1]!.text);
+    assert.match(reader.messages[1]!.text, /^You wrote "@bot why\?"[^"]+that\.$/);
   });
 
   test(`a late reader and the history's pages have every message on ${name}`, async () => {

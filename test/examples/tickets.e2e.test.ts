@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import process from "node:process";
 import { test } from "node:test";
 import type { Page } from "playwright-core";
 import { startDatabase } from "../../bench/singleton/databases.ts";
@@ -8,6 +9,9 @@ import { noBrowser, openPage } from "../support/browser.ts";
 import { eventually } from "../support/eventually.ts";
 import { tempDir } from "../support/temp_dir.ts";
 import { barriersOf } from "../web/page/played.ts";
+
+// The slow test covers the failures of the bank, whose retries take real seconds here.
+process.env.BANK_FAILURE_RATE = "0";
 
 const seat = (page: Page, name: string) => page.getByRole("button", { name, exact: true });
 
