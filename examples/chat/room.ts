@@ -20,7 +20,7 @@ export interface Room {
   watch(after: number): Promise<AsyncIterable<Message | Token> | Message[]>;
 }
 
-export const room: ActorDefinition<string, Room> = actor(async (ctx, name) => {
+export const room: ActorDefinition<string, Room> = actor(async (ctx) => {
   const count = await ctx.state(0);
   const messages = ctx.entries<Message, number>("messages");
   const updates = ctx.channel<Message | Token>();
