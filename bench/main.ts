@@ -22,6 +22,7 @@ import { frames, page } from "./page.ts";
 import { updatePerformancePage } from "./performance_page/update.ts";
 import { replicaFaults, replicas } from "./replicas.ts";
 import { restarts } from "./restarts.ts";
+import { jobs } from "./jobs.ts";
 import { sentMessages } from "./sent_messages.ts";
 import { rooms } from "./rooms.ts";
 import { service } from "./service.ts";
@@ -41,6 +42,7 @@ const SECTIONS: readonly Section[] = [
   durableKeys,
   rooms,
   sentMessages,
+  jobs,
   overload,
   observer,
   tasks,

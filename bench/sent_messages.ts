@@ -1,26 +1,21 @@
 import process from "node:process";
-import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import { connectMachines } from "../src/mod.ts";
 import { runSelectedParts } from "./parts.ts";
-import { waitForOwners } from "./replicas/replica_process.ts";
 import { compare, runRounds, timed } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
 import {
   accountOf,
   type Backlog,
   KEYS,
+  measureWhenIdle,
   Service,
   type StorageKind,
 } from "./sent_messages/service.ts";
 import { measureCommitLatency } from "./sql_transactions/latency.ts";
-import { median } from "./statistics.ts";
 
 const ROUNDS = 3;
 const LOAD_MS = 1_000;
-const LATENCY_KEYS = 50;
-const IDLE_MS = 5;
 const YEAR_MS = 365 * 24 * 3_600_000;
 
 const countMessages = (): number => Number(process.env["BENCH_MESSAGES"] ?? 1_000_000);
@@ -57,26 +52,8 @@ export const sentMessages: Section = {
 /** Measures from the call of the sender until the start of the receiver's method. */
 async function compareLatency(): Promise<Row[]> {
   await using service = await Service.create("PostgreSQL");
-  await using first = await service.start();
-  await using second = await service.start();
-  await using third = await service.start();
-  for (const [n, system] of [first, second, third].entries()) {
-    const machine = `replica${n}`;
-    await connectMachines(system, {
-      machine,
-      passphrase: "bench passphrase",
-      listen: "127.0.0.1:0",
-    });
-  }
-  await accountOf(first, 0).debit();
-  await waitForOwners(service.server!, 3);
-  const overKeys = (measure: (key: number) => Promise<number>) => async () => {
-    const samples: number[] = [];
-    for (let key = 0; key < LATENCY_KEYS; key++, await sleep(IDLE_MS)) {
-      samples.push(await measure(key));
-    }
-    return median(samples);
-  };
+  const first = await service.startReplicas();
+  const overKeys = (measure: (key: number) => Promise<number>) => () => measureWhenIdle(measure);
   const results = await runRounds(ROUNDS, {
     ask: overKeys((key) => timed(() => accountOf(first, key).debit())),
     send: overKeys(async (key) => {

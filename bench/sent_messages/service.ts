@@ -1,4 +1,4 @@
-// A service whose keys send messages, in a fresh database.
+// A service whose keys send messages and start jobs, in a fresh database.
 
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -8,6 +8,7 @@ import {
   type ActorContext,
   type ActorRef,
   type ActorSystem,
+  connectMachines,
   createSystem,
   keyed,
   type KeyedStorage,
@@ -15,6 +16,8 @@ import {
   sqliteStorage,
   supervisor,
 } from "../../src/mod.ts";
+import { waitForOwners } from "../replicas/replica_process.ts";
+import { median } from "../statistics.ts";
 import { type Database, startDatabase } from "../singleton/databases.ts";
 import { tempFolder } from "../temp_folder.ts";
 
@@ -32,10 +35,14 @@ interface Account {
   transfer(to: number): void;
   credit(): void;
   fail(): void;
+  /** Starts `count` jobs that do nothing. With `from`, they have consecutive IDs. */
+  startJobs(count: number, delay?: number, from?: number): void;
   fill(backlog: Backlog, from: number, to: number): void;
 }
 
 export const KEYS = 1_000;
+const LATENCY_KEYS = 50;
+const IDLE_MS = 5;
 const CALLERS = 64;
 const MESSAGES_PER_FILL = 1_000;
 const STALL_MS = 60_000;
@@ -44,6 +51,8 @@ export class Service implements AsyncDisposable {
   /** The number of credits that have started, and the time of the latest one. */
   credits = 0;
   creditedAt = 0;
+  /** The time at which the latest job began. A job counts as a credit when it is done. */
+  ranAt = 0;
   server: Database | undefined;
   #openStorage!: () => KeyedStorage;
   readonly #resources: AsyncDisposable[] = [];
@@ -67,7 +76,16 @@ export class Service implements AsyncDisposable {
   start(child: "account" | "feeder" = "account"): Promise<ActorSystem> {
     const start = actor(async (ctx: ActorContext): Promise<Account> => {
       const balance = await ctx.state(0);
+      const job = ctx.job("empty", {
+        run: () => this.ranAt = performance.now(),
+        done: () => this.count(),
+      });
       return {
+        startJobs(count, delay, from) {
+          for (let n = 0; n < count; n++) {
+            job.start(null, { delay, id: from === undefined ? undefined : from + n });
+          }
+        },
         debit: () => void balance.value--,
         transfer(to) {
           balance.value--;
@@ -75,8 +93,7 @@ export class Service implements AsyncDisposable {
         },
         credit: () => {
           balance.value++;
-          this.credits++;
-          this.creditedAt = performance.now();
+          this.count();
         },
         fail() {
           throw new Error("This message always fails");
@@ -93,6 +110,11 @@ export class Service implements AsyncDisposable {
     const children = ["account", "feeder"].map((name) => keyed({ name, start, storage }));
     const root = supervisor({}, children.filter(({ name }) => name === child));
     return createSystem({ root, onCrash: false });
+  }
+
+  count(): void {
+    this.credits++;
+    this.creditedAt = performance.now();
   }
 
   async fill(backlog: Backlog, count: number): Promise<void> {
@@ -112,22 +134,51 @@ export class Service implements AsyncDisposable {
   }
 
   /** Returns the transfers per second, including the time until their credits have started. */
-  async measureTransfers(system: ActorSystem, ms: number): Promise<number> {
+  measureTransfers(system: ActorSystem, ms: number): Promise<number> {
+    return this.measureCredits(ms, () => accountOf(system, pickKey()).transfer(pickKey()));
+  }
+
+  /** Like `measureTransfers()`, for any `call` that leads to one credit. */
+  async measureCredits(ms: number, call: () => Promise<unknown>): Promise<number> {
     const [began, before] = [performance.now(), this.credits];
-    const pick = (): number => Math.floor(Math.random() * KEYS);
-    let transfers = 0;
+    let calls = 0;
     await Promise.all(Array.from({ length: CALLERS }, async () => {
-      for (; performance.now() - began < ms; transfers++) {
-        await accountOf(system, pick()).transfer(pick());
-      }
+      for (; performance.now() - began < ms; calls++) await call();
     }));
-    await this.waitForCredits(before + transfers);
-    return 1_000 * transfers / (performance.now() - began);
+    await this.waitForCredits(before + calls);
+    return 1_000 * calls / (performance.now() - began);
+  }
+
+  /** Starts three connected replicas in this process, and returns when they share the keys. */
+  async startReplicas(): Promise<ActorSystem> {
+    const systems = [await this.start(), await this.start(), await this.start()];
+    this.#resources.unshift(...systems);
+    for (const [n, system] of systems.entries()) {
+      const options = { machine: `replica${n}`, passphrase: "bench passphrase" };
+      await connectMachines(system, { ...options, listen: "127.0.0.1:0" });
+    }
+    await accountOf(systems[0]!, 0).debit();
+    await waitForOwners(this.server!, 3);
+    return systems[0]!;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     for (const resource of this.#resources) await resource[Symbol.asyncDispose]();
   }
+}
+
+export function pickKey(): number {
+  return Math.floor(Math.random() * KEYS);
+}
+
+/** Returns the median of `measure` for several keys, with idle time between the measurements. */
+export async function measureWhenIdle(measure: (key: number) => Promise<number>): Promise<number> {
+  const samples: number[] = [];
+  for (let key = 0; key < LATENCY_KEYS; key++) {
+    samples.push(await measure(key));
+    await sleep(IDLE_MS);
+  }
+  return median(samples);
 }
 
 export function accountOf(system: ActorSystem, key: number): ActorRef<Account>["ask"] {

@@ -2,10 +2,8 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
-import { connectMachines } from "../../src/mod.ts";
-import { waitForOwners } from "../replicas/replica_process.ts";
 import type { Row } from "../section.ts";
-import { accountOf, Service } from "../sent_messages/service.ts";
+import { Service } from "../sent_messages/service.ts";
 import { median } from "../statistics.ts";
 
 const TRANSACTIONS = 200;
@@ -14,15 +12,7 @@ const IDLE_MS = 5;
 /** Three connected replicas share this process. Each transaction sends to another key. */
 export async function measureCommitLatency(): Promise<Row[]> {
   await using service = await Service.create("PostgreSQL");
-  await using first = await service.start();
-  await using second = await service.start();
-  await using third = await service.start();
-  for (const [machine, system] of Object.entries({ first, second, third })) {
-    const listen = "127.0.0.1:0";
-    await connectMachines(system, { machine, passphrase: "bench passphrase", listen });
-  }
-  await accountOf(first, 0).debit();
-  await waitForOwners(service.server!, 3);
+  const first = await service.startReplicas();
 
   const client = new pg.Client({ host: "127.0.0.1", port: service.server!.port, user: "postgres" });
   await client.connect();
