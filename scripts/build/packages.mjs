@@ -33,6 +33,15 @@ export const globalProcess = {
 };
 
 /**
+ * A module that loads eventemitter3 with `require`. To import a CommonJS package, Node parses it for
+ * export names, which makes startup about a tenth slower. The `import()` never runs. It makes file
+ * tracers, such as that of Next.js, include the package.
+ */
+const REQUIRE_EVENT_EMITTER = `import { createRequire } from "node:module";
+export const { EventEmitter } = createRequire(import.meta.url)("eventemitter3");
+if (globalThis.troupeTracerHint) import("eventemitter3");`;
+
+/**
  * An esbuild plugin that bundles the internal packages and marks all other packages as external.
  *
  * @type {import("esbuild").Plugin}
@@ -41,6 +50,14 @@ export const packages = {
   name: "packages",
   setup(build) {
     globalProcess.setup(build);
+    build.onResolve(
+      { filter: /^eventemitter3$/, namespace: "file" },
+      ({ path }) => ({ path, namespace: "required" }),
+    );
+    build.onLoad(
+      { filter: /./, namespace: "required" },
+      () => ({ contents: REQUIRE_EVENT_EMITTER }),
+    );
     build.onResolve(
       { filter: /^[^./]/ },
       ({ path, kind }) =>
