@@ -22,7 +22,8 @@ export async function measureCommitLatency(): Promise<Row[]> {
     for (let key = 0; key < TRANSACTIONS; key++) {
       await client.query("BEGIN");
       await client.query("INSERT INTO payments VALUES ($1)", [key]);
-      await first.registry.via(`account/${key}`).with({ transaction: client }).send.credit!();
+      const account = first.registry.via<{ credit(): void }>(`account/${key}`);
+      await account.with({ transaction: client }).send.credit();
       const committedAt = performance.now();
       await client.query("COMMIT");
       await service.waitForCredits(key + 1);
