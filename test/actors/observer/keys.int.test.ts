@@ -61,6 +61,7 @@ test("keys repairs a key with write access, and invalid input changes nothing", 
   assert.deepEqual([rounded.code, /would be rounded/.test(rounded.stderr)], [2, true]);
   const exact = '["\\"9007199254740993",9007199254740992,0.12345678901234567]';
   assert.equal((await keys("order/exact", `--set=${exact}`)).code, 0);
+  await keys("order/exact", "--delete");
   const io = { env: { XDG_RUNTIME_DIR: sandbox.folder }, stdin: "[2]\n" };
   assert.match((await run(["keys", "order/old", "--set", "-"], io)).stdout, /which was:\n"v1"\n$/);
   assert.deepEqual(JSON.parse((await keys("order/old", "--json")).stdout).stored.value, [2]);
