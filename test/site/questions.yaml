@@ -88,12 +88,6 @@ store session data in postgres:
   - replicas#start-several-instances
 send a reminder in 24 hours even if the server restarts:
   - durable_keys#schedule-or-cancel-an-alarm
-call an external API from a durable key:
-  - jobs
-recurring job:
-  - jobs#repeat-a-job
-map errors to HTTP status codes:
-  - run_a_service#map-errors-to-http-statuses
 cancel a scheduled job:
   - jobs#cancel-or-abort-a-job
   - durable_keys#schedule-or-cancel-an-alarm
