@@ -12,7 +12,6 @@ import { DELAY_RANGE } from "../../validate.ts";
 import { MAX_FATAL_ATTEMPTS, retryDelay, summarizeError } from "../retries.ts";
 import { FAILED_JOB_METHOD, type JobSuspicion } from "../protocol.ts";
 import type { MessageBody } from "../records.ts";
-import type { Transaction } from "../transaction.ts";
 import type { JobAttempt, JobDefinition } from "./job.ts";
 import { readJobEntries } from "./job_changes.ts";
 import type { KeyJobs } from "./key_jobs.ts";
@@ -34,6 +33,8 @@ export class Attempt {
   readonly #definition: JobDefinition;
   readonly #job: BegunJob;
   #record!: JobRecord;
+  /** The record as it is stored. The user's code can change the input in `#record`. */
+  #json!: string;
   /** Gives the user's code its `meta` and its signal, and appears as `ctx.request`. */
   #request: Request | undefined;
   /** Set while `run` is pending. */
@@ -62,6 +63,7 @@ export class Attempt {
     try {
       json ??= await this.#readRecord();
       if (json === undefined) return true;
+      this.#json = json;
       this.#record = JSON.parse(json);
       const envelope = { kind: "tell", method: this.#name, meta: this.#record.meta, cost: 0 };
       const origin = nodeOf(this.#jobs.transactions.saved.cell.id);
@@ -160,6 +162,7 @@ export class Attempt {
       ? outcome.error
       : await this.#end(() => done?.(outcome.result, this.#record.input));
     if (error === undefined) return;
+    if (this.#isOutage(error)) throw error;
     const attempts = this.#job.attempts + 1;
     if (error instanceof Refusal || attempts >= maxAttempts) return await this.#fail(error);
     const delay = readRetryAfter(error) ?? retryDelay(attempts);
@@ -186,7 +189,7 @@ export class Attempt {
     const { cell, home: { key } } = transactions.saved;
     const body: MessageBody = {
       method: FAILED_JOB_METHOD,
-      args: [this.#name, this.#record],
+      args: [this.#name, JSON.parse(this.#json)],
       failure: {
         attempts: this.#job.attempts + 1,
         error: `job ${JSON.stringify(this.#name)}: ${summarizeError(error)}`,
@@ -205,14 +208,18 @@ export class Attempt {
   async #end(handler: () => unknown): Promise<Error | undefined> {
     try {
       await this.#transact(() => {
-        (this.#jobs.transactions.current as Transaction).runsOnce = true;
         this.#jobs.change("job").end(this.#name, this.#job);
         return handler();
       });
     } catch (thrown) {
-      if (thrown instanceof StopSignal || thrown instanceof StoreError) throw thrown;
+      if (thrown instanceof StopSignal || this.#isOutage(thrown)) throw thrown;
       return toError(thrown);
     }
+  }
+
+  /** A failure of the key's own storage is not an attempt. It ends the turn, which is retried. */
+  #isOutage(error: unknown): boolean {
+    return error instanceof StoreError && error.path === this.#jobs.transactions.saved.cell.name;
   }
 
   /** Calls `fn` in a transaction unless the job has been removed, and returns whether it did. */

@@ -67,6 +67,7 @@ export interface Job<Input = unknown> {
    * start.
    *
    * @throws InvalidOptionError if `input` is not JSON of at most 4 MiB, or an option is invalid
+   * @throws NotCloneableError if `input` is nested more deeply than a message can be
    * @throws TransactionError outside a transaction
    */
   start(

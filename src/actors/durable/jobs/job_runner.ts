@@ -5,7 +5,7 @@ import type { JobSuspicion } from "../protocol.ts";
 import { Attempt } from "./attempt.ts";
 import type { LoadedJob } from "./job_changes.ts";
 import type { KeyJobs } from "./key_jobs.ts";
-import { type BegunJob, findBeginTime, findWakeTime, type Schedule } from "./schedule.ts";
+import { type BegunJob, findBeginTime, type Schedule } from "./schedule.ts";
 
 /** After this time, a turn ends as soon as no job runs, so that other keys get their turns. */
 const TURN_MS = 1_000;
@@ -60,7 +60,8 @@ export class JobRunner {
 
   /** Whether the actor is about to stop, which can be the reason why an attempt throws. */
   get isFinishing(): boolean {
-    return this.#isFinishing || this.#jobs.transactions.saved.cell.activity?.isSealed === true;
+    const { isStopped, activity } = this.#jobs.transactions.saved.cell;
+    return this.#isFinishing || isStopped || activity?.isSealed === true;
   }
 
   /** Called when a change to the jobs has been saved. */
@@ -99,11 +100,13 @@ export class JobRunner {
           this.#launch(name, job, suspicion);
         }
       }
+      // A scan finds the key only at its stored time, which must not stay behind if nothing is due.
+      if (this.#attempts.size === 0) next = Math.min(next, schedule.wake ?? Infinity);
       if (!mayLaunch()) next = Infinity;
       // Every change to the jobs also begins those that are due.
       if (next <= now) await jobs.transactions.request(() => void jobs.change("job"));
       else if (this.#attempts.size > 0) await this.#waitForChange(next - now);
-      else return schedule.wake === null ? null : jobs.findEarliest(schedule.queues, findWakeTime);
+      else return schedule.wake;
     }
     throw this.#failure.error;
   }

@@ -1,5 +1,6 @@
 // Implements `ctx.job()`: the job definitions and the schedule of one key, inside its actor.
 
+import { encodeArgs } from "../../codec/encode.ts";
 import { toJson } from "../../codec/json.ts";
 import { NO_META } from "../../cell/request.ts";
 import { InvalidOptionError } from "../../errors.ts";
@@ -81,7 +82,10 @@ export class KeyJobs {
     const meta = inherited === NO_META ? undefined : inherited;
     const record: JobRecord = { idempotencyKey: this.#createIdempotencyKey(), id, meta, input };
     const json = toJson(record, "job", MAX_VALUE_MIB);
-    const now = this.transactions.saved.cell.sender.clock.wall();
+    const { sender } = this.transactions.saved.cell;
+    // A failed job is retried as a message, which allows less nesting than JSON does.
+    encodeArgs([record], sender);
+    const now = sender.clock.wall();
     const due = delay === 0 ? Math.floor(now) : Math.ceil(now + delay);
     this.change("job.start()", json.length).add(name, id, json, due);
   }

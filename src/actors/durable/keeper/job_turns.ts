@@ -3,11 +3,11 @@
 import { NoProcError, StoreError } from "../../errors.ts";
 import { describeReason } from "../../exit_reason.ts";
 import { dueOf, type Schedule } from "../jobs/schedule.ts";
-import { findNewSchedule } from "../jobs/stored_jobs.ts";
+import { findNewSchedule, parseSchedule, SCHEDULE_ENTRY } from "../jobs/stored_jobs.ts";
 import { type JobSuspicion, RUN_JOBS_METHOD } from "../protocol.ts";
-import type { Commit } from "../records.ts";
+import type { Commit, EntryRange, StoredEntry } from "../records.ts";
 import { type JobStatus, MAX_EXAMPLES } from "../status.ts";
-import { FIRST_RETRY_MS } from "../retries.ts";
+import { FIRST_RETRY_MS, MAX_FATAL_ATTEMPTS, MAX_RETRY_MS } from "../retries.ts";
 import { classifyFailure } from "./failures.ts";
 import type { StateKeeper } from "./keeper.ts";
 import type { Next, Work, WorkSource } from "./scheduler.ts";
@@ -44,6 +44,22 @@ export class JobTurns implements WorkSource {
     this.#keeper.emit("job.failed", failure);
   }
 
+  /** Forgets the jobs that may have ended elsewhere, because their keys have moved. */
+  adopt(isGained: (key: string) => boolean): void {
+    for (const key of this.#schedules.keys()) if (isGained(key)) this.#schedules.delete(key);
+  }
+
+  /** An actor's read of its schedule corrects the status after a move or a failed save. */
+  async readEntries(
+    key: string,
+    range: EntryRange,
+    epoch: number | undefined,
+  ): Promise<readonly StoredEntry[]> {
+    const entries = await this.#keeper.jobClears.readEntries(key, range, epoch);
+    if (range.collection === SCHEDULE_ENTRY.collection) this.#remember(key, parseSchedule(entries));
+    return entries;
+  }
+
   /** Schedules the key's next turn after a save of `jobs`, which may have failed. */
   expect(key: string, jobs: Commit): void {
     const schedule = findNewSchedule(jobs);
@@ -72,11 +88,14 @@ export class JobTurns implements WorkSource {
       const suspicion = deaths > 0 ? { crashes: deaths, error: PROCESS_ENDED } : work.suspicion;
       const isSuspect = deaths > 0 || (suspicion?.crashes ?? 0) >= MIN_SUSPICIOUS_CRASHES;
       const args = isSuspect ? [suspicion] : [];
-      this.#running.set(key, timing.ctx.clock.wall());
+      const began = timing.ctx.clock.wall();
+      this.#running.set(key, began);
       try {
         this.#wakeAt(key, await host.call(key, RUN_JOBS_METHOD, args) as number | null);
         return "done";
       } catch (error) {
+        // A busy key can stay in its turns for days, and its rare crashes must not add up.
+        if (timing.ctx.clock.wall() - began > MAX_RETRY_MS) [work.failures, work.error] = [0, null];
         return this.#recover(work, error);
       } finally {
         this.#running.delete(key);
@@ -94,6 +113,10 @@ export class JobTurns implements WorkSource {
     if (reason.kind !== "error" || reason.error instanceof StoreError) {
       const crashes = (work.suspicion?.crashes ?? 0) + 1;
       work.suspicion = { crashes, error: `the key crashed (${describeReason(reason)})` };
+    } else {
+      // The crash is never an attempt, but it recurs if the job calls a method that throws.
+      if (work.failures >= MAX_FATAL_ATTEMPTS) throw error;
+      work.failures++;
     }
     return { ms: FIRST_RETRY_MS };
   }

@@ -105,6 +105,7 @@ export class StateKeeper {
   adopt(wasInterrupted: boolean, isGained: (key: string) => boolean = () => true): void {
     this.clears.adopt();
     this.jobClears.adopt();
+    this.turns.adopt(isGained);
     this.suspicions.adopt(wasInterrupted, isGained);
     for (const scheduler of this.#schedulers) scheduler.expect(0);
     this.upkeep.tidy();
@@ -120,7 +121,7 @@ export class StateKeeper {
       case ENTRIES_METHOD:
         return this.clears.readEntries(key, subject as EntryRange, epoch);
       case JOB_ENTRIES_METHOD:
-        return this.jobClears.readEntries(key, subject as EntryRange, epoch);
+        return this.turns.readEntries(key, subject as EntryRange, epoch);
       case OUTCOME_METHOD:
         return this.table.readOutcome(key, subject as string, epoch);
       case OUTCOME_IDS_METHOD:

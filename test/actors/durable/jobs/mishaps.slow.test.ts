@@ -1,0 +1,146 @@
+// Jobs that meet a crash, a stop, an outage or a change of the code.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { actor, keyedStatus, refuse, sqliteStorage } from "../../../../src/mod.ts";
+import { MemoryStore } from "../../../../src/actors/durable/memory_rows.ts";
+import { storageWith } from "../keeper/fake_storage.ts";
+import { openOffice, SETTINGS } from "./open_office.ts";
+
+/** Starts keys whose job is the result of `define`, and whose log has the end of each job. */
+function open(define, storage = sqliteStorage(":memory:")) {
+  const start = actor(async (ctx) => {
+    const log = await ctx.state([]);
+    const append = (line) => void (log.value = [...log.value, line]);
+    const job = ctx.job("work", {
+      done: (_result, input) => append(`done ${input}`),
+      failed: (_error, input) => append(`failed ${input}`),
+      ...define(ctx),
+    });
+    return {
+      start: (...inputs) => inputs.forEach((input) => job.start(input)),
+      startJson: (json) => job.start(JSON.parse(json)),
+      log: () => log.value,
+      crash() {
+        throw new Error("bug");
+      },
+    };
+  });
+  return openOffice(() => ({ start, storage }));
+}
+
+/** Returns a storage whose `method` fails while `outage.isOn` is true. */
+function storageWithOutage(method, outage) {
+  const rows = new MemoryStore().rows("office");
+  const failing = (...args) =>
+    outage.isOn ? Promise.reject(new Error("down")) : Promise.resolve(rows[method](...args));
+  return storageWith(() => ({ [method]: failing }), rows);
+}
+
+async function readStatus({ world }) {
+  return (await keyedStatus(world.registry, "office")).durable;
+}
+
+test("a read that fails in run is not an attempt", async () => {
+  const outage = { isOn: true };
+  await using office = await open(
+    (ctx) => ({ maxAttempts: 2, run: () => ctx.entries("cards").get("first") }),
+    storageWithOutage("readEntries", outage),
+  );
+  await office.ask.start("x");
+  await office.world.advance(20_000);
+  outage.isOn = false;
+  assert.deepEqual(await office.logAfter(60_000), ["done x"]);
+});
+
+test("ctx.stop() in done does not begin the next job, only to abort it", async () => {
+  const runs = [];
+  await using office = await open((ctx) => ({
+    run(input) {
+      runs.push(input);
+      return ctx.sleep(100);
+    },
+    done: () => ctx.stop(),
+  }));
+  await office.ask.start(1, 2, 3);
+  await office.world.advance(10_000);
+  assert.deepEqual(runs, [1, 2, 3]);
+});
+
+test("a job that keeps crashing its key through a call is reported, and backs off", async () => {
+  let runs = 0;
+  await using office = await open((ctx) => ({
+    run() {
+      runs++;
+      return ctx.registry.via("office/a").ask.crash();
+    },
+  }));
+  await office.ask.start("x");
+  await office.world.advance(60_000);
+  assert.ok(runs < 10, `${runs} runs`);
+  assert.match(office.failures[0].error.message, /bug/);
+  assert.equal((await readStatus(office)).failingJobs.count, 1);
+});
+
+test("a failed job keeps the input of its start, even if run changes it", async () => {
+  const seen = [];
+  await using office = await open(() => ({
+    run(recipients) {
+      seen.push(recipients.shift());
+      refuse("declined");
+    },
+    failed: undefined,
+  }));
+  await office.ask.start(["ada", "bob"]);
+  await office.world.advance(2_000);
+  await office.stored.retry("a");
+  await office.world.advance(2_000);
+  assert.deepEqual(seen, ["ada", "ada"]);
+});
+
+test("start() rejects an input that is too deep to be retried after a failure", async () => {
+  await using office = await open(() => ({ run() {} }));
+  const json = "[".repeat(1_001) + "]".repeat(1_001);
+  await assert.rejects(office.ask.startJson(json), /nested more than 1000 levels/);
+});
+
+test("a retry is not forgotten if a new release lowers the concurrency", async () => {
+  let concurrency = 2;
+  const start = actor(async (ctx) => {
+    const log = await ctx.state([]);
+    const job = ctx.job("work", {
+      run(name, { attempt }) {
+        if (name === "x" && attempt === 1) throw Object.assign(new Error(), { retryAfter: 20_000 });
+      },
+      done: (_result, name) => log.value = [...log.value, name],
+      concurrency,
+    });
+    return { start: (name, delay) => job.start(name, { delay }), log: () => log.value };
+  });
+  await using office = await openOffice(() => ({ start, storage: sqliteStorage(":memory:") }));
+  await office.ask.start("x", 0);
+  await office.ask.start("y", 10_000);
+  await office.world.advance(1_000);
+  concurrency = 1;
+  assert.deepEqual(await office.logAfter(30_000), ["x", "y"]);
+});
+
+test("the status forgets a job whose start was not saved", async () => {
+  const outage = { isOn: true };
+  await using office = await open(() => ({ run() {} }), storageWithOutage("save", outage));
+  await assert.rejects(office.ask.start("x"));
+  outage.isOn = false;
+  await office.world.advance(20_000);
+  assert.equal((await readStatus(office)).lateJobs.count, 0);
+});
+
+test("the status names a hanging job after a restart", async () => {
+  await using office = await openOffice(SETTINGS["on SQLite"]);
+  const { world, ask } = office;
+  await ask.start({ name: "x", ms: 200_000 });
+  await world.advance(100);
+  await world.faults.crash("office");
+  await world.advance(30_000);
+  const { runningJobs, lateJobs } = await readStatus(office);
+  assert.deepEqual([runningJobs.count, lateJobs.count], [1, 0]);
+});
