@@ -29,7 +29,11 @@ const room = actor(async (ctx) => {
   const state = await ctx.state(0);
   const posts = ctx.entries(POSTS);
   const [earlier, later] = [ctx.entries("a"), ctx.entries("z")];
+  const remind = ctx.job("remind", { run() {} });
   return {
+    plan(count: number) {
+      for (let id = 0; id < count; id++) remind.start(undefined, { delay: 3_600_000 });
+    },
     fill(count: number, value: unknown = "old") {
       for (let id = 1; id < count; id++) posts.set(id, value);
       posts.set(count, "stuck");
@@ -145,9 +149,10 @@ export function declareClearTests(open: () => Promise<ClearFixture>): void {
     await eventually("the removal", async () => await fixture.count("troupe_entries") === 0);
   });
 
-  it("storedKeys().delete() returns when a large collection is gone", async () => {
+  it("storedKeys().delete() returns when many entries and jobs are gone", async () => {
     await using fixture = await open();
     await using service = await start(fixture);
+    await service.lobby.plan(MAX_CLEARED_WEIGHT + 1);
     await service.lobby.fill(COUNT);
     assert.equal(await service.keys.delete(KEY), true);
     assert.equal(await fixture.count("troupe_entries"), 0);

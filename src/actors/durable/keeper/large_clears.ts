@@ -17,6 +17,8 @@ import { isMove } from "./failures.ts";
 import type { KeeperHost } from "./host.ts";
 import type { Timing } from "./timing.ts";
 
+/** A call takes several turns of the event loop, and should not wait for a batch in each. */
+const BATCH_GAP_MS = 5;
 const MAX_ATTEMPTS = 8;
 /** The delay doubles, so the attempts of one request span about 13 seconds. */
 const FIRST_DELAY_MS = 100;
@@ -169,7 +171,7 @@ export class LargeClears {
   }
 
   async #remove(key: string): Promise<void> {
-    const { host } = this.#keeper;
+    const { host, timing } = this.#keeper;
     // The last commit must fail if the key has had another owner since the markers were read.
     const epoch = host.epochOf(key);
     const checkOwner = (): void => {
@@ -185,6 +187,7 @@ export class LargeClears {
       let position: EntryPosition | undefined;
       do {
         position = await request(() => this.#clears.removeBatch(key, scope, position));
+        await timing.pause(BATCH_GAP_MS);
       } while (position !== undefined);
       checkOwner();
       await this.#table.save(key, completeClear(scope, entries), epoch);

@@ -40,6 +40,15 @@ function removeBatch(scope: string): string {
   SELECT collection, encode(id, 'hex') AS id FROM batch WHERE total = (SELECT max(total) FROM batch)`;
 }
 
+/**
+ * A scan marks the removed rows that it passes as dead in its index. Otherwise, the next use of
+ * each index would have to visit all of them, and could time out.
+ */
+function markDeadRows(scope: string): string {
+  return `${selectRest(scope)} LIMIT 1;
+    SELECT FROM troupe_entries WHERE name = $1 AND key = $2 LIMIT 1`;
+}
+
 interface Queries {
   readonly read: Query;
   readonly write: Query;
@@ -77,9 +86,8 @@ export class PostgresClears implements ClearTable {
     const marker = [markerName(this.#name), escapeKey(scope)];
     const [last] = await write(USE_INDEXES + removeBatch(scope), [...start, ...marker]);
     if (last === undefined) return undefined;
-    // This scan marks the removed rows as dead in the index. Otherwise, the key's next read would
-    // have to visit all of them, and could time out.
-    await read(`${USE_INDEXES} ${selectRest(scope)} LIMIT 1`, start);
+    // The batch is removed even if this optimization fails.
+    await read(USE_INDEXES + markDeadRows(scope), start).catch(() => {});
     return [last["collection"]!, last["id"]!];
   }
 }
