@@ -76,6 +76,8 @@ export class Limits {
   readonly #retries: Slots;
   /** Even a hanging key keeps its place, so that half of `maxActive` remains for calls. */
   readonly #places: Slots;
+  /** Jobs can run for minutes, so they get only half of those places. */
+  readonly #jobPlaces: Slots | undefined;
   readonly #keys = new Map<string, { attempts: number; readonly release: Release }>();
   #attempts = 0;
 
@@ -89,6 +91,7 @@ export class Limits {
     this.#places = ofMessages
       ? ofMessages.#places
       : new Slots(Math.max(1, Math.floor(maxActive / 2)));
+    this.#jobPlaces = ofMessages && new Slots(Math.max(1, Math.floor(maxActive / 4)));
   }
 
   isCrowded(key: string): boolean {
@@ -104,8 +107,13 @@ export class Limits {
     if (!this.#keys.has(key)) {
       const slots = isRetry ? this.#retries : this.#firstAttempts;
       const releaseSlot = slots.tryTake() ?? await slots.take();
+      const releaseJobPlace = this.#jobPlaces && await this.#jobPlaces.take();
       const releasePlace = this.#places.tryTake() ?? await this.#places.take();
-      const release = (): void => (releaseSlot(), releasePlace());
+      const release = (): void => {
+        releaseSlot();
+        releaseJobPlace?.();
+        releasePlace();
+      };
       if (this.#keys.has(key)) release();
       else this.#keys.set(key, { attempts: 0, release });
     }

@@ -54,6 +54,19 @@ test("a long job delays no call during a move, and the move is not an attempt", 
   assert.ok(steps("run").length > 1 && steps("run").every(({ attempt }) => attempt === 1));
 });
 
+test("long jobs leave room within maxActive for sent messages", async () => {
+  await using office = await openOffice(SETTINGS["on SQLite"], {}, { maxActive: 8 });
+  const { world, ref } = office;
+  for (const key of ["b", "c", "d", "e", "f"]) {
+    await world.registry.via(`office/${key}`).ask.start({ ms: 60_000 });
+  }
+  await world.advance(5_000);
+  await ref.send.note("sent");
+  assert.deepEqual(await office.logAfter(1_000), ["sent"]);
+  await world.advance(200_000);
+  assert.equal(office.steps("done").length, 5);
+});
+
 test("a job that the code no longer defines is retried, and then kept as failed", async () => {
   let isDefined = true;
   const changing = actor((ctx) => {
