@@ -1,6 +1,7 @@
 // Ties resources to an actor's lifetime with abort signals, and marks the errors that an actor's
 // exit causes.
 
+import { TransientMap } from "../util/transient_map.ts";
 import { brandClass } from "../util/package_copies.ts";
 import type { ExitReason } from "../exit_reason.ts";
 import type { ActorId } from "../ids.ts";
@@ -194,7 +195,7 @@ export function suppressUnhandled<T>(promise: Promise<T>): Promise<T> {
 /** A multimap from an actor to the items that it owns, such as its pending asks. */
 export class OwnerIndex<T> {
   /** Most owners have one item, which is stored without a set. */
-  readonly #items = new Map<ActorId, T | Set<T>>();
+  readonly #items = new TransientMap<ActorId, T | Set<T>>();
 
   add(owner: ActorId, thing: T): void {
     const own = this.#items.get(owner);

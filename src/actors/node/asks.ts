@@ -6,6 +6,7 @@ import { AskAbortedError, AskTimeoutError, type Delivered, NoProcError } from ".
 import type { ExitReason } from "../exit_reason.ts";
 import { type ActorId, labelOf, type NodeId, nodeOf } from "../ids.ts";
 import type { NamedCallOptions, Sender } from "../refs/make_ref.ts";
+import { TransientMap } from "../util/transient_map.ts";
 
 /**
  * Call options for an ask that acquires a resource, which must be released if the caller gives up.
@@ -44,7 +45,7 @@ export interface PendingAsk {
  */
 export class PendingAsks {
   /** The pending asks by ID, except for `#newest`. */
-  readonly #older = new Map<number, PendingAsk>();
+  readonly #older = new TransientMap<number, PendingAsk>();
   /**
    * The ask with the ID `#last`. It often settles before the next ask begins, and then never enters
    * the map: V8 reallocates a map each time it becomes empty.
@@ -183,7 +184,7 @@ export class PendingAsks {
     return (id === this.#last ? this.#newest : undefined) ?? this.#older.get(id);
   }
 
-  #all(): ReadonlyMap<number, PendingAsk> {
+  #all(): TransientMap<number, PendingAsk> {
     this.#storeNewest();
     return this.#older;
   }

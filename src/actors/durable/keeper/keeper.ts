@@ -6,6 +6,7 @@ import type { RequestRunner } from "../../cell/request_runner.ts";
 import type { ActorContext } from "../../context.ts";
 import type { KeyedSettings } from "../../keyed/keyed.ts";
 import { RECOVERY_CHECKS } from "../../cell/recovery.ts";
+import { TransientMap } from "../../util/transient_map.ts";
 import {
   ENTRIES_METHOD,
   JOB_ENTRIES_METHOD,
@@ -55,7 +56,7 @@ export class StateKeeper {
   readonly #messages: Messages;
   readonly #siblings: Siblings;
   /** The last unfinished save of each key, which can outlive a killed actor. Never rejects. */
-  readonly #saving = new Map<string, Promise<void>>();
+  readonly #saving = new TransientMap<string, Promise<void>>();
   #sending: Promise<void> | undefined;
   readonly #warnedTopics = new Set<string>();
 

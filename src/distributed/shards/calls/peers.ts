@@ -1,5 +1,6 @@
 // The other members as one member sees them: their channels, open calls and reachability.
 
+import { TransientMap } from "../../../actors/util/transient_map.ts";
 import { internalsOf } from "../../../actors/cell/context_impl.ts";
 import type { ActorContext, ActorId, ActorRef } from "../../../actors/mod.ts";
 import type { DialFailure } from "../../net/gateway_api.ts";
@@ -46,8 +47,8 @@ export interface Incoming {
 
 /** One member. This member is its own peer too, and receives its messages synchronously. */
 export class Peer {
-  readonly outgoing: Map<number, Outgoing> = new Map();
-  readonly incoming: Map<number, Incoming> = new Map();
+  readonly outgoing: TransientMap<number, Outgoing> = new TransientMap();
+  readonly incoming: TransientMap<number, Incoming> = new TransientMap();
   readonly id: string;
   readonly replica: string;
   /** The protocol version that the member has announced. */
