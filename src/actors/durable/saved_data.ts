@@ -62,7 +62,8 @@ export class SavedData {
     if (batch === undefined) return this.#load();
     if (batch.promise !== undefined) return batch.promise;
     batch.promise = new Promise((resolve, reject) => {
-      batch.settle = (error) => error === undefined ? resolve() : reject(error);
+      const settle: SaveListener = (error) => error === undefined ? resolve() : reject(error);
+      batch.settle = settle;
     });
     if (this.#failure !== undefined) rejectBatch(batch, this.#failure);
     return batch.promise;
