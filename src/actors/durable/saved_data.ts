@@ -149,12 +149,10 @@ export class SavedData {
   }
 
   #enqueue(changes: Changes): Batch {
-    if (this.#queued !== undefined) {
-      this.#queued.changes.append(changes);
-      return this.#queued;
-    }
-    this.#queued = { changes, listeners: undefined, promise: undefined, settle: undefined };
-    if (this.#saving === undefined || this.#failure !== undefined) this.#scheduleCommit();
+    // After a failure, the commit fails at once, which ends an actor that has become behind.
+    if (!this.isWriting || this.#failure !== undefined) this.#scheduleCommit();
+    this.#queued?.changes.append(changes);
+    this.#queued ??= { changes, listeners: undefined, promise: undefined, settle: undefined };
     return this.#queued;
   }
 

@@ -2,7 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, child, keyed, supervisor } from "../../../src/actor.ts";
-import { MemoryRows } from "../../../src/actors/durable/memory_rows.ts";
+import { MemoryRows, MemoryStore } from "../../../src/actors/durable/memory_rows.ts";
+import { SIMULATION_EPOCH_MS } from "../../../src/actors/simulation/thread_loop.ts";
 import { simulate } from "../../../src/testing.ts";
 import { storageWith } from "./keeper/fake_storage.ts";
 
@@ -88,6 +89,19 @@ test("an alarm that has ended its process blocks no call during its backoff", as
   assert.equal(await app.key.ask.read(), "new");
 });
 
+test("after a crash, a key's stored message and its due alarm do not wait for each other", async () => {
+  const rows = new MemoryStore().rows("k");
+  rows.save("a", { row: { value: '"new"', alarm: 1 } });
+  rows.save("a", { suspicion: { attempts: 1, retryAt: SIMULATION_EPOCH_MS } });
+  const body = JSON.stringify({ method: "read", args: [] });
+  rows.send({ name: "k", key: "a", status: "queued", due: 1, body });
+  await using app = await open(plan(), { rows });
+  await app.world.advance(SAVE_MS);
+  assert.equal(await app.key.with({ timeout: 1_000 }).ask.read(), "charged");
+  await app.world.advance(1_000);
+  assert.deepEqual(rows.readMessages("a", "queued", 0, 1), []);
+});
+
 test("a due alarm does not hold up the init of a later child", async () => {
   const start = actor(async (ctx) => {
     const seen = await ctx.registry.via<any>("k/a").ask.read();
@@ -132,6 +146,30 @@ test("writes share a commit unless an interleaving call comes between them", asy
   await using app = await open(counter);
   await Promise.all([...Array.from({ length: 20 }, () => app.key.ask.add()), app.key.ask.peek()]);
   assert.equal(app.saves.length, 1);
+});
+
+test("an interleaving call does not wait for a transaction that follows a failed set()", async (t) => {
+  const start = actor(async (ctx) => {
+    const state = await ctx.state(0);
+    return {
+      put: (value: number) => state.set(value).catch(() => {}),
+      async log() {
+        await ctx.sleep(5 * SAVE_MS);
+        ctx.entries("log").set("a", 1);
+      },
+      peek: () => state.value,
+    };
+  }, { interleaving: ["put", "peek"] });
+  const rows = new MemoryRows();
+  t.mock.method(rows, "save", () => assert.fail("the disk is full"));
+  await using app = await open(start, { rows });
+  await app.key.ask.peek();
+  app.key.tell.put(1);
+  await app.world.advance(1);
+  app.key.tell.put(2);
+  const [logged, peeked] = await Promise.allSettled([app.key.ask.log(), app.key.ask.peek()]);
+  assert.equal(logged.status, "rejected");
+  assert.deepEqual(peeked, { status: "fulfilled", value: 0 });
 });
 
 test("a generator's first step sees the messages before it", async () => {

@@ -32,7 +32,7 @@ export class AlarmSource implements WorkSource {
         markCalled();
         const position = await reply as AlarmReply;
         return position === undefined ? "done" : { position };
-      });
+      }, true);
     } finally {
       markCalled();
       this.#calls.delete(work.key);

@@ -118,7 +118,7 @@ export class StateKeeper {
     const [key, epoch, subject, detail] = args as [...LoadArgs, unknown, unknown];
     switch (request.method) {
       case LOAD_METHOD:
-        return this.#load(key, epoch);
+        return this.load(key, epoch);
       case ENTRIES_METHOD:
         return this.clears.readEntries(key, subject as EntryRange, epoch);
       case JOB_ENTRIES_METHOD:
@@ -137,7 +137,8 @@ export class StateKeeper {
     }
   }
 
-  async #load(key: string, epoch: number | undefined): Promise<StateRow | undefined> {
+  /** Returns the row of `key` after its alarm has been started, if that is due. */
+  async load(key: string, epoch: number | undefined): Promise<StateRow | undefined> {
     if (this.#saving.has(key)) await this.settled(key);
     const row = await this.table.load(key, epoch);
     this.health.measure(key, row);

@@ -83,10 +83,14 @@ export class Suspicions {
   }
 
   /** Calls `run` with the number of processes that the key may have ended, or postpones it. */
-  guard(work: Work, run: (deaths: number) => Promise<Next>): Promise<Next> {
-    if (this.#loaded) return this.#loaded.then(() => this.guard(work, run));
+  guard(
+    work: Work,
+    run: (deaths: number) => Promise<Next>,
+    isAlarm: boolean = false,
+  ): Promise<Next> {
+    if (this.#loaded) return this.#loaded.then(() => this.guard(work, run, isAlarm));
     const suspect = this.#suspects.get(work.key);
-    if (suspect && work.due <= suspect.foundAt) return this.#probe(work, suspect, run);
+    if (suspect && work.due <= suspect.foundAt) return this.#probe(work, suspect, run, isAlarm);
     if (work.due > this.#interruptedAt || this.#attemptsLeft <= 0) return run(0);
     return this.#runRecorded(work, 0, run).then((next) => {
       if (typeof next === "string") this.#attemptsLeft--;
@@ -98,6 +102,7 @@ export class Suspicions {
     work: Work,
     suspect: Suspect,
     run: (deaths: number) => Promise<Next>,
+    isAlarm: boolean,
   ): Promise<Next> {
     const [{ key }, { deaths, retryAt, turn }] = [work, suspect];
     if (!this.#keeper.host.owns(key)) return "done";
@@ -113,6 +118,10 @@ export class Suspicions {
     if (ms > 0) {
       [work.failures, work.error] = [deaths, PROCESS_ENDED];
       return { ms };
+    }
+    // The key's start waits for its due alarm, so the alarm must get its turn first.
+    if (!isAlarm && suspect.survived === 0) {
+      await this.#keeper.load(key, this.#keeper.host.epochOf(key));
     }
     const endTurn = await turn.take();
     const endIsolation = suspect.survived === 0 ? await this.#isolation.take() : undefined;
