@@ -37,13 +37,20 @@ function durableMetrics(actors: readonly ActorTree[]): string[] {
   const children = actors.flatMap(({ durable }) => durable ?? []);
   const each = (name: string, help: string, read: (status: typeof children[0]) => number): string =>
     metric(`troupe_${name}`, help, ["actor", children.map((child) => [child.keyed, read(child)])]);
+  const longest = ({ examples }: { examples: readonly { ms: number }[] }): number =>
+    (examples[0]?.ms ?? 0) / 1e3;
   return [
     each("alarm_delay_seconds", "Delay of the oldest due alarm.", (s) => s.alarmDelayMs / 1e3),
     each("message_delay_seconds", "Delay of the oldest message.", (s) => s.messageDelayMs / 1e3),
     each("failing_starts", "Keys that fail to start.", (s) => s.failingStarts.count),
     each("failing_alarms", "Keys with a failing alarm.", (s) => s.failingAlarms.count),
     each("failing_messages", "Keys with a failing message.", (s) => s.failingMessages.count),
-    each("failed_messages", "Messages that are kept as failed.", (s) => s.failedMessages.count),
+    each("running_jobs", "Jobs that are running.", (s) => s.runningJobs.count),
+    each("longest_job_seconds", "Duration of the oldest attempt.", (s) => longest(s.runningJobs)),
+    each("late_job_queues", "Queues with a due job that does not run.", (s) => s.lateJobs.count),
+    each("job_delay_seconds", "Delay of the oldest due job.", (s) => longest(s.lateJobs)),
+    each("failing_jobs", "Jobs that failed and will be retried.", (s) => s.failingJobs.count),
+    each("failed_messages", "Messages and jobs kept as failed.", (s) => s.failedMessages.count),
     each("large_value_bytes", "Largest value above 1 MiB.", (s) => s.largeValues[0]?.bytes ?? 0),
     each("commits_total", "Commits.", (s) => s.storage.commits),
     each("commit_bytes_total", "Size of the committed data.", (s) => s.storage.bytes),

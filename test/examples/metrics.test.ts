@@ -61,3 +61,22 @@ test("the metrics report the status of durable keys without naming a key", async
   assert.match(text, /^troupe_commits_total{actor="job"} 1$/m);
   assert.doesNotMatch(text, /ada/);
 });
+
+test("the metrics report running, late and failing jobs", async () => {
+  const start = actor((ctx) => {
+    const hang = ctx.job("hang", { run: () => ctx.sleep(60_000) });
+    const fail = ctx.job("fail", { run: () => Promise.reject(new Error("down")) });
+    return { begin: () => [hang, hang, fail].forEach((job) => job.start()) };
+  });
+  const storage = sqliteStorage(":memory:");
+  const root = supervisor({}, [keyed({ name: "order", start, storage })]);
+  await using world = await simulate({ root, seed: 1 });
+  await world.registry.via("order/ada").ask.begin();
+  await world.advance(20_500);
+  const text = metrics(await world.inspect(), POOL, new Map(), new Histogram());
+  assert.match(text, /^troupe_running_jobs{actor="order"} 1$/m);
+  assert.match(text, /^troupe_longest_job_seconds{actor="order"} 20\./m);
+  assert.match(text, /^troupe_late_job_queues{actor="order"} 1$/m);
+  assert.match(text, /^troupe_job_delay_seconds{actor="order"} 20\./m);
+  assert.match(text, /^troupe_failing_jobs{actor="order"} 1$/m);
+});
