@@ -36,8 +36,7 @@ function listProblems(keyed: string, status: DurableStatus, time: number): KeyPr
   };
   const addFailures = ({ count, examples }: Failures, one: string, many: string): void => {
     const described = examples.map(({ key, job, attempts, error, retryAt = 0 }) => {
-      const next = retryAt > time ? `, next in ${formatDuration(retryAt - time)}` : "";
-      const text = `${shorten(error)} (${formatQuantity(attempts, "attempt")}${next})`;
+      const text = describeFailure(error, attempts, retryAt - time);
       return { key, text: job === undefined ? text : `${printable(job)}: ${text}` };
     });
     if (count > 0) add(formatQuantity(count, one, many), described);
@@ -82,8 +81,8 @@ function describeLateJobs({ lateJobs }: JobStatus): KeyProblem["examples"] {
   ));
 }
 
-/** Returns the facts about a stored key, except its value, as printable terms and descriptions. */
-export function listStoredFacts(stored: StoredKey): [string, string][] {
+/** Returns the facts about a key that was read at `time`, except its value, as printable pairs. */
+export function listStoredFacts(stored: StoredKey, time: number): [string, string][] {
   const { bytes, alarm, collections, jobs = [], messageCounts, messages } = stored;
   const sizes = collections.map(({ name, entries }) =>
     `${printable(name)} (${formatQuantity(entries, "entry", "entries")})`
@@ -93,7 +92,9 @@ export function listStoredFacts(stored: StoredKey): [string, string][] {
     ["Size", formatBytes(bytes)],
     ["Alarm", alarm === null ? "none" : formatTime(alarm)],
     ["Collections", sizes.join(", ") || "none"],
-    ...jobs.map((queue): [string, string] => [`Job ${printable(queue.name)}`, describeJobs(queue)]),
+    ...jobs.map((
+      queue,
+    ): [string, string] => [`Job ${printable(queue.name)}`, describeJobs(queue, time)]),
     ["Messages", counts.map(([status, n]) => `${formatCount(n)} ${status}`).join(", ") || "none"],
     ...messages.map(({ id, status, method, args, due, attempts, error }): [string, string] => [
       `Message ${id}`,
@@ -104,16 +105,26 @@ export function listStoredFacts(stored: StoredKey): [string, string][] {
   ];
 }
 
-function describeJobs({ waiting, due, begun }: StoredKey["jobs"][0]): string {
+function describeJobs({ waiting, due, begun }: StoredKey["jobs"][0], time: number): string {
   const parts = [`${formatCount(begun.length)} begun`, `${formatCount(waiting)} waiting`];
-  if (due !== null) parts.push(`next due ${formatTime(due)}`);
+  if (due !== null) {
+    const isLate = time - due >= NOTABLE_DELAY_MS;
+    parts.push(isLate ? `up to ${formatDuration(time - due)} late` : `next due ${formatTime(due)}`);
+  }
+  const facts = [parts.join(", ")];
+  // The stored data does not show whether an attempt runs, or has been interrupted.
+  const ms = time - Math.min(...begun.map((job) => job.due));
+  if (ms >= SLOW_JOB_MS) facts.push(`running or interrupted for ${formatDuration(ms)}`);
   const failing = begun.find(({ error }) => error !== null);
   if (failing !== undefined) {
-    parts.push(
-      `${formatQuantity(failing.attempts, "attempt")}: ${shorten(failing.error as string)}`,
-    );
+    facts.push(describeFailure(failing.error as string, failing.attempts, failing.due - time));
   }
-  return parts.join(", ");
+  return facts.join("; ");
+}
+
+function describeFailure(error: string, attempts: number, retryMs: number): string {
+  const next = retryMs > 0 ? `, next in ${formatDuration(retryMs)}` : "";
+  return `${shorten(error)} (${formatQuantity(attempts, "attempt")}${next})`;
 }
 
 /** Returns a stored value as printable JSON, which parses to the same value. */

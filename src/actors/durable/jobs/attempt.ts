@@ -167,7 +167,13 @@ export class Attempt {
     if (error instanceof Refusal || attempts >= maxAttempts) return await this.#fail(error);
     const delay = readRetryAfter(error) ?? retryDelay(attempts);
     const at = Math.ceil(this.#node.host.clock.wall() + delay);
-    const job = { ...this.#job, at, attempts, error: summarizeError(error), isIsolated: undefined };
+    const job = {
+      ...this.#job,
+      at,
+      attempts,
+      error: summarizeWithCause(error),
+      isIsolated: undefined,
+    };
     if (await this.#transact(() => this.#jobs.change("job").update(this.#name, job))) {
       this.#report(error, { delay });
     }
@@ -192,7 +198,7 @@ export class Attempt {
       args: [this.#name, JSON.parse(this.#json)],
       failure: {
         attempts: this.#job.attempts + 1,
-        error: `job ${JSON.stringify(this.#name)}: ${summarizeError(error)}`,
+        error: `job ${JSON.stringify(this.#name)}: ${summarizeWithCause(error)}`,
       },
     };
     const due = Math.floor(this.#node.host.clock.wall());
@@ -238,6 +244,16 @@ export class Attempt {
     const data = { keyed: cell.keyed, key, job: this.#name, error, failures, ...detail };
     this.#node.base.event("job.failed", cell, data);
   }
+}
+
+/** Adds the cause, because `fetch()` reports every network error as "fetch failed". */
+function summarizeWithCause(error: Error): string {
+  const { cause } = error;
+  // The `AggregateError` of a connection to several addresses has only a code.
+  const reason: unknown = cause instanceof Error && (cause.message || Object(cause).code);
+  const summary = summarizeError(error);
+  if (typeof reason !== "string" || summary.includes(reason)) return summary;
+  return summarizeError({ name: error.name, message: `${error.message}: ${reason}` });
 }
 
 function readRetryAfter(error: Error): number | undefined {

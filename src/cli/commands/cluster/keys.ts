@@ -103,7 +103,7 @@ function describeReply(name: string, { action, id }: KeysRequest, reply: KeysRep
   if (stored === null || deleted === false) throw new ConsoleError(`Nothing is stored for ${name}`);
   if (keys !== undefined) return keys.map(printable);
   if (stored !== undefined) {
-    return [["Value", formatValue(stored.value)], ...listStoredFacts(stored)]
+    return [["Value", formatValue(stored.value)], ...listStoredFacts(stored, Date.now())]
       .map(([term, text]) => `${term!.padEnd(12)} ${text}`);
   }
   if (action === "delete") return [`deleted ${name}`];

@@ -45,7 +45,7 @@ export function ActorDetails(
           ×
         </button>
       </div>
-      {isDurable && <StoredData name={member} />}
+      {isDurable && <StoredData name={member} time={snapshot.time} />}
       {actor === undefined
         ? (
           <p class="dim">

@@ -1,7 +1,7 @@
 // The problems of durable keys, the stored keys that match the search, and one key's stored data.
 
 import type { JSX } from "preact";
-import { useEffect, useState } from "preact/hooks";
+import { useEffect, useMemo, useState } from "preact/hooks";
 import { keyOf, prefixOf } from "../../../actors/keyed/keys.ts";
 import {
   formatValue,
@@ -81,9 +81,13 @@ function Matches(
 }
 
 /** Shows the data of the key `name`. It does not poll, because counting entries can be slow. */
-export function StoredData({ name }: { readonly name: string }): JSX.Element {
+export function StoredData(
+  { name, time }: { readonly name: string; readonly time: number },
+): JSX.Element {
   const [reads, setReads] = useState(0);
   const { stored, error } = useKeys({ child: prefixOf(name)!, key: keyOf(name) }, reads);
+  // The durations must not grow while the data stays the same.
+  const readAt = useMemo(() => time, [stored]);
   return (
     <div class="stored" translate={false}>
       <p class="event">
@@ -95,7 +99,7 @@ export function StoredData({ name }: { readonly name: string }): JSX.Element {
           <>
             <pre tabIndex={0}>{truncate(formatValue(stored.value))}</pre>
             <dl tabIndex={0}>
-              {listStoredFacts(stored).map(([term, text]) => (
+              {listStoredFacts(stored, readAt).map(([term, text]) => (
                 <div key={term}>
                   <dt>{term}</dt>
                   <dd>{text}</dd>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, keyedStatus, sqliteStorage } from "../../../../src/mod.ts";
-import { listKeyProblems } from "../../../../src/actors/observer/durable_keys.ts";
+import { listKeyProblems, listStoredFacts } from "../../../../src/actors/observer/durable_keys.ts";
 import { storageWith } from "../keeper/fake_storage.ts";
 import { MemoryRows } from "../../../../src/actors/durable/memory_rows.ts";
 import { simulatedStorage } from "../../../distributed/shards/simulated.ts";
@@ -115,4 +115,30 @@ test("the status names a failing job, a hanging job and a late backlog", async (
   assert.match(lines[0], /^1 job is failing: b work: Error: down \(5 attempts, next in/);
   assert.match(lines[1], /^jobs are slow or hang: a work has been running for 20/);
   assert.match(lines[2], /^jobs are late: a work is 20.* late, with 2 waiting/);
+});
+
+test("a stored key shows how long its job hangs, and why its job fails", async () => {
+  await using office = await openOffice(SETTINGS["on SQLite"]);
+  const { world, ask, stored } = office;
+  await ask.startAll([[{ ms: 100_000 }], [{}], [{}]]);
+  await world.advance(20_000);
+  const facts = new Map(
+    listStoredFacts(await stored.get("a"), office.steps("run")[0].time + 20_000),
+  );
+  assert.match(facts.get("Job work"), /2 waiting, up to 20.* late; running or interrupted for 20/);
+
+  const cause = Object.assign(new AggregateError([]), { code: "ECONNREFUSED" });
+  const run = () => Promise.reject(new TypeError("fetch failed", { cause }));
+  const calling = actor((ctx) => {
+    const job = ctx.job("call", { run });
+    return { start: () => job.start(), log: () => [] };
+  });
+  await using caller = await openOffice(() => ({ ...SETTINGS["on SQLite"](), start: calling }));
+  await caller.ask.start();
+  await caller.world.advance(100);
+  const failing = await caller.stored.get("a");
+  assert.match(
+    new Map(listStoredFacts(failing, failing.jobs[0].begun[0].due - 500)).get("Job call"),
+    /TypeError: fetch failed: ECONNREFUSED \(1 attempt, next in 500 ?ms\)/,
+  );
 });
