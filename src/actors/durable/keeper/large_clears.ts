@@ -1,6 +1,7 @@
 // Removes the entries of large clears in batches, and keeps a key from its entries until then.
 
 import { internalsOf } from "../../cell/context_impl.ts";
+import { settledWithin } from "../../clock.ts";
 import { NoProcError } from "../../errors.ts";
 import { SHUTDOWN, toError } from "../../exit_reason.ts";
 import type { ActorId } from "../../ids.ts";
@@ -19,6 +20,11 @@ import type { Timing } from "./timing.ts";
 
 /** A call takes several turns of the event loop, and should not wait for a batch in each. */
 const BATCH_GAP_MS = 5;
+/**
+ * How long a save waits for its removal. A move waits for the save, so a release that ignores markers
+ * gets the key only without them, unless the collection is huge or the process crashes.
+ */
+const REMOVAL_WAIT_MS = 2_000;
 const MAX_ATTEMPTS = 8;
 /** The delay doubles, so the attempts of one request span about 13 seconds. */
 const FIRST_DELAY_MS = 100;
@@ -95,7 +101,7 @@ export class LargeClears {
     return started === this.#removalsStarted ? entries : await this.readEntries(key, range, epoch);
   }
 
-  /** Like `StateTable.save()`. After a large clear, it resolves before the entries are removed. */
+  /** Like `StateTable.save()`. After a large clear, it may resolve before the entries are removed. */
   save(key: string, commit: Commit, epoch: number | undefined, writer?: ActorId): Promise<void> {
     const needsCare = commit.cleared !== undefined ||
       commit.entries !== undefined && !this.isFinished(key);
@@ -128,6 +134,8 @@ export class LargeClears {
       // A failed save may have taken effect too.
       void this.#start(key);
     }
+    const finished = this.finish(key).catch(() => {});
+    await settledWithin(this.#keeper.timing.ctx.clock, finished, REMOVAL_WAIT_MS);
   }
 
   get #clears(): ClearTable {
