@@ -102,6 +102,18 @@ test("after a crash, a key's stored message and its due alarm do not wait for ea
   assert.deepEqual(rows.readMessages("a", "queued", 0, 1), []);
 });
 
+test("after a crash, a call does not wait for the interrupted alarms of other keys", async () => {
+  const rows = new MemoryRows();
+  for (const key of [...Array(100).keys(), "a"]) {
+    rows.save(`${key}`, { row: { value: '"new"', alarm: 1 } });
+    rows.save(`${key}`, { suspicion: { attempts: 1, retryAt: SIMULATION_EPOCH_MS } });
+  }
+  await using app = await open(plan(), { rows });
+  for (let key = 0; key < 100; key++) app.world.registry.via<any>(`k/${key}`).tell.read();
+  await app.world.advance(SAVE_MS);
+  assert.equal(await app.key.with({ timeout: 1_000 }).ask.read(), "charged");
+});
+
 test("a due alarm does not hold up the init of a later child", async () => {
   const start = actor(async (ctx) => {
     const seen = await ctx.registry.via<any>("k/a").ask.read();

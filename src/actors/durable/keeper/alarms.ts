@@ -4,10 +4,16 @@ import { ALARM_METHOD, type AlarmReply } from "../protocol.ts";
 import type { StateKeeper } from "./keeper.ts";
 import type { Next, Work, WorkSource } from "./scheduler.ts";
 
+interface Attempt {
+  /** Resolves when the attempt has called its key or has ended. */
+  readonly called: Promise<void>;
+  /** Reports that the key's start waits for the attempt. */
+  markAwaited(): void;
+}
+
 export class AlarmSource implements WorkSource {
   readonly #keeper: StateKeeper;
-  /** For each running attempt, a promise that resolves when it has called its key or has ended. */
-  readonly #calls = new Map<string, Promise<void>>();
+  readonly #attempts = new Map<string, Attempt>();
 
   constructor(keeper: StateKeeper) {
     this.#keeper = keeper;
@@ -24,7 +30,10 @@ export class AlarmSource implements WorkSource {
   async run(work: Work): Promise<Next> {
     const { host, health, suspicions } = this.#keeper;
     let markCalled!: () => void;
-    this.#calls.set(work.key, new Promise((resolve) => markCalled = resolve));
+    let markAwaited!: () => void;
+    const called = new Promise<void>((resolve) => markCalled = resolve);
+    const awaited = new Promise<void>((resolve) => markAwaited = resolve);
+    this.#attempts.set(work.key, { called, markAwaited });
     try {
       return await suspicions.guard(work, async () => {
         health.checkDelay("the alarm", work);
@@ -32,10 +41,10 @@ export class AlarmSource implements WorkSource {
         markCalled();
         const position = await reply as AlarmReply;
         return position === undefined ? "done" : { position };
-      }, true);
+      }, { awaited });
     } finally {
       markCalled();
-      this.#calls.delete(work.key);
+      this.#attempts.delete(work.key);
     }
   }
 
@@ -46,12 +55,16 @@ export class AlarmSource implements WorkSource {
   /**
    * Resolves when the router has the due alarm of a starting key, which it delivers before any call.
    * Does not wait for a backoff, or for a supervisor whose starting child may be the caller.
+   *
+   * @param isStarting false if the key's other work is about to start the key
    */
-  async enqueue(key: string, alarm: number): Promise<void> {
+  async enqueue(key: string, alarm: number, isStarting: boolean): Promise<void> {
     const { alarms, timing } = this.#keeper;
     if (timing.isTreeStarting()) return;
     alarms.startNow(toWork({ key, alarm }));
-    await this.#calls.get(key);
+    const attempt = this.#attempts.get(key);
+    if (isStarting) attempt?.markAwaited();
+    await attempt?.called;
   }
 }
 

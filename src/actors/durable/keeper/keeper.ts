@@ -118,7 +118,7 @@ export class StateKeeper {
     const [key, epoch, subject, detail] = args as [...LoadArgs, unknown, unknown];
     switch (request.method) {
       case LOAD_METHOD:
-        return this.load(key, epoch);
+        return this.load(key, epoch, true);
       case ENTRIES_METHOD:
         return this.clears.readEntries(key, subject as EntryRange, epoch);
       case JOB_ENTRIES_METHOD:
@@ -138,12 +138,17 @@ export class StateKeeper {
   }
 
   /** Returns the row of `key` after its alarm has been started, if that is due. */
-  async load(key: string, epoch: number | undefined): Promise<StateRow | undefined> {
+  async load(
+    key: string,
+    epoch: number | undefined,
+    isStarting: boolean,
+  ): Promise<StateRow | undefined> {
     if (this.#saving.has(key)) await this.settled(key);
     const row = await this.table.load(key, epoch);
     this.health.measure(key, row);
     const alarm = row?.alarm ?? Infinity;
-    if (alarm <= this.timing.ctx.clock.wall()) await this.#alarmSource.enqueue(key, alarm);
+    if (alarm > this.timing.ctx.clock.wall()) return row;
+    await this.#alarmSource.enqueue(key, alarm, isStarting);
     return row;
   }
 

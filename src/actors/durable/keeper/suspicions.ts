@@ -13,7 +13,7 @@ export const PROCESS_ENDED = "the process ended or lost its lease during the att
 const RECORDED_ATTEMPTS = 1_000;
 /** The attempts of a suspect that run one by one. They cover the batch that was interrupted. */
 const PROBATION_ATTEMPTS = 128;
-/** Any kill interrupts many innocent keys. Before a second death, the key has begun to run alone. */
+/** Any kill interrupts many innocent keys. Before a second death, the key has usually run alone. */
 const MIN_REPORTED_DEATHS = 2;
 const QUARANTINE_FACTOR = 4;
 const MAX_QUARANTINE_MS = 3_600_000;
@@ -29,6 +29,11 @@ interface Suspect {
   readonly turn: Slots;
   isReported: boolean;
   survived: number;
+}
+
+interface Alarm {
+  /** Resolves if the key starts, because its calls then wait for the alarm. */
+  readonly awaited: Promise<void>;
 }
 
 export class Suspicions {
@@ -86,11 +91,11 @@ export class Suspicions {
   guard(
     work: Work,
     run: (deaths: number) => Promise<Next>,
-    isAlarm: boolean = false,
+    alarm?: Alarm,
   ): Promise<Next> {
-    if (this.#loaded) return this.#loaded.then(() => this.guard(work, run, isAlarm));
+    if (this.#loaded) return this.#loaded.then(() => this.guard(work, run, alarm));
     const suspect = this.#suspects.get(work.key);
-    if (suspect && work.due <= suspect.foundAt) return this.#probe(work, suspect, run, isAlarm);
+    if (suspect && work.due <= suspect.foundAt) return this.#probe(work, suspect, run, alarm);
     if (work.due > this.#interruptedAt || this.#attemptsLeft <= 0) return run(0);
     return this.#runRecorded(work, 0, run).then((next) => {
       if (typeof next === "string") this.#attemptsLeft--;
@@ -102,7 +107,7 @@ export class Suspicions {
     work: Work,
     suspect: Suspect,
     run: (deaths: number) => Promise<Next>,
-    isAlarm: boolean,
+    alarm: Alarm | undefined,
   ): Promise<Next> {
     const [{ key }, { deaths, retryAt, turn }] = [work, suspect];
     if (!this.#keeper.host.owns(key)) return "done";
@@ -120,11 +125,11 @@ export class Suspicions {
       return { ms };
     }
     // The key's start waits for its due alarm, so the alarm must get its turn first.
-    if (!isAlarm && suspect.survived === 0) {
-      await this.#keeper.load(key, this.#keeper.host.epochOf(key));
+    if (alarm === undefined && suspect.survived === 0) {
+      await this.#keeper.load(key, this.#keeper.host.epochOf(key), false);
     }
     const endTurn = await turn.take();
-    const endIsolation = suspect.survived === 0 ? await this.#isolation.take() : undefined;
+    const endIsolation = suspect.survived === 0 ? await this.#isolate(deaths, alarm) : undefined;
     try {
       return await this.#runRecorded(work, deaths, run);
     } finally {
@@ -132,6 +137,16 @@ export class Suspicions {
       endIsolation?.();
       endTurn();
     }
+  }
+
+  /** One death is usually a coincidence, so calls do not wait for all the other suspects then. */
+  async #isolate(deaths: number, alarm: Alarm | undefined): Promise<() => void> {
+    const taken = Promise.resolve(this.#isolation.take());
+    if (alarm === undefined || deaths >= MIN_REPORTED_DEATHS) return await taken;
+    const release = await Promise.race([taken, alarm.awaited]);
+    if (release !== undefined) return release;
+    void taken.then((unused) => unused());
+    return () => {};
   }
 
   async #runRecorded(
