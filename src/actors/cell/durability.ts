@@ -28,7 +28,7 @@ export interface Durability
   whenSaved(listener: SaveListener): void;
   /** Like `whenSaved()`, but includes the running code's transaction, even if that has failed. */
   whenPublishable(listener: SaveListener): void;
-  /** @throws TransactionError if this key's message could be lost with another key's `transaction` */
+  /** If `transaction` belongs to another key, throws for a `send`, and warns of a `tell`. */
   checkOwner(transaction: OpenTransaction, kind: "tell" | "send"): void;
   /** Stores a message from code outside transactions. `askRouter` is the usual way to do that. */
   sendAlone(message: SentMessage, askRouter: () => Promise<void>): Promise<void>;

@@ -44,12 +44,20 @@ export class Transactions {
   /** Implements `Durability.checkOwner()`. */
   checkOwner(found: Transaction, kind: "tell" | "send"): void {
     if (found.saved === this.saved) return;
-    // A tell belongs to a transaction only after a change.
-    if (kind === "tell" && !found.hasChanges && this.#latest?.changes === undefined) return;
-    throw new TransactionError(
-      `A message of ${this.saved.cell.name} cannot join a transaction of ${found.saved.cell.name}. ` +
-        "If keys share a queue, wrap each task in AsyncResource.bind(). Do not share refs between keys.",
-    );
+    const [own, other] = [this.saved.cell.name, found.saved.cell.name];
+    const fix =
+      "If keys share a queue, wrap each task in AsyncResource.bind(). Do not share refs between keys";
+    if (kind === "send") {
+      throw new TransactionError(
+        `A message of ${own} cannot join a transaction of ${other}. ${fix}.`,
+      );
+    }
+    // A tell belongs to a transaction only after a change. Released programs tell from the listeners
+    // of a shared emitter, so that must not throw.
+    if (!found.hasChanges && this.#latest?.changes === undefined) return;
+    const problem =
+      `tells or publishes inside a transaction of ${other}, which can lose the message`;
+    this.saved.warn("foreign transaction", `${problem}. ${fix}`);
   }
 
   /** See {@linkcode Transaction.change}. */

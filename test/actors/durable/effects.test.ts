@@ -91,12 +91,16 @@ async function payThroughQueue(effect: (ctx: ActorContext) => unknown, bind = (t
   const code = await app.via("k/bob").ask.pay().catch(({ code }) => code);
   await app.world.advance(1_000);
   const received = [...app.notes, ...await app.via("k/shop").ask.read()];
-  return [code, await app.via("k/bob").ask.read(), received];
+  const isWarned = app.warnings.some((text) => text.includes("inside a transaction of k/ada"));
+  return [isWarned ? "warning" : code, await app.via("k/bob").ask.read(), received];
 }
 
 for (const [name, effect] of Object.entries(EFFECTS)) {
-  test(`${name} throws in another key's transaction, unless its task is bound`, async () => {
-    assert.deepEqual(await payThroughQueue(effect), ["invalid_transaction", [], []]);
+  test(`${name} is reported in another key's transaction, unless its task is bound`, async () => {
+    const reported = name === "send"
+      ? ["invalid_transaction", [], []]
+      : ["warning", ["debited"], []];
+    assert.deepEqual(await payThroughQueue(effect), reported);
     assert.deepEqual(
       await payThroughQueue(effect, (task) => AsyncResource.bind(task)),
       [undefined, ["debited"], ["paid"]],
