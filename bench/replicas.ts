@@ -1,4 +1,5 @@
 import { runSelectedParts } from "./parts.ts";
+import { Bank } from "./replicas/bank.ts";
 import { PHASES } from "./replicas/phases.ts";
 import type { Load } from "./replicas/replica.ts";
 import { ReplicaProcess, waitForMessages, waitForOwners } from "./replicas/replica_process.ts";
@@ -55,10 +56,11 @@ export const replicas: Section = {
 export const replicaFaults: Section = {
   name: "replica-faults",
   title:
-    "calls to three replicas during deployments and faults, and SQL transactions under SIGKILL",
+    "calls and jobs on three replicas during deployments and faults, and SQL transactions under SIGKILL",
   async run(report) {
     const rows = await runSelectedParts(report, {
       phases: () => runPhases(report),
+      jobs: () => runJobs(report),
       "sql-transactions": async () => [...await killOnSqlite(), ...await killOnPostgres()],
     });
     return { rows };
@@ -82,6 +84,23 @@ async function runPhases(report: (text: string) => void): Promise<Row[]> {
     });
   }
   return rows;
+}
+
+/** The load waits for its replies, so that this part also completes on a busy machine. */
+async function runJobs(report: (text: string) => void): Promise<Row[]> {
+  await using database = await startDatabase("postgres", { fsync: true });
+  const load = { keys: 300, callsPerSecond: 250, maxOpenCalls: 32, timeout: 60_000 };
+  using bank = new Bank();
+  await using trial = new Trial(database, { ...TROUPE, ...load }, bank);
+  const rows: Row[] = [];
+  for (const name of ["rolling update", "lost database replies", "killed replica"]) {
+    report(name);
+    const before = bank.jobs;
+    const { problems } = await trial.run(PHASES[name]!);
+    if (problems.length > 0) throw new Error(`${name}:\n${problems.slice(0, 10).join("\n")}`);
+    rows.push({ name: `${name}: jobs that ended once`, value: bank.jobs - before, unit: "" });
+  }
+  return [...rows, { name: "repeated requests of jobs", value: bank.repeated, unit: "" }];
 }
 
 async function withFleets(

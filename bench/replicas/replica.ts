@@ -9,17 +9,21 @@ import {
   type ActorContext,
   connectMachines,
   createSystem,
+  type JobAttempt,
   keyed,
   postgresStorage,
   refuse,
   supervisor,
 } from "../../src/mod.ts";
+import type { Ending } from "./bank.ts";
 
 export interface ReplicaOptions {
   /** The loopback port of PostgreSQL. */
   readonly port: number;
   /** Without these options, the process has no actors, and runs one `UPDATE` for each call. */
   readonly troupe?: TroupeOptions;
+  /** The URL of the bank. With it, each `transfer` also starts a job that calls the bank. */
+  readonly bank?: string | undefined;
 }
 
 export interface TroupeOptions {
@@ -74,6 +78,13 @@ const SLOW_METHOD_MS = 1_500;
 /** Outlasts every fault of the trial. */
 const IDEMPOTENT_TIMEOUT_MS = 80_000;
 
+async function pay(id: string, { idempotencyKey, signal }: JobAttempt): Promise<string> {
+  const headers = { "idempotency-key": idempotencyKey };
+  const response = await fetch(`${bank}/${id}`, { method: "POST", headers, signal });
+  const receipt = await response.text();
+  return response.ok ? receipt : refuse("rejected");
+}
+
 async function startTroupe(
   pool: pg.Pool,
   { ttl, timeout, placement }: TroupeOptions,
@@ -81,12 +92,22 @@ async function startTroupe(
   const start = actor(async (ctx: ActorContext) => {
     const count = await ctx.state(0);
     const add = (): Promise<number> => count.set(count.value + 1).then(() => count.value);
+    // With a new ID for each entry, a job that ends twice leaves two.
+    const end = (...ending: Ending): void =>
+      ctx.entries("endings").set(crypto.randomUUID(), ending);
+    const payment = ctx.job("payment", {
+      run: pay,
+      done: (receipt, id) => end(id, receipt),
+      failed: (_error, id) => end(id, null),
+      concurrency: 16,
+    });
     function record(id: string): number {
       ctx.entries<string>("ledger").set(++count.value, id);
       return count.value;
     }
     function transfer(other: string, id: string): number {
       ctx.registry.via<Counter>(`counter/${other}`).send.record(id);
+      if (bank !== undefined) payment.start(id);
       return record(id);
     }
     return {
@@ -157,7 +178,7 @@ async function runLoad(service: Service, load: Load): Promise<number> {
   return calls;
 }
 
-const { port, troupe }: ReplicaOptions = JSON.parse(process.argv[2]!);
+const { port, troupe, bank }: ReplicaOptions = JSON.parse(process.argv[2]!);
 const login = { host: "127.0.0.1", port, user: "postgres", database: "postgres" };
 const pool = new pg.Pool({ ...login, max: troupe ? 3 : 10, idleTimeoutMillis: 0 });
 const service = troupe ? await startTroupe(pool, troupe) : startPlain(pool);

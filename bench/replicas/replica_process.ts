@@ -89,7 +89,7 @@ export async function waitFor(
 
 export function waitForMessages(database: Database): Promise<void> {
   return waitFor(
-    "all sent messages to be handled",
+    "all sent messages and jobs to end",
     async () => (await database.run("SELECT FROM troupe_messages LIMIT 1") as []).length === 0,
   );
 }

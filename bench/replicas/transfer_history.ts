@@ -3,11 +3,16 @@
 import type { Database } from "../singleton/databases.ts";
 import type { Call, Reply } from "./replica.ts";
 
-const READ_LEDGERS = "SELECT key, value::json AS id FROM troupe_entries e ORDER BY key, e.id";
+const READ_LEDGERS = `SELECT key, value::json AS id FROM troupe_entries e
+  WHERE collection = 'ledger' ORDER BY key, e.id`;
 
 export class TransferHistory {
   /** The accepted transfers by ID, each with its position in the payer's ledger. */
   readonly #accepted = new Map<string, Call & { readonly position: number }>();
+
+  get acceptedIds(): string[] {
+    return [...this.#accepted.keys()];
+  }
 
   /** Records the replies to all repetitions of `call`, and returns any problem. */
   record(call: Call, replies: readonly Reply[]): string | undefined {

@@ -3,6 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Database } from "../singleton/databases.ts";
 import { type StallingProxy, startProxy } from "../singleton/proxy.ts";
+import type { Bank } from "./bank.ts";
 import { CounterHistory } from "./counter_history.ts";
 import type { Call, Reply, TroupeOptions } from "./replica.ts";
 import { ReplicaProcess, waitFor, waitForMessages, waitForOwners } from "./replica_process.ts";
@@ -47,21 +48,27 @@ export class Trial implements AsyncDisposable {
   readonly serving: ReplicaProcess[] = [];
   /** Each replica's link to the database. */
   readonly links: Map<ReplicaProcess, StallingProxy> = new Map();
+  readonly #bank: Bank | undefined;
   readonly #histories = new Map<string, CounterHistory>();
   readonly #transfers = new TransferHistory();
   #current!: { readonly phase: Phase; readonly result: PhaseResult };
   #openCalls = 0;
 
-  /** @param database a server without the tables of troupe */
-  constructor(database: Database, options: TrialOptions) {
+  /**
+   * @param database a server without the tables of troupe
+   * @param bank if present, each transfer starts a job that calls it
+   */
+  constructor(database: Database, options: TrialOptions, bank?: Bank) {
     this.database = database;
     this.options = options;
+    this.#bank = bank;
   }
 
   async add(count: number = 1): Promise<void> {
     await Promise.all(Array.from({ length: count }, async () => {
       const link = await startProxy(this.database.port);
-      const replica = new ReplicaProcess({ port: link.port, troupe: this.options });
+      const bank = await this.#bank?.url();
+      const replica = new ReplicaProcess({ port: link.port, troupe: this.options, bank });
       this.links.set(replica, link);
       await replica.ready();
       this.serving.push(replica);
@@ -149,6 +156,10 @@ export class Trial implements AsyncDisposable {
     await waitFor("all calls to end", () => this.#openCalls === 0);
     await waitForMessages(this.database);
     result.problems.push(...await this.#transfers.checkStored(this.database));
+    if (this.#bank !== undefined) {
+      const { acceptedIds } = this.#transfers;
+      result.problems.push(...await this.#bank.checkStored(this.database, acceptedIds));
+    }
     const rows = await this.database.run("SELECT key, value::int FROM troupe_state");
     const stored = new Map(
       (rows as { key: string; value: number }[]).map((row) => [row.key, row.value]),
