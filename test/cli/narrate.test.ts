@@ -10,7 +10,7 @@ import { describeLogLine, TrackerChanges } from "../../src/cli/logs/log_line.ts"
 import { makeStyle } from "../../src/cli/io.ts";
 import { EVENTS } from "../../src/p2p/cluster/events/event_table.ts";
 import { narrate } from "../../src/p2p/cluster/events/narrate.ts";
-import { History } from "../../src/web/page/history/history.ts";
+import { RunHistory } from "../../src/web/page/history/history.ts";
 
 function event(kind: string, data: Record<string, unknown> = {}, at = 0): SystemEvent {
   const time = new Date(2026, 10, 23, 10, 47, 3).getTime();
@@ -107,7 +107,7 @@ describe("event descriptions", () => {
   it("are identical in the console, the log, the replay and the web UI", () => {
     const line = { v: 1, seq: 1, t: 1, kind: "election.cede", peer: "peer-2", epoch: 3 } as const;
     const data = { peer: "peer-2", epoch: 3, to: "peer-1" };
-    const history = new History(["peer-1", "peer-2"]);
+    const history = new RunHistory(["peer-1", "peer-2"]);
     history.add([{ ...line, data: { to: "peer-1" } }], 1);
     const plain = makeStyle(false);
     const told = [

@@ -6,7 +6,7 @@ import { fileURLToPath } from "node:url";
 import type { TraceLine } from "../../src/lab.ts";
 import { readScenario, runSchedule } from "../../src/lab.ts";
 import { planPeerIds } from "../../src/lab/run/cluster/stage.ts";
-import { History } from "../../src/web/page/history/history.ts";
+import { RunHistory } from "../../src/web/page/history/history.ts";
 
 /** The folder of the sources, whether this runs from there or compiled. */
 let root = dirname(fileURLToPath(import.meta.url));
@@ -26,7 +26,7 @@ for (const name of readdirSync(folder)) {
     const failed = checks.filter(({ verdict }) => verdict !== "pass").map(({ check }) => check);
     assert.deepEqual(failed, schedule.fails === undefined ? [] : [schedule.fails]);
 
-    const history = new History(planPeerIds(schedule.cluster), schedule.notes);
+    const history = new RunHistory(planPeerIds(schedule.cluster), schedule.notes);
     history.add(lines, Infinity);
     const said = history.notes.map(({ say }) => say);
     assert.deepEqual(said, schedule.notes?.map(({ say }) => say));

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { Schedule, TraceLine } from "../../src/lab.ts";
 import { parseScenario, readScenario, runSchedule, writeYaml } from "../../src/lab.ts";
-import { History } from "../../src/web/page/history/history.ts";
+import { RunHistory } from "../../src/web/page/history/history.ts";
 
 /** The folder of the sources, whether this runs from there or compiled. */
 let root = dirname(fileURLToPath(import.meta.url));
@@ -22,7 +22,7 @@ async function amiss(schedule: Schedule, seed: number): Promise<string[]> {
   const onLine = (line: TraceLine) => void lines.push(line);
   const { checks } = await runSchedule(schedule, { seed, mode: "sim", onLine });
   const peers = Array.from({ length: schedule.cluster.peers! }, (_, i) => `peer-${i + 1}`);
-  const history = new History(peers, schedule.notes);
+  const history = new RunHistory(peers, schedule.notes);
   history.add(lines, Infinity);
   const said = history.notes.map(({ say }) => say);
   assert.deepEqual(said, schedule.notes?.map(({ say }) => say));

@@ -55,8 +55,8 @@ export async function startRouter(ctx: ActorContext, settings: KeyedSettings): P
 }
 
 /** Creates a router that closes when the actor of `ctx` stops. */
-export async function openRouter(ctx: ActorContext, settings: KeyedSettings): Promise<Router> {
-  const router = new Router(ctx, settings);
+export async function openRouter(ctx: ActorContext, settings: KeyedSettings): Promise<KeyRouter> {
+  const router = new KeyRouter(ctx, settings);
   ctx.onTerminate(() => router.close());
   // This lookup makes the router's thread recognize the name, so that a burst of first calls does
   // not look up every key.
@@ -65,7 +65,7 @@ export async function openRouter(ctx: ActorContext, settings: KeyedSettings): Pr
 }
 
 /** Runs the actors of keys as children of one actor. Routers in one actor need distinct names. */
-export class Router implements KeyOwner, KeyListener {
+export class KeyRouter implements KeyOwner, KeyListener {
   readonly ctx: ActorContext;
   readonly inside: ContextInternals;
   readonly settings: KeyedSettings;

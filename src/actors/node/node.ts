@@ -18,7 +18,7 @@ import { MessagesOut } from "./messages_out.ts";
 import { Monitoring } from "./monitoring.ts";
 import { NodeBase } from "./node_base.ts";
 import type { BlockingWork } from "../cell/request_runner.ts";
-import { Scheduler } from "./scheduler.ts";
+import { CellScheduler } from "./scheduler.ts";
 import { Spawning } from "./spawning.ts";
 import { StartCycles } from "./start_cycles.ts";
 import { StoreClaims } from "../store_claims.ts";
@@ -30,7 +30,7 @@ import { Termination } from "./termination.ts";
  * nodes.
  *
  * The work is delegated to {@linkcode Spawning}, {@linkcode MessagesOut}, {@linkcode MessagesIn},
- * {@linkcode Scheduler}, {@linkcode Monitoring}, {@linkcode Linking} and {@linkcode Termination}.
+ * {@linkcode CellScheduler}, {@linkcode Monitoring}, {@linkcode Linking} and {@linkcode Termination}.
  */
 export class ActorNode {
   readonly id: NodeId;
@@ -42,7 +42,7 @@ export class ActorNode {
   readonly spawning: Spawning;
   readonly startCycles: StartCycles;
   readonly out: MessagesOut;
-  readonly scheduler: Scheduler;
+  readonly scheduler: CellScheduler;
   readonly monitoring: Monitoring;
   readonly linking: Linking;
   readonly termination: Termination;
@@ -97,7 +97,7 @@ export class ActorNode {
       marks,
     );
     this.out = new MessagesOut(this.base);
-    this.scheduler = new Scheduler(host, contexts.scopes);
+    this.scheduler = new CellScheduler(host, contexts.scopes);
     this.monitoring = new Monitoring(this.base, this.scheduler);
     this.linking = new Linking(this.base);
     this.termination = new Termination(this.base, this.out, this.monitoring, this.linking);

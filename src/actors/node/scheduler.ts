@@ -13,7 +13,7 @@ const MESSAGES_PER_NODE_TURN = 2_048;
 /** Schedules microtasks. `queueMicrotask` is slower on Node, and fake timers can replace it. */
 const RESOLVED = Promise.resolve();
 
-/** The parts of a host that {@linkcode Scheduler} uses. */
+/** The parts of a host that {@linkcode CellScheduler} uses. */
 interface SchedulerHost {
   readonly clock: Clock;
   readonly meter?: Meter;
@@ -29,7 +29,7 @@ interface SchedulerHost {
  * scheduler yields to the event loop, so that replies are sent and cancellations, stops and timers
  * are processed.
  */
-export class Scheduler {
+export class CellScheduler {
   readonly #host: SchedulerHost;
   readonly #scopes: Scopes;
   /** The time budget for one event loop turn, in milliseconds. */

@@ -30,7 +30,7 @@ export interface TrackedActor {
 }
 
 /** The recent message rates and mailbox lengths of an actor system, for charts. */
-export class History {
+export class ObservedHistory {
   /** The timestamps of the stored snapshots, oldest first. */
   readonly times: number[] = [];
   /** The whole system, including actors that have exited. Its time shares are those of the main thread. */

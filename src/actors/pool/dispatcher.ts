@@ -33,7 +33,7 @@ import { AWAIT_STREAMS_METHOD, AWAIT_TASK_METHOD, TaskFailure } from "./task_thr
 const [MIN_RESULT_POLL_MS, MAX_RESULT_POLL_MS] = [4, 128];
 
 /**
- * The callbacks through which a {@linkcode Dispatcher} talks to the code that starts and stops the
+ * The callbacks through which a {@linkcode TaskDispatcher} talks to the code that starts and stops the
  * pool's threads.
  */
 interface DispatcherEvents {
@@ -44,12 +44,12 @@ interface DispatcherEvents {
   spareThreads(): number;
   /** Called when tasks are waiting. */
   backlog(): void;
-  /** Called when {@linkcode Dispatcher.active} may have changed. */
+  /** Called when {@linkcode TaskDispatcher.active} may have changed. */
   activity(): void;
 }
 
 /** Sends each task to the thread that {@linkcode Assignments} chooses, and settles its promise. */
-export class Dispatcher {
+export class TaskDispatcher {
   /**
    * If none of the pool's threads can start, the error that prevents them. Otherwise `undefined`.
    */

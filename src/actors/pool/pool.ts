@@ -20,7 +20,7 @@ import { checkStop } from "../validate.ts";
 import { POOL_READERS } from "../runtime/core/pool_info.ts";
 import type { ActorSystem } from "../runtime/threads/mod.ts";
 import { CORES, moduleUrl } from "../runtime/threads/platform.ts";
-import { Dispatcher } from "./dispatcher.ts";
+import { TaskDispatcher } from "./dispatcher.ts";
 import { PoolHealth, type PoolState } from "./health.ts";
 import { POOL_OPTIONS, type PoolOptions, poolSettings, type PoolStopOptions } from "./options.ts";
 import { PoolThreads } from "./pool_threads.ts";
@@ -56,7 +56,7 @@ export type PoolOwner = Pick<ActorSystem, "spawn"> | Pick<ActorContext, "spawn">
 /** The state of the pool's actor, which runs in the owner's thread. */
 interface PoolInternals {
   readonly inside: ContextInternals;
-  readonly dispatcher: Dispatcher;
+  readonly dispatcher: TaskDispatcher;
   readonly threads: PoolThreads;
   readonly health: PoolHealth;
 }
@@ -117,7 +117,7 @@ export async function createPool<A, P extends Methods<P>>(
   let parts!: PoolInternals;
   const poolActor = actor(async (ctx: ActorContext): Promise<PoolProtocol> => {
     const inside = internalsOf(ctx);
-    const dispatcher = new Dispatcher(inside, by?.sender ?? inside.node.outside, settings, {
+    const dispatcher = new TaskDispatcher(inside, by?.sender ?? inside.node.outside, settings, {
       spareThreads: (): number => threads.spare,
       backlog: (): void => threads.grow(),
       activity: (): void => threads.updateKeepAlive(),
@@ -189,7 +189,7 @@ export async function createPool<A, P extends Methods<P>>(
 }
 
 /** Returns the message handler of a named pool, which submits each call as a task. */
-function submitCalls(dispatcher: Dispatcher, internal: Protocol): Forward {
+function submitCalls(dispatcher: TaskDispatcher, internal: Protocol): Forward {
   return (request, args) => {
     const { method, meta, signal } = request;
     return Object.hasOwn(internal, method)

@@ -12,7 +12,7 @@ import {
 } from "../mod.ts";
 import { child, supervisor } from "../supervision/mod.ts";
 import type { Thread } from "./assignments.ts";
-import type { Dispatcher } from "./dispatcher.ts";
+import type { TaskDispatcher } from "./dispatcher.ts";
 import type { PoolHealth } from "./health.ts";
 import type { PoolSettings } from "./options.ts";
 import type { PoolProtocol, TaskThreadArgs } from "./task_thread.ts";
@@ -53,7 +53,7 @@ export class PoolThreads {
   readonly #inside: ContextInternals;
   readonly #settings: PoolSettings;
   readonly #spec: ThreadSpec;
-  readonly #dispatcher: Dispatcher;
+  readonly #dispatcher: TaskDispatcher;
   readonly #health: PoolHealth;
   readonly #slots: readonly ThreadSlot[];
   readonly #starts = new AbortController();
@@ -70,7 +70,7 @@ export class PoolThreads {
     ctx: ActorContext,
     settings: PoolSettings,
     spec: ThreadSpec,
-    dispatcher: Dispatcher,
+    dispatcher: TaskDispatcher,
     health: PoolHealth,
   ) {
     this.#ctx = ctx;

@@ -35,7 +35,7 @@ interface WatchListener<T extends Claim> {
 interface Watch {
   readonly number: number;
   readonly topic: WatchTopic;
-  readonly subscription: Subscription<Claim>;
+  readonly subscription: WatchSubscription<Claim>;
   readonly follower: WatchListener<Claim>;
   timer: Disposable | undefined;
 }
@@ -70,7 +70,7 @@ export class Watches {
     const watch: Watch = {
       number: ++this.#last,
       topic,
-      subscription: new Subscription<Claim>(),
+      subscription: new WatchSubscription<Claim>(),
       // The cast is safe, because the topic determines the item type.
       follower: follower as unknown as WatchListener<Claim>,
       timer: undefined,
@@ -159,7 +159,7 @@ const GAP = Object.freeze({ kind: "gap" as const });
  * Notifications may be lost, duplicated or late, and the registry may restart. The changes that
  * this class returns still always lead from one real state of the registry to a later real state.
  */
-export class Subscription<T extends Claim> {
+export class WatchSubscription<T extends Claim> {
   #view = new Map<string, T>();
   #registry: ActorId | undefined;
   #seq = 0;

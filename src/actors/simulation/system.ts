@@ -26,7 +26,7 @@ import type { TraceRecorder } from "./trace/trace_recorder.ts";
 import { TimeAdvancingSystem } from "./time_advancing_system.ts";
 import { canSkipShutdown, describeWaits } from "./waits.ts";
 import { World } from "./world.ts";
-import { Controls, DISK_RULES, FaultTargetNames } from "./world_controls.ts";
+import { DISK_RULES, FaultTargetNames, SimulationControls } from "./world_controls.ts";
 import { CallbackEvent, type ThreadLoop } from "./thread_loop.ts";
 import { createFaultBackend } from "./simulated_faults.ts";
 import { isError } from "../util/is_error.ts";
@@ -239,7 +239,7 @@ export class SimulatedWorld {
     this.#backend = new SimulationBackend(resources, modules, startLatency);
     const targetNames = new FaultTargetNames(() => resources.names);
     const terminate = ({ node }: ThreadLoop): void => void this.#inner?.terminate(node);
-    this.controls = new Controls(
+    this.controls = new SimulationControls(
       resources,
       this.#backend,
       targetNames,
@@ -250,9 +250,15 @@ export class SimulatedWorld {
       },
     );
     if (runsUserActors) {
-      // Give `system.faults` its own `Controls` object that writes nothing to the trace. Its faults
+      // Give `system.faults` its own `SimulationControls` object that writes nothing to the trace. Its faults
       // already appear there as `fault.*` events, and would otherwise appear twice.
-      const untraced = new Controls(resources, this.#backend, targetNames, terminate, () => {});
+      const untraced = new SimulationControls(
+        resources,
+        this.#backend,
+        targetNames,
+        terminate,
+        () => {},
+      );
       this.#backend.faults = createFaultBackend(resources, untraced);
     }
     this.recorder = resources.recorder;

@@ -204,17 +204,22 @@ const MIN_TIMER_MS = 1;
  * A pending timer of a simulated thread. Disposing of the timer cancels it. This is a class because
  * an object literal with a symbol key is slow to create, and actors set a timer for most messages.
  */
-class Timer implements Disposable {
+class SimulatedTimer implements Disposable {
   /** The due time, on the thread's local clock. */
   readonly due: number;
   readonly fn: () => void;
   readonly idle: (() => boolean) | undefined;
   /** The event that fires the timer. The clock replaces the event when its speed changes. */
   event!: CallbackEvent;
-  readonly #pending: Set<Timer>;
+  readonly #pending: Set<SimulatedTimer>;
 
   /** @param pending the clock's pending timers, from which a canceled timer removes itself */
-  constructor(due: number, fn: () => void, idle: Timer["idle"], pending: Set<Timer>) {
+  constructor(
+    due: number,
+    fn: () => void,
+    idle: SimulatedTimer["idle"],
+    pending: Set<SimulatedTimer>,
+  ) {
     this.due = due;
     this.fn = fn;
     this.idle = idle;
@@ -233,7 +238,7 @@ class Timer implements Disposable {
  */
 export class LocalClock implements Clock {
   readonly #loop: ThreadLoop;
-  readonly #timers = new Set<Timer>();
+  readonly #timers = new Set<SimulatedTimer>();
   /**
    * The global virtual time at which this clock's speed or offset was last changed. The next field
    * holds this clock's own reading at that moment.
@@ -296,7 +301,7 @@ export class LocalClock implements Clock {
    * alive
    */
   timer(fn: () => void, ms: number, idle?: () => boolean): Disposable {
-    const timer = new Timer(this.now() + ms, fn, idle, this.#timers);
+    const timer = new SimulatedTimer(this.now() + ms, fn, idle, this.#timers);
     this.#timers.add(timer);
     this.#loop.world.monitor?.timerSet(this.#loop, ms);
     this.#arm(timer);
@@ -307,7 +312,7 @@ export class LocalClock implements Clock {
    * Schedules the event for `timer`, converting its due time from this clock to global virtual
    * time.
    */
-  #arm(timer: Timer): void {
+  #arm(timer: SimulatedTimer): void {
     const { world } = this.#loop;
     const left = Math.max(0, (timer.due - this.now()) / this.#rate);
     timer.event = new CallbackEvent(this.#loop, "timer", () => {

@@ -44,7 +44,7 @@ export const DISK_RULES: readonly string[] = Object.keys(
 );
 
 /** Validates a test's time and fault commands, and applies them to the simulation. */
-export class Controls implements WorldControls {
+export class SimulationControls implements WorldControls {
   readonly #resources: SharedResources;
   readonly #backend: SimulationBackend;
   readonly #targetNames: FaultTargetNames;

@@ -5,7 +5,7 @@ import { actor } from "../../actors/mod.ts";
 import type { Transport } from "./transport/transport.ts";
 import type { Prove } from "./membership/session.ts";
 import type { GatewayArgs, GatewayProtocol, Place } from "./gateway_api.ts";
-import { Membership } from "./membership/membership.ts";
+import { NetworkMembership } from "./membership/membership.ts";
 import { Connections } from "./membership/connections.ts";
 import type { ExportPolicy } from "./remote/export_policy.ts";
 import { exportPolicyOf } from "./remote/export_policy.ts";
@@ -52,7 +52,7 @@ export function gatewayWith(ports: GatewayPorts): ActorDefinition<GatewayArgs, G
       (message) => connections.broadcast(message),
     );
     const connections: Connections = new Connections(ctx, args, offer, own);
-    const membership = new Membership(ctx, args, connections, ports.prove);
+    const membership = new NetworkMembership(ctx, args, connections, ports.prove);
     const opened = ports.open(args, ctx).then(({ transport, codec }): Promise<Place> =>
       membership.open(transport, codec)
     );

@@ -1,10 +1,10 @@
 // Explains why a replica is not ready, or why a call is stuck.
 
 import type { KeyedStatus } from "../../actors/keyed/keys.ts";
-import type { Membership } from "./membership.ts";
+import type { ReplicaMembership } from "./membership.ts";
 
 /** Returns why a call to `shard` cannot be sent. */
-export function explainWait(membership: Membership, name: string, shard: number): string {
+export function explainWait(membership: ReplicaMembership, name: string, shard: number): string {
   return explainAbsence(membership, name) ??
     explainSilence(membership, membership.table?.shards.get(name)?.[shard]?.[0]) ??
     explainNoServer(membership, name) ??
@@ -13,7 +13,7 @@ export function explainWait(membership: Membership, name: string, shard: number)
 
 /** Returns the known reason, if any, why the member `owner` cannot answer a call. */
 export function explainSilence(
-  { failure, problem, id: ownId, table, peers }: Membership,
+  { failure, problem, id: ownId, table, peers }: ReplicaMembership,
   owner: string | null | undefined,
 ): string | undefined {
   const member = table?.members.find(({ id }) => id === owner);
@@ -23,14 +23,17 @@ export function explainSilence(
     (peer && !peers.responds(peer) ? peers.explainUnreached(member) : member?.problem);
 }
 
-function explainAbsence({ failure, table, term }: Membership, name: string): string | undefined {
+function explainAbsence(
+  { failure, table, term }: ReplicaMembership,
+  name: string,
+): string | undefined {
   const hasJoined = term?.check() && table?.shards.has(name);
   return failure ?? (hasJoined ? undefined : "this replica is waiting for its lease");
 }
 
 /** Returns why a member that only makes calls has no replica to call. */
 function explainNoServer(
-  { options, table, peers, unreached }: Membership,
+  { options, table, peers, unreached }: ReplicaMembership,
   name: string,
 ): string | undefined {
   if (!options.callsOnly) return undefined;
@@ -42,7 +45,7 @@ function explainNoServer(
   return isCutOff ? peers.explainUnreached(servers[0]) : undefined;
 }
 
-export function readStatus(membership: Membership, name: string): KeyedStatus {
+export function readStatus(membership: ReplicaMembership, name: string): KeyedStatus {
   const { options, table, peers, isAdmitted, unreached: [lost] } = membership;
   const shards = table?.shards.get(name) ?? [];
   const members = (table?.members ?? [])

@@ -1,6 +1,6 @@
 // A shard that this replica owns in one epoch, and the steps that close it before a move.
 
-import type { KeyGroup, Router } from "../../actors/keyed/router.ts";
+import type { KeyGroup, KeyRouter } from "../../actors/keyed/router.ts";
 import type { Lease } from "../../actors/lease.ts";
 import type { Commit, MessageBody } from "../../actors/durable/records.ts";
 import type { ServedCall } from "./calls/served_call.ts";
@@ -21,7 +21,7 @@ export class HeldShard implements KeyGroup {
   readonly term: Term;
   phase: Phase = "open";
   readonly #shard: number;
-  readonly #router: Router;
+  readonly #router: KeyRouter;
   /** The calls that arrived while the shard was closing. */
   #postponed: ServedCall[] = [];
   /** The unfinished calls and alarms, and those calls among them that began during the drain. */
@@ -33,7 +33,7 @@ export class HeldShard implements KeyGroup {
   #awaitsJobs = false;
   #stopped: Promise<void> | undefined;
 
-  constructor(router: Router, term: Term, shard: number, epoch: number) {
+  constructor(router: KeyRouter, term: Term, shard: number, epoch: number) {
     this.#router = router;
     this.term = term;
     this.#shard = shard;

@@ -56,7 +56,7 @@ export interface Tenant extends ChildView {
   reset(): Promise<void>;
 }
 
-export class Membership {
+export class ReplicaMembership {
   readonly options: MembershipOptions;
   readonly peers: Peers;
   table: Table | undefined;

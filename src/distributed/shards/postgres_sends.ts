@@ -16,7 +16,7 @@ import { wakeOwners } from "./calls/wake.ts";
 import { REQUEST_FRACTION } from "./database/database.ts";
 import type { PostgresSettings } from "./database/postgres_database.ts";
 import { type Schema, SHARDS } from "./database/schema.ts";
-import type { Membership } from "./membership.ts";
+import type { ReplicaMembership } from "./membership.ts";
 import type { ShardedChild } from "./sharded_child.ts";
 import { shardOf } from "./table.ts";
 
@@ -74,11 +74,11 @@ function toStatement(schema: Schema, { name, key, status, due, body }: SentMessa
 /** The time of the commit is unknown, so each hint is repeated. An early hint costs one read. */
 class RepeatedHints {
   readonly #timing: Timing;
-  readonly #membership: Membership;
+  readonly #membership: ReplicaMembership;
   /** The hints that wait for the first pause. They share their timers. */
   #batch: Hint[] = [];
 
-  constructor(timing: Timing, membership: Membership) {
+  constructor(timing: Timing, membership: ReplicaMembership) {
     this.#timing = timing;
     this.#membership = membership;
   }

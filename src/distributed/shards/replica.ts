@@ -8,7 +8,7 @@ import { actor, type ActorContext } from "../../actors/mod.ts";
 import { REPLICA_GROUP } from "../net/singleton_names.ts";
 import type { CallMessage, Message, WakeMessage } from "./calls/messages.ts";
 import { type Peer, Peers, replicaName } from "./calls/peers.ts";
-import { Membership, type MembershipOptions, type Tenant } from "./membership.ts";
+import { type MembershipOptions, ReplicaMembership, type Tenant } from "./membership.ts";
 import { waitUntil } from "./wait_until.ts";
 
 /** How long a leaving replica waits for another replica, or for a failing database. */
@@ -27,7 +27,7 @@ export interface ReplicaChild extends Tenant {
 
 export class Replica {
   readonly ctx: ActorContext;
-  readonly membership: Membership;
+  readonly membership: ReplicaMembership;
   readonly children: Map<string, ReplicaChild> = new Map();
 
   /** The actor outlives `parent`, because other children may still use it. */
@@ -59,7 +59,7 @@ export class Replica {
         this.children.forEach((child) => child.rejoin());
       },
     });
-    this.membership = new Membership(ctx, options, peers, this.children);
+    this.membership = new ReplicaMembership(ctx, options, peers, this.children);
     internalsOf(ctx).cell.lifetime.add(() => {
       this.membership.halt();
       peers.update("", []);

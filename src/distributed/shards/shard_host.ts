@@ -2,7 +2,7 @@
 
 import type { Request } from "../../actors/cell/request.ts";
 import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
-import { Router } from "../../actors/keyed/router.ts";
+import { KeyRouter } from "../../actors/keyed/router.ts";
 import type { ActorContext } from "../../actors/mod.ts";
 import { leaseHolds } from "../../actors/lease.ts";
 import { StateKeeper } from "../../actors/durable/keeper/keeper.ts";
@@ -11,7 +11,7 @@ import type { MessageBody } from "../../actors/durable/records.ts";
 import { wakeOwners } from "./calls/wake.ts";
 import type { ServedCall } from "./calls/served_call.ts";
 import { HeldShard } from "./held_shard.ts";
-import type { Membership } from "./membership.ts";
+import type { ReplicaMembership } from "./membership.ts";
 import { SendQueue } from "./send_queue.ts";
 import { openShardTable } from "./shard_table.ts";
 import { type Assignment, shardOf } from "./table.ts";
@@ -20,10 +20,10 @@ import { notOwnerError, type Term } from "./term.ts";
 /** Lives in the parent of the keys' actors, which keeps running while the child stops. */
 export class ShardHost {
   readonly held: Map<number, HeldShard> = new Map();
-  readonly router: Router;
+  readonly router: KeyRouter;
   readonly keeper: StateKeeper;
   readonly sends: SendQueue = new SendQueue();
-  readonly #membership: Membership;
+  readonly #membership: ReplicaMembership;
   /** The alarms and messages that are running, or were running when the lease expired. */
   readonly #attempts = new Set<{ readonly key: string }>();
   #assignments: readonly Assignment[] = [];
@@ -31,7 +31,7 @@ export class ShardHost {
   /** The calls whose senders have read a newer table. */
   readonly #early: ServedCall[] = [];
 
-  constructor(ctx: ActorContext, settings: KeyedSettings, membership: Membership) {
+  constructor(ctx: ActorContext, settings: KeyedSettings, membership: ReplicaMembership) {
     this.#membership = membership;
     this.keeper = new StateKeeper(ctx, settings, {
       table: openShardTable(settings.name, membership, this.held, this.sends, ctx.clock),
@@ -43,7 +43,7 @@ export class ShardHost {
       wake: (hints) => wakeOwners(membership, hints),
       readTrouble: () => this.router.readTrouble(),
     });
-    this.router = new Router(ctx, this.keeper.settings);
+    this.router = new KeyRouter(ctx, this.keeper.settings);
   }
 
   listRunningKeys(): string[] {

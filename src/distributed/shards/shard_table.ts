@@ -7,14 +7,14 @@ import type { Clock } from "../../actors/mod.ts";
 import { classifyFailure } from "./database/database.ts";
 import { PostgresData } from "./database/postgres_data.ts";
 import type { HeldShard } from "./held_shard.ts";
-import type { Membership } from "./membership.ts";
+import type { ReplicaMembership } from "./membership.ts";
 import type { SendQueue } from "./send_queue.ts";
 import { shardOf } from "./table.ts";
 import { notOwnerError } from "./term.ts";
 
 export function openShardTable(
   name: string,
-  membership: Membership,
+  membership: ReplicaMembership,
   held: ReadonlyMap<number, HeldShard>,
   sends: SendQueue,
   clock: Clock,

@@ -11,13 +11,13 @@ import { ACTOR_ROLES } from "../../actors/meter.ts";
 import type { ActorContext } from "../../actors/mod.ts";
 import { type Forward, proxyActor } from "../../actors/proxy.ts";
 import { REPLICA_READERS } from "../../actors/runtime/core/pool_info.ts";
-import { Dispatcher } from "./calls/dispatcher.ts";
+import { CallDispatcher } from "./calls/dispatcher.ts";
 import { type Bodies, type CallMessage, checkHeaderSize } from "./calls/messages.ts";
 import type { Peer } from "./calls/peers.ts";
 import { ServedCall, type Server } from "./calls/served_call.ts";
 import { readStatus } from "./causes.ts";
 import type { Intent } from "./decide.ts";
-import type { Membership } from "./membership.ts";
+import type { ReplicaMembership } from "./membership.ts";
 import { LEAVE_WAIT_MS, type ReplicaChild, type SharedReplica } from "./replica.ts";
 import { ShardHost } from "./shard_host.ts";
 import type { Assignment } from "./table.ts";
@@ -72,20 +72,20 @@ export async function startShardedChild(
 export class ShardedChild implements ReplicaChild {
   readonly name: string;
   readonly held: ShardHost["held"];
-  readonly membership: Membership;
+  readonly membership: ReplicaMembership;
   /** Handles a message of the supervised actor. */
   readonly route: Forward;
   intent: Intent;
   readonly #inside: ContextInternals;
   readonly #host: ShardHost;
   readonly #entrance: Entrance;
-  readonly #dispatcher: Dispatcher;
+  readonly #dispatcher: CallDispatcher;
   readonly #server: Server;
 
   constructor(
     inside: ContextInternals,
     host: ShardHost,
-    membership: Membership,
+    membership: ReplicaMembership,
     { bodies, intent }: ShardedOptions,
   ) {
     const { name } = host.router.settings;
@@ -105,7 +105,7 @@ export class ShardedChild implements ReplicaChild {
       isLocal: false,
       isOpen: () => this.intent !== "release" || membership.hasSuccessor(name),
     });
-    this.#dispatcher = new Dispatcher({ inside, name, shards, membership, bodies, done });
+    this.#dispatcher = new CallDispatcher({ inside, name, shards, membership, bodies, done });
     REPLICA_READERS.set(
       inside.cell,
       () => ({ ...this.status(), waiting: this.#dispatcher.waiting }),

@@ -24,7 +24,7 @@ import type { InstanceLimits } from "./spec.ts";
 import { type Holder, type HolderInfo, parseClaim, parseHolder } from "./store_replies.ts";
 import { AccessDenied, type CheckedLeaseStore } from "./stores/lease_store.ts";
 import { emitWarning } from "./warnings.ts";
-import { CHECK_INTERVAL_MS, Watchdog } from "./watchdog.ts";
+import { CHECK_INTERVAL_MS, InstanceWatchdog } from "./watchdog.ts";
 
 /** The fraction of `ttl` that the holder uses. The rest allows for 2% of drift on both clocks. */
 const USABLE_FRACTION = 0.96;
@@ -78,7 +78,7 @@ export function defineCampaigner(
 class Campaigner {
   readonly #ctx: ActorContext;
   readonly #options: CampaignerOptions;
-  readonly #watchdog: Watchdog;
+  readonly #watchdog: InstanceWatchdog;
   #connection: Connection | undefined;
   #isStanding = true;
   /**
@@ -103,7 +103,7 @@ class Campaigner {
   constructor(ctx: ActorContext, options: CampaignerOptions) {
     this.#ctx = ctx;
     this.#options = options;
-    this.#watchdog = new Watchdog(options);
+    this.#watchdog = new InstanceWatchdog(options);
     watchConnection(ctx, (connection) => {
       this.#connection = connection;
       if (connection?.addresses !== "") return;

@@ -43,7 +43,7 @@ interface RoutedCall {
 }
 
 /** Queues one actor system's calls to a singleton, and forwards them to the current instance. */
-export class Router {
+export class SingletonRouter {
   readonly #ctx: ActorContext;
   readonly #name: string;
   readonly #leaders: Leaders;

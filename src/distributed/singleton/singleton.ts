@@ -9,7 +9,7 @@ import { LEADER_READERS } from "../../actors/runtime/core/pool_info.ts";
 import { type AnyChildSpec, child } from "../../actors/supervision/mod.ts";
 import { Leaders } from "./leaders.ts";
 import { Members } from "./members.ts";
-import { Router } from "./router.ts";
+import { SingletonRouter } from "./router.ts";
 import { checkSingleton, type CompleteSingleton, type SingletonSpec } from "./spec.ts";
 
 /**
@@ -61,7 +61,7 @@ async function startRouter(ctx: ActorContext, spec: CompleteSingleton): Promise<
   const isLocal = spec.local ?? isSimulated;
   const leaders = new Leaders(ctx, spec, isLocal);
   LEADER_READERS.set(internalsOf(ctx).cell, () => leaders.current);
-  const router = new Router(ctx, spec.name, leaders);
+  const router = new SingletonRouter(ctx, spec.name, leaders);
   const members = new Members(ctx, spec, { isSimulated, isLocal, view: leaders.view });
   await ctx.registry.join(ROUTER_GROUP, ctx.self);
   await members.start();

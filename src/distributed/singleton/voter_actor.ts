@@ -25,7 +25,7 @@ import type { CandidateProtocol, MemberProtocol } from "./member.ts";
 import type { InstanceLimits } from "./spec.ts";
 import { type OpenRecord, openRecord, storeVoterSet } from "./vote_record.ts";
 import { emitWarning, LeaderlessTimer } from "./warnings.ts";
-import { CHECK_INTERVAL_MS, Watchdog } from "./watchdog.ts";
+import { CHECK_INTERVAL_MS, InstanceWatchdog } from "./watchdog.ts";
 
 /** How long a stopping leader waits for the other voters to receive its resignation. */
 const RESIGN_TIMEOUT_MS = 250;
@@ -122,7 +122,7 @@ class SingletonVoter {
    */
   readonly #settingsKey: string;
   readonly #leases: LeaseKeeper;
-  readonly #watchdog: Watchdog;
+  readonly #watchdog: InstanceWatchdog;
   readonly #leaderless = new LeaderlessTimer();
   /** The other voters that are reachable, by machine. */
   readonly #others = new Map<string, ActorRef<VoterProtocol>>();
@@ -149,7 +149,7 @@ class SingletonVoter {
     this.#settingsKey = ctx.hashing.sha256()
       .update(new TextEncoder().encode(JSON.stringify([args.voters, PROFILES[args.profile]])))
       .digest().subarray(0, 8).join("-");
-    this.#watchdog = new Watchdog(args);
+    this.#watchdog = new InstanceWatchdog(args);
     this.#leases = new LeaseKeeper(ctx.clock, {
       granted: (lease) => args.member.tell.begin(lease, args.machine),
       ended: (lease) => this.#leaseEnded(lease),

@@ -4,7 +4,7 @@ import { HEALTH_CHECK } from "../../actors/lease.ts";
 import type { AnyRef } from "../../actors/mod.ts";
 import type { InstanceLimits } from "./spec.ts";
 
-/** The interval at which {@linkcode Watchdog.check} must be called. */
+/** The interval at which {@linkcode InstanceWatchdog.check} must be called. */
 export const CHECK_INTERVAL_MS = 250;
 
 /**
@@ -16,7 +16,7 @@ export type HealthProtocol = { [HEALTH_CHECK](): number };
 /**
  * Detects a blocked thread or an overlong handler by sending periodic health checks to an actor.
  */
-export class Watchdog {
+export class InstanceWatchdog {
   readonly #limits: InstanceLimits;
   #watched: { readonly id: string; silentMs: number; busyMs: number } | undefined;
 

@@ -3,7 +3,7 @@
 import type { ActorDefinition, Protocol, SystemEvent } from "../../actors/mod.ts";
 import type { SimulatedClusterOptions } from "../../p2p/cluster/api.ts";
 import { LocalCluster, startOrClose } from "../../p2p/cluster/cluster.ts";
-import { SimulationBackend } from "../../p2p/cluster/simulation_backend.ts";
+import { ClusterSimulationBackend } from "../../p2p/cluster/simulation_backend.ts";
 import { maxRoundTripMs, termsOf } from "../../p2p/cluster/options.ts";
 import type { SavedNetwork } from "../../p2p/cluster/network/saved_networks.ts";
 import { ClusterNetwork } from "../../p2p/cluster/network.ts";
@@ -65,13 +65,13 @@ export interface MachineFolder {
 
 /** A simulated machine: a cluster that shares its virtual clock with the other machines. */
 export class SimulatedMachine extends LocalCluster {
-  readonly backend: SimulationBackend;
+  readonly backend: ClusterSimulationBackend;
   readonly #network: ClusterNetwork;
   #killed = false;
 
   constructor(
     options: SimulatedClusterOptions,
-    backend: SimulationBackend,
+    backend: ClusterSimulationBackend,
     network: ClusterNetwork,
   ) {
     super(options, backend, network);
@@ -234,7 +234,7 @@ export class SimulatedMachines implements Disposable {
     };
     // Load the codec before the machine starts, because simulated code must not wait for real I/O.
     const codec = await (this.#codec ??= loadMessageCodec());
-    const backend = new SimulationBackend(settings, this.world);
+    const backend = new ClusterSimulationBackend(settings, this.world);
     for (const [id, files] of folder?.records ?? []) {
       for (const [path, bytes] of files) backend.disk(id).put(path, bytes);
     }

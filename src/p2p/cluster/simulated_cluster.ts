@@ -5,7 +5,7 @@ import type { DiskControls, WorldControls } from "../../actors/runtime/mod.ts";
 import { advanceTimeWhileWatching } from "../../actors/simulation/time_advancing_system.ts";
 import type { SimulatedCluster, SimulatedClusterOptions, Target } from "./api.ts";
 import { LocalCluster, startOrClose } from "./cluster.ts";
-import { SimulationBackend } from "./simulation_backend.ts";
+import { ClusterSimulationBackend } from "./simulation_backend.ts";
 import { checkNames, validateOptions } from "./options.ts";
 
 /**
@@ -20,13 +20,15 @@ export async function createSimulatedCluster(
 ): Promise<SimulatedCluster> {
   checkNames(options);
   validateOptions(options);
-  return await startOrClose(new SimulatedLocalCluster(options, new SimulationBackend(options)));
+  return await startOrClose(
+    new SimulatedLocalCluster(options, new ClusterSimulationBackend(options)),
+  );
 }
 
 class SimulatedLocalCluster extends LocalCluster implements SimulatedCluster {
-  readonly #backend: SimulationBackend;
+  readonly #backend: ClusterSimulationBackend;
 
-  constructor(options: SimulatedClusterOptions, backend: SimulationBackend) {
+  constructor(options: SimulatedClusterOptions, backend: ClusterSimulationBackend) {
     super(options, backend);
     this.#backend = backend;
   }

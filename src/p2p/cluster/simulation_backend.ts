@@ -19,7 +19,7 @@ const ROOT = "/troupe";
 const IDLE_GRACE_MS = 10_000;
 
 /** A cluster backend with simulated threads, links and disks. */
-export class SimulationBackend implements ClusterBackend {
+export class ClusterSimulationBackend implements ClusterBackend {
   readonly root: string = ROOT;
   readonly watches: boolean = false;
   readonly peer: ActorDefinition<never, Protocol>;

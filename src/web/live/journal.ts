@@ -12,7 +12,7 @@ const MAX_EVENTS = 10_000;
 const MAX_CHARACTERS = 4 * 1024 * 1024;
 
 /**
- * The maximum number of events that a {@linkcode Journal} keeps, and their maximum total JSON
+ * The maximum number of events that a {@linkcode EventJournal} keeps, and their maximum total JSON
  * length.
  */
 interface JournalLimits {
@@ -31,7 +31,7 @@ interface Entry {
  * before the oldest stored event. The web UI replays the events from that state, and can rewind as
  * far as that state.
  */
-export class Journal {
+export class EventJournal {
   readonly #maxEvents: number;
   readonly #maxCharacters: number;
   /** The state of the peers before the first entry. */

@@ -5,7 +5,7 @@ import { randomBytes } from "node:crypto";
 import { toError } from "../../actors/mod.ts";
 import type { PeerView } from "../../p2p/cluster/api.ts";
 import type { ClusterPlan, Schedule } from "../../lab/scenario/mod.ts";
-import { Journal } from "./journal.ts";
+import { EventJournal } from "./journal.ts";
 import { LivenessProbe } from "./liveness_probe.ts";
 import type { LiveEvent } from "./protocol.ts";
 import { type HttpReply, type PageServer, servePage } from "./server.ts";
@@ -94,10 +94,10 @@ export async function openLivePage(
 }
 
 /**
- * Subscribes to the cluster's events. Returns a `Journal` that contains the recent events and
+ * Subscribes to the cluster's events. Returns a `EventJournal` that contains the recent events and
  * stores each new event.
  */
-async function startJournal(cluster: LiveCluster): Promise<Journal> {
+async function startJournal(cluster: LiveCluster): Promise<EventJournal> {
   const past: LiveEvent[] = [];
   let now: readonly PeerView[] = [];
   let listener = (event: LiveEvent): void => void past.push(event);
@@ -107,7 +107,7 @@ async function startJournal(cluster: LiveCluster): Promise<Journal> {
     (event) => listener(event),
     (...args) => begin(...args),
   );
-  const journal = new Journal(estimateInitialPeers(past, now));
+  const journal = new EventJournal(estimateInitialPeers(past, now));
   for (const event of past) journal.add(event);
   listener = (event) => journal.add(event);
   begin = (peers, lost) => journal.reset(peers, lost);

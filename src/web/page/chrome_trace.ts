@@ -2,7 +2,7 @@
 
 import { compareNatural } from "../../actors/util/text.ts";
 import type { RunResult, TraceLine } from "../../lab/run/mod.ts";
-import { History } from "./history/history.ts";
+import { RunHistory } from "./history/history.ts";
 
 /** One event of the Chrome trace format; `ts` and `dur` in microseconds. */
 interface ChromeEvent {
@@ -41,7 +41,7 @@ export function chromeTrace(
   // Threads report their events in batches, so the lines can be out of time order.
   const lines = traceLines.toSorted((a, b) => a.t - b.t || a.seq - b.seq);
   const peers = [...new Set(lines.flatMap(({ peer }) => peer ?? []))].sort(compareNatural);
-  const history = new History(peers);
+  const history = new RunHistory(peers);
   history.add(lines, Math.max(ms, lines.at(-1)?.t ?? 0));
   const micros = (t: number): number =>
     Math.round((Math.min(t, history.known) - history.start) * 1_000);

@@ -9,7 +9,7 @@ import type { TraceLine } from "../../lab/run/mod.ts";
 import type { SeedFailedError, TraceEntry } from "../../actors/simulation/mod.ts";
 import type { CrashFailedError } from "../../actors/testing/every_crash.ts";
 import { getCausalChain } from "./history/causes.ts";
-import { History } from "./history/history.ts";
+import { RunHistory } from "./history/history.ts";
 
 /**
  * Renders the event trace of a failure of `everySeed` or `everyCrash` as a self-contained HTML page
@@ -62,7 +62,7 @@ const MAX_DRAWN_EVENTS = 3_000;
  * Converts actor events to an indexed trace, with the test in the first lane. The cause of each
  * event is the previous event of the same actor, or the last message that the actor received.
  */
-function buildHistory(entries: readonly TraceEntry[]): History {
+function buildHistory(entries: readonly TraceEntry[]): RunHistory {
   const lines: TraceLine[] = [];
   const received = new Map<string, TraceLine[]>();
   const add = (line: Omit<TraceLine, "v" | "seq">): TraceLine => {
@@ -97,7 +97,7 @@ function buildHistory(entries: readonly TraceEntry[]): History {
     };
     addReceived(to, add({ peer: to, t: came, kind: "message.received", data }));
   });
-  const history = new History([
+  const history = new RunHistory([
     ...new Set(["test", ...entries.flatMap(({ by, to = by }) => [by, to])]),
   ]);
   history.add(lines, Infinity);
@@ -115,7 +115,7 @@ const MIN_LANE_WIDTH_PX = 24;
  * Renders the sequence diagram as HTML and SVG, with a lane per actor and a row per event. The
  * causes of the last event are highlighted.
  */
-function renderDiagram(history: History): Markup {
+function renderDiagram(history: RunHistory): Markup {
   const { peers, lines } = history;
   const lane = Math.max(
     MIN_LANE_WIDTH_PX,

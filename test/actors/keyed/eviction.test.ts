@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { keyed, supervisor } from "../../../src/actor.ts";
 import { REPAIR_METHOD } from "../../../src/actors/keyed/keys.ts";
-import { Router } from "../../../src/actors/keyed/router.ts";
+import { KeyRouter } from "../../../src/actors/keyed/router.ts";
 import { createLease, revokeLease } from "../../../src/actors/lease.ts";
 import { simulate } from "../../../src/testing.ts";
 import { defineRoom } from "./room.ts";
@@ -11,11 +11,11 @@ import { defineRoom } from "./room.ts";
 async function open(options: object) {
   const log: string[] = [];
   const [group, others] = [7, 8].map((epoch) => ({ lease: createLease(epoch, 1e15, 1e15) }));
-  let router!: Router;
+  let router!: KeyRouter;
   const storage = {
     startRouter(ctx, settings) {
       const repair = (_key, _epoch, [label]) => ctx.sleep(100).then(() => void log.push(label));
-      router = new Router(ctx, { ...settings, repair });
+      router = new KeyRouter(ctx, { ...settings, repair });
       return () => {};
     },
   };
@@ -47,7 +47,7 @@ for (const placement of ["local", { pool: "rooms" }] as const) {
     assert.deepEqual(app.log, ["hanging noproc yes", "first", "second", "queued", "later"]);
   });
 
-  describe(`Router.evict() with placement ${JSON.stringify(placement)}`, () => {
+  describe(`KeyRouter.evict() with placement ${JSON.stringify(placement)}`, () => {
     it("rejects the unstarted messages at once and in order, and lets the others finish", async () => {
       await using app = await open({ placement });
       const epochs = Promise.all([app.call("a", "epoch"), app.call("other", "epoch")]);

@@ -18,7 +18,7 @@ import {
   describeNote,
   listLosses,
 } from "../../../src/actors/observer/describe.ts";
-import { History } from "../../../src/actors/observer/history.ts";
+import { ObservedHistory } from "../../../src/actors/observer/history.ts";
 import { listVisible } from "../../../src/actors/observer/visible_actors.ts";
 import type { ActorRow } from "../../../src/actors/observer/protocol.ts";
 import type { HostedSystem } from "../../../src/actors/runtime/core/system.ts";
@@ -205,7 +205,7 @@ for (const placement of ["local", { pool: "shared" }] as const) {
     for (let i = 0; i < 500; i++) system.registry.via("room/lobby").tell.wait();
     await eventually("the calls", async () => (await rowOf(system, "room/*")).handled === 31);
     await eventually("the routing", async () => (await rowOf(system, "room")).queued === 0);
-    const history = new History();
+    const history = new ObservedHistory();
     history.add({ at: 0, actors: await listRows(system), threads: [] });
     for (const order of ["tree", "mailbox"] as const) {
       const rows = listVisible(history.actors, { order, search: "", expanded: new Map() })

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { History, HISTORY_MS } from "../../../src/actors/observer/history.ts";
+import { HISTORY_MS, ObservedHistory } from "../../../src/actors/observer/history.ts";
 import { listVisible, type TableView } from "../../../src/actors/observer/visible_actors.ts";
 import { row, thread } from "./rows.ts";
 
 test("History computes rates, and sums the descendants of a supervisor", () => {
-  const history = new History();
+  const history = new ObservedHistory();
   const actors = (time: number) => [
     row("top", { kind: "supervisor" }),
     row("a", { depth: 1, handled: 500 + 10 * time, queued: 3 }),
@@ -23,7 +23,7 @@ test("History computes rates, and sums the descendants of a supervisor", () => {
 });
 
 test("History takes the total from the threads, so it includes actors that have exited", () => {
-  const history = new History();
+  const history = new ObservedHistory();
   const threads = (n: number) => [
     thread("main", { handled: 100 * n, blockingMs: 300 * n }),
     thread("t1", { handled: 20 * n, blockingMs: 900 * n }),
@@ -34,7 +34,7 @@ test("History takes the total from the threads, so it includes actors that have 
 });
 
 test("History counts the members of a group once, and averages their waits", () => {
-  const history = new History();
+  const history = new ObservedHistory();
   const group = { running: 10, exited: 0, spawnedBy: undefined };
   const actors = (n: number) => [
     row("top", { kind: "supervisor" }),
@@ -55,7 +55,7 @@ test("History counts the members of a group once, and averages their waits", () 
 });
 
 test("listVisible() ranks the busiest actor by time, not by messages", () => {
-  const history = new History();
+  const history = new ObservedHistory();
   const actors = (n: number) => [
     row("counter", { handled: 100 * n, busyMs: n }),
     row("pricing", { handled: 5 * n, busyMs: 300 * n }),
@@ -66,7 +66,7 @@ test("listVisible() ranks the busiest actor by time, not by messages", () => {
 });
 
 test("History follows an actor across a restart, even if a snapshot misses the actor", () => {
-  const history = new History();
+  const history = new ObservedHistory();
   history.add({ threads: [], at: 0, actors: [row("a", { id: "t1/1", handled: 100 })] });
   history.add({ threads: [], at: 1_000, actors: [row("a", { id: "t1/1", handled: 107 })] });
   history.add({ threads: [], at: 2_000, actors: [] });
@@ -75,7 +75,7 @@ test("History follows an actor across a restart, even if a snapshot misses the a
 });
 
 test("History keeps one minute", () => {
-  const history = new History();
+  const history = new ObservedHistory();
   for (let at = 0; at <= 3 * HISTORY_MS; at += 1_000) {
     history.add({ threads: [], at, actors: [row("a")] });
   }
@@ -84,7 +84,7 @@ test("History keeps one minute", () => {
 });
 
 test("listVisible() collapses a supervisor of 10,000 actors, and still finds and ranks them", () => {
-  const history = new History();
+  const history = new ObservedHistory();
   const users = Array.from(
     { length: 10_000 },
     (_, n) => row(`user-${n}`, { depth: 2, queued: n === 777 ? 9 : 0 }),

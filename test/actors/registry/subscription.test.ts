@@ -10,7 +10,7 @@ import type {
 } from "../../../src/actors/registry/mod.ts";
 import { NameTable } from "../../../src/actors/registry/mod.ts";
 import { ChangeFeed } from "../../../src/actors/registry/registry.ts";
-import { Subscription } from "../../../src/actors/registry/watches.ts";
+import { WatchSubscription } from "../../../src/actors/registry/watches.ts";
 import { actorOf, named, node } from "./support.ts";
 
 const QUERY: NameQuery = { prefix: "a" };
@@ -50,7 +50,7 @@ class World {
   table = new NameTable();
   registry = actorOf("r", 1);
   readonly link: WatchNotification<NameRecord>[] = [];
-  readonly subscription = new Subscription<NameRecord>();
+  readonly subscription = new WatchSubscription<NameRecord>();
   readonly told = new Map<string, NameRecord>();
   feed!: ChangeFeed;
   #incarnation = 0;

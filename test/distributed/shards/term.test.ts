@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { internalsOf } from "../../../src/actors/cell/context_impl.ts";
-import { Router } from "../../../src/actors/keyed/router.ts";
+import { KeyRouter } from "../../../src/actors/keyed/router.ts";
 import { actor, keyed, supervisor } from "../../../src/actor.ts";
 import { HeldShard } from "../../../src/distributed/shards/held_shard.ts";
 import { Term } from "../../../src/distributed/shards/term.ts";
@@ -17,7 +17,7 @@ async function open() {
       const database = { save: () => ctx.sleep(1_000).then(() => true) };
       const { host } = internalsOf(ctx).node;
       const term = new Term("a", { database, ttl: TTL, host, warn() {} });
-      shard = new HeldShard(new Router(ctx, settings), term, 0, 1);
+      shard = new HeldShard(new KeyRouter(ctx, settings), term, 0, 1);
       return () => {};
     },
   };

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Journal } from "../../../src/web/live/journal.ts";
+import { EventJournal } from "../../../src/web/live/journal.ts";
 import type { ClusterUpdate, LiveEvent } from "../../../src/web/live/protocol.ts";
 
 const PEERS = [{ id: "peer-1", up: true, role: "follower", epoch: 1, tracker: undefined }] as const;
@@ -10,7 +10,7 @@ function elected(epoch: number): LiveEvent {
   return { kind: "peer.role", at: epoch, node: "t1", data };
 }
 
-function news(journal: Journal, after?: number): ClusterUpdate {
+function news(journal: EventJournal, after?: number): ClusterUpdate {
   return JSON.parse(journal.serializeAfter(after, 1_000));
 }
 
@@ -18,7 +18,7 @@ const epochs = ({ events }: ClusterUpdate) => events.map(({ at }) => at);
 
 describe("Journal", () => {
   it("returns the initial peers first, and then each event once", () => {
-    const journal = new Journal(PEERS);
+    const journal = new EventJournal(PEERS);
     journal.add(elected(2));
     const first = news(journal);
     assert.equal(first.begin?.peers[0]?.role, "follower");
@@ -30,7 +30,7 @@ describe("Journal", () => {
   });
 
   it("evicts old events and reports how many a late reader missed", () => {
-    const journal = new Journal(PEERS, { events: 10 });
+    const journal = new EventJournal(PEERS, { events: 10 });
     const { last } = news(journal);
     for (let epoch = 2; epoch <= 101; epoch++) journal.add(elected(epoch));
     const late = news(journal, last);
@@ -42,7 +42,7 @@ describe("Journal", () => {
   });
 
   it("omits faults on remote peers from the recorded scenario", () => {
-    const journal = new Journal(PEERS);
+    const journal = new EventJournal(PEERS);
     const happens = (kind: string, data: LiveEvent["data"]): void =>
       journal.add({ kind, at: 5, node: "t1", data });
     happens("peer.up", { peer: "hall-1", machine: "hall" });
@@ -53,14 +53,14 @@ describe("Journal", () => {
   });
 
   it("limits its total size if the events are large", () => {
-    const journal = new Journal(PEERS, { characters: 10_000 });
+    const journal = new EventJournal(PEERS, { characters: 10_000 });
     const long = { ...elected(2), name: "x".repeat(1_000) };
     for (let n = 0; n < 100; n++) journal.add(long);
     assert.ok(journal.serializeAfter(undefined, 0).length < 12_000);
   });
 
   it("restarts from the current peers after events were dropped", () => {
-    const journal = new Journal(PEERS);
+    const journal = new EventJournal(PEERS);
     journal.add(elected(2));
     const { last } = news(journal);
     journal.reset([{ ...PEERS[0], epoch: 9 }], 7);

@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import type { TraceLine } from "../../../src/lab.ts";
-import { History } from "../../../src/web/page/history/history.ts";
+import { RunHistory } from "../../../src/web/page/history/history.ts";
 import {
   electorateAt,
   type IndexedRun,
@@ -17,7 +17,7 @@ import type { RunSpec } from "../../../src/web/page/source.ts";
 export async function simulate(spec: RunSpec): Promise<IndexedRun> {
   const { schedule } = await parseRunSpec(spec);
   const { run, lines } = await simulateOpening(spec, { lines: Infinity, ms: schedule.until });
-  const history = new History(run.peers, run.notes);
+  const history = new RunHistory(run.peers, run.notes);
   history.add(lines, schedule.until);
   return { run, history };
 }

@@ -4,17 +4,17 @@ import fc from "../../support/fast_check.ts";
 import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
 import { renderVotesSection } from "../../../src/lab/report/cluster_run.ts";
 import { describeCauses } from "../../../src/web/page/history/causes.ts";
-import { History } from "../../../src/web/page/history/history.ts";
+import { RunHistory } from "../../../src/web/page/history/history.ts";
 import { limitTraceLines } from "../../../src/web/page/report/report_page.ts";
 import { Pace } from "../../../src/web/page/history/pace.ts";
 
 /** A run of `text`, as a page is told of it. */
-async function historyOf(text: string): Promise<History> {
+async function historyOf(text: string): Promise<RunHistory> {
   const { schedule } = await parseScenario(text);
   const lines: TraceLine[] = [];
   await runSchedule(schedule, { seed: 1, mode: "sim", onLine: (line) => lines.push(line) });
   const peers = Array.from({ length: 5 }, (_, i) => `peer-${i + 1}`);
-  const history = new History(peers, schedule.notes);
+  const history = new RunHistory(peers, schedule.notes);
   // In parts, as it comes.
   for (let i = 0; i < lines.length; i += 100) history.add(lines.slice(i, i + 100), lines[i]!.t);
   return history;
@@ -73,7 +73,7 @@ test("History describes a tracker that steps down, and the report ends its term 
 test("History describes link faults and voter sets with peer names", () => {
   const link = { id: 1, peers: ["peer-3", "peer-1"], from: ["peer-3"], to: ["peer-1"] };
   const config = { voters: ["peer-1", "peer-2#49ninr"] };
-  const history = new History(["peer-1", "peer-2", "peer-3"]);
+  const history = new RunHistory(["peer-1", "peer-2", "peer-3"]);
   history.add([
     { v: 1, seq: 1, t: 1, kind: "fault.link", data: link },
     { v: 1, seq: 2, t: 2, kind: "election.config_agreed", peer: "peer-1", data: config },
@@ -85,7 +85,7 @@ test("History describes link faults and voter sets with peer names", () => {
 });
 
 test("History lists the blocked links of a one-way partition with a bridge and an ungrouped peer", () => {
-  const history = new History(["peer-1", "peer-2", "peer-3", "peer-4"]);
+  const history = new RunHistory(["peer-1", "peer-2", "peer-3", "peer-4"]);
   const data = {
     id: 1,
     peers: history.peers,
@@ -128,7 +128,7 @@ test("Pace converts between run time and playback time consistently in both dire
 });
 
 test("History reports two winners of one epoch with their trace lines", () => {
-  const history = new History(["peer-1", "peer-2"]);
+  const history = new RunHistory(["peer-1", "peer-2"]);
   const win = (seq: number, peer: string, epoch: number): TraceLine => ({
     v: 1,
     seq,
@@ -164,7 +164,7 @@ test("a report drops delivered heartbeats first when a trace is too long", () =>
 });
 
 test("History matches a receipt that precedes its send, and lists the message as a vote's cause", () => {
-  const history = new History(["peer-1", "peer-2"]);
+  const history = new RunHistory(["peer-1", "peer-2"]);
   const base = { v: 1, epoch: 1 } as const;
   history.add([
     { ...base, seq: 1, t: 5, kind: "message.received", peer: "peer-2", data: { mid: "m" } },

@@ -3,7 +3,7 @@ import { describe, it } from "node:test";
 import type { PeerView } from "../../../src/p2p/cluster/mod.ts";
 import { scenarioFromEvents } from "../../../src/web/live/recorded_scenario.ts";
 import type { LiveEvent } from "../../../src/web/live/mod.ts";
-import { History } from "../../../src/web/page/history/history.ts";
+import { RunHistory } from "../../../src/web/page/history/history.ts";
 import { downloadsAt } from "../../../src/web/page/live/downloads.ts";
 import { LiveTraceBuilder } from "../../../src/web/page/live/live_trace.ts";
 
@@ -22,7 +22,7 @@ function happens(at: number, kind: string, data: Record<string, unknown>): LiveE
 describe("the trace of a running cluster", () => {
   it("includes the initial roles and the inferred vote messages", () => {
     const lines = new LiveTraceBuilder(PEERS, 1_000);
-    const history = new History(PEERS.map(({ id }) => id));
+    const history = new RunHistory(PEERS.map(({ id }) => id));
     const vote = { peer: "peer-3", epoch: 5, candidate: "peer-2" };
     history.add(
       lines.convert([
@@ -59,7 +59,7 @@ describe("the trace of a running cluster", () => {
   it("includes remote peers, and marks them down when their machine goes down", () => {
     const lines = new LiveTraceBuilder(PEERS, 0);
     const hall = { peer: "hall-1", machine: "hall" };
-    const history = new History([...PEERS.map(({ id }) => id), "hall-1"]);
+    const history = new RunHistory([...PEERS.map(({ id }) => id), "hall-1"]);
     history.add(lines.convert([happens(10, "peer.up", hall)]), 10);
     assert.equal(lines.peers.at(-1)?.id, "hall-1");
     history.add(lines.convert([happens(20, "machine.down", { machine: "hall", left: true })]), 20);

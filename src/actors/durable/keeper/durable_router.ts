@@ -2,7 +2,7 @@
 
 import { internalsOf } from "../../cell/context_impl.ts";
 import type { KeyedSettings } from "../../keyed/keyed.ts";
-import { openRouter, type Router } from "../../keyed/router.ts";
+import { type KeyRouter, openRouter } from "../../keyed/router.ts";
 import { ACTOR_ROLES } from "../../meter.ts";
 import type { ActorContext } from "../../mod.ts";
 import { type Forward, proxyActor } from "../../proxy.ts";
@@ -19,7 +19,7 @@ export async function startDurableRouter(
   table: StateTable,
 ): Promise<Forward> {
   let keeper!: StateKeeper;
-  let router: Router | undefined = undefined;
+  let router: KeyRouter | undefined = undefined;
   // The keeper is a separate actor, because a stopping router rejects messages while its keys save.
   const definition = proxyActor((own) => {
     ACTOR_ROLES.set(internalsOf(own).cell, "storage");

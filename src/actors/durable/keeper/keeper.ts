@@ -27,7 +27,7 @@ import { LargeClears } from "./large_clears.ts";
 import { JobTurns } from "./job_turns.ts";
 import { Limits } from "./limits.ts";
 import { Messages, queueOf } from "./messages.ts";
-import { Scheduler } from "./scheduler.ts";
+import { WorkScheduler } from "./scheduler.ts";
 import { Siblings } from "./siblings.ts";
 import { repairKey } from "./stored_keys.ts";
 import { Suspicions } from "./suspicions.ts";
@@ -46,11 +46,11 @@ export class StateKeeper {
   readonly jobClears: LargeClears;
   readonly health: Health;
   readonly upkeep: Upkeep;
-  readonly alarms: Scheduler;
-  readonly queues: Scheduler;
-  readonly delayed: Scheduler;
+  readonly alarms: WorkScheduler;
+  readonly queues: WorkScheduler;
+  readonly delayed: WorkScheduler;
   readonly #alarmSource = new AlarmSource(this);
-  readonly jobs: Scheduler;
+  readonly jobs: WorkScheduler;
   readonly turns: JobTurns;
   readonly #requests: RequestRunner;
   readonly #messages: Messages;
@@ -90,15 +90,15 @@ export class StateKeeper {
     this.upkeep = new Upkeep(this);
     const limits = new Limits(timing, maxActive);
     const messages = this.#messages = new Messages(this);
-    this.alarms = new Scheduler(timing, limits, this.#alarmSource);
-    this.queues = new Scheduler(timing, limits, messages.queues);
-    this.delayed = new Scheduler(timing, limits, messages.delayed);
+    this.alarms = new WorkScheduler(timing, limits, this.#alarmSource);
+    this.queues = new WorkScheduler(timing, limits, messages.queues);
+    this.delayed = new WorkScheduler(timing, limits, messages.delayed);
     this.turns = new JobTurns(this);
-    this.jobs = new Scheduler(timing, new Limits(timing, maxActive, limits), this.turns);
+    this.jobs = new WorkScheduler(timing, new Limits(timing, maxActive, limits), this.turns);
     RECOVERY_CHECKS.set(internalsOf(ctx).cell, () => this.queues.isIdle);
   }
 
-  get #schedulers(): Scheduler[] {
+  get #schedulers(): WorkScheduler[] {
     return [this.alarms, this.queues, this.delayed, this.jobs];
   }
 

@@ -138,7 +138,7 @@ interface Window {
 }
 
 /** Runs only as many tasks of each key together as finish within `BATCH_MS`. */
-export class Pacer {
+export class MessagePacer {
   readonly #keys = new Map<string, Window>();
 
   async run<T>(

@@ -8,7 +8,7 @@ import { type MessageHead, MIN_PARTIAL_READ_BYTES } from "../table.ts";
 import { FIRST_RETRY_MS, MAX_FATAL_ATTEMPTS, retryDelay, summarizeError } from "../retries.ts";
 import { classifyFailure } from "./failures.ts";
 import type { StateKeeper } from "./keeper.ts";
-import { BATCH_MS, MAX_BATCH_MESSAGES, Pacer } from "./limits.ts";
+import { BATCH_MS, MAX_BATCH_MESSAGES, MessagePacer } from "./limits.ts";
 import type { Next, Work, WorkSource } from "./scheduler.ts";
 import { PROCESS_ENDED } from "./suspicions.ts";
 
@@ -28,7 +28,7 @@ export class Messages {
   readonly #costs = new Map<string, number>();
   /** When the removal of the last message of each running batch reached the keeper, by its ID. */
   readonly #handledAt = new Map<number, number>();
-  readonly #pacer = new Pacer();
+  readonly #pacer = new MessagePacer();
   /** After a rejected commit, the messages up to this ID run alone, which shows the cause. */
   readonly #aloneThrough = new WeakMap<Work, number>();
 

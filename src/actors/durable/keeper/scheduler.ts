@@ -73,7 +73,7 @@ interface Job {
  * Runs each piece of work until it is done. Future work stays in the table: the scheduler remembers
  * only the earliest time that it has not scanned. Call `expect(0)` to start it.
  */
-export class Scheduler {
+export class WorkScheduler {
   readonly #timing: Timing;
   readonly #limits: Limits;
   readonly #source: WorkSource;

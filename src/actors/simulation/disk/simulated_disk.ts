@@ -337,7 +337,7 @@ class DiskView implements Disk {
     const access = mode === "create" ? "grows" : mode === "read" ? "looks" : "changes";
     return this.#do(access, "open", path, (model) => {
       const inode = mode === "create" ? model.create(path) : model.file("open", path);
-      return new OpenFile(this.#disk, this.#user, path, inode, mode);
+      return new SimulatedOpenFile(this.#disk, this.#user, path, inode, mode);
     });
   }
 
@@ -457,7 +457,7 @@ class DiskView implements Disk {
   }
 }
 
-class OpenFile implements DiskFile {
+class SimulatedOpenFile implements DiskFile {
   readonly #disk: SimulatedDisk;
   readonly #user: DiskUser;
   readonly #path: string;

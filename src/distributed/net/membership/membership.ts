@@ -46,7 +46,7 @@ const MAX_REPORTED_REJECTIONS = 100;
  * Joins the network, accepts other machines, and keeps the member list in sync with them. The
  * gateway actor creates a new instance each time it starts.
  */
-export class Membership {
+export class NetworkMembership {
   readonly #ctx: ActorContext;
   readonly #args: GatewayArgs;
   readonly #connections: Connections;

@@ -18,7 +18,7 @@ import {
 import { IDEMPOTENT_SUFFIX } from "../../../actors/refs/call_kinds.ts";
 import { explainSilence, explainWait } from "../causes.ts";
 import { OwnerLostError } from "../errors.ts";
-import type { Membership } from "../membership.ts";
+import type { ReplicaMembership } from "../membership.ts";
 import { shardOf } from "../table.ts";
 import type { Bodies, Body, ReplyMessage } from "./messages.ts";
 import type { Outgoing, Peer } from "./peers.ts";
@@ -53,19 +53,19 @@ interface Lane {
   peer: Peer | undefined;
   epoch: number;
   /** The table at the latest refusal, until the refused calls have been repeated. */
-  refusedAt: Membership["table"];
+  refusedAt: ReplicaMembership["table"];
 }
 
 export interface DispatcherOptions {
   readonly inside: ContextInternals;
   readonly name: string;
   readonly shards: number;
-  readonly membership: Membership;
+  readonly membership: ReplicaMembership;
   readonly bodies: Bodies;
   readonly done: Done;
 }
 
-export class Dispatcher {
+export class CallDispatcher {
   readonly #options: DispatcherOptions;
   readonly #lanes: readonly Lane[];
   /** The lanes that have waiting calls. */

@@ -9,7 +9,7 @@ import { NoProcError, StartFailedError, StoreError, toError } from "../../../act
 import { IDEMPOTENT_SUFFIX } from "../../../actors/refs/call_kinds.ts";
 import { RemoteStream } from "../../../actors/refs/remote_stream.ts";
 import { OwnerLostError } from "../errors.ts";
-import type { Dispatcher } from "./dispatcher.ts";
+import type { CallDispatcher } from "./dispatcher.ts";
 import { type Bodies, type CallMessage, isBytes } from "./messages.ts";
 import type { Incoming, Peer, Peers } from "./peers.ts";
 import { StreamWriter } from "./streams.ts";
@@ -20,7 +20,7 @@ export interface Server {
   readonly peers: Peers;
   readonly bodies: Bodies;
   /** Forwards a tell whose sender has left, if its key moves. */
-  readonly dispatcher: Dispatcher;
+  readonly dispatcher: CallDispatcher;
   /** Reports the outcome of such a tell. */
   readonly done: Done;
 }

@@ -1,12 +1,12 @@
 // Notifies the owners of keys of their new stored messages, so that they need not wait for a poll.
 
 import type { SentMessage } from "../../../actors/durable/records.ts";
-import type { Membership } from "../membership.ts";
+import type { ReplicaMembership } from "../membership.ts";
 import { shardOf } from "../table.ts";
 
 /** Skips an owner that is unknown or silent. The hints of one turn travel in one frame. */
 export function wakeOwners(
-  { table, peers, options }: Membership,
+  { table, peers, options }: ReplicaMembership,
   messages: readonly Omit<SentMessage, "body">[],
 ): void {
   for (const { name, key, status, due } of messages) {

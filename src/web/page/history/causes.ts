@@ -1,7 +1,7 @@
 // Traces the causes of an event, and finds the most important event of a run.
 
 import type { TraceLine } from "../../../lab/run/mod.ts";
-import type { History } from "./history.ts";
+import type { RunHistory } from "./history.ts";
 
 /** One entry in the causal chain of an event, with its description. */
 interface Cause {
@@ -11,7 +11,7 @@ interface Cause {
 }
 
 /** Returns the trace line `seq` followed by its direct and indirect causes, newest first. */
-export function getCausalChain(history: History, seq: number): readonly TraceLine[] {
+export function getCausalChain(history: RunHistory, seq: number): readonly TraceLine[] {
   const chain = new Set<TraceLine>();
   let next = history.line(seq);
   // A truncated trace can refer to missing lines, and a corrupt trace can contain cycles.
@@ -27,7 +27,7 @@ export function getCausalChain(history: History, seq: number): readonly TraceLin
  * `message.sent` event. If the receiving thread reported first, that link was not recorded, so the
  * send is looked up by message ID.
  */
-function findDirectCause(history: History, line: TraceLine): TraceLine | undefined {
+function findDirectCause(history: RunHistory, line: TraceLine): TraceLine | undefined {
   const { kind, cause, data } = line;
   if (cause !== undefined) return history.line(cause);
   if (kind === "message.received") return history.sent(data?.["mid"]);
@@ -43,7 +43,7 @@ const DISRUPTION_KINDS: RegExp = /^(peer\.down|lab\.fault|fault\.(?!undone|resta
  * Returns the likely cause of an election timeout at `t`: the latest crash or fault since the
  * previous election win. Returns undefined if there was none.
  */
-function findDisruptionBefore({ lines }: History, { t }: TraceLine): TraceLine | undefined {
+function findDisruptionBefore({ lines }: RunHistory, { t }: TraceLine): TraceLine | undefined {
   const last = lines.findLast((line) =>
     line.t < t && (line.kind === "election.win" || DISRUPTION_KINDS.test(line.kind))
   );
@@ -65,7 +65,7 @@ function nameMessage(kind: string): string {
 }
 
 /** Describes the events and messages that caused the trace line `seq`, newest first. */
-export function describeCauses(history: History, seq: number): readonly Cause[] {
+export function describeCauses(history: RunHistory, seq: number): readonly Cause[] {
   return getCausalChain(history, seq).slice(1).flatMap(({ seq, t, kind, peer, data = {} }) => {
     const text = kind === "message.sent"
       ? `${peer} sends ${data["to"]} ${nameMessage(String(data["message"]))}`
@@ -94,7 +94,7 @@ const MIN_MARGIN_MS = 20;
  * @param evidence the sequence numbers of the trace lines that prove a check failed
  */
 export function findKeyEvent(
-  { lines }: Pick<History, "lines">,
+  { lines }: Pick<RunHistory, "lines">,
   evidence: readonly number[],
 ): KeyEvent | undefined {
   const affected = lines.find(({ kind, t }) => t > 0 && DISRUPTION_KINDS.test(kind));

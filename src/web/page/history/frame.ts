@@ -3,14 +3,14 @@
 import { FAULT_ROWS, type FaultVerb } from "../../../p2p/cluster/faults/fault_table.ts";
 import type { RunInfo } from "../source.ts";
 import { indexAfter } from "./by_time.ts";
-import type { History } from "./history.ts";
+import type { RunHistory } from "./history.ts";
 import type { Message } from "./messages.ts";
 import type { Pace, Span } from "./pace.ts";
 
 /** The metadata of a run and its indexed trace. */
 export interface IndexedRun {
   readonly run: RunInfo;
-  readonly history: History;
+  readonly history: RunHistory;
 }
 
 /** The content of the cluster diagram at one time. Peers are identified by their indexes. */
@@ -135,19 +135,22 @@ export function describeRejection(why: string): string {
 }
 
 /** Returns the display category of a message. Every rejection has the category `no`. */
-export function getDisplayKind({ messages }: History, message: Message): MessageInFlight["kind"] {
+export function getDisplayKind(
+  { messages }: RunHistory,
+  message: Message,
+): MessageInFlight["kind"] {
   return messages.getRejectionReason(message) === undefined
     ? DISPLAY_KINDS[message.kind] ?? "other"
     : "no";
 }
 
 /** Whether a `pause` fault has suspended `peer` at time `t`. */
-export function isPausedAt({ faults }: History, peer: number, t: number): boolean {
+export function isPausedAt({ faults }: RunHistory, peer: number, t: number): boolean {
   return faults.at(t).some(({ verb, peers }) => verb === "pause" && peers.includes(peer));
 }
 
 /** Returns the trackers that are not paused at time `t`, highest epoch first. */
-export function leadersAt(history: History, t: number): { peer: number; epoch: number }[] {
+export function leadersAt(history: RunHistory, t: number): { peer: number; epoch: number }[] {
   return history.peers.flatMap((_, peer) => {
     const is = history.at(peer, t);
     return is?.role === "tracker" && !isPausedAt(history, peer, t) ? { peer, epoch: is.epoch } : [];
@@ -159,7 +162,7 @@ export function leadersAt(history: History, t: number): { peer: number; epoch: n
  * of its trackers, highest first. The last period ends at `Infinity`.
  */
 export function listLeadershipPeriods(
-  history: History,
+  history: RunHistory,
 ): (Span & { readonly epochs: readonly number[] })[] {
   const changes = [
     ...history.lanes.flat().filter(({ role }) => role === "tracker"),
@@ -183,7 +186,7 @@ export function electorateAt(
 }
 
 /** Returns the sides of the partition at time `t`, or else the individually blocked links. */
-export function partitionAt(history: History, t: number): Pick<Frame, "sides" | "blocked"> {
+export function partitionAt(history: RunHistory, t: number): Pick<Frame, "sides" | "blocked"> {
   const blockedLinks = history.faults.cuts
     .filter(({ from, to }) => from <= t && t < to && to - from > SINGLE_MESSAGE_FAULT_MS)
     .flatMap((cut) => cut.blockedLinks);
@@ -203,13 +206,13 @@ export function partitionAt(history: History, t: number): Pick<Frame, "sides" | 
 }
 
 /** Whether `peer` is running, not paused and not a learner at time `t`. */
-function canVote(history: History, peer: number, t: number): boolean {
+function canVote(history: RunHistory, peer: number, t: number): boolean {
   const role = history.at(peer, t)?.role ?? "down";
   return role !== "down" && role !== "learner" && !isPausedAt(history, peer, t);
 }
 
 /** Returns the most votes that a candidate could get at `t`, given crashes, pauses and partitions. */
-export function countAvailableVotes(history: History, t: number): number {
+export function countAvailableVotes(history: RunHistory, t: number): number {
   const { sides } = partitionAt(history, t);
   return sides.length > 0
     ? Math.max(...sides.map(({ votes }) => votes))
@@ -235,7 +238,7 @@ export function computeFrame(run: IndexedRun, t: number, pace: Pace): Frame {
  */
 class FrameBuilder {
   readonly #run: IndexedRun;
-  readonly #history: History;
+  readonly #history: RunHistory;
   readonly #t: number;
   readonly #pace: Pace;
   /** The maximum displayed flight time of a heartbeat, in milliseconds of run time. */

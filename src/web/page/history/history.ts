@@ -59,7 +59,7 @@ const MAJOR_EVENT_KINDS =
   /^(lab\.(fault|undone|failed)|election\.(candidate|win|deny|stepdown|learner|forget)|peer\.(up|down)|(supervisor|fault)\.restart)$/;
 
 /** The indexed trace of a run, which can be queried at any time. Times are in milliseconds. */
-export class History {
+export class RunHistory {
   readonly peers: readonly string[];
   /** For each peer index, the peer's role periods in time order. */
   readonly lanes: readonly RolePeriod[][];

@@ -3,7 +3,7 @@
 
 import type { TraceLine } from "../../../lab/run/mod.ts";
 import { TICK_MS } from "./by_time.ts";
-import type { History } from "./history.ts";
+import type { RunHistory } from "./history.ts";
 import type { Span } from "./pace.ts";
 import {
   countAvailableVotes,
@@ -97,7 +97,7 @@ function describeOutage(run: IndexedRun, { from, to }: Span): Step[] {
 }
 
 /** Whether `line` reports a peer that its supervisor restarted, as opposed to a user or a fault. */
-function isSupervisorRestart({ majorEvents }: History, line: TraceLine): boolean {
+function isSupervisorRestart({ majorEvents }: RunHistory, line: TraceLine): boolean {
   if (line.kind !== "peer.up") return false;
   const cause = majorEvents.findLast(({ kind, t, peer, data }) =>
     t <= line.t &&
@@ -118,7 +118,7 @@ function describeRestart({ t, peer }: TraceLine): Step {
 }
 
 /** Returns a caption for each epoch that more than one peer has won. */
-function findDoubleWins(history: History): Step[] {
+function findDoubleWins(history: RunHistory): Step[] {
   return history.violations.map(({ epoch, winners }) =>
     createStep(
       history.line(winners.at(-1)!.seq)!.t,

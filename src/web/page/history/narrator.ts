@@ -6,7 +6,7 @@ import type { TraceLine } from "../../../lab/run/mod.ts";
 import { MANUAL_FAULT_PREFIX } from "../source.ts";
 import { indexAfter, TICK_MS } from "./by_time.ts";
 import type { FaultPeriod } from "./faults.ts";
-import type { History } from "./history.ts";
+import type { RunHistory } from "./history.ts";
 import { findMilestones } from "./milestones.ts";
 import {
   describeRejection,
@@ -64,7 +64,7 @@ export function narrateRun(run: IndexedRun, since: number): Step[] {
 /** Describes faults and their consequences. Each concept is explained only once per run. */
 class Narrator {
   readonly #run: IndexedRun;
-  readonly #history: History;
+  readonly #history: RunHistory;
   readonly #steps: Step[] = [];
   readonly #explained = new Set<string>();
   /**

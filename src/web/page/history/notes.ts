@@ -1,7 +1,7 @@
 // Decides whether a scenario's notes describe a run, and fills their placeholders from the trace.
 
 import type { Schedule } from "../../../lab/scenario/mod.ts";
-import type { History, TimedNote } from "./history.ts";
+import type { RunHistory, TimedNote } from "./history.ts";
 
 /**
  * Returns `schedule` without its captions (`notes`) if any caption names a specific peer. Such
@@ -18,7 +18,7 @@ export function dropRunSpecificNotes(schedule: Schedule): Schedule {
  * recent election, and `{previous}` is the winner before that. Any other name is a field of the
  * event that triggered the note, such as `{peer}` or `{epoch}`. An unknown name stays as it is.
  */
-export function fillNote({ majorEvents }: History, { t, say, trigger }: TimedNote): string {
+export function fillNote({ majorEvents }: RunHistory, { t, say, trigger }: TimedNote): string {
   const wins = majorEvents.filter((line) => line.kind === "election.win" && line.t <= t);
   const values = new Map<string, unknown>([
     ...Object.entries(trigger?.data ?? {}),

@@ -4,7 +4,7 @@
 import { MANUAL_FAULT_PREFIX } from "../source.ts";
 import { indexAfter, TICK_MS } from "./by_time.ts";
 import type { FaultPeriod } from "./faults.ts";
-import type { History } from "./history.ts";
+import type { RunHistory } from "./history.ts";
 import { narrateRun } from "./narrator.ts";
 import { fillNote } from "./notes.ts";
 import type { IndexedRun } from "./frame.ts";
@@ -40,7 +40,7 @@ export function isGuess({ headline }: CaptionText): boolean {
 }
 
 /** Returns the faults that the user injected in the web UI, in time order. */
-export function listManualFaults({ faults }: History): FaultPeriod[] {
+export function listManualFaults({ faults }: RunHistory): FaultPeriod[] {
   return faults.all.filter(({ id }) => id.startsWith(MANUAL_FAULT_PREFIX));
 }
 

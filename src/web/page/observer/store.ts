@@ -1,7 +1,7 @@
 // The state of the observer page, and its requests to the server.
 
 import { type Signal, signal } from "@preact/signals";
-import { History } from "../../../actors/observer/history.ts";
+import { ObservedHistory } from "../../../actors/observer/history.ts";
 import type { ObserverUpdate, ProgramInfo, Snapshot } from "../../../actors/observer/protocol.ts";
 import type { TableView } from "../../../actors/observer/visible_actors.ts";
 import { fetchPromptly } from "../client/fetch_promptly.ts";
@@ -28,7 +28,7 @@ export class ObserverStore {
    * The recent measurements of all actors. This field is not a signal, but it changes only when the
    * `snapshot` signal does.
    */
-  readonly history: History = new History();
+  readonly history: ObservedHistory = new ObservedHistory();
   readonly snapshot: Signal<Snapshot | undefined> = signal();
   readonly status: Signal<Status> = signal<Status>("connecting");
   readonly view: Signal<TableView> = signal<TableView>({

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { Limits, Pacer } from "../../../../src/actors/durable/keeper/limits.ts";
+import { Limits, MessagePacer } from "../../../../src/actors/durable/keeper/limits.ts";
 import { Timing } from "../../../../src/actors/durable/keeper/timing.ts";
 import fc from "../../../support/fast_check.ts";
 import { runInVirtualTime } from "../../../support/virtual_time.ts";
@@ -31,7 +31,7 @@ test("Limits admits every attempt within half of maxActive, and loses no slot", 
 
 test("Pacer runs quick tasks together and slow tasks alone, in order", () =>
   runInVirtualTime(async (ctx) => {
-    const pacer = new Pacer();
+    const pacer = new MessagePacer();
     async function countRunning(durations) {
       const counts = [];
       let running = 0;

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, type ActorContext, NoProcError } from "../../../../src/actor.ts";
 import { Limits } from "../../../../src/actors/durable/keeper/limits.ts";
-import { type Next, Scheduler } from "../../../../src/actors/durable/keeper/scheduler.ts";
+import { type Next, WorkScheduler } from "../../../../src/actors/durable/keeper/scheduler.ts";
 import { Timing } from "../../../../src/actors/durable/keeper/timing.ts";
 import { simulate } from "../../../../src/testing.ts";
 import fc from "../../../support/fast_check.ts";
@@ -46,7 +46,7 @@ async function open(
       };
       const timing = new Timing(ctx);
       const source = { list, run, report: () => seen.reports++ };
-      new Scheduler(timing, new Limits(timing, maxActive), source).expect(0);
+      new WorkScheduler(timing, new Limits(timing, maxActive), source).expect(0);
       return {};
     }),
     undefined,
@@ -116,7 +116,11 @@ test("work runs when it is due, and again at each announced time until it succee
         return runs.length > failures ? Promise.resolve("done") : Promise.reject(new Error("no"));
       }
       const timing = new Timing(ctx);
-      const scheduler = new Scheduler(timing, new Limits(timing, 8), { list, run, report() {} });
+      const scheduler = new WorkScheduler(timing, new Limits(timing, 8), {
+        list,
+        run,
+        report() {},
+      });
       for (const { position } of alarms) scheduler.expect(position);
       await ctx.sleep(60_000);
       for (const { due, failures, runs, announced } of alarms) {
@@ -137,7 +141,7 @@ test("a scheduler needs few timers for a simulated hour, and none for removed wo
     t.mock.method(timing, "after", (ms, fn) => after(ms, () => (fired++, fn())));
     const work = { id: "a", key: "a", position: ctx.clock.wall() + 3_600_000, failures: 0 };
     const source = { list: () => [work], run: () => Promise.resolve({ ms: 60_000 }) };
-    const scheduler = new Scheduler(timing, new Limits(timing, 8), source);
+    const scheduler = new WorkScheduler(timing, new Limits(timing, 8), source);
     scheduler.expect(work.position);
     await ctx.sleep(3_601_000);
     assert.deepEqual(scheduler.begun, [work]);

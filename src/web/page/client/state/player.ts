@@ -2,7 +2,7 @@
 
 import { batch, computed, type ReadonlySignal, type Signal, signal } from "@preact/signals";
 import type { TraceLine } from "../../../../lab/run/mod.ts";
-import { History } from "../../history/history.ts";
+import { RunHistory } from "../../history/history.ts";
 import { Pace } from "../../history/pace.ts";
 import type { IndexedRun } from "../../history/frame.ts";
 import type { Step } from "../../history/steps.ts";
@@ -38,12 +38,12 @@ export interface LoadedRun extends IndexedRun {
    * The run as it was before the user injected a fault, and the time of that fault (`from`). The
    * timeline draws this earlier run for comparison.
    */
-  readonly before?: { readonly history: History; readonly from: number };
+  readonly before?: { readonly history: RunHistory; readonly from: number };
 }
 
 /** Builds the indexed history of a trace that was simulated in the background. */
 export function indexTrace({ run, lines }: Trace): IndexedRun {
-  const history = new History(run.peers, run.notes);
+  const history = new RunHistory(run.peers, run.notes);
   history.add(lines, lines.at(-1)?.t ?? 0);
   return { run, history };
 }
@@ -210,7 +210,7 @@ export class Player implements RunListener {
     if (this.#pendingFaults.value === 0) this.#injectedAt = undefined;
     this.#incomingRun = {
       run,
-      history: new History(run.peers, run.notes),
+      history: new RunHistory(run.peers, run.notes),
       ...(shown !== undefined && from !== undefined &&
         { before: { history: shown.history, from } }),
     };
@@ -476,6 +476,6 @@ export class Player implements RunListener {
  * Returns the run time at which playback starts: 0, or the start of the trace if a scenario note
  * describes the cluster's startup.
  */
-function getPlaybackStart(history: History): number {
+function getPlaybackStart(history: RunHistory): number {
   return (history.notes[0]?.t ?? 0) < 0 ? history.start : 0;
 }

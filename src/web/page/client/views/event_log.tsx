@@ -5,7 +5,7 @@ import type { JSX } from "preact";
 import { printable } from "../../../../actors/util/text.ts";
 import type { CheckResult } from "../../../../lab/run/mod.ts";
 import { describeCauses } from "../../history/causes.ts";
-import type { History } from "../../history/history.ts";
+import type { RunHistory } from "../../history/history.ts";
 import { fillNote } from "../../history/notes.ts";
 import { Phrase } from "../phrase.tsx";
 import type { PageState } from "../state/page_state.ts";
@@ -115,7 +115,7 @@ export function FailedChecks({ stage }: { readonly stage: PageState }): JSX.Elem
 
 /** Returns a failed check for each epoch that more than one peer has won. */
 function describeViolations(
-  { violations }: History,
+  { violations }: RunHistory,
 ): readonly Pick<CheckResult, "check" | "message" | "evidence">[] {
   return violations.map(({ epoch, winners }) => ({
     check: "one-winner-per-epoch",

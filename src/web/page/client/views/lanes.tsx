@@ -7,7 +7,7 @@ import { useEffect, useMemo, useRef } from "preact/hooks";
 import { DEFAULT_PEERS } from "../../../../p2p/cluster/targets.ts";
 import { clockTime, exactTime } from "../../../../actors/observer/time_of_day.ts";
 import type { TraceLine } from "../../../../lab/run/mod.ts";
-import type { History, RolePeriod } from "../../history/history.ts";
+import type { RolePeriod, RunHistory } from "../../history/history.ts";
 import type { Source } from "../../source.ts";
 import type { PageState } from "../state/page_state.ts";
 import { formatAxisTime } from "../times.ts";
@@ -154,7 +154,7 @@ function inView({ from, to }: Pick<RolePeriod, "from" | "to">, plan: ChartLayout
  */
 function drawPeers(
   { context, colours }: DrawingSurface,
-  { lanes }: History,
+  { lanes }: RunHistory,
   plan: ChartLayout,
   completeUntil: number,
 ): void {
@@ -219,7 +219,7 @@ function drawMarker(
 /** Shades the lanes of the peers that each fault affects, and labels the fault above the lanes. */
 function drawFaults(
   { context, colours }: DrawingSurface,
-  { faults, peers: all }: History,
+  { faults, peers: all }: RunHistory,
   plan: ChartLayout,
 ): void {
   const { x, lane } = plan;
@@ -247,7 +247,7 @@ function drawFaults(
 /** Draws each election message as a line from the sender's lane to the receiver's lane. */
 function drawElections(
   { context, colours }: DrawingSurface,
-  history: History,
+  history: RunHistory,
   plan: ChartLayout,
 ): void {
   const { x, lane } = plan;
@@ -274,7 +274,7 @@ function drawElections(
  */
 function drawCausalChain(
   { context, colours }: DrawingSurface,
-  { peers }: History,
+  { peers }: RunHistory,
   { x, lane, from, to }: ChartLayout,
   chain: readonly TraceLine[],
 ): void {
@@ -302,7 +302,7 @@ function drawCausalChain(
  */
 function drawPreviousRun(
   { context, colours }: DrawingSurface,
-  { lanes }: History,
+  { lanes }: RunHistory,
   plan: ChartLayout,
   since: number,
 ): void {

@@ -3,7 +3,7 @@
 
 import type { JSX } from "preact";
 import { useMemo } from "preact/hooks";
-import type { History } from "../../history/history.ts";
+import type { RunHistory } from "../../history/history.ts";
 import type { Span } from "../../history/pace.ts";
 import { listLeadershipPeriods } from "../../history/frame.ts";
 import { Lanes } from "./lanes.tsx";
@@ -17,7 +17,7 @@ import { formatRunTime, formatSeconds } from "../times.ts";
  */
 export function LeadershipStrip(
   { history, range: { from, to }, until, t }: {
-    readonly history: History;
+    readonly history: RunHistory;
     readonly range: Span;
     readonly until: number;
     readonly t: number;
