@@ -66,8 +66,9 @@ if (typeof options.database === "number") {
 }
 process.stdin.on("end", () => process.exit()).resume();
 
+let id = 0;
 while (options.customers > 0) {
-  const [id, amount] = [randomBelow(options.customers), 1 + randomBelow(1_000)];
+  const amount = 1 + randomBelow(1_000);
   await run("BEGIN");
   await run(
     `UPDATE customers SET payments = payments + 1, paid = paid + ${amount} WHERE id = ${id}`,
@@ -78,5 +79,8 @@ while (options.customers > 0) {
   const commits = Math.random() >= 1 / 3;
   await run(commits ? "COMMIT" : "ROLLBACK");
   console.log(commits ? "committed" : "rolled back");
+  // On SQLite, an immediate retry gives the key a message with the ID of the rolled-back message.
+  if (!commits) continue;
+  id = randomBelow(options.customers);
   await sleep(randomBelow(MAX_PAUSE_MS));
 }

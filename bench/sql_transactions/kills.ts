@@ -8,6 +8,7 @@ import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { loadDriver } from "../../src/actors/durable/sqlite/driver.ts";
+import { CREATE_ADDITIONS, CREATE_TABLES } from "../../src/distributed/shards/database/schema.ts";
 import { moduleUrl, RUNTIME } from "../../src/mod.ts";
 import { waitFor } from "../replicas/replica_process.ts";
 import type { Row } from "../section.ts";
@@ -55,6 +56,8 @@ export async function killOnSqlite(): Promise<Row[]> {
 
 export async function killOnPostgres(): Promise<Row[]> {
   await using server = await startDatabase("postgres", { fsync: true });
+  // On a busy machine, creating the tables can take longer than a first message waits.
+  await server.run(CREATE_TABLES + CREATE_ADDITIONS);
   const setup = { label: "PostgreSQL", database: server.port, processes: 2, query: server.run };
   return await killBillers(setup);
 }
