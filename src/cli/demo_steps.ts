@@ -20,7 +20,6 @@ import {
 import { pause, unlessAborted } from "./waiting.ts";
 import { isError } from "../actors/util/is_error.ts";
 
-/** The cluster, files and output functions that the demo steps share. */
 interface DemoContext {
   readonly cluster: Cluster;
   readonly files: DemoFiles;
@@ -43,10 +42,6 @@ const CATALOGUE_POLL_MS = 25;
 /** The demo stops waiting for the file index if the index has not grown for this long. */
 const CATALOGUE_IDLE_TIMEOUT_MS = 5_000;
 
-/**
- * Runs the demo: waits for an election, lists, searches and downloads files, crashes the tracker,
- * and downloads again after the failover.
- */
 export async function runDemoSteps(stage: DemoContext): Promise<void> {
   const { cluster, signal, print, show, pauseForReader } = stage;
   const first = await cluster.tracker({ signal });
@@ -91,10 +86,7 @@ export async function runDemoSteps(stage: DemoContext): Promise<void> {
   );
 }
 
-/**
- * Returns a suffix such as `, elected by 3 of 5 votes`, or an empty string if the votes of `epoch`
- * are unknown.
- */
+/** Returns an empty string if the votes of `epoch` are unknown. */
 function formatVotes({ elections, cluster }: DemoContext, epoch: number): string {
   const votes = elections.votes(epoch);
   return votes === undefined ? "" : `, elected by ${votes} of ${cluster.peers.length} votes`;
@@ -134,10 +126,7 @@ async function waitForFullCatalogue(
   return seen;
 }
 
-/**
- * Searches for a file name that two peers use for different contents, and checks that both versions
- * are found.
- */
+/** Two peers use this file name for different contents, so both versions must be found. */
 async function searchNotes({ cluster, checks, signal, print }: DemoContext): Promise<void> {
   const found = await unlessAborted(cluster.peer("peer-4").search(NOTES), signal);
   const versions = found.map(({ fileId, holders }) =>
@@ -151,10 +140,7 @@ async function searchNotes({ cluster, checks, signal, print }: DemoContext): Pro
   );
 }
 
-/**
- * Makes `peer` download `file` (a name or file ID) with a progress bar, and prints the speed under
- * the display name `name`.
- */
+/** `file` is a name or a file ID, and `name` is the name to display. */
 async function download(
   { cluster, region, signal, print, reportProgress }: DemoContext,
   peer: string,
@@ -189,10 +175,7 @@ async function download(
   }
 }
 
-/**
- * Checks that a downloaded file has the same SHA-256 hash as the original that the peer `source`
- * shares.
- */
+/** Compares the SHA-256 hash with that of the original, which the peer `source` shares. */
 async function verifyDownload(
   { cluster, checks, signal, print }: DemoContext,
   done: Downloaded,
@@ -212,10 +195,6 @@ async function verifyDownload(
   );
 }
 
-/**
- * Crashes the tracker, waits for its successor and prints the failover time. Checks that the epoch
- * has increased, and returns the new tracker.
- */
 async function crashTracker(stage: DemoContext, old: Agreement): Promise<Agreement> {
   const { cluster, checks, elections, signal, print, reportProgress } = stage;
   const from = performance.now();
@@ -267,10 +246,7 @@ async function downloadAgain(
   await verifyDownload(stage, done, source, FILM);
 }
 
-/**
- * Downloads and verifies the empty file and the file in a subfolder, using a peer other than
- * `peer`.
- */
+/** Downloads and verifies two small files, using a peer other than `peer`. */
 async function downloadSmallFiles(stage: DemoContext, peer: string): Promise<void> {
   const asking = ["peer-1", "peer-2"].find((id) => id !== peer) ?? "peer-1";
   await verifyDownload(stage, await download(stage, asking, EMPTY, EMPTY), "peer-3", EMPTY);
@@ -292,13 +268,7 @@ export class Checks {
     this.#print = print;
   }
 
-  /**
-   * Prints and counts the result of one check.
-   *
-   * @param text the description of the check
-   * @param held whether the check passed
-   * @param seen the actual result, which is printed if the check failed
-   */
+  /** `seen` is the actual result, which is printed only if the check failed. */
   check(text: string, held: boolean, seen = ""): void {
     if (held) this.#passed++;
     else this.#failed++;
@@ -316,32 +286,23 @@ export class Checks {
 
 const MIB = 1024 * 1024;
 
-/** The name of the large file whose download the demo shows. */
 const FILM = "film.bin";
-/**
- * The default size of the large file: big enough to show a moving progress bar, and small enough to
- * download quickly.
- */
+/** Big enough to show a moving progress bar, and small enough to download quickly. */
 export const DEFAULT_FILM_BYTES: number = 96 * MIB;
 /** A file of a few MiB whose size is not a multiple of the chunk size. */
 const ALBUM = "album.zip";
 /** The name that two peers use for different contents. */
 const NOTES = "notes.txt";
-/** The name of the zero-length file. */
 const EMPTY = "empty.txt";
 /** The name of the file that is in a subfolder. */
 const SONG = "music/song.txt";
 
-/** Describes the files that were created for the demo. */
 interface DemoFiles {
   /** The number of distinct contents for each file name, which `list net` is expected to show. */
   readonly versions: ReadonlyMap<string, number>;
 }
 
-/**
- * Creates the shared folders of five peers, with unique, common, conflicting, empty, nested and
- * large files.
- */
+/** Gives five peers unique, common, conflicting, empty, nested and large files. */
 export async function makeDemoFiles(
   shared: string,
   filmSize: number,
@@ -367,9 +328,6 @@ export async function makeDemoFiles(
   return { versions: countVersions(small) };
 }
 
-/**
- * Returns the number of distinct contents for each demo file name, including the two large files.
- */
 function countVersions(small: readonly (readonly [number, string, string])[]): Map<string, number> {
   const contents = new Map([ALBUM, FILM].map((name) => [name, new Set([""])]));
   for (const [, name, content] of small) {
@@ -378,10 +336,7 @@ function countVersions(small: readonly (readonly [number, string, string])[]): M
   return new Map([...contents].map(([name, versions]) => [name, versions.size]));
 }
 
-/**
- * Writes `size` random bytes to a file in the first peer's shared folder, and copies the file to
- * the second peer's folder.
- */
+/** Both peers get the same `size` random bytes. */
 async function writeToTwoPeers(
   shared: string,
   name: string,

@@ -30,7 +30,6 @@ const USAGE_ERROR_CODES: ReadonlySet<string> = new Set([
   "refused_fault",
 ]);
 
-/** Returns the process exit code for a command that failed with `error`. */
 export function exitCodeOf(error: unknown): number {
   if (error instanceof Interrupted) return error.exitCode;
   const code = codeOf(error);
@@ -41,10 +40,7 @@ export function exitCodeOf(error: unknown): number {
   return error instanceof TroupeError ? EXIT.failed : EXIT.internal;
 }
 
-/**
- * Unwraps a `SuppressedError` and returns the original error, for the case that cleanup also
- * failed.
- */
+/** Returns the original error if cleanup also failed. */
 export function unwrapSuppressed(error: unknown): unknown {
   let first = error;
   while (isError(first) && first.name === "SuppressedError" && "suppressed" in first) {

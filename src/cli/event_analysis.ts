@@ -34,7 +34,6 @@ export class ElectionLog {
     }
   }
 
-  /** Records that `peer` was the tracker in `epoch`. */
   recordTracker(peer: string, epoch: number): void {
     this.#trackers.set(epoch, (this.#trackers.get(epoch) ?? new Set()).add(peer));
   }
@@ -80,15 +79,11 @@ export class ElectionLog {
   }
 }
 
-/** Returns whether the event reports that a peer has the tracker role. */
 function isTracker({ kind, data }: SystemEvent): boolean {
   return kind === "peer.role" && data["role"] === "tracker";
 }
 
-/**
- * Returns whether the event is a pre-vote or vote request, which shows that a peer has detected the
- * loss of the tracker.
- */
+/** A pre-vote or vote request shows that a peer has detected the loss of the tracker. */
 function isVoteRequest({ kind }: SystemEvent): boolean {
   return kind === "election.prevote" || kind === "election.candidate";
 }
@@ -183,10 +178,7 @@ export const OVERLOAD_EVENT_KINDS: readonly string[] = [
  * loses its lease although no fault was injected, and the event loops of at least two peers lag.
  */
 export class OverloadDetector {
-  /**
-   * The event loop lag of each peer in milliseconds, and the time at which that measurement
-   * expires.
-   */
+  /** Each peer's event loop lag in milliseconds, and the time at which it expires. */
   readonly #lagByPeer = new Map<string, { readonly ms: number; readonly until: number }>();
   /** The IDs of the active faults. */
   readonly #faults = new Set<unknown>();
@@ -222,10 +214,7 @@ export class OverloadDetector {
     return { at: this.#leaseLostAt, lateMs: Math.round(Math.max(...late.map(({ ms }) => ms))) };
   }
 
-  /**
-   * Returns the overload warning the first time that overload is detected, and `undefined`
-   * otherwise.
-   */
+  /** Returns the warning only the first time that overload is detected. */
   takeWarning(): string | undefined {
     const { overload } = this;
     if (overload === undefined || this.#hasWarned) return undefined;
@@ -234,7 +223,6 @@ export class OverloadDetector {
   }
 }
 
-/** Returns the warning for a machine whose threads lag by `lateMs` milliseconds. */
 export function formatOverloadWarning(lateMs: number): string {
   return `this machine is overloaded: threads run ${lateMs} ms late, so healthy trackers lose their lease. ` +
     "Use fewer peers, or start the cluster with --profile crowd for longer timeouts.";

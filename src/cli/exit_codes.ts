@@ -40,7 +40,6 @@ const ROWS = {
   terminated: { code: 143, means: "The process received SIGTERM." },
 } as const;
 
-/** An exit code and its meaning. */
 interface ExitCode {
   readonly code: number;
   /** The short description in `troupe --help`. Codes without it are not listed there. */

@@ -13,7 +13,6 @@ import type { CliCommand, CommandContext } from "./command.ts";
 import { quantile, sorted } from "../../lab/statistics/distribution.ts";
 import { pluralize } from "../../actors/util/text.ts";
 
-/** The `troupe bench` command, which benchmarks a temporary cluster of five peers. */
 export const bench: CliCommand = {
   examples: [
     [
@@ -54,10 +53,7 @@ interface BenchResults {
   readonly copyMs: readonly number[];
 }
 
-/**
- * Starts a cluster of five peers in `dir` and times its startup. Then times `rounds` downloads of a
- * file of `bytes` bytes, and `rounds` failovers.
- */
+/** Times the startup of five peers, `rounds` downloads and `rounds` failovers. */
 async function measure(
   dir: string,
   rounds: number,

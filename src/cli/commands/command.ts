@@ -6,10 +6,7 @@ import type { Io, Style } from "../io.ts";
 /** The context that every command gets besides its own options. */
 export interface CommandContext {
   readonly io: Io;
-  /**
-   * Aborted when the process is asked to stop. The command must then release its resources and
-   * return.
-   */
+  /** Aborted on a request to stop. The command must then release its resources and return. */
   readonly signal: AbortSignal;
   /**
    * Acts as if the process had received SIGINT. The console needs this because it puts the terminal
@@ -21,12 +18,8 @@ export interface CommandContext {
   readonly err: Style;
   /** Whether `--quiet` is set, which suppresses everything except results. */
   readonly quiet: boolean;
-  /**
-   * Whether `--json` is set, which prints each result as one line of JSON. See
-   * {@linkcode jsonLine}.
-   */
+  /** Whether `--json` is set, which prints each result as one line of JSON. */
   readonly json: boolean;
-  /** The positional arguments of the command. */
   readonly args: readonly string[];
 }
 
@@ -49,16 +42,12 @@ export interface CliCommand {
    * even during a long computation. Such a command must write its files atomically.
    */
   readonly needsNoCleanup?: true;
-  /** Declares the command's options and arguments. */
   configure(command: Command): void;
   /** Runs the command with the parsed `options` and returns the exit code. */
   run(options: Readonly<Record<string, unknown>>, context: CommandContext): Promise<number>;
 }
 
-/**
- * Prints a warning to stderr about an option that has no effect. This is not an error, because
- * existing scripts may pass the option.
- */
+/** An option without effect is only a warning, because existing scripts may pass it. */
 export function warnUnusedOption({ io, err, quiet }: CommandContext, message: string): void {
   if (!quiet) io.stderr.write(`${err.yellow(message)}\n`);
 }

@@ -8,7 +8,6 @@ import type { CliCommand, HelpGroup } from "./command.ts";
  */
 interface ListedCommand {
   readonly name: string;
-  /** The heading under which the help lists the command. */
   readonly group: HelpGroup;
   /** The operands as the help shows them, such as `<file...>`. Omitted if there are none. */
   readonly operands?: string;
@@ -323,10 +322,7 @@ export const COMMANDS: readonly ListedCommand[] = [
   },
 ];
 
-/**
- * Loads the commands whose names appear in `words`, and returns them by name. If `words` is
- * omitted, loads all commands.
- */
+/** Loads the commands that `words` names (default: all), and returns them by name. */
 export async function loadCommands(
   words: readonly string[] = COMMANDS.map(({ name }) => name),
 ): Promise<ReadonlyMap<string, CliCommand>> {

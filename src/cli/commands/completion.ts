@@ -6,7 +6,6 @@ import { EXIT } from "../exit_codes.ts";
 import { jsonLine } from "../text/json.ts";
 import type { CliCommand } from "./command.ts";
 
-/** The shells that `troupe completion` supports. */
 const SHELLS = ["bash", "zsh", "fish"] as const;
 type Shell = (typeof SHELLS)[number];
 
@@ -44,7 +43,6 @@ complete -c troupe -f -a '(__troupe)'
 `,
 };
 
-/** The `troupe completion` command, which prints the completion script for a shell. */
 export const completion: CliCommand = {
   examples: [
     ["source <(troupe completion bash)", "enable completion in the current shell"],

@@ -36,7 +36,6 @@ const STEP_PAUSE_MS = 900;
 /** The process exits forcibly if the cluster takes longer than this to shut down. */
 const CLOSE_TIMEOUT_MS = 4_000;
 
-/** Returns the commands that are suggested at the end of the demo. */
 function formatNextSteps(called: string): string {
   const lines = [
     ["up", "start your own cluster with a console"],
@@ -46,7 +45,6 @@ function formatNextSteps(called: string): string {
   return `Try:  ${lines.join("\n      ")}`;
 }
 
-/** The `troupe demo` command, a self-checking tour of election, file sharing and failover. */
 export const demo: CliCommand = {
   examples: [
     ["troupe demo", "run the tour; exits with code 1 if a check fails"],
@@ -62,10 +60,7 @@ export const demo: CliCommand = {
   run: (options, context) => runDemo(Number(options["size"]), context),
 };
 
-/**
- * Runs the demo in a temporary folder, prints the results of its checks, and returns the exit code.
- * `filmSize` is the size of the large sample file in bytes.
- */
+/** `filmSize` is the size of the large sample file in bytes. Returns the exit code. */
 async function runDemo(filmSize: number, context: CommandContext): Promise<number> {
   const { io, json } = context;
   const start = performance.now();
@@ -137,10 +132,6 @@ interface DemoOutput {
   readonly logEvent: (text: string, agoMs: number) => void;
 }
 
-/**
- * Creates the sample files in `folder` and starts five peers. Runs the demo steps while printing
- * the main events, and then stops the cluster.
- */
 async function runOnNewCluster(
   context: CommandContext,
   folder: string,
@@ -210,10 +201,7 @@ async function runOnNewCluster(
   }
 }
 
-/**
- * Returns whether the load average exceeds the number of cores. Under such load, peers would
- * mistake a slow tracker for a failed one.
- */
+/** Under such load, peers would mistake a slow tracker for a failed one. */
 function isBusy(): boolean {
   return (loadavg()[0] ?? 0) > availableParallelism();
 }
@@ -243,16 +231,10 @@ async function closeOrExit(cluster: Cluster, { io }: CommandContext): Promise<vo
   io.exit(EXIT.failed);
 }
 
-/**
- * How long an event is buffered to wait for earlier events, which may arrive later from other
- * threads.
- */
+/** How long an event waits for earlier events, which may arrive later from other threads. */
 const REORDER_WINDOW_MS = 150;
 
-/**
- * Briefly buffers output from several threads, and emits it in timestamp order instead of arrival
- * order.
- */
+/** Briefly buffers output from several threads, and emits it in timestamp order. */
 export class ReorderBuffer implements Disposable {
   readonly #waiting: { readonly at: number; readonly print: () => void }[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;

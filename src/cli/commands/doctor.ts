@@ -24,7 +24,6 @@ import { jsonLine } from "../text/json.ts";
 import { VERSION } from "../../actors/util/version.ts";
 import type { CliCommand } from "./command.ts";
 
-/** The `troupe doctor` command, which checks the runtime and the machine. */
 export const doctor: CliCommand = {
   examples: [
     ["troupe doctor", "check this machine; exits with code 1 if a required check fails"],
@@ -50,13 +49,11 @@ export const doctor: CliCommand = {
   },
 };
 
-/** The result of one check. */
 interface Finding {
   readonly what: string;
   /** `wrong` fails the command. `missing` is a warning that affects only some features. */
   readonly state: "ok" | "missing" | "wrong";
   readonly found: string;
-  /** Advice on how to fix the problem. */
   readonly hint?: string;
 }
 
@@ -64,7 +61,6 @@ interface Finding {
 const BYTES_PER_THREAD = 13 * 1024 * 1024;
 const THREAD_START_TIMEOUT_MS = 10_000;
 
-/** Runs all checks and returns their results. */
 async function runChecks(io: Io): Promise<Finding[]> {
   return [
     { what: "troupe", state: "ok", found: VERSION },
@@ -96,10 +92,7 @@ export function checkRuntime(
   return { what: "runtime", state: "wrong", found, hint: `troupe needs ${needed} or later.` };
 }
 
-/**
- * Reports the number of cores and the free memory. Warns if the memory is too low for 16 worker
- * threads.
- */
+/** Warns if the free memory is too low for 16 worker threads. */
 function checkMemory(): Finding {
   const cores = availableParallelism();
   const free = freemem();
@@ -115,7 +108,6 @@ function checkMemory(): Finding {
   };
 }
 
-/** Checks that a worker thread starts and sends a message. */
 async function checkThreads(): Promise<Finding> {
   const began = performance.now();
   const code = 'import { parentPort } from "node:worker_threads"; parentPort.postMessage("here");';
@@ -159,11 +151,7 @@ async function measureTimerLag(): Promise<number> {
   return latest;
 }
 
-/**
- * Checks whether timers are punctual enough for elections.
- *
- * @param maxDelayMs the largest measured timer delay, in milliseconds
- */
+/** `maxDelayMs` is the largest measured delay. Elections need punctual timers. */
 export function checkTimerLag(maxDelayMs: number): Finding {
   const { timeoutMin } = PROFILES.default;
   const found = `timers fired at most ${Math.round(maxDelayMs)} ms late`;
@@ -197,7 +185,6 @@ async function checkControlSocket(env: Io["env"]): Promise<Finding> {
   }
 }
 
-/** Checks that runs can be saved under the working directory. */
 function checkRunsFolder(cwd: string): Finding {
   const what = "runs";
   const runs = join(cwd, PRIVATE_FOLDER, "runs");

@@ -12,7 +12,6 @@ import { manualPage } from "../paths.ts";
 import { jsonLine } from "../text/json.ts";
 import type { CliCommand } from "./command.ts";
 
-/** The `troupe explain` command, which prints the definition of a term, code, event or check. */
 export const explain: CliCommand = {
   examples: [
     ["troupe explain lease", "explain a term"],
@@ -52,7 +51,6 @@ export const explain: CliCommand = {
   },
 };
 
-/** The explanation of a word. */
 interface Explanation {
   readonly kind: "word" | "error" | "event" | "exit code" | "check" | "statistic" | "mutant";
   readonly name: string;
@@ -63,7 +61,6 @@ interface Explanation {
   readonly page?: string;
 }
 
-/** Returns every word that `troupe explain` knows. */
 function listExplainableWords(): string[] {
   return [
     ...TOPICS.flatMap(({ name, also = [] }) => [name, ...also]),
@@ -88,15 +85,11 @@ export function lookup(word: string): Explanation | undefined {
   return spelled === undefined ? undefined : lookupExactly(spelled);
 }
 
-/** Converts `term` to lower case and removes its word separators. */
 function normalizeTerm(term: string): string {
   return term.toLowerCase().replaceAll(/[\s_.-]+/g, "");
 }
 
-/**
- * Looks up `name` both as an identifier, such as an error code, and as a glossary term. Combines
- * the explanations if both exist.
- */
+/** Combines the explanations if `name` is both an identifier and a glossary term. */
 function lookupExactly(name: string): Explanation | undefined {
   const [named, defined] = [lookupIdentifier(name), findGlossaryEntry(name)];
   if (defined === undefined) return named;
@@ -106,10 +99,7 @@ function lookupExactly(name: string): Explanation | undefined {
     : { ...named, text: `${named.text}\n  As a term: ${text}`, page: `${page}.md` };
 }
 
-/**
- * Looks up `name` as an error code, exit code, check, statistic, mutant or event kind, but not in
- * the glossary.
- */
+/** Looks up everything except glossary terms. */
 function lookupIdentifier(name: string): Explanation | undefined {
   const text = getOwn(CODES, name.toLowerCase());
   if (text !== undefined) return { kind: "error", name: name.toLowerCase(), text };
@@ -121,18 +111,12 @@ function lookupIdentifier(name: string): Explanation | undefined {
     : { kind: topic.kind, name: topic.name, text: formatTopic(topic) };
 }
 
-/**
- * Formats the explanation of a check, statistic or mutant, with its alternative names and details.
- */
 function formatTopic({ also = [], description, more = [] }: Topic): string {
   const invariant = also.length > 0 ? ` (${also.join(", ")})` : "";
   return [`${description}${invariant}`, ...more].join("\n  ");
 }
 
-/**
- * Looks up an event by its kind, such as `election.lease_lost`, or by a short form, such as
- * `lease_lost` or `lease lost`.
- */
+/** Accepts `election.lease_lost`, or a short form such as `lease_lost` or `lease lost`. */
 function lookupEvent(word: string): Explanation | undefined {
   const name = resolveEventKind(word.toLowerCase().replaceAll(/[\s-]+/g, "_")) ?? "";
   const row = EVENTS.get(name);

@@ -62,7 +62,6 @@ test("never returns the same number twice, even if the counter is paused", () =>
   }, { faults: true }));
 `;
 
-/** The `troupe init` command, which creates a sample actor, test, scenario and shared folders. */
 export const init: CliCommand = {
   examples: [
     ["troupe init", "create the sample files in the current directory"],
@@ -99,10 +98,7 @@ export const init: CliCommand = {
   },
 };
 
-/**
- * Returns suggested commands for the new files in `folder`, which is relative to the working
- * directory.
- */
+/** `folder` is relative to the working directory. */
 function nextSteps(folder: string, { called, runtime }: Io): string {
   const at = (path: string): string => shellWord(join(folder, path).replace(/^-/, "./-"));
   const runs = runtime.startsWith("deno") ? "deno run -A" : "node";

@@ -12,16 +12,8 @@ import type { PeerView } from "../../p2p/cluster/api.ts";
 /** How long tab completion waits for the network's file names before it uses the cached names. */
 const COMPLETION_TIMEOUT_MS = 300;
 
-/**
- * Why an interactive console exited: a command, the end of input, a repeated Ctrl-C, or the abort
- * signal.
- */
 type ConsoleExitReason = "quit" | "input" | "interrupt" | "signal";
 
-/**
- * Runs an interactive console with a prompt, history and completion. Resolves when the console
- * exits.
- */
 export async function runInteractive(
   session: ConsoleSession,
   io: Io,
@@ -110,7 +102,6 @@ export async function runInteractive(
   show();
   const end = await left;
   session.quitting = true;
-  // Cancel the running command and all downloads when the console exits.
   running?.abort();
   for (const download of session.downloads) download.abort(new Error("the console was closed"));
   return end;
@@ -122,10 +113,7 @@ function isInputClosed({ stdin }: Io): boolean {
   return readableEnded === true || destroyed === true;
 }
 
-/**
- * Handles keyboard shortcuts. Ctrl-O toggles notices, Ctrl-T prints a status line, and Alt with a
- * digit switches to that peer.
- */
+/** Ctrl-O toggles notices, Ctrl-T prints a status line, and Alt+digit switches peers. */
 function handleShortcut(
   session: ConsoleSession,
   name: string,
@@ -181,10 +169,7 @@ function completeWithNetworkNames(
   return cacheFileNames(session).then(() => complete(line, known()));
 }
 
-/**
- * Fetches the network's file names for tab completion. Gives up silently after an error or a short
- * timeout.
- */
+/** Gives up silently after an error or a short timeout. */
 async function cacheFileNames(session: ConsoleSession): Promise<void> {
   try {
     const network = session.handle.network();

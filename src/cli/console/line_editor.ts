@@ -12,7 +12,6 @@ import { CONSOLE_COMMANDS } from "./commands/console_commands.ts";
 import { quoteWord, splitLine } from "./run_line.ts";
 import type { ArgumentKind, ConsoleCommand } from "./session.ts";
 
-/** The callbacks of a {@linkcode LineEditor}. */
 interface LineEditorEvents {
   line(line: string): void;
   /** Called for Ctrl-C on an empty line. */
@@ -125,17 +124,13 @@ export class LineEditor implements Disposable {
     region.attach(promptLine(rl, () => this.#closed));
   }
 
-  /** Sets the prompt, and redraws it if it has changed. */
   prompt(text: string): void {
     if (this.#question !== undefined || this.#closed || text === this.#rl.getPrompt()) return;
     this.#rl.setPrompt(text);
     this.#region.redraw();
   }
 
-  /**
-   * Asks a question and resolves with the answer, or with `undefined` if the user cancels with
-   * Ctrl-C, Esc or Ctrl-D.
-   */
+  /** Resolves with `undefined` if the user cancels with Ctrl-C, Esc or Ctrl-D. */
   ask(question: string): Promise<string | undefined> {
     if (this.#closed) return Promise.resolve(undefined);
     return new Promise((resolve) => {
@@ -177,7 +172,6 @@ export class LineEditor implements Disposable {
     process.kill(0, "SIGTSTP");
   }
 
-  /** Resolves the pending `ask()` call, if any, with `answer`, and restores the normal prompt. */
   #resolveQuestion(answer: string | undefined): void {
     const question = this.#question;
     if (question === undefined) return;
@@ -234,10 +228,7 @@ function handleResize(rl: Interface): void {
   setPreviousRows(rl, rl.getCursorPos().rows);
 }
 
-/**
- * Sets readline's internal `prevRows`, the number of rows that it moves the cursor up before it
- * redraws.
- */
+/** Sets readline's internal count of rows that it moves the cursor up before a redraw. */
 function setPreviousRows(rl: Interface, rows: number): void {
   (rl as { prevRows?: number }).prevRows = rows;
 }
@@ -246,7 +237,6 @@ function cursorUp(rows: number): string {
   return rows === 0 ? "" : `\x1b[${rows}A`;
 }
 
-/** The peer IDs and file names that tab completion can offer. */
 export interface CompletionCandidates {
   readonly peers: readonly string[];
   readonly files: readonly string[];
@@ -294,10 +284,7 @@ function findCommandAtCursor(
   return undefined;
 }
 
-/**
- * Returns the completions of one argument. `value` is the text typed so far, and `raw` is the same
- * text with its quotes.
- */
+/** `value` is the text typed so far, and `raw` is the same text with its quotes. */
 function completeArgument(
   kind: ArgumentKind | undefined,
   value: string,
@@ -316,10 +303,7 @@ function completeArgument(
   );
 }
 
-/**
- * Returns the peer names to offer: bare numbers if `typed` starts with a digit, and otherwise the
- * IDs and `tracker`.
- */
+/** Offers bare numbers if `typed` starts with a digit. */
 function peerNames(peers: readonly string[], typed: string): readonly string[] {
   return /^\d/.test(typed)
     ? peers.map((peer) => peer.replace(/^peer-/, ""))
@@ -350,10 +334,7 @@ export class CommandHistory {
     return this.#lines;
   }
 
-  /**
-   * Appends `line` to the history file, which only the current user can read. Skips empty and
-   * repeated lines.
-   */
+  /** Skips empty and repeated lines. Only the current user can read the file. */
   add(line: string): void {
     const text = line.trim();
     if (text === "" || text.length > MAX_HISTORY_LINE_LENGTH || text === this.#lines.at(-1)) return;
@@ -365,10 +346,7 @@ export class CommandHistory {
     }
   }
 
-  /**
-   * Loads the most recent lines of the history file, and trims the file if it has grown too long.
-   * Returns no lines on an error.
-   */
+  /** Also trims the file if it has grown too long. Returns no lines on an error. */
   #read(): string[] {
     try {
       makeFolder(dirname(this.#path), 0o700);

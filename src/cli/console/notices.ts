@@ -14,7 +14,6 @@ import { OverloadDetector, TakeoverExplainer } from "../event_analysis.ts";
 export type NoticeLevel = "headline" | "detail" | "off";
 export const NOTICE_LEVELS: readonly NoticeLevel[] = ["headline", "detail", "off"];
 
-/** The console state that determines which events are printed. */
 export interface NoticeFilter {
   readonly peer: string;
   readonly noticeLevel: NoticeLevel;
@@ -65,10 +64,7 @@ export class NoticeFormatter {
   readonly #takeovers: TakeoverExplainer;
   readonly #faults = new FaultDescriptions();
   readonly #overloadDetector = new OverloadDetector();
-  /**
-   * The last printed role of each peer. It suppresses repeated notices, such as "no tracker" after
-   * every failed election.
-   */
+  /** Each peer's last printed role, so that "no tracker" is not repeated at every election. */
   readonly #roles = new Map<unknown, string | undefined>();
 
   /** @param peers returns the state of every peer, in the order of the voter set */
@@ -93,10 +89,7 @@ export class NoticeFormatter {
     return lines;
   }
 
-  /**
-   * Returns whether a `peer.role` event has the same text as that peer's previous role event, and
-   * remembers the new text.
-   */
+  /** Compares a `peer.role` event with that peer's previous one, and remembers its text. */
   #isRepeated(event: SystemEvent): boolean {
     if (event.kind !== "peer.role") return false;
     const { peer } = event.data;

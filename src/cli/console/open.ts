@@ -24,28 +24,23 @@ const EMPTY_INPUT_NOTE =
   "standard input is empty, so the cluster stops; use --no-console to keep it running, " +
   "or --detach to run it in the background";
 
-/** The cluster, output and lifetime of a console. */
 export interface ConsoleEnvironment {
   readonly cluster: CliCluster;
   readonly faultCommands: FaultCommands;
   readonly region: LiveRegion;
   readonly context: CommandContext;
-  /** The signal that ends the console: when it is aborted, the console must exit. */
+  /** The console must exit when this signal is aborted. */
   readonly ends: AbortSignal;
-  /**
-   * The cluster and peer to which the console is attached, if the cluster runs in another process.
-   */
+  /** Set if the cluster runs in another process. */
   readonly guest?: AttachTarget;
 }
 
-/** The result of running a console. */
 interface ConsoleResult {
   readonly exitCode: number;
   /** Whether the console exited because of a command, such as `quit`. */
   readonly quit: boolean;
 }
 
-/** Runs an interactive console on the terminal until it exits. */
 export async function runTerminalConsole(environment: ConsoleEnvironment): Promise<ConsoleResult> {
   const { cluster, faultCommands, region, context, ends, guest } = environment;
   const { io, out } = context;
@@ -112,10 +107,7 @@ export async function runScriptConsole(
   return { exitCode: isReady && end.failed === 0 ? EXIT.ok : EXIT.failed, quit: end.quit };
 }
 
-/**
- * Prints the major events of the cluster, without reading commands, until the signal
- * `environment.ends` is aborted.
- */
+/** Prints the major events until `environment.ends` is aborted. */
 export async function runWithoutConsole(environment: ConsoleEnvironment): Promise<number> {
   using _notices = printNotices(environment, () => ({ peer: "", noticeLevel: "headline" }));
   await waitForAbort(environment.ends);
@@ -154,12 +146,7 @@ function hasTracker(cluster: ConsoleSession["cluster"], signal: AbortSignal): Pr
   return found.then(() => true, () => false);
 }
 
-/**
- * Prints the cluster's events as they happen, until the result is disposed of. Prints nothing with
- * `--quiet`.
- *
- * @param getFilter returns the current filter, which selects the events to print
- */
+/** Prints events until the result is disposed of. Prints nothing with `--quiet`. */
 function printNotices(
   { cluster, region, context }: ConsoleEnvironment,
   getFilter: () => NoticeFilter,

@@ -12,7 +12,6 @@ import {
 } from "./session.ts";
 import { applyEndOfFlags, checkFlags, type TypedWord } from "./words.ts";
 
-/** A command and the arguments that follow its name. */
 interface MatchedCommand {
   readonly command: ConsoleCommand;
   readonly args: readonly string[];
@@ -95,10 +94,7 @@ const COMMAND_SYNONYMS: ReadonlyMap<string, string> = new Map([
   ["nodes", "peers"],
 ]);
 
-/**
- * Returns the error message for an unknown command, with a suggestion. `first` and `second` are the
- * first two words of the line.
- */
+/** `first` and `second` are the first two words of the line. */
 function formatUnknownCommand(first: string, second: string): string {
   const longer = CONSOLE_COMMANDS.map(({ name }) => name).filter((name) =>
     name.startsWith(`${first} `)
@@ -112,7 +108,6 @@ function formatUnknownCommand(first: string, second: string): string {
     (suggestion === undefined ? '; "help" lists the commands' : `; did you mean "${suggestion}"?`);
 }
 
-/** A word of a console line, with its position and any unclosed quote. */
 interface Word extends TypedWord {
   readonly start: number;
   /** The quote character if the word has an unclosed quote. */
@@ -174,11 +169,7 @@ function isEscape(
   return next !== "" && !/[\p{L}\p{N}]/u.test(next);
 }
 
-/**
- * Splits a line into its unquoted words.
- *
- * @throws ConsoleError if a quote is not closed
- */
+/** Returns the words without their quotes. Throws a ConsoleError if a quote is not closed. */
 export function parseLine(line: string, platform: string = process.platform): string[] {
   const words = splitLine(line, platform);
   const last = words.at(-1);

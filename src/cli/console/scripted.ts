@@ -11,7 +11,6 @@ import type { CommandContext } from "../commands/command.ts";
 import { jsonLine } from "../text/json.ts";
 import { detectEncoding } from "../../actors/util/detect_encoding.ts";
 
-/** The outcome of a script. */
 interface ScriptResult {
   /** The number of commands that failed. */
   readonly failed: number;
@@ -76,7 +75,6 @@ function checkUtf8(line: string, { printError }: ConsoleSession): boolean {
   return false;
 }
 
-/** Stops `input` from keeping the process alive, if the stream supports that. */
 function unref(input: Input): void {
   if ("unref" in input && typeof input.unref === "function") input.unref();
 }
@@ -102,7 +100,6 @@ function createDecodingStream(): Transform {
   });
 }
 
-/** The output functions of a scripted console. */
 interface ScriptOutput {
   print(text: string): void;
   printError(text: string): void;

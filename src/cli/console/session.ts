@@ -19,20 +19,15 @@ export interface SearchChoice {
 
 /** Identifies the cluster and peer to which a console in another process is attached. */
 export interface AttachTarget {
-  /** The name of the cluster. */
   readonly cluster: string;
   /** The ID of the peer at which the console starts. */
   readonly peer: string;
 }
 
-/** Options for creating a {@linkcode ConsoleSession}. */
 export interface SessionOptions {
   readonly cluster: CliCluster;
   readonly faultCommands: FaultCommands;
-  /**
-   * Set if this console is a guest of a cluster in another process: the cluster and peer to which
-   * `troupe attach` has connected. Undefined for the console that started the cluster.
-   */
+  /** Set by `troupe attach`. Undefined for the console that started the cluster. */
   readonly guest?: AttachTarget | undefined;
   readonly style: Style;
   /** The folder against which relative paths are resolved. */
@@ -41,14 +36,10 @@ export interface SessionOptions {
   readonly region: LiveRegion;
   /** Prints a result. */
   print(text: string): void;
-  /** Prints an error message. */
   printError(text: string): void;
   /** Prints an informational message that is neither a result nor an error. */
   note(text: string): void;
-  /**
-   * Waits until a tracker has indexed all files. Only scripts need this, so interactive consoles
-   * omit it.
-   */
+  /** Waits until a tracker has indexed all files. Interactive consoles omit this. */
   ready?(): Promise<unknown>;
   /** Receives the structured result of a command for JSON output. */
   setResult?(result: object): void;
@@ -86,10 +77,7 @@ export class ConsoleSession {
   readonly note: (text: string) => void;
   readonly setResult: (result: object) => void;
   readonly ready: () => Promise<unknown>;
-  /**
-   * Asks the user a question, and resolves with `undefined` if the user cancels. Not set for
-   * scripts.
-   */
+  /** Resolves with `undefined` if the user cancels. Not set for scripts. */
   ask: ((question: string) => Promise<string | undefined>) | undefined;
   readonly background: boolean;
   /** The results of the last search, which the user sees numbered from 1. */
@@ -101,7 +89,6 @@ export class ConsoleSession {
   /** The files and folders that are being downloaded, used to detect duplicate requests. */
   readonly activeDownloads: Set<ActiveDownload> = new Set();
   readonly history: LineHistory;
-  /** Selects the events that are printed as they happen. */
   noticeLevel: NoticeLevel = "headline";
   /** Whether the console is currently executing a command that the user entered. */
   acting = false;
@@ -133,7 +120,6 @@ export class ConsoleSession {
     return this.#peer;
   }
 
-  /** The handle of the current peer. */
   get handle(): PeerHandle {
     return this.cluster.peer(this.#peer);
   }
@@ -186,7 +172,6 @@ export class ConsoleSession {
   }
 }
 
-/** Prints `error` to the console, with a hint if there is one. */
 export function printCommandError(session: ConsoleSession, error: unknown): void {
   const hint = session.hintFor(error);
   // A `noproc` error means that the peer is down. The hint already says so more clearly than the
@@ -200,7 +185,6 @@ export function printCommandError(session: ConsoleSession, error: unknown): void
 /** How tab completion fills in an argument: with a kind of name, or from a fixed list of words. */
 export type ArgumentKind = "peer" | "file" | "command" | readonly string[];
 
-/** One command of the console. */
 export interface ConsoleCommand {
   /** The lower-case name, which may have two words, such as `list my`. */
   readonly name: string;
@@ -210,7 +194,6 @@ export interface ConsoleCommand {
   readonly summary: string;
   /** A longer description for `help <command>`. */
   readonly more?: string;
-  /** The minimum and maximum number of arguments. */
   readonly arity: readonly [min: number, max: number];
   /** Set if a script may run the command without first waiting for a tracker and its file index. */
   readonly needsNoTracker?: true;
@@ -231,7 +214,6 @@ export interface ConsoleCommand {
   ): Promise<void>;
 }
 
-/** Returns the name of a command followed by the syntax of its arguments. */
 export function formatCommandUsage({ name, usage }: ConsoleCommand): string {
   return usage === "" ? name : `${name} ${usage}`;
 }

@@ -94,7 +94,6 @@ interface ExpectedEvent extends Disposable {
   within(ms: number): Promise<boolean>;
 }
 
-/** Starts listening for the first event for which `matches` returns true. */
 export function expectEvent(
   cluster: CliCluster,
   matches: (event: SystemEvent) => boolean,

@@ -33,11 +33,7 @@ export function applyEndOfFlags(words: readonly TypedWord[]): readonly TypedWord
   return words.slice(1).map((word) => ({ ...word, raw: `"${word.raw}"` }));
 }
 
-/**
- * Validates the flags in `words`.
- *
- * @throws ConsoleError if a word before any `--` is a flag that is not in `known`
- */
+/** @throws ConsoleError if a word before any `--` is a flag that is not in `known` */
 export function checkFlags(
   command: string,
   known: readonly string[],

@@ -4,10 +4,7 @@ import type { Cluster, PeerView } from "../../p2p/cluster/api.ts";
 import type { ClusterPlan } from "../../lab/scenario/mod.ts";
 import { isRecord } from "../../actors/control/connection.ts";
 
-/**
- * The parts of a cluster that the console and the commands use. Both a local `Cluster` and a
- * `RemoteCluster` implement this type.
- */
+/** The members that the CLI uses, which both `Cluster` and `RemoteCluster` implement. */
 export type CliCluster =
   & Pick<
     Cluster,
@@ -36,16 +33,12 @@ interface RegisteredName {
   readonly meta: Readonly<Record<string, unknown>>;
 }
 
-/** The part of the registry that the CLI uses. */
 export interface RegistryReader {
   /** Returns the entries whose names start with `prefix`, sorted by name. */
   list(query: { readonly prefix: string }): Promise<readonly RegisteredName[]>;
 }
 
-/**
- * A cluster's identity, settings and peers, which it returns for the `hello` request on its control
- * socket.
- */
+/** A cluster's reply to the `hello` request on its control socket. */
 export interface ClusterInfo {
   readonly v: 1;
   readonly name: string;
@@ -74,7 +67,6 @@ export interface ClusterInfo {
   >;
 }
 
-/** Returns whether `value` is the reply of a compatible cluster to `hello`. */
 export function isClusterInfo(value: unknown): value is ClusterInfo {
   return isRecord(value) && value["v"] === 1 && typeof value["name"] === "string" &&
     Array.isArray(value["peers"]) && isRecord(value["folders"]);

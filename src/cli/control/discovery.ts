@@ -40,10 +40,7 @@ interface Connections {
   readonly silent: readonly UnresponsiveProcess[];
 }
 
-/**
- * Connects to the control socket at `path`, and returns a client for the cluster or actor system
- * that answers.
- */
+/** Returns a client for the cluster or actor system that answers at `path`. */
 async function connectAt(path: string, timeoutMs?: number): Promise<RemoteProcess> {
   const handshake = await shakeHands(path, timeoutMs);
   return isProgramInfo(handshake.info)
@@ -51,7 +48,6 @@ async function connectAt(path: string, timeoutMs?: number): Promise<RemoteProces
     : await RemoteCluster.from(handshake);
 }
 
-/** Closes the connections to `processes`. */
 export async function disconnect(processes: readonly RemoteProcess[]): Promise<void> {
   await Promise.all(processes.map((remote) => remote[Symbol.asyncDispose]()));
 }
@@ -91,10 +87,7 @@ export async function connectToProcesses(env: Env, timeoutMs?: number): Promise<
   };
 }
 
-/**
- * Splits a target into its cluster and peer. Accepts `brisk-otter/peer-3`, `peer-3`, `3`, `tracker`
- * and `brisk-otter/`.
- */
+/** Accepts `brisk-otter/peer-3`, `peer-3`, `3`, `tracker` and `brisk-otter/`. */
 export function parseClusterTarget(
   word: string | undefined,
 ): { readonly cluster: string | undefined; readonly peer: string | undefined } {
@@ -118,13 +111,9 @@ export function formatHomeFolder({ folder }: { readonly folder: string }): strin
  */
 export type ClusterNameFormatter = (cluster: string) => string;
 
-/** Formats a cluster name for commands that select the cluster with `--cluster`. */
 export const formatClusterOption: ClusterNameFormatter = (cluster) => `--cluster ${cluster}`;
 
-/**
- * Returns a hint to use `--cluster` if one of `words` is the name of a running cluster, and
- * `undefined` otherwise.
- */
+/** Returns a hint if one of `words` is the name of a running cluster. */
 export function suggestClusterOption(env: Env, words: readonly string[]): string | undefined {
   const known = socketNames(env);
   const name = words.map((word) => parseClusterTarget(word).cluster ?? word).find((word) =>
@@ -204,10 +193,7 @@ async function connectByName(env: Env, name: string, errorSuffix = ""): Promise<
   }
 }
 
-/**
- * Connects to the only running process of the kinds in `among`. Throws if there is none or more
- * than one.
- */
+/** Throws unless exactly one process of the kinds in `among` is running. */
 async function connectToOnly(
   env: Env,
   naming: ClusterNameFormatter,

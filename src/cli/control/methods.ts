@@ -57,15 +57,9 @@ export interface DispatchTargets {
  */
 interface Method extends Signature {
   readonly name: string;
-  /**
-   * Set if the request's parameters are passed to the implementation as one object, without
-   * validation.
-   */
+  /** The parameters are passed to the implementation as one object, without validation. */
   readonly skipsValidation?: true;
-  /**
-   * An optional server-side handler. If present, the server calls it with the validated parameters,
-   * instead of calling the cluster function of this method directly.
-   */
+  /** If present, receives the validated parameters instead of the cluster's own function. */
   serve?(served: DispatchTargets, params: Params, call: RpcCallContext): unknown;
 }
 
@@ -73,10 +67,7 @@ const PEER: ParamTypes = { peer: "text" };
 const LASTING: ParamTypes = { forMs: "number?" };
 const CRASHING: ParamTypes = { hold: "flag", ...LASTING };
 
-/**
- * The methods of the control socket, grouped by the object that implements them. The mapped type
- * causes a compile error if a method of `MethodOwners` has no entry here.
- */
+/** The mapped type causes a compile error if a method of `MethodOwners` has no entry here. */
 const TABLE: {
   readonly [O in keyof MethodOwners]: Readonly<Record<keyof MethodOwners[O], Method>>;
 } = {
@@ -215,7 +206,6 @@ const TABLE: {
   ) as Record<keyof MethodOwners["peer"], Method>,
 };
 
-/** Capitalizes `text` and ends it with a period. */
 function asSentence(text: string): string {
   return text.replace(/^./, (first) => first.toUpperCase()).replace(/\.?$/, ".");
 }
@@ -258,10 +248,7 @@ export function dispatchRequest(
   return result instanceof Promise ? unlessAborted(result, call.signal) : result;
 }
 
-/**
- * Calls the function that implements a socket method, converting the named parameters to positional
- * arguments and an options object.
- */
+/** Converts the named parameters to positional arguments and an options object. */
 function callMember(
   method: ListedMethod,
   served: DispatchTargets,
@@ -291,27 +278,20 @@ function callMember(
   return Reflect.apply(Reflect.get(object, member), object, values);
 }
 
-/** Calls a method of the socket. */
 export type SocketCall = (
   method: string,
   params?: Params,
   options?: CallOptions,
 ) => Promise<unknown>;
 
-/**
- * A client-side proxy for one of the objects that the control socket exposes, such as `cluster`.
- * The proxy has the same methods as that object, but each method returns a promise.
- */
+/** The methods of an object that the control socket exposes, each returning a promise. */
 export type Remote<O extends keyof MethodOwners> = {
   readonly [M in keyof MethodOwners[O]]: MethodOwners[O][M] extends (...args: infer A) => infer R
     ? (...args: A) => Promise<Awaited<R>>
     : never;
 };
 
-/**
- * Returns a client-side proxy for one of the objects that the control socket exposes, such as
- * `cluster`. Each method of the proxy sends a request over the socket.
- */
+/** Each method of the proxy sends a request over the socket. */
 export function createRemoteProxy<O extends keyof MethodOwners>(
   owner: O,
   sendRequest: SocketCall,

@@ -31,7 +31,6 @@ import {
   type RegistryReader,
 } from "./cli_cluster.ts";
 
-/** The callbacks of one event subscription. */
 interface EventSubscriber {
   onEvent(event: WireEvent): void;
   onSubscribed(view: readonly PeerView[], lost: number): void;
@@ -44,10 +43,7 @@ export class RemoteCluster implements CliCluster, AsyncDisposable {
   readonly info: ClusterInfo;
   /** Calls a method of the control socket by its name; docs/control_socket.md lists them. */
   readonly ask: SocketCall;
-  /**
-   * Aborted when the cluster is gone, that is, when the connection closes. The usual cause is that
-   * the cluster has shut down.
-   */
+  /** Aborted when the connection closes, usually because the cluster has shut down. */
   readonly gone: AbortSignal;
   readonly faultCommands: FaultCommands;
   readonly machines: Machines;
@@ -101,11 +97,7 @@ export class RemoteCluster implements CliCluster, AsyncDisposable {
     return await RemoteCluster.from(await shakeHands(path, timeoutMs));
   }
 
-  /**
-   * Creates the client from a completed handshake.
-   *
-   * @throws ConnectionLostError if the other side is not a cluster; the connection is then closed
-   */
+  /** @throws ConnectionLostError after closing the connection, if it is not to a cluster */
   static async from(handshake: Handshake): Promise<RemoteCluster> {
     const { path, info, connection } = handshake;
     if (isClusterInfo(info)) return new RemoteCluster(info, handshake);

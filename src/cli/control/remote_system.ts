@@ -12,7 +12,6 @@ import { type Connection, isRecord } from "../../actors/control/connection.ts";
 import { type EventFilter, isWireEvent, type WireEvent } from "../../actors/control/event_wire.ts";
 import type { Handshake } from "./handshake.ts";
 
-/** Returns whether `value` is the reply of an observed system to `hello`. */
 export function isProgramInfo(value: unknown): value is ProgramInfo {
   return isRecord(value) && value["v"] === 1 && value["kind"] === "system" &&
     typeof value["name"] === "string" && typeof value["folder"] === "string";
@@ -39,7 +38,6 @@ export class RemoteSystem implements AsyncDisposable {
   readonly info: ProgramInfo;
   /** Aborted when the connection closes, usually because the system has shut down. */
   readonly gone: AbortSignal;
-  /** Resolves when the connection closes. */
   readonly closed: Promise<void>;
   readonly #connection: Connection;
   readonly #readers = new Map<unknown, (event: WireEvent) => void>();
@@ -61,7 +59,6 @@ export class RemoteSystem implements AsyncDisposable {
     await this.#connection.call("hello");
   }
 
-  /** Fetches the supervision tree and the threads of the system. */
   async inspect(): Promise<SystemInfo> {
     return await this.#connection.call("inspect") as SystemInfo;
   }

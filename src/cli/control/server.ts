@@ -23,7 +23,6 @@ import { socketNames } from "./discovery.ts";
 import type { ClusterInfo } from "./cli_cluster.ts";
 import { Subscriptions } from "../../actors/control/subscriptions.ts";
 
-/** Options for {@linkcode openControl}. */
 interface ControlOptions {
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The cluster name. Default: a name derived from the cluster's seed. */
@@ -40,7 +39,6 @@ interface ControlOptions {
   down(): void;
 }
 
-/** An open control socket. */
 export interface ClusterControl extends AsyncDisposable {
   readonly name: string;
   readonly path: string;
@@ -62,10 +60,7 @@ export async function checkClusterName(env: ControlOptions["env"], name: string)
   });
 }
 
-/**
- * Opens the control socket through which the current user's other processes inspect and control a
- * cluster.
- */
+/** Through this socket, the current user's other processes inspect and control a cluster. */
 export async function openControl(options: ControlOptions): Promise<ClusterControl> {
   const { env, runtime, cluster, startedIn, startedAt } = options;
   const folder = controlFolder(env);
@@ -116,7 +111,6 @@ interface ServerState extends Omit<DispatchTargets, "socket"> {
   down(): void;
 }
 
-/** Returns the methods that the cluster serves on one connection. */
 function createService(host: ServerState, connection: Connection): RpcService {
   const subscriptions = new Subscriptions(host.feed, connection);
   const socket: SocketMembers = {

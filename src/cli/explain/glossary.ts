@@ -7,13 +7,11 @@ import {
   wordOf,
 } from "../../p2p/cluster/faults/fault_table.ts";
 
-/** A glossary entry. */
 interface GlossaryEntry {
   /** The term, followed by its synonyms. */
   readonly names: readonly [string, ...string[]];
   /** Deprecated names and other forms. `troupe explain` accepts them, but the glossary does not list them. */
   readonly aliases: readonly string[];
-  /** The definition. */
   readonly text: string;
   /** The manual page with more detail, without `docs/` and `.md`. */
   readonly page: string;
@@ -617,7 +615,6 @@ const LAB: readonly Row[] = [
   ["trace, journal", "The recorded events of a run, one event per line.", "events", "story"],
 ];
 
-/** Returns the name of a fault, followed by the names of its variants. */
 function listFaultNames(verb: FaultVerb): string {
   const { targeting, details } = FAULT_ROWS[verb];
   const kinds = Object.values({ ...targeting, ...details }).flatMap(({ values = [] }) => values);

@@ -12,11 +12,7 @@ export interface CommandReport {
   readonly fields: object;
 }
 
-/**
- * Crashes the peer `id` and returns a report.
- *
- * @param view the state of all peers before the crash
- */
+/** `view` is the state of all peers before the crash. */
 export async function crashPeer(
   faultCommands: FaultCommands,
   id: string,
@@ -31,11 +27,7 @@ export async function crashPeer(
   return { text, fields: { crashed: id, how, ...options, role: was?.role } };
 }
 
-/**
- * Crashes the registry and returns a report.
- *
- * @throws UsageError if `how` is not `terminate`
- */
+/** @throws UsageError if `how` is not `terminate` */
 export async function crashRegistry(
   faultCommands: FaultCommands,
   how: CrashKind = "terminate",
@@ -51,11 +43,7 @@ export async function crashRegistry(
   };
 }
 
-/**
- * Creates a network partition between `groups` and returns a report.
- *
- * @param view the state of all peers
- */
+/** `view` is the state of all peers. */
 export async function partition(
   faultCommands: FaultCommands,
   groups: readonly (readonly string[])[],
@@ -79,7 +67,6 @@ export async function partition(
   return { text, fields };
 }
 
-/** Applies `fault` to the link from one peer to another and returns a report. */
 export async function changeLink(
   faultCommands: FaultCommands,
   from: string,
@@ -105,11 +92,7 @@ export async function setTimers(
   return { text, fields: { timers: how, peers } };
 }
 
-/**
- * Removes all active faults, and returns a report that lists them and the peers that stay down.
- *
- * @param view the state of all peers before the faults are removed
- */
+/** `view` is the state before healing. The report also lists the peers that stay down. */
 export async function heal(
   faultCommands: FaultCommands,
   view: readonly PeerView[],
@@ -123,16 +106,12 @@ export async function heal(
   return { text: [summary, ...notes].join("\n"), fields: { healed } };
 }
 
-/**
- * Returns a suffix that says how long a crashed peer stays down, or an empty string if it restarts
- * immediately.
- */
+/** Returns an empty string if the peer restarts immediately. */
 function formatDowntime({ hold = false, forMs }: CrashDuration): string {
   if (forMs !== undefined) return `; it stays down${durationSuffix(forMs)}`;
   return hold ? "; it stays down" : "";
 }
 
-/** Returns the message for a crash of the registry. */
 function formatRegistryCrash({ hold = false, forMs }: CrashDuration): string {
   const duration = forMs === undefined
     ? "; it stays down until you run heal"
@@ -141,13 +120,11 @@ function formatRegistryCrash({ hold = false, forMs }: CrashDuration): string {
   return `crashed the registry${stays ? duration : "; it restarted and recovered all names"}`;
 }
 
-/** Returns the message that lists the removed faults. */
 function formatHealed(undone: readonly ActiveFault[]): string {
   if (undone.length === 0) return "nothing to heal";
   return `healed: ${undone.map(formatActiveFault).join("; ")}`;
 }
 
-/** Describes an active fault by its kind and its target peers. */
 export function formatActiveFault({ verb, peers, by }: ActiveFault): string {
   if (verb === "registry") return "crash of the registry";
   return `${verb} of ${peers.join(" ")}${by === undefined ? "" : `, by ${by}`}`;

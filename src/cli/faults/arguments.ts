@@ -50,7 +50,6 @@ function resolvePeersOrMachine(word: string, view: readonly PeerView[]): string[
   return all.length > 0 ? all.map(({ id }) => id) : [resolvePeerArgument(word, view)];
 }
 
-/** Returns whether `text` is one of the accepted names for the registry. */
 export function isRegistryAlias(text: string): boolean {
   return /^(registry|names|name[ -]?server)$/i.test(text);
 }
@@ -94,7 +93,7 @@ export function parsePeerGroups(words: readonly string[], view: readonly PeerVie
   return all;
 }
 
-/** The parsed arguments of a crash command. `whom` holds the words that name the target. */
+/** `targets` holds the words that name the target. */
 interface CrashArguments extends CrashDuration {
   readonly targets: readonly string[];
   readonly how: CrashKind | undefined;
@@ -187,21 +186,13 @@ const VALUE_SYNTAX: Readonly<Partial<Record<ParameterType, ValueSyntax>>> = {
   },
 };
 
-/**
- * Splits a comma-separated list of peers, and resolves each name with the given function. Returns
- * `undefined` for an empty list.
- */
+/** Parses a comma-separated list. Returns `undefined` for an empty list. */
 function parsePeerList(text: string, resolvePeer: (word: string) => string): string[] | undefined {
   const words = text.split(",").filter(Boolean);
   return words.length === 0 ? undefined : words.map(resolvePeer);
 }
 
-/**
- * Parses `text` as the value of a fault parameter, such as `50ms` for `delay`.
- *
- * @param parameterName the name of the parameter, for the error message
- * @throws UsageError if the value is invalid
- */
+/** @throws UsageError that names `parameterName` if `text` is not a valid value */
 function parseParameterValue(
   parameterName: string,
   { type }: FaultDetail,
@@ -220,7 +211,6 @@ const LINK_PARAMETERS: ReadonlyMap<string, NamedDetail> = new Map(
   ),
 );
 
-/** All keywords that {@linkcode parseLinkFault} accepts. */
 export const LINK_WORDS: readonly string[] = [...LINK_PARAMETERS.keys()];
 
 /**
@@ -311,11 +301,7 @@ export function parseFaultArguments(
   return { verb, with: details, ...(who.length > 0 && { who }), ...(forMs && { for: forMs }) };
 }
 
-/**
- * Parses `word` as a comma-separated list of peers.
- *
- * @throws UsageError that also lists the parameters of the fault `verb`
- */
+/** @throws UsageError that also lists the parameters of the fault `verb` */
 function parsePeerOperand(
   word: string,
   verb: FaultVerb,

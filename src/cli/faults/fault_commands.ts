@@ -15,7 +15,6 @@ import { UsageError } from "../errors.ts";
  */
 type ScenarioFault = Readonly<Record<string, unknown>>;
 
-/** The result of injecting a fault. */
 interface InjectedFault {
   /** The fault ID. `{ do: "undo", faults: [id] }` removes the fault while it is active. */
   readonly id: string;
@@ -81,9 +80,7 @@ export interface FaultCommands {
    * @throws UsageError if the fault is invalid, or FaultError if it cannot be injected
    */
   carryOut(fault: ScenarioFault): Promise<InjectedFault>;
-  /** Removes all active faults and returns them. */
   heal(): Promise<readonly ActiveFault[]>;
-  /** Returns the faults that are currently active. */
   active(): Promise<readonly ActiveFault[]>;
 }
 
@@ -106,10 +103,7 @@ export class LocalFaultCommands implements FaultCommands {
   #runner: Promise<FaultRunner> | undefined;
   #count = 0;
 
-  /**
-   * @param plan the cluster's settings. Only `restart` is used, which says whether the supervisor
-   * restarts crashed peers.
-   */
+  /** `restart` says whether the supervisor restarts crashed peers. */
   constructor(cluster: Cluster, { restart = true }: Pick<ClusterPlan, "restart"> = {}) {
     this.#cluster = cluster;
     this.#restart = restart;
@@ -158,10 +152,7 @@ export class LocalFaultCommands implements FaultCommands {
     return this.#inject("timers", peers.length > 0 ? peers : own.map(({ id }) => id), { how });
   }
 
-  /**
-   * Injects a fault and resolves once it is active. If `forMs` is given, removes the fault after
-   * that time.
-   */
+  /** Resolves once the fault is active. Removes the fault after `forMs`, if that is set. */
   async #inject(
     verb: ResolvedFault["verb"],
     peers: readonly string[],
@@ -177,10 +168,7 @@ export class LocalFaultCommands implements FaultCommands {
     if (verb === "crash") this.#restartTimers.set(peers[0]!, timer);
   }
 
-  /**
-   * Cancels the scheduled restart of a crashed peer, because the peer has been started or stopped
-   * in the meantime.
-   */
+  /** Called if a crashed peer has been started or stopped before its scheduled restart. */
   #cancelScheduledRestart(peer: string): void {
     this.#held.by.delete(peer);
     this.#restartTimers.get(peer)?.[Symbol.dispose]();
@@ -207,7 +195,6 @@ export class LocalFaultCommands implements FaultCommands {
     return { id: planned.id, peers: [] };
   }
 
-  /** Imports the scenario engine and creates a fault runner that acts on this cluster. */
   async #makeRunner(): Promise<FaultRunner> {
     const { FaultRunner } = await import("../../lab/run/faults/fault_runner.ts");
     const { createClusterInjector } = await import("../../lab/run/faults/inject.ts");
@@ -241,11 +228,7 @@ export class LocalFaultCommands implements FaultCommands {
   }
 }
 
-/**
- * Validates `fault` with the scenario parser and returns the planned fault.
- *
- * @throws UsageError that lists the problems in `fault`
- */
+/** @throws UsageError that lists the problems in `fault` */
 async function parseScenarioFault(
   fault: ScenarioFault,
   peers: readonly string[],

@@ -19,7 +19,6 @@ import { UsageError } from "../errors.ts";
 import { unlessAborted } from "../waiting.ts";
 import { resolvePeerArgument } from "./arguments.ts";
 
-/** The subcommands that change the voter set. */
 export const VOTER_VERBS = ["add", "remove", "force"] as const;
 
 /** A peer that does not report its status within this time counts as unresponsive. */
@@ -30,10 +29,7 @@ type VotingCluster = Pick<
   "peer" | "view" | "machines" | "addVoter" | "removeVoter" | "forceVoters"
 >;
 
-/**
- * Returns every peer with its self-reported status. The status is `undefined` if the peer is down
- * or does not respond.
- */
+/** The status is `undefined` if the peer is down or does not respond. */
 export async function queryPeerStatuses(
   cluster: Pick<Cluster, "peer" | "view">,
 ): Promise<(PeerView & { readonly status: PeerStatus | undefined })[]> {
@@ -49,10 +45,6 @@ export async function queryPeerStatuses(
   }));
 }
 
-/**
- * Returns the health of the voter set, computed from the result of {@linkcode queryPeerStatuses}
- * and the connected machines.
- */
 export async function assessVoters(
   cluster: Pick<Cluster, "machines">,
   peers: Awaited<ReturnType<typeof queryPeerStatuses>>,
@@ -132,7 +124,6 @@ function forceIfConfirmed(cluster: VotingCluster, unsafe: boolean): Promise<unkn
   );
 }
 
-/** Formats the voters and the quorum, followed by any warnings. */
 export function formatVoters(outlook: VoterOutlook | undefined): string {
   if (outlook === undefined) return "no peer responds";
   if (outlook.unknown) return formatVoterWarnings(outlook).join("\n");
@@ -152,10 +143,7 @@ export function formatVoterWarnings(outlook: VoterOutlook | undefined): string[]
   return [...formatMissingVoters(outlook), ...slow].map(printable);
 }
 
-/**
- * Returns a warning about unavailable voters and a line of advice, or no lines if no warning is
- * needed.
- */
+/** Returns a warning and a line of advice, or no lines if no warning is needed. */
 function formatMissingVoters(
   { missing: all, spare, needed, voters, unknown, forceable, rejections }: VoterOutlook,
 ): string[] {
@@ -201,10 +189,7 @@ function formatMissingVoters(
   return [`WARNING  ${what}: ${missingText(missing)}`, `  ${advice}`];
 }
 
-/**
- * Returns advice on how to repair, restart or remove an unavailable voter while a quorum still
- * exists.
- */
+/** For the case that a quorum still exists. */
 function adviseOnMissingVoter(missing: MissingVoter): string {
   const { peer, why, machine, away } = missing;
   // If the voter's machine is merely unreachable, it may still be running and may even host the
@@ -217,10 +202,7 @@ function adviseOnMissingVoter(missing: MissingVoter): string {
     }; ${unsure}run troupe voters remove ${peer} to continue without it`;
 }
 
-/**
- * Returns advice on how to bring back an unavailable voter. Do not call this for a voter that has
- * lost its stored votes, because such a voter cannot simply be brought back.
- */
+/** Not for a voter that has lost its stored votes, which cannot simply be brought back. */
 function adviseRecovery({ peer, why, machine, away }: MissingVoter): string {
   if (why === "unwritten") return remedyOf({ peer, why });
   if (away) {
@@ -233,10 +215,6 @@ function adviseRecovery({ peer, why, machine, away }: MissingVoter): string {
     : "run troupe heal to undo partitions and pauses";
 }
 
-/**
- * Returns the prefix `on <machine>, ` for a command that must run on a remote machine, or an empty
- * string.
- */
 function formatMachinePrefix(machine: string | undefined): string {
   return machine === undefined ? "" : `on ${machine}, `;
 }

@@ -16,7 +16,6 @@ import {
   getRequestedCluster,
 } from "./with_cluster.ts";
 
-/** The `troupe attach` command, which opens a peer's console from any terminal. */
 export const attach: CliCommand = {
   examples: [
     ["troupe attach peer-3", "open the console of peer-3; Ctrl-D detaches"],

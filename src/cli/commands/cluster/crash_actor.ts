@@ -56,7 +56,6 @@ export function crashActorOr(crashInCluster: CliCommand["run"]): CliCommand["run
   };
 }
 
-/** Crashes an actor of an observed system, and prints the actor's label and ID. */
 async function crashActor(
   system: RemoteSystem,
   actor: string,

@@ -20,7 +20,6 @@ const SHUTDOWN_TIMEOUT_MS = 20_000;
 /** How long a peer may take to report the voter set. */
 const STATUS_TIMEOUT_MS = 1_000;
 
-/** The `troupe down` command, which shuts down one or all clusters gracefully. */
 export const down: CliCommand = {
   examples: [
     ["troupe down", "shut down the only running cluster"],
@@ -68,10 +67,7 @@ async function runDown(
   throw new ConsoleError(running.join("; "), { hint: SUSPENDED_HINT });
 }
 
-/**
- * Returns a warning if stopping `cluster` would take away a voter that the other machines in its
- * network need for a quorum.
- */
+/** Returns a warning if the other machines need a voter of `cluster` for a quorum. */
 async function quorumWarning(cluster: RemoteCluster): Promise<string | undefined> {
   const view = cluster.view();
   const own = view.find(({ up, machine }) => up && machine === undefined);

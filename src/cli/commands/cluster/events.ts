@@ -18,7 +18,6 @@ import type { CliCommand, CommandContext } from "../command.ts";
 import type { ClusterOption } from "./with_cluster.ts";
 import { addProcessOperand, getRequestedCluster, withProcess } from "./with_cluster.ts";
 
-/** The `troupe events` command, which prints the raw event stream. */
 export const events: CliCommand = {
   examples: [
     ["troupe events -f --type 'election.*'", "stream election events as they happen"],
@@ -55,10 +54,6 @@ interface EventsOptions {
   readonly peer?: readonly string[];
 }
 
-/**
- * Prints the recent events that match the options. With `--follow`, keeps printing new events until
- * the user interrupts or the connection closes.
- */
 async function printEvents(
   remote: RemoteProcess,
   options: EventsOptions,
@@ -74,7 +69,6 @@ async function printEvents(
   if (follow) await Promise.race([waitForAbort(signal), remote.closed]);
 }
 
-/** Converts the `--type` and `--peer` options to an event filter. */
 function parseFilter(remote: RemoteProcess, { type = [], peer = [] }: EventsOptions): EventFilter {
   const kinds = type.flatMap((list) => list.split(","));
   const peers = peer.flatMap((list) => list.split(","));
@@ -115,10 +109,7 @@ function formatEventLine(event: WireEvent, dim: (text: string) => string): strin
   return [dim(exactTime(new Date(time))), ...columns].join("  ");
 }
 
-/**
- * Returns a copy of `data` without the stack traces of errors, which do not fit on one line.
- * `--json` still prints them.
- */
+/** Stack traces do not fit on one line. `--json` still prints them. */
 function withoutStacks(data: WireEvent["data"]): WireEvent["data"] {
   return JSON.parse(JSON.stringify(data), function (key, value) {
     return key === "stack" && typeof this.message === "string" ? undefined : value;

@@ -33,7 +33,6 @@ interface CrashOptions extends DurationOption {
   readonly hold?: boolean;
 }
 
-/** `troupe crash`: crashes a peer of a running cluster, or an actor of an observed system. */
 export const crash: CliCommand = {
   examples: [
     ["troupe crash tracker", "crash the leader; its supervisor restarts it"],
@@ -119,7 +118,6 @@ async function appendNextTracker(
   return { text: `${text}\n${outcome}`, fields: { ...fields, next } };
 }
 
-/** Returns lines that explain why the cluster has no tracker. */
 async function explainMissingTracker(cluster: RemoteCluster): Promise<string[]> {
   const warning = formatVoterWarnings(
     await assessVoters(cluster, await queryPeerStatuses(cluster)),
@@ -129,7 +127,6 @@ async function explainMissingTracker(cluster: RemoteCluster): Promise<string[]> 
     : ["enough voters are running; run troupe logs to see their activity"];
 }
 
-/** The `troupe restart` command, which restarts one peer or all peers. */
 export const restart: CliCommand = {
   examples: [
     ["troupe restart 3", "restart peer-3 and wait until it is running"],
@@ -179,10 +176,6 @@ interface LinkOptions
   readonly block?: boolean;
 }
 
-/**
- * The `troupe link` command, which delays, drops, duplicates or reorders the messages between two
- * peers.
- */
 export const link: CliCommand = {
   examples: [
     [
@@ -235,7 +228,6 @@ function toLinkWords(options: LinkOptions): string[] {
   return options.block === true ? [...valued, "block"] : valued;
 }
 
-/** The `troupe partition` command, which creates a network partition. */
 export const partition: CliCommand = {
   examples: [
     ["troupe partition 1,2 / 3,4,5", "split the cluster in two until troupe heal"],
@@ -263,7 +255,6 @@ export const partition: CliCommand = {
   ),
 };
 
-/** The `troupe heal` command, which removes all active faults. */
 export const heal: CliCommand = {
   examples: [
     ["troupe heal", "remove all active faults"],
@@ -273,7 +264,6 @@ export const heal: CliCommand = {
   run: clusterAction((cluster) => verbs.heal(cluster.faultCommands, cluster.view())),
 };
 
-/** The `troupe timers` command, which aligns or spreads election timers. */
 export const timers: CliCommand = {
   examples: [
     ["troupe timers align", "force a split vote in the next election"],

@@ -27,7 +27,6 @@ interface KeysOptions extends ClusterOption, Pick<KeysRequest, "prefix" | "after
   readonly discard?: true | number;
 }
 
-/** The `troupe keys` command. */
 export const keys: CliCommand = {
   examples: [
     ["troupe keys cart --prefix a", "list the stored keys of the keyed() child cart"],

@@ -31,7 +31,6 @@ import {
 
 const LEVELS = ["headline", "detail", "all"] as const;
 
-/** The `troupe logs` command, which prints the logs of peers merged by time. */
 export const logs: CliCommand = {
   examples: [
     ["troupe logs -f", "print the logs of the only running cluster and follow new lines"],
@@ -158,10 +157,7 @@ export function takeLast<T>(lines: Iterable<T>, count: number): T[] {
   return count === 0 ? [] : last.slice(-count);
 }
 
-/**
- * Returns a function that prints a log line as raw JSON, or as text after the time and the peer's
- * name, which is padded to `width`.
- */
+/** `width` is the width to which the peer's name is padded. */
 function createLinePrinter(
   _options: LogsOptions,
   { io, out, json }: CommandContext,
@@ -175,7 +171,6 @@ function createLinePrinter(
   };
 }
 
-/** Returns the colour for a peer's name, chosen by the peer's number. */
 function peerColor(peer: string, style: Style): (text: string) => string {
   const colors = [style.cyan, style.yellow, style.green, style.red];
   return colors[Number(/\d+$/.exec(peer)?.[0] ?? 0) % colors.length] ?? style.cyan;

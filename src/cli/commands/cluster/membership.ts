@@ -8,7 +8,6 @@ import { NET_VERBS, runNetCommand } from "../../machines.ts";
 import type { CliCommand } from "../command.ts";
 import { addClusterOption, clusterAction, type ClusterOption, peerAction } from "./with_cluster.ts";
 
-/** The `troupe election` command, which makes a peer start an election. */
 export const election: CliCommand = {
   examples: [
     ["troupe election 2", "make peer-2 start an election; the current tracker resigns"],
@@ -38,7 +37,6 @@ interface VotersOptions extends ClusterOption {
   readonly unsafe?: boolean;
 }
 
-/** The `troupe voters` command, which shows or changes the voter set. */
 export const voters: CliCommand = {
   examples: [
     ["troupe voters", "list the voters, and warn if one more failure would prevent an election"],
@@ -74,7 +72,6 @@ export const voters: CliCommand = {
   }),
 };
 
-/** The `troupe net` command, which lists, bans or readmits the machines of a network. */
 export const net: CliCommand = {
   examples: [
     ["troupe net", "list each machine's name, peers, address and key"],

@@ -8,7 +8,6 @@ import { jsonLine } from "../../text/json.ts";
 import type { CliCommand } from "../command.ts";
 import { addClusterOption, type ClusterOption, withCluster } from "./with_cluster.ts";
 
-/** The `troupe names` command, which lists the registered names and their owners. */
 export const names: CliCommand = {
   examples: [
     ["troupe names", "list every name with its owner and metadata"],

@@ -20,7 +20,6 @@ import type { WatchFrame, WatchOption } from "../../terminal/watch.ts";
 import { addWatchOption, watch } from "../../terminal/watch.ts";
 import type { CliCommand, CommandContext } from "../command.ts";
 
-/** The `troupe ps` command, which lists this user's running clusters and observed programs. */
 export const ps: CliCommand = {
   examples: [
     ["troupe ps", "list the clusters, and the programs that have the observe option"],
@@ -31,17 +30,12 @@ export const ps: CliCommand = {
   run: (options, context) => runPs(options, context),
 };
 
-/**
- * Returns the message that `troupe ps` prints instead of an empty table: either that no cluster is
- * running, or that none is responding.
- */
 function formatEmptyMessage({ silent }: ProcessList, { called }: Io): string {
   return silent.length === 0
     ? `No cluster is running. Start one with ${called} up --detach.`
     : `No cluster is responding. ${SUSPENDED_HINT}`;
 }
 
-/** A snapshot of the running clusters, observed programs and unresponsive processes. */
 interface ProcessList {
   readonly infos: readonly ClusterInfo[];
   readonly programs: readonly ProgramInfo[];
@@ -94,7 +88,7 @@ async function runPs(options: WatchOption, context: CommandContext): Promise<num
   return EXIT.ok;
 }
 
-/** Formats the tables of clusters and programs. Returns an empty string if nothing is running. */
+/** Returns an empty string if nothing is running. */
 function formatTables({ infos, programs }: ProcessList): string {
   return [
     ...infos.length > 0 ? [formatClusterTable(infos)] : [],
@@ -140,7 +134,6 @@ function formatClusterTable(infos: readonly ClusterInfo[]): string {
   );
 }
 
-/** Returns the entry of a cluster in the output of `troupe ps --json`. */
 function summarizeCluster(info: ClusterInfo, now: number): object {
   const { name, pid, runtime, version, seed, folder, startedAt, peers } = info;
   const { tracker, epoch, up } = summarizePeers(peers);

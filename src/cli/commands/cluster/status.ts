@@ -24,7 +24,6 @@ import type { CliCommand, CommandContext } from "../command.ts";
 import type { ClusterOption } from "./with_cluster.ts";
 import { addClusterOption, getRequestedCluster, withCluster } from "./with_cluster.ts";
 
-/** The `troupe status` command, which prints a table of all peers. */
 export const status: CliCommand = {
   examples: [
     ["troupe status", "show the status of the only running cluster"],
@@ -53,7 +52,6 @@ export const status: CliCommand = {
   },
 };
 
-/** A snapshot of a cluster for `troupe status`. */
 interface ClusterState {
   readonly peers: readonly (PeerView & { readonly status: PeerStatus | undefined })[];
   readonly faults: readonly ActiveFault[];
@@ -68,10 +66,6 @@ interface ClusterState {
 /** How long the overload warning is shown after a tracker lost its lease. */
 const OVERLOAD_WARNING_MS = 60_000;
 
-/**
- * Collects the peers' statuses, the active faults, the health of the voter set, and any recent
- * overload.
- */
 async function readClusterState(
   cluster: RemoteCluster,
   machine: OverloadDetector,
@@ -114,7 +108,6 @@ async function watchStatus(
   }, context);
 }
 
-/** Resolves when the cluster emits its next event. */
 function waitForNextEvent(cluster: RemoteCluster): Promise<void> {
   return new Promise((resolve) => {
     const events = cluster.on("*", () => {

@@ -18,10 +18,6 @@ import type { CliCommand } from "../command.ts";
 import type { ClusterOption } from "./with_cluster.ts";
 import { addProcessOperand, getRequestedCluster, withProcess } from "./with_cluster.ts";
 
-/**
- * The `troupe tree` command, which prints the supervision tree with mailbox sizes and restart
- * counts.
- */
 export const tree: CliCommand = {
   examples: [
     ["troupe tree", "show the supervision tree of the only cluster or program"],
@@ -59,7 +55,6 @@ export const tree: CliCommand = {
   },
 };
 
-/** Formats the rows of the observer as a table, with each actor indented below its parent. */
 function formatTree(
   { actors, threads, time }: Pick<Snapshot, "actors" | "threads" | "time">,
 ): string {

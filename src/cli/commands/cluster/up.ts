@@ -63,7 +63,6 @@ import type { CliCommand, CommandContext } from "../command.ts";
 
 const SHARE_HINT = "start with --share <dir>, or type share <dir> in the console";
 
-/** The `troupe up` command, which starts a cluster and opens its console. */
 export const up: CliCommand = {
   examples: [
     ["troupe up", "start five peers with sample files and open the console"],
@@ -239,10 +238,7 @@ async function runInForeground(
   }
 }
 
-/**
- * Starts the cluster in a background process and prints how to attach to it. Opens console windows
- * for `--tmux` or `--terminals`.
- */
+/** Also opens console windows for `--tmux` or `--terminals`. */
 async function runInBackground(options: UpOptions, context: CommandContext): Promise<number> {
   // Validate the options in this process, so that errors reach the terminal instead of the log.
   await resolveClusterOptions(options, context.io.cwd);
@@ -254,7 +250,6 @@ async function runInBackground(options: UpOptions, context: CommandContext): Pro
   return EXIT.ok;
 }
 
-/** Starts the cluster in the background, and shows progress until it is ready. */
 async function detachWithProgress(
   options: UpOptions,
   context: CommandContext,
@@ -264,10 +259,7 @@ async function detachWithProgress(
   return await detach(options, context, (line) => region.log(line));
 }
 
-/**
- * Runs the interactive or scripted console, or waits for the shutdown if there is no console.
- * Returns the exit code.
- */
+/** Without a console, waits for the shutdown. Returns the exit code. */
 async function runConsole(environment: ConsoleEnvironment, options: UpOptions): Promise<number> {
   const { region, context, ends } = environment;
   if (region.live) return (await runTerminalConsole(environment)).exitCode;
@@ -329,10 +321,6 @@ async function openWebUi(control: ClusterControl | undefined, port: number): Pro
   }
 }
 
-/**
- * Returns the JSON line that announces that the cluster has started, with its name, process ID and
- * addresses.
- */
 function formatReadyJson(
   cluster: Cluster,
   control: ClusterControl | undefined,
@@ -352,10 +340,6 @@ function formatReadyJson(
   });
 }
 
-/**
- * Prints the details of a cluster that now runs in the background, and how to attach to it or stop
- * it.
- */
 function printDetached(detached: DetachedCluster, { io, out, json }: CommandContext): void {
   const { name, pid, seed, folder, log, peers, page } = detached;
   if (json) {

@@ -10,10 +10,6 @@ import type { CliCommand } from "../command.ts";
 import type { ClusterOption } from "./with_cluster.ts";
 import { addProcessOperand, getRequestedCluster, withProcess } from "./with_cluster.ts";
 
-/**
- * The `troupe watch` command, which serves the web UI until the user interrupts it or the process
- * stops.
- */
 export const watch: CliCommand = {
   examples: [
     ["troupe watch", "serve the web UI and open it in a browser; Ctrl-C stops serving"],

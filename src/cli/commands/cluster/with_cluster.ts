@@ -25,7 +25,6 @@ import { parseDurationOption } from "../../parser/parse_options.ts";
 import { jsonLine } from "../../text/json.ts";
 import { type CliCommand, type CommandContext, warnUnusedOption } from "../command.ts";
 
-/** Adds the `--cluster` option, which selects one of several running clusters. */
 export function addClusterOption(command: Command): Command {
   return command.addOption(
     new Option(
@@ -35,25 +34,18 @@ export function addClusterOption(command: Command): Command {
   );
 }
 
-/**
- * Adds the optional `[cluster]` operand and the `--cluster` option. Either one selects a running
- * process, which can be a cluster or a plain actor system.
- */
+/** The operand and `--cluster` each select a cluster or a plain actor system. */
 export function addProcessOperand(command: Command): Command {
   return addClusterOption(
     command.argument("[cluster]", "name from troupe ps (default: the only cluster or program)"),
   );
 }
 
-/** The options of {@linkcode addClusterOption}. */
 export interface ClusterOption {
   readonly cluster?: string;
 }
 
-/**
- * Returns the cluster name from the command's operand, or else from `--cluster`. Warns if the two
- * differ.
- */
+/** The operand takes precedence over `--cluster`. Warns if the two differ. */
 export function getRequestedCluster(
   operand: string | undefined,
   { cluster: chosen }: ClusterOption,
@@ -77,7 +69,6 @@ export function addDurationOptions(command: Command, description: string): Comma
 /** The help text of `--for` for faults that `troupe heal` removes. */
 export const FAULT_DURATION_HELP = "duration of the fault, such as 2s (default: until troupe heal)";
 
-/** The options of {@linkcode addDurationOptions}. */
 export interface DurationOption extends ClusterOption {
   /** The duration of the fault in milliseconds. */
   readonly for?: number;
@@ -142,10 +133,7 @@ export function printStopped(
   if (!signal.aborted && !json && !quiet) io.stderr.write(`${info.name} has stopped\n`);
 }
 
-/**
- * Creates the `run` function of a command that changes the cluster selected by `--cluster`, and
- * prints the report that `work` returns.
- */
+/** Creates the `run` function of a command that changes a cluster and prints a report. */
 export function clusterAction<Options extends ClusterOption>(
   work: (
     cluster: RemoteCluster,
@@ -184,10 +172,7 @@ export function peerAction<Options extends ClusterOption>(
   };
 }
 
-/**
- * How long a command such as `troupe crash tracker` waits for a tracker to be elected, if there is
- * currently none.
- */
+/** How long a command such as `troupe crash tracker` waits if there is no tracker. */
 const TRACKER_TIMEOUT_MS = 5_000;
 
 /** Waits until the cluster has a tracker. Returns without an error if the wait times out. */
@@ -198,9 +183,6 @@ async function waitForTracker(cluster: RemoteCluster, { signal }: CommandContext
   );
 }
 
-/**
- * Connects to a cluster, runs `work` to change it, and prints the returned report as text or JSON.
- */
 async function runAndPrintReport(
   context: CommandContext,
   typed: string | undefined,

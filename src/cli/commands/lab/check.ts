@@ -10,7 +10,6 @@ import { findScenarioFiles } from "../../lab/scenario_files.ts";
 import { jsonLine } from "../../text/json.ts";
 import type { CliCommand } from "../command.ts";
 
-/** The `troupe check` command, which validates scenario files. */
 export const check: CliCommand = {
   examples: [
     ["troupe check x.yaml", "report each error with its line number; exits with code 2 on errors"],
@@ -56,9 +55,7 @@ export const check: CliCommand = {
   },
 };
 
-/**
- * Converts an error about a whole file, such as a missing file, to a problem without a position.
- */
+/** For an error about a whole file, such as a missing file, which has no position. */
 function toFileProblem(file: string, error: unknown): Problem {
   const hint = hintOf(error);
   const message = errorText(error) + (hint === undefined ? "" : `; ${hint}`);

@@ -16,7 +16,6 @@ interface CompareOptions {
   readonly confidence: number;
 }
 
-/** The `troupe compare` command, which compares a metric between two saved runs. */
 export const compare: CliCommand = {
   examples: [
     ["troupe compare", "compare failover times between the two newest runs"],
@@ -67,10 +66,6 @@ async function runCompare(
   return EXIT.ok;
 }
 
-/**
- * Formats the comparison of two runs: a table of statistics, the difference with its confidence
- * interval, and a conclusion.
- */
 function formatComparison(
   { metric, unit, confidence, a, b, paired, pairs, difference, ci, same, enough, needed, says }:
     Comparison,
@@ -122,10 +117,6 @@ function formatComparison(
   ];
 }
 
-/**
- * Formats a metric's value as a duration if `unit` is `ms`, and otherwise as a number with up to
- * three decimals.
- */
 function formatAmount(value: number, unit: string): string {
   if (unit !== "ms") return String(Math.round(value * 1_000) / 1_000);
   return Math.abs(value) < 100 ? `${value.toFixed(1)} ms` : formatSignedDuration(value);

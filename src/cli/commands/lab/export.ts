@@ -28,7 +28,6 @@ interface ExportOptions {
   readonly out?: string;
 }
 
-/** The `troupe export` command, which converts a saved run for other tools. */
 export const exportRun: CliCommand = {
   examples: [
     ["troupe export latest --format csv", "print one CSV row per failover"],
@@ -93,7 +92,6 @@ async function runExport(options: ExportOptions, context: CommandContext): Promi
   return EXIT.ok;
 }
 
-/** Returns the contents of a saved run in the requested export format. */
 async function serializeRun(
   folder: RunFolder,
   { format, seed, matrix }: ExportOptions,
@@ -134,8 +132,7 @@ async function serializeRun(
 }
 
 /**
- * Reads the saved trace of the requested seed. If no seed is requested, uses the first seed that
- * has a trace.
+ * Reads the trace of the requested seed, or else of the first seed that has one.
  *
  * @throws UsageError if no such trace was saved
  */

@@ -47,7 +47,6 @@ interface FuzzOptions {
   readonly bail?: boolean;
 }
 
-/** The `troupe fuzz` command, which searches for failures with random faults. */
 export const fuzz: CliCommand = {
   examples: [
     ["troupe fuzz --minutes 2 --jobs 2", "fuzz with every kind of fault for two minutes"],
@@ -112,18 +111,13 @@ export const fuzz: CliCommand = {
   },
 };
 
-/** Parses the comma-separated fault kinds of `--faults`, and removes duplicates. */
 function parseKinds(text: string): readonly SystemFuzzKind[] {
   const kinds = text.split(",").map((kind) => kind.trim()) as SystemFuzzKind[];
   if (kinds.every((kind) => KINDS.includes(kind))) return [...new Set(kinds)];
   throw new InvalidArgumentError(`Expected one or more of ${KINDS.join(", ")}.`);
 }
 
-/**
- * Checks that the options fit the target, which is either a scenario file or the built-in cluster.
- *
- * @throws UsageError if an option does not apply to that target
- */
+/** @throws UsageError if an option does not apply to the target (file or built-in cluster) */
 function checkCombination(options: object, hasFile: boolean): void {
   const wrong = (hasFile ? ["machines", "peers", "mutant"] : ["faults"]).find((key) =>
     key in options
@@ -136,7 +130,6 @@ function checkCombination(options: object, hasFile: boolean): void {
   );
 }
 
-/** Converts the options to the first seed and the limits of the search. */
 function toSeedRange(
   { seed = Date.now() % 1e9, minutes, seeds, runs = seeds, jobs, bail }: FuzzOptions,
   { signal }: CommandContext,
@@ -151,10 +144,6 @@ function toSeedRange(
   };
 }
 
-/**
- * Fuzzes the built-in cluster or a scenario file's system. Saves and prints the failed runs, and
- * returns the exit code.
- */
 async function runFuzz(options: FuzzOptions, context: CommandContext): Promise<number> {
   const { io, json, out } = context;
   const { mutant, peers, faults } = options;
@@ -207,10 +196,6 @@ async function runFuzz(options: FuzzOptions, context: CommandContext): Promise<n
   return code === EXIT.ok && coverage?.isSufficient === false ? EXIT.inconclusive : code;
 }
 
-/**
- * Fuzzes a simulated network of several machines (`--machines`). Prints the failed runs and returns
- * the exit code.
- */
 async function runMachines(
   machines: number,
   options: FuzzOptions,

@@ -25,7 +25,6 @@ interface PlayOptions {
   readonly site?: string;
 }
 
-/** The `troupe play` command, which opens a simulated cluster in the browser. */
 export const play: CliCommand = {
   examples: [
     ["troupe play", "open a simulated cluster of five peers"],
@@ -146,11 +145,7 @@ async function loadFromSavedRun(cwd: string, what: string, wanted?: number): Pro
   return await createRunSpec(schedule, seed, results.find((result) => result.seed === seed));
 }
 
-/**
- * Checks that the web UI can run a scenario.
- *
- * @throws UsageError if the scenario tests a user's system, whose code the browser cannot load
- */
+/** @throws UsageError for a user's system, whose code the browser cannot load */
 function checkPlayable({ system }: { readonly system?: string }, name: string): void {
   if (system === undefined) return;
   throw new UsageError(`${name} tests your own system, which the web UI cannot run`, {

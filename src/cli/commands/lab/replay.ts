@@ -18,7 +18,6 @@ interface ReplayOptions {
   readonly until?: number;
 }
 
-/** The `troupe replay` command, which reruns a saved run and prints each event. */
 export const replay: CliCommand = {
   examples: [
     [
@@ -126,19 +125,13 @@ async function rerunCodeScenario(path: string, options: RunOptions): Promise<Run
   return (await loaded.scenario.run(options)).result;
 }
 
-/**
- * Returns a string that identifies the behaviour of a run. It omits error messages, whose wording
- * can differ between versions.
- */
+/** Identifies a run's behaviour. Omits error messages, which can differ between versions. */
 function fingerprint({ fired, stats, ms }: RunResult): string {
   const faults = fired.map((fault) => ({ ...fault, failed: fault.failed !== undefined }));
   return JSON.stringify([faults, stats, ms]);
 }
 
-/**
- * Returns a line that says whether the replay matched the original run. For live runs, only the
- * verdicts are compared.
- */
+/** For live runs, only the verdicts are compared. */
 function describeReproduction(before: RunResult, again: RunResult): string {
   if (before.mode === "live") {
     const [now, then] = [again, before].map(({ verdict }) => VERDICT_LABELS[verdict]);

@@ -14,7 +14,6 @@ import { VERSION } from "../../../actors/util/version.ts";
 import type { CliCommand, CommandContext } from "../command.ts";
 import { requireResults, RUN_ARGUMENT_HELP } from "./run_argument.ts";
 
-/** The `troupe report` command, which writes a self-contained HTML report. */
 export const report: CliCommand = {
   examples: [
     ["troupe report --open", "write a report of the newest run and open it"],
@@ -69,10 +68,7 @@ async function runReport(
   return EXIT.ok;
 }
 
-/**
- * Writes the report of the scenario run `name`, or else of the logs of a cluster with that name.
- * Returns the path of the report.
- */
+/** `name` is a saved run, or else a cluster with logs. Returns the path of the report. */
 async function writeNamedReport(
   cwd: string,
   name: string,

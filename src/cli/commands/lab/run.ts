@@ -76,7 +76,6 @@ const collectValue = (
   before: readonly string[] = [],
 ): readonly string[] => [...before, text];
 
-/** The `troupe run` command, which runs fault-injection scenarios and checks their results. */
 export const run: CliCommand = {
   examples: [
     [
@@ -143,10 +142,7 @@ export const run: CliCommand = {
   run: async (parsed, context) => await runScenarios(parsed as unknown as RunOptions, context),
 };
 
-/**
- * Runs every scenario named on the command line, prints the summaries, and returns the exit code.
- * With `--dry-run`, prints only the plan.
- */
+/** Returns the exit code. With `--dry-run`, prints only the plan. */
 async function runScenarios(options: RunOptions, context: CommandContext): Promise<number> {
   const { io, json, quiet, signal, out } = context;
   if (options.live === true && options.jobs > 1) {
@@ -212,10 +208,7 @@ async function runScenarios(options: RunOptions, context: CommandContext): Promi
   return isWhole && !verdicts.includes("inconclusive") ? EXIT.ok : EXIT.inconclusive;
 }
 
-/**
- * Prints a table and saves a chart that compare the runs of `troupe run --matrix`. `folder` is the
- * folder of the last of those runs, and the chart is saved there.
- */
+/** `folder` belongs to the last run of the matrix, and the chart is saved there. */
 async function reportMatrix(folder: string, { io, json, out }: CommandContext): Promise<void> {
   const [
     { loadMatrix, RunFolder, writeWhole },
@@ -239,10 +232,7 @@ async function reportMatrix(folder: string, { io, json, out }: CommandContext): 
   io.stdout.write(`${lines.join("\n")}\n`);
 }
 
-/**
- * Describes a scenario that is written in code. Its schedule is empty, because its faults are not
- * known before it runs.
- */
+/** The schedule is empty, because the faults are not known before the scenario runs. */
 function describeCodeScenario(code: CodeScenario): ReadScenario & { readonly code: CodeScenario } {
   const { name, teaches } = code;
   const schedule: Schedule = {
@@ -359,7 +349,6 @@ async function planCombination(
   return [{ ...planned, schedule: without.schedule, mode: variantMode }, planned];
 }
 
-/** Returns the `troupe run` command line that repeats a planned run. */
 function formatRerunCommand({ file, mode, seeds, set }: PlannedScenario): string {
   return [
     `troupe run ${shellWord(file)} --${mode} --seed ${seeds[0]}`,

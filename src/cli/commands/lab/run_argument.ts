@@ -16,16 +16,11 @@ export function addRunArgument(command: Command): Command {
   return command.argument("[run]", `saved run (default: latest). ${RUN_ARGUMENT_HELP}`);
 }
 
-/** Returns the operand that {@linkcode addRunArgument} declares. Default: `latest`. */
 export function getRunArgument(args: readonly string[]): string {
   return args[0] ?? "latest";
 }
 
-/**
- * Returns the result of each seed of a saved run.
- *
- * @throws UsageError if the run was interrupted before its first result
- */
+/** @throws UsageError if the run was interrupted before its first result */
 export async function requireResults(folder: RunFolder): Promise<RunResult[]> {
   const results = await folder.results();
   if (results.length > 0) return results;

@@ -24,7 +24,6 @@ interface RunsOptions {
   readonly downloads?: boolean;
 }
 
-/** The `troupe runs` command, which lists or prunes the saved runs in the working directory. */
 export const runs: CliCommand = {
   examples: [
     ["troupe runs", "list the 20 newest runs"],
@@ -108,7 +107,6 @@ export const runs: CliCommand = {
   },
 };
 
-/** Returns a message that explains why the list of runs is empty, with a hint. */
 async function explainEmptyList(
   { verdict, name }: RunsOptions,
   { cwd, called }: Io,
@@ -121,9 +119,6 @@ async function explainEmptyList(
   return `${message}\n  ${applyInvocationToText(hint, called)}`;
 }
 
-/**
- * Implements `troupe runs --prune`: deletes all but the newest runs, and prints what was removed.
- */
 async function pruneRuns(
   { number, verdict, name, downloads = false }: RunsOptions,
   { io, json }: CommandContext,

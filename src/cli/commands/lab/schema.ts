@@ -4,10 +4,6 @@ import { EXIT } from "../../exit_codes.ts";
 import { jsonLine } from "../../text/json.ts";
 import type { CliCommand } from "../command.ts";
 
-/**
- * The `troupe schema` command, which prints the JSON Schema that editors use to validate scenario
- * files.
- */
 export const schema: CliCommand = {
   examples: [
     [

@@ -9,7 +9,6 @@ import { jsonLine } from "../../text/json.ts";
 import type { CliCommand } from "../command.ts";
 import { addRunArgument, getRunArgument, requireMatrixMembers } from "./run_argument.ts";
 
-/** The `troupe show` command, which prints the summary of a saved run. */
 export const show: CliCommand = {
   examples: [
     ["troupe show", "print the summary of the newest run"],

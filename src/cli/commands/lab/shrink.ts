@@ -46,7 +46,6 @@ interface ShrinkOptions {
   readonly jobs: number;
 }
 
-/** The `troupe shrink` command, which reduces a failed run to the faults that cause the failure. */
 export const shrink: CliCommand = {
   examples: [
     ["troupe shrink latest", "write the reduced scenario to smallest.yaml in the run folder"],
@@ -135,10 +134,7 @@ async function runShrink(options: ShrinkOptions, context: CommandContext): Promi
   return EXIT.ok;
 }
 
-/**
- * Returns the path of `module` relative to the folder of the scenario `file`, with forward slashes,
- * such as `./store.js`.
- */
+/** Returns a path relative to the folder of `file`, with slashes, such as `./store.js`. */
 function relativeModule(file: string, module: string): string {
   const path = relative(dirname(file), module).replaceAll(sep, "/");
   return path.startsWith("../") || isAbsolute(path) ? path : `./${path}`;
@@ -203,12 +199,7 @@ async function selectFailure(
   );
 }
 
-/**
- * Returns the first run in which a check failed, together with that check.
- *
- * @param checkNames the names of the checks to consider
- * @param onlyCheck the name of a single check to which the search is restricted, if any
- */
+/** Considers only the checks in `checkNames`, and only `onlyCheck` if it is set. */
 function findFailedRun(
   results: readonly RunResult[],
   checkNames: readonly string[],
@@ -224,11 +215,6 @@ function findFailedRun(
   return undefined;
 }
 
-/**
- * Runs `work` while showing the progress of the shrinking.
- *
- * @param originalFaultCount the number of faults before shrinking
- */
 async function withProgress<T>(
   context: CommandContext,
   originalFaultCount: number,

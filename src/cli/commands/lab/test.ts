@@ -36,7 +36,6 @@ const PASSES_ALONE = "This seed passes when it runs alone, so the failure depend
   "outside the simulation,\nsuch as a module-level variable that earlier seeds changed. Isolate " +
   "modules with world.load().\n";
 
-/** The `troupe test` command, which reruns a test file with many seeds to find race conditions. */
 export const test: CliCommand = {
   examples: [
     [
@@ -188,11 +187,7 @@ async function buildTestCommand(file: string): Promise<[string, ...string[]]> {
   return [process.execPath, "--test-reporter=spec", file];
 }
 
-/**
- * Returns the path of the vitest executable that `file` would import.
- *
- * @throws UsageError if vitest is not installed
- */
+/** @throws UsageError if `file` cannot import vitest */
 function resolveVitest(file: string): string {
   try {
     return join(dirname(createRequire(file).resolve("vitest/package.json")), "vitest.mjs");

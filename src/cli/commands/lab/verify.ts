@@ -35,10 +35,6 @@ const ELECTION_ONLY = [
   "invariants",
 ];
 
-/**
- * The `troupe verify` command, which checks every execution of the election protocol within given
- * bounds.
- */
 export const verify: CliCommand = {
   examples: [
     [
@@ -182,10 +178,6 @@ function progressText(states: number, remaining: number, peerStates: number): st
     : `${formatCount(states)} states, ${formatCount(remaining)} left to explore`;
 }
 
-/**
- * Formats the result of checking the election protocol: the bounds, the size of the search, and the
- * verdict.
- */
 function resultLines(
   report: VerifyReport,
   seconds: number,
@@ -224,10 +216,6 @@ function resultLines(
   return [bounds, size, ...verdictLines(report, options.invariants ?? invariantsOf(leases))];
 }
 
-/**
- * Formats the result of `troupe verify --singleton`: the bounds, the size of the search, and the
- * verdict.
- */
 function admissionLines(
   report: VerifyReport,
   seconds: number,
@@ -247,10 +235,6 @@ function admissionLines(
   ];
 }
 
-/**
- * Formats the model checker's verdict: a violation with its counterexample, the invariants that
- * hold, or an unfinished search.
- */
 function verdictLines(report: VerifyReport, checked: readonly string[]): string[] {
   const { verdict, steps, seen, violation } = report;
   const lines: string[] = [];

@@ -29,10 +29,6 @@ import { wrap } from "./help.ts";
 /** How long `crash` waits for the `peer.down` event. */
 const PEER_DOWN_TIMEOUT_MS = 5_000;
 
-/**
- * The console command that crashes a peer or the registry, and reports the next tracker if the
- * tracker crashed.
- */
 export const crash: ConsoleCommand = {
   name: "crash",
   aliases: ["c", "kill"],
@@ -71,7 +67,6 @@ export const crash: ConsoleCommand = {
   },
 };
 
-/** The console command that starts a stopped peer or restarts a running peer. */
 export const restart: ConsoleCommand = {
   name: "restart",
   aliases: [],
@@ -87,7 +82,6 @@ export const restart: ConsoleCommand = {
   },
 };
 
-/** The console command that creates a network partition between groups of peers. */
 export const partition: ConsoleCommand = {
   name: "partition",
   aliases: [],
@@ -106,7 +100,6 @@ export const partition: ConsoleCommand = {
   },
 };
 
-/** The console command that removes all active faults. */
 export const heal: ConsoleCommand = {
   name: "heal",
   aliases: [],
@@ -119,7 +112,6 @@ export const heal: ConsoleCommand = {
   },
 };
 
-/** The console command that delays or drops the messages from one peer to another. */
 export const link: ConsoleCommand = {
   name: "link",
   aliases: [],
@@ -138,7 +130,6 @@ export const link: ConsoleCommand = {
   },
 };
 
-/** The console command that aligns or spreads election timers. */
 export const timers: ConsoleCommand = {
   name: "timers",
   aliases: [],
@@ -161,7 +152,6 @@ export const timers: ConsoleCommand = {
   },
 };
 
-/** The console command that injects any fault from the scenario fault table. */
 export const fault: ConsoleCommand = {
   name: "fault",
   aliases: [],
@@ -195,7 +185,6 @@ export const fault: ConsoleCommand = {
   },
 };
 
-/** Lists every fault with its description and parameters, wrapped to `columns`. */
 function formatFaultList(columns: number): string {
   const width = Math.max(...FAULT_WORDS.map(({ length }) => length)) + 2;
   return FAULT_VERBS.flatMap((verb) => {

@@ -31,7 +31,6 @@ import {
 } from "../session.ts";
 import { joinWords, toTypedWords, type TypedWord } from "../words.ts";
 
-/** The console command that lists the files of the current peer. */
 export const listMy: ConsoleCommand = {
   name: "list my",
   aliases: ["lm"],
@@ -48,7 +47,6 @@ export const listMy: ConsoleCommand = {
   },
 };
 
-/** The console command that lists the files of all peers. */
 export const listNet: ConsoleCommand = {
   name: "list net",
   aliases: ["ln"],
@@ -78,7 +76,6 @@ function reportIncompleteList(
   session.isIncomplete = true;
 }
 
-/** The console command that rescans the current peer's shared folders. */
 export const refresh: ConsoleCommand = {
   name: "refresh",
   aliases: ["r"],
@@ -96,7 +93,6 @@ export const refresh: ConsoleCommand = {
 
 const CONFIRM_DELETIONS = "--confirm-deletions";
 
-/** The console command that starts sharing a folder or file. */
 export const share: ConsoleCommand = {
   name: "share",
   aliases: [],
@@ -119,7 +115,6 @@ export const share: ConsoleCommand = {
   },
 };
 
-/** The console command that stops sharing a folder or file. */
 export const unshare: ConsoleCommand = {
   name: "unshare",
   aliases: [],
@@ -132,10 +127,7 @@ export const unshare: ConsoleCommand = {
   },
 };
 
-/**
- * Prints how many files the peer shares, and the reason for each rejected file. Also caches the
- * names for tab completion.
- */
+/** Also reports rejected files, and caches the names for tab completion. */
 function printSharedFiles(
   session: ConsoleSession,
   { files, added, removed, refused }: RefreshResult,
@@ -152,7 +144,6 @@ function printSharedFiles(
   }
 }
 
-/** The console command that lists the names in the registry. */
 export const names: ConsoleCommand = {
   name: "names",
   aliases: [],
@@ -167,7 +158,6 @@ export const names: ConsoleCommand = {
   },
 };
 
-/** The console command that checks shared files for damage and repairs them. */
 export const verify: ConsoleCommand = {
   name: "verify",
   aliases: [],
@@ -203,7 +193,6 @@ function formatDamage({ name, chunks, repaired, why }: DamagedFile): string {
 /** The tracker returns at most this many names for one search. */
 const MAX_SEARCH_NAMES = 1_000;
 
-/** The console command that searches the network and numbers the results for `get`. */
 export const search: ConsoleCommand = {
   name: "search",
   aliases: ["s", "find"],

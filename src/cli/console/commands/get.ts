@@ -18,9 +18,6 @@ import {
 } from "../session.ts";
 import { joinWords, parseFlag, toTypedWords, type TypedWord } from "../words.ts";
 
-/**
- * The console command that downloads files by name, ID, search result number, folder or pattern.
- */
 export const get: ConsoleCommand = {
   name: "get",
   aliases: ["g"],
@@ -52,7 +49,6 @@ export const get: ConsoleCommand = {
   },
 };
 
-/** The console command that stops syncing a folder. */
 export const unfollow: ConsoleCommand = {
   name: "unfollow",
   aliases: [],
@@ -75,7 +71,6 @@ export const unfollow: ConsoleCommand = {
   },
 };
 
-/** The console command that cancels a download by its transfer ID. */
 export const cancel: ConsoleCommand = {
   name: "cancel",
   aliases: [],
@@ -111,10 +106,7 @@ interface FileRequest {
   readonly numberError?: string;
 }
 
-/**
- * The parsed arguments of `get`. `words` are the arguments that remain after the options and `from
- * <peer>`.
- */
+/** `words` are the arguments that remain after the options and `from <peer>`. */
 interface GetArguments extends Omit<FolderSelection, "folder" | "matching"> {
   readonly words: readonly TypedWord[];
 }
@@ -143,10 +135,6 @@ function parseGet(session: ConsoleSession, args: readonly TypedWord[]): GetArgum
   return { words, holder, follow, ignore };
 }
 
-/**
- * Downloads what the arguments of `get` select: a folder, a pattern, one file, or several numbered
- * search results.
- */
 async function runGet(
   session: ConsoleSession,
   { words, ...options }: GetArguments,
@@ -197,10 +185,7 @@ async function runGet(
   }
 }
 
-/**
- * Returns whether a peer in the network shares a file with exactly this name. Returns false if the
- * lookup fails.
- */
+/** Returns false if the lookup fails. */
 async function isFile(session: ConsoleSession, name: string): Promise<boolean> {
   return (await session.handle.network().catch(() => [])).some((file) => file.name === name);
 }
@@ -243,10 +228,7 @@ async function getFile(
   });
 }
 
-/**
- * Converts an argument of `get` to a download request. A number selects that result of the last
- * search.
- */
+/** A number selects that result of the last search. */
 function toFileRequest(
   session: ConsoleSession,
   file: string,
@@ -286,10 +268,7 @@ async function findUniqueBySuffix(
   return others.length === 0 ? found : undefined;
 }
 
-/**
- * Returns a `not_found` error with a suggestion or explanation added. Other errors are returned
- * unchanged.
- */
+/** Errors other than `not_found` are returned unchanged. */
 async function addSuggestion(
   session: ConsoleSession,
   { name, numberError }: FileRequest,
@@ -325,10 +304,7 @@ async function addSuggestion(
   });
 }
 
-/**
- * Returns `holder` as the peer to download from. A peer cannot download from itself, so if `holder`
- * is the console's own peer, returns `undefined`, which allows any other source.
- */
+/** A peer cannot download from itself. `undefined` allows any other source. */
 function excludeCurrentPeer(session: ConsoleSession, holder: string): string | undefined {
   return holder === session.peer ? undefined : holder;
 }
@@ -422,7 +398,6 @@ function formatDownloadResult(done: Downloaded, { style }: ConsoleSession): stri
     `${source === "" ? "" : ` from ${source}`}${reused} -> ${printable(done.path)}${replaced}`;
 }
 
-/** The files to download from a folder, and the options for that download. */
 interface FolderSelection {
   /** The folder without a trailing slash, or an empty string for all files. */
   readonly folder: string;
@@ -441,11 +416,7 @@ function parseFolderName(typed: string): string | undefined {
   return typed.endsWith("/") ? typed.replace(/^\.\/|\/+$/g, "") : undefined;
 }
 
-/**
- * Downloads all files in a folder and prints a summary.
- *
- * @throws ConsoleError if a file failed, or if the tracker's list of files may be incomplete
- */
+/** @throws ConsoleError if a file failed, or if the tracker's list may be incomplete */
 async function getFolder(
   session: ConsoleSession,
   { folder, holder, ...options }: FolderSelection,

@@ -4,11 +4,9 @@ import { ConsoleError } from "../../errors.ts";
 import { displayWidth, formatTable } from "../../text/columns.ts";
 import { type ConsoleCommand, formatCommandUsage } from "../session.ts";
 
-/** The commands that `help` describes. */
 interface HelpTopics {
   /** The common commands, which plain `help` lists. */
   readonly common: readonly ConsoleCommand[];
-  /** Every command, as listed by `help all`. */
   readonly all: readonly ConsoleCommand[];
 }
 
@@ -30,10 +28,7 @@ export function makeHelp(topics: () => HelpTopics): ConsoleCommand {
 
 const DETAILS_HINT = "Run help <command> to see the syntax and description of a command.";
 
-/**
- * Returns the help for `topic`: the common commands if it is empty, every command for `all`, or the
- * details of one command.
- */
+/** `topic` is a command name, `all`, or an empty string for the common commands. */
 function helpText({ common, all }: HelpTopics, topic: string, columns: number): string {
   if (topic === "all") return `${formatCommandTable(all, columns)}\n${wrap(DETAILS_HINT, columns)}`;
   if (topic === "") {

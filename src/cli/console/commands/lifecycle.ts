@@ -5,7 +5,6 @@ import { pluralize } from "../../../actors/util/text.ts";
 import { unlessAborted } from "../../waiting.ts";
 import type { AttachTarget, ConsoleCommand, ConsoleSession } from "../session.ts";
 
-/** The console command that switches the console to another local peer. */
 export const use: ConsoleCommand = {
   name: "use",
   aliases: ["u"],
@@ -28,7 +27,6 @@ export const use: ConsoleCommand = {
   },
 };
 
-/** The console command that exits an attached console and leaves the peer running. */
 export const detach: ConsoleCommand = {
   name: "detach",
   aliases: ["d"],
@@ -49,7 +47,6 @@ export const detach: ConsoleCommand = {
   },
 };
 
-/** The console command that stops a peer gracefully. */
 export const stop: ConsoleCommand = {
   name: "stop",
   aliases: [],
@@ -63,9 +60,6 @@ export const stop: ConsoleCommand = {
   },
 };
 
-/**
- * The console command that stops the cluster, or only the current peer if the console is attached.
- */
 export const quit: ConsoleCommand = {
   name: "quit",
   aliases: ["q", "exit"],
@@ -84,10 +78,7 @@ export const quit: ConsoleCommand = {
   },
 };
 
-/**
- * Stops the current peer of an attached console and exits the console. An interactive console asks
- * for confirmation first.
- */
+/** Exits the console too. An interactive console asks for confirmation first. */
 async function quitPeer(
   session: ConsoleSession,
   { cluster }: AttachTarget,

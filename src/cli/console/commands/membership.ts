@@ -9,7 +9,6 @@ import { unlessAborted } from "../../waiting.ts";
 import { expectEvent, NEW_TRACKER_TIMEOUT_MS, reportNextTracker } from "../wait_for.ts";
 import type { ConsoleCommand } from "../session.ts";
 
-/** The console command that makes the current peer start an election, and reports the outcome. */
 export const election: ConsoleCommand = {
   name: "election",
   aliases: ["e"],
@@ -66,7 +65,6 @@ function matchRejectedElection(peer: string, epoch: number): (event: SystemEvent
   };
 }
 
-/** The console command that shows or changes the voter set. */
 export const voters: ConsoleCommand = {
   name: "voters",
   aliases: [],
@@ -84,7 +82,6 @@ export const voters: ConsoleCommand = {
   },
 };
 
-/** The console command that lists, bans or readmits machines. */
 export const net: ConsoleCommand = {
   name: "net",
   aliases: [],

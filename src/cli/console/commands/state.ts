@@ -12,7 +12,6 @@ import { unlessAborted } from "../../waiting.ts";
 import type { ConsoleCommand, ConsoleSession } from "../session.ts";
 import { NOTICE_LEVELS } from "../notices.ts";
 
-/** The console command that shows the role, epoch, votes and transfers of a peer. */
 export const status: ConsoleCommand = {
   name: "status",
   aliases: ["st"],
@@ -34,7 +33,6 @@ export const status: ConsoleCommand = {
   },
 };
 
-/** The console command that lists all peers with their role, epoch and tracker. */
 export const peers: ConsoleCommand = {
   name: "peers",
   aliases: ["p"],
@@ -76,7 +74,6 @@ export const peers: ConsoleCommand = {
 /** The most names that `transfers` lists for one synced folder. */
 const MAX_LISTED_DIFFERENCES = 10;
 
-/** The console command that lists the active downloads and synced folders. */
 export const transfers: ConsoleCommand = {
   name: "transfers",
   aliases: ["t"],
@@ -116,7 +113,6 @@ export const transfers: ConsoleCommand = {
   },
 };
 
-/** The console command that sets the notice level or prints the path of a peer's log. */
 export const log: ConsoleCommand = {
   name: "log",
   aliases: ["logs"],
@@ -137,7 +133,6 @@ export const log: ConsoleCommand = {
   },
 };
 
-/** The console command that prints the most recently typed lines. */
 export const history: ConsoleCommand = {
   name: "history",
   aliases: [],
@@ -165,7 +160,6 @@ function reportWarnings(
   session.isIncomplete = warnings.length > 0;
 }
 
-/** Formats the status of a peer with one field per line. */
 function formatPeerStatus(status: PeerStatus): string {
   const { role, epoch, tracker, votes, candidacy, catalogue } = status;
   const facts: [string, string][] = [
