@@ -77,7 +77,6 @@ const LIMIT_NAMES: readonly (keyof TransferLimits)[] = [
   "uploads",
 ];
 
-/** The default number of concurrent downloads. */
 export const DEFAULT_DOWNLOADS = 3;
 
 /** The maximum number of concurrent downloads. Each download may use 16 MiB of buffers. */
@@ -109,10 +108,6 @@ export function checkLimits(limits: TransferLimits): TransferLimits {
   return limits;
 }
 
-/**
- * Throws `InvalidOptionError` unless the option `value` is `undefined` or an integer from 1 to
- * `max`.
- */
 function checkCount(name: string, value: unknown, max: number): void {
   if (value === undefined) return;
   const expected = max === Infinity ? "a positive integer" : `an integer from 1 to ${max}`;

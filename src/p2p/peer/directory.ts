@@ -7,7 +7,6 @@ import type { PeerProtocol } from "./protocol.ts";
 /** The prefix of every peer's name in the registry. */
 export const PEER_PREFIX = "p2p.peer.";
 
-/** Returns the registry name of the peer `id`. */
 export function peerName(id: string): string {
   return `${PEER_PREFIX}${id}`;
 }
@@ -19,10 +18,7 @@ export function peerName(id: string): string {
 export class PeerDirectory {
   readonly #ctx: ActorContext;
   readonly #refs = new Map<string, ActorRef<PeerProtocol>>();
-  /**
-   * The ID of each peer's most recently exited actor, by peer ID. A late message from that actor
-   * must not add the peer to the directory again.
-   */
+  /** The last exited actor of each peer, whose late messages must not add the peer again. */
   readonly #exitedActors = new Map<string, ActorId>();
   readonly #self: string;
   #onChange: (peer: string, present: boolean) => void = () => {};
@@ -34,15 +30,11 @@ export class PeerDirectory {
     ctx.registry.watch({ prefix: PEER_PREFIX }, (event) => this.#apply(event));
   }
 
-  /**
-   * Sets the callback that runs when another peer appears or disappears. The callback never runs
-   * while this peer's actor is still starting.
-   */
+  /** `changed` is never called while this peer's actor is still starting. */
   listen(changed: (peer: string, present: boolean) => void): void {
     this.#onChange = changed;
   }
 
-  /** The IDs of all other known peers. */
   get ids(): string[] {
     return [...this.#refs.keys()];
   }
@@ -51,10 +43,7 @@ export class PeerDirectory {
     return this.#refs.get(peer);
   }
 
-  /**
-   * Adds `peer`, the sender of the current request, if it is unknown. The registry may have crashed
-   * before it reported the peer.
-   */
+  /** The registry may have crashed before it reported the sender of the current request. */
   learnFromRequest(peer: string): void {
     if (peer === this.#self || this.#refs.has(peer)) return;
     const address = this.#ctx.request?.meta[SENDER_ADDRESS_KEY] as ActorId | undefined;
@@ -65,15 +54,10 @@ export class PeerDirectory {
     this.#onChange(peer, true);
   }
 
-  /** Returns the ID and ref of every other known peer. */
   others(): IterableIterator<[string, ActorRef<PeerProtocol>]> {
     return this.#refs.entries();
   }
 
-  /**
-   * Adds or removes a peer's ref after the registry reports that the peer has registered or
-   * unregistered.
-   */
   #apply(event: RegistryEvent): void {
     if (event.type === "synced") return;
     const { name, ref } = event.entry;
@@ -86,10 +70,6 @@ export class PeerDirectory {
     this.#removePeer(peer, ref);
   }
 
-  /**
-   * Records that the actor `ref` has exited, and removes `peer` from the directory if `ref` is
-   * still its current ref.
-   */
   #removePeer(peer: string, ref: AnyRef): void {
     this.#exitedActors.set(peer, ref.id);
     // The peer may already have restarted with a new ref.
@@ -112,10 +92,7 @@ const MAX_PEERS_TO_LINK_IMMEDIATELY = 7;
  * that are next in line to become the tracker.
  */
 const MAX_PEERS_FOR_FULL_MESH = 40;
-/**
- * In a large cluster, each peer connects in advance to the peers that are next in line to become
- * the tracker. This is the number of those peers.
- */
+/** How many of the tracker's successors each peer of a large cluster connects to. */
 const LINKED_SUCCESSOR_COUNT = 2;
 /**
  * How long a peer waits after an election before it connects to the peers that are next in line to
@@ -140,10 +117,7 @@ export class EarlyLinks {
   #unlinked: Ref[] = [];
   #timer: Disposable | undefined;
 
-  /**
-   * @param peers the number of voters in the cluster, which determines when and to whom connections
-   * are opened
-   */
+  /** @param peers the number of voters in the cluster */
   constructor(ctx: Pick<ActorContext, "after">, peers: number) {
     this.#ctx = ctx;
     this.#voterCount = peers;
@@ -172,10 +146,7 @@ export class EarlyLinks {
     this.#scheduleNextLink(SUCCESSOR_LINK_DELAY_MS);
   }
 
-  /**
-   * After `ms` milliseconds, starts to connect to the queued peers one at a time. Replaces the
-   * previous timer.
-   */
+  /** Connects to the queued peers one at a time, starting after `ms`. */
   #scheduleNextLink(ms: number): void {
     this.#timer?.[Symbol.dispose]();
     this.#timer = this.#ctx.after(ms, () => {
@@ -187,7 +158,6 @@ export class EarlyLinks {
   }
 }
 
-/** Opens the connection to a peer in the background, and ignores a failure. */
 function openLink(ref: Ref): void {
   void ref.ready().catch(() => {});
 }

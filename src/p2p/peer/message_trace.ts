@@ -24,7 +24,6 @@ export const TRACED_METHODS: readonly string[] = ["elect", "announce", "chunk"];
 /** The metadata key under which an election message carries its sender's actor ID. */
 export const SENDER_ADDRESS_KEY = "address";
 
-/** Any ref that accepts call options. */
 interface Taggable<R> {
   with(options: CallOptions): R;
 }

@@ -59,7 +59,6 @@ export function peerWith(step?: StepFunction): ActorDefinition<PeerArgs, PeerPro
   );
 }
 
-/** Returns the peer actor's message handlers. */
 function createHandlers(ctx: ActorContext, peer: PeerComponents): PeerProtocol {
   const { trace, election, trackerRole, finder, files, transfers, uploads } = peer;
   /** Serializes `verify` requests, because two repairs of the same file would conflict. */
@@ -88,8 +87,7 @@ function createHandlers(ctx: ActorContext, peer: PeerComponents): PeerProtocol {
     },
 
     resign(epoch) {
-      // `getService()` is called only as a check: it throws unless this peer is the tracker for
-      // `epoch`.
+      // Only a check, which throws unless this peer is the tracker for `epoch`.
       trackerRole.getService(epoch);
       election.resign();
     },
@@ -128,8 +126,7 @@ function createHandlers(ctx: ActorContext, peer: PeerComponents): PeerProtocol {
     search: async (query) => (await search(query)).found,
     network(after, query) {
       if (query !== undefined) return search(query);
-      // Only the request for the first page waits until all peers have announced their files. Later
-      // pages return at once.
+      // Only the first page waits until all peers have announced their files.
       const isFinal = (answer: PageAnswer): boolean => after !== "" || answer.complete;
       return runCommand("list net", async () => {
         const { found, more, last, missing } = await finder.ask(
@@ -209,7 +206,6 @@ function createHandlers(ctx: ActorContext, peer: PeerComponents): PeerProtocol {
   };
 }
 
-/** Resolves when `signal` is aborted. */
 function waitForAbort(signal: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     signal.addEventListener("abort", () => resolve(), { once: true });
@@ -232,7 +228,6 @@ async function runCommand<T>(what: string, work: () => Awaitable<T>, about?: unk
   }
 }
 
-/** The interval at which a blocked thread checks its release flag. */
 const HANG_POLL_INTERVAL_MS = 50;
 /** The time after which a blocked thread resumes even if it was not released. */
 const MAX_HANG_MS = 60_000;

@@ -28,10 +28,7 @@ import { TrackerRole, type TrackerService } from "./tracker/tracker_service.ts";
 import { Transfers } from "./download/transfers.ts";
 import { Uploads } from "./uploads.ts";
 
-/**
- * The delay before a peer announces its files to a new tracker. The delay leaves CPU time for other
- * peers to learn the election result first.
- */
+/** Leaves CPU time for other peers to learn the election result first. */
 const ANNOUNCE_DELAY_MS = 20;
 
 /** The time after a restart during which a peer may not have heard from the tracker yet. */
@@ -214,10 +211,6 @@ export class PeerComponents {
     });
   }
 
-  /**
-   * Adds the sender of the current election message, `voter`, to the peer directory if it is
-   * unknown.
-   */
   learnSender(voter: string): void {
     this.#directory.learnFromRequest(peerOf(voter));
   }
@@ -234,18 +227,13 @@ export class PeerComponents {
     return direct?.receiver(from) ?? this.trackerRole.getService(epoch);
   }
 
-  /**
-   * Sets whether this peer asks the other peers for their files directly, even if it has a tracker.
-   */
+  /** If `on`, this peer asks the other peers for their files directly, even with a tracker. */
   bypassTracker(on: boolean): void {
     this.#direct?.bypassTracker(on);
     this.finder.changed();
   }
 
-  /**
-   * Announces this peer's files directly to `peer`, which needs them to find files without a
-   * tracker. Stops when `signal` is aborted.
-   */
+  /** For a `peer` that needs to find files without a tracker. Stops when `signal` is aborted. */
   announceTo(peer: string, signal: AbortSignal): void {
     this.#announcer.subscribe(() => {
       const ref = this.#directory.get(peer);
@@ -253,7 +241,6 @@ export class PeerComponents {
     }, signal);
   }
 
-  /** Updates the components after another peer has appeared or disappeared. */
   #peerChanged(other: string, present: boolean): void {
     const ref = this.#directory.get(other);
     if (present && ref !== undefined) this.#earlyLinks.linkToPeer(ref);
@@ -285,10 +272,7 @@ export class PeerComponents {
     this.#ctx.after(ANNOUNCE_DELAY_MS, () => void this.#announcer.update());
   }
 
-  /**
-   * Starts to monitor the current tracker, so that its exit is reported to the election at once.
-   * Does nothing if the down detector is off.
-   */
+  /** Reports the tracker's exit to the election at once, unless the down detector is off. */
   #watchTracker(): void {
     const tracker = this.election.following?.tracker;
     const ref = tracker === undefined ? undefined : this.#directory.get(tracker);
@@ -331,10 +315,7 @@ export class PeerComponents {
     };
   }
 
-  /**
-   * Waits until the running folder scan has finished. Just after start-up, also waits for the first
-   * scan, because no file is shared before it.
-   */
+  /** Waits for the running scan. Also waits for the first, because no file is shared before it. */
   async settled(): Promise<void> {
     await this.#firstScanStarted;
     await this.files.settled();
@@ -352,10 +333,7 @@ export class PeerComponents {
     return this.#folderWatch.catchUp(name);
   }
 
-  /**
-   * Starts an election with this peer as a candidate. A running tracker is asked to resign first,
-   * because its followers would not vote for another peer.
-   */
+  /** Asks a running tracker to resign first, because its followers would not vote for a rival. */
   async campaign(): Promise<void> {
     const election = this.election;
     const { role, lost } = election.view;
@@ -387,10 +365,7 @@ export class PeerComponents {
  */
 const RESUMABLE_FILE_PATTERN = /^([0-9a-f]{64})\.(?:part|journal|old)$/;
 
-/**
- * Matches temporary files that cannot be resumed: staged small files and journals of other
- * downloads.
- */
+/** Matches staged small files and journals of other downloads, which cannot be resumed. */
 const SCRATCH_FILE_PATTERN = /^(?:\d+-\d+\.small|\d+\.new|[0-9a-f]{64}\.journal\.foreign)$/;
 
 /**

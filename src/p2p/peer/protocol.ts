@@ -313,5 +313,4 @@ export type PeerProtocol = {
   fault(kind: PeerFault, flag?: SharedArrayBuffer): void;
 };
 
-/** A ref to a peer. */
 export type PeerRef = ActorRef<PeerProtocol>;

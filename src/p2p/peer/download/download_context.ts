@@ -41,25 +41,16 @@ export interface DownloadContext {
   readonly limit: RateLimit;
   /** The disk space that running downloads have reserved in the download folder. */
   readonly reservation: DiskReservation;
-  /**
-   * The peer's download manager. It downloads single files, and provides access to folder
-   * downloads, persistent jobs and repairs.
-   */
+  /** The peer's download manager. */
   readonly transfers: Transfers;
 }
 
-/** The abort message of a download that the user cancelled. */
 export const CANCELLED_MESSAGE = "it was cancelled";
 
-/** Returns the initial status of a transfer for which only the ID and name are known. */
 export function createInitialStatus(id: string, name: string): TransferStatus {
   return { id, name, fileId: "", size: 0, done: 0, rate: 0, holders: [] };
 }
 
-/**
- * Returns a signal that aborts when `controller` or the caller's `signal` aborts, or when the peer
- * stops.
- */
 export function createStopSignal(
   ctx: ActorContext,
   controller: AbortController,
@@ -68,10 +59,7 @@ export function createStopSignal(
   return AbortSignal.any([controller.signal, ctx.signal, ...(signal ? [signal] : [])]);
 }
 
-/**
- * Returns the error for a download of `name` that was aborted. The cause is the peer's shutdown or
- * the signal's reason.
- */
+/** The error's cause is the peer's shutdown or the signal's reason. */
 export function createAbortedError(
   { ctx, args }: DownloadContext,
   name: string,
@@ -81,15 +69,11 @@ export function createAbortedError(
   return new DownloadAbortedError(name, ctx.signal.aborted ? stopped : reason);
 }
 
-/**
- * A `catch` handler for background work. Ignores expected errors (subclasses of `Refusal`) and a
- * system shutdown, and rethrows any other error.
- */
+/** A `catch` handler for background work, which ignores expected errors. */
 export function ignoreRefusal(error: unknown): undefined {
   if (!(error instanceof Refusal || error instanceof SystemClosedError)) throw error;
 }
 
-/** Returns whether `error` means that the disk has too little space. */
 export function isOutOfSpace(error: unknown): boolean {
   const code = error instanceof DownloadDiskError
     ? error.systemCode

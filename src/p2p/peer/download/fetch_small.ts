@@ -24,10 +24,7 @@ import type { Bundle, Found } from "../protocol.ts";
 import { askPatiently, type Send } from "../slow_links.ts";
 import { provenanceOf } from "../sync/local_copy.ts";
 
-/**
- * The maximum number of bundles (replies with many small files) that are processed concurrently.
- * One can be requested while the others are written to disk.
- */
+/** One bundle can be requested while the others are written to disk. */
 const MAX_BUNDLES_IN_FLIGHT = 3;
 
 /** How long another machine may take to read a bundle from its disk. */
@@ -46,15 +43,11 @@ export interface ReceivedFile extends SmallFile {
   readonly from: readonly string[];
 }
 
-/** The small files to fetch and save. */
 export interface NewFilesJob {
   /** The download folder, absolute and without symlinks. */
   readonly root: string;
   readonly files: readonly Found[];
-  /**
-   * The write-ahead log that makes the saved files survive a power failure. Without a log, each
-   * file is synced to disk separately.
-   */
+  /** Makes saved files survive a power failure. Without a log, each file is synced separately. */
   readonly log: WriteAheadLog | undefined;
   /** Called for each file after it was saved and indexed. */
   readonly onSaved: (found: Found, from: readonly string[]) => void;
@@ -62,16 +55,12 @@ export interface NewFilesJob {
   readonly onBytes: (bytes: number) => void;
 }
 
-/**
- * A request to fetch and save small files. If a name is taken, the file gets a name such as `name
- * (2)`.
- */
+/** If a name is taken, the file gets a name such as `name (2)`. */
 export interface SmallJob extends Omit<NewFilesJob, "onSaved"> {
   /** Called with each saved file, its local name and its modification time at the source. */
   readonly onSaved: (file: FetchedFile, name: string, writtenAt: number | undefined) => void;
 }
 
-/** The outcome of fetching small files. */
 export interface SmallOutcome {
   /** The total size of the files that were saved or were already present. */
   bytes: number;
@@ -86,10 +75,7 @@ export interface SmallOutcome {
 
 /** A request for one bundle (many small files in one reply) from one peer. */
 interface BundleRequest {
-  /**
-   * The peer to request the files from, or `undefined` if the contents exist locally under other
-   * names.
-   */
+  /** `undefined` if the contents exist locally under other names. */
   readonly holder: string | undefined;
   readonly files: Found[];
   readonly isRetry?: true;
@@ -125,12 +111,7 @@ export function fetchSmall(
   return fetchAndSave(context, job, false, onSaved, signal);
 }
 
-/**
- * Fetches small files in bundles, saves them below `root` and adds them to the file index.
- *
- * @param onlyNew whether to skip a file whose name is taken, instead of saving it under a numbered
- * name
- */
+/** @param onlyNew whether to skip a file whose name is taken, instead of numbering it */
 async function fetchAndSave(
   context: DownloadContext,
   { root, files, log, onBytes }: Omit<SmallJob, "onSaved">,
@@ -253,10 +234,7 @@ export async function fetchBundles(
   return left;
 }
 
-/**
- * Reads a bundle of small files into `buffer`, either from the peer `holder` or, if there is no
- * holder, from local files with the same content.
- */
+/** Without a `holder`, reads the bundle from local files with the same content. */
 async function requestBundle(
   { ctx: { clock }, holders, sharedFiles, limit }: DownloadContext,
   { holder, files }: BundleRequest,
@@ -275,10 +253,7 @@ async function requestBundle(
   return await askPatiently({ clock, signal }, holder, holders.ref(holder), ask, graceMs);
 }
 
-/**
- * Verifies each file in a received bundle against its file ID. Returns the valid files, and adds
- * the others to `left`.
- */
+/** Returns the files that match their file IDs, and adds the others to `left`. */
 function verifyBundle(
   { ctx }: DownloadContext,
   { holder, files }: BundleRequest,
@@ -300,10 +275,7 @@ function verifyBundle(
   return received;
 }
 
-/**
- * Groups `files` into batches, each for one holder and small enough for one bundle. Adds a file to
- * `left` instead if it is too large or has no running holder.
- */
+/** Adds a file to `left` instead if it is too large or has no running holder. */
 function groupIntoBundles(
   files: readonly Found[],
   isUp: (holder: string) => boolean,

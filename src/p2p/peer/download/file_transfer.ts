@@ -16,7 +16,6 @@ import { provenanceOf } from "../sync/local_copy.ts";
 import { createAbortedError, type DownloadContext, isOutOfSpace } from "./download_context.ts";
 import type { ResolvedVersion } from "./resolve_version.ts";
 
-/** The interval at which a running download asks the tracker for additional holders. */
 const HOLDER_REFRESH_INTERVAL_MS = 500;
 
 /** Receives the progress of a download on behalf of one request. */
@@ -67,10 +66,7 @@ export class FileTransfer {
     return toTransferStatus(this.request.transfer, this.found, this.#download?.progress());
   }
 
-  /**
-   * Waits for a download slot, downloads one version and emits `download.done` or
-   * `download.failed`. If the disk is full, frees space in the trash and retries once.
-   */
+  /** If the disk is full, frees space in the trash and retries once. */
   async #run(onEnd: () => void): Promise<Downloaded> {
     const { request, found, requester: { signal, followed } } = this;
     const startedAt = this.#context.ctx.clock.now();
@@ -128,11 +124,7 @@ export class FileTransfer {
     }
   }
 
-  /**
-   * Periodically asks the tracker which peers have the file, and adds them to the running download,
-   * until the result is disposed. Other peers may have obtained chunks in the meantime, and a slow
-   * peer may have recovered.
-   */
+  /** Other peers may have obtained chunks in the meantime, and a slow peer may have recovered. */
   #pollForHolders(run: Download): Disposable {
     const { request: { holder }, found: { fileId } } = this;
     const { clock } = this.#context.ctx;
@@ -156,10 +148,6 @@ export class FileTransfer {
     };
   }
 
-  /**
-   * Starts the chunk download of `found`. Connects it to this peer's bandwidth limit, file index
-   * and progress events.
-   */
   #start(install: DownloadOptions["install"]): Download {
     const { request, found, listeners, requester: { signal } } = this;
     const { transfer, holder } = request;
@@ -214,7 +202,7 @@ export class FileTransfer {
   }
 }
 
-/** Returns the status of a transfer. `progress` is `undefined` before the download has started. */
+/** `progress` is `undefined` before the download has started. */
 export function toTransferStatus(
   id: string,
   { name, fileId, size }: Found,

@@ -24,7 +24,7 @@ const GROWTH_WINDOW_MS = 60_000;
 /** The interval between checks whether a downloaded file has grown at its source. */
 const GROWTH_POLL_INTERVAL_MS = 5_000;
 
-/** The maximum number of files that are monitored for growth. Each check queries the tracker. */
+/** Limited, because each check queries the tracker. */
 const MAX_MONITORED_FILES = 20;
 
 /**
@@ -40,10 +40,7 @@ interface MonitoredFile {
   readonly file: FetchedFile;
   /** The file's name in the download folder. */
   readonly name: string;
-  /**
-   * The time at which monitoring stops if the source has not changed, in milliseconds since the
-   * Unix epoch.
-   */
+  /** When monitoring stops if the source is unchanged, in milliseconds since the Unix epoch. */
   readonly end: number;
 }
 
@@ -78,8 +75,7 @@ export class GrowthMonitor {
   follow(file: FetchedFile, name: string, writtenAt: number | undefined): void {
     if (this.#context.args.watch !== true) return;
     const now = this.#context.ctx.clock.wall();
-    // Compute when monitoring stops. A modification time in the future is unreliable, so use the
-    // current time in its place.
+    // A modification time in the future is unreliable, so use the current time instead.
     const end = Math.min(writtenAt ?? -Infinity, now) + GROWTH_WINDOW_MS;
     if (end <= now || this.#files.size === MAX_MONITORED_FILES && end <= this.#earliestEnd) return;
     if (this.#files.size === MAX_MONITORED_FILES) {
@@ -92,10 +88,7 @@ export class GrowthMonitor {
     if (!this.#isPolling) void this.#pollUntilEmpty();
   }
 
-  /**
-   * Periodically checks whether the source of each monitored file has grown, until no files are
-   * left to monitor or the peer stops.
-   */
+  /** Also returns when the peer stops. */
   async #pollUntilEmpty(): Promise<void> {
     const { clock, signal } = this.#context.ctx;
     this.#isPolling = true;
@@ -118,10 +111,7 @@ export class GrowthMonitor {
     this.#isPolling = false;
   }
 
-  /**
-   * Checks whether a downloaded file's source has a newer version. If that version only appends
-   * data, downloads the rest. Returns whether to stop monitoring this entry.
-   */
+  /** Downloads the rest if the source only appended data. Returns whether to stop monitoring. */
   async #checkAndComplete({ file, name, end }: MonitoredFile): Promise<boolean> {
     const { ctx, sharedFiles, transfers, emit } = this.#context;
     const local = sharedFiles.holder.find(file.fileId, name);
@@ -145,10 +135,7 @@ export class GrowthMonitor {
   }
 }
 
-/**
- * Returns the version that the file's source peers now share under its name, or `undefined` if
- * there is no different version.
- */
+/** Returns the different version that the file's source peers now share, if there is one. */
 async function findNewerVersion(
   { finder }: DownloadContext,
   file: FetchedFile,
@@ -164,10 +151,7 @@ async function findNewerVersion(
   })).find(({ holders }) => holders.length > 0);
 }
 
-/**
- * Requests and validates a version's manifest from its first holder. Returns `undefined` if the
- * version has no holder.
- */
+/** Returns `undefined` if the version has no holder. */
 async function fetchManifest(
   { ctx, holders }: DownloadContext,
   { fileId, holders: [holder] }: Found,

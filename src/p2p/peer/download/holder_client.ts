@@ -28,9 +28,7 @@ const HOLDER_POLL_INTERVAL_MS = 500;
  * tracker may know only outdated copies that other peers have downloaded.
  */
 export const OWNER_ANNOUNCE_TIMEOUT_MS = 30_000;
-/**
- * The timeout for a request that needs no disk access. A peer that exceeds it is treated as hung.
- */
+/** For a request that needs no disk access. A peer that exceeds this is treated as hung. */
 const LIVENESS_TIMEOUT_MS = 2_000;
 /** How long a download waits for a holder whose machine is unreachable. */
 const RECONNECT_TIMEOUT_MS = 180_000;
@@ -39,7 +37,6 @@ const DISCONNECT_DETECTION_MS = 15_000;
 /** The number of times that the tracker is asked for more holders before a download fails. */
 const MAX_HOLDER_LOOKUPS = 10;
 
-/** The callbacks through which a download communicates with other peers. */
 type HolderPorts = Pick<
   DownloadOptions,
   "askManifest" | "askHave" | "askQueued" | "fetch" | "moreHolders"
@@ -86,10 +83,7 @@ export class HolderClient {
     return ref;
   }
 
-  /**
-   * Monitors a remote peer and records when its connection is lost. The registry does not
-   * distinguish a peer that exited from a peer that is unreachable.
-   */
+  /** The registry does not distinguish a peer that exited from a peer that is unreachable. */
   #monitorConnection(id: string, ref: PeerRef): void {
     this.#watched.add(ref.id);
     this.#ctx.monitor(ref, ({ reason }) => {
@@ -188,10 +182,7 @@ export class HolderClient {
     return asked.length > 0;
   }
 
-  /**
-   * Asks one peer whether its shared folders contain any of `names`. Rejects if the peer does not
-   * reply in time.
-   */
+  /** Rejects if the peer does not reply in time. */
   async #askOwns(ref: PeerRef, names: readonly string[], signal: AbortSignal): Promise<boolean> {
     const { clock } = this.#ctx;
     const end = clock.now() + OWNER_ANNOUNCE_TIMEOUT_MS;
@@ -261,10 +252,7 @@ export class HolderClient {
     return [];
   }
 
-  /**
-   * Polls the tracker for usable holders after a download has lost all of its holders. Returns an
-   * empty list after `MAX_HOLDER_LOOKUPS` attempts.
-   */
+  /** Returns an empty list after `MAX_HOLDER_LOOKUPS` attempts. */
   async #pollForHolders(
     fileId: string,
     only: string | undefined,
@@ -282,10 +270,6 @@ export class HolderClient {
     return [];
   }
 
-  /**
-   * Returns the holders that are running, excluding this peer. If `only` is set, no other holder is
-   * returned.
-   */
   #filterUsable(holders: readonly string[], only: string | undefined): string[] {
     return holders.filter((id) => id !== this.#self && id === (only ?? id) && this.isUp(id));
   }
@@ -310,10 +294,7 @@ export async function ownsAny(
   return false;
 }
 
-/**
- * Checks on disk whether `name` is a file or directory in one of the explicitly shared folders.
- * Paths through symlinks do not count.
- */
+/** Checks the explicitly shared folders on disk. Paths through symlinks do not count. */
 async function owns(ctx: ActorContext, folders: SharedFolders, name: string): Promise<boolean> {
   for (const number of folders.numbers) {
     if (number === DOWNLOAD_FOLDER_NUMBER || (folders.only(number) ?? name) !== name) continue;

@@ -13,15 +13,11 @@ export class Repairs {
     this.#context = context;
   }
 
-  /**
-   * Returns a promise that resolves when the running repair of `fileId` ends, or `undefined` if no
-   * repair is running. The promise never rejects.
-   */
+  /** Returns `undefined` if no repair of `fileId` is running. The promise never rejects. */
   getRunning(fileId: string): Promise<void> | undefined {
     return this.#running.get(fileId);
   }
 
-  /** Resolves when all running repairs have ended. */
   async ended(): Promise<void> {
     await Promise.all(this.#running.values());
   }
@@ -50,10 +46,7 @@ export class Repairs {
     return await repaired.finally(() => this.#running.delete(fileId));
   }
 
-  /**
-   * Waits for a download slot, downloads the content that `manifest` describes as a repair of
-   * `file`, and returns the path of the result.
-   */
+  /** Returns the path of the result. */
   async #run(
     { file, manifest }: HeldFile,
     placement: "in place" | "longer" | "beside",

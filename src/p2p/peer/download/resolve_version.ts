@@ -104,7 +104,7 @@ function holds(holder: string, { holders, partial }: Found): boolean {
   return holders.includes(holder) || partial?.[holder] !== undefined;
 }
 
-/** Returns why a name cannot be downloaded as a file, as a phrase for an error message. */
+/** Returns a phrase for an error message. */
 export function describeUnavailable({ is, found }: NameResolution): string {
   const owner = found.owners?.join(", ");
   if (is === "looking") {

@@ -35,14 +35,10 @@ import { ReplicaStore } from "../sync/replica_store.ts";
 import { SyncJobs } from "../sync/sync_jobs.ts";
 import { traceDownloads } from "../sync/untraced_downloads.ts";
 
-/** Options for downloading one file as part of a folder. */
 interface FolderFileOptions {
   /** Called with the number of bytes that have arrived. */
   readonly onDone: (bytes: number) => void;
-  /**
-   * Whether the file belongs to a followed (continuously synced) folder. Syncing already detects a
-   * growing source file, so the file needs no separate monitoring.
-   */
+  /** Whether the file is in a followed folder, where syncing already detects a growing source. */
   readonly followed: boolean;
 }
 
@@ -59,9 +55,7 @@ export class Transfers {
   readonly growthMonitor: GrowthMonitor;
   /** Keeps followed folders in sync, and resumes downloads after a restart. */
   readonly jobs: SyncJobs;
-  /** Repairs damaged local files. */
   readonly repairs: Repairs;
-  /** Downloads whole folders. */
   readonly folders: FolderTransfers;
 
   constructor(
@@ -117,9 +111,7 @@ export class Transfers {
     return [...new Map(all.map((each) => [each.id, each])).values()];
   }
 
-  /**
-   * Changes the download limits, including for running downloads. Omitted limits keep their values.
-   */
+  /** Also applies to running downloads. Omitted limits keep their values. */
   setLimits({ downloads, downBytesPerSecond }: TransferLimits): void {
     if (downloads !== undefined) {
       this.#context.slots.limit = downloads;
@@ -179,10 +171,6 @@ export class Transfers {
     return this.#downloadOrJoin({ ...request, name: version.name }, version, requester);
   }
 
-  /**
-   * Creates the abort controller, combined abort signal and progress listener for one download
-   * request.
-   */
   #createRequester(
     { transfer }: DownloadRequest,
     signal: AbortSignal | undefined,
@@ -193,10 +181,7 @@ export class Transfers {
     return { controller, signal: stop, listener: { transfer, onDone }, followed };
   }
 
-  /**
-   * Downloads `found` unless it exists locally. Joins a running download of the same content
-   * instead of starting another.
-   */
+  /** Does not download a file that exists locally, and joins a download of the same content. */
   async #downloadOrJoin(
     request: DownloadRequest,
     found: ResolvedVersion,
@@ -276,24 +261,17 @@ export class Transfers {
     }
   }
 
-  /**
-   * Returns the running transfer of `fileId`. There is at most one, because two would write to the
-   * same partial file.
-   */
+  /** There is at most one, because two would write to the same partial file. */
   #findRunning(fileId: string): FileTransfer | undefined {
     return [...this.#transfers.values()].find((other) => other.found.fileId === fileId);
   }
 }
 
-/**
- * Returns how many large files may be fetched at once during folder downloads. This is one less
- * than the overall limit `downloads`, so that other files can proceed, but at least 1.
- */
+/** Folder downloads leave one slot free of large files, so that other files can proceed. */
 function largeSlotsFor(downloads: number): number {
   return Math.max(1, downloads - 1);
 }
 
-/** Returns the result for a file that already exists locally at `path` and needs no download. */
 function createExistingResult({ name, size, fileId }: Found, path: string): Downloaded {
   return { name, path, size, fileId, from: {}, ms: 0, already: true, resumed: 0 };
 }

@@ -5,10 +5,7 @@ import { type HeldFile, verifyFile } from "../../sharing/mod.ts";
 import type { SharedFiles } from "../index/shared_files.ts";
 import type { DamagedFile, VerifyReport } from "../reports.ts";
 
-/**
- * Downloads the original content of a damaged file, either in place or as a separate file. Returns
- * the path of the result.
- */
+/** Downloads the original content of a damaged file, and returns the path of the result. */
 export type Repair = (file: HeldFile, placement: "in place" | "beside") => Promise<string>;
 
 /**
@@ -59,7 +56,7 @@ export async function verifyShared(
   return { files: all.length, bytes, damaged, changed };
 }
 
-/** Repairs a file in place. Returns the reason for a failure, or `undefined` on success. */
+/** Returns the reason for a failure, or `undefined` on success. */
 async function tryRepairInPlace(
   repair: Repair | undefined,
   shared: HeldFile,
@@ -75,10 +72,7 @@ async function tryRepairInPlace(
   }
 }
 
-/**
- * Downloads the previously shared content of a file and saves it as a separate file, because the
- * local file may have been edited. Returns a message that describes the outcome.
- */
+/** Keeps the local file, which may have been edited. Returns a message about the outcome. */
 async function saveSharedVersionBeside(
   repair: Repair | undefined,
   shared: HeldFile,

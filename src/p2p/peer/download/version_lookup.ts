@@ -16,13 +16,9 @@ import {
   OWNER_HASHING_TIMEOUT_MS,
 } from "./resolve_version.ts";
 
-/**
- * The maximum number of concurrent tracker lookups. Thousands at once would delay election messages
- * on both peers.
- */
+/** Thousands of lookups at once would delay election messages on both peers. */
 const MAX_CONCURRENT_LOOKUPS = 16;
 
-/** The interval between lookups of a file that its owner is still hashing. */
 const HASHING_POLL_INTERVAL_MS = 250;
 
 /** Looks up the versions that a peer's download requests refer to, a limited number at a time. */
@@ -44,7 +40,6 @@ export class VersionLookup {
     return [...this.#waiting.values()].map(({ status }) => status);
   }
 
-  /** Returns the controller that cancels the waiting request with this transfer ID, if any. */
   controllerOf(id: string): AbortController | undefined {
     return this.#waiting.get(id)?.controller;
   }
@@ -80,17 +75,13 @@ export class VersionLookup {
     }
   }
 
-  /**
-   * Returns whether the download folder has a partial download that may belong to this file. If the
-   * owner has not computed the file ID yet, any partial download counts.
-   */
+  /** If the owner has not computed the file ID yet, any partial download counts. */
   async #mayResume({ fileId }: Found): Promise<boolean> {
     const { ctx, args } = this.#context;
     const partial = await PartFile.list(ctx, args.downloads);
     return fileId === NO_CONTENT ? partial.length > 0 : partial.includes(fileId);
   }
 
-  /** Waits for a tracker and a lookup slot, and then resolves the request to a version. */
   async #lookUpVersion(request: DownloadRequest, stop: AbortSignal): Promise<ChosenVersion> {
     const { clock } = this.#context.ctx;
     try {

@@ -4,7 +4,6 @@ import type { FileIndex, NewFile } from "./file_index.ts";
 import type { ScanQueue } from "./scan/scan_queue.ts";
 import { DOWNLOAD_FOLDER_NUMBER, type SharedFolders } from "./shared_folders.ts";
 
-/** The state that {@linkcode addDownloads} updates. */
 interface DownloadIndexContext {
   readonly index: FileIndex;
   readonly folders: SharedFolders;
@@ -13,10 +12,7 @@ interface DownloadIndexContext {
   readonly onStale: (path: string) => void;
 }
 
-/**
- * Adds downloaded or repaired files to the index and shares them. A repaired file has no `source`
- * field, and the index keeps its existing record of where the file came from.
- */
+/** A repaired file has no `source`, and the index keeps its record of where the file came from. */
 export function addDownloads(context: DownloadIndexContext, files: readonly NewFile[]): void {
   const { index, folders } = context;
   const plain: NewFile[] = [];

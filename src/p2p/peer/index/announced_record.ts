@@ -16,10 +16,7 @@ import type { IndexedPath } from "./indexed_path.ts";
 import type { Origins } from "./origins.ts";
 import { DOWNLOAD_FOLDER_NUMBER, type SharedFolders } from "./shared_folders.ts";
 
-/**
- * Returns the record that describes an indexed file to the tracker. `name` is the name under which
- * other peers see the file.
- */
+/** `name` is the name under which other peers see the file. */
 export function toAnnouncedRecord(
   name: string,
   { entry, names }: IndexedPath,
@@ -89,10 +86,7 @@ function toUnavailableRecord(name: string, { state, file, content, why }: IndexE
   };
 }
 
-/**
- * Returns `mtime` if it is valid, or `undefined` otherwise. An invalid time would make the tracker
- * reject the whole announcement page.
- */
+/** An invalid time would make the tracker reject the whole announcement page. */
 function announcedTime(mtime: number): number | undefined {
   return isValidTime(mtime) ? mtime : undefined;
 }

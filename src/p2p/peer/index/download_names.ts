@@ -13,7 +13,6 @@ export class DownloadNames {
   /** The names of all folders that contain, or have contained, a download at any depth. */
   readonly #parents = new Set<string>();
 
-  /** Returns the paths of the numbered copies, such as `a (2).txt`, of the original name `name`. */
   numberedPaths(name: string): ReadonlySet<string> {
     return this.#numbered.get(name) ?? NO_PATHS;
   }
@@ -23,21 +22,16 @@ export class DownloadNames {
     this.#numbered.set(name, (this.#numbered.get(name) ?? new Set<string>()).add(path));
   }
 
-  /** Removes the record that {@linkcode addNumbered} made, if there is one. */
   deleteNumbered(name: string, path: string): void {
     const paths = this.#numbered.get(name);
     if (paths?.delete(path) === true && paths.size === 0) this.#numbered.delete(name);
   }
 
-  /**
-   * Returns whether `folder` may contain a downloaded file at any depth. A result of `false` is
-   * certain, but `true` may be outdated.
-   */
+  /** Includes subfolders. A result of `false` is certain, but `true` may be outdated. */
   mayContainDownloads(folder: string): boolean {
     return this.#parents.has(folder);
   }
 
-  /** Records every ancestor folder of `name` as containing a download. */
   addParents(name: string): void {
     for (let end = name.lastIndexOf("/"); end > 0; end = name.lastIndexOf("/", end - 1)) {
       const parent = name.slice(0, end);

@@ -41,24 +41,16 @@ export interface NewFile extends HeldFile {
   readonly source?: Provenance | undefined;
 }
 
-/** Receives the changes of a {@linkcode FileIndex}. */
 interface IndexListener {
-  /**
-   * Called with the name of each shared file that may need to be announced to the tracker again.
-   */
+  /** Called with the name of each shared file that may need to be announced again. */
   nameChanged(name: string): void;
   /** Called with the records of newly shared files whose names were not in use before. */
   recordsAdded(records: readonly FileRecord[]): void;
   /** Called with the original name of each download whose entry changed. */
   downloadChanged(name: string): void;
-  /**
-   * Called with each index record (`note`) that must be saved to survive a restart. `store` names
-   * the index file in which the record belongs.
-   */
+  /** Called with each index record that must be saved to survive a restart. */
   note(store: StoreName, note: StoreEntry): void;
-  /**
-   * Called for each file that was deleted from a shared folder, or that a new ignore rule excludes.
-   */
+  /** Called for each file that was deleted from a shared folder or is newly ignored. */
   deleted(tombstone: Tombstone): void;
 }
 
@@ -78,10 +70,7 @@ export class FileIndex {
   readonly #paths = new LargeMap<IndexedPath>();
   readonly #renames: RenameCache;
   readonly #downloads = new DownloadNames();
-  /**
-   * The numeric IDs of the top-level folders (shared folders and the download folder) from which
-   * any path has ever been indexed.
-   */
+  /** The shared and download folders from which any path has ever been indexed. */
   readonly #usedFolders = new Set<number>();
   #time = 0;
 
@@ -131,42 +120,27 @@ export class FileIndex {
     });
   }
 
-  /**
-   * Returns whether the folder `name` may contain a downloaded file at any depth. A result of
-   * `false` is certain, but `true` may be outdated.
-   */
+  /** Includes subfolders. A result of `false` is certain, but `true` may be outdated. */
   mayContainDownloads(name: string): boolean {
     return this.#downloads.mayContainDownloads(name);
   }
 
-  /**
-   * Returns whether the index may have entries for the top-level folder with this numeric ID. A
-   * result of `false` is certain, but `true` may be outdated.
-   */
+  /** A result of `false` is certain, but `true` may be outdated. */
   mayHaveNamesIn(folder: number): boolean {
     return this.#usedFolders.has(folder);
   }
 
-  /**
-   * Returns the most recently hashed content of the file's inode, which lets a renamed file reuse
-   * its hashes.
-   */
+  /** Returns the inode's latest hashed content, so that a renamed file can reuse its hashes. */
   findByInode(file: FileVersion): HashedContent | undefined {
     return this.#renames.find(file);
   }
 
-  /**
-   * Increments and returns a counter (a logical clock). Scans and downloads are stamped with its
-   * value, which shows which of them happened first.
-   */
+  /** Advances the logical clock that orders scans and downloads. */
   nextTime(): number {
     return ++this.#time;
   }
 
-  /**
-   * Returns a synthetic manifest for a folder or symlink. Its file ID is a hash of the kind and the
-   * symlink target.
-   */
+  /** For a folder or symlink. The file ID is a hash of the kind and the symlink target. */
   createSyntheticManifest({ kind, target = "" }: FileVersion): Manifest {
     const fileId = hexHashOf(this.#ctx.hashing, `${kind}\0${target}`);
     return {
@@ -180,10 +154,7 @@ export class FileIndex {
 
   // ------------------------------------------------------------ Updates
 
-  /**
-   * Returns the index record for the path of `file`. If there is none, creates an empty record that
-   * marks the file as absent and belongs to no folder yet.
-   */
+  /** A new record marks the file as absent, and belongs to no folder yet. */
   getOrCreate(file: FileVersion): IndexedPath {
     let indexed = this.#paths.get(file.path);
     if (indexed === undefined) {
@@ -299,10 +270,7 @@ export class FileIndex {
     return result;
   }
 
-  /**
-   * Handles a path that a scan no longer finds in a shared folder. Removes the path's name from the
-   * index, and records a tombstone if the name was shared.
-   */
+  /** Handles a path that a scan no longer finds. Records a tombstone if the name was shared. */
   delete(indexed: IndexedPath, folder: number): void {
     const { entry: { content, source }, names, seenAt } = indexed;
     const spelling = names[folder]!;
@@ -384,10 +352,6 @@ export class FileIndex {
     this.#forget(indexed);
   }
 
-  /**
-   * Replaces the entry of an indexed path, and updates the lookup tables for inodes and numbered
-   * copies.
-   */
   #set(indexed: IndexedPath, entry: IndexEntry): void {
     const { content: before } = indexed.entry;
     const { content, source, state, file } = entry;
@@ -402,10 +366,7 @@ export class FileIndex {
     this.#downloads.addNumbered(source.name, file.path);
   }
 
-  /**
-   * Removes a path from the in-memory index and its lookup tables, and queues its removal from the
-   * stores on disk.
-   */
+  /** Also queues the path's removal from the stores on disk. */
   #forget({ entry: { file: { path }, content, source } }: IndexedPath): void {
     if (!this.#paths.delete(path)) return;
     this.#renames.retire(content);
@@ -436,10 +397,7 @@ export class FileIndex {
     return isOffered ? entry : undefined;
   }
 
-  /**
-   * Returns the record to announce to the tracker for `name`, or `undefined` if the name is not
-   * shared.
-   */
+  /** Returns `undefined` if `name` is not shared. */
   announced(name: string): FileRecord | undefined {
     const indexed = this.#paths.get(this.names.pathOf(name) ?? "");
     return indexed && toAnnouncedRecord(name, indexed, this.#folders, this.origins);
@@ -447,10 +405,7 @@ export class FileIndex {
 
   // ------------------------------------------------------------ Loading
 
-  /**
-   * Adds an entry that was loaded from the stored index after a restart. The entry is shared only
-   * after a scan finds the file unchanged.
-   */
+  /** A stored entry is shared only after a scan finds the file unchanged. */
   restore(known: KnownPath): void {
     const { file, manifest, damaged, n = 0, source } = known;
     if (file.name === ".") return void this.directories.set(file.path.slice(0, -2), known);

@@ -8,7 +8,6 @@ import type { IndexNotes, StoreName } from "./index_notes.ts";
 import { DOWNLOAD_FOLDER_NUMBER, type DownloadRoot, type SharedFolders } from "./shared_folders.ts";
 import { forgetHiddenDownloads, resolveConflicts } from "./stored_index.ts";
 
-/** The state and callbacks of an {@linkcode IndexLoader}. */
 interface IndexLoaderOptions {
   readonly ctx: ActorContext;
   readonly folders: SharedFolders;

@@ -70,10 +70,7 @@ class NoteBuffer {
 export class IndexNotes implements AsyncDisposable {
   readonly #ctx: ActorContext;
   readonly #own: NoteBuffer;
-  /**
-   * The write buffer and location of the index file for downloads. `undefined` until that file has
-   * been read.
-   */
+  /** `undefined` until the index file for downloads has been read. */
   #downloads: { readonly buffer: NoteBuffer; readonly folder: string } | undefined;
   readonly #all: (store: StoreName) => Promise<readonly StoreEntry[]>;
   readonly #prepareDownloads: () => Promise<unknown>;
@@ -133,33 +130,21 @@ export class IndexNotes implements AsyncDisposable {
     return { known: moved.concat(inPlace), ...rest };
   }
 
-  /**
-   * Queues the index record `note`. The next {@linkcode save} writes it to the index file `store`.
-   */
   add(store: StoreName, note: StoreEntry): void {
     (store === "own" ? this.#own : this.#downloads?.buffer)?.unsaved.push(note);
   }
 
-  /**
-   * Makes the next {@linkcode save} rewrite both index files completely, instead of appending to
-   * them.
-   */
+  /** Makes the next {@linkcode save} rewrite both index files instead of appending to them. */
   invalidate(): void {
     this.#own.needsRewrite = true;
     if (this.#downloads !== undefined) this.#downloads.buffer.needsRewrite = true;
   }
 
-  /**
-   * Starts to save the queued index records, unless the last save was less than `SAVE_INTERVAL_MS`
-   * ago.
-   */
   saveIfDue(): void {
     if (this.#ctx.clock.now() - this.#savedAt >= SAVE_INTERVAL_MS) void this.save();
   }
 
-  /**
-   * Writes the queued index records. Resolves when they are on disk, and also after a disk error.
-   */
+  /** Resolves when the queued records are on disk, and also after a disk error. */
   save(): Promise<void> {
     this.#savedAt = this.#ctx.clock.now();
     return this.#saving = this.#saving.then(async () => {

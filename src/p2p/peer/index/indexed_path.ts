@@ -19,26 +19,18 @@ export interface IndexedPath {
    * numeric ID. The entry for the download folder is set only if troupe downloaded the file.
    */
   readonly names: (string | undefined)[];
-  /**
-   * When a scan last found this path in each top-level folder, indexed by that folder's numeric ID.
-   * The values come from the logical clock `FileIndex.nextTime()`.
-   */
+  /** The `FileIndex.nextTime()` of the last scan that found the path, by top-level folder. */
   readonly seenAt: number[];
   /**
    * The logical time at which a download saved the file. A scan that started earlier may have seen
    * the previous file, so its result is ignored.
    */
   savedAt: number;
-  /**
-   * Whether the path is or was a folder. If so, the index may also have entries below this path.
-   */
+  /** Whether the path is or was a folder, so that the index may have entries below it. */
   wasFolder: boolean;
 }
 
-/**
- * Returns the record to write to disk for an indexed path. The path must have been hashed, so that
- * `entry.content` is set.
- */
+/** The path must have been hashed, so that `entry.content` is set. */
 export function toStoredRecord({ entry: { content, source }, names }: IndexedPath): KnownPath {
   const { file, manifest, n, damaged } = content!;
   const name = source === undefined ? file.name : names[DOWNLOAD_FOLDER_NUMBER] ?? file.name;
@@ -58,10 +50,7 @@ function isTrusted(content: HashedContent): boolean {
   return content.file.kind !== undefined || hasReliableTimestamps(content);
 }
 
-/**
- * Returns whether the index entries `before` and `after` would be stored identically on disk, so
- * that the change needs no write.
- */
+/** If so, the change needs no write. */
 export function isSameStoredRecord(before: IndexEntry, after: IndexEntry): boolean {
   const a = before.content;
   const b = after.content;
@@ -72,10 +61,7 @@ export function isSameStoredRecord(before: IndexEntry, after: IndexEntry): boole
     (!a.file.mounted || a.file.device === b.file.device && a.file.born === b.file.born);
 }
 
-/**
- * Returns whether a path's current metadata on disk matches its index entry, so that a rescan would
- * find no change. The metadata is `undefined` if the path does not exist.
- */
+/** Returns whether a rescan would find no change. `currentStat` is unset for a missing path. */
 export function matchesIndexEntry(
   { state, file, content }: IndexEntry,
   currentStat: FileStat | undefined,

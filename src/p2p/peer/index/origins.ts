@@ -21,10 +21,7 @@ export class Origins {
   readonly #ctx: Pick<ActorContext, "clock" | "hashing">;
   readonly #peer: string;
   readonly #folders: SharedFolders;
-  /**
-   * The cached IDs that identify each shared folder to other peers, indexed by the folder's local
-   * number.
-   */
+  /** A cache, indexed by the folder's local number. */
   readonly #shares: Share[] = [];
   #lastSequence = 0;
 

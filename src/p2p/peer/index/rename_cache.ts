@@ -3,9 +3,7 @@
 import type { Clock } from "../../../actors/mod.ts";
 import { type FileVersion, type HashedContent, LargeMap } from "../../sharing/mod.ts";
 
-/**
- * How long the hashes of a vanished file are kept, so that a renamed file need not be hashed again.
- */
+/** How long the hashes of a vanished file are kept, in case it was only renamed. */
 const RENAME_WINDOW_MS = 60_000;
 
 /** The hashes of all indexed files and of recently removed files, by inode. */
@@ -13,32 +11,23 @@ export class RenameCache {
   readonly #clock: Clock;
   /** The most recently hashed content of each inode. */
   readonly #contentsByInode = new LargeMap<HashedContent>();
-  /**
-   * The hashes of files that were recently removed or replaced, each with the time of removal,
-   * oldest first. They are kept briefly in case the file was only renamed.
-   */
+  /** The hashes of recently removed or replaced files, with the time of removal, oldest first. */
   readonly #removedContents = new Map<HashedContent, number>();
 
   constructor(clock: Clock) {
     this.#clock = clock;
   }
 
-  /**
-   * Returns the most recently recorded hashes for this file's inode, possibly from another path.
-   */
+  /** The hashes may be from another path with the same inode. */
   find({ inode }: FileVersion): HashedContent | undefined {
     return this.#contentsByInode.get(inode);
   }
 
-  /** Records the hashes of a regular file. */
   add(content: HashedContent): void {
     this.#contentsByInode.set(content.file.inode, content);
   }
 
-  /**
-   * Keeps the hashes of a removed or replaced file for `RENAME_WINDOW_MS`, so that a renamed file
-   * can reuse them. Also discards the hashes whose time has expired.
-   */
+  /** Keeps the hashes of a removed or replaced file for a while, and discards expired hashes. */
   retire(content: HashedContent | undefined): void {
     const now = this.#clock.now();
     for (const [old, since] of this.#removedContents) {

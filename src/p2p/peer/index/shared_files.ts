@@ -41,14 +41,9 @@ import { Tombstones } from "./tombstones.ts";
  */
 const ANNOUNCE_INTERVAL_MS = { scan: 100, download: 2_000 };
 
-/** The folders and callbacks of {@linkcode SharedFiles}. */
 interface SharedFilesOptions {
-  /** The ID of the peer that owns the files. */
   readonly peer: string;
-  /**
-   * The absolute paths of the shared folders. Their files take precedence over downloads with the
-   * same name.
-   */
+  /** Absolute paths. Their files take precedence over downloads with the same name. */
   readonly shared: readonly string[];
   /** The absolute path of the download folder, which is created if it is missing. */
   readonly downloads: string;
@@ -77,10 +72,7 @@ interface SharedFilesOptions {
   readonly hashing?: (progress: HashingProgress) => void;
   /** Called when the download folder was replaced, such as by mounting a disk on it. */
   readonly downloadFolderReplaced?: () => void;
-  /**
-   * Returns a predicate that checks whether a file name is inside a folder that this peer keeps in
-   * sync.
-   */
+  /** Returns a predicate for whether a name is inside a folder that this peer keeps in sync. */
   readonly followed?: () => Promise<(name: string) => boolean>;
 }
 
@@ -100,7 +92,6 @@ export class SharedFiles implements AsyncDisposable {
   #settleListed!: () => void;
   readonly #ctx: ActorContext;
   readonly #options: SharedFilesOptions;
-  /** The shared folders and the download folder. */
   readonly folders: SharedFolders;
   readonly notes: IndexNotes;
   readonly #downloadListeners = new Set<(name: string) => void>();
@@ -187,10 +178,7 @@ export class SharedFiles implements AsyncDisposable {
 
   // ------------------------------------------------------------ Queries
 
-  /**
-   * Returns one page of shared files in name order. The page starts after the file name `after`.
-   * Modified files that are being hashed again are included and marked as `changing`.
-   */
+  /** Returns the page after the name `after`, including files that are being hashed again. */
   page(after: string): SharedPage {
     const all = this.holder.page(after, MAX_RESULTS + 1).map(toListed);
     const files = all.slice(0, MAX_RESULTS);
@@ -203,10 +191,7 @@ export class SharedFiles implements AsyncDisposable {
     return { files: files.sort((a, b) => a.name < b.name ? -1 : 1), more: end !== undefined };
   }
 
-  /**
-   * Returns the record to announce for `name`: the indexed entry, or the partial file of a running
-   * download. Returns `undefined` if there is nothing to announce.
-   */
+  /** Returns the record of the indexed entry or of a running download's partial file, if any. */
   announced(name: string): FileRecord | undefined {
     const record = this.index.announced(name);
     return record === undefined || record.kind === "looking" && !this.#isListed
@@ -259,18 +244,12 @@ export class SharedFiles implements AsyncDisposable {
     return stale;
   }
 
-  /**
-   * Returns the path of a shared file with this ID and, if given, this name. Returns `undefined` if
-   * there is no such file or it was removed since the last scan.
-   */
+  /** Returns `undefined` if there is no such file or it was removed since the last scan. */
   async find(fileId: string, name?: string): Promise<string | undefined> {
     return (await this.holder.findUnchanged(fileId, name))?.file.path;
   }
 
-  /**
-   * Returns whether one of `names` exists in an explicitly shared folder, even if no scan has
-   * reached it yet.
-   */
+  /** Checks the explicitly shared folders, including names that no scan has reached yet. */
   owns(names: readonly string[]): Promise<boolean> {
     return ownsAny(this.#ctx, this.folders, names);
   }
@@ -308,10 +287,7 @@ export class SharedFiles implements AsyncDisposable {
 
   // ------------------------------------------------------------ Scans
 
-  /**
-   * Queues a scan. Resolves when the folders have been read, which may be before hashing has
-   * finished.
-   */
+  /** Resolves when the folders have been read, which may be before hashing has finished. */
   startScan(options: StartScanOptions = {}): Promise<ScanFindings> {
     return this.#scans.start(options);
   }
@@ -327,10 +303,7 @@ export class SharedFiles implements AsyncDisposable {
     this.requestAnnouncement();
   }
 
-  /**
-   * Stops trusting the recorded hashes of `path` and requests a rescan, because the file may have
-   * changed.
-   */
+  /** Stops trusting the recorded hashes of `path`, and requests a rescan. */
   #invalidatePath(path: string): void {
     const indexed = this.index.get(path);
     if (indexed === undefined) return;
@@ -375,19 +348,14 @@ export class SharedFiles implements AsyncDisposable {
     this.addDownloads([{ file, manifest, source }]);
   }
 
-  /**
-   * Indexes and shares a batch of downloaded files. Announcements are throttled, so call
-   * {@linkcode flush} after the last batch.
-   */
+  /** Announcements are throttled, so call {@linkcode flush} after the last batch. */
   addDownloads(files: readonly NewFile[]): void {
     const { index, folders } = this;
     addDownloads({ index, folders, scans: this.#scans, onStale: this.#onStale }, files);
     this.#announceEvery(ANNOUNCE_INTERVAL_MS.download);
   }
 
-  /**
-   * Triggers an announcement of all changes, and resolves when the index is saved. Never rejects.
-   */
+  /** Triggers an announcement, and resolves when the index is saved. Never rejects. */
   flush(): Promise<void> {
     this.requestAnnouncement();
     return this.notes.save();
@@ -422,10 +390,7 @@ export class SharedFiles implements AsyncDisposable {
     );
   }
 
-  /**
-   * Stops sharing a damaged file and announces that. The file is shared again after it is repaired,
-   * verified as intact or rewritten.
-   */
+  /** Unshares a damaged file until it is repaired, verified as intact or rewritten. */
   async withdraw({ file, manifest }: HeldFile, chunks: string): Promise<void> {
     const indexed = this.index.get(file.path);
     const content = indexed?.entry.content;
@@ -456,7 +421,6 @@ export class SharedFiles implements AsyncDisposable {
     this.#changed();
   }
 
-  /** Announces the changes so far, unless the last announcement was less than `ms` ago. */
   #announceEvery(ms: number): void {
     if (this.#ctx.clock.now() - this.#announcedAt >= ms) this.requestAnnouncement();
   }
@@ -468,7 +432,6 @@ export class SharedFiles implements AsyncDisposable {
     return this.#loader.loaded();
   }
 
-  /** Returns all current entries that belong in `store`, so that the store can be rewritten. */
   async #listStoreEntries(store: StoreName): Promise<StoreEntry[]> {
     const isFollowed = store === "own" ? undefined : await this.#options.followed?.();
     // Keep the record of a missing download only if its folder is kept in sync. Before the first

@@ -5,7 +5,6 @@ import { DiskError } from "../../../actors/mod.ts";
 import { ignoreDiskError } from "../../../actors/disk.ts";
 import { type FileVersion, pathBelow, splitPath } from "../../sharing/mod.ts";
 
-/** The folder number of the download folder. */
 export const DOWNLOAD_FOLDER_NUMBER = 0;
 
 /** A shared folder, or a disk inside it, whose missing files do not count as deleted. */
@@ -36,7 +35,7 @@ interface Folder {
   /** The relative names whose missing files the next scan must treat as deleted. */
   confirmed?: string[];
   /**
-   * If `path` is a single file, that file's name and real path. Nothing else in `root` is shared.
+   * Set if `path` is a single file, to its name and real path. Nothing else in `root` is shared.
    */
   readonly only?: { readonly name: string; readonly path: string };
 }
@@ -53,10 +52,7 @@ export interface DownloadRoot {
  * An individually shared file counts as a folder that contains only that file.
  */
 export class SharedFolders {
-  /**
-   * All folders, indexed by number. Unshared folders stay in the array, because a running scan may
-   * still use them.
-   */
+  /** By number. Unshared folders stay in the array, because a running scan may still use them. */
   readonly #all: Folder[];
   #numbers: readonly number[];
   /** The numbers of unshared folders whose files must still be removed from the index. */
@@ -86,7 +82,6 @@ export class SharedFolders {
     return this.#numbers.map((number) => this.path(number));
   }
 
-  /** The paths of the explicitly shared folders, which excludes the download folder. */
   get explicitPaths(): string[] {
     return this.#numbers.filter((number) => number !== DOWNLOAD_FOLDER_NUMBER).map((number) =>
       this.path(number)
@@ -98,18 +93,12 @@ export class SharedFolders {
     return this.#all[number]!.path;
   }
 
-  /**
-   * Returns a folder's real path. For a single shared file, returns the real path of its parent
-   * directory.
-   */
+  /** Returns the real path of a folder, or of the parent directory of a single shared file. */
   root(number: number): string {
     return this.#all[number]!.root;
   }
 
-  /**
-   * Returns the file's name if the user shared a single file under this number, or `undefined` if
-   * the user shared a whole folder.
-   */
+  /** Returns the name of a single shared file, or `undefined` for a whole folder. */
   only(number: number): string | undefined {
     return this.#all[number]!.only?.name;
   }
@@ -126,7 +115,6 @@ export class SharedFolders {
     );
   }
 
-  /** Updates the folder's real path. */
   setRoot(number: number, root: string): void {
     this.#all[number]!.root = root;
   }
@@ -149,23 +137,15 @@ export class SharedFolders {
     return only === undefined ? identity : undefined;
   }
 
-  /** Records the device, inode and creation time that a scan found for a shared directory. */
   setIdentity(number: number, identity: string | undefined): void {
     this.#all[number]!.identity = identity;
   }
 
-  /**
-   * Records the directory identity that a scan found, and whether the scan indexed the entire
-   * folder.
-   */
   recordScan(number: number, availableIdentity: string | undefined, isComplete: boolean): void {
     Object.assign(this.#all[number]!, { availableIdentity, isComplete });
   }
 
-  /**
-   * Returns whether the folder is available and completely indexed, so that a name missing from the
-   * index counts as deleted.
-   */
+  /** If so, a name that is missing from the index counts as deleted. */
   isCompletelyIndexed(number: number): boolean {
     const { availableIdentity, isComplete } = this.#all[number]!;
     return availableIdentity !== undefined && isComplete === true;
@@ -267,10 +247,7 @@ export class SharedFolders {
     return true;
   }
 
-  /**
-   * Resolves the real paths of all folders before the first scan. Returns whether the download
-   * folder exists.
-   */
+  /** Resolves all real paths before the first scan. Returns whether the download folder exists. */
   async find(disk: Disk): Promise<boolean> {
     for (const number of this.#numbers) {
       const { path } = this.#all[number]!;
@@ -297,8 +274,7 @@ export class SharedFolders {
   }
 
   /**
-   * Stops sharing `path`. Returns the path as it was originally added, or `undefined` if it was not
-   * explicitly shared.
+   * Returns the path as it was originally added, or `undefined` if it was not explicitly shared.
    */
   remove(path: string): string | undefined {
     const number = this.#numberOf(path);
@@ -308,19 +284,14 @@ export class SharedFolders {
     return this.path(number);
   }
 
-  /**
-   * Returns the relative name of `path` in each folder that contains it, indexed by folder number.
-   */
+  /** Returns the relative name of `path` in each folder that contains it, by folder number. */
   namesOf(path: string): (string | undefined)[] {
     return this.#all.map((_, number) =>
       this.#numbers.includes(number) ? this.nameIn(number, path) : undefined
     );
   }
 
-  /**
-   * Returns whether a file belongs only to the download folder. That means that `path` is the
-   * location of `name` in the download folder, and that no folder shared by the user contains it.
-   */
+  /** Returns whether `path` is `name` in the download folder, and is in no shared folder. */
   isOnlyDownload({ name, path }: { readonly name: string; readonly path: string }): boolean {
     return path === this.pathIn(DOWNLOAD_FOLDER_NUMBER, name) &&
       this.#numbers.every((number) =>
@@ -328,10 +299,7 @@ export class SharedFolders {
       );
   }
 
-  /**
-   * Returns the relative name of `path` in one folder, or `undefined` if the path is outside of
-   * that folder.
-   */
+  /** Returns `undefined` if `path` is outside of the folder. */
   nameIn(number: number, path: string): string | undefined {
     const { root, only } = this.#all[number]!;
     const name = nameBelow(root, path);
@@ -361,10 +329,7 @@ export class SharedFolders {
     return pathBelow(this.root(number), name);
   }
 
-  /**
-   * Splits `path` into the root of its shared folder and its relative name. A path that is no
-   * longer shared is split at its parent directory.
-   */
+  /** A path that is no longer shared is split at its parent directory. */
   splitAtRoot(path: string): { readonly folder: string; readonly name: string } {
     const names = this.namesOf(path);
     const number = this.#numbers.find((each) => names[each] !== undefined);
@@ -378,10 +343,7 @@ export class SharedFolders {
       .map((number) => this.pathIn(number, name));
   }
 
-  /**
-   * Returns the number of the explicitly shared folder whose configured or real path is `path`, or
-   * `undefined` if there is none.
-   */
+  /** Matches the configured or real path of an explicitly shared folder. */
   #numberOf(path: string): number | undefined {
     const plain = trimTrailingSeparators(path);
     return this.#numbers.find((number) =>
@@ -393,15 +355,11 @@ export class SharedFolders {
   }
 }
 
-/**
- * Returns a key that distinguishes a directory from earlier directories at the same path, even if
- * the inode was reused.
- */
+/** Distinguishes a directory from earlier ones at the same path, even if the inode was reused. */
 export function identityOf({ device, inode, born }: FileStat): string {
   return `${device} ${inode} ${born}`;
 }
 
-/** Returns whether two results of `stat` describe the same directory. */
 export function isSameDirectory(a: FileStat | FileVersion, b: FileStat): boolean {
   // On a file system without creation times, Node.js may report the time of the last change.
   const lacksCreationTime = a.born === a.ctime && b.born === b.ctime;
@@ -446,7 +404,6 @@ async function findMountPoint(
   return "";
 }
 
-/** Returns `path` without trailing separators. */
 function trimTrailingSeparators(path: string): string {
   return path.replace(/(?<=.)[/\\]+$/, "");
 }
@@ -455,7 +412,6 @@ function lastSeparator(path: string): number {
   return Math.max(path.lastIndexOf("/"), path.lastIndexOf("\\"));
 }
 
-/** Returns the real path of a shared folder or single shared file. */
 function realPathOf({ root, only }: Folder): string {
   return only?.path ?? root;
 }

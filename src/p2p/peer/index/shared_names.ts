@@ -13,10 +13,7 @@ import {
 } from "../../sharing/mod.ts";
 import type { SharedFolders } from "./shared_folders.ts";
 
-/**
- * Looks up the index entry at `path`. Returns the entry only if other peers may see the file and
- * `acceptsName` accepts one of its names.
- */
+/** Returns the entry only if other peers may see it and `acceptsName` accepts one of its names. */
 type OfferedEntryLookup = (
   path: string,
   acceptsName: (spelling: string) => boolean,
@@ -24,15 +21,9 @@ type OfferedEntryLookup = (
 
 /** The shared names that have changed since a scan started. */
 export interface NameChangeLog {
-  /**
-   * The names of the new files that {@linkcode SharedNames.add} has shared. These names were not in
-   * use before.
-   */
+  /** The previously unused names that {@linkcode SharedNames.add} has shared. */
   readonly added: string[];
-  /**
-   * For every other change to a shared name, the file ID that the name had before its first such
-   * change.
-   */
+  /** The file ID that each other changed name had before its first change. */
   readonly previousIds: LargeMap<string | undefined>;
 }
 
@@ -54,14 +45,9 @@ export class SharedNames {
   readonly #changed: (name: string) => void;
   /** The names whose files are being scanned or hashed. */
   readonly #scanningNames = new Set<string>();
-  /**
-   * The paths whose name on disk differs from the normalized shared name, keyed by the shared name.
-   */
+  /** The paths whose name on disk differs from the normalized shared name, by shared name. */
   readonly #alternateSpellings = new Map<string, Set<string>>();
-  /**
-   * If several different files have the same name, all but one are shared under a suffixed name,
-   * such as `report (3fa91c02).pdf`. This maps the plain name to those suffixed names.
-   */
+  /** Maps a name that several files have to their suffixed names, such as `a (3fa91c02).pdf`. */
   readonly #suffixedNames = new Map<string, readonly string[]>();
   readonly #logs = new Set<NameChangeLog>();
 
@@ -80,7 +66,6 @@ export class SharedNames {
     this.#changed = changed;
   }
 
-  /** Returns the absolute path that is shared under `name`. */
   pathOf(name: string): string | undefined {
     return this.#nonFilePaths.get(name) ?? this.#holder.named(name)?.file.path;
   }
@@ -90,7 +75,6 @@ export class SharedNames {
     return this.#nonFilePaths.keys();
   }
 
-  /** Returns the names whose files are being scanned or hashed. */
   scanningNames(): Iterable<string> {
     return this.#scanningNames;
   }
@@ -106,10 +90,7 @@ export class SharedNames {
     this.#logs.delete(log);
   }
 
-  /**
-   * Returns whether a file can be shared under exactly this name: the name is safe, NFC-normalized
-   * and not in use.
-   */
+  /** Returns whether the name is safe, NFC-normalized and not in use. */
   isVacant(name: string): boolean {
     return this.#holder.named(name) === undefined && !this.#nonFilePaths.has(name) &&
       !this.#suffixedNames.has(name) && isSafeAndNormalized(name);
@@ -128,9 +109,7 @@ export class SharedNames {
     for (const log of this.#logs) if (!log.previousIds.has(name)) log.added.push(name);
   }
 
-  /**
-   * Records `path` if its name on disk differs from the normalized name under which it is shared.
-   */
+  /** Records `path` if its name on disk differs from its normalized shared name. */
   noteSpelling(name: string, path: string): void {
     const shared = this.#toSharedName(name);
     if (shared === name) return;
@@ -139,7 +118,6 @@ export class SharedNames {
     else paths.add(path);
   }
 
-  /** Removes the record that {@linkcode noteSpelling} made for `path`. */
   forgetSpelling(name: string, path: string): void {
     const shared = this.#toSharedName(name);
     const paths = this.#alternateSpellings.get(shared);
@@ -185,10 +163,7 @@ export class SharedNames {
     return whyUnsafe(inFolder) === undefined ? inFolder : inFolder.slice(folder.length);
   }
 
-  /**
-   * Returns the offered entries for `name` in order of precedence: shared folders first, then
-   * downloads.
-   */
+  /** Returns the entries in order of precedence: shared folders first, then downloads. */
   #findEntries(name: string): IndexEntry[] {
     const paths = this.#folders.pathsOf(name);
     const alternates = this.#alternateSpellings.get(name);
@@ -205,7 +180,7 @@ export class SharedNames {
     return entries;
   }
 
-  /** Shares a file under `name`, or stops sharing the name if `shared` is `undefined`. */
+  /** Stops sharing the name if `shared` is `undefined`. */
   #share(name: string, shared: HeldFile | undefined, logged: boolean): void {
     const before = this.#holder.named(name);
     this.#changed(name);
@@ -219,10 +194,7 @@ export class SharedNames {
   }
 }
 
-/**
- * Returns whether the entry is a regular file that has been hashed, so that its chunks can be
- * served.
- */
+/** Only a hashed regular file has chunks to serve. */
 function isServableFile({ state, file }: IndexEntry): boolean {
   return state === "known" && file.kind === undefined;
 }

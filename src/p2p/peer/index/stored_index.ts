@@ -21,11 +21,7 @@ interface IndexState {
   readonly tombstones: Tombstones;
 }
 
-/**
- * Adds the records and tombstones of one store to the in-memory state.
- *
- * @param onTombstone called with each tombstone that has not expired
- */
+/** @param onTombstone called with each tombstone that has not expired */
 export async function restoreIndex(
   clock: Clock,
   { index, tombstones }: IndexState,
@@ -98,12 +94,7 @@ export async function resolveConflicts(
   return wanted;
 }
 
-/**
- * Returns all current records and tombstones that belong in `store`, so that the store can be
- * rewritten.
- *
- * @param keepsMissing returns whether to keep the record of a download that is missing from disk
- */
+/** @param keepsMissing returns whether to keep the record of a download that is missing */
 export async function listStoreEntries(
   clock: Clock,
   { index, tombstones }: IndexState,

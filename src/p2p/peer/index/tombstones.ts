@@ -4,14 +4,10 @@
 import type { Clock } from "../../../actors/mod.ts";
 import { isExpired, type Origin, type Tombstone, TombstoneSet } from "../../sharing/mod.ts";
 
-/** Receives the changes of a {@linkcode Tombstones} collection. */
 interface TombstoneListener {
   /** @param isOwn whether the file was deleted from one of this peer's own shared folders */
   added(tombstone: Tombstone, isOwn: boolean): void;
-  /**
-   * Called when a file that was recorded as deleted turns out to exist. Its tombstone must then be
-   * erased from the index on disk.
-   */
+  /** Called when a deleted file turns out to exist. Its tombstone must be erased from disk. */
   revoked(): void;
 }
 
@@ -27,12 +23,10 @@ export class Tombstones {
     this.#listener = listener;
   }
 
-  /** Returns the tombstones of a name. */
   get(name: string): readonly Tombstone[] {
     return this.#set.get(name).filter((tombstone) => !this.#isExpired(tombstone));
   }
 
-  /** Returns all tombstones that have not expired. */
   all(): Tombstone[] {
     return [...this.#set.values()].filter((tombstone) => !this.#isExpired(tombstone));
   }
@@ -49,10 +43,7 @@ export class Tombstones {
     return isNew;
   }
 
-  /**
-   * Adds a tombstone that was loaded from disk, without notifying the listener. Returns `false` if
-   * the tombstone is expired or already known.
-   */
+  /** Does not notify the listener. Returns `false` if the tombstone is expired or already known. */
   restore(tombstone: Tombstone, isOwn: boolean): boolean {
     this.#set.evictExpired(this.#clock.wall());
     if (this.#isExpired(tombstone) || !this.#set.add(tombstone)) return false;
@@ -60,10 +51,7 @@ export class Tombstones {
     return true;
   }
 
-  /**
-   * Removes the tombstones that mark this version of `name` as deleted, because its owner still
-   * shares it. Returns whether any were removed.
-   */
+  /** For a version that its owner still shares. Returns whether any tombstones were removed. */
   revoke(name: string, origin: Origin | undefined): boolean {
     const wasCovered = this.#set.revoke(name, origin);
     if (wasCovered) this.#listener.revoked();

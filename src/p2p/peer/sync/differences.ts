@@ -6,10 +6,7 @@ import type { Difference, DifferenceReason, FailedFile } from "../reports.ts";
 import { describeUnavailable } from "../download/resolve_version.ts";
 import type { KeepAction } from "./plan.ts";
 
-/**
- * The delay before a failed download or deletion in a synced folder is retried. It doubles with
- * each failure.
- */
+/** For a failed download or deletion in a synced folder. It doubles with each failure. */
 const RETRY_DELAY_MS = { min: 2_000, max: 30_000 };
 
 /** The maximum number of out-of-sync files that a folder's status lists individually. */
@@ -45,10 +42,6 @@ export interface SyncFailure {
   readonly retryAt: number | undefined;
 }
 
-/**
- * Returns the record of another failed attempt after `previous`, with an exponentially growing
- * retry delay.
- */
 export function nextFailure(
   previous: SyncFailure | undefined,
   why: string,
@@ -80,10 +73,6 @@ export class Differences {
   readonly kept: Map<string, KeepAction[]> = new Map();
   readonly failures: Map<string, SyncFailure> = new Map();
 
-  /**
-   * Records that a name differs from its source, unless the same reason is already recorded for
-   * that name.
-   */
   add(action: KeepAction): void {
     const others = this.kept.get(action.name) ?? [];
     if (others.every(({ reason }) => reason !== action.reason)) {
@@ -91,12 +80,10 @@ export class Differences {
     }
   }
 
-  /** Returns the record that `name` is out of sync for this `reason`, if there is one. */
   find(name: string, reason: DifferenceReason): KeepAction | undefined {
     return this.kept.get(name)?.find((action) => action.reason === reason);
   }
 
-  /** Returns all recorded differences that have one of these reasons. */
   withReason(...reasons: DifferenceReason[]): KeepAction[] {
     return [...this.kept.values()].flat().filter(({ reason }) =>
       reason !== "current" && reasons.includes(reason)
@@ -173,18 +160,12 @@ export class Differences {
 
 type Noun = "file" | "folder";
 
-/**
- * Returns the noun that a status message uses for this entry, as in "3 files". A symlink counts as
- * a file.
- */
+/** A symlink counts as a file. */
 function nounFor(version: Found | undefined): Noun {
   return version?.kind === "folder" ? "folder" : "file";
 }
 
-/**
- * Returns the status text for a download that is waiting until other peers have finished scanning
- * these files.
- */
+/** Returns the status text for a download that waits for other peers to scan these files. */
 export function describeWait(scanning: readonly Found[]): string {
   const [{ name, owners = [] }] = scanning as readonly [Found];
   const more = scanning.length > 1 ? ` and ${scanning.length - 1} more` : "";

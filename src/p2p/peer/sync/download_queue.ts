@@ -15,27 +15,16 @@ import type { DownloadAction } from "./plan.ts";
 import { FolderProgress, type ProgressFigures } from "./progress.ts";
 import { replaceSmallFiles } from "./replace_small.ts";
 
-/**
- * The size from which a file counts as large. Large files may not occupy all download slots, so
- * that smaller files can still proceed.
- */
+/** Large files may not occupy all download slots, so that smaller files can still proceed. */
 const LARGE_FILE_BYTES = 16 * 2 ** 20;
 
 /** Receives the outcome of every download exactly once, unless the queue's signal is aborted. */
 interface DownloadListener {
-  /**
-   * Called when a downloaded file was saved. `as` is its name on disk, which may differ from the
-   * remote name.
-   */
+  /** `as` is the file's name on disk, which may differ from the remote name. */
   saved(version: ResolvedVersion, as: string, how: "new" | "replaced" | "existed"): void;
-  /**
-   * Called when a download ends without a saved file. `error` is `undefined` if the download was
-   * cancelled because the remote file changed or was deleted.
-   */
+  /** No file was saved. `error` is `undefined` if the remote file changed or was deleted. */
   ended(version: ResolvedVersion, error: Error | undefined): void;
-  /**
-   * Called when an error has stopped a whole batch of small files, or a bug has stopped the queue.
-   */
+  /** Called when an error has stopped a batch of small files, or a bug has stopped the queue. */
   onQueueError(error: unknown): void;
   progress(figures: ProgressFigures): void;
 }
@@ -61,10 +50,7 @@ export class DownloadQueue {
   readonly #controllers = new Map<string, AbortController>();
   /** The versions of interrupted downloads that may have left a partial file, by name. */
   readonly #interrupted = new Map<string, Found>();
-  /**
-   * The pending waits for unreachable holders to reconnect, keyed by the holders' IDs. Thousands of
-   * files can share one wait.
-   */
+  /** The waits for unreachable holders, by the holders' IDs. Thousands of files can share one. */
   readonly #reconnects = new Map<string, Promise<string[]>>();
   readonly #tasks = new Set<Promise<void>>();
   readonly #medium: Lane = { waiting: [], active: 0 };
@@ -84,7 +70,6 @@ export class DownloadQueue {
     this.#signal = signal;
   }
 
-  /** The unfinished downloads, by name. */
   get pending(): ReadonlyMap<string, DownloadAction> {
     return this.#pending;
   }
@@ -94,10 +79,7 @@ export class DownloadQueue {
     return this.#pending.size === 0 ? undefined : this.#progress?.figures;
   }
 
-  /**
-   * Starts the downloads in `actions`. The queue must not already have an unfinished download with
-   * one of their names.
-   */
+  /** The queue must not already have an unfinished download with one of these names. */
   start(root: string, actions: readonly DownloadAction[]): void {
     if (actions.length === 0) return;
     this.#root = root;
@@ -125,10 +107,7 @@ export class DownloadQueue {
     this.#enqueue(others);
   }
 
-  /**
-   * Cancels the download of `name` if `isSuperseded` returns `true` for the version being
-   * downloaded. Small files that are fetched together in one request are never cancelled.
-   */
+  /** Small files that are fetched together in one request are never cancelled. */
   cancelIf(name: string, isSuperseded: (version: Found) => boolean): void {
     const action = this.#pending.get(name);
     const controller = this.#controllers.get(name);
@@ -152,10 +131,7 @@ export class DownloadQueue {
     while (this.#tasks.size > 0) await Promise.all(this.#tasks);
   }
 
-  /**
-   * Registers background work so that `drained()` waits for it, and passes its error to the
-   * listener.
-   */
+  /** Makes `drained()` wait for `work`, and passes its error to the listener. */
   #track(work: Promise<void>): void {
     const task: Promise<void> = work
       .catch((error: unknown) => void (this.#signal.aborted || this.#listener.onQueueError(error)))
@@ -163,16 +139,11 @@ export class DownloadQueue {
     this.#tasks.add(task);
   }
 
-  /** Removes a successful download from the pending set, and notifies the listener. */
   #saved(version: ResolvedVersion, as: string, how: "new" | "replaced" | "existed"): void {
     this.#pending.delete(version.name);
     this.#listener.saved(version, as, how);
   }
 
-  /**
-   * Removes a failed or superseded download from the pending set and the progress totals, and
-   * notifies the listener.
-   */
   #ended(version: ResolvedVersion, error: Error | undefined): void {
     this.#pending.delete(version.name);
     this.#progress!.end(version.name, version.size, false);
@@ -212,10 +183,7 @@ export class DownloadQueue {
     this.#track(run());
   }
 
-  /**
-   * Downloads and saves new small files in bundles. Returns the files that must be downloaded
-   * individually.
-   */
+  /** Returns the files that must be downloaded individually. */
   async #addSmall(files: ResolvedVersion[]): Promise<Found[]> {
     const context = this.#context;
     using lease = context.transfers.folders.leaseLog();
@@ -247,10 +215,7 @@ export class DownloadQueue {
     return left;
   }
 
-  /**
-   * Downloads new versions of small files in bundles and replaces the old copies. Returns the files
-   * that must be downloaded individually.
-   */
+  /** Returns the files that must be downloaded individually. */
   #replaceSmall(files: ResolvedVersion[]): Promise<Found[]> {
     return replaceSmallFiles(this.#context, this.#root, files, (version, as) => {
       this.#progress!.add(version.size);
@@ -273,10 +238,7 @@ export class DownloadQueue {
     }
   }
 
-  /**
-   * Starts queued downloads from `lane` (the queue for one range of file sizes) until its
-   * concurrency limit is reached. Starting thousands at once would delay election messages.
-   */
+  /** Limits concurrency, because starting thousands at once would delay election messages. */
   #fill(lane: Lane): void {
     const limit = lane === this.#large ? this.#context.largeSlots.limit : MAX_DOWNLOADS;
     while (lane.active < limit && lane.waiting.length > 0 && !this.#signal.aborted) {
@@ -290,10 +252,6 @@ export class DownloadQueue {
     }
   }
 
-  /**
-   * Downloads one queued file, and reports to the listener whether it was saved, failed or was
-   * superseded.
-   */
   async #runSingle(action: DownloadAction): Promise<void> {
     const { version } = action;
     const { name, size } = version;
@@ -315,10 +273,7 @@ export class DownloadQueue {
     }
   }
 
-  /**
-   * Downloads one file of the folder. If the download of an earlier version was interrupted, its
-   * partial file is reused.
-   */
+  /** Reuses the partial file of an interrupted download of an earlier version. */
   async #download({ type, version }: DownloadAction, signal: AbortSignal): Promise<Downloaded> {
     const { ctx, transfers, largeSlots } = this.#context;
     const { transfer, holder, priority = 0, follow } = this.#request;
@@ -346,10 +301,7 @@ export class DownloadQueue {
     });
   }
 
-  /**
-   * Returns whether the content is available locally or from a running peer. Waits for disconnected
-   * holders to reconnect.
-   */
+  /** Content that is available locally counts. Waits for disconnected holders to reconnect. */
   async #hasHolder({ fileId, holders: ids, partial = {} }: Found): Promise<boolean> {
     const { holders, sharedFiles, replicas } = this.#context;
     if (sharedFiles.holder.has(fileId) || replicas.hasTrashed(fileId)) return true;

@@ -31,10 +31,7 @@ import type { ProgressFigures } from "./progress.ts";
  */
 const RECHECK_INTERVAL_MS = 5_000;
 
-/**
- * Counts the files and bytes that a folder sync has processed since the last
- * {@linkcode FolderSync.takeTally}.
- */
+/** The work that was done since the last {@linkcode FolderSync.takeTally}. */
 interface SyncTally {
   files: number;
   already: number;
@@ -51,20 +48,11 @@ export class FolderSync implements AsyncDisposable {
   readonly view: FolderView;
   readonly differences: Differences = new Differences();
   readonly downloads: DownloadQueue;
-  /**
-   * The names of the files that a caller is waiting for. A name is removed as soon as the file's
-   * outcome is known.
-   */
+  /** The names that a caller is waiting for, each only until its outcome is known. */
   readonly requested: Set<string> = new Set();
-  /**
-   * The names of the files that are skipped because another folder download is currently saving
-   * them. Each sync round checks them again.
-   */
+  /** The names that another folder download is saving. Each sync round checks them again. */
   readonly blocked: Set<string> = new Set();
-  /**
-   * Whether the folder is known to exist, because a sync round has found at least one remote entry
-   * for it.
-   */
+  /** Whether a sync round has found at least one remote entry for the folder. */
   exists = false;
   onProgress: ((figures: ProgressFigures) => void) | undefined;
   readonly #context: DownloadContext;
@@ -97,10 +85,7 @@ export class FolderSync implements AsyncDisposable {
   /** An error of the download queue that the next round throws. */
   #error: unknown;
 
-  /**
-   * @param log records the files that are about to be saved, for crash recovery. Used for a
-   * continuously synced folder.
-   */
+  /** @param log records the files that a continuous sync is about to save, for crash recovery */
   constructor(
     context: DownloadContext,
     request: FolderRequest,
@@ -136,10 +121,7 @@ export class FolderSync implements AsyncDisposable {
     return this.#isPlanning || this.#dirty.size > 0;
   }
 
-  /**
-   * Whether a sync round is currently changing files on disk. `differences` does not list those
-   * files.
-   */
+  /** Whether a sync round is changing files on disk. `differences` does not list those files. */
   get isApplying(): boolean {
     return this.#isApplying;
   }
@@ -242,10 +224,6 @@ export class FolderSync implements AsyncDisposable {
     return this.#context.sharedFiles.index.findDownloads(name).length > 0;
   }
 
-  /**
-   * Queues the file `name` for the next sync round, if the folder is synced continuously or a
-   * caller is waiting for that file.
-   */
   #markDirty(name: string): void {
     if (this.#follows || this.requested.has(name)) this.#dirty.add(name);
   }
@@ -269,10 +247,7 @@ export class FolderSync implements AsyncDisposable {
     }
   }
 
-  /**
-   * Queues all downloaded files in the folder for the first sync round, because the tracker does
-   * not report local edits or deletions.
-   */
+  /** Needed for the first round, because the tracker does not report local edits or deletions. */
   async #markLocalCopiesDirty(root: string): Promise<void> {
     const { ctx, sharedFiles } = this.#context;
     if (this.#seededPrefix === undefined) await this.#log?.recover(root);
@@ -372,10 +347,7 @@ export class FolderSync implements AsyncDisposable {
     );
   }
 
-  /**
-   * Collects the planner's local input for `names`: the downloaded copies, their state, and which
-   * names are taken on disk.
-   */
+  /** Collects the planner's local input for `names`. */
   async #readLocalState(
     root: string,
     names: ReadonlySet<string>,
@@ -410,18 +382,12 @@ export class FolderSync implements AsyncDisposable {
     return { names, copies, occupied, shares };
   }
 
-  /**
-   * Decides what to do with each file in `local`. Records which files stay out of sync, and returns
-   * the changes to make on disk.
-   */
+  /** Records which files stay out of sync, and returns the changes to make on disk. */
   async #plan(local: LocalState, policy: SyncPolicy, turns: TimeSlicer): Promise<FolderChange[]> {
     const { kept, failures } = this.differences;
     const now = this.#context.ctx.clock.now();
     const [keeps, changes]: [KeepAction[], FolderChange[]] = [[], []];
-    /**
-     * The names that were out of sync or had failed before this round, and for which the planner
-     * has now returned an action.
-     */
+    /** The previously differing or failed names for which the planner has returned an action. */
     const replannedNames = new Set<string>();
     const stillFailing = new Set<string>();
     for (const action of planSync(this.view, local, policy)) {
@@ -480,10 +446,7 @@ export class FolderSync implements AsyncDisposable {
     }
   }
 
-  /**
-   * Writes the versions that `changes` will save to the write-ahead log. Returns the changes that
-   * may proceed, which excludes all saves if the write fails.
-   */
+  /** Returns the changes that may proceed, which excludes all saves if writing the log fails. */
   async #logPending(root: string, changes: FolderChange[]): Promise<FolderChange[]> {
     const { pending } = this.downloads;
     if (this.#log === undefined || changes.length === 0 && pending.size > 0) return changes;
@@ -525,17 +488,13 @@ export class FolderSync implements AsyncDisposable {
     }
   }
 
-  /**
-   * Records a download that failed or was cancelled as outdated. The next sync round examines the
-   * file again, because its owner may have a newer version by now.
-   */
+  /** The next round examines the file again, because its owner may have a newer version by now. */
   #onDownloadEnded(version: Found, error: Error | undefined): void {
     if (error !== undefined) this.#fail(version.name, error.message, version);
     this.#markDirty(version.name);
     if (this.requested.size > 0 && this.downloads.pending.size === 0) this.#wake();
   }
 
-  /** Records a failed sync action for `name`, with a retry delay that grows with each attempt. */
   #fail(name: string, why: string, version: Found | undefined): void {
     const now = this.#context.ctx.clock.now();
     this.differences.failures.set(name, nextFailure(this.#retried.get(name), why, version, now));

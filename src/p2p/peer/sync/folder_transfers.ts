@@ -49,10 +49,7 @@ type Report = (status: Partial<TransferStatus>) => void;
 
 /** Runs folder downloads and holds the state that they share. */
 export class FolderTransfers {
-  /**
-   * A lock that lets only one folder download plan its changes at a time, so that two downloads
-   * never act on the same file.
-   */
+  /** Lets one folder download plan at a time, so that two never act on the same file. */
   readonly planning: Semaphore = new Semaphore(1);
   /** The folders that are being downloaded once or kept in sync. */
   readonly active: Set<FolderSync> = new Set();
@@ -69,12 +66,11 @@ export class FolderTransfers {
     this.#log = new WriteAheadLog(context.ctx);
   }
 
-  /** Returns the status of each running folder download. */
   list(): TransferStatus[] {
     return [...this.#requests.values()].map(({ status }) => status);
   }
 
-  /** Stops a request. Returns whether there was one with this transfer ID. */
+  /** Returns whether there was a request with this transfer ID. */
   cancel(transfer: string): boolean {
     const controller = this.#requests.get(transfer)?.controller;
     controller?.abort(new Error(CANCELLED_MESSAGE));
@@ -137,10 +133,6 @@ export class FolderTransfers {
     }
   }
 
-  /**
-   * Performs a folder download: waits for the file list, syncs the requested files, and returns a
-   * summary.
-   */
   async #complete(
     sync: FolderSync,
     request: FolderRequest,
@@ -175,10 +167,7 @@ export class FolderTransfers {
     };
   }
 
-  /**
-   * Scans the folder's downloaded files for local edits and deletions that the file system watcher
-   * has not reported yet.
-   */
+  /** Finds the local edits and deletions that the file system watcher has not reported yet. */
   async #scanCopies({ folder }: FolderRequest, signal: AbortSignal): Promise<void> {
     const { sharedFiles } = this.#context;
     const [root, name] = [await sharedFiles.downloads(), prefixOf(folder).slice(0, -1)];
@@ -281,10 +270,7 @@ export class FolderTransfers {
     await this.#settleLog();
   }
 
-  /**
-   * Syncs the logged small files and removes the log. Never rejects: a file that cannot be synced
-   * stays in the log, which the next start reads.
-   */
+  /** Never rejects: a file that cannot be synced stays in the log, which the next start reads. */
   async #settleLog(concurrency?: number): Promise<void> {
     await this.#log.checkpoint(concurrency).catch(ignoreRefusal);
   }

@@ -22,10 +22,7 @@ import type { RemoteState } from "./plan.ts";
  */
 const RESPELL_INTERVAL_MS = 10_000;
 
-/**
- * Returns the normalized name of `folder` with a trailing slash, or an empty string if `folder`
- * selects all files.
- */
+/** Returns the normalized name with a trailing slash, or `""` if `folder` selects all files. */
 export function prefixOf(folder: string): string {
   const name = folder.replace(/\/+$/, "").normalize("NFC");
   return name === "" ? "" : `${name}/`;
@@ -181,7 +178,6 @@ export class FolderView implements RemoteState {
     return true;
   }
 
-  /** Returns the first remote name that satisfies `matches`, or `undefined` if there is none. */
   #findName(matches: (name: string) => boolean): string | undefined {
     for (const name of this.#mirror.names()) if (matches(name)) return name;
     return undefined;

@@ -25,10 +25,7 @@ export class Follower {
   readonly #sync: FolderSync;
   /** For each file that cannot be synced, the reason given in its last `file.left_out` event. */
   readonly #reported = new Map<string, string>();
-  /**
-   * The status text that explains why the folder cannot be synced at the moment, such as an error
-   * message. `undefined` after a successful sync round.
-   */
+  /** Why the folder cannot be synced at the moment. `undefined` after a successful round. */
   #obstacle: string | undefined = "searching";
   /** Why syncing has stopped, and the remedy. A change of tracker does not count. */
   warning: string | undefined;
@@ -67,10 +64,7 @@ export class Follower {
     }
   }
 
-  /**
-   * Returns the folder's status. Its `note` is "up to date" only if nothing is left to sync and all
-   * peers have announced their files.
-   */
+  /** The `note` is "up to date" only if nothing is left to sync and all peers have announced. */
   status(): Partial<TransferStatus> {
     if (this.#obstacle !== undefined) return { note: this.#obstacle };
     const { view, differences, downloads, blocked, isOutdated, isApplying } = this.#sync;
@@ -101,10 +95,7 @@ export class Follower {
       : `${holder} is unavailable or does not share the folder`;
   }
 
-  /**
-   * Emits events for the files that were synced since the last call, and `file.left_out` for each
-   * file that newly cannot be synced.
-   */
+  /** Reports only the files that were synced, or newly left out, since the last call. */
   #emitEvents(): void {
     const { emit } = this.#context;
     const { differences, downloads } = this.#sync;

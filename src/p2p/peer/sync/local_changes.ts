@@ -11,17 +11,10 @@ import type { DownloadAction, KeepAction, SyncAction } from "./plan.ts";
 /** An action that changes the download folder. */
 export type FolderChange = Exclude<SyncAction, KeepAction>;
 
-/** Receives the outcome of each local change. */
 interface ChangeListener {
-  /**
-   * Called after the entry `name` was changed on disk or in the index. Also called if the user
-   * turns out to have edited the file.
-   */
+  /** Called after `name` was changed on disk or in the index, or turned out to be edited. */
   changed(name: string, counts?: { files?: number; already?: number; deleted?: number }): void;
-  /**
-   * Called when a folder that its owner has deleted cannot be removed because it still contains
-   * files.
-   */
+  /** Called when a folder that its owner has deleted still contains files. */
   notEmpty(name: string): void;
   failed(name: string, error: Error, version?: Found): void;
 }
@@ -98,16 +91,12 @@ class LocalChanges {
     return downloads.concat(unrestored.map((version) => ({ type: "fetch", version })));
   }
 
-  /**
-   * Moves the files that are to be deleted or renamed to the trash. Returns the remote versions of
-   * the renamed files, which the caller restores under their new names.
-   */
+  /** Moves files to the trash. Returns the renamed files' versions, which the caller restores. */
   async #remove(removals: (FolderChange & { copy: LocalCopy })[]): Promise<ResolvedVersion[]> {
     const { replicas } = this.#context;
     const removed: LocalCopy[] = [];
     const renamed: ResolvedVersion[] = [];
-    // Sort by name in descending order, so that a folder's contents are removed before the folder
-    // itself.
+    // Descending order removes a folder's contents before the folder itself.
     removals.sort((a, b) => a.copy.name < b.copy.name ? 1 : -1);
     try {
       for (const removal of removals) {
@@ -163,10 +152,6 @@ class LocalChanges {
     }
   }
 
-  /**
-   * Applies the modification time and permissions of `version` to a local copy, and reports the
-   * outcome to the listener.
-   */
   async #setMetadata(copy: LocalCopy, version: ResolvedVersion): Promise<void> {
     const { name, kind } = version;
     const set = (): Promise<boolean> =>
@@ -203,10 +188,7 @@ class LocalChanges {
     return unrestored;
   }
 
-  /**
-   * Runs `work` and returns its result. If `work` fails with an expected error, notifies the
-   * listener and returns `undefined`.
-   */
+  /** After an expected error, notifies the listener and returns `undefined`. */
   async #attempt<T>(
     name: string,
     version: Found | undefined,
@@ -222,7 +204,6 @@ class LocalChanges {
     }
   }
 
-  /** Yields to the event loop if the time slice is used up, and throws if the sync was aborted. */
   async #yieldOrAbort(): Promise<void> {
     await this.#turns.yieldIfDue();
     this.#signal.throwIfAborted();

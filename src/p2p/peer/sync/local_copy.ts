@@ -14,10 +14,7 @@ import type { ResolvedVersion } from "../download/resolve_version.ts";
 
 /** A file, folder or symlink that this peer has downloaded. */
 export interface LocalCopy {
-  /**
-   * The name in the download folder. It differs from `source.name` if that name was taken, as in `a
-   * (2).txt`.
-   */
+  /** The name in the download folder, such as `a (2).txt` if `source.name` was taken. */
   readonly name: string;
   /** The version that was downloaded. */
   readonly source: Provenance;
@@ -48,10 +45,6 @@ export function toLocalCopy(name: string, entry: IndexEntry): LocalCopy {
   return { name, source, state: stateOf(entry), fileId, kind: file.kind, mtime, mode };
 }
 
-/**
- * Classifies a downloaded file as unmodified, edited, missing or unverified, based on its index
- * entry.
- */
 function stateOf({ state, file, content, source: provenance }: IndexEntry): LocalCopy["state"] {
   if (state === "gone") return "missing";
   if (state === "refused") return "unverified";
@@ -76,10 +69,7 @@ export function findRounding(version: Found, { mtime, mode }: FileVersion): Prov
   return isExact ? undefined : { requested, stored: { mtime, mode } };
 }
 
-/**
- * Returns the permission bits to set on a downloaded file or folder. They are the remote bits, plus
- * the bits that let the user read a file, or fully access a folder.
- */
+/** The remote bits, plus the bits that let the user read a file or fully access a folder. */
 export function localModeOf({ kind, mode }: Found): number | undefined {
   if (mode === undefined || kind === "link") return undefined;
   return mode | (kind === "folder" ? 0o700 : 0o400);

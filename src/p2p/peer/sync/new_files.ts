@@ -3,28 +3,17 @@
 import type { TimeSlicer } from "../../sharing/mod.ts";
 import { type DownloadAction, findSoleOriginal, type RemoteState } from "./plan.ts";
 
-/** The queries that {@linkcode planNewFiles} makes about this peer's local files. */
 interface LocalNames {
-  /**
-   * Returns whether this peer has an earlier download of the file `name` that the sync must take
-   * into account.
-   */
+  /** Returns whether there is an earlier download of `name` that the sync must consider. */
   hasCopies(name: string): boolean;
   /** Returns whether this peer offers any content under this name. */
   isShared(name: string): boolean;
 }
 
-/** The result of {@linkcode planNewFiles}. */
 export interface NewFilesPlan {
-  /**
-   * The downloads that the fast path planned. The general planner, `planSync`, would return the
-   * same actions for these files.
-   */
+  /** `planSync` would return the same actions for these files. */
   readonly downloads: readonly DownloadAction[];
-  /**
-   * The names of the files that the fast path could not handle. The caller must pass them to the
-   * general planner, `planSync`.
-   */
+  /** The names that the fast path could not handle. The caller must pass them to `planSync`. */
   readonly rest: ReadonlySet<string>;
 }
 

@@ -77,10 +77,7 @@ export class PendingLog {
     }
   }
 
-  /**
-   * Looks on disk for a logged version, under its own name or a numbered name, and records the file
-   * as a download if its content matches.
-   */
+  /** Looks for a logged version under its own or a numbered name, and adopts a matching file. */
   async #recoverOne(root: string, source: Provenance, numberedFiles: NumberedFiles): Promise<void> {
     const { ctx: { disk }, replicas } = this.#context;
     const copies = replicas.copiesOf(source.name);

@@ -32,43 +32,25 @@ export interface RemoteState {
   readonly listed: boolean;
   /** Returns every version that some peer has under `name`. */
   versions(name: string): readonly Found[];
-  /**
-   * Returns whether the file `name` was deleted from the shared folder that it came from. `origin`
-   * identifies that folder and the file's version.
-   */
+  /** Returns whether this version of `name` was deleted from the shared folder in `origin`. */
   isDeleted(name: string, origin: Origin): boolean;
-  /**
-   * Returns whether the shared folder in `origin` is online, and its peer has announced all of the
-   * folder's file names.
-   */
+  /** Returns whether the shared folder is online, and all of its names have been announced. */
   isOnline(origin: Origin): boolean;
-  /**
-   * Returns whether any part of the folder is offered by an owner, or by the peer that the user
-   * chose as the source.
-   */
+  /** Returns whether an owner, or the user's chosen source, offers any part of the folder. */
   hasSource(): boolean;
 }
 
-/**
- * The local input for planning a sync: the file names to examine, and the state of this peer's
- * files with those names.
- */
 export interface LocalState {
   readonly names: Iterable<string>;
   /**
-   * The local copies of downloaded files, keyed by the name that the owner uses. Names without a
-   * copy have no entry.
+   * The downloaded copies, by the owner's name for the file. Names without a copy have no entry.
    */
   readonly copies: ReadonlyMap<string, readonly LocalCopy[]>;
   /**
-   * The remote file names that an unrelated local file or folder still occupies. The downloads of
-   * those remote files were saved under a name such as `a (2).txt`.
+   * The names that an unrelated local entry still occupies, so that their downloads are numbered.
    */
   readonly occupied: ReadonlySet<string>;
-  /**
-   * Returns whether this peer shares the content `fileId` under `name`, either as its own file or
-   * as a download.
-   */
+  /** Returns whether this peer shares `fileId` under `name`, as its own file or as a download. */
   shares(fileId: string, name: string): boolean;
 }
 
@@ -91,10 +73,7 @@ export interface SyncPolicy {
   readonly requested?: ReadonlySet<string>;
 }
 
-/**
- * A sync action that leaves a file unchanged. The reason `current` means that the file is up to
- * date. Any other reason explains why it stays out of sync.
- */
+/** Leaves a file unchanged. Any reason but `current` explains why the file stays out of sync. */
 export interface KeepAction {
   readonly type: "keep";
   readonly name: string;
@@ -105,10 +84,7 @@ export interface KeepAction {
   readonly why?: string;
 }
 
-/**
- * A sync action that downloads a file version. The type `fetch` is also used to create folders and
- * symlinks.
- */
+/** The type `fetch` also creates folders and symlinks. */
 export interface DownloadAction {
   readonly type: "fetch" | "replace";
   readonly version: ResolvedVersion;
@@ -179,10 +155,7 @@ export function* planSync(
   yield* orphans.deletions();
 }
 
-/**
- * Returns the version of a name in the common case: a regular file that has an owner and no other
- * version. Otherwise, returns `undefined`.
- */
+/** Handles the common case: a regular file that has an owner and no other version. */
 export function findSoleOriginal(versions: readonly Found[]): Found | undefined {
   const only = versions.length === 1 ? versions[0]! : undefined;
   return only?.copy !== true && only?.kind === undefined ? only : undefined;
@@ -221,10 +194,7 @@ class Orphans {
     this.#policy = policy;
   }
 
-  /**
-   * Registers a downloaded file whose original was deleted. If it is an unmodified regular file, it
-   * can be renamed to replace a download of the same content.
-   */
+  /** An unmodified regular file can be renamed to replace a download of the same content. */
   add(copy: LocalCopy): void {
     this.#all.add(copy);
     if (copy.state !== "unmodified" || copy.kind !== undefined) return;
@@ -234,8 +204,7 @@ class Orphans {
   }
 
   /**
-   * Replaces a download with a local rename if possible. That requires an earlier download with the
-   * same content whose original was deleted. Otherwise, returns `action` unchanged.
+   * Replaces a download with the rename of an orphan that has the same content, if there is one.
    */
   reuseFor(action: DownloadAction): SyncAction {
     if (this.#all.size === 0) return action;
@@ -274,10 +243,7 @@ class NamePlanner {
     this.#policy = policy;
   }
 
-  /**
-   * Returns the sync actions for the file `name`, given its earlier downloads (`copies`). The
-   * result also has an `orphan` item for each download whose original was deleted.
-   */
+  /** Also returns an `orphan` item for each of the `copies` whose original was deleted. */
   plan(name: string, copies: readonly LocalCopy[]): (SyncAction | Orphan)[] {
     const resolved = this.#resolve(name, copies);
     if (resolved === undefined) return this.#planOthers(name, copies, []);
@@ -289,10 +255,7 @@ class NamePlanner {
     return [...actions, ...this.#planOthers(name, copies, actions, resolved)];
   }
 
-  /**
-   * Chooses the remote version to download for `name`. If none can be downloaded, returns a `keep`
-   * action with the reason. Returns `undefined` if the file was deleted.
-   */
+  /** Returns a `keep` action if no version can be downloaded, or `undefined` for a deleted file. */
   #resolve(name: string, copies: readonly LocalCopy[]): ResolvedVersion | KeepAction | undefined {
     const versions = filterByHolder(this.#policy.holder, this.#remote.versions(name));
     const only = findSoleOriginal(versions);
@@ -340,18 +303,12 @@ class NamePlanner {
     return kind === undefined && this.#local.shares(fileId, name);
   }
 
-  /**
-   * Returns whether the version's content exists locally, either shared under its name or as one of
-   * `copies`.
-   */
+  /** Returns whether the content is shared under the version's name, or is one of `copies`. */
   #isPresent(version: Found, copies: readonly LocalCopy[]): boolean {
     return this.#isShared(version) || copies.some(({ fileId }) => fileId === version.fileId);
   }
 
-  /**
-   * Returns the actions that bring the earlier downloads of a file (`copies`) up to date with
-   * `version`. A continuous sync also deletes obsolete duplicates such as `a (2).txt`.
-   */
+  /** Brings `copies` up to date. A continuous sync also deletes duplicates such as `a (2).txt`. */
   #planVersion(version: ResolvedVersion, copies: readonly LocalCopy[]): SyncAction[] {
     const { name } = version;
     const equal = copies.filter(({ fileId }) => fileId === version.fileId);
@@ -371,10 +328,6 @@ class NamePlanner {
     return [...actions, ...copies.filter(isObsolete).map(remove)];
   }
 
-  /**
-   * Returns the sync actions for a remote version whose content has not been downloaded under this
-   * name yet.
-   */
   #planUpdate(version: ResolvedVersion, copies: readonly LocalCopy[]): SyncAction[] {
     const { name, origin } = version;
     const restores = this.#policy.mode === "replace" || this.#policy.requested?.has(name) === true;
@@ -411,10 +364,7 @@ class NamePlanner {
     return [{ type: "delete", copy: earlier, hasSuccessor }, fetchVersion(version)];
   }
 
-  /**
-   * Returns the sync actions for a version that was already downloaded, but under a name such as `a
-   * (2).txt` because its own name was taken.
-   */
+  /** For a version that was downloaded as `a (2).txt`, for example, because its name was taken. */
   #planNumbered(
     version: ResolvedVersion,
     numbered: LocalCopy,
@@ -466,10 +416,7 @@ class NamePlanner {
     });
   }
 
-  /**
-   * Returns whether a downloaded file is obsolete. That is the case if its owner deleted the
-   * original, and the file is certainly not offered by any other source.
-   */
+  /** An orphan was deleted by its owner, and is certainly not offered by any other source. */
   #isOrphan({ source }: LocalCopy, copies: readonly LocalCopy[]): boolean {
     const [remote, { holder, prefix }] = [this.#remote, this.#policy];
     const { name, fileId, origin } = source;
@@ -524,7 +471,6 @@ function fetchVersion(version: ResolvedVersion): DownloadAction {
   return { type: "fetch", version };
 }
 
-/** Returns the action that deletes a local copy. */
 function remove(copy: LocalCopy): SyncAction {
   return { type: "delete", copy };
 }

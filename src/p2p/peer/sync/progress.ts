@@ -6,13 +6,9 @@ import type { TransferStatus } from "../reports.ts";
 
 const REPORT_INTERVAL_MS = 100;
 
-/**
- * The remaining time is not estimated until the download has run this long, because the rate of the
- * first files is not representative.
- */
+/** The remaining time is not estimated earlier, because the first files' rate is not typical. */
 const ESTIMATE_DELAY_MS = 1_000;
 
-/** The byte counts, rate and remaining time of a folder download. */
 export type ProgressFigures = Pick<TransferStatus, "done" | "size" | "rate" | "secondsLeft">;
 
 /**
@@ -44,7 +40,6 @@ export class FolderProgress {
     return { done, size, rate, secondsLeft: isKnown ? (size - done) / rate : undefined };
   }
 
-  /** Adds `bytes` to the total size of the download. */
   expect(bytes: number): void {
     this.#size += bytes;
     this.#report();
@@ -57,10 +52,7 @@ export class FolderProgress {
     this.#report();
   }
 
-  /**
-   * Sets the number of bytes received for a large file. The first value counts as resumed data and
-   * is excluded from the rate.
-   */
+  /** The first value for a large file counts as resumed data, and is excluded from the rate. */
   update(name: string, bytes: number): void {
     const before = this.#files.get(name);
     const more = bytes - (before ?? 0);
@@ -81,10 +73,6 @@ export class FolderProgress {
     this.#files.delete(name);
   }
 
-  /**
-   * Calls the progress callback, at most once every `REPORT_INTERVAL_MS` unless all bytes have
-   * arrived.
-   */
   #report(): void {
     const now = this.#clock.now();
     if (now - this.#reportedAt < REPORT_INTERVAL_MS && this.#done < this.#size) return;

@@ -48,10 +48,6 @@ const CONCURRENT_FOLDER_SYNCS = 16;
  */
 type Discarded = "trashed" | "removed" | "modified" | "not-empty";
 
-/**
- * The result of replacing a downloaded file with a newer version. See
- * {@linkcode ReplicaStore.replace}.
- */
 interface Replaced {
   /** The name of the replaced file, which may be a numbered name. */
   readonly name: string;
@@ -80,10 +76,7 @@ export class ReplicaStore {
     this.trash = new Trash(ctx, (purge) => emit("files.purged", { ...purge }));
   }
 
-  /**
-   * Returns this peer's downloads of the remote file `name`. Includes downloads that were saved
-   * under a name such as `a (2).txt`, and downloads that have since been deleted from disk.
-   */
+  /** Includes numbered copies such as `a (2).txt`, and copies that were deleted from disk. */
   copiesOf(name: string): LocalCopy[] {
     return this.#sharedFiles.index.findDownloads(name)
       .map(({ names, entry }) => toLocalCopy(names[DOWNLOAD_FOLDER_NUMBER] ?? name, entry));
@@ -143,10 +136,7 @@ export class ReplicaStore {
     }
   }
 
-  /**
-   * Marks a removed download as missing in the index, but keeps the record of which version was
-   * downloaded.
-   */
+  /** The index keeps its record of which version was downloaded. */
   markMissing(root: string, { name }: LocalCopy): void {
     const { index } = this.#sharedFiles;
     const indexed = index.get(joinName(root, name));
@@ -184,10 +174,7 @@ export class ReplicaStore {
     return twins;
   }
 
-  /**
-   * Returns a unique temporary path at which to write a new version before {@linkcode replace}
-   * installs it.
-   */
+  /** Returns a unique path at which to write a version before {@linkcode replace} installs it. */
   nextStagingPath(root: string): string {
     return `${root}/${PRIVATE_FOLDER}/${this.#staged++}.new`;
   }
@@ -381,8 +368,7 @@ export class ReplicaStore {
   }
 
   /**
-   * Records the existing file, folder or symlink `name` in the index as a download of `source`, if
-   * their contents match. Returns whether it was recorded.
+   * Records an existing entry as a download of `source`. Returns `false` if the contents differ.
    */
   async adopt(root: string, name: string, source: Provenance): Promise<boolean> {
     const held = await this.#verify(root, name, source.fileId);
@@ -390,10 +376,7 @@ export class ReplicaStore {
     return held !== undefined;
   }
 
-  /**
-   * Gives `copy` the modification time, permissions and origin of `version`. Returns `false` if the
-   * copy does not have the content of `version`.
-   */
+  /** Also sets the origin. Returns `false` if the copy does not have the content of `version`. */
   async setMetadata(root: string, { name }: LocalCopy, version: Found): Promise<boolean> {
     const held = await this.#verify(root, name, version.fileId);
     if (held === undefined) return false;
@@ -412,10 +395,7 @@ export class ReplicaStore {
     return true;
   }
 
-  /**
-   * Applies the modification time and mode of `version` to `file`, and returns whether the time had
-   * to be changed. Metadata that the disk cannot store is skipped.
-   */
+  /** Returns whether the time had to be changed. Skips metadata that the disk cannot store. */
   async #writeMetadata(version: Found, file: FileVersion): Promise<boolean> {
     const { disk } = this.#ctx;
     const [mode, { mtime = file.mtime }] = [localModeOf(version), version];
@@ -464,10 +444,7 @@ export class ReplicaStore {
     return undefined;
   }
 
-  /**
-   * Converts `stat` to the metadata of a file, folder or symlink. Returns `undefined` for a missing
-   * path or a special file.
-   */
+  /** Returns `undefined` for a missing path or a special file. */
   async #describe(
     name: string,
     path: string,
@@ -480,9 +457,7 @@ export class ReplicaStore {
       : (await describeNonFile(this.#ctx.disk, name, path, stat)).file;
   }
 
-  /**
-   * Hashes `file` and returns its manifest, or `undefined` if the file changes while it is read.
-   */
+  /** Returns `undefined` if the file changes while it is read. */
   async #hash(file: FileVersion): Promise<Manifest | undefined> {
     try {
       return await buildManifest(this.#ctx, file, { signal: this.#ctx.signal });
@@ -492,7 +467,6 @@ export class ReplicaStore {
     }
   }
 
-  /** Scans `path` again to update its index entry, and ignores expected errors. */
   async #rescan(path: string): Promise<void> {
     await this.#sharedFiles.startScan({ paths: new Set([path]) }).catch(ignoreRefusal);
   }

@@ -21,10 +21,7 @@ import { Follower } from "./follower.ts";
 import { readLines, writeLines } from "./line_file.ts";
 import { PendingLog } from "./pending_log.ts";
 
-/**
- * The name of the file that stores the peer's synced folders and unfinished downloads, one per
- * line. It is in the `.troupe` folder inside the download folder.
- */
+/** In the download folder's `.troupe`. Each line is a synced folder or an unfinished download. */
 const JOBS_FILE = "wanted";
 
 /** The delay before a download is resumed again. It doubles each time. */
@@ -52,10 +49,7 @@ interface StoredJob {
 
 interface SyncJob extends StoredJob {
   readonly controller: AbortController;
-  /**
-   * Returns the job's status. Absent while the original request is still running, because that
-   * request reports the status itself.
-   */
+  /** Absent while the original request is running, because that request reports the status. */
   status?: () => TransferStatus;
   follower?: Follower;
   /** Resolves when the continuous sync of the job's folder has stopped. Never rejects. */
@@ -177,7 +171,6 @@ export class SyncJobs {
     return this.#readError === undefined ? warnings : [...warnings, whyStalled(this.#readError)];
   }
 
-  /** Returns the status of each followed folder and each resumed download. */
   list(): TransferStatus[] {
     return [...this.#jobs.values()].flatMap(({ status }) => status?.() ?? []);
   }
@@ -360,10 +353,7 @@ export class SyncJobs {
     });
   }
 
-  /**
-   * Runs a background job and reports any failure. Deletes the job afterwards, unless it was
-   * interrupted by an abort. Never rejects.
-   */
+  /** Reports any failure, and deletes the job afterwards unless it was aborted. Never rejects. */
   async #supervise(
     job: SyncJob,
     name: string,

@@ -19,7 +19,6 @@ export class TrashedContents {
     this.#stacks = new LRUCache({ maxSize: maxFiles, sizeCalculation: ({ size }) => size });
   }
 
-  /** Records a file that has just moved to the trash. */
   push(file: HeldFile): void {
     const { fileId } = file.manifest;
     const stack = this.#stacks.get(fileId);

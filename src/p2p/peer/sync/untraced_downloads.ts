@@ -8,10 +8,7 @@ import { DOWNLOAD_FOLDER_NUMBER } from "../index/shared_folders.ts";
 import { FolderMirror } from "../tracker/folder_mirror.ts";
 import { provenanceOf } from "./local_copy.ts";
 
-/**
- * The delays before each attempt to identify old downloads. Several attempts are needed, because
- * peers that have the same files may start later.
- */
+/** Several attempts are needed, because peers that have the same files may start later. */
 const ATTEMPT_DELAYS_MS: readonly number[] = [1_000, 10_000, 60_000, 600_000];
 
 /**
@@ -33,10 +30,7 @@ export async function traceDownloads(context: DownloadContext): Promise<void> {
   }
 }
 
-/**
- * Compares the files of unknown origin in the download folder with the tracker's index, and records
- * each match by name and content as a download.
- */
+/** Records each untraced file that matches the tracker's index by name and content. */
 async function trace(context: DownloadContext): Promise<void> {
   const { ctx, sharedFiles } = context;
   const root = await sharedFiles.downloads();
@@ -54,10 +48,7 @@ async function trace(context: DownloadContext): Promise<void> {
   await sharedFiles.flush();
 }
 
-/**
- * Returns whether an indexed path is outside of all shared folders and has no record of where it
- * was downloaded from.
- */
+/** An untraced path is outside of all shared folders, and has no recorded source. */
 function isUntraced({ entry: { source }, names }: IndexedPath): boolean {
   return source === undefined &&
     names.every((name, folder) => name === undefined || folder === DOWNLOAD_FOLDER_NUMBER);

@@ -14,25 +14,16 @@ import { NotTrackerError } from "../errors.ts";
 import { RemoteTracker, type Tracker } from "./tracker_finder.ts";
 import type { PeerProtocol, PeerRef } from "../protocol.ts";
 
-/**
- * The delay before a failed announcement is retried. The delay doubles after each failure, because
- * a retry may have to resend the whole file list.
- */
+/** The delay doubles after each failure, because a retry may resend the whole file list. */
 const RETRY_DELAY_MS = { min: 100, max: 3_200 };
 
-/** The announcer's view of the files that this peer shares. */
 interface AnnouncementSource {
-  /**
-   * Returns the record of the file that is shared under `name`, or `undefined` if there is none.
-   */
+  /** Returns `undefined` if no file is shared under `name`. */
   announced(name: string): FileRecord | undefined;
-  /** Returns all shared names. */
   names(): Iterable<string>;
   /** Returns the deletions that the peer remembers. */
   tombstones(): Tombstone[];
-  /**
-   * Returns whether the file list is complete, which is `false` until the first scan has finished.
-   */
+  /** Returns `false` until the first scan has finished. */
   isComplete(): boolean;
   /**
    * Returns the IDs of the shared folders whose file names are all known. Other peers treat a file
@@ -63,10 +54,7 @@ interface AnnouncementState {
   version: number;
   /** The names that were announced to the tracker. */
   readonly names: Set<string>;
-  /**
-   * The announced names that are folders. They are tracked separately because folders and files
-   * each have their own count limit.
-   */
+  /** The announced folders, which have a count limit separate from that of files. */
   readonly folders: Set<string>;
   /**
    * The changed files that must still be announced, by name. For a new file, the value is its
@@ -79,10 +67,7 @@ interface AnnouncementState {
   readonly overLimit: Set<string>;
   /** Whether the tracker has the complete file list. `undefined` if it has received nothing yet. */
   isComplete: boolean | undefined;
-  /**
-   * The comma-separated IDs of the shared folders that the last announcement reported as having a
-   * complete file list.
-   */
+  /** The comma-separated IDs of the folders that the last announcement reported as complete. */
   listedShares: string | undefined;
 }
 
@@ -136,7 +121,6 @@ export class Announcer {
     }
   }
 
-  /** Queues the current records of new files for the next {@linkcode update}. */
   queueRecords(records: readonly FileRecord[]): void {
     for (const state of this.#statesByTracker.values()) {
       for (const record of records) state.pending.set(record.name, record);
@@ -144,10 +128,7 @@ export class Announcer {
     }
   }
 
-  /**
-   * Discards the record of which files one tracker has received, so that it next gets the full
-   * list. Does nothing while announcements are being sent to that tracker.
-   */
+  /** The tracker next gets the full list. Does nothing while announcements are being sent to it. */
   #discardIfIdle(state: AnnouncementState): void {
     if (state === this.#sending) return;
     for (const [key, each] of this.#statesByTracker) {
@@ -155,7 +136,6 @@ export class Announcer {
     }
   }
 
-  /** Queues a tombstone for the next {@linkcode update}. */
   queueTombstone(tombstone: Tombstone): void {
     for (const { tombstones } of this.#statesByTracker.values()) {
       // Drop the oldest tombstones, because a former tracker's queue is never sent and would grow
@@ -187,10 +167,7 @@ export class Announcer {
     this.#busy = false;
   }
 
-  /**
-   * Sends one tracker all changes that it has not received, page by page. Schedules a retry after a
-   * failure.
-   */
+  /** Sends the tracker's pending changes page by page, and schedules a retry after a failure. */
   async #announce(tracker: Tracker): Promise<void> {
     const key = tracker instanceof RemoteTracker ? tracker.ref.id : "self";
     const state = this.#statesByTracker.get(key) ?? this.#createInitialState();
@@ -241,10 +218,6 @@ export class Announcer {
     }
   }
 
-  /**
-   * Returns the state for a tracker that has received nothing yet, with all names and tombstones
-   * pending.
-   */
   #createInitialState(): AnnouncementState {
     const pending = new Map<string, FileRecord | undefined>();
     for (const name of this.#shared.names()) pending.set(name, undefined);
@@ -271,9 +244,7 @@ export class Announcer {
     return listedShares !== undefined && overLimit.size > 0 ? [] : listedShares;
   }
 
-  /**
-   * Builds the next announcement page, and removes its entries from the tracker's pending changes.
-   */
+  /** Also removes the page's entries from the tracker's pending changes. */
   #buildNextPage(state: AnnouncementState): Announcement {
     const { names, folders, pending, overLimit } = state;
     const add: FileRecord[] = [];
@@ -372,7 +343,6 @@ export class Announcer {
     }
   }
 
-  /** Schedules another announcement attempt, with exponential backoff. */
   #scheduleRetry(): void {
     if (this.#ctx.signal.aborted) return;
     this.#ctx.after(this.#retryDelayMs, () => void this.update());

@@ -27,21 +27,16 @@ export class Announcers {
     void announcer.update();
   }
 
-  /**
-   * Marks `name` as changed for every receiver, so that the next {@linkcode update} announces it.
-   */
   note(name: string): void {
     this.#toTracker.note(name);
     for (const announcer of this.#toSubscribers) announcer.note(name);
   }
 
-  /** Queues the records of new files for every receiver. */
   queueRecords(records: readonly FileRecord[]): void {
     this.#toTracker.queueRecords(records);
     for (const announcer of this.#toSubscribers) announcer.queueRecords(records);
   }
 
-  /** Queues a tombstone for every receiver, so that the next {@linkcode update} announces it. */
   queueTombstone(tombstone: Tombstone): void {
     this.#toTracker.queueTombstone(tombstone);
     for (const announcer of this.#toSubscribers) announcer.queueTombstone(tombstone);

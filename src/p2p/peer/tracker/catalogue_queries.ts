@@ -77,7 +77,6 @@ function validString(value: unknown, where: string): string {
   throw new BadMessageError(where, value, "a string");
 }
 
-/** Returns the versions of all entries as one array. */
 function flatten(entries: readonly CatalogueEntry[]): Found[] {
   return entries.flatMap(({ versions }) => versions);
 }

@@ -5,13 +5,9 @@ import { ignoreDiskError } from "../../../../actors/disk.ts";
 import { hasReliableTimestamps, type TimeSlicer } from "../../../sharing/mod.ts";
 import { type IndexedPath, matchesIndexEntry } from "../indexed_path.ts";
 
-/** The number of files that are checked for changes with one disk call. */
 export const CHECK_BATCH_FILES = 256;
 
-/**
- * The minimum number of files to check with one batched disk call. Fewer files are checked with one
- * `stat` each.
- */
+/** Fewer files are checked with one `stat` each. */
 const MIN_CHECK_BATCH_FILES = 32;
 
 const NO_BYTES = new Uint8Array();
@@ -49,10 +45,7 @@ export async function withoutUnchanged(
   return rest;
 }
 
-/**
- * Returns whether the path is a hashed regular file whose timestamps are reliable enough to reveal
- * any later change.
- */
+/** A settled file is hashed, and its timestamps would reveal any later change. */
 function isSettledFile({ entry: { state, file, content } }: IndexedPath): boolean {
   return state === "known" && file === content!.file && file.kind === undefined &&
     hasReliableTimestamps(content!);

@@ -12,10 +12,7 @@ import type { ScanFindings, SharedFilesChange } from "./scan_queue.ts";
 
 /** The debounce delay: a scan starts after this time without a further change. */
 const DEBOUNCE_MS = 100;
-/**
- * The minimum interval between resets of the debounce timer during a burst of changes, because
- * timers are costly.
- */
+/** Limits the resets during a burst of changes, because timers are costly. */
 const DEBOUNCE_RESET_INTERVAL_MS = 10;
 /** The longest time for which continuous changes can delay a scan. */
 const MAX_SCAN_DELAY_MS = 2_000;
@@ -35,10 +32,7 @@ const MISSED_CHANGE_INTERVAL = { min: 10_000, max: 45_000, times: 100 };
 /** The polling interval for individually shared files, whose folders are not watched. */
 const SINGLE_FILE_POLL_MS = 2_000;
 
-/**
- * The maximum number of changed paths that are scanned individually. More changes cause a full
- * scan.
- */
+/** More changes cause a full scan. */
 const MAX_CHANGED_PATHS = 10_000;
 
 /** Scans a peer's shared folders at start-up, and rescans the paths that change afterwards. */
@@ -92,7 +86,6 @@ export class FolderWatch {
     return this.#scanned;
   }
 
-  /** Starts the watchers, the first scan and the periodic check for missed changes. */
   start(): void {
     this.restartWatchers();
     this.#changed = undefined;
@@ -115,7 +108,6 @@ export class FolderWatch {
     await this.#announce();
   }
 
-  /** Periodically checks for changes that the watcher missed, until the peer stops. */
   async #checkMissedChangesForever(): Promise<void> {
     const { clock, signal } = this.#ctx;
     for (let ms = 0;;) {
@@ -183,7 +175,6 @@ export class FolderWatch {
     });
   }
 
-  /** Returns the scan's changes with the added and removed names sorted. */
   async #sortChange({ added, removed, refused }: SharedFilesChange): Promise<SharedFilesChange> {
     return {
       added: await this.#sortNames(added),
@@ -192,9 +183,7 @@ export class FolderWatch {
     };
   }
 
-  /**
-   * Sorts names incrementally, because sorting a large folder in one step would block the thread.
-   */
+  /** Sorts incrementally, because sorting a large folder in one step would block the thread. */
   async #sortNames(names: readonly string[]): Promise<string[]> {
     const sorted = new SortedNames<{ readonly name: string }>();
     const turns = new TimeSlicer(this.#ctx.clock);
@@ -205,10 +194,7 @@ export class FolderWatch {
     return [...sorted.from("")].map(({ name }) => name);
   }
 
-  /**
-   * Stops all file system watchers and starts a new one for each folder. Falls back to polling if a
-   * folder cannot be watched.
-   */
+  /** Falls back to polling if a folder cannot be watched. */
   restartWatchers(): void {
     this.#stop?.abort();
     this.#polling?.[Symbol.dispose]();
@@ -237,7 +223,6 @@ export class FolderWatch {
     }, wait);
   }
 
-  /** Polls the individually shared files for changes, as long as there are any. */
   #pollSingleFiles(): void {
     this.#singleFileTimer?.[Symbol.dispose]();
     const { clock, signal } = this.#ctx;
@@ -264,10 +249,7 @@ export class FolderWatch {
     if (!isPlanned) this.#scheduleScan();
   }
 
-  /**
-   * Sets or resets the debounce timer for scanning the pending changes. Does nothing while a scan
-   * is running.
-   */
+  /** Sets or resets the debounce timer. */
   #scheduleScan(): void {
     const { clock, signal } = this.#ctx;
     // A running scan may already have passed the changed path, so the next scan is scheduled after
@@ -282,10 +264,7 @@ export class FolderWatch {
     this.#timer = clock.setTimeout(() => this.#startScan(), wait);
   }
 
-  /**
-   * Scans the pending changes now, unless a scan is already running. Afterwards, schedules a scan
-   * of any further changes.
-   */
+  /** Does not start a second scan while one is running. */
   #startScan(): void {
     this.#timer?.[Symbol.dispose]();
     this.#runningScan ??= this.#scanPending().then(() => {
@@ -318,10 +297,7 @@ export class FolderWatch {
     }
   }
 
-  /**
-   * Waits until the files of a scan are hashed, and then emits and announces the changes. Never
-   * rejects.
-   */
+  /** Waits for hashing, and then emits and announces the changes. Never rejects. */
   async #reportScan({ change }: ScanFindings, first: boolean, all: boolean): Promise<void> {
     const { signal } = this.#ctx;
     try {
@@ -344,10 +320,7 @@ export class FolderWatch {
     if (!signal.aborted) await this.#announce();
   }
 
-  /**
-   * Emits `files.failed` for a failed scan, and announces the files that are known so far. Does
-   * nothing if the peer is stopping.
-   */
+  /** Also announces the files that are known so far. */
   #reportFailure(error: unknown): void {
     const { signal } = this.#ctx;
     if (signal.aborted) return;
@@ -357,10 +330,7 @@ export class FolderWatch {
     void this.#announce();
   }
 
-  /**
-   * Schedules another scan of each file that may still be being written, after that file's own
-   * delay.
-   */
+  /** Each file that may still be being written is scanned again after its own delay. */
   #scheduleRescans(unsettled: ReadonlyMap<string, UnsettledFile>): void {
     const { clock, signal } = this.#ctx;
     if (signal.aborted) return;

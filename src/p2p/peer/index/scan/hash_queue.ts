@@ -19,16 +19,11 @@ import {
  */
 const LANE_MAX_BYTES: readonly number[] = [2 ** 24, 2 ** 27, 2 ** 30, 2 ** 33, Infinity];
 
-/** The minimum interval between two progress reports. */
 const PROGRESS_INTERVAL_MS = 500;
 
-/**
- * The timeout after which a caller that waits for hashing checks the queue again. Normally, the
- * caller is woken earlier, when the queue for one range of file sizes becomes empty.
- */
+/** A waiting caller is normally woken earlier, when a lane becomes empty. */
 const FALLBACK_WAKE_MS = 60_000;
 
-/** The progress of hashing a peer's queued files. */
 export interface HashingProgress {
   readonly name: string;
   /** The number of bytes of the current file that have been hashed. */
@@ -45,10 +40,7 @@ export class HashBatch {
   readonly finished: Promise<void>;
   /** The files that could not be hashed because they changed, vanished or are unreadable. */
   readonly refused: RefusedEntry[] = [];
-  /**
-   * The number of files that are not hashed yet. The count starts at 1, so that it cannot reach 0
-   * while the caller is still adding files.
-   */
+  /** Starts at 1, so that it cannot reach 0 while the caller is still adding files. */
   #remaining = 1;
   #end!: () => void;
 
@@ -56,15 +48,11 @@ export class HashBatch {
     this.finished = new Promise((resolve) => void (this.#end = resolve));
   }
 
-  /** Counts one more file that the batch must wait for. */
   add(): void {
     this.#remaining++;
   }
 
-  /**
-   * Decrements the count of pending work, and resolves `finished` when it reaches 0. Call this
-   * method once for each finished file, and once after adding the last file.
-   */
+  /** Call this method once for each finished file, and once after adding the last file. */
   done(): void {
     if (--this.#remaining === 0) this.#end();
   }
@@ -72,26 +60,18 @@ export class HashBatch {
 
 interface Job {
   readonly file: FileVersion;
-  /**
-   * The groups of files (batches) that cannot finish until this file is hashed, without duplicates.
-   */
+  /** The batches that wait for this file, without duplicates. */
   readonly batches: HashBatch[];
 }
 
-/** The events of a {@linkcode HashQueue}. */
 interface HashingListener {
-  /**
-   * Called after `file` was hashed. `began` is the start time in milliseconds since the Unix epoch.
-   */
+  /** `began` is the start time in milliseconds since the Unix epoch. */
   hashed(file: FileVersion, manifest: Manifest, began: number): void;
-  /**
-   * Called if `file` could not be hashed. Returns the error message to report to the callers that
-   * wait for this file.
-   */
+  /** Returns the error message to report to the callers that wait for this file. */
   failed(file: FileVersion, error: unknown): string;
   /** Called periodically while a file is being hashed. */
   progress(progress: HashingProgress): void;
-  /** Called when the queue for one range of file sizes becomes empty. */
+  /** Called when a lane becomes empty. */
   idle(): void;
 }
 
@@ -103,20 +83,11 @@ export class HashQueue {
   readonly #listener: HashingListener;
   /** The current job for each path. A queued job that is no longer in this map is skipped. */
   readonly #jobs = new LargeMap<Job>();
-  /**
-   * The queued jobs, in two levels of buckets: first by size range (see `LANE_MAX_BYTES`), and then
-   * by the base-2 logarithm of the file size.
-   */
+  /** The queued jobs, by lane and then by the base-2 logarithm of the file size. */
   readonly #waiting: readonly Job[][][] = LANE_MAX_BYTES.map(() => []);
-  /**
-   * Whether each lane (the queue for one range of file sizes) is hashing a file or has files
-   * waiting.
-   */
+  /** Whether each lane is hashing a file or has files waiting. */
   readonly #busy = LANE_MAX_BYTES.map(() => false);
-  /**
-   * The callbacks that wake waiting callers when the queue for one range of file sizes becomes
-   * empty.
-   */
+  /** Wake the waiting callers when a lane becomes empty. */
   readonly #sleepers = new Set<() => void>();
   #totalFiles = 0;
   #done = 0;
@@ -127,10 +98,7 @@ export class HashQueue {
     this.#listener = listener;
   }
 
-  /**
-   * Queues `file` for hashing as part of `batch`. Replaces any queued version of the same path that
-   * has different metadata.
-   */
+  /** Replaces any queued version of the same path that has different metadata. */
   add(file: FileVersion, batch: HashBatch): void {
     const known = this.#jobs.get(file.path);
     if (
@@ -161,10 +129,7 @@ export class HashQueue {
     }
   }
 
-  /**
-   * Hashes all files in `lane`, the queue for one range of file sizes, until that queue is empty.
-   * Never rejects.
-   */
+  /** Never rejects. */
   async #drainLane(lane: number): Promise<void> {
     this.#busy[lane] = true;
     const { clock, signal } = this.#ctx;
@@ -182,10 +147,7 @@ export class HashQueue {
     for (const wake of [...this.#sleepers]) wake();
   }
 
-  /**
-   * Waits for the queued files to be hashed. Always waits until the small files are done, and then
-   * waits at most `ms` more milliseconds for the large files.
-   */
+  /** Waits for all small files, and then at most `ms` more milliseconds for the large files. */
   async settled(ms: number): Promise<void> {
     const { clock, signal = new AbortController().signal } = this.#ctx;
     while (this.#busy[0] && !signal.aborted) {
@@ -197,10 +159,7 @@ export class HashQueue {
     }
   }
 
-  /**
-   * Hashes the job's file and reports the manifest or the error to the listener. Discards the
-   * result if the job was replaced or dropped in the meantime.
-   */
+  /** Discards the result if the job was replaced or dropped in the meantime. */
   async #hash(job: Job, lane: number): Promise<void> {
     const { file } = job;
     const { signal, clock } = this.#ctx;
@@ -227,11 +186,7 @@ export class HashQueue {
     if (this.#jobs.get(file.path) === job) this.#end(job);
   }
 
-  /**
-   * Pauses the hashing of a large file until the queues (lanes) for smaller files are idle. Ignores
-   * the queue for the smallest files, because those may keep arriving and would starve the large
-   * file.
-   */
+  /** Ignores the first lane, because its files may keep arriving and would starve a large file. */
   async #waitForSmallerLanes(lane: number): Promise<void> {
     const { clock, signal = new AbortController().signal } = this.#ctx;
     while (this.#busy.slice(1, lane).includes(true) && !signal.aborted) {
@@ -239,16 +194,13 @@ export class HashQueue {
     }
   }
 
-  /** Removes a finished or dropped job, and notifies the batches that wait for it. */
   #end(job: Job): void {
     this.#jobs.delete(job.file.path);
     this.#done++;
     for (const batch of job.batches) batch.done();
   }
 
-  /**
-   * Removes and returns one of the smallest files in `lane`, the queue for one range of file sizes.
-   */
+  /** Takes one of the smallest files in `lane`. */
   #takeNextJob(lane: number): Job | undefined {
     for (const jobs of this.#waiting[lane]!) {
       // The array is sparse: a size bucket that was never used is `undefined`.
@@ -259,7 +211,6 @@ export class HashQueue {
     return undefined;
   }
 
-  /** Reports hashing progress to the listener, at most once every `PROGRESS_INTERVAL_MS`. */
   #reportProgress({ name, size }: FileVersion, done: number): void {
     const now = this.#ctx.clock.now();
     if (now - this.#reportedAt < PROGRESS_INTERVAL_MS) return;
@@ -268,9 +219,6 @@ export class HashQueue {
   }
 }
 
-/**
- * Makes `batch` wait for a job by adding it to the job's `batches`, unless it is already listed.
- */
 function addToBatch(batches: HashBatch[], batch: HashBatch): void {
   if (batches.includes(batch)) return;
   batches.push(batch);

@@ -21,13 +21,9 @@ import { CHECK_BATCH_FILES, withoutUnchanged } from "./changed_files.ts";
  */
 const MTIME_RESOLUTION_MS = 2_000;
 
-/** The state of a folder at the last check for missed changes. */
 interface FolderSnapshot {
   readonly identity: string | undefined;
-  /**
-   * The folder's modification time when it was listed, or `undefined` if that time was too recent
-   * to be reliable.
-   */
+  /** `undefined` if the modification time was too recent to be reliable. */
   readonly mtime: number | undefined;
 }
 
@@ -132,10 +128,7 @@ export class MissedChangeDetector {
   }
 }
 
-/**
- * Returns whether the path is inside a folder that the user shares, and not only in the download
- * folder.
- */
+/** Returns `false` for a path that is only in the download folder. */
 function isExplicitlyShared({ names }: IndexedPath): boolean {
   return names.some((name, folder) => name !== undefined && folder !== DOWNLOAD_FOLDER_NUMBER);
 }

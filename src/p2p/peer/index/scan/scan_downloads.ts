@@ -16,9 +16,7 @@ import { CHECK_BATCH_FILES, withoutUnchanged } from "./changed_files.ts";
 import type { ScanContext, ScanRecorder } from "./scan_recorder.ts";
 import { isInScope, listCandidates, type Scope, WHOLE_FOLDER } from "./scan_scope.ts";
 
-/**
- * The state of the running scan that {@linkcode scanDownloads} needs to check the downloaded files.
- */
+/** The state of the scan that {@linkcode scanDownloads} is part of. */
 interface RunningScan {
   readonly context: ScanContext;
   readonly recorder: ScanRecorder;
@@ -46,10 +44,6 @@ export async function scanDownloads(scan: RunningScan, scope: Scope): Promise<vo
   await checkDownloads(scan, batch);
 }
 
-/**
- * Compares downloaded files with their state on disk, and updates the index for each file that was
- * modified or deleted.
- */
 async function checkDownloads(
   { context: { ctx: { disk }, index, queue }, recorder, turns, signal }: RunningScan,
   batch: readonly IndexedPath[],
@@ -75,10 +69,7 @@ async function checkDownloads(
   }
 }
 
-/**
- * Returns the metadata of the file, folder or symlink at `path`, or `undefined` if the path does
- * not exist. A disk error yields an entry with the reason.
- */
+/** Returns `undefined` if `path` does not exist. A disk error yields an entry with the reason. */
 async function describePath(
   disk: Disk,
   name: string,

@@ -40,7 +40,6 @@ export interface ScanFindings {
   readonly change: Promise<SharedFilesChange>;
 }
 
-/** Options for {@linkcode ScanQueue.start}. */
 export interface StartScanOptions {
   readonly signal?: AbortSignal | undefined;
   /** The absolute paths to scan. Default: all folders. */
@@ -89,43 +88,30 @@ export class ScanQueue {
     this.#context = { ...options, queue, ruleHistory: new RuleHistory(options.ctx) };
   }
 
-  /**
-   * Queues a scan. Resolves when the folders have been read, which may be before hashing has
-   * finished.
-   */
+  /** Resolves when the folders have been read, which may be before hashing has finished. */
   start(options: StartScanOptions): Promise<ScanFindings> {
     const scan = this.#lastScan.then(() => this.#run(options));
     this.#lastScan = scan.catch(() => {});
     return scan;
   }
 
-  /** Cancels the hashing of `path`. */
   cancelHashing(path: string): void {
     this.#context.queue.drop(path);
   }
 
-  /**
-   * Waits until the running scan has finished and its files are hashed. The wait for large files is
-   * limited to `LARGE_FILE_WAIT_MS`.
-   */
+  /** Waits for the running scan and its hashing. The wait for large files is limited. */
   async settled(): Promise<void> {
     await this.#lastScan;
     await this.#context.queue.settled(LARGE_FILE_WAIT_MS);
   }
 
-  /**
-   * Waits for the running scan, and returns the `.troupe` folders that were found in the shared
-   * folders.
-   */
+  /** Waits for the running scan, and returns the `.troupe` folders in the shared folders. */
   async listPrivateFolders(): Promise<readonly string[]> {
     await this.#lastScan;
     return this.#privateFolders;
   }
 
-  /**
-   * Scans the given paths or all folders, and then starts to save and announce the results. Does
-   * not wait for hashing.
-   */
+  /** Starts to save and announce the results, and does not wait for hashing. */
   async #run({ signal, paths, postponeRecent = false }: StartScanOptions): Promise<ScanFindings> {
     const { index, queue, ruleHistory } = this.#context;
     await this.#options.loaded();
@@ -183,10 +169,7 @@ export class ScanQueue {
     return { added, removed };
   }
 
-  /**
-   * Stores a file's new manifest in the index, unless the file was removed or overwritten while it
-   * was being hashed.
-   */
+  /** Ignores a file that was removed or overwritten while it was being hashed. */
   #onHashed(file: FileVersion, manifest: Manifest, at: number): void {
     const indexed = this.#context.index.get(file.path);
     const now = indexed?.entry.file;
@@ -195,10 +178,7 @@ export class ScanQueue {
     this.#context.onHashed();
   }
 
-  /**
-   * Handles a file that could not be hashed, and returns the error message. A changed or missing
-   * file is rescanned. Any other file is marked as unshareable.
-   */
+  /** Rescans a changed or missing file, and refuses any other. Returns the error message. */
   #onHashFailed(file: FileVersion, error: unknown): string {
     const indexed = this.#context.index.get(file.path);
     const isGone = error instanceof DiskError &&

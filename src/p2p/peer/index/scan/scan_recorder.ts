@@ -17,7 +17,6 @@ import type { IndexedPath } from "../indexed_path.ts";
 import type { SharedFolders } from "../shared_folders.ts";
 import type { HashBatch, HashQueue } from "./hash_queue.ts";
 
-/** The folders that a scan reads, and the index and hash queue that it updates. */
 export interface ScanContext {
   readonly ctx: ActorContext;
   readonly folders: SharedFolders;
@@ -95,7 +94,6 @@ export class ScanRecorder {
     return rest;
   }
 
-  /** Updates the index with a scanned folder, symlink or entry that cannot be shared. */
   recordNonFile(folder: number, { file, why }: NonFileEntry): void {
     const { index, queue } = this.#context;
     const indexed = this.#markSeen(folder, file);
@@ -114,10 +112,7 @@ export class ScanRecorder {
     });
   }
 
-  /**
-   * Updates the index with a scanned regular file. If the file has changed, queues it for hashing
-   * or postpones it to a later scan.
-   */
+  /** If the file has changed, queues it for hashing or postpones it to a later scan. */
   recordFile(folder: number, file: FileVersion): void {
     const { index, queue } = this.#context;
     const indexed = this.#markSeen(folder, file);
@@ -156,20 +151,14 @@ export class ScanRecorder {
     return known === undefined || !isSameVersion(known, file);
   }
 
-  /**
-   * Loads the paths of the files in this peer's folders that a program has open for writing. The
-   * set is empty if the platform cannot report them.
-   */
+  /** Finds no files that are open for writing if the platform cannot report them. */
   async loadOpenFiles(): Promise<void> {
     const { ctx: { disk }, folders } = this.#context;
     const roots = folders.numbers.map((number) => folders.root(number));
     this.#openForWriting = await disk.openForWriting?.(roots).catch(() => undefined) ?? new Set();
   }
 
-  /**
-   * Marks `file` as seen by this scan and returns its index record. Returns `undefined` if a
-   * download saved the path after the scan started.
-   */
+  /** Returns `undefined` if a download saved the path after the scan started. */
   #markSeen(folder: number, file: FileVersion): IndexedPath | undefined {
     const { index } = this.#context;
     const indexed = index.getOrCreate(file);

@@ -11,13 +11,9 @@ import { DOWNLOAD_FOLDER_NUMBER, type SharedFolders } from "../shared_folders.ts
  */
 export type Scope = ReadonlySet<string>;
 
-/** The scope of a full scan. */
 export const WHOLE_FOLDER: Scope = new Set([""]);
 
-/**
- * Converts changed absolute paths into the relative names to scan in one folder. Omits names that
- * an ancestor already covers.
- */
+/** Converts absolute paths to relative names, and omits names that an ancestor covers. */
 export function toScope(folders: SharedFolders, folder: number, paths: ReadonlySet<string>): Scope {
   const scope = new Set<string>();
   for (const path of paths) {
@@ -33,10 +29,7 @@ export function toScope(folders: SharedFolders, folder: number, paths: ReadonlyS
   return scope;
 }
 
-/**
- * Returns the indexed paths in `scope`, and possibly others. Filter the result with
- * {@linkcode isInScope}.
- */
+/** May include paths outside `scope`. Filter the result with {@linkcode isInScope}. */
 export function listCandidates(
   index: FileIndex,
   folders: SharedFolders,
@@ -58,12 +51,10 @@ export function listCandidates(
   return mayHaveMore ? index.values() : found;
 }
 
-/** Returns whether the scope covers `name`. */
 export function isInScope(name: string, scope: Scope): boolean {
   return scope === WHOLE_FOLDER || scope.has(name) || isBelow(name, scope);
 }
 
-/** Returns whether a folder above `name` is in the scope. */
 function isBelow(name: string, scope: Scope): boolean {
   for (let end = name.indexOf("/"); end >= 0; end = name.indexOf("/", end + 1)) {
     if (scope.has(name.slice(0, end))) return true;

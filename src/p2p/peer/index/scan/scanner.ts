@@ -183,17 +183,14 @@ export class Scanner {
     return toScope(folders, folder, new Set(names.map((name) => folders.pathIn(folder, name))));
   }
 
-  /** Returns the metadata of the shared directory, or undefined if it is unavailable. */
+  /** Returns `undefined` if the shared directory is unavailable. */
   async #statOf(folder: number): Promise<FileStat | undefined> {
     const { ctx: { disk }, folders } = this.#context;
     const path = folders.only(folder) === undefined ? folders.path(folder) : folders.root(folder);
     return await disk.realPath(path).then((real) => disk.stat(real)).catch(ignoreDiskError);
   }
 
-  /**
-   * Reads `name` and its descendants in one shared folder from disk. An empty `name` reads the
-   * whole folder.
-   */
+  /** Reads `name` and its descendants from disk. An empty `name` reads the whole folder. */
   async #scan(folder: number, name: string, skips: ScanOptions["skips"]): Promise<ScanResult> {
     const { ctx, folders, index, maxFiles } = this.#context;
     const options: ScanOptions = {
@@ -215,10 +212,6 @@ export class Scanner {
     return scan;
   }
 
-  /**
-   * Adds the files, folders and symlinks that a scan found to the index, and collects the entries
-   * that cannot be shared.
-   */
   async #indexScanResult(
     folder: number,
     { files, others, refused, privateFolders, unreadable }: ScanResult,
@@ -250,10 +243,7 @@ export class Scanner {
     this.#recorder.refused.push({ name: escapeName(unreadable!.file.name), why: unreadable!.why! });
   }
 
-  /**
-   * Stops sharing the indexed files that no longer fit within the file limit. They get no tombstone,
-   * because they still exist.
-   */
+  /** Unshares the files beyond the file limit. They still exist, so they get no tombstone. */
   async #forgetOmitted(folder: number, paths: readonly string[]): Promise<void> {
     if (paths.length === 0) return;
     const { folders, index, queue } = this.#context;
@@ -267,10 +257,7 @@ export class Scanner {
     }
   }
 
-  /**
-   * Handles the indexed paths in `scope` that the scan did not find. Each path is recorded as
-   * deleted, or as unavailable if its state is unknown.
-   */
+  /** Records each path that the scan did not find as deleted, or as unavailable if in doubt. */
   async #handleMissingPaths(
     folder: number,
     scope: Scope,
@@ -300,19 +287,13 @@ export class Scanner {
     }
   }
 
-  /**
-   * Returns whether this scan has found the path, or a download has saved it since the scan
-   * started. Such a path must not be treated as missing.
-   */
+  /** A path that this scan has found, or that a download has since saved, is not missing. */
   #isKnownToExist(indexed: IndexedPath, folder: number): boolean {
     return indexed.seenAt[folder] === this.#recorder.scanTime ||
       indexed.savedAt > this.#recorder.scanTime;
   }
 
-  /**
-   * Returns why the missing `name` cannot be treated as deleted: an ancestor folder is unreadable
-   * or its disk was unmounted. Returns `undefined` if the name was really deleted.
-   */
+  /** Returns why the missing `name` does not count as deleted, or `undefined` if it does. */
   async #findUnavailableReason(
     folder: number,
     name: string,
