@@ -7,7 +7,6 @@ import { COMMANDS } from "./commands/command_table.ts";
 import { shortenPath } from "./paths.ts";
 import { shellWord } from "./shell.ts";
 
-/** The parts of the environment that determine how `troupe` is invoked. */
 interface InvocationContext {
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly cwd: string;
@@ -49,19 +48,14 @@ function canUseNpx(cwd: string, program: string, exists: (path: string) => boole
   }
 }
 
-/**
- * Replaces `troupe` with the invocation `called` in every command that the message `text` mentions.
- */
+/** Replaces `troupe` with `called` in every command that the message `text` mentions. */
 export function applyInvocationToText(text: string, called: string): string {
   const words = ["help", ...COMMANDS.map(({ name }) => name)].join("|");
   const command = new RegExp(`(?<![\\w/.-])troupe (?=(?:${words})\\b|--)`, "g");
   return text.replace(command, () => `${called} `);
 }
 
-/**
- * Replaces the leading `troupe` of a command line with the invocation `called`. The rest is
- * unchanged, because it may contain user input.
- */
+/** Replaces only the leading `troupe`, because the rest may contain user input. */
 export function applyInvocationToLine(line: string, called: string): string {
   return line.replace(/^troupe(?= )/, () => called);
 }

@@ -29,7 +29,6 @@ export interface StopSubscription extends Disposable {
   restoreDefaultSignals(): void;
 }
 
-/** The exit code and error output of a child process. */
 export interface ExecResult {
   readonly code: number | undefined;
   readonly stderr: string;
@@ -63,29 +62,20 @@ export interface Io {
   launch(argv: readonly string[], log: string, signal: AbortSignal): Promise<LaunchResult>;
   /** The executable and arguments that start this program again. */
   readonly self: readonly string[];
-  /**
-   * How troupe is called on this machine, such as `npx troupe`. Suggested commands start with this
-   * text.
-   */
+  /** The command that starts troupe here, such as `npx troupe`, for suggested commands. */
   readonly called: string;
   /**
    * Runs another program until it exits. With `interactive`, the program inherits the terminal. The
    * resulting code is `undefined` if the program does not exist.
    */
   exec(program: string, args: readonly string[], interactive: boolean): Promise<ExecResult>;
-  /**
-   * Opens a file or URL in the default application, such as a browser. Returns whether that
-   * succeeded.
-   */
+  /** Opens a file or URL in the default application, and returns whether that succeeded. */
   open(target: string): Promise<boolean>;
   /** Calls `fn` each time the process is asked to stop. */
   onStop(fn: (stop: StopReason) => void): StopSubscription;
   /** Terminates the process immediately, without cleanup. */
   exit(code: number): void;
-  /**
-   * The pause (beat) between the steps of `troupe demo` on a terminal, in milliseconds. Default:
-   * 900.
-   */
+  /** The milliseconds between the steps of `troupe demo` on a terminal. Default: 900. */
   readonly beat?: number;
 }
 
@@ -97,10 +87,7 @@ export function isTerminal(
   return stream.isTTY === true && env["TERM"] !== "dumb";
 }
 
-/**
- * Returns whether lines on `stream` may be redrawn in place. That requires a terminal outside CI,
- * because CI services keep the output as a log.
- */
+/** Requires a terminal outside CI, because CI services keep the output as a log. */
 export function canRedraw(
   stream: { readonly isTTY?: boolean | undefined },
   env: Io["env"],
@@ -108,10 +95,7 @@ export function canRedraw(
   return isTerminal(stream, env) && !env["CI"];
 }
 
-/**
- * Returns the width of `stream`: the smaller of `COLUMNS` and the terminal's width, or 80 if
- * neither is known.
- */
+/** The smaller of `COLUMNS` and the terminal's width, or 80 if neither is known. */
 export function terminalWidth(stream: Output, env: Io["env"]): number {
   const widths = [Number(env["COLUMNS"]), stream.columns ?? 0].filter((columns) =>
     Number.isInteger(columns) && columns > 0
@@ -119,7 +103,6 @@ export function terminalWidth(stream: Output, env: Io["env"]): number {
   return widths.length === 0 ? 80 : Math.min(...widths);
 }
 
-/** The facts that decide whether a stream gets colours. */
 export interface ColorSource {
   /** The value of `--color`. */
   readonly option: "auto" | "always" | "never";
@@ -150,7 +133,6 @@ export function wantsColor({ option, env, isTTY }: ColorSource): boolean {
   return canRedraw({ isTTY }, env);
 }
 
-/** Returns a style that adds ANSI colours if `enabled`, and otherwise leaves text unchanged. */
 export function makeStyle(enabled: boolean): Style {
   const paint = (open: number, close: number) => (text: string): string =>
     enabled && text !== "" ? `\x1b[${open}m${text}\x1b[${close}m` : text;
@@ -164,7 +146,6 @@ export function makeStyle(enabled: boolean): Style {
   };
 }
 
-/** Returns the description of an event, in red if its tone is bad and in green if it is good. */
 export function colorByTone({ text, tone }: Narration, style: Style): string {
   return tone === "bad" ? style.red(text) : tone === "good" ? style.green(text) : text;
 }

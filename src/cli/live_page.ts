@@ -29,7 +29,6 @@ export async function openPage(remote: RemoteProcess, port: number): Promise<Pag
   }
 }
 
-/** Starts the web UI server for an observed actor system. */
 async function openSystemPage(system: RemoteSystem, port: number): Promise<PageServer> {
   const [{ openObserverPage }, { observerPage }] = await Promise.all([
     import("../web/live/mod.ts"),
@@ -38,7 +37,6 @@ async function openSystemPage(system: RemoteSystem, port: number): Promise<PageS
   return await openObserverPage(system, { html: await observerPage(system.info), port });
 }
 
-/** Starts the web UI server for a running cluster. */
 async function openClusterPage(cluster: RemoteCluster, port: number): Promise<PageServer> {
   const [{ openLivePage }, { livePage }] = await Promise.all([
     import("../web/live/mod.ts"),

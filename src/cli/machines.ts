@@ -8,10 +8,8 @@ import type { CliCluster } from "./control/cli_cluster.ts";
 import { UsageError } from "./errors.ts";
 import { formatTable } from "./text/columns.ts";
 
-/** The subcommands that ban and readmit a machine. */
 export const NET_VERBS = ["forget", "admit"] as const;
 
-/** The caveat that is printed after a machine is banned. */
 const BAN_CAVEAT =
   "Anyone with the passphrase can rejoin under another name. Change the passphrase to prevent that.";
 
@@ -46,9 +44,7 @@ export async function runNetCommand(
   return { text: text.join("\n"), fields: { forgotten: machine } };
 }
 
-/**
- * Returns a suffix such as `, relayed through desk`, or an empty string for a direct connection.
- */
+/** Returns an empty string for a direct connection. */
 export function formatRelaySuffix({ through }: Pick<ConnectedMachine, "through">): string {
   return through === undefined ? "" : `, relayed through ${through}`;
 }

@@ -26,20 +26,13 @@ export function resolveUserPath(
   return home.test(path) ? join(homedir(), path.slice(2)) : resolve(cwd, path);
 }
 
-/**
- * Returns an absolute `path` relative to `cwd` if that is shorter. Otherwise returns `path`
- * unchanged.
- */
+/** Returns an absolute `path` relative to `cwd` if that is shorter. */
 export function shortenPath(path: string, cwd: string): string {
   const near = isAbsolute(path) ? relative(cwd, path) : path;
   return near.length < path.length ? near : path;
 }
 
-/**
- * Resolves `path`, which must be an existing folder.
- *
- * @throws UsageError that names `option` if the path is not a folder
- */
+/** @throws UsageError that names `option` if the path is not an existing folder */
 export async function resolveExistingFolder(
   option: string,
   path: string,
@@ -52,11 +45,7 @@ export async function resolveExistingFolder(
   throw new UsageError(`${option} is "${printable(path)}", expected a folder: ${what}`);
 }
 
-/**
- * Resolves `path`, which must be an existing file or folder.
- *
- * @throws UsageError that names `option` if the path does not exist
- */
+/** @throws UsageError that names `option` if the path does not exist */
 export async function resolveExistingPath(
   option: string,
   path: string,
@@ -69,11 +58,7 @@ export async function resolveExistingPath(
   );
 }
 
-/**
- * Resolves `path`, which must be a folder or not exist yet.
- *
- * @throws UsageError that names `option` if the path is a file
- */
+/** The folder need not exist yet. Throws a UsageError that names `option` for a file. */
 export async function resolveOutputFolder(
   option: string,
   path: string,
@@ -84,10 +69,7 @@ export async function resolveOutputFolder(
   throw new UsageError(`${option} is "${printable(path)}", expected a folder: it is a file`);
 }
 
-/**
- * Returns whether the absolute path `full` is a folder, a file or missing. Other errors become a
- * usage error that quotes `option` and the typed `path`.
- */
+/** `full` is the absolute path. A usage error quotes `option` and the typed `path`. */
 async function statKind(
   option: string,
   path: string,

@@ -201,10 +201,7 @@ function exec(
   });
 }
 
-/**
- * If the program that opens a file or URL has not failed within this time, it is assumed to have
- * succeeded.
- */
+/** An opener that has not failed within this time is assumed to have succeeded. */
 const OPEN_SUCCESS_MS = 2_000;
 
 /** Opens a file or URL in the default application; see `Io.open`. */

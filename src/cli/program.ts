@@ -27,21 +27,16 @@ const EXAMPLES: CliCommand["examples"] = [
   ["troupe watch", "show the actors of a program that was started with TROUPE_OBSERVE=1"],
 ];
 
-/** The signal that cancels a command, and the functions that control interruption. */
 type StopControls =
   & Pick<CommandContext, "signal" | "interrupt">
   & Pick<StopSubscription, "restoreDefaultSignals">;
 
-/**
- * Returns whether `argv` contains `--json`. This is checked before parsing, so that parse errors
- * can be printed as JSON.
- */
+/** Checked before parsing, so that parse errors can be printed as JSON. */
 export function wantsJson(argv: readonly string[]): boolean {
   const end = argv.indexOf("--");
   return argv.slice(0, end < 0 ? undefined : end).includes("--json");
 }
 
-/** Options for {@linkcode makeProgram}. */
 interface ProgramOptions {
   /** Whether usage errors are printed as JSON. */
   readonly json: boolean;
@@ -113,7 +108,6 @@ export function makeProgram(
   return program.allowExcessArguments().allowUnknownOption();
 }
 
-/** Returns the subcommands that the short help lists. */
 function commonCommands({ commands }: Command): Command[] {
   const names = ["help", ...COMMANDS.filter(({ common }) => common).map(({ name }) => name)];
   return commands.filter((command) => names.includes(command.name()));
@@ -128,7 +122,6 @@ function formatHelpFooter({ called }: Io): string {
   return `Run "${called} help --all" to list all commands.\nRun "${called} help <command>" for a command's options and examples.`;
 }
 
-/** Adds `troupe help [command]`. */
 function addHelp(program: Command): void {
   program.command("help")
     .helpGroup("Setup and help")
@@ -169,7 +162,6 @@ function addCompleteCommand(
   });
 }
 
-/** Adds the options, examples and action from a loaded `definition` to `command`. */
 function applyDefinition(
   command: Command,
   definition: CliCommand,
@@ -191,15 +183,11 @@ function applyDefinition(
   definition.configure(command);
 }
 
-/** Returns whether a command has the `--cluster` option. */
 function takesCluster({ options }: Command): boolean {
   return options.some(({ long }) => long === "--cluster");
 }
 
-/**
- * Returns an error handler that rethrows the error. If a usage error was caused by passing a
- * cluster name as an operand, the handler adds a hint to use `--cluster`.
- */
+/** The handler rethrows, and suggests `--cluster` if an operand was a cluster name. */
 function addClusterHint(
   { registeredArguments }: Command,
   { io, args }: CommandContext,
@@ -237,10 +225,7 @@ function addExampleToErrors(command: Command, definition: CliCommand, io: Io): v
   });
 }
 
-/**
- * Returns an example command line for commander's error message `text`, or `undefined` if the
- * message needs no example.
- */
+/** `text` is commander's error message. Returns `undefined` if it needs no example. */
 function findExampleLine(
   text: string,
   command: Command,
@@ -275,10 +260,6 @@ function createCommandContext(
   };
 }
 
-/**
- * Returns the commander settings that send help and errors to the streams of `io`. With `json`,
- * errors are printed as JSON.
- */
 function createOutputConfiguration(io: Io, json: boolean): OutputConfiguration {
   return {
     outputError: (text, write) => write(json ? errorLine(new UsageError(plainError(text))) : text),
@@ -291,7 +272,6 @@ function createOutputConfiguration(io: Io, json: boolean): OutputConfiguration {
   };
 }
 
-/** Removes the `error: ` prefix and surrounding whitespace from a commander message. */
 function plainError(text: string): string {
   return text.replace(/^error: /, "").trim();
 }
@@ -301,7 +281,6 @@ function formatExamples(lines: CliCommand["examples"]): string {
   return ["Examples:", ...lines.map(([line, caption]) => `  ${line}\n      ${caption}`)].join("\n");
 }
 
-/** Formats the exit codes for the help, three per line. */
 function formatExitCodes(): string {
   const cells = EXIT_CODES.flatMap(({ code, brief }) => brief ? [`${code} ${brief}`] : []);
   return `Exit codes:${

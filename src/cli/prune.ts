@@ -8,10 +8,7 @@ import { largest } from "../actors/util/largest.ts";
 import { isSample } from "./sample_files.ts";
 import { OS_METADATA_FILES } from "./up/shared.ts";
 
-/**
- * The files and folders that troupe writes into the folder of a run. Any other entry may belong to
- * the user.
- */
+/** What troupe writes into the folder of a run. Any other entry may belong to the user. */
 const GENERATED_ENTRIES: readonly string[] = [
   "lock",
   "logs",
@@ -30,19 +27,12 @@ const TEMPORARY_SUFFIX = /((\.\d+)?\.new|~)$/;
  * `troupe shrink`.
  */
 const SCENARIO_EXTENSION = /\.(?:ya?ml|json|[cm]?[jt]s)$/i;
-/**
- * A run that has no verdict yet counts as abandoned if nothing in its folder has changed for this
- * long.
- */
+/** Applies to a run that has no verdict yet, and counts from the last change in its folder. */
 const ABANDONED_AFTER_MS = 3_600_000;
 
-/**
- * An upper bound on the size of the sample files that troupe generates. A larger file cannot be a
- * sample, so pruning does not need to read its contents.
- */
+/** A larger file cannot be a generated sample, so pruning does not need to read it. */
 const MAX_SAMPLE_BYTES = 100;
 
-/** Selects the runs and files that {@linkcode prune} keeps. */
 interface RetentionPolicy {
   /**
    * The number of most recent runs to keep. Scenario runs and cluster runs are counted separately.
@@ -52,20 +42,14 @@ interface RetentionPolicy {
   readonly files: boolean;
 }
 
-/**
- * The result of pruning: the fully removed runs, the bytes freed, and the runs in which user files
- * remain.
- */
+/** The fully removed runs, the bytes freed, and the runs in which user files remain. */
 interface PruneResult {
   readonly removed: readonly string[];
   readonly bytes: number;
   readonly left: readonly string[];
 }
 
-/**
- * Deletes the old cluster runs and scenario runs in the folder `runs`. Runs that are in use are
- * skipped.
- */
+/** Deletes the old cluster runs and scenario runs in `runs`, except those in use. */
 export async function prune(
   runs: string,
   { newest, files }: RetentionPolicy,
@@ -171,9 +155,7 @@ async function findUserFiles(run: string, all: readonly string[]): Promise<Set<s
   return wanted;
 }
 
-/**
- * Recursively removes the empty folders under `folder`, and then `folder` itself if it is empty.
- */
+/** Also removes `folder` itself if it ends up empty. */
 async function removeEmpty(folder: string): Promise<void> {
   for (const entry of await readdir(folder, { withFileTypes: true })) {
     if (entry.isDirectory()) await removeEmpty(join(folder, entry.name));

@@ -6,7 +6,6 @@ import type { CliCluster } from "./control/cli_cluster.ts";
 import { printable } from "../actors/util/text.ts";
 import { formatTable } from "./text/columns.ts";
 
-/** An entry of the registry. */
 export interface RegistryRow {
   readonly name: string;
   /**
@@ -36,7 +35,6 @@ export async function listRegistryNames(
   });
 }
 
-/** Formats registry entries as a table. */
 export function formatRegistryNames(names: readonly RegistryRow[]): string {
   if (names.length === 0) return "No matching name is registered";
   return formatTable(

@@ -64,10 +64,7 @@ export async function main(argv: readonly string[], io: Io): Promise<number> {
   return aborted && reason instanceof Interrupted ? reason.exitCode : exitCode;
 }
 
-/**
- * Deletes empty `TROUPE_*` variables, so that `TROUPE_PEERS= troupe up` behaves as if the variable
- * were unset.
- */
+/** Makes `TROUPE_PEERS= troupe up` behave as if the variable were unset. */
 function deleteEmptyVariables(): void {
   for (const [name, value] of Object.entries(process.env)) {
     if (name.startsWith("TROUPE_") && value === "") delete process.env[name];

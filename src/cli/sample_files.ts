@@ -5,10 +5,7 @@ import { join } from "node:path";
 import { randomFillSync } from "node:crypto";
 import { makeFolder } from "../actors/runtime/threads/disk/make_folder.ts";
 
-/**
- * Creates a folder of sample files for each peer: one unique file, one file common to all peers,
- * and files that only some peers have.
- */
+/** Each peer gets a unique file, a file common to all, and files that only some peers have. */
 export async function makeSampleFiles(
   shared: string,
   peers: number,
@@ -23,10 +20,7 @@ export async function makeSampleFiles(
   }));
 }
 
-/**
- * Returns the names and contents of the sample files for peer `number` of `peers`. `machine` is the
- * prefix of the peer IDs.
- */
+/** `machine` is the prefix of the peer IDs. */
 export function sampleFilesOf(
   number: number,
   peers: number,
@@ -55,7 +49,6 @@ export function isSample(text: string): boolean {
   return [named, 1, 2].some((peer) => sampleFilesOf(peer, 2).some(([, sample]) => sample === text));
 }
 
-/** The number of random bytes that are generated and written at a time. */
 const RANDOM_BLOCK_BYTES = 4 * 1024 * 1024;
 
 /**

@@ -7,7 +7,6 @@ export type Shell = "posix" | "powershell" | "cmd";
 
 type Environment = Readonly<Record<string, string | undefined>>;
 
-/** The name of each shell in messages. */
 export const SHELL_NAMES: Readonly<Record<Shell, string>> = {
   posix: "bash or zsh",
   powershell: "PowerShell",
@@ -68,7 +67,6 @@ export function withVariable(name: string, value: string, command: string, shell
   return `${setVariable(name, value, shell)}${shell === "cmd" ? " &&" : ";"} ${command}`;
 }
 
-/** Wraps `word` in single quotes, and escapes the quotes inside it for `shell`. */
 function singleQuoted(word: string, shell: "posix" | "powershell"): string {
   // PowerShell also treats typographic apostrophes as quotes.
   const escaped = shell === "posix"

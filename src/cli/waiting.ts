@@ -28,10 +28,7 @@ export class Watchdog implements Disposable {
   #timer: Disposable | undefined;
   #isDisposed = false;
 
-  /**
-   * @param ms the time limit in milliseconds, which starts now and restarts at each
-   * {@linkcode reset}
-   */
+  /** The time limit of `ms` milliseconds starts now. */
   constructor(ms: number, clock: Pick<Clock, "setTimeout">) {
     this.#ms = ms;
     this.#clock = clock;

@@ -7,10 +7,7 @@ import type { SystemFuzzKind } from "../../lab/scenario/schedule.ts";
 /** In fewer runs, a kind of fault can be absent by chance. */
 const MIN_CONCLUSIVE_RUNS = 100;
 
-/**
- * Counts the fuzz runs that tested nothing, because they injected no fault or had an inconclusive
- * check.
- */
+/** Counts the fuzz runs that injected no fault or had an inconclusive check. */
 export class FuzzCoverage {
   #runs = 0;
   #runsWithFaults = 0;
@@ -28,7 +25,6 @@ export class FuzzCoverage {
     this.#verbs = new Set(kinds.map((kind) => kind === "delay" || kind === "loss" ? "link" : kind));
   }
 
-  /** Records which faults one run injected, and whether its checks were conclusive. */
   add({ seed, fired, checks }: RunResult): void {
     this.#runs++;
     if (fired.some(({ failed }) => failed === undefined)) this.#runsWithFaults++;

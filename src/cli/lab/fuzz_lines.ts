@@ -17,18 +17,13 @@ import { createProgressRegion, printProgressPeriodically } from "../terminal/liv
 import { narrate } from "../../p2p/cluster/events/narrate.ts";
 import { jsonLine } from "../text/json.ts";
 
-/** The limits at which fuzzing stops. */
 interface FuzzLimits {
   /** The time limit in milliseconds, or `Infinity`. */
   readonly ms: number;
-  /** The maximum number of runs. */
   readonly runs?: number | undefined;
 }
 
-/**
- * Runs `work` and shows its progress. `work` calls its argument after each run, with whether the
- * run failed.
- */
+/** `work` calls its argument after each run, with whether the run failed. */
 export async function withFuzzProgress<T>(
   context: CommandContext,
   { ms, runs: maxRuns }: FuzzLimits,
@@ -87,10 +82,7 @@ function formatSummaryLines(
   ];
 }
 
-/**
- * The maximum number of timeline lines to print. The last lines are kept, because they show the
- * failure.
- */
+/** The last lines are kept, because they show the failure. */
 const MAX_TIMELINE_LINES = 40;
 
 /** One entry in the timeline of a multi-machine fuzz run. */
@@ -98,17 +90,11 @@ interface TimelineEntry {
   /** Virtual milliseconds since the first machine started. */
   readonly at: number;
   readonly text: string;
-  /**
-   * True if the entry is something that the fuzzer did (an injected fault), and false if it is an
-   * event that the machines reported.
-   */
+  /** True for a fault that the fuzzer injected, and false for an event of the machines. */
   readonly done: boolean;
 }
 
-/**
- * Prints the failure of a multi-machine fuzz run, its timeline, and the command that reproduces it.
- * Prints nothing if the run passed.
- */
+/** Prints nothing if the run passed. */
 export function printMachinesFailure(
   { seed, deeds: actions, failure }: MachinesFuzzRun,
   { machines, peers, mutant }: MachinesFuzzPlan,
@@ -155,7 +141,6 @@ function buildTimeline({ done, events }: MachinesFuzzFailure): TimelineEntry[] {
   return [...actions, ...eventEntries].sort((a, b) => a.at - b.at);
 }
 
-/** Formats the last entries of a timeline with their times, and marks injected faults with `*`. */
 function formatTimeline(story: readonly TimelineEntry[]): string[] {
   const left = story.length - MAX_TIMELINE_LINES;
   return [

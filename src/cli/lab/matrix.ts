@@ -14,11 +14,7 @@ import { formatTable } from "../text/columns.ts";
  */
 type Axis = readonly MatrixSettings[];
 
-/**
- * Splits an option value such as `cluster.peers=7` into key and value.
- *
- * @throws UsageError if there is no key or no `=`
- */
+/** @throws UsageError unless `text` has the form `key=value` */
 function parseAssignment(option: string, text: string): readonly [key: string, value: string] {
   const at = text.indexOf("=");
   if (at > 0) return [text.slice(0, at).trim(), text.slice(at + 1).trim()];
@@ -27,21 +23,12 @@ function parseAssignment(option: string, text: string): readonly [key: string, v
   );
 }
 
-/**
- * Converts the values of `--set key=value` options to settings.
- *
- * @throws UsageError if a value is not an assignment
- */
+/** @throws UsageError if a value is not an assignment */
 export function parseSetOptions(sets: readonly string[]): MatrixSettings {
   return Object.fromEntries(sets.map((text) => parseAssignment("--set", text)));
 }
 
-/**
- * Parses the dimensions (axes) of a parameter sweep. Each `--matrix key=a,b,c` option becomes one
- * axis. All `--pair` lists are zipped into a single axis.
- *
- * @throws UsageError if a key is repeated, or the `--pair` lists cannot be zipped
- */
+/** @throws UsageError if a key is repeated, or the `--pair` lists cannot be zipped */
 export function parseAxes(matrix: readonly string[], pair: readonly string[]): Axis[] {
   const keys = new Set<string>();
   const listOf = (option: string, text: string): Axis => {
@@ -83,12 +70,10 @@ export function combinations(axes: readonly Axis[]): MatrixSettings[] {
   );
 }
 
-/** Returns whether `settings` contains every key and value of `step`. */
 export function includesSettings(settings: MatrixSettings, step: MatrixSettings): boolean {
   return Object.entries(step).every(([key, value]) => settings[key] === value);
 }
 
-/** Formats the result table of a matrix, followed by its explanatory notes. */
 export function matrixLines({ head, settings, rows, notes }: MatrixTable): string[] {
   const columns = head.map((title, i) => ({
     title: printable(title),

@@ -28,7 +28,6 @@ export function planLines(schedule: Schedule): string[] {
   ];
 }
 
-/** Describes a planned fault on one line: its trigger, kind, target, duration and parameters. */
 function faultText({ when, verb, who, for: duration, with: details }: PlannedFault): string {
   return [
     triggerText(when),
@@ -39,10 +38,6 @@ function faultText({ when, verb, who, for: duration, with: details }: PlannedFau
   ].join(" ");
 }
 
-/**
- * Describes a planned work item, such as a download, on one line: its trigger, kind, peer and
- * parameters.
- */
 function workText({ when, work, who, with: details }: PlannedWork): string {
   return [
     triggerText(when),
@@ -52,7 +47,6 @@ function workText({ when, work, who, with: details }: PlannedWork): string {
   ].join(" ");
 }
 
-/** Describes when a fault or work item starts: at a time, periodically, or after an event. */
 function triggerText(when: Trigger): string {
   if ("at" in when) return `at ${spanText(when.at)}:`;
   if ("every" in when) {
@@ -66,7 +60,6 @@ function triggerText(when: Trigger): string {
   return `${after === undefined ? "" : `${spanText(after)} `}after ${which}${fields}:`;
 }
 
-/** Formats a duration, or a range of durations as `min to max`. */
 function spanText(span: Span): string {
   return typeof span === "number"
     ? formatDuration(span)

@@ -6,7 +6,6 @@ import type { Problem } from "../../lab/scenario/problem.ts";
 import { problemLines } from "../../lab/scenario/problem.ts";
 import { pluralize } from "../../actors/util/text.ts";
 
-/** Formats the errors in scenario files, followed by pointers to the schema and the reference. */
 export function problemsText(
   problems: readonly Problem[],
   { called, cwd }: Pick<Io, "called" | "cwd">,

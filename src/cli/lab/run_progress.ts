@@ -22,7 +22,6 @@ export class RunProgress implements Disposable {
     this.#show();
   }
 
-  /** Counts a finished run and redraws the progress bar. */
   add({ verdict }: RunResult): void {
     this.#done++;
     if (verdict === "fail") this.#failed++;
@@ -33,7 +32,6 @@ export class RunProgress implements Disposable {
     this.#region.set("runs", this.text);
   }
 
-  /** The progress bar and its counts as one line. */
   get text(): string {
     const filled = Math.round(this.#done / this.#total * BAR_WIDTH);
     const bar = `[${"#".repeat(filled)}${"-".repeat(BAR_WIDTH - filled)}]`;

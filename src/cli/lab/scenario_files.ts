@@ -8,16 +8,9 @@ import { codeOf, UsageError } from "../errors.ts";
 import { nearest, printable } from "../../actors/util/text.ts";
 import { resolveUserPath } from "../paths.ts";
 
-/**
- * Matches scenario files during a folder search. A file that is passed explicitly may have any
- * name.
- */
+/** Applies only to a folder search. A file that is passed explicitly may have any name. */
 const SCENARIO_FILE_NAME = /(\.ya?ml|\.scenario\.(json|[cm]?[jt]s))$/;
 
-/**
- * Returns whether a search skips the subfolder: `node_modules`, and hidden folders such as the
- * saved runs.
- */
 function isSkippedFolder(folder: string): boolean {
   return folder.startsWith(".") || folder === "node_modules";
 }
@@ -83,10 +76,6 @@ async function withoutSystems(paths: readonly string[]): Promise<string[]> {
   return paths.filter((path) => !systems.has(path));
 }
 
-/**
- * Returns the scenario files in `folder` and its subfolders that this runtime can load, in name
- * order.
- */
 async function searchFolder(folder: string): Promise<string[]> {
   const entries = await readdir(folder, { withFileTypes: true });
   const found: string[] = [];
@@ -107,10 +96,7 @@ function ignoreMissingFolder(error: unknown): string[] {
   throw error;
 }
 
-/**
- * Returns whether `path` is a folder. If it does not exist, throws an error that quotes the typed
- * `arg` and suggests a similar name.
- */
+/** If `path` does not exist, throws an error that quotes `arg` and suggests a similar name. */
 async function isFolder(arg: string, path: string): Promise<boolean> {
   try {
     return (await stat(path)).isDirectory();

@@ -13,36 +13,25 @@ import type { Style } from "../io.ts";
 import { formatDuration } from "../../actors/util/units.ts";
 import { pluralize, printable } from "../../actors/util/text.ts";
 
-/** The data from which the summary of a scenario is formatted. */
 interface SummaryInput {
   readonly schedule: Schedule;
   readonly verdict: VerdictFile;
   readonly summary: Summary | undefined;
   /** The folder of the run, relative to the working directory. */
   readonly folder: string;
-  /**
-   * How troupe is called on this machine, such as `npx troupe`. Suggested commands start with this
-   * text.
-   */
+  /** The command that starts troupe here, such as `npx troupe`, for suggested commands. */
   readonly called: string;
 }
 
-/** The printed label of each verdict. */
 export const VERDICT_LABELS: Readonly<Record<Verdict, string>> = {
   pass: "ok",
   fail: "FAIL",
   inconclusive: "inconclusive",
 };
-/**
- * Up to this many seeds are listed. For more seeds, only the count and the first seed are printed.
- */
+/** For more seeds, only the count and the first seed are printed. */
 const MAX_LISTED_SEEDS = 5;
 
-/**
- * Returns the coloured label of `verdict`, padded so that a column of labels lines up.
- *
- * @param columnVerdicts the other verdicts in that column
- */
+/** Pads the label to line up with `columnVerdicts`, the other verdicts in its column. */
 export function formatVerdict(
   verdict: Verdict,
   style: Style,
@@ -57,9 +46,6 @@ export function formatVerdict(
   return paint(word);
 }
 
-/**
- * Formats the full summary of a scenario: checks, statistics, the verdict and the replay command.
- */
 export function summaryLines(input: SummaryInput, style: Style): string[] {
   const { schedule, verdict, summary } = input;
   const { seeds } = verdict;
@@ -86,10 +72,6 @@ export function summaryLines(input: SummaryInput, style: Style): string[] {
   ];
 }
 
-/**
- * Formats one line per check, with its verdict and the number of runs that passed, and one line per
- * statistical threshold.
- */
 function checkLines(
   { checks, runs }: Summary,
   { thresholds }: VerdictFile,
@@ -112,19 +94,13 @@ function checkLines(
   );
 }
 
-/**
- * Returns the indented details of the first failed check that has any, such as the rest of a
- * multi-line error.
- */
+/** Returns the details, such as a multi-line error, of the first failed check that has any. */
 function detailLines({ checks }: Summary): string[] {
   const details = checks.find(({ firstFailure }) => firstFailure?.details)?.firstFailure?.details;
   return details === undefined ? [] : ["", ...details.split("\n").map((line) => `    ${line}`), ""];
 }
 
-/**
- * Returns the messages to print for one check, each followed by its seeds. The list covers the
- * first failure, the inconclusive runs, and the runs that passed only after a recovery.
- */
+/** Covers the first failure, inconclusive runs, and runs that passed only after a recovery. */
 function listCheckMessages(
   { firstFailure, undecided = [], mended: recovered = [] }: CheckSummary,
 ): string[] {
@@ -143,10 +119,6 @@ function formatSeeds(seeds: readonly string[]): string {
     : `${seeds.length} runs, starting with seed ${seeds[0]}`;
 }
 
-/**
- * Formats the failover statistics: the distribution of the total time, the mean of each phase, and
- * the rate of split votes.
- */
 function failoverLines({ failover, splitRate, epochs, floor }: Summary, style: Style): string[] {
   const { all } = failover;
   if (all === undefined) return [];
@@ -180,9 +152,6 @@ function formatDistribution({ n, mean, ci, p50, p90, p99, max }: Distribution): 
   }${tail}   max ${formatDuration(max)}`;
 }
 
-/**
- * Formats the totals of a scenario's runs, such as messages, downloads and time without a tracker.
- */
 function statisticsLines(
   { messages, downloads, spurious, unavailable, system }: Summary,
   style: Style,
@@ -207,10 +176,6 @@ function statisticsLines(
   return lines;
 }
 
-/**
- * Formats the end of a summary: the verdict, the replay command if the scenario failed, and the run
- * folder.
- */
 function endLines(input: SummaryInput, summary: Summary, style: Style): string[] {
   const { verdict: { verdict, replay }, folder, called } = input;
   return [
@@ -222,9 +187,7 @@ function endLines(input: SummaryInput, summary: Summary, style: Style): string[]
   ];
 }
 
-/**
- * Returns notes that qualify the verdict: an early stop, inconclusive runs, or an expected failure.
- */
+/** The notes report an early stop, inconclusive runs, or an expected failure. */
 function listVerdictNotes(
   { schedule: { fails }, verdict: { verdict, seeds } }: SummaryInput,
   { runs }: Summary,
@@ -243,10 +206,7 @@ function listVerdictNotes(
   ];
 }
 
-/**
- * Formats a one-line result for a list of scenarios. A failure adds its reasons and the replay
- * command.
- */
+/** One line for a list of scenarios. A failure adds its reasons and the replay command. */
 export function shortSummaryLines(input: SummaryInput, style: Style): string[] {
   const { schedule, verdict, summary, called } = input;
   const took = formatDuration(summary?.tookMs ?? 0);

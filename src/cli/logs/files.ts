@@ -74,10 +74,7 @@ function folderSource(run: string): LogSource {
   };
 }
 
-/**
- * Returns the logs of a running cluster. Disposing of the result closes the connection to the
- * cluster.
- */
+/** Disposing of the result closes the connection to the cluster. */
 function clusterSource(cluster: RemoteCluster): LogSource {
   return {
     cluster,
@@ -89,7 +86,6 @@ function clusterSource(cluster: RemoteCluster): LogSource {
   };
 }
 
-/** The size of the buffer for reading a log file. */
 const READ_BUFFER_BYTES = 256 * 1024;
 
 /** Reads the new lines of a growing file, like `tail -f`. */
@@ -153,16 +149,12 @@ const LINES_PER_BATCH = 10_000;
  */
 const MAX_LOG_DELAY_MS = 2_000;
 
-/** A peer ID and the reader for that peer's log file. */
 interface PeerLog {
   readonly peer: string;
   readonly tail: Tail;
 }
 
-/**
- * Yields the unread lines of `logs` in chronological order, and buffers only as many lines as the
- * merge requires.
- */
+/** Yields the unread lines in time order, and buffers only as many as the merge requires. */
 export function* mergeLogs(logs: readonly PeerLog[]): Generator<LogLine> {
   const unread = new Set(
     logs.map(({ peer, tail }) => ({ peer, lines: tail.lines(), until: -Infinity })),

@@ -5,7 +5,6 @@ import { narrate } from "../../p2p/cluster/events/narrate.ts";
 import { exactTime } from "../../actors/observer/time_of_day.ts";
 import { isRecord } from "../../actors/control/connection.ts";
 
-/** A parsed line of a peer's log. */
 export interface LogLine {
   readonly peer: string;
   /** The wall-clock time in ISO 8601 format. */
@@ -16,25 +15,15 @@ export interface LogLine {
   readonly data: Readonly<Record<string, unknown>>;
   /** The original text of the line. */
   readonly raw: string;
-  /**
-   * More text to append to the line's description, derived from earlier lines, such as the vote
-   * count of a new tracker.
-   */
+  /** A suffix that is derived from earlier lines, such as the vote count of a new tracker. */
   readonly more?: string;
   /** The description of the fault, if this line reports the end of a fault. */
   readonly fault?: string | undefined;
 }
 
-/**
- * The verbosity of `troupe logs`: only major events, also the details about each peer, or every
- * event.
- */
 export type LogVerbosity = "headline" | "detail" | "all";
 
-/**
- * Parses the line `raw` from the log of `peer`. Returns `undefined` for an invalid line, such as
- * the truncated last line of a killed process.
- */
+/** Returns `undefined` for an invalid line, such as one that a killed process truncated. */
 export function readLogLine(raw: string, peer: string): LogLine | undefined {
   let value: unknown;
   try {
@@ -50,15 +39,12 @@ export function readLogLine(raw: string, peer: string): LogLine | undefined {
   return { peer, time, at: atMs, kind, data, raw };
 }
 
-/**
- * Returns a sentence that describes the event, or its kind and fields if no sentence is defined.
- */
+/** Falls back to the event's kind and fields if no sentence is defined for it. */
 export function describeLogLine(line: Omit<LogLine, "raw" | "peer">): string {
   const { kind, data, fault, more = "" } = line;
   return (narrate(line, fault)?.text ?? [kind, ...formatEventFields(data)].join("  ")) + more;
 }
 
-/** Returns whether `line` is printed at the verbosity `level`. */
 export function isShown(line: LogLine, level: LogVerbosity): boolean {
   if (level === "all") return true;
   const eventLevel = narrate(line)?.level;
@@ -92,10 +78,7 @@ export function formatEventFields(data: Readonly<Record<string, unknown>>): stri
     );
 }
 
-/**
- * A `JSON.stringify` replacer that rounds fractional numbers, because timings are too precise to
- * read.
- */
+/** A `JSON.stringify` replacer. Unrounded timings are too precise to read. */
 function roundNumbers(_key: string, value: unknown): unknown {
   if (typeof value !== "number" || Number.isInteger(value)) return value;
   return Math.abs(value) >= 100 ? Math.round(value) : Number(value.toPrecision(3));
@@ -122,10 +105,7 @@ export class TrackerChanges {
   /** The peers whose logs have been seen. */
   readonly #peers = new Set<string>();
 
-  /**
-   * Processes the next line. Returns a suffix for the line if it announces a new tracker, and an
-   * empty string otherwise.
-   */
+  /** Returns a suffix if the line announces a new tracker, and otherwise an empty string. */
   add(line: LogLine): string {
     const { peer, kind, time, data } = line;
     this.#peers.add(peer);
@@ -172,9 +152,7 @@ function detectTrackerLoss(
   };
 }
 
-/**
- * Returns a suffix such as ` with 3 votes (3 needed)` from the fields of an `election.win` event.
- */
+/** Formats an `election.win` event as a suffix such as ` with 3 votes (3 needed)`. */
 function formatVoteCount({ tally, quorum }: LogLine["data"]): string {
   if (!Array.isArray(tally)) return "";
   const needed = typeof quorum === "number" ? ` (${quorum} needed)` : "";

@@ -58,10 +58,7 @@ export async function listCompletions(
   return filterByPrefix(typed, await completeOperand(kind, program, names));
 }
 
-/**
- * Returns all candidates for an operand of the given kind. Returns none for files, which the shell
- * completes itself.
- */
+/** Returns no candidates for files, which the shell completes itself. */
 async function completeOperand(
   kind: CompletionKind | undefined,
   program: Command,
@@ -90,7 +87,6 @@ function takesValue({ required, optional }: Option): boolean {
   return required || optional;
 }
 
-/** Returns whether the word at `index` is the value of the preceding option. */
 function isOptionValue(
   options: readonly Option[],
   words: readonly string[],
@@ -106,10 +102,7 @@ function filterByPrefix(typed: string, names: readonly string[]): string[] {
 /** How long completion waits for a cluster. It is short because the user has just pressed Tab. */
 const COMPLETION_TIMEOUT_MS = 700;
 
-/**
- * Returns a lookup for the names of running clusters, their peers and saved runs. Errors result in
- * empty lists, because completion must not print errors.
- */
+/** Errors result in empty lists, because completion must not print errors. */
 export function createNameLookup({ env, cwd }: Pick<Io, "env" | "cwd">): CompletionNames {
   const listClusters = async (): Promise<readonly { name: string; peers: readonly string[] }[]> => {
     const { clusters } = await connectToClusters(env, COMPLETION_TIMEOUT_MS).catch(() => ({

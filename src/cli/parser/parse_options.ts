@@ -43,9 +43,7 @@ export function integerParser(min: number, max: number): (text: string) => numbe
   };
 }
 
-/**
- * Parses a positive duration and returns milliseconds. A number without a unit means milliseconds.
- */
+/** Returns a positive number of milliseconds, which is also the default unit. */
 export function parseDurationOption(text: string): number {
   const ms = parseDuration(text);
   if (ms === undefined || ms <= 0 || isAmbiguousDuration(text)) {
@@ -83,13 +81,11 @@ export function parseSizeOption(text: string): number {
   return amount;
 }
 
-/** Returns `text`, or throws if it is empty or contains only whitespace. */
 export function parseNonEmptyOption(text: string): string {
   if (text.trim() === "") throw new InvalidArgumentError("Expected a non-empty string.");
   return text;
 }
 
-/** Appends one non-empty value of a repeatable option to the earlier values `before`. */
 export function collectOption(text: string, before: readonly string[] = []): string[] {
   return [...before, parseNonEmptyOption(text)];
 }

@@ -11,19 +11,15 @@ const REFRESH_INTERVAL_MS = 1_000;
 /** The minimum interval between refreshes, however many changes occur. */
 const MIN_REFRESH_INTERVAL_MS = 100;
 
-/** Adds the `--watch` option to `command`. */
 export function addWatchOption(command: Command): Command {
   return command.option("-w, --watch", "keep running and refresh the output on every change");
 }
 
-/** The options of {@linkcode addWatchOption}. */
 export interface WatchOption {
   readonly watch?: boolean;
 }
 
-/** The source of the output that {@linkcode watch} refreshes. */
 interface WatchSource {
-  /** Aborted when watching should stop. */
   readonly ends: AbortSignal;
   /** Returns the current output. A rejection stops the watch, because the source is gone. */
   render(): Promise<WatchFrame>;
@@ -31,7 +27,6 @@ interface WatchSource {
   changed?(): Promise<void>;
 }
 
-/** The output of one refresh. */
 export interface WatchFrame {
   readonly text: string;
   /**
@@ -68,7 +63,6 @@ export async function watch(
   if (live) region.log(shown.text);
 }
 
-/** Replaces the lines of `before` in `region` with the lines of `after`. */
 function draw(region: LiveRegion, before: string, after: string): void {
   const lines = after === "" ? [] : after.split("\n");
   lines.forEach((line, index) => region.set(`line ${index}`, line));

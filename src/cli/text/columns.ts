@@ -2,7 +2,6 @@
 
 import { largest } from "../../actors/util/largest.ts";
 
-/** A column of {@linkcode formatTable}. */
 interface Column {
   readonly title: string;
   /** Default: `left`. Use `right` for numbers. */
@@ -33,10 +32,7 @@ export function formatTable(
 
 let segmenter: Intl.Segmenter | undefined;
 
-/**
- * Splits `text` into grapheme clusters. The segmenter is created lazily, because creating it takes
- * longer than a short command.
- */
+/** The segmenter is created lazily, because that takes longer than a short command. */
 function splitGraphemes(text: string): Iterable<{ readonly segment: string }> {
   segmenter ??= new Intl.Segmenter(undefined, { granularity: "grapheme" });
   return segmenter.segment(text);
@@ -51,9 +47,7 @@ export function displayWidth(text: string): number {
   return width;
 }
 
-/**
- * Truncates `text` to `columns` and marks the cut with `…`. The text must not contain colour codes.
- */
+/** Marks the cut with `…`. The text must not contain colour codes. */
 export function truncateToWidth(text: string, columns: number): string {
   if (displayWidth(text) <= columns) return text;
   if (columns < 1) return "";
@@ -67,20 +61,15 @@ export function truncateToWidth(text: string, columns: number): string {
   return `${kept}…`;
 }
 
-/** Appends spaces to `text` until it is `columns` wide on a terminal. */
 export function padEnd(text: string, columns: number): string {
   return text + " ".repeat(Math.max(0, columns - displayWidth(text)));
 }
 
-/** Prepends spaces to `text` until it is `columns` wide on a terminal. */
 export function padStart(text: string, columns: number): string {
   return " ".repeat(Math.max(0, columns - displayWidth(text))) + text;
 }
 
-/**
- * Returns the terminal width of one grapheme: 0 if it is invisible, 2 for wide characters and
- * emoji, and otherwise 1.
- */
+/** Returns 0 for an invisible grapheme, 2 for wide characters and emoji, and otherwise 1. */
 function widthOfSegment(segment: string): number {
   if (/^[\p{Cc}\p{Mn}\p{Me}\p{Cf}]+$/u.test(segment)) return 0;
   return WIDE.test(segment) || /\p{Emoji_Presentation}|\ufe0f/u.test(segment) ? 2 : 1;

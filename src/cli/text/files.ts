@@ -10,15 +10,11 @@ import { formatBytes, formatDuration } from "../../actors/util/units.ts";
 /** The length of an abbreviated file ID, which is enough to identify a file in commands. */
 const ID_DIGITS = 8;
 
-/** Abbreviates a file ID to its first digits. */
 export function shortId(fileId: string): string {
   return fileId.slice(0, ID_DIGITS);
 }
 
-/**
- * Formats the modification time of a file in local time, such as `2026-03-14 09:26`, or a note if
- * the file is changing or gone.
- */
+/** Formats local time, such as `2026-03-14 09:26`, or a note for a changing or gone file. */
 export function formatModifiedTime(
   { mtime, changing, gone }: Pick<FoundFile, "mtime" | "changing" | "gone">,
 ): string {
@@ -30,7 +26,6 @@ export function formatModifiedTime(
   return `${day} ${gone === true ? "(gone)" : `${two(date.getHours())}:${two(date.getMinutes())}`}`;
 }
 
-/** Formats the files of one peer as a table. */
 export function formatSharedFiles(files: readonly SharedFile[]): string {
   return formatTable(
     ["name", { title: "size", align: "right" }, "file id", "written"],
@@ -107,10 +102,7 @@ export function progressLine(transfer: TransferStatus): string {
   ].join("  ");
 }
 
-/**
- * Formats the size, time and rate of a download, such as `96.0 MiB in 210 ms (457 MiB/s)`. Omits
- * the rate for small files.
- */
+/** Returns text such as `96.0 MiB in 210 ms (457 MiB/s)`. Omits the rate for small files. */
 export function formatTransferSpeed({ size, ms }: Pick<Downloaded, "size" | "ms">): string {
   const rate = ms > 0 && size >= MIN_PROGRESS_BYTES
     ? ` (${formatBytes(size / (ms / 1_000))}/s)`
@@ -118,10 +110,7 @@ export function formatTransferSpeed({ size, ms }: Pick<Downloaded, "size" | "ms"
   return `${formatBytes(size)} in ${formatDuration(ms)}${rate}`;
 }
 
-/**
- * Returns the completed fraction of a transfer, from 0 to 1. An empty file counts as complete, and
- * a folder of unknown size as not started.
- */
+/** From 0 to 1. An empty file is complete, and a folder of unknown size has not started. */
 export function completedFraction({ done, size, fileId }: TransferStatus): number {
   if (size === 0) return fileId === "" ? 0 : 1;
   return Math.min(1, done / size);
@@ -132,10 +121,6 @@ export function formatTransferName({ name, fileId }: TransferStatus): string {
   return printable(fileId === "" ? `${name.replace(/\/+$/, "")}/` : name);
 }
 
-/**
- * Returns the fields after a progress bar: the bytes received, and the rate, remaining time and
- * source peers if they are known.
- */
 function formatTransferStats({ done, size, rate, holders }: TransferStatus): string[] {
   const left = size - done;
   return [
@@ -161,10 +146,7 @@ export function formatPercent(share: number): string {
   return `${Math.floor(share * 100)}%`;
 }
 
-/**
- * Shows the progress of one download as a bar, or as one line per quarter if the output cannot be
- * redrawn.
- */
+/** Shows one download as a bar, or as a line per quarter if the output cannot be redrawn. */
 export class DownloadProgress {
   readonly #region: LiveRegion;
   readonly #id: string;
@@ -177,7 +159,6 @@ export class DownloadProgress {
     this.#id = id;
   }
 
-  /** Displays the current state of the download. */
   update(transfer: TransferStatus): void {
     if (transfer.note !== undefined) {
       const line = `  ${printable(transfer.note)}`;
@@ -195,7 +176,6 @@ export class DownloadProgress {
     this.#region.log(`  ${progressLine(transfer)}`);
   }
 
-  /** Removes the progress bar. */
   end(): void {
     this.#region.remove(this.#id);
   }

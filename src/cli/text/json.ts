@@ -22,7 +22,6 @@ export function errorLine(error: unknown): string {
   });
 }
 
-/** A `JSON.stringify` replacer that converts an error to its name, code and message. */
 function replaceErrors(_key: string, value: unknown): unknown {
   if (!isError(value)) return value;
   return { name: value.name, code: codeOf(value), message: value.message };

@@ -24,7 +24,6 @@ import { backgroundArguments } from "./options.ts";
 /** The interval at which the log of a starting cluster is checked for a "waiting for" line. */
 const LOG_POLL_MS = 1_000;
 
-/** A cluster that runs in a background process. */
 export interface DetachedCluster {
   readonly name: string;
   readonly pid: number;

@@ -8,17 +8,11 @@ import { PRIVATE_FOLDER } from "../../actors/disk.ts";
 import { writePrivateLine } from "../../p2p/cluster/folders/private_folder.ts";
 import { MACHINE_NAME_PATTERN, machineNameOf } from "../../distributed/net/network_args.ts";
 
-/** The maximum number of characters in a machine name. */
 const MAX_NAME_LENGTH = 63;
-/**
- * The letters of a name suffix. Digits would make the name look like a peer ID, and vowels could
- * form words.
- */
+/** Digits would make the name look like a peer ID, and vowels could form words. */
 const SUFFIX_LETTERS = "bcdfghjkmnpqrstvwxz";
-/** The number of letters in a name suffix. */
 const SUFFIX_LENGTH = 4;
 
-/** Returns the path of the file in which the default machine name is saved. */
 function nameFile(cwd: string): string {
   return join(cwd, PRIVATE_FOLDER, "machine-name");
 }
@@ -47,7 +41,6 @@ export function saveMachineName(cwd: string, name: string): void {
   writePrivateLine(nameFile(cwd), name);
 }
 
-/** Returns the error message for a machine whose folder is locked by another process. */
 export function formatAlreadyRunning(name: string): string {
   return `The machine ${name} is already running in this folder`;
 }

@@ -40,15 +40,10 @@ export interface NetworkOptions {
   readonly new?: boolean;
 }
 
-/** The environment variable that holds the old passphrase. */
 const OLD_PASSPHRASE_VARIABLE = "TROUPE_OLD_PASSPHRASE";
-/**
- * The default listen address of a machine that creates a network with a generated passphrase: any
- * interface and any port.
- */
+/** Any interface and port: the default if a generated passphrase creates the network. */
 const ANY_LISTEN_ADDRESS = "[::]:0";
 
-/** Adds the network options to `troupe up`. */
 export function addNetworkOptions(command: Command): void {
   command
     .optionsGroup("Network options:")
@@ -105,10 +100,7 @@ export function joinsOthers({ net, listen, join }: NetworkOptions): boolean {
   return join !== undefined || (net !== undefined && listen === undefined);
 }
 
-/**
- * Returns the machine name, which prefixes its peer IDs, or `undefined` if the cluster is not part
- * of a network.
- */
+/** The name prefixes the machine's peer IDs. Returns `undefined` outside a network. */
 export function resolveMachineName(
   { net, listen, join, name }: NetworkOptions & { readonly name?: string },
   cwd: string,
@@ -125,11 +117,7 @@ export function resolveMachineName(
   return defaultMachineName(cwd);
 }
 
-/**
- * Checks that `text` is a `host:port` address.
- *
- * @throws UsageError that names `option` if the address is invalid
- */
+/** @throws UsageError that names `option` unless `text` is a `host:port` address */
 function checkAddress(option: string, text: string): void {
   try {
     parseAddress(text);
@@ -222,7 +210,6 @@ export async function resolveNetworkOptions(
 
 /** Matches the names of the bridges that container and virtual machine software creates. */
 const VIRTUAL_BRIDGE = /^(docker|br-|podman|cni|virbr|lx[cd]br|vboxnet|vmnet|vEthernet)/;
-/** The maximum number of addresses in a join command. */
 const MAX_JOIN_ADDRESSES = 3;
 
 /**

@@ -56,7 +56,6 @@ export interface UpOptions extends NetworkOptions {
   readonly page?: number;
 }
 
-/** Adds the options of `troupe up`. */
 export function addUpOptions(command: Command): void {
   command
     .optionsGroup("Cluster options:")
@@ -143,11 +142,7 @@ export function addUpOptions(command: Command): void {
   addNetworkOptions(command);
 }
 
-/**
- * Validates the options of `troupe up` and converts them to cluster options.
- *
- * @param folder the machine's folder, if the cluster is part of a network
- */
+/** `folder` is the machine's folder, if the cluster is part of a network. */
 export async function resolveClusterOptions(
   options: UpOptions,
   cwd: string,
@@ -232,10 +227,7 @@ export function backgroundArguments(options: UpOptions): string[] {
   return ["up", "--no-console", "--json", ...words];
 }
 
-/**
- * Converts the parsed value of an option back to command-line arguments. Returns none if the option
- * was not set.
- */
+/** Converts a parsed value back to arguments. Returns none if the option was not set. */
 function serializeOption({ long = "", negate, parseArg }: Option, value: unknown): string[] {
   if (value === undefined) return [];
   if (typeof value === "boolean") return value === negate ? [] : [long];
@@ -302,10 +294,7 @@ const ELECTION_SETTINGS = [
   "restart",
 ] as const;
 
-/**
- * Returns the election settings of a cluster in scenario format, so that a simulation can recreate
- * the cluster.
- */
+/** Returns the election settings, so that a simulation can recreate the cluster. */
 export function toClusterPlan(settings: ClusterSettings): ClusterPlan {
   return Object.fromEntries(
     ELECTION_SETTINGS.flatMap((name) =>

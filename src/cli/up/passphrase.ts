@@ -11,13 +11,8 @@ import { resolveUserPath } from "../paths.ts";
 import { setVariable, type Shell, SHELL_NAMES, userShells, withVariable } from "../shell.ts";
 import { detectEncoding } from "../../actors/util/detect_encoding.ts";
 
-/** The environment variable that holds the network passphrase. */
 const PASSPHRASE_VARIABLE = "TROUPE_PASSPHRASE";
 
-/**
- * The options of `troupe up` that determine where the passphrase comes from, and whether it may be
- * prompted for or generated.
- */
 export interface PassphraseOptions {
   readonly passphraseFile?: string;
   readonly join?: readonly string[];
@@ -105,13 +100,9 @@ export async function resolvePassphrase(
  * guess, trying all passphrases takes millions of CPU years.
  */
 const PASSPHRASE_WORD_COUNT = 5;
-/**
- * The terminal rows that are reserved for the header and the prompt when deciding whether the QR
- * code fits.
- */
+/** The rows that the header and the prompt need besides the QR code. */
 const RESERVED_ROWS = 13;
 
-/** Generates a passphrase of random English words. */
 export async function generatePassphrase(): Promise<string> {
   const { wordlist } = await import("@scure/bip39/wordlists/english.js");
   return Array.from({ length: PASSPHRASE_WORD_COUNT }, () => wordlist[randomInt(wordlist.length)])
@@ -145,10 +136,7 @@ export async function formatInvitation(
   ];
 }
 
-/**
- * Prompts for a secret without echoing it. Returns `undefined` if the input ends or the user
- * presses Ctrl-C.
- */
+/** Does not echo the secret. Returns `undefined` at the end of input or on Ctrl-C. */
 async function promptForSecret(
   { stdin, stderr }: Io,
   prompt: string,

@@ -10,17 +10,13 @@ import { UsageError } from "../errors.ts";
 import { resolveExistingPath, resolveUserPath } from "../paths.ts";
 import { printable } from "../../actors/util/text.ts";
 
-/**
- * Returns a pattern for a `--share` value that names a peer, such as `peer-2=<dir>` or
- * `<machine>-2=<dir>`.
- */
+/** Matches a `--share` value such as `peer-2=<dir>` or `<machine>-2=<dir>`. */
 const peerSharePattern = (machine: string): RegExp =>
   new RegExp(`^(?:peer|${machine})-([1-9]\\d*)=(.+)$`, "s");
 
 /** Returns a pattern for the name of a per-peer subfolder, such as `peer-2`. */
 const peerFolderPattern = (machine: string): RegExp => new RegExp(`^${machine}-[1-9]\\d*$`);
 
-/** The cluster options that select the shared folders. */
 type SharedFolderOptions = Pick<ClusterOptions, "shared" | "sharedBy">;
 
 /** The lower-case names of metadata files that operating systems create automatically. */
@@ -32,10 +28,7 @@ export interface ExtraShare {
   readonly path: string;
 }
 
-/**
- * The resolved `--share` options. Each peer starts with one shared folder. `extra` lists any
- * further paths, which are shared after startup.
- */
+/** Each peer starts with one shared folder. The paths in `extra` are shared after startup. */
 interface Shares extends SharedFolderOptions {
   readonly extra: readonly ExtraShare[];
 }
@@ -138,10 +131,7 @@ export function saveShareLayouts(
   }
 }
 
-/**
- * Makes each peer's first path its initial shared folder, and returns the other paths as `extra`,
- * to be shared after startup.
- */
+/** Each peer's first path is its initial folder. The others are shared after startup. */
 function splitFirstAndExtraShares(shares: readonly ExtraShare[]): Shares {
   const sharedBy: Record<string, string> = {};
   const extra: ExtraShare[] = [];
@@ -152,10 +142,7 @@ function splitFirstAndExtraShares(shares: readonly ExtraShare[]): Shares {
   return { sharedBy, extra };
 }
 
-/**
- * Counts the per-peer subfolders of `folder` as `peers`, and all its other visible entries as
- * `files`.
- */
+/** `peers` counts the per-peer subfolders, and `files` all other visible entries. */
 async function countFolderEntries(
   folder: string,
   machine: string,
@@ -170,10 +157,7 @@ async function countFolderEntries(
   return { peers, files: visible.length - peers };
 }
 
-/**
- * Returns lines that list the explicitly shared paths, and a warning if files outside the per-peer
- * subfolders are not shared.
- */
+/** Also warns if files outside the per-peer subfolders are not shared. */
 export async function describeShared(
   { shared, sharedBy = {}, machine = "peer" }:
     & SharedFolderOptions

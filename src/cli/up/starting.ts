@@ -32,14 +32,12 @@ export class StartupProgress implements Disposable {
     this.#show();
   }
 
-  /** Updates the progress line if the event reports that a peer is up. */
   handleEvent({ kind, data }: SystemEvent): void {
     if (kind !== "peer.up" || this.#isDisposed) return;
     this.#up.add(data["peer"]);
     this.#show();
   }
 
-  /** The current progress line. */
   get text(): string {
     return this.#text;
   }
@@ -60,7 +58,6 @@ export class StartupProgress implements Disposable {
   }
 }
 
-/** Formats the header that is printed after a cluster has started. */
 export function formatStartupHeader(
   cluster: Cluster,
   name: string | undefined,

@@ -31,9 +31,7 @@ const TERMINALS: Readonly<Record<string, TerminalArguments>> = {
   xterm: (title, command) => ["-T", title, "-e", ...command],
 };
 
-/**
- * Opens Terminal.app on macOS through AppleScript, which receives the shell command as an argument.
- */
+/** AppleScript opens Terminal.app, and receives the shell command as an argument. */
 const MACOS_TERMINALS: Readonly<Record<string, TerminalArguments>> = {
   osascript: (_title, command) => [
     ...["-e", "on run argv", "-e", 'tell application "Terminal" to do script (item 1 of argv)'],
@@ -51,7 +49,6 @@ cat "$said" >&2; rm "$said"; exit $code`;
 
 const NO_WINDOWS_HINT = "Use troupe attach and troupe logs -f in any terminal.";
 
-/** Quotes `words` and joins them into one command line for a POSIX shell. */
 function posixLine(words: readonly string[]): string {
   return words.map((word) => quote(word, "posix")).join(" ");
 }
@@ -114,11 +111,7 @@ async function openOnDesktop(
   for (const ended of ends) checkExitCode(program, ended);
 }
 
-/**
- * Checks the result of running `program`.
- *
- * @throws ConsoleError if the program is missing or exited with an error
- */
+/** @throws ConsoleError if the program is missing or exited with an error */
 function checkExitCode(program: string, { code, stderr }: ExecResult): void {
   if (code === 0) return;
   const why = code === undefined ? "the program was not found" : `exit code ${code}`;
@@ -157,10 +150,7 @@ export function tmuxCommands(
   return [...windows, ["set-option", "-t", `=${name}:`, SESSION_MARKER, "1"]];
 }
 
-/**
- * The tmux option that marks the sessions that troupe created, so that a user's session with the
- * same name is never closed.
- */
+/** Marks troupe's tmux sessions, so that a user's session of the same name is never closed. */
 const SESSION_MARKER = "@troupe";
 
 /**
@@ -180,19 +170,13 @@ export async function freeSession(io: Io, name: string): Promise<void> {
   );
 }
 
-/**
- * Closes the tmux session that troupe created for the cluster `name`, and returns whether there was
- * one.
- */
+/** Closes only a tmux session that troupe created, and returns whether there was one. */
 export async function closeWindows(io: Io, name: string): Promise<boolean> {
   return await tmuxSucceeds(io, "show-options", "-t", `=${name}:`, "-v", SESSION_MARKER) &&
     await tmuxSucceeds(io, "kill-session", "-t", `=${name}`);
 }
 
-/**
- * Runs tmux with `args` and returns whether it succeeded. Returns false if tmux is missing or Deno
- * denies running it.
- */
+/** Also returns false if tmux is missing or Deno denies running it. */
 async function tmuxSucceeds(io: Io, ...args: readonly string[]): Promise<boolean> {
   try {
     return (await io.exec("tmux", args, false)).code === 0;

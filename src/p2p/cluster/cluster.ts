@@ -40,10 +40,7 @@ import { describeRecordProblem } from "./voters/voter_outlook.ts";
 import { machineNameOf } from "./targets.ts";
 import { agreement } from "./events/view.ts";
 
-/**
- * The supervisor's restart limit per peer and minute. It is high because users inject crashes on
- * purpose.
- */
+/** The limit is high because users inject crashes on purpose. */
 const MAX_RESTARTS_PER_PEER_PER_MINUTE = 60;
 
 /** A cluster that runs in this process, on threads or in simulation. */
@@ -67,10 +64,6 @@ export class LocalCluster implements Cluster {
     if (options.onEvent !== undefined) cluster.events.on("*", options.onEvent);
   }
 
-  /**
-   * Locks the cluster's folders, starts the actor system and the peers, and joins the network if
-   * one is configured.
-   */
   async start(): Promise<void> {
     const { backend, network, faultAgent, specs, options: { seed } } = this.#cluster;
     backend.lockFolders();
@@ -176,11 +169,7 @@ export class LocalCluster implements Cluster {
     return new NamedPeer(this.resolve(peer), this.#cluster);
   }
 
-  /**
-   * Returns the ID of the peer that `target` refers to.
-   *
-   * @throws InvalidOptionError if there is no such peer
-   */
+  /** @throws InvalidOptionError if there is no such peer */
   protected resolve(target: Target): string {
     return this.#cluster.resolve(target);
   }
@@ -190,10 +179,7 @@ export class LocalCluster implements Cluster {
     return untilAgreed(this.#cluster, agreement, options, () => this.#whyNoTracker());
   }
 
-  /**
-   * Returns messages that explain why no tracker (leader) is elected. Either too few voters are
-   * available, or some voters cannot read or write their votes on disk.
-   */
+  /** Either too few voters are available, or some cannot read or write their votes on disk. */
   async #whyNoTracker(): Promise<readonly string[]> {
     const { recordProblems } = this.#cluster.events;
     const isLost = recordProblems.some(({ why }) => why === "lost");
@@ -257,9 +243,7 @@ export class LocalCluster implements Cluster {
     await this.#controlsOf(id).stop(id);
   }
 
-  /**
-   * Returns the controls that crash, stop and restart peer `id`, which may run on another machine.
-   */
+  /** The peer `id` may run on another machine. */
   #controlsOf(id: string): PeerControls {
     const { faultAgent } = this.#cluster;
     const machine = this.#cluster.machineOf(id);
@@ -289,9 +273,6 @@ export class LocalCluster implements Cluster {
     await this.#networkLifecycle?.leave();
   }
 
-  /**
-   * Leaves the network, ends all injected faults, stops the actor system and releases the folders.
-   */
   async #close(): Promise<void> {
     const { network, waits, ending, lifecycle, faults, backend, events } = this.#cluster;
     const joining = this.#networkLifecycle;

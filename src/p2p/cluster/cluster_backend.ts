@@ -8,7 +8,6 @@ import type { FaultEffects } from "../../actors/runtime/core/faults/effects.ts";
 import type { ActorSystem } from "../../actors/runtime/mod.ts";
 import type { CrashKind } from "./api.ts";
 
-/** The options for starting a cluster's actor system. */
 export interface SystemOpenOptions {
   readonly root: ActorDefinition<void, Protocol>;
   readonly seed: string | number | undefined;
@@ -24,10 +23,7 @@ export interface PeerFolders {
   /** The download folder of the previous network, if the machine has switched networks. */
   readonly formerDownloads?: string;
   readonly state: string;
-  /**
-   * The folder in which the peer caches the manifests (lists of content hashes) of its shared
-   * files. Default: the `state` folder.
-   */
+  /** Caches the manifests (content hashes) of the shared files. Default: `state`. */
   readonly manifests?: string;
   readonly log: string;
 }
@@ -44,7 +40,6 @@ export interface NetworkFolders {
   readonly former?: string;
 }
 
-/** The peer that a backend is asked to crash. */
 export interface CrashTarget {
   readonly id: string;
   readonly node: NodeId;
@@ -60,10 +55,7 @@ export interface CrashTarget {
 export interface ClusterBackend {
   /** The folder that holds the files of this run of the cluster, such as peer state. */
   readonly root: string;
-  /**
-   * The actor definition that each peer runs. It may refer to a module that the peer's thread
-   * loads.
-   */
+  /** May refer to a module that the peer's thread loads. */
   readonly peer: ActorDefinition<never, Protocol>;
   /** Whether shared folders are watched by default. */
   readonly watches: boolean;
@@ -72,10 +64,7 @@ export interface ClusterBackend {
   open(opening: SystemOpenOptions): Promise<ActorSystem>;
   /** Selects the folders for the peers' votes and downloads, before any peer starts. */
   useNetworkFolders(folders: NetworkFolders): void;
-  /**
-   * Returns the IDs of leftover peers. Such a peer has state in the cluster's folder from an
-   * earlier run, but is not part of the current run.
-   */
+  /** Returns the peers that have state from an earlier run, but are not part of this run. */
   formerPeers(): readonly string[];
   paths(peer: string): PeerFolders;
   /** Creates any missing folders of a peer, and returns the disk that holds them. */
@@ -85,7 +74,6 @@ export interface ClusterBackend {
    * each peer has its own disk. The peer's folders must exist.
    */
   sharedReservations(peer: string): SharedReservations | undefined;
-  /** Appends `event` to the log of `peer`. */
   log(peer: string, event: SystemEvent): void;
   /** Returns the wall-clock time in milliseconds since 1970, or undefined in simulation. */
   wallTime(): number | undefined;
@@ -96,25 +84,13 @@ export interface ClusterBackend {
    * passed.
    */
   at(time: number, fn: () => void): Disposable;
-  /**
-   * Records whether the cluster has any event listeners. The simulation keeps virtual time running
-   * while there are listeners.
-   */
+  /** The simulation keeps virtual time running while the cluster has event listeners. */
   setHasListeners(is: boolean): void;
-  /**
-   * Waits for the promise `work` and returns its result. In simulation, virtual time advances
-   * during the wait. `what` is a description of the work for error messages.
-   */
+  /** In simulation, virtual time advances meanwhile. `what` describes the work in errors. */
   wait<T>(what: string, work: Promise<T>): Promise<T>;
-  /**
-   * Crashes a peer. If `how` is `"hang"`, the peer blocks instead, and the returned function
-   * unblocks it.
-   */
+  /** If `how` is `"hang"`, the peer blocks instead, and the returned function unblocks it. */
   crashPeer(victim: CrashTarget, how: CrashKind): (() => void) | undefined;
-  /**
-   * Applies injected faults to threads, disks and links. Its methods identify a thread by the ID of
-   * the peer that runs on it.
-   */
+  /** Its methods identify a thread by the ID of the peer that runs on it. */
   readonly effects: FaultEffects;
   close(): void;
 }

@@ -39,10 +39,7 @@ export class ClusterContext {
   readonly peers: readonly string[];
   readonly options: ClusterSettings;
   readonly backend: ClusterBackend;
-  /**
-   * The connection to other machines. This field and `faultAgent` are both undefined if the cluster
-   * has no network.
-   */
+  /** This field and `faultAgent` are both undefined if the cluster has no network. */
   readonly network: ClusterNetwork | undefined;
   readonly faultAgent: FaultAgent | undefined;
   readonly events: ClusterEvents;
@@ -52,10 +49,7 @@ export class ClusterContext {
   readonly electorate: VoterSetEditor = new VoterSetEditor(this);
   /** Aborted when the cluster closes or its root supervisor exits. */
   readonly ending: AbortController = new AbortController();
-  /**
-   * Tracks the calls that are waiting for a tracker (leader) to be elected, and rejects them when
-   * the cluster stops.
-   */
+  /** The calls that wait for a tracker. They are rejected when the cluster stops. */
   readonly waits: Lifetime = new Lifetime(this.ending);
   /** The number of downloads requested so far, used to generate transfer IDs. */
   transferCount = 0;
@@ -85,10 +79,7 @@ export class ClusterContext {
     return this.registry.via<SupervisorProtocol>(ROOT_NAME);
   }
 
-  /**
-   * Returns a ref that addresses the peer `id` by its registered name, so the ref survives
-   * restarts.
-   */
+  /** Addresses the peer by its registered name, so the ref survives restarts. */
   peer(id: string): NameRef<PeerProtocol> {
     return this.registry.via<PeerProtocol>(peerName(id));
   }
@@ -109,20 +100,12 @@ export class ClusterContext {
     return this.events.view.get(id)?.machine;
   }
 
-  /**
-   * Returns the ID of the local or remote peer that `target` refers to.
-   *
-   * @throws InvalidOptionError if there is no such peer
-   */
+  /** @throws InvalidOptionError if there is no such local or remote peer */
   resolve(target: Target): string {
     return resolveTarget(target, this.events.view);
   }
 
-  /**
-   * Returns the ID of the local peer that `target` refers to.
-   *
-   * @throws InvalidOptionError if the peer does not exist or runs on another machine
-   */
+  /** @throws InvalidOptionError if the peer does not exist or runs on another machine */
   resolveOwn(target: Target): string {
     const id = this.resolve(target);
     const machine = this.machineOf(id);
@@ -155,14 +138,10 @@ export class ClusterContext {
   }
 }
 
-/** Options for waiting until a tracker is elected. */
 export interface TrackerWaitOptions {
   /** The time limit in milliseconds. Default: 10,000. */
   readonly timeout?: number;
-  /**
-   * Wait for a tracker (leader) whose epoch (election term) is greater than this number. Default:
-   * 0.
-   */
+  /** Wait for a tracker whose epoch is greater than this number. Default: 0. */
   readonly above?: number;
   readonly signal?: AbortSignal;
 }
@@ -238,18 +217,11 @@ class ClusterEvents {
     return this.#view;
   }
 
-  /**
-   * The problems that this machine's peers currently have with storing their votes on disk, sorted
-   * by peer.
-   */
+  /** The current problems of this machine's peers with storing votes, sorted by peer. */
   get recordProblems(): readonly VoteRecordProblem[] {
     return [...this.#recordProblems.values()].sort((a, b) => compareNatural(a.peer, b.peer));
   }
 
-  /**
-   * Applies `event` to the tracked state of the peers, writes it to the logs of the affected peers,
-   * and calls the listeners.
-   */
   publish(event: SystemEvent): void {
     trackRecordProblem(this.#recordProblems, event);
     this.#view = applyEvent(this.#view, event);
@@ -257,21 +229,16 @@ class ClusterEvents {
     this.#listeners.emit(event);
   }
 
-  /**
-   * Calls `fn` for each event of `kind`, or for all events if `kind` is `"*"`, until the result is
-   * disposed or `signal` is aborted.
-   */
+  /** `kind` can be `"*"`. Stops when the result is disposed of or `signal` is aborted. */
   on(kind: string, fn: (event: SystemEvent) => void, signal?: AbortSignal): Disposable {
     return this.#listeners.add(kind, fn, signal);
   }
 
-  /** Removes all listeners. */
   clear(): void {
     this.#listeners.clear();
   }
 }
 
-/** Returns the peers whose logs should contain the event. */
 function peersToLog({ kind, data: { peer, peers } }: SystemEvent): readonly string[] {
   if (typeof peer === "string") return [peer];
   return kind.startsWith("fault.") && Array.isArray(peers) ? peers : [];

@@ -35,10 +35,7 @@ export interface EventFacts {
   readonly file: string;
   /** The reason code from the event's `why` field, converted to readable text. */
   readonly why: string | undefined;
-  /**
-   * If the event reports that a peer cannot read or write its votes on disk, a description of the
-   * problem and of how to fix it.
-   */
+  /** Set if a peer cannot read or write its votes on disk: the problem, and how to fix it. */
   readonly recordProblem: string | undefined;
   /**
    * For an event that reports the end of an injected fault, the description of that fault, such as
@@ -81,23 +78,16 @@ export function factsOf({ kind, data, name }: DescribableEvent, fault?: string):
   };
 }
 
-/** Returns `: <reason>`, or an empty string if `reason` is undefined. */
 export function reasonSuffix(reason: string | undefined): string {
   return reason === undefined ? "" : `: ${reason}`;
 }
 
-/**
- * Converts a single value or an array to an array of printable strings. A missing value becomes an
- * empty array.
- */
+/** Accepts a single value or an array. A missing value becomes an empty array. */
 function listOf(value: unknown): string[] {
   return [value ?? []].flat().map((one) => printable(String(one)));
 }
 
-/**
- * Converts a string, an error or an exit reason to printable text. Returns undefined for other
- * values.
- */
+/** Returns undefined unless `value` is a string, an error or an exit reason. */
 function textOf(value: unknown): string | undefined {
   if (typeof value === "string") return printable(value);
   if (isError(value)) return printable(value.message);
@@ -131,9 +121,7 @@ function reasonText(reason: { readonly kind: unknown; readonly [key: string]: un
   }
 }
 
-/**
- * Returns `value` as the details of a recorded fault, or an empty object if it is not an object.
- */
+/** Returns an empty object if `value` is not an object. */
 export function detailsIn(value: unknown): Data {
   return typeof value === "object" && value !== null ? value as Data : {};
 }
@@ -169,10 +157,7 @@ export function durationSuffix(ms: number | undefined): string {
 const DURATION_DETAILS = detailsOfType("ms", "shift");
 const FRACTION_DETAILS = detailsOfType("part");
 
-/**
- * Formats one parameter of a fault, such as `loss 10 %`. Returns undefined if the parameter is
- * unset or has its default value.
- */
+/** Returns text such as `loss 10 %`, or undefined for an unset or default value. */
 function detailText(name: string, value: unknown): string | undefined {
   if (value === undefined || value === false || value === "terminate") return undefined;
   if (name === "both") return "in both directions";

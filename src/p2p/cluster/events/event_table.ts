@@ -30,7 +30,6 @@ type EventGroup =
   | "Faults"
   | "The lab";
 
-/** The event definitions under each heading of docs/events.md. */
 export const EVENT_GROUPS: Readonly<Record<EventGroup, Rows>> = {
   "Runtime": RUNTIME,
   "Machines": MACHINES,
@@ -41,7 +40,6 @@ export const EVENT_GROUPS: Readonly<Record<EventGroup, Rows>> = {
   "The lab": LAB,
 };
 
-/** Every kind of event. */
 export const EVENTS: ReadonlyMap<string, EventRow> = new Map(
   Object.values(EVENT_GROUPS).flatMap((rows) => Object.entries(rows)),
 );

@@ -22,7 +22,6 @@ type StepRows = {
   >;
 };
 
-/** The maximum number of voters that a message lists by name. */
 const MAX_NAMED_VOTERS = 7;
 
 const ELECTION_STEPS: StepRows = {
@@ -249,10 +248,7 @@ const ELECTION_STEPS: StepRows = {
   "election.stop": { fields: {}, when: "A peer stops taking part in elections." },
 };
 
-/**
- * All `election.*` events: those of the election state machine, and those of the actor that runs
- * it.
- */
+/** The events of the election state machine, and those of the actor that runs it. */
 export const ELECTIONS: Rows = {
   ...ELECTION_STEPS,
   "election.disk": {

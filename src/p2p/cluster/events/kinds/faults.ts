@@ -44,7 +44,6 @@ function faultRow(verb: FaultVerb): [kind: string, EventRow][] {
   }]];
 }
 
-/** The `fault.*` events, which a cluster emits when a fault is injected or undone. */
 export const FAULTS: Rows = {
   ...Object.fromEntries(FAULT_VERBS.flatMap(faultRow)),
   "fault.undone": {

@@ -5,7 +5,6 @@ import { reasonSuffix } from "../event_facts.ts";
 import { neededVoterText, REPAIR_COMMAND } from "../../voters/voter_outlook.ts";
 import type { Rows } from "../event_row.ts";
 
-/** The events of a cluster that belongs to a network of several machines. */
 export const MACHINES: Rows = {
   "gateway.up": {
     fields: { key: "text", addresses: "list" },

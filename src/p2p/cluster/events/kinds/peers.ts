@@ -7,7 +7,6 @@ import { type Fields, headlineIfTracker, type Rows } from "../event_row.ts";
 
 const DOWNLOAD: Fields = { id: "text", name: "text", fileId: "text" };
 
-/** The events of peers, the file index and downloads. */
 export const PEERS: Rows = {
   "peer.up": {
     fields: { incarnation: "number" },
