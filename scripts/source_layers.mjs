@@ -39,8 +39,6 @@ export const LAYERS = [
  * @param {string} path
  */
 export function findLayer(path) {
-  // The core and the registry need the conventions for addressing a key.
-  if (path.startsWith("src/actors/keyed/keys.")) return "src/actors";
   return LAYERS.flat().filter((layer) => path.startsWith(`${layer}/`))
     .sort((a, b) => b.length - a.length)[0];
 }

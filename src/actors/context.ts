@@ -11,9 +11,9 @@ import type { Methods } from "./protocol.ts";
 import type { Random } from "./random.ts";
 import type { ActorRef, AnyRef } from "./ref.ts";
 import type { Channel } from "./cell/channel.ts";
-import type { Entries } from "./durable/entries.ts";
-import type { Job, JobSpec } from "./durable/jobs/job.ts";
-import type { State } from "./durable/key_state.ts";
+import type { Entries } from "./entries.ts";
+import type { Job, JobSpec } from "./job.ts";
+import type { State } from "./state.ts";
 import type { Store } from "./store.ts";
 
 /**

@@ -12,8 +12,8 @@ import type { ActorId, NodeId } from "../ids.ts";
 import type { CallOptions } from "../options.ts";
 import type { AnyRef } from "../ref.ts";
 import type { Sender } from "../refs/make_ref.ts";
-import type { KeyEntrance } from "../keyed/keys.ts";
-import type { Shedder } from "../overload/shedder.ts";
+import type { KeyEntrance } from "../key_protocol/routing.ts";
+import type { LoadShedding } from "./load_shedding.ts";
 import type { Request } from "./request.ts";
 import type { BlockingWork } from "./request_runner.ts";
 
@@ -57,7 +57,7 @@ export interface CellHost {
     readonly contexts: AsyncContexts;
     readonly marks: AsyncMarks<BlockingWork> | undefined;
     readonly entrances: ReadonlyMap<ActorId, KeyEntrance>;
-    readonly shedder: Shedder;
+    readonly shedder: LoadShedding;
     /** The time until which a system that shuts down may wait for queued work. */
     readonly drainDeadline: number;
     post(to: NodeId, envelope: Envelope): void;

@@ -4,7 +4,7 @@ import type { ActorContext } from "../context.ts";
 import { InvalidOptionError } from "../errors.ts";
 import type { ActorCell } from "./actor_cell.ts";
 import type { Request } from "./request.ts";
-import type { SentMessage } from "../durable/records.ts";
+import type { SentMessage } from "../key_protocol/messages.ts";
 
 /** Called without an argument after a save, or with the reason why the changes are not saved. */
 export type SaveListener = (error?: unknown) => void;

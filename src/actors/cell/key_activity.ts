@@ -5,7 +5,7 @@ import type { CellHost } from "./cell_host.ts";
 import type { RetireEnvelope } from "../codec/envelope.ts";
 import { KILLED, SHUTDOWN } from "../exit_reason.ts";
 import { type ActorId, nodeOf } from "../ids.ts";
-import type { KeyReport, KeyRoute } from "../keyed/keys.ts";
+import type { KeyReport, KeyRoute } from "../key_protocol/routing.ts";
 import type { Request } from "./request.ts";
 
 /** A method or callback that blocks the mailbox for this long is reported. */

@@ -4,8 +4,8 @@ import { decode } from "./decode.ts";
 import { encode } from "./encode.ts";
 import { type ExitReason, toError } from "../exit_reason.ts";
 import type { ActorId } from "../ids.ts";
-import { isStateMethod } from "../durable/protocol.ts";
-import type { KeyReport } from "../keyed/keys.ts";
+import { isStateMethod } from "../key_protocol/storage.ts";
+import type { KeyReport } from "../key_protocol/routing.ts";
 import type { Sender } from "../refs/make_ref.ts";
 
 /** A request that waits for a reply. */

@@ -3,7 +3,7 @@
 import { storedKeys } from "../observer/stored_keys.ts";
 import { InvalidOptionError, type Registry, toError } from "../mod.ts";
 import type { KeysReply, KeysRequest, ProgramInfo } from "../observer/protocol.ts";
-import { ROUTER_META } from "../keyed/keys.ts";
+import { ROUTER_META } from "../key_protocol/routing.ts";
 import type { Params } from "./connection.ts";
 import { UsageError } from "./errors.ts";
 import { checkParams } from "./params.ts";

@@ -4,12 +4,12 @@ import type {
   Commit,
   EntryChange,
   EntryRange,
-  SentMessage,
   StoredEntry,
   StoredId,
   StoredOutcome,
   StoredValue,
 } from "./records.ts";
+import type { SentMessage } from "../key_protocol/messages.ts";
 
 /** The changes to one collection. A value of null deletes its entry. */
 export interface Overlay {

@@ -8,12 +8,14 @@ import { NoProcError, TransactionError } from "../errors.ts";
 import { IDEMPOTENT_SUFFIX, SENT_SUFFIX } from "../refs/call_kinds.ts";
 import { Changes } from "./changes.ts";
 import { ClosingStreams } from "./closing_streams.ts";
-import { Collection, type Entries } from "./entries.ts";
+import { Collection } from "./entries.ts";
+import type { Entries } from "../entries.ts";
 import { ExactlyOnce, refuseOnce } from "./exactly_once.ts";
-import type { Job, JobSpec } from "./jobs/job.ts";
+import type { Job, JobSpec } from "../job.ts";
 import { KeyJobs } from "./jobs/key_jobs.ts";
 import type { JobRecord } from "./jobs/stored_jobs.ts";
-import { KeyState, type State } from "./key_state.ts";
+import { KeyState } from "./key_state.ts";
+import type { State } from "../state.ts";
 import {
   ALARM_METHOD,
   type Delivery,
@@ -23,8 +25,8 @@ import {
   type JobSuspicion,
   RUN_JOBS_METHOD,
   type StateHome,
-} from "./protocol.ts";
-import type { SentMessage } from "./records.ts";
+} from "../key_protocol/storage.ts";
+import type { SentMessage } from "../key_protocol/messages.ts";
 import { SavedData } from "./saved_data.ts";
 import type { Transaction } from "./transaction.ts";
 import { Transactions } from "./transactions.ts";

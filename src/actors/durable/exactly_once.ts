@@ -8,7 +8,7 @@ import { checkIdempotencyKey } from "../validate.ts";
 import { Changes } from "./changes.ts";
 import { OutcomeLookups } from "./outcome_lookups.ts";
 import { encodeRefusal, encodeResult, hashCall, replay } from "./outcomes.ts";
-import type { Delivery } from "./protocol.ts";
+import type { Delivery } from "../key_protocol/storage.ts";
 import { MAX_TIME } from "./records.ts";
 import type { Transaction } from "./transaction.ts";
 import type { Transactions } from "./transactions.ts";

@@ -2,48 +2,17 @@
 
 import { toJson } from "../codec/json.ts";
 import { NoProcError, refuse, TransactionError } from "../errors.ts";
-import type { Store } from "../store.ts";
+import type { State } from "../state.ts";
 import { checkKeys, checkNumber } from "../validate.ts";
 import { Changes, type Value } from "./changes.ts";
-import type { AlarmReply } from "./protocol.ts";
-import { MAX_TIME, MAX_VALUE_MIB } from "./records.ts";
+import type { AlarmReply } from "../key_protocol/storage.ts";
+import { MAX_TIME } from "./records.ts";
+import { MAX_VALUE_MIB } from "../key_protocol/messages.ts";
 import { parseValue } from "./saved_data.ts";
 import { USE_ASSIGNMENT } from "./transaction.ts";
 import type { Transactions } from "./transactions.ts";
 
 const ALARM_RANGE = { unit: "milliseconds since the Unix epoch", from: 0, to: MAX_TIME } as const;
-
-/**
- * The durable value and alarm of one key of a `keyed()` child. Open it with `ctx.state()`.
- *
- * Assignments are saved together when the method returns, and the caller gets its reply after that.
- * If the method throws, nothing changes. Code outside a transaction reads the saved data, and its
- * assignments throw a `TransactionError`. Invalid values throw an `InvalidOptionError`.
- */
-export interface State<T> extends Store<T> {
-  /** JSON of at most 4 MiB. The value is deeply frozen, so assign a new value to change it. */
-  value: T;
-  /**
-   * The time of the alarm on `ctx.clock.wall()`, rounded up to a millisecond, or null. The alarm
-   * stays set while its handler runs.
-   */
-  alarm: number | null;
-  /** Removes the value, the alarm and all entries, as part of the transaction. */
-  clear(): void;
-  /**
-   * Saves `value` and the alarm at once, even if the method fails later, with the guarantees of
-   * {@linkcode Store.set}. Overlapping calls may share one write.
-   *
-   * @param options `alarm` is the new alarm. Default: the alarm is kept.
-   * @throws InvalidOptionError if `alarm` or `value` is invalid. Nothing is written.
-   * @throws TransactionError after another change in the same transaction, in a sent or idempotent
-   * call, and outside the transactions of an actor that has used assignment
-   * @throws StoreError if the write fails. The actor then crashes, even if it catches the error.
-   */
-  set(value: T, options?: { readonly alarm?: number | null | undefined }): Promise<void>;
-  /** Like `clear()`, but saves at once. Fails like `set()`. */
-  delete(): Promise<void>;
-}
 
 export class KeyState {
   onAlarm: (() => unknown) | undefined;

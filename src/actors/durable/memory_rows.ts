@@ -6,13 +6,13 @@ import {
   type Commit,
   type EntryRange,
   MAX_READ_BYTES,
-  type SentMessage,
   type StateRow,
   type StoredEntry,
   type StoredMessage,
   type StoredOutcome,
   type Suspicion,
 } from "./records.ts";
+import type { SentMessage } from "../key_protocol/messages.ts";
 import {
   compareKeys,
   type KeyAlarm,

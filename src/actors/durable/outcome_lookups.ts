@@ -1,7 +1,7 @@
 // Finds the outcomes of one key's earlier idempotent calls, whether they are saved or not.
 
 import { IdFilter } from "./id_filter.ts";
-import { OUTCOME_IDS_METHOD, OUTCOME_METHOD } from "./protocol.ts";
+import { OUTCOME_IDS_METHOD, OUTCOME_METHOD } from "../key_protocol/storage.ts";
 import type { StoredOutcome } from "./records.ts";
 import type { SavedData } from "./saved_data.ts";
 import type { Transaction } from "./transaction.ts";

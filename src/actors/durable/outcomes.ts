@@ -4,7 +4,7 @@ import { decodeError, encodeError } from "../codec/error_codec.ts";
 import { toJson } from "../codec/json.ts";
 import type { Hashing } from "../context.ts";
 import { refuse, RefusedError, show } from "../errors.ts";
-import { MAX_VALUE_MIB } from "./records.ts";
+import { MAX_VALUE_MIB } from "../key_protocol/messages.ts";
 
 interface Outcome {
   /** The result of {@linkcode hashCall}. */

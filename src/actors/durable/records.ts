@@ -1,7 +1,6 @@
 // What is stored for a durable key, and the changes that one commit makes.
 
-/** The size limit of a value, an entry, a message and an outcome. */
-export const MAX_VALUE_MIB = 4;
+import type { SentMessage } from "../key_protocol/messages.ts";
 
 /** The latest time of a `Date`, in milliseconds since the Unix epoch. */
 export const MAX_TIME = 8.64e15;
@@ -38,28 +37,6 @@ export interface EntryRange {
   readonly to: StoredId;
   readonly reverse: boolean;
   readonly limit: number;
-}
-
-/** The call that a sent message makes. */
-export interface MessageBody {
-  readonly method: string;
-  readonly args: readonly unknown[];
-  readonly meta?: Readonly<Record<string, string>> | undefined;
-  readonly idempotencyKey?: string | undefined;
-  /** Set for a failed job. While the message is delayed, it is marked as failed instead of run. */
-  readonly failure?: Pick<MessageProgress, "attempts" | "error"> | undefined;
-}
-
-/** A message to `key` of the `keyed()` child `name`. */
-export interface SentMessage {
-  readonly name: string;
-  readonly key: string;
-  /** A {@linkcode MessageBody} as JSON of at most 4 MiB. */
-  readonly body: string;
-  /** The queued messages of a key run in order. Each delayed message runs on its own. */
-  readonly status: "queued" | "delayed";
-  /** The time of sending plus the delay, as an integer of milliseconds since the Unix epoch. */
-  readonly due: number;
 }
 
 /** The part of a stored message that its attempts change. */

@@ -11,7 +11,7 @@ import { NO_BUFFERS } from "../codec/transfer.ts";
 import { NoProcError, StoreError } from "../errors.ts";
 import { errorReason, toError } from "../exit_reason.ts";
 import type { Changes, Value } from "./changes.ts";
-import { LOAD_METHOD, SAVE_METHOD, type StateHome, WARN_METHOD } from "./protocol.ts";
+import { LOAD_METHOD, SAVE_METHOD, type StateHome, WARN_METHOD } from "../key_protocol/storage.ts";
 import { type Commit, measureCommit, type StateRow } from "./records.ts";
 
 const KEEPER_CALL = { name: "storage", timeout: Infinity, background: true } as const;

@@ -6,13 +6,13 @@ import type {
   Commit,
   EntryRange,
   MessageProgress,
-  SentMessage,
   StateRow,
   StoredEntry,
   StoredMessage,
   StoredOutcome,
   Suspicion,
 } from "./records.ts";
+import type { SentMessage } from "../key_protocol/messages.ts";
 import type { DurableStatus } from "./status.ts";
 
 /** A key's alarm, and a position in the order of alarms. */

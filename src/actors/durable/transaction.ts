@@ -5,8 +5,8 @@ import { markAfterExit, offAbort, onAbort, suppressUnhandled } from "../cell/lif
 import type { Request } from "../cell/request.ts";
 import { TransactionError } from "../errors.ts";
 import { Changes } from "./changes.ts";
-import { TARGET_METHOD } from "./protocol.ts";
-import type { SentMessage } from "./records.ts";
+import { TARGET_METHOD } from "../key_protocol/storage.ts";
+import type { SentMessage } from "../key_protocol/messages.ts";
 import type { SavedData } from "./saved_data.ts";
 
 const MAX_CHANGES = 25_000;

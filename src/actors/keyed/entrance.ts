@@ -15,8 +15,8 @@ import {
 import { MaxActiveError } from "../supervision/errors.ts";
 import { OverloadedError } from "../overload/errors.ts";
 import type { Done } from "./keyed_actor.ts";
-import { KEY_META, type KeyEntrance } from "./keys.ts";
-import { isTimeout } from "../overload/shedder.ts";
+import { KEY_META } from "../key_protocol/routing.ts";
+import { isTimeout, shedderOf, type ShedEntrance } from "../overload/shedder.ts";
 import { Surge, SURGE_MESSAGES } from "../overload/surge.ts";
 import type { Trouble } from "./trouble.ts";
 
@@ -38,7 +38,7 @@ export interface EntranceOptions {
   readonly findActor?: (key: string) => ActorId | undefined;
 }
 
-export class Entrance implements KeyEntrance {
+export class Entrance implements ShedEntrance {
   readonly name: string;
   readonly trouble: Trouble;
   surge: Surge | undefined;
@@ -60,14 +60,14 @@ export class Entrance implements KeyEntrance {
   /** Keeps `request` open until it is passed to `done`. The proxy must return the result. */
   defer(request: Request): symbol {
     if (request.replyTo === undefined) this.#tells++;
-    const { cell, node: { base, host } } = this.#inside;
+    const { cell, node } = this.#inside;
     if (this.surge === undefined && this.#countOpen() >= SURGE_MESSAGES) {
       this.surge = new Surge(
         this.#countOpen.bind(this),
         this.#options.interleaving,
-        host.clock.now(),
+        node.host.clock.now(),
       );
-      base.shedder.sampleLater();
+      shedderOf(node).sampleLater();
     }
     this.surge?.routed(request.meta[KEY_META] as string);
     return cell.work.defer(request);
@@ -103,7 +103,7 @@ export class Entrance implements KeyEntrance {
     else if (error instanceof AskTimeoutError && error.delivered !== "yes") this.trouble.timedOut++;
     else if (error instanceof OverloadedError && error.delivered !== "yes") {
       this.countShed();
-      this.#inside.node.base.shedder.pause(`${this.name}/${meta[KEY_META]}`, request);
+      shedderOf(this.#inside.node).pause(`${this.name}/${meta[KEY_META]}`, request);
     }
   }
 

@@ -1,7 +1,7 @@
 // `keyed()`: the specification of a child that runs an actor for each key.
 
-import type { KeeperLink } from "../durable/protocol.ts";
-import { ROUTER_META } from "./keys.ts";
+import type { KeeperLink } from "../key_protocol/storage.ts";
+import { ROUTER_META } from "../key_protocol/routing.ts";
 import {
   type ActorDefinition,
   DEFAULT_ASK_TIMEOUT,

@@ -5,9 +5,15 @@ import type { Request } from "../cell/request.ts";
 import { settledWithin } from "../clock.ts";
 import { encodeArgs } from "../codec/encode.ts";
 import type { AskEnvelope } from "../codec/envelope.ts";
-import { ALARM_METHOD, isStateMethod, RUN_JOBS_METHOD } from "../durable/protocol.ts";
+import { ALARM_METHOD, isStateMethod, RUN_JOBS_METHOD } from "../key_protocol/storage.ts";
 import type { Cohort } from "./cohort.ts";
-import { FORWARDED_TELL, KEY_META, type KeyReport, PROBE_METHOD, REPAIR_METHOD } from "./keys.ts";
+import {
+  FORWARDED_TELL,
+  KEY_META,
+  type KeyReport,
+  PROBE_METHOD,
+  REPAIR_METHOD,
+} from "../key_protocol/routing.ts";
 import {
   type ActorId,
   AskTimeoutError,

@@ -4,7 +4,7 @@
 import { type ContextInternals, internalsOf } from "../cell/context_impl.ts";
 import { Request } from "../cell/request.ts";
 import { settledWithin } from "../clock.ts";
-import { FINISH_JOBS_METHOD } from "../durable/protocol.ts";
+import { FINISH_JOBS_METHOD } from "../key_protocol/storage.ts";
 import type { AskEnvelope } from "../codec/envelope.ts";
 import { type Lease, leaseHolds } from "../lease.ts";
 import {
@@ -29,11 +29,11 @@ import {
   type KeyListener,
   type KeyReport,
   type RouterBacklog,
-  STATUS_METHOD,
-} from "./keys.ts";
+} from "../key_protocol/routing.ts";
+import { STATUS_METHOD } from "./status.ts";
 import { Entrance } from "./entrance.ts";
 import { overloadedError } from "../overload/errors.ts";
-import { isTimeout } from "../overload/shedder.ts";
+import { isTimeout, shedderOf } from "../overload/shedder.ts";
 import { StopWindow } from "./stop_window.ts";
 import { Trouble, type TroubleStatus } from "./trouble.ts";
 
@@ -136,7 +136,7 @@ export class KeyRouter implements KeyOwner, KeyListener {
       if (known !== undefined) return known.accept(request, args, done);
       return done(request, undefined, new NoProcError(name, request.method, SHUTDOWN, "no"));
     }
-    if (this.inside.node.base.shedder.sheds(this, "entry", request.method, request.deadline)) {
+    if (shedderOf(this.inside.node).sheds(this, "entry", request.method, request.deadline)) {
       return done(request, undefined, overloadedError(`the storage of ${name}`, request.method));
     }
     if (this.#busyKeys >= maxActive && (known === undefined || known.isLeaving || known.isIdle)) {
@@ -170,11 +170,14 @@ export class KeyRouter implements KeyOwner, KeyListener {
 
   /** With many keys, calls wait for their loads and saves instead of in a mailbox. */
   cancelled(request: Request): void {
-    const { cells, shedder } = this.inside.node.base;
+    const { cells } = this.inside.node.base;
     const keeper = this.settings.keeper && cells.get(this.settings.keeper.id);
     if (keeper === undefined || !isTimeout(request, this.#clock.now())) return;
     const { inbox, work } = keeper;
-    shedder.suspect(this, () => [inbox.size + work.overlapping, work.handled - work.overlapping]);
+    shedderOf(this.inside.node).suspect(
+      this,
+      () => [inbox.size + work.overlapping, work.handled - work.overlapping],
+    );
   }
 
   countKeys(group: KeyGroup): number {

@@ -29,8 +29,8 @@ import {
 } from "../errors.ts";
 import { NOPROC } from "../exit_reason.ts";
 import type { ActorId, NodeId } from "../ids.ts";
-import { PROBE_METHOD } from "../keyed/keys.ts";
-import { rejectAsShed } from "../overload/errors.ts";
+import { PROBE_METHOD } from "../key_protocol/routing.ts";
+import { rejectAsShed } from "../refs/shed_asks.ts";
 import { isOn, labelOf, nodeOf, NOWHERE } from "../ids.ts";
 import { offAbort, onAbort, suppressUnhandled } from "../cell/lifetime.ts";
 import type { NodeBase } from "./node_base.ts";
@@ -39,7 +39,7 @@ import { DEFAULT_ASK_TIMEOUT } from "../options.ts";
 import type { Request } from "../cell/request.ts";
 import { NO_META } from "../cell/request.ts";
 import type { NamedCallOptions, Sender } from "../refs/make_ref.ts";
-import { isStateMethod } from "../durable/protocol.ts";
+import { isStateMethod } from "../key_protocol/storage.ts";
 import { transfersOfCall } from "../codec/transfer.ts";
 
 /** Sends the asks, tells and replies of a node, for its actors and for code outside actors. */

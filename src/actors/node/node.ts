@@ -11,6 +11,7 @@ import { type ExitReason, KILLED } from "../exit_reason.ts";
 import type { Host, NameService } from "../host.ts";
 import { type ActorId, kernelId, type NodeId } from "../ids.ts";
 import { LazyAbortSignal } from "../cell/lifetime.ts";
+import type { NodeFeatures } from "./features.ts";
 import { Linking } from "./linking.ts";
 import type { Sender } from "../refs/make_ref.ts";
 import { MessagesIn } from "./messages_in.ts";
@@ -59,6 +60,7 @@ export class ActorNode {
     id: NodeId,
     host: Host,
     names: NameService,
+    features: NodeFeatures,
     contexts: AsyncContexts = NO_CONTEXTS,
     marks?: AsyncMarks<BlockingWork>,
   ) {
@@ -91,6 +93,7 @@ export class ActorNode {
       id,
       host,
       names,
+      features,
       this.outside,
       (envelope, from) => this.#in.receive(envelope, from),
       contexts,

@@ -8,8 +8,9 @@ import { NOPROC } from "../exit_reason.ts";
 import type { Host, NameService } from "../host.ts";
 import type { ActorId, NodeId } from "../ids.ts";
 import { isOn, nodeOf, NOWHERE } from "../ids.ts";
-import type { KeyEntrance, KeyListener } from "../keyed/keys.ts";
-import { Shedder } from "../overload/shedder.ts";
+import type { KeyEntrance, KeyListener } from "../key_protocol/routing.ts";
+import type { LoadShedding } from "../cell/load_shedding.ts";
+import type { NodeFeatures } from "./features.ts";
 import { RecentExits } from "./recent_exits.ts";
 import type { Sender } from "../refs/make_ref.ts";
 import type { BlockingWork } from "../cell/request_runner.ts";
@@ -38,7 +39,8 @@ export class NodeBase {
   /** The routers of keys on this node, by their actor and their name. */
   readonly routers: Map<ActorId, Map<string, KeyListener>> = new Map();
   readonly entrances: Map<ActorId, KeyEntrance> = new Map();
-  readonly shedder: Shedder = new Shedder(this);
+  readonly features: NodeFeatures;
+  readonly shedder: LoadShedding;
   /** The time at which the system began to shut down. Set only in the main thread. */
   shutdownAt: number | undefined;
   /** The time after which routers deliver no more tells, because the system is shutting down. */
@@ -52,6 +54,7 @@ export class NodeBase {
     id: NodeId,
     host: Host,
     names: NameService,
+    features: NodeFeatures,
     outside: Sender,
     receive: (envelope: Envelope, from: NodeId) => void,
     contexts: AsyncContexts,
@@ -64,6 +67,8 @@ export class NodeBase {
     this.names = names;
     this.outside = outside;
     this.#receive = receive;
+    this.features = features;
+    this.shedder = features.createShedder(this);
   }
 
   /**

@@ -1,6 +1,6 @@
 // Builds the row of a running actor, of a group and of a child that is not running.
 
-import { prefixOf } from "../keyed/keys.ts";
+import { prefixOf } from "../key_protocol/routing.ts";
 import type { ActorTree } from "../runtime/core/inspect.ts";
 import { addUsage, emptyUsage, type MeasuredActor, type Usage } from "../runtime/core/usage.ts";
 import type { Group, Groups } from "./groups.ts";

@@ -1,6 +1,6 @@
 // `storedKeys()`: lists, reads and repairs the stored keys of a running `keyed()` child.
 
-import { REPAIR_METHOD } from "../keyed/keys.ts";
+import { REPAIR_METHOD } from "../key_protocol/routing.ts";
 import {
   InvalidOptionError,
   NoSuchMethodError,
@@ -22,7 +22,7 @@ import {
   UNFINISHED,
 } from "../durable/keeper/stored_keys.ts";
 import { dueOf } from "../durable/jobs/schedule.ts";
-import type { MessageBody } from "../durable/records.ts";
+import type { MessageBody } from "../key_protocol/messages.ts";
 import { platformHashing } from "../runtime/core/platform.ts";
 
 const TIMEOUT_MS = 60_000;

@@ -2,13 +2,14 @@
 // requests to a storage, and the channels to other replicas. A healthy queue has no record here.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
+import type { LoadShedding } from "../cell/load_shedding.ts";
 import { NO_META, type Request } from "../cell/request.ts";
 import type { NodeBase } from "../node/node_base.ts";
 import type { ActorId } from "../ids.ts";
 import type { NamedCallOptions } from "../refs/make_ref.ts";
 import { Congestion, type ReadQueue, WAIT_FRACTION } from "./congestion.ts";
 import { overloadedError } from "./errors.ts";
-import { KEY_META } from "../keyed/keys.ts";
+import { KEY_META, type KeyEntrance } from "../key_protocol/routing.ts";
 import type { Surge } from "./surge.ts";
 
 const SAMPLE_INTERVAL_MS = 100;
@@ -23,8 +24,21 @@ export function isTimeout({ deadline }: Request, now: number): boolean {
   return deadline - now < DEADLINE_DRIFT_MS;
 }
 
-export class Shedder {
+/** The entrance of a `keyed()` child, as the shedder sees it. */
+export interface ShedEntrance extends KeyEntrance {
+  readonly trouble: { timedOut: number };
+  surge: Surge | undefined;
+  countShed(): void;
+}
+
+/** Returns the node's shedder, of which the core knows only a part. */
+export function shedderOf({ base }: { readonly base: NodeBase }): Shedder {
+  return base.shedder as Shedder;
+}
+
+export class Shedder implements LoadShedding {
   readonly #base: NodeBase;
+  readonly #entrances: ReadonlyMap<ActorId, ShedEntrance>;
   readonly #queues = new Map<object, Congestion>();
   /** The keys that have just shed a call, by name. Routing further calls would waste time. */
   readonly #paused = new Map<string, { readonly until: number; readonly deadline: number }>();
@@ -32,6 +46,7 @@ export class Shedder {
 
   constructor(base: NodeBase) {
     this.#base = base;
+    this.#entrances = base.entrances as Map<ActorId, ShedEntrance>;
   }
 
   get isActive(): boolean {
@@ -47,10 +62,9 @@ export class Shedder {
     this.sampleLater();
   }
 
-  /** Called when `request` leaves the mailbox of `cell` because its caller has given up. */
   abandoned(cell: ActorCell, request: Request, wasFirst: boolean): void {
     if (!isForKey(cell, request) || !isTimeout(request, this.#base.host.clock.now())) return;
-    const entrance = this.#base.entrances.get(cell.id);
+    const entrance = this.#entrances.get(cell.id);
     if (entrance !== undefined) entrance.trouble.timedOut++;
     // Otherwise, the call only had a shorter timeout than the calls before it.
     if (!wasFirst) return;
@@ -63,7 +77,6 @@ export class Shedder {
       this.#queues.get(queue)?.sheds(at, deadline - this.#base.host.clock.now()) === true;
   }
 
-  /** Returns the error with which the mailbox of `cell` must reject `request`, if any. */
   checkMailbox(cell: ActorCell, at: "entry" | "exit", request: Request): Error | undefined {
     if (!this.isActive || !isForKey(cell, request)) return undefined;
     const { method, deadline, replyTo, meta, chain } = request;
@@ -86,12 +99,11 @@ export class Shedder {
   }
 
   #findSurge({ id, keyed }: ActorCell): Surge | undefined {
-    for (const [at, { name, surge }] of this.#base.entrances) {
+    for (const [at, { name, surge }] of this.#entrances) {
       if (surge !== undefined && (at === id || name === keyed)) return surge;
     }
   }
 
-  /** Like {@linkcode checkMailbox} for an ask by name, before the cost of sending it. */
   checkAsk(
     to: ActorId,
     method: string,
@@ -100,7 +112,8 @@ export class Shedder {
   ): Error | undefined {
     if (!this.isActive) return undefined;
     const { name = "", meta: { [KEY_META]: key } = NO_META } = options;
-    const { cells, entrances, host: { clock } } = this.#base;
+    const { cells, host: { clock } } = this.#base;
+    const entrances = this.#entrances;
     const cell = key !== undefined && entrances.has(to) ? cells.get(to) : undefined;
     if (cell === undefined || !isSheddable(method)) return undefined;
     const deadline = clock.now() + leftMs;
@@ -120,7 +133,7 @@ export class Shedder {
   }
 
   #reject({ id, name = id }: ActorCell, method: string): Error {
-    this.#base.entrances.get(id)?.countShed();
+    this.#entrances.get(id)?.countShed();
     return overloadedError(name, method);
   }
 
@@ -132,7 +145,7 @@ export class Shedder {
       for (const [queue, state] of this.#queues) if (!state.sample(now)) this.#queues.delete(queue);
       for (const [name, { until }] of this.#paused) if (until <= now) this.#paused.delete(name);
       this.#timer = undefined;
-      for (const [id, entrance] of this.#base.entrances) {
+      for (const [id, entrance] of this.#entrances) {
         if (entrance.surge?.sample(now, this.#base.cells.get(id)?.inbox.size ?? 0)) {
           this.sampleLater();
         } else entrance.surge = undefined;

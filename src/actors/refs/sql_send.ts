@@ -1,7 +1,7 @@
 // Stores a sent message in the application's own SQL transaction.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
-import type { SentMessage } from "../durable/records.ts";
+import type { SentMessage } from "../key_protocol/messages.ts";
 import { NoProcError, NoSuchMethodError, RefusedError, TransactionError } from "../errors.ts";
 import type { NodeBase } from "../node/node_base.ts";
 import type { CallOptions, SqlTransaction } from "../options.ts";

@@ -11,7 +11,7 @@ import {
   NOPROC,
   toError,
 } from "../mod.ts";
-import { prefixOf } from "../keyed/keys.ts";
+import { prefixOf } from "../key_protocol/routing.ts";
 import { warnOnce } from "../validate.ts";
 import { expectingGroup } from "./stash.ts";
 import { GroupTable, matchesQuery, NameTable } from "./tables.ts";

@@ -3,7 +3,7 @@
 import type { Meta, NameQuery } from "../mod.ts";
 import { InvalidOptionError, Refusal, reviveError } from "../mod.ts";
 import { encode } from "../codec/encode.ts";
-import { keyOf, prefixOf } from "../keyed/keys.ts";
+import { keyOf, prefixOf } from "../key_protocol/routing.ts";
 import { checkNumber } from "../validate.ts";
 import type { JoinRecord, NameRecord, NodeClaims, WatchTopic } from "./wire.ts";
 

@@ -21,7 +21,7 @@ import {
 } from "../mod.ts";
 import { decode } from "../codec/decode.ts";
 import { encode } from "../codec/encode.ts";
-import { FIND_KEY_METHOD, keyOf } from "../keyed/keys.ts";
+import { FIND_KEY_METHOD, keyOf } from "../key_protocol/routing.ts";
 import { checkRef, makeRef, type NamedCallOptions, type Sender } from "../refs/make_ref.ts";
 import { makeNameRef, placeholderId } from "../refs/name_refs.ts";
 import { transfersOfCall } from "../codec/transfer.ts";

@@ -1,6 +1,6 @@
 // The messages between the registry actor and the nodes.
 
-import { ROUTER_META } from "../keyed/keys.ts";
+import { ROUTER_META } from "../key_protocol/routing.ts";
 import type { ActorId, ExitReason, Meta, NameQuery, NodeId } from "../mod.ts";
 
 /**

@@ -2,7 +2,8 @@
 
 import type { KeyGroup, KeyRouter } from "../../actors/keyed/router.ts";
 import type { Lease } from "../../actors/lease.ts";
-import type { Commit, MessageBody } from "../../actors/durable/records.ts";
+import type { Commit } from "../../actors/durable/records.ts";
+import type { MessageBody } from "../../actors/key_protocol/messages.ts";
 import type { ServedCall } from "./calls/served_call.ts";
 import type { Phase } from "./decide.ts";
 import type { Term } from "./term.ts";

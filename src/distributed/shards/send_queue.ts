@@ -1,6 +1,6 @@
 // Stores the messages that are sent from outside a transaction, in order, across a replica's terms.
 
-import type { SentMessage } from "../../actors/durable/records.ts";
+import type { SentMessage } from "../../actors/key_protocol/messages.ts";
 import { notOwnerError, type Term } from "./term.ts";
 
 interface Send {

@@ -2,7 +2,7 @@
 
 import { internalsOf } from "../../actors/cell/context_impl.ts";
 import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
-import { ROUTER_META } from "../../actors/keyed/keys.ts";
+import { ROUTER_META } from "../../actors/key_protocol/routing.ts";
 import { ACTOR_ROLES } from "../../actors/meter.ts";
 import { actor, type ActorContext } from "../../actors/mod.ts";
 import { type Forward, proxyActor } from "../../actors/proxy.ts";

@@ -6,12 +6,12 @@ import {
   type Commit,
   type EntryChange,
   MAX_READ_BYTES,
-  type SentMessage,
   type StateRow,
   type StoredMessage,
   type StoredOutcome,
   type Suspicion,
 } from "../../../src/actors/durable/records.ts";
+import type { SentMessage } from "../../../src/actors/key_protocol/messages.ts";
 import { escapeKey, type StateTable, THINNING_FACTOR } from "../../../src/actors/durable/table.ts";
 
 type Table = StateTable;

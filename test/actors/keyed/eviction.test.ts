@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { keyed, supervisor } from "../../../src/actor.ts";
-import { REPAIR_METHOD } from "../../../src/actors/keyed/keys.ts";
+import { REPAIR_METHOD } from "../../../src/actors/key_protocol/routing.ts";
 import { KeyRouter } from "../../../src/actors/keyed/router.ts";
 import { createLease, revokeLease } from "../../../src/actors/lease.ts";
 import { simulate } from "../../../src/testing.ts";

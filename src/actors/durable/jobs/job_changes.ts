@@ -4,7 +4,7 @@ import { TransactionError } from "../../errors.ts";
 import { applyOverlay, type Changes, countEntriesToRead, type Overlay } from "../changes.ts";
 import { mayBeTruncated } from "../entries.ts";
 import { encodeId, idAfter } from "../entry_ids.ts";
-import { JOB_ENTRIES_METHOD } from "../protocol.ts";
+import { JOB_ENTRIES_METHOD } from "../../key_protocol/storage.ts";
 import type { EntryRange, StoredEntry } from "../records.ts";
 import type { SavedData } from "../saved_data.ts";
 import type { Participant } from "../transaction.ts";

@@ -1,7 +1,7 @@
 // Runs the due jobs of one key during a turn, which is a call from the keeper. Because that call is
 // open while any job runs, the key stays active, and the keeper notices a crash.
 
-import type { JobSuspicion } from "../protocol.ts";
+import type { JobSuspicion } from "../../key_protocol/storage.ts";
 import { Attempt } from "./attempt.ts";
 import type { LoadedJob } from "./job_changes.ts";
 import type { KeyJobs } from "./key_jobs.ts";

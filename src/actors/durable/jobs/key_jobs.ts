@@ -8,17 +8,11 @@ import { checkKeys, checkNumber, DELAY_RANGE } from "../../validate.ts";
 import { Changes } from "../changes.ts";
 import { checkName } from "../entries.ts";
 import { encodeId } from "../entry_ids.ts";
-import { MAX_VALUE_MIB } from "../records.ts";
+import { MAX_VALUE_MIB } from "../../key_protocol/messages.ts";
 import type { Transaction } from "../transaction.ts";
 import type { Transactions } from "../transactions.ts";
-import {
-  checkJob,
-  defineMissingJob,
-  type Job,
-  type JobDefinition,
-  type JobSpec,
-  type JobStartOptions,
-} from "./job.ts";
+import { checkJob, defineMissingJob, type JobDefinition } from "./definition.ts";
+import type { Job, JobSpec, JobStartOptions } from "../../job.ts";
 import { JobChanges, type LoadedJob, readJobEntries } from "./job_changes.ts";
 import { JobRunner } from "./job_runner.ts";
 import type { findWakeTime, JobId, Queue, Schedule } from "./schedule.ts";

@@ -1,7 +1,8 @@
 // How the jobs of a key are stored: as entries and one message, under a second name of its child.
 // Releases without jobs never read that name, so they can neither run nor drop a job.
 
-import type { Commit, EntryRange, MessageBody, SentMessage, StoredEntry } from "../records.ts";
+import type { Commit, EntryRange, StoredEntry } from "../records.ts";
+import type { MessageBody, SentMessage } from "../../key_protocol/messages.ts";
 import { encodeId, idAfter } from "../entry_ids.ts";
 import { type JobId, NO_JOBS, type Schedule } from "./schedule.ts";
 

@@ -1,6 +1,6 @@
 // The alarms of one `keyed()` child, as work for a scheduler.
 
-import { ALARM_METHOD, type AlarmReply } from "../protocol.ts";
+import { ALARM_METHOD, type AlarmReply } from "../../key_protocol/storage.ts";
 import type { StateKeeper } from "./keeper.ts";
 import type { Next, Work, WorkSource } from "./scheduler.ts";
 

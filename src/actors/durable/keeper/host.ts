@@ -1,6 +1,6 @@
 // What a keeper needs from the local router or the replica that runs its keys.
 
-import type { MessageBody, SentMessage } from "../records.ts";
+import type { MessageBody, SentMessage } from "../../key_protocol/messages.ts";
 import type { DurableStatus } from "../status.ts";
 import type { StateTable } from "../table.ts";
 

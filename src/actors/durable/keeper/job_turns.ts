@@ -4,7 +4,7 @@ import { NoProcError, StoreError } from "../../errors.ts";
 import { describeReason } from "../../exit_reason.ts";
 import { dueOf, type Schedule } from "../jobs/schedule.ts";
 import { findNewSchedule, parseSchedule, SCHEDULE_ENTRY } from "../jobs/stored_jobs.ts";
-import { type JobSuspicion, RUN_JOBS_METHOD } from "../protocol.ts";
+import { type JobSuspicion, RUN_JOBS_METHOD } from "../../key_protocol/storage.ts";
 import type { Commit, EntryRange, StoredEntry } from "../records.ts";
 import { type JobStatus, MAX_EXAMPLES } from "../status.ts";
 import { FIRST_RETRY_MS, MAX_FATAL_ATTEMPTS, MAX_RETRY_MS } from "../retries.ts";

@@ -14,11 +14,11 @@ import {
   type LoadArgs,
   OUTCOME_IDS_METHOD,
   OUTCOME_METHOD,
-  type SaveArgs,
   TARGET_METHOD,
   WARN_METHOD,
-} from "../protocol.ts";
-import type { Commit, EntryRange, SentMessage, StateRow } from "../records.ts";
+} from "../../key_protocol/storage.ts";
+import type { Commit, EntryRange, StateRow } from "../records.ts";
+import type { SentMessage } from "../../key_protocol/messages.ts";
 import type { StateTable } from "../table.ts";
 import { AlarmSource } from "./alarms.ts";
 import { Health } from "./health.ts";
@@ -33,6 +33,8 @@ import { repairKey } from "./stored_keys.ts";
 import { Suspicions } from "./suspicions.ts";
 import { Timing } from "./timing.ts";
 import { Upkeep } from "./upkeep.ts";
+
+type SaveArgs = [...LoadArgs, commit: Commit, isAlarmNew: boolean];
 
 /** Orders the operations on each key, and reports new work to the schedulers. */
 export class StateKeeper {

@@ -2,8 +2,9 @@
 
 import { toError } from "../../exit_reason.ts";
 import { SENT_SUFFIX } from "../../refs/call_kinds.ts";
-import type { Delivery } from "../protocol.ts";
-import type { MessageBody, MessageProgress, StoredMessage } from "../records.ts";
+import type { Delivery } from "../../key_protocol/storage.ts";
+import type { MessageProgress, StoredMessage } from "../records.ts";
+import type { MessageBody } from "../../key_protocol/messages.ts";
 import { type MessageHead, MIN_PARTIAL_READ_BYTES } from "../table.ts";
 import { FIRST_RETRY_MS, MAX_FATAL_ATTEMPTS, retryDelay, summarizeError } from "../retries.ts";
 import { classifyFailure } from "./failures.ts";

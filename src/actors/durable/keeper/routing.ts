@@ -2,10 +2,11 @@
 
 import { internalsOf } from "../../cell/context_impl.ts";
 import { NoProcError } from "../../errors.ts";
-import { KEY_META, type KeyedStatus, STATUS_METHOD } from "../../keyed/keys.ts";
+import { KEY_META } from "../../key_protocol/routing.ts";
+import { type KeyedStatus, STATUS_METHOD } from "../../keyed/status.ts";
 import type { Forward } from "../../proxy.ts";
 import { SEND_METHOD } from "../../refs/call_kinds.ts";
-import type { SentMessage } from "../records.ts";
+import type { SentMessage } from "../../key_protocol/messages.ts";
 import { STATUS_READERS } from "../status.ts";
 import type { Hint } from "./host.ts";
 import type { StateKeeper } from "./keeper.ts";

@@ -6,7 +6,8 @@ import type { ActorContext, Hashing } from "../../mod.ts";
 import { checkNumber } from "../../validate.ts";
 import { NO_JOBS, type Queue } from "../jobs/schedule.ts";
 import { parseSchedule, SCHEDULE_ENTRY } from "../jobs/stored_jobs.ts";
-import { type Commit, MAX_VALUE_MIB, type StoredMessage } from "../records.ts";
+import type { Commit, StoredMessage } from "../records.ts";
+import { MAX_VALUE_MIB } from "../../key_protocol/messages.ts";
 import { compareKeys, type KeyContents, type StateTable } from "../table.ts";
 import type { LargeClears } from "./large_clears.ts";
 

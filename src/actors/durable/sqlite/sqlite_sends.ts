@@ -8,7 +8,7 @@ import { addSqlTarget } from "../../refs/sql_send.ts";
 import { invalidTransaction, type SqliteClient } from "../../refs/sql_transaction.ts";
 import type { Hint } from "../keeper/host.ts";
 import { WAKE_METHOD } from "../keeper/siblings.ts";
-import type { SentMessage } from "../records.ts";
+import type { SentMessage } from "../../key_protocol/messages.ts";
 import { applyCommits } from "./apply_commits.ts";
 import { isInTransaction } from "./driver.ts";
 import type { Handle } from "./handle.ts";

@@ -6,7 +6,6 @@ import {
   type Commit,
   type EntryRange,
   MAX_READ_BYTES,
-  type SentMessage,
   type StateRow,
   type StoredEntry,
   type StoredMessage,
@@ -14,6 +13,7 @@ import {
   type StoredValue,
   type Suspicion,
 } from "../records.ts";
+import type { SentMessage } from "../../key_protocol/messages.ts";
 import {
   escapeKey,
   type KeyAlarm,

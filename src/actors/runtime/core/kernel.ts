@@ -1,6 +1,7 @@
 // Sets up a thread's actor node and its kernel: the built-in actor that other threads call to spawn
 // actors, open links and inspect the thread.
 
+import { NODE_FEATURES } from "./node_features.ts";
 import type { UndoableCallOptions } from "../../node/asks.ts";
 import type { AsyncContexts, AsyncMarks } from "../../cell/async_context.ts";
 import { decode } from "../../codec/decode.ts";
@@ -65,7 +66,7 @@ export function wireNode(
     // an event and notifies the watchers of the name.
     lost: ({ id, name, meta }) => node.base.event("name.lost", node.cell(id), { name, meta }),
   });
-  const node: ActorNode = new ActorNode(id, host, names, contexts, marks);
+  const node: ActorNode = new ActorNode(id, host, names, NODE_FEATURES, contexts, marks);
   host.attach(node);
   if (isObserved) host.meter = new ThreadMeter(node);
   return { node, names, kernel: kernelMethods(node, host, names) };

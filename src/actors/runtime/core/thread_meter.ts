@@ -1,7 +1,7 @@
 // Measures the actors of one thread of an observed system, and groups the unnamed and keyed actors.
 
 import type { ActorCell } from "../../cell/actor_cell.ts";
-import { keyOf, prefixOf, type RouterBacklog } from "../../keyed/keys.ts";
+import { keyOf, prefixOf, type RouterBacklog } from "../../key_protocol/routing.ts";
 import { ACTOR_ROLES, DEFINITION_SITES, type Loss, type Meter } from "../../meter.ts";
 import type { ActorDefinition, ActorId, Protocol } from "../../mod.ts";
 import { kernelId, nodeOf, NOWHERE } from "../../mod.ts";

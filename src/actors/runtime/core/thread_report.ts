@@ -1,11 +1,11 @@
 // Reads the state of this thread's actors, without sending them any message.
 
 import type { ActorCell } from "../../cell/actor_cell.ts";
-import type { KeyListener } from "../../keyed/keys.ts";
+import type { KeyListener } from "../../key_protocol/routing.ts";
 import { ACTOR_ROLES } from "../../meter.ts";
 import type { ActorNode } from "../../node/node.ts";
 import { NEXT_ITEM_METHOD } from "../../refs/remote_stream.ts";
-import { isKeeperMethod } from "../../durable/protocol.ts";
+import { isKeeperMethod } from "../../key_protocol/storage.ts";
 import { STATUS_READERS } from "../../durable/status.ts";
 import { listSupervised, SUPERVISOR_READERS } from "../../supervision/child_readers.ts";
 import { heapState } from "./platform.ts";

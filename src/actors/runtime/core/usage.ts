@@ -1,6 +1,6 @@
 // The measurements of an observed system, and their sums.
 
-import type { KeyBacklog } from "../../keyed/keys.ts";
+import type { KeyBacklog } from "../../key_protocol/routing.ts";
 import type { SingletonLeader } from "../../lease.ts";
 import type { ActorId, NodeId } from "../../mod.ts";
 

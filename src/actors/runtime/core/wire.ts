@@ -6,7 +6,7 @@ import type { Encoded } from "../../codec/encode.ts";
 import type { ModuleSource } from "../../definition.ts";
 import type { ParentLinks, SystemEvent } from "../../host.ts";
 import type { DurableStatus } from "../../durable/status.ts";
-import type { KeyedStatus } from "../../keyed/keys.ts";
+import type { KeyedStatus } from "../../keyed/status.ts";
 import type { Loss } from "../../meter.ts";
 import type { SupervisedChild } from "../../supervision/child_readers.ts";
 import type { Measurements } from "./usage.ts";

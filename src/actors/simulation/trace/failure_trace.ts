@@ -1,6 +1,6 @@
 // Selects the trace entries that led to a failure, and formats them as lines.
 
-import { LOAD_METHOD, OUTCOME_METHOD } from "../../durable/protocol.ts";
+import { LOAD_METHOD, OUTCOME_METHOD } from "../../key_protocol/storage.ts";
 import { TEST, type TraceEntry } from "./trace_recorder.ts";
 
 /** The events that led to the failure of a test. */

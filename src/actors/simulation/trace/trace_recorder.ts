@@ -2,7 +2,7 @@
 
 import type { Envelope, RequestEnvelope } from "../../codec/envelope.ts";
 import { kernelId, nodeOf } from "../../ids.ts";
-import { KEY_META } from "../../keyed/keys.ts";
+import { KEY_META } from "../../key_protocol/routing.ts";
 import { ACTOR_ROLES } from "../../meter.ts";
 import type { ActorId, DiskError, NodeId, SystemEvent } from "../../mod.ts";
 import { FNV_BASIS, hash } from "../../random.ts";

@@ -3,7 +3,7 @@
 import { buffer } from "node:stream/consumers";
 import { type Command, Option } from "commander";
 import { decodeUtf8 } from "../../../actors/codec/json.ts";
-import { keyOf, prefixOf } from "../../../actors/keyed/keys.ts";
+import { keyOf, prefixOf } from "../../../actors/key_protocol/routing.ts";
 import { formatValue, listStoredFacts } from "../../../actors/observer/durable_keys.ts";
 import type { KeysReply, KeysRequest } from "../../../actors/observer/protocol.ts";
 import { pluralize, printable } from "../../../actors/util/text.ts";

@@ -5,7 +5,7 @@ import type { ContextInternals } from "../../../actors/cell/context_impl.ts";
 import type { Request } from "../../../actors/cell/request.ts";
 import { type Done, keyLabel, withoutKey } from "../../../actors/keyed/keyed_actor.ts";
 import { overloadedError } from "../../../actors/overload/errors.ts";
-import { isTimeout } from "../../../actors/overload/shedder.ts";
+import { isTimeout, shedderOf } from "../../../actors/overload/shedder.ts";
 import type { Loss } from "../../../actors/meter.ts";
 import {
   ActorError,
@@ -97,14 +97,14 @@ export class CallDispatcher {
 
   /** Delivers `request`, whose arguments are `body`, and passes the outcome to `done`. */
   accept(key: string, request: Request, body: Body): void {
-    const { name, shards, done, inside: { node: { base: { shedder } } } } = this.#options;
+    const { name, shards, done, inside: { node } } = this.#options;
     const lane = this.#lanes[shardOf(key, shards)]!;
     const canSend = lane.waiting.size === 0 && this.#connect(lane);
     if (!canSend && this.#waitingCost >= MAX_WAITING_COST) {
       this.#countLoss(request.replyTo === undefined ? "dropped" : "rejected");
       return done(request, undefined, new StashFullError(name, request.method, MAX_WAITING_COST));
     }
-    if (canSend && shedder.sheds(lane.peer!, "entry", request.method, request.deadline)) {
+    if (canSend && shedderOf(node).sheds(lane.peer!, "entry", request.method, request.deadline)) {
       return done(request, undefined, overloadedError(keyLabel(name, key), request.method));
     }
     const call: Call = {
@@ -278,11 +278,12 @@ export class CallDispatcher {
   }
 
   #withdraw(call: Call, error: unknown): void {
-    const { base: { shedder }, host: { clock } } = this.#options.inside.node;
+    const { node } = this.#options.inside;
+    const { clock } = node.host;
     const peer = this.#forget(call) ? call.lane.peer : undefined;
     peer?.send({ k: "cancel", n: call.n });
     if (peer?.channel && isTimeout(call.request, clock.now())) {
-      shedder.suspect(peer, peer.channel.readQueue);
+      shedderOf(node).suspect(peer, peer.channel.readQueue);
     }
     this.#settle(call, undefined, error);
   }

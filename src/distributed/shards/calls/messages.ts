@@ -1,6 +1,6 @@
 // The messages between replicas, and the form in which they carry users' values.
 
-import type { SentMessage } from "../../../actors/durable/records.ts";
+import type { SentMessage } from "../../../actors/key_protocol/messages.ts";
 import { type Delivered, toError } from "../../../actors/mod.ts";
 import { FarError, notSendableError } from "../../net/errors.ts";
 import type { MessageCodec } from "../../net/messages.ts";

@@ -1,6 +1,6 @@
 // Notifies the owners of keys of their new stored messages, so that they need not wait for a poll.
 
-import type { SentMessage } from "../../../actors/durable/records.ts";
+import type { SentMessage } from "../../../actors/key_protocol/messages.ts";
 import type { ReplicaMembership } from "../membership.ts";
 import { shardOf } from "../table.ts";
 

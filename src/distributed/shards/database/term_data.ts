@@ -2,6 +2,7 @@
 
 import { sleep } from "../../../actors/clock.ts";
 import * as Records from "../../../actors/durable/records.ts";
+import type { SentMessage } from "../../../actors/key_protocol/messages.ts";
 import { OwnerLostError } from "../errors.ts";
 import type { Term, TermOptions } from "../term.ts";
 import { Batcher, RETRY_DELAY_MS } from "./batcher.ts";
@@ -27,7 +28,7 @@ export class TermData {
   readonly #outcomeIds: Batcher<OutcomeIdsRead, readonly string[]>;
   readonly #messages: Batcher<MessageRead, readonly Records.StoredMessage[]>;
   readonly #saves: Batcher<Write, void>;
-  readonly #sends: Batcher<Records.SentMessage, unknown>;
+  readonly #sends: Batcher<SentMessage, unknown>;
   #generation = 0;
   #batches = 0;
   /** The writes whose outcome was unknown when the term ended. */
@@ -83,13 +84,13 @@ export class TermData {
   }
 
   /** After an `OwnerLostError`, the message may have been stored. After other errors, it has not. */
-  async send(message: Records.SentMessage): Promise<void> {
+  async send(message: SentMessage): Promise<void> {
     const error = await this.#sends.add(message, message.body.length);
     if (error !== undefined) throw error;
   }
 
   /** Returns the error of each message instead of throwing, because a retry would reorder them. */
-  async #send(sent: readonly Records.SentMessage[]): Promise<unknown[]> {
+  async #send(sent: readonly SentMessage[]): Promise<unknown[]> {
     try {
       await this.save("", "", null, { sent });
       return sent.map(() => undefined);

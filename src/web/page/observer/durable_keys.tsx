@@ -2,7 +2,7 @@
 
 import type { JSX } from "preact";
 import { useEffect, useMemo, useState } from "preact/hooks";
-import { keyOf, prefixOf } from "../../../actors/keyed/keys.ts";
+import { keyOf, prefixOf } from "../../../actors/key_protocol/routing.ts";
 import {
   formatValue,
   listKeyProblems,

@@ -1,10 +1,8 @@
 // The conventions by which a name such as `cart/ada` addresses one key of a `keyed()` child.
 
 import type { Request } from "../cell/request.ts";
-import type { Surge } from "../overload/surge.ts";
 import type { ActorId } from "../ids.ts";
-import type { StateHome } from "../durable/protocol.ts";
-import type { DurableStatus } from "../durable/status.ts";
+import type { StateHome } from "./storage.ts";
 
 /** The spawn option with which a router starts the actor of a key. */
 export interface KeyedSpawnOptions {
@@ -56,9 +54,6 @@ export interface KeyListener {
 /** The actor at which the messages of a `keyed()` child arrive, as its node sees it. */
 export interface KeyEntrance {
   readonly name: string;
-  readonly trouble: { timedOut: number };
-  surge: Surge | undefined;
-  countShed(): void;
   admitLate(request: Request): boolean;
 }
 
@@ -82,28 +77,6 @@ export const FORWARDED_TELL = "nowhere/tell" as ActorId;
 
 /** The router's method that returns the ID of the running actor of a key. */
 export const FIND_KEY_METHOD = "troupe.find";
-
-/** The router's method that returns its {@linkcode KeyedStatus}. */
-export const STATUS_METHOD = "troupe.status";
-
-/** The result of `keyedStatus()`. */
-export interface KeyedStatus {
-  /** Whether this process can serve calls. */
-  readonly ready: boolean;
-  /** Why the process is not ready. */
-  readonly cause?: string;
-  /**
-   * The replicas at the latest reading of the database, each with its machine name and the number of
-   * shards that it owns. Empty without `postgresStorage()`.
-   */
-  readonly members: readonly {
-    readonly machine: string;
-    readonly shards: number;
-    readonly isLocal: boolean;
-  }[];
-  /** The health of the keys that this process owns, if the child has a storage. */
-  readonly durable?: DurableStatus;
-}
 
 /** Returns the part of `name` before its first slash, or undefined if it has no slash. */
 export function prefixOf(name: string): string | undefined {

@@ -2,7 +2,6 @@
 
 import type { ActorId } from "../ids.ts";
 import { SENT_SUFFIX } from "../refs/call_kinds.ts";
-import type { Commit } from "./records.ts";
 
 /** What the actors of all keys of one durable `keyed()` child have in common. */
 export interface KeeperLink {
@@ -31,8 +30,6 @@ export type LoadArgs = [key: string, epoch: number | undefined];
 
 /** An actor has one save in progress. `isAlarmNew` is false if the commit keeps the alarm. */
 export const SAVE_METHOD = "troupe.save";
-export type SaveArgs = [...LoadArgs, commit: Commit, isAlarmNew: boolean];
-
 /** Returns the entries in an `EntryRange`. After the load, a read need not wait for a save. */
 export const ENTRIES_METHOD = "troupe.entries";
 

@@ -1,0 +1,40 @@
+// Validates the arguments of `ctx.job()`, and applies their defaults.
+
+import type { JobSpec } from "../../job.ts";
+import { InvalidOptionError } from "../../errors.ts";
+import { checkFunction, checkKeys, checkNumber, TIMEOUT } from "../../validate.ts";
+
+const DEFAULT_TIMEOUT_MS = 300_000;
+/** Each commit of a key's jobs lists the jobs that have begun. */
+const MAX_CONCURRENCY = 1_000;
+
+/** A validated {@linkcode JobSpec} with all defaults applied. */
+export interface JobDefinition extends Pick<JobSpec<unknown, unknown>, "run" | "done" | "failed"> {
+  readonly maxAttempts: number;
+  readonly concurrency: number;
+  readonly timeout: number;
+}
+
+export function checkJob(spec: JobSpec<never, unknown>, defaultAttempts: number): JobDefinition {
+  checkKeys(spec, ["run", "done", "failed", "maxAttempts", "concurrency", "timeout"]);
+  const { run, done, failed } = spec as JobSpec<unknown, unknown>;
+  const { maxAttempts = defaultAttempts, concurrency = 1, timeout = DEFAULT_TIMEOUT_MS } = spec;
+  checkFunction(run, "run");
+  if (done !== undefined) checkFunction(done, "done");
+  if (failed !== undefined) checkFunction(failed, "failed");
+  checkNumber(maxAttempts, "maxAttempts", { whole: true, from: 1, orInfinity: true });
+  checkNumber(concurrency, "concurrency", { whole: true, from: 1, to: MAX_CONCURRENCY });
+  checkNumber(timeout, "timeout", TIMEOUT);
+  return { run, done, failed, maxAttempts, concurrency, timeout };
+}
+
+/** Stands in for a stored job that the code no longer defines. A later release may define it again. */
+export function defineMissingJob(name: string, maxAttempts: number): JobDefinition {
+  const run = (): never => {
+    throw new InvalidOptionError("name", name, "a defined job", {
+      message: `The key does not define the job ${JSON.stringify(name)}`,
+      hint: "Call ctx.job() with that name in init.",
+    });
+  };
+  return checkJob({ run }, maxAttempts);
+}
