@@ -7,10 +7,7 @@ import type { ModuleExports } from "../runtime/core/import_module.ts";
 import type { LocalClock } from "./thread_loop.ts";
 import type { HistoryObserver } from "./search/coverage.ts";
 
-/**
- * The clock, randomness and callbacks of one simulated thread. When code in that thread calls a
- * global API such as `setTimeout` or `Math.random`, the call is redirected to this object.
- */
+/** One simulated thread's replacement for global APIs such as `setTimeout` and `Math.random`. */
 export interface SimulatedEnvironment {
   readonly clock: LocalClock;
   readonly random: Random;
@@ -24,10 +21,7 @@ export interface SimulatedEnvironment {
   timerFires(): void;
   /** Reports something that the seed does not control. `what` completes "An actor ...". */
   unsimulated(what: string): void;
-  /**
-   * Reports an uncaught exception or unhandled rejection to the simulation. Returns `true` if the
-   * simulation takes over the error and counts the run as failed.
-   */
+  /** Reports an uncaught error. Returns `true` if the simulation takes it and fails the run. */
   stray(error: unknown): boolean;
 }
 
@@ -35,10 +29,7 @@ export interface SimulatedEnvironment {
 export interface PlatformHooks {
   /** Installs the hooks for one simulated world, until the result is disposed. */
   open(): Disposable;
-  /**
-   * Runs `fn`, and all async work that it starts, in `environment`. If `environment` is
-   * `undefined`, uses the real platform.
-   */
+  /** Runs `fn` and its async work in `environment`, or on the real platform if `undefined`. */
   within<T>(environment: SimulatedEnvironment | undefined, fn: () => T): T;
   /**
    * Calls `fn` with the real timers, clock and file system. Reports its writes to real files, and
@@ -52,16 +43,12 @@ export interface PlatformHooks {
   bundle(url: string): Promise<() => Promise<ModuleExports>>;
   /** Replaces the bundle locations in `text` with the corresponding source locations. */
   mapToSources(text: string): string;
-  /**
-   * Calls `test`. Whenever the test records an operation for a linearizability check, or runs such
-   * a check, `observer` is notified.
-   */
+  /** Notifies `observer` of the linearizability checks in `test`, and of their operations. */
   observing<T>(observer: HistoryObserver, test: () => T): T;
 }
 
 let platformHooks: PlatformHooks | undefined;
 
-/** Sets the platform hooks that test worlds use from now on. */
 export function setPlatformHooks(hooks: PlatformHooks): void {
   platformHooks = hooks;
 }

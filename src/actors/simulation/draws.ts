@@ -14,17 +14,11 @@ import { FNV_BASIS, hash, mix } from "../random.ts";
  * ```
  */
 export class Draws {
-  /**
-   * The two halves of the key's hash. They are signed 32-bit integers, which engines store without
-   * a heap allocation.
-   */
+  /** The halves of the key's hash, as signed 32-bit integers, which need no heap allocation. */
   readonly #high: number;
   readonly #low: number;
 
-  /**
-   * @param key the string from which all numbers are derived. It combines the simulation's seed
-   * with the user of the numbers, as in `42/link/a>b`.
-   */
+  /** @param key the simulation's seed and the user of the numbers, as in `42/link/a>b` */
   constructor(key: string) {
     this.#high = hash(key, FNV_BASIS) | 0;
     this.#low = hash(key, 0x01b3c5d7) | 0;

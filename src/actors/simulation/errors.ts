@@ -6,10 +6,7 @@ import { errorMessage } from "../util/is_error.ts";
 /** The maximum number of waiting actors that an error message lists. */
 const MAX_LISTED_WAITS = 20;
 
-/**
- * Formats the first entries of `waits` as indented lines, followed by the number of omitted
- * entries.
- */
+/** Returns indented lines for the first entries, and then the number of omitted entries. */
 export function formatWaits(waits: readonly string[]): readonly string[] {
   const lines = waits.slice(0, MAX_LISTED_WAITS).map((wait) => `  ${wait}`);
   return waits.length > MAX_LISTED_WAITS

@@ -1,6 +1,5 @@
 // The priority queue that orders simulated events by time.
 
-/** The number of entries for which a new heap allocates space. */
 const INITIAL_CAPACITY = 64;
 
 /**
@@ -18,10 +17,7 @@ const INITIAL_CAPACITY = 64;
  */
 export class EventHeap<T> {
   #size = 0;
-  /**
-   * Three parallel arrays in heap order: each entry's due time, sequence number and index in
-   * `#items`.
-   */
+  /** Parallel arrays in heap order: due time, sequence number and index in `#items`. */
   #at = new Float64Array(INITIAL_CAPACITY);
   #seq = new Float64Array(INITIAL_CAPACITY);
   #itemIndex = new Int32Array(INITIAL_CAPACITY);
@@ -45,12 +41,10 @@ export class EventHeap<T> {
     return this.#popped;
   }
 
-  /** Returns the earliest item without removing it. */
   peek(): T | undefined {
     return this.#size === 0 ? undefined : this.#items[this.#itemIndex[0]!];
   }
 
-  /** Returns whether the predicate `is` returns true for any item. */
   some(is: (item: T) => boolean): boolean {
     return this.#items.some((item) => item !== undefined && is(item));
   }
@@ -74,7 +68,6 @@ export class EventHeap<T> {
     return item;
   }
 
-  /** Inserts an entry at index `end` and sifts it up. */
   #siftUp(end: number, at: number, seq: number, itemIndex: number): void {
     const times = this.#at;
     let i = end;
@@ -88,7 +81,6 @@ export class EventHeap<T> {
     this.#put(i, at, seq, itemIndex);
   }
 
-  /** Inserts an entry at the root of a heap of `size` entries and sifts it down. */
   #siftDown(size: number, at: number, seq: number, itemIndex: number): void {
     const times = this.#at;
     let i = 0;
@@ -104,7 +96,6 @@ export class EventHeap<T> {
     this.#put(i, at, seq, itemIndex);
   }
 
-  /** Returns whether the entry at index `a` must be popped before the entry at index `b`. */
   #before(a: number, b: number): boolean {
     const first = this.#at[a]!;
     const second = this.#at[b]!;

@@ -29,10 +29,7 @@ export class Modules {
   readonly #areFresh: boolean;
   readonly #evaluated = new WeakMap<ThreadLoop, Map<string, Promise<ModuleExports>>>();
 
-  /**
-   * @param areFresh Whether each thread evaluates its own copy of a module. Requires the platform
-   * hooks.
-   */
+  /** @param areFresh whether each thread evaluates its own copy. Requires the platform hooks. */
   constructor(world: World, platformHooks: PlatformHooks | undefined, areFresh: boolean) {
     this.#world = world;
     this.#platformHooks = platformHooks;
@@ -55,10 +52,7 @@ export class Modules {
     return loading;
   }
 
-  /**
-   * Imports a definition from a module that all simulated threads share. Virtual time is paused
-   * during the import.
-   */
+  /** Virtual time is paused during the import. */
   #importShared(source: ModuleSource): Promise<Definition> {
     const load = (): Promise<Definition> => loadDefinition(source);
     // Import the module with the real timers, clock and randomness. Its top-level code runs only
@@ -66,10 +60,7 @@ export class Modules {
     return this.#world.pauseTimeDuring(this.#platformHooks?.within(undefined, load) ?? load());
   }
 
-  /**
-   * Returns `definition`, with a placeholder module URL if it is inline, so that it can be sent
-   * between simulated threads.
-   */
+  /** Gives an inline definition a placeholder URL, so that it can be sent between threads. */
   withSource(definition: ActorDefinition<never, Protocol>): ActorDefinition<never, Protocol> {
     if (definition.source !== undefined) return definition;
     let number = this.#inlineDefinitions.indexOf(definition);
@@ -77,16 +68,13 @@ export class Modules {
     return { ...definition, source: { url: `${SCHEME}${number}`, export: "default" } };
   }
 
-  /**
-   * Converts a spawn into a request for another simulated thread. Inline definitions are allowed.
-   */
+  /** Unlike `toSpawnRequest`, allows inline definitions. */
   request(spawn: RemoteSpawn): SpawnRequest {
     const { definition } = spawn;
     if (!isDefinition(definition)) return toSpawnRequest(spawn);
     return toSpawnRequest({ ...spawn, definition: this.withSource(definition) });
   }
 
-  /** Loads the definition of an actor that starts in `thread`. */
   load(source: ModuleSource, thread: ThreadLoop): Promise<Definition> {
     const { url, export: name } = source;
     if (url.startsWith(SCHEME)) {

@@ -16,27 +16,18 @@ import { type DiskRules, SimulatedDisk } from "./disk/simulated_disk.ts";
 import type { World } from "./world.ts";
 import { TraceRecorder } from "./trace/trace_recorder.ts";
 
-/** The settings of a system's simulated network and disks. */
 interface SharedResourcesOptions {
   readonly seed: string;
   readonly latency: Latency;
   readonly realLatency: Latency;
   readonly disk: DiskRules & DiskFormat;
-  /**
-   * The names of troupe's own threads, such as `main`. The wildcard `*` in a link fault does not
-   * match these threads.
-   */
+  /** troupe's own threads, such as `main`, which `*` in a link fault does not match. */
   readonly exempt: readonly ThreadName[];
   /** Whether to record an event trace, to be printed if the test fails. */
   readonly recordsTrace: boolean;
-  /**
-   * Hooks that redirect platform APIs to this simulation. If `undefined`, actors use the real APIs.
-   */
+  /** If `undefined`, actors use the real platform APIs. */
   readonly platformHooks: PlatformHooks | undefined;
-  /**
-   * Whether this system runs on the virtual clock of another simulated system. If so, shutting this
-   * system down must not stop that clock.
-   */
+  /** Whether the virtual clock belongs to another system, so that a shutdown must not stop it. */
   readonly sharesTime: boolean;
   /** The folders that all actors share. */
   readonly sharedFolders: readonly string[];
@@ -58,8 +49,7 @@ export class SharedResources {
   /** How many asks timed out or were aborted. */
   cancelledAsks = 0;
   /**
-   * Marks the most recent restart of an actor by a supervisor. Each restart stores a new object
-   * here, so a caller can detect a restart by comparing this field with its earlier value.
+   * Each restart by a supervisor stores a new object, so comparing identities detects a restart.
    * `longestDelay` is the longest restart delay so far, in milliseconds.
    */
   lastRestart: { readonly longestDelay: number } | undefined;
@@ -67,10 +57,7 @@ export class SharedResources {
   readonly unsimulated: Set<string> = new Set();
   /** The actors whose `ctx.real` calls have finished out of order. */
   readonly reorderedCallers: Set<string> = new Set();
-  /**
-   * Called for an actor's uncaught exceptions and unhandled rejections. If unset, such an error
-   * goes to the process or crashes its simulated thread.
-   */
+  /** If unset, an actor's uncaught error goes to the process or crashes its simulated thread. */
   onUncaughtError: ((error: unknown, threadName: ThreadName) => void) | undefined;
   readonly #options: SharedResourcesOptions;
   /** The threads that are starting or running. */
@@ -117,9 +104,8 @@ export class SharedResources {
   }
 
   /**
-   * Assigns a unique name to a new thread. The name is `purpose`, with a suffix such as `~2` if a
-   * running thread already has that name. In the result, `threadName` is the name, and `before` is
-   * the number of earlier threads with the same name.
+   * The name is `purpose`, with a suffix such as `~2` if a running thread already has it. `before`
+   * is the number of earlier threads with the same name.
    */
   assignThreadName(
     node: NodeId,
@@ -140,10 +126,7 @@ export class SharedResources {
     return [...this.#threadNames.values(), ...this.#diskOwners];
   }
 
-  /**
-   * Registers a thread that has finished starting, and delivers the messages that arrived during
-   * its start.
-   */
+  /** Registers a started thread, and delivers the messages that arrived during its start. */
   join(loop: ThreadLoop, host: SimulatedHost): void {
     this.#threadNames.set(loop.node, loop.threadName);
     this.#loops.set(loop.node, loop);
@@ -167,10 +150,7 @@ export class SharedResources {
     this.#loops.set(loop.node, loop);
   }
 
-  /**
-   * Returns the running thread named `threadName`. During a restart, the old and the new thread can
-   * have the same name, and the new thread is returned.
-   */
+  /** During a restart, the old and the new thread can share a name. Returns the new thread. */
   loopAt(threadName: ThreadName): ThreadLoop | undefined {
     const matches = this.loops.filter((loop) => loop.threadName === threadName);
     return matches.find(({ leaving }) => !leaving) ?? matches[0];
@@ -182,10 +162,7 @@ export class SharedResources {
 
   // ------------------------------------------------------------ messages
 
-  /**
-   * Sends `envelope` over the simulated network. Returns `false` if the target thread does not
-   * exist.
-   */
+  /** Returns `false` if the target thread does not exist. */
   send(from: ThreadLoop, to: NodeId, envelope: Envelope): boolean {
     const threadName = this.#threadNames.get(to);
     if (threadName === undefined || !this.#loops.has(to)) return false;
@@ -209,10 +186,7 @@ export class SharedResources {
     return true;
   }
 
-  /**
-   * Records a lost message in the event trace. Also emits a `link.dropped` event if the message is
-   * a request with an ID in its metadata (`mid`).
-   */
+  /** Also emits `link.dropped` if the message is a request with an ID (`mid`) in its metadata. */
   #recordLoss(from: ThreadLoop, to: NodeId, envelope: Envelope, { blocked }: LinkRules): void {
     this.recorder?.lost(envelope, blocked ? "blocked" : "lost");
     const mid = "meta" in envelope ? envelope.meta?.["mid"] : undefined;
@@ -222,10 +196,7 @@ export class SharedResources {
     from.actors?.base.event("link.dropped", undefined, { from: from.node, to, method, mid, why });
   }
 
-  /**
-   * Schedules the delivery of `message`, or of a clone if `copy` is set. Drops the message if its
-   * target thread has exited.
-   */
+  /** Delivers a clone if `copy` is set. Drops the message if its target thread has exited. */
   #scheduleArrival(at: number, message: NetworkMessage, copy: boolean): void {
     const loop = this.#loops.get(message.to);
     if (loop === undefined) return;
@@ -233,7 +204,6 @@ export class SharedResources {
     this.world.at(at, new Arrival(loop, arriving, this.#receive));
   }
 
-  /** Clones a message that a link fault duplicates, and records the duplicate in the trace. */
   #copyOf(message: NetworkMessage): NetworkMessage {
     const envelopes = structuredClone(message.envelopes);
     message.envelopes.forEach((envelope, i) => this.recorder?.doubled(envelope, envelopes[i]!));
@@ -252,11 +222,7 @@ export class SharedResources {
     else early.push(message);
   }
 
-  /**
-   * Closes the link from the exited thread `node` to the thread named `threadName`. Drops any
-   * messages that a fault is holding back on that link. Returns the time at which the last message
-   * that is still in flight will arrive.
-   */
+  /** Drops the held messages of the exited `node`, and returns when its last message arrives. */
   closeLinkFrom(node: NodeId, threadName: ThreadName): number {
     const from = this.#threadNames.get(node);
     const { now } = this.world;
@@ -272,7 +238,6 @@ export class SharedResources {
     return this.disk(name);
   }
 
-  /** Returns the disk named `name`, and creates it on first use. */
   disk(name: string): SimulatedDisk {
     let disk = this.#disks.get(name);
     if (disk === undefined) {

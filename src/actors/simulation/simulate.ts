@@ -171,7 +171,6 @@ export function simulate(options: SimulationOptions = {}): Promise<TestWorld> {
   return createTestWorld(options);
 }
 
-/** Implements {@linkcode simulate}. If `watchdog` is set, a start that stalls is rejected. */
 export async function createTestWorld(
   options: SimulationOptions,
   watchdog?: StallWatchdog,
@@ -232,7 +231,6 @@ export async function createTestWorld(
   return GETTERS.addTo(own, { world, steps, recorder, simulated, nemesis });
 }
 
-/** Returns the hidden parts of `world`, for the code that runs and evaluates its test. */
 export function internalsOf(world: TestWorld): Internals {
   return GETTERS.stateOf(world);
 }

@@ -24,10 +24,7 @@ export class SimulatedFaults implements FaultEffects {
   /** The time at which each sleeping thread fell asleep. */
   readonly #asleep = new Map<string, number>();
 
-  /**
-   * @param threadNameOf converts the name by which a fault refers to a thread into that thread's
-   * name in the simulation. By default, the names are the same.
-   */
+  /** @param threadNameOf converts a fault's name for a thread into the simulation's name */
   constructor(world: WorldControls, threadNameOf: (thread: string) => string = (thread) => thread) {
     this.#world = world;
     this.#threadNameOf = threadNameOf;
@@ -78,10 +75,7 @@ export class SimulatedFaults implements FaultEffects {
     return this.#asleep.has(thread) ? STOPPED_CLOCK_RATE : this.#rates.get(thread) ?? 1;
   }
 
-  /**
-   * Returns whether the thread is running. This check is needed because a thread can exit before
-   * the code that tracks ongoing faults is notified.
-   */
+  /** A thread can exit before the code that tracks ongoing faults is notified. */
   #isAlive(thread: string): boolean {
     return this.#world.places().includes(this.#threadNameOf(thread));
   }
@@ -108,7 +102,6 @@ export class SimulatedFaults implements FaultEffects {
   }
 }
 
-/** Returns the backend of `system.faults` in a simulated world. */
 export function createFaultBackend(
   resources: SharedResources,
   world: WorldControls,

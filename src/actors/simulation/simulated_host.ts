@@ -37,9 +37,8 @@ import type { SimulatedHeartbeat } from "./simulated_thread.ts";
 import type { SharedResources } from "./shared_resources.ts";
 
 /**
- * The number of events that the livelock detector counts each time a busy thread yields to its
- * event loop. The detector counts events while virtual time does not advance. A yield has this much
- * weight because the thread handles thousands of messages between two yields.
+ * A yield counts as this many events for the livelock detector, because a busy thread handles
+ * thousands of messages between two yields.
  */
 const EVENTS_PER_YIELD = 500;
 
@@ -49,19 +48,14 @@ export class SimulatedHost implements MainHost {
   readonly random: Random;
   readonly hashing: Hashing;
   readonly loop: ThreadLoop;
-  /**
-   * Identifies the system that this host belongs to. All threads of a simulated system share the
-   * same object.
-   */
+  /** Identifies the system. All of its threads share the same object. */
   readonly system: object;
   readonly contexts: AsyncContexts | undefined;
   readonly #resources: SharedResources;
   readonly #role: Omit<HostRole, "heartbeat">;
   readonly #heartbeat: SimulatedHeartbeat | undefined;
   readonly #down = new Map<NodeId, ExitReason>();
-  /**
-   * Dead threads whose last messages have been received. Any later message from them is dropped.
-   */
+  /** Dead threads whose last messages have been received. Later messages from them are dropped. */
   readonly #closedNodes = new Set<NodeId>();
   readonly #seed: string;
   readonly #platform: SimulatedEnvironment | undefined;
@@ -92,8 +86,7 @@ export class SimulatedHost implements MainHost {
     this.#platform = environment;
     const within = <T>(fn: () => T): T => platformHooks.within(environment, fn);
     loop.within = within;
-    // Wraps an async context, so that code that runs in the context also uses this thread's
-    // simulated timers, clock and randomness.
+    // Code in the wrapped context also uses this thread's simulated timers, clock and randomness.
     const withPlatform = (context: AsyncContext): AsyncContext => ({
       runInAsyncScope: (fn) => context.runInAsyncScope(() => within(fn)),
     });
@@ -104,10 +97,7 @@ export class SimulatedHost implements MainHost {
     };
   }
 
-  /**
-   * Creates the object through which this thread's calls to timers, clocks and other platform APIs
-   * reach the simulation.
-   */
+  /** Connects this thread's calls to timers and other platform APIs to the simulation. */
   #createEnvironment(): SimulatedEnvironment {
     const { loop, random } = this;
     const resources = this.#resources;
@@ -126,10 +116,7 @@ export class SimulatedHost implements MainHost {
     };
   }
 
-  /**
-   * Runs `work` in real time while virtual time is paused, and delivers the result after a random
-   * virtual latency.
-   */
+  /** Pauses virtual time while `work` runs, and delivers the result after a random latency. */
   real<T>(
     work: () => T | PromiseLike<T>,
     cell?: ActorCell,
@@ -176,14 +163,10 @@ export class SimulatedHost implements MainHost {
     warnOnce(`A simulated actor ${what}`);
   }
 
-  /**
-   * Records that code on this thread wrote a real file, so that a later fault on its simulated disk
-   * prints a warning.
-   */
+  /** Makes a later fault on this thread's simulated disk print a warning. */
   #writesRealFile(api: string): void {
     const { loop } = this;
-    // It is not known which actor wrote the file, so attribute the write to every actor on this
-    // thread that is busy or starting.
+    // The writer is unknown, so attribute the write to every actor that is busy or starting.
     const active = this.#node.cells.filter(({ work, state }) => work.busy || state === "starting");
     const names = active.map(({ name }) => name ?? loop.threadName);
     for (const name of names.length > 0 ? names : [loop.threadName]) {
@@ -247,10 +230,7 @@ export class SimulatedHost implements MainHost {
     return this.loop.world.wait(description, work);
   }
 
-  /**
-   * Wraps the `sender` that code outside actors uses to call actors, so that virtual time advances
-   * while such a call is pending. This applies only to the main thread, where the test runs.
-   */
+  /** On the main thread, where the test runs, virtual time advances while a call is pending. */
   wrapOutsideSender(sender: Sender): Sender {
     const { node, world } = this.loop;
     return node === MAIN ? timeAdvancingSender(sender, world) : sender;
@@ -294,10 +274,6 @@ export class SimulatedHost implements MainHost {
     callback?.();
   }
 
-  /**
-   * Records in the trace that `actor` has begun to handle a request, a timer or an exit
-   * notification.
-   */
   #traceStart(recorder: TraceRecorder, actor: ActorId, method: string): void {
     const request = this.#node?.cell(actor)?.current;
     if (request !== undefined) recorder.recordRequestStart(request.args);
@@ -309,8 +285,7 @@ export class SimulatedHost implements MainHost {
 
   /** Clears the record of the running method, which the main thread reads to diagnose hangs. */
   onWorkFinished(): void {
-    // Clear the record of the running method (`rested()`) only if the thread is not paused. A
-    // paused thread keeps the record, so that it appears to hang inside that method.
+    // A paused thread keeps the record, so that it appears to hang inside that method.
     if (this.loop.pausedSince === undefined) this.#heartbeat?.rested();
   }
 
@@ -326,7 +301,6 @@ export class SimulatedHost implements MainHost {
   /** Does nothing, because simulated faults are applied directly to the network and the thread. */
   disturbed(): void {}
 
-  /** Records an outgoing message in the trace, and counts cancelled asks. */
   onPosting(to: NodeId, envelope: Envelope, by: ActorId | undefined): void {
     if (envelope.kind === "cancel") this.#resources.cancelledAsks++;
     this.#resources.recorder?.sent(this.loop.node, to, envelope, by);
@@ -340,10 +314,7 @@ export class SimulatedHost implements MainHost {
     });
   }
 
-  /**
-   * Passes incoming messages to this thread's actors, unless the sending thread has been declared
-   * dead.
-   */
+  /** Ignores the message if the sending thread has been declared dead. */
   received(message: NetworkMessage): void {
     if (!this.#closedNodes.has(message.from)) {
       this.#node.receiveAll(message.envelopes, message.from);

@@ -70,7 +70,6 @@ export class SimulatedThread extends OwnedThread {
     this.#exit(undefined);
   }
 
-  /** Crashes the thread with an uncaught `error`. */
   fail(error: unknown): void {
     if (!this.loop.alive) return;
     this.#hooks.crashing(this.loop, toError(error));
@@ -82,11 +81,7 @@ export class SimulatedThread extends OwnedThread {
     this.#exit(new Error(`its thread exited with code ${code}`));
   }
 
-  /**
-   * Stops the simulated thread, and schedules an event that notifies the main thread of the exit.
-   * `cause` is the error with which the thread exited by itself, or `undefined` if the system
-   * terminated it.
-   */
+  /** `cause` is the thread's own exit error, or `undefined` if the system terminated it. */
   #exit(cause: Error | undefined): void {
     if (!this.loop.alive) return;
     this.loop.end();
@@ -148,13 +143,11 @@ export class SimulatedHeartbeat implements Heartbeat {
     return this.#current;
   }
 
-  /** Records that `actor` started `method` at the time `at`. */
   began(actor: ActorId, method: string, at: number): void {
     this.#begun++;
     this.#current = { actor, method, since: at };
   }
 
-  /** Records that no method is running. */
   rested(): void {
     this.#current = undefined;
   }

@@ -32,10 +32,7 @@ import type { SharedResources } from "./shared_resources.ts";
 /** The system backend that runs actors on simulated threads. */
 export class SimulationBackend implements SystemBackend {
   readonly registry: ActorDefinition<void, Protocol> = registry as never;
-  /**
-   * Carries out `system.faults` in the simulation. `SimulatedWorld` sets this field before the
-   * actor system starts.
-   */
+  /** `SimulatedWorld` sets this field before the actor system starts. */
   faults: SystemFaultBackend | undefined;
   readonly #resources: SharedResources;
   readonly #modules: Modules;
@@ -50,7 +47,6 @@ export class SimulationBackend implements SystemBackend {
     this.#startLatency = startLatency;
   }
 
-  /** The main thread. */
   get main(): ThreadLoop {
     return this.#main;
   }
@@ -138,9 +134,7 @@ export class SimulationBackend implements SystemBackend {
     return thread;
   }
 
-  /**
-   * Returns the startup and crash code of a simulated thread, the counterpart of `worker_main.ts`.
-   */
+  /** The counterpart of `worker_main.ts` for a simulated thread. */
   #createHooks(seed: string, heartbeat: SimulatedHeartbeat): ThreadLifecycleHooks {
     let main: ActorRef<MainKernelProtocol> | undefined;
     return {
@@ -206,10 +200,7 @@ class LivenessScheduler implements Disposable {
     this.#isNeeded = isNeeded;
   }
 
-  /**
-   * Runs a check now, and keeps checking for as long as necessary. Has no effect if checks are
-   * already scheduled.
-   */
+  /** Checks now, and for as long as necessary. Has no effect if checks are already scheduled. */
   start(): void {
     if (this.#livenessScheduler || this.#closed) return;
     this.#livenessScheduler = true;
@@ -217,7 +208,6 @@ class LivenessScheduler implements Disposable {
     this.#next();
   }
 
-  /** Schedules the next liveness check, which repeats until no more checks are needed. */
   #next(): void {
     const { world } = this.#main;
     world.at(

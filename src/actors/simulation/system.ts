@@ -42,16 +42,10 @@ const DEFAULT_DISK_RULES: DiskRules = {
 
 const REAL_LATENCY = stragglers();
 
-/**
- * Before a simulated system shuts down, it waits up to this many virtual milliseconds for the
- * actors to handle messages that are still in flight.
- */
+/** The longest virtual time that a shutdown waits for messages that are still in flight. */
 const FINAL_DELIVERY_MS = 5;
 
-/**
- * The option names that {@linkcode createSimulatedSystem} accepts. Options that apply only to real
- * threads are ignored, so that the same options work for both runtimes.
- */
+/** Options for real threads are accepted and ignored, so that one set suits both runtimes. */
 export const WORLD_OPTIONS: readonly string[] = Object.keys(
   {
     runtime: 1,
@@ -108,11 +102,7 @@ export function createSimulatedSystem(
   return startSystem(createUserWorld(options), options);
 }
 
-/**
- * Creates a simulation for a user's actors.
- *
- * @param recordsTrace whether to record an event trace and redirect platform APIs, as tests require
- */
+/** @param recordsTrace whether to record a trace and redirect platform APIs, as tests require */
 export function createUserWorld(
   options: SimulationOptions,
   recordsTrace: boolean = false,
@@ -127,11 +117,7 @@ export function createUserWorld(
   );
 }
 
-/**
- * Starts the actor system of `world`.
- *
- * @throws InvalidOptionError, StartFailedError
- */
+/** @throws InvalidOptionError, StartFailedError */
 export function startSystem(
   world: SimulatedWorld,
   { root, threads, onEvent, liveness }: SimulationOptions,
@@ -152,7 +138,6 @@ export class SimulatedWorld {
   readonly controls: WorldControls;
   /** The recorder of the event trace, or `undefined` if no trace is recorded. */
   readonly recorder: TraceRecorder | undefined;
-  /** The threads, links and disks of this world. */
   readonly resources: SharedResources;
   readonly #seed: string;
   readonly #world: World;
@@ -250,8 +235,8 @@ export class SimulatedWorld {
       },
     );
     if (runsUserActors) {
-      // Give `system.faults` its own `SimulationControls` object that writes nothing to the trace. Its faults
-      // already appear there as `fault.*` events, and would otherwise appear twice.
+      // `system.faults` already appear in the trace as `fault.*` events, so do not trace them
+      // twice.
       const untraced = new SimulationControls(
         resources,
         this.#backend,
@@ -265,16 +250,13 @@ export class SimulatedWorld {
     this.resources = resources;
   }
 
-  /**
-   * Makes an inline actor definition sendable in a message, by giving it a placeholder module URL.
-   * The result can be used like a result of `fromModule`.
-   */
+  /** Makes an inline definition sendable, like a result of `fromModule`, with a placeholder URL. */
   withSource(definition: ActorDefinition<never, Protocol>): ActorDefinition<never, Protocol> {
     return this.#modules.withSource(definition);
   }
 
   /**
-   * Starts this simulation's actor system. Call this method only once.
+   * Call this method only once.
    *
    * @throws InvalidOptionError, StartFailedError
    */
@@ -326,8 +308,7 @@ export class SimulatedWorld {
 
   /** Imports a fresh copy of the module at the file URL `url`, which no other simulation shares. */
   load(url: string): Promise<ModuleExports> {
-    // Let virtual time advance during the import, because the module's top-level code may await a
-    // timer.
+    // Let virtual time advance, because the module's top-level code may await a timer.
     return this.#world.wait(`the module ${url}`, this.#modules.loadFresh(url, this.#backend.main));
   }
 
@@ -357,9 +338,7 @@ export class SimulatedWorld {
     await this.#system?.shutdown();
   }
 
-  /**
-   * Stops this simulation, and any simulation that shares its time, without a graceful shutdown.
-   */
+  /** Stops this simulation, and any that shares its time, without a graceful shutdown. */
   abandon(): void {
     this.#world.abandon();
   }
@@ -379,9 +358,7 @@ export class SimulatedWorld {
     return this.at(this.#world.now + ms, fn);
   }
 
-  /**
-   * Calls `fn` at the virtual `time`, or now if that has passed. Keeps time advancing until then.
-   */
+  /** Calls `fn` at the virtual `time`, or now if it has passed. Keeps time advancing until then. */
   at(time: number, fn: () => void): Disposable {
     const hold = this.#world.hold();
     const event = new CallbackEvent(undefined, "timer outside", () => {
@@ -411,7 +388,6 @@ function actionLine(at: number, description: string): string {
   return `${micros(at)} @ ${description}`;
 }
 
-/** Formats a trace line for a system event. */
 function eventLine(event: SystemEvent): string {
   const { kind, at, name, actor, node, data } = event;
   return `${micros(at)} ! ${kind} ${name ?? actor ?? node} ${JSON.stringify(data, traceReplacer)}`;
@@ -421,10 +397,7 @@ function micros(ms: number): number {
   return Math.round(ms * 1_000);
 }
 
-/**
- * A `JSON.stringify` replacer that formats errors, fractions and binary data identically on every
- * engine.
- */
+/** Formats errors, fractions and binary data identically on every engine. */
 function traceReplacer(_key: string, value: unknown): unknown {
   if (isError(value)) {
     const error = toError(value) as Error & { readonly code?: unknown };

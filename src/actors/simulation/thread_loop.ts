@@ -13,17 +13,13 @@ import type { World } from "./world.ts";
  */
 export class ThreadLoop {
   readonly node: NodeId;
-  /**
-   * The thread's name. A replacement thread that is started for the same actor gets the same name.
-   */
+  /** A replacement thread that is started for the same actor gets the same name. */
   readonly threadName: ThreadName;
   readonly world: World;
   readonly clock: LocalClock;
   /** Virtual milliseconds for which the thread is busy after each event. */
   busyMs = 0;
-  /**
-   * Whether all of the thread's actors have exited, so that a replacement thread may take its name.
-   */
+  /** Whether all of the thread's actors have exited, so that a replacement may take its name. */
   leaving = false;
   /** The disks that this thread has used, which lose unsynced data if the thread crashes. */
   readonly disks: Set<SimulatedDisk> = new Set();
@@ -38,10 +34,7 @@ export class ThreadLoop {
   > = new Map();
   /** One-time callbacks that run when a method with the given name is next called. */
   readonly onMethod: Map<string, () => void> = new Map();
-  /**
-   * Runs a function with this thread's simulated timers, clock and randomness. `undefined` if
-   * platform APIs are not redirected.
-   */
+  /** Runs a function with this thread's simulated APIs. `undefined` if they are not redirected. */
   within: (<T>(fn: () => T) => T) | undefined;
   #actors: ActorNode | undefined;
   #alive = true;
@@ -86,10 +79,7 @@ export class ThreadLoop {
     return this.#pausedSince;
   }
 
-  /**
-   * Handles `event` now, or queues it if the thread is paused or busy. A dead thread ignores the
-   * event.
-   */
+  /** Queues `event` if the thread is paused or busy. A dead thread ignores the event. */
   take(event: WorldEvent): void {
     if (!this.#alive || event.cancelled) return;
     const { now } = this.world;
@@ -100,15 +90,11 @@ export class ThreadLoop {
     } else this.#handle(event);
   }
 
-  /**
-   * Runs `event` with this thread's simulated platform APIs, and crashes the thread if the event
-   * throws.
-   */
+  /** Crashes the thread if the event throws. */
   #handle(event: WorldEvent): void {
     if (this.busyMs > 0) this.#freeAt = this.world.now + this.busyMs;
     try {
-      // Run the event with simulated timers, clock and randomness, except on the main thread. That
-      // thread also runs the test's event listeners, which must use the real APIs.
+      // The main thread also runs the test's event listeners, which must use the real APIs.
       if (this.within === undefined || this.threadName === "main") this.#run(event);
       else this.within(() => this.#run(event));
     } catch (error) {
@@ -132,10 +118,7 @@ export class ThreadLoop {
     this.world.at(Math.max(this.world.now + this.#delayMs, this.#freeAt), this.#waking);
   }
 
-  /**
-   * Slows the thread down by blocking it for `ms` virtual milliseconds before each event. If the
-   * thread is already in such a delay, the delay restarts with the new length.
-   */
+  /** Blocks for `ms` virtual milliseconds before each event. A delay in progress restarts. */
   delayEvents(ms: number): void {
     this.#delayMs = ms;
     if (this.#waking !== undefined) this.#waking.cancelled = true;
@@ -181,7 +164,6 @@ export class ThreadLoop {
     else this.#whenFree.push(fn);
   }
 
-  /** Marks the thread as dead and discards its queued events. */
   end(): void {
     this.#alive = false;
     this.#backlog = [];
@@ -189,15 +171,10 @@ export class ThreadLoop {
   }
 }
 
-/**
- * The wall clock time at which every simulation begins: 1 January 2024, in milliseconds since 1970.
- */
+/** The wall clock time at which every simulation begins: 1 January 2024. */
 export const SIMULATION_EPOCH_MS = 1_704_067_200_000;
 
-/**
- * The minimum timer delay. As on real threads, this makes a retry loop without a delay still
- * advance time.
- */
+/** As on real threads, a retry loop without a delay still advances time. */
 const MIN_TIMER_MS = 1;
 
 /**
@@ -239,10 +216,7 @@ class SimulatedTimer implements Disposable {
 export class LocalClock implements Clock {
   readonly #loop: ThreadLoop;
   readonly #timers = new Set<SimulatedTimer>();
-  /**
-   * The global virtual time at which this clock's speed or offset was last changed. The next field
-   * holds this clock's own reading at that moment.
-   */
+  /** The global time of the last change of speed or offset. `#local` is the reading then. */
   #since = 0;
   #local = 0;
   #rate = 1;
@@ -265,10 +239,7 @@ export class LocalClock implements Clock {
     return this.#rate;
   }
 
-  /**
-   * Moves the clock forward by `ahead` milliseconds, sets its speed to `rate`, and reschedules its
-   * timers.
-   */
+  /** Moves the clock forward by `ahead` milliseconds, and reschedules its timers. */
   set(rate: number, ahead: number): void {
     this.#local = this.now() + ahead;
     this.#since = this.#loop.world.now;
@@ -308,10 +279,7 @@ export class LocalClock implements Clock {
     return timer;
   }
 
-  /**
-   * Schedules the event for `timer`, converting its due time from this clock to global virtual
-   * time.
-   */
+  /** Converts the due time from this clock to global virtual time. */
   #arm(timer: SimulatedTimer): void {
     const { world } = this.#loop;
     const left = Math.max(0, (timer.due - this.now()) / this.#rate);
@@ -326,17 +294,13 @@ export class LocalClock implements Clock {
 
 /** An event that is scheduled at a point in virtual time. */
 export interface WorldEvent {
-  /**
-   * The thread that handles the event, or `undefined` for a global event. A dead thread's events
-   * are dropped.
-   */
+  /** `undefined` for a global event. A dead thread's events are dropped. */
   readonly loop: ThreadLoop | undefined;
   /** Set to `true` to skip the event. */
   cancelled: boolean;
   /** Returns whether the event would not keep a process alive, such as a timer after `unref()`. */
   readonly idle?: (() => boolean) | undefined;
   run(): void;
-  /** Returns a short description of the event for the trace. */
   describe(): string;
 }
 

@@ -29,9 +29,7 @@ import type { World } from "./world.ts";
 
 /** Runs functions with either the simulated or the real platform APIs. */
 interface ExecutionScopes {
-  /**
-   * Runs `fn` with the main thread's simulated APIs, because `fn` may start actors synchronously.
-   */
+  /** Uses the main thread's simulated APIs, because `fn` may start actors synchronously. */
   inMain<T>(fn: () => T): T;
   /** Runs `fn` outside of any simulated thread, so that timers, clocks and randomness are real. */
   outside<T>(fn: () => T): T;
@@ -68,7 +66,6 @@ export class TimeAdvancingSystem implements SimulatedSystem {
     );
   }
 
-  /** Whether an event listener has ever been added. */
   get listened(): boolean {
     return this.#listened;
   }
@@ -126,9 +123,8 @@ export class TimeAdvancingSystem implements SimulatedSystem {
   }
 
   /**
-   * Advances virtual time until the actor exits. If the simulation runs out of events first, the
-   * promise stays pending instead of reporting a deadlock, because it is normal for an actor to
-   * keep running.
+   * Stays pending if the simulation runs out of events, because it is normal for an actor to keep
+   * running.
    */
   down(ref: AnyRef, options?: { readonly signal?: AbortSignal }): Promise<Down> {
     return this.#world.wait(`${ref} to exit`, this.#inner.down(ref, options), true);
@@ -169,10 +165,7 @@ export class TimeAdvancingSystem implements SimulatedSystem {
 
 /** Wraps `sender`, so that virtual time advances while code outside actors awaits its calls. */
 export function timeAdvancingSender(sender: Sender, world: World): Sender {
-  /**
-   * Extends the default timeout of a call from the test, so that injected faults do not make the
-   * call time out. A timeout that the test set explicitly is not changed.
-   */
+  /** Extends a default timeout, so that injected faults do not make the test's call time out. */
   const withGrace = <O extends { readonly timeout?: number }>(
     options: O,
     isDefault: boolean,

@@ -7,20 +7,14 @@ import type { ThreadLoop } from "./thread_loop.ts";
 import { REGISTRY_NAME } from "../registry/mod.ts";
 import { pluralize } from "../util/text.ts";
 
-/**
- * An actor that has waited longer than this is probably waiting for real I/O. By default, simulated
- * messages and disk operations take much less time.
- */
+/** A longer wait is probably for real I/O. Simulated operations take much less time by default. */
 const SUSPICIOUS_WAIT_MS = 1_000;
 
 /** The hint for an actor that seems to be waiting for real I/O. */
 export const NOT_SIMULATED =
   "sockets, fetch and other real I/O are not simulated, so wrap such calls in ctx.real()";
 
-/**
- * Returns lines that describe what each actor on `loops` is waiting for. Idle actors are listed
- * last.
- */
+/** Idle actors are listed last. */
 export function describeWaits(loops: readonly ThreadLoop[]): string[] {
   const lines = loops.flatMap((loop) => describeThread(loop));
   return [...lines.filter(({ idle }) => !idle), ...lines.filter(({ idle }) => idle)]
@@ -51,7 +45,6 @@ function describeThread(loop: ThreadLoop): WaitLine[] {
   return lines;
 }
 
-/** Returns lines that describe what one actor is waiting for. */
 function describeCell(cell: ActorCell, node: ActorNode): WaitLine[] {
   const who = cell.label;
   const queued = cell.inbox.state.size === 0

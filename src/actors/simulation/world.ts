@@ -55,10 +55,7 @@ export class World {
   readonly #graceMs: number;
   /** The virtual time at which the simulation stops if nothing is waiting for it. */
   #stopAt = 0;
-  /**
-   * Resumes the simulation's loop. Set only while the loop is suspended on a real timer that does
-   * not keep the process alive.
-   */
+  /** Resumes the loop. Set only while it sleeps on a timer that does not keep the process alive. */
   #wake: (() => void) | undefined;
   #closed = false;
   #abandoned = false;
@@ -84,7 +81,6 @@ export class World {
     return this.#event;
   }
 
-  /** The number of events processed so far. */
   get eventCount(): number {
     return this.#eventCount;
   }
@@ -99,17 +95,13 @@ export class World {
     return this.#heap.size;
   }
 
-  /**
-   * Schedules `event` at the virtual `time`, or now if that has passed. Does nothing if `time` is
-   * `Infinity`.
-   */
+  /** Schedules `event` at the virtual `time`, or now if that has passed. Ignores `Infinity`. */
   at(time: number, event: WorldEvent): void {
     if (time === Infinity) return;
     this.#heap.push(time > this.#now ? time : this.#now, event);
     this.#startLoop();
   }
 
-  /** Returns whether an event for which `matches` is true is scheduled. */
   hasEvent(matches: (event: WorldEvent) => boolean): boolean {
     return this.#heap.some((event) => !event.cancelled && matches(event));
   }
@@ -119,10 +111,7 @@ export class World {
     this.#options.onNote?.(this.#now, text);
   }
 
-  /**
-   * Adds `events` to the number of events that have run without virtual time advancing. A livelock
-   * is reported if that number grows too large.
-   */
+  /** Counts events that ran without virtual time advancing. Too many are reported as a livelock. */
   countInstantEvents(events: number): void {
     this.#eventsThisInstant += events;
   }
@@ -140,10 +129,7 @@ export class World {
     return result;
   }
 
-  /**
-   * Whether virtual time is paused for non-simulated work, such as a module import or a `ctx.real`
-   * callback.
-   */
+  /** True during non-simulated work, such as a module import or a `ctx.real` callback. */
   get isTimePaused(): boolean {
     return this.#realWork.isPending;
   }
@@ -153,22 +139,17 @@ export class World {
     return [...this.#realWork.running].map(({ description }) => description);
   }
 
-  /** The number of real calls that have finished. */
   get realCallCount(): number {
     return this.#realWork.finishedCalls;
   }
 
   // ------------------------------------------------------------ invariants
 
-  /**
-   * Checks `invariant` after every event. Once any invariant fails, all pending and future waits
-   * reject.
-   */
+  /** Checks `invariant` after every event. Once any fails, all pending and future waits reject. */
   always(invariant: Invariant): Disposable {
     return this.#invariants.add(invariant);
   }
 
-  /** The error of the invariant that failed, if any. */
   get broken(): InvariantError | undefined {
     return this.#invariants.violation;
   }
@@ -246,7 +227,6 @@ export class World {
     return { [Symbol.dispose]: remove };
   }
 
-  /** Advances virtual time by `ms` milliseconds. */
   advance(ms: number): Promise<void> {
     return this.#waitTimed(`${ms} ms to pass`, ms, undefined);
   }
@@ -269,10 +249,7 @@ export class World {
     return this.#waitTimed("all events to finish", within, () => !this.isBusy());
   }
 
-  /**
-   * Advances virtual time by `ms` milliseconds or, if `holds` is set, until `holds` returns true,
-   * with `ms` as the timeout.
-   */
+  /** Waits for `ms` virtual milliseconds or, if `holds` is set, for it with `ms` as the timeout. */
   #waitTimed(description: string, ms: number, holds: (() => boolean) | undefined): Promise<void> {
     if (this.#delaysRejections) return rejectLater(description);
     if (this.#closed) return Promise.reject(shutDownError(description));
@@ -284,10 +261,7 @@ export class World {
     return wait;
   }
 
-  /**
-   * Returns whether virtual time should advance. It advances while code outside the actors is
-   * waiting, and for `#graceMs` virtual milliseconds afterward.
-   */
+  /** True while code outside the actors is waiting, and for `#graceMs` virtual ms afterward. */
   #shouldAdvance(): boolean {
     if (this.#closed) return false;
     if (!this.awaited) return this.#nextEventTime() < this.#stopAt;
@@ -350,9 +324,8 @@ export class World {
 
   #startLoop(): void {
     if (this.#wake !== undefined && this.awaited) {
-      // The simulation's loop is sleeping on a timer that lets the process exit. A caller is now
-      // waiting for the simulation, so the process must stay alive. Wake the loop with
-      // `setImmediate`, which keeps it alive.
+      // A caller is now waiting, so the process must stay alive. The loop's timer does not keep it
+      // alive, but `setImmediate` does.
       afterEvents(this.#wake);
       this.#wake = undefined;
     }
@@ -362,10 +335,6 @@ export class World {
     void ASYNC_CONTEXTS.empty().runInAsyncScope(() => this.#runLoop());
   }
 
-  /**
-   * Runs events, and settles the waits that end or deadlock, for as long as virtual time should
-   * advance.
-   */
   async #runLoop(): Promise<void> {
     let idle = false;
     await this.#yieldToEventLoop();
@@ -383,19 +352,17 @@ export class World {
         if (!this.#reportDeadlock()) break;
         await this.#yieldToEventLoop();
       } else {
-        // Run the real event loop once more before reporting a deadlock, so that actors can react
-        // to their last messages.
+        // Yield once more before reporting a deadlock, so that actors can react to their last
+        // messages.
         idle = true;
         await this.#yieldToEventLoop();
       }
     }
     this.#isLoopRunning = false;
-    // Restart the loop if events remain, because a caller may have begun to wait for the simulation
-    // while the loop was ending.
+    // A caller may have begun to wait for the simulation while the loop was ending.
     if (this.#heap.size > 0 && !this.#hasOnlyIdleTimers()) this.#startLoop();
   }
 
-  /** Yields to the real event loop for one iteration. */
   #yieldToEventLoop(after: typeof afterEvents = afterEvents): Promise<void> {
     this.#turns++;
     return new Promise((resolve) => after(resolve));
@@ -429,10 +396,7 @@ export class World {
       !this.isBusy();
   }
 
-  /**
-   * Runs up to {@linkcode EVENTS_PER_BURST} events. Returns early if a wait can end or time must
-   * pause.
-   */
+  /** Returns early if a wait can end or time must pause. */
   async #runBurst(): Promise<void> {
     for (let i = 0; i < EVENTS_PER_BURST; i++) {
       if (this.#heap.size > 0) this.monitor?.upcoming?.(this.#heap.peek()!, this.#heap.next);
@@ -451,10 +415,6 @@ export class World {
     await this.#yieldToEventLoop();
   }
 
-  /**
-   * Advances virtual time to the due time of the popped `event`, checks for a livelock, and
-   * dispatches the event.
-   */
   #runEvent(event: WorldEvent): void {
     const { at } = this.#heap;
     if (at > this.#now) this.#eventsThisInstant = 0;
@@ -471,10 +431,7 @@ export class World {
     else event.loop.take(event);
   }
 
-  /**
-   * Settles one pending `advance`, `until` or `settle` call whose condition is true or whose time
-   * expires before the next event. Returns `false` if there is no such call.
-   */
+  /** Returns `false` if no `advance`, `until` or `settle` call can end before the next event. */
   #settleFirstWait(): boolean {
     const now = this.#timedWaits.endFirst(this.#now, this.#nextEventTime());
     if (now === undefined) return false;
@@ -482,10 +439,7 @@ export class World {
     return true;
   }
 
-  /**
-   * Rejects the pending waits with a `StalledError` because no events remain. Returns whether any
-   * wait was rejected.
-   */
+  /** Returns whether any wait was rejected. */
   #reportDeadlock(): boolean {
     const waits = this.#options.describeWaits();
     return this.#pendingResults.failDeadlocked((description) =>
@@ -493,7 +447,6 @@ export class World {
     );
   }
 
-  /** Rejects every pending wait with `error`. */
   #failAll(error: Error): void {
     this.#pendingResults.fail(error);
     this.#timedWaits.fail(() => error);

@@ -174,8 +174,7 @@ export class SimulationControls implements WorldControls {
     const { during } = options;
     const { loop } = this.#thread(where);
     const methods = loop.actors?.cells.flatMap((cell) => cell.work.methods) ?? [];
-    // Warn instead of throwing if no actor on the thread has the method `during`, because an actor
-    // with that method may start later.
+    // Only warn, because an actor with the method `during` may start later.
     if (during !== undefined && methods.length > 0 && !methods.includes(during)) {
       warnOnce(
         `world.hang: no actor in that thread has a method "${during}"; expected ` +
@@ -249,10 +248,7 @@ export class SimulationControls implements WorldControls {
     return where;
   }
 
-  /**
-   * Returns the event loop of the running thread that `where` identifies, or throws if there is
-   * none.
-   */
+  /** Throws if `where` identifies no running thread. */
   #loop(where: Where): ThreadLoop {
     const loop = typeof where === "string"
       ? this.#resources.loopAt(where)
@@ -273,10 +269,7 @@ export class SimulationControls implements WorldControls {
     return thread;
   }
 
-  /**
-   * Returns the running worker thread that `where` identifies. Throws for the main thread or an
-   * unknown thread.
-   */
+  /** Throws for the main thread or an unknown thread. */
   #thread(where: Where): SimulatedThread {
     const loop = this.#loop(where);
     const thread = this.#backend.thread(loop.node);
@@ -289,7 +282,6 @@ export class SimulationControls implements WorldControls {
   }
 }
 
-/** Validates the `within` timeout and returns it, or its default. */
 function resolveWithin(options: { readonly within?: number }): number {
   checkKeys(options, ["within"]);
   const { within = DEFAULT_WITHIN_MS } = options;
@@ -297,11 +289,7 @@ function resolveWithin(options: { readonly within?: number }): number {
   return within;
 }
 
-/**
- * Converts the result of a condition to a boolean.
- *
- * @throws InvalidOptionError if the result is a promise, which would always count as true
- */
+/** @throws InvalidOptionError if `held` is a promise, which would always count as true */
 function isTrue(held: unknown): boolean {
   if (typeof held === "object" && held !== null && "then" in held) {
     // Suppress the promise's unhandled rejection, which would crash the process.
@@ -319,10 +307,7 @@ function isTrue(held: unknown): boolean {
   return Boolean(held);
 }
 
-/**
- * Returns the test's controls for one disk. `traceFault` is called for disk faults and
- * `traceAction` for other traced actions, each with a description.
- */
+/** `traceFault` is called for disk faults, and `traceAction` for other traced actions. */
 function createDiskControls(
   disk: SimulatedDisk,
   now: () => number,
@@ -398,7 +383,6 @@ export class FaultTargetNames {
     this.#known = known;
   }
 
-  /** Records that the method `call` targeted a fault at `name`. */
   add(name: string, call: string): void {
     if (name !== "*") this.#targetNames.set(name, call);
   }

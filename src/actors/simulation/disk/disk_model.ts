@@ -66,11 +66,7 @@ export interface CrashOptions {
   readonly unsynced?: "lost" | "kept" | "chance";
 }
 
-/**
- * Labels for the random decisions in a simulated disk crash. The random number generator
- * (`Draws.at`) takes such a label as its `purpose` argument, and returns an independent number for
- * each label.
- */
+/** The `purpose` labels for `Draws.at`, which give a crash independent random decisions. */
 const DRAW_JOURNAL = 0;
 const DRAW_WRITE = 1;
 const DRAW_CUT = 2;
@@ -125,10 +121,7 @@ export class DiskModel {
     return this.#inStoredFolder(path);
   }
 
-  /**
-   * Returns `path` with its parent folders in the letter case in which the disk stores them. The
-   * last component of the path is unchanged.
-   */
+  /** Like `storedPath`, but leaves the last component unchanged. */
   #inStoredFolder(path: string): string {
     const end = path.lastIndexOf("/");
     return end <= 0 ? path : this.storedPath(path.slice(0, end)) + path.slice(end);
@@ -154,10 +147,6 @@ export class DiskModel {
     if (kind !== "directory") throw new DiskError("ENOTDIR", operation, path);
   }
 
-  /**
-   * Returns the inode of the regular file at `path`. Throws if the path is missing, a folder or a
-   * symlink.
-   */
   file(operation: string, path: string): Inode {
     const inode = this.find(operation, path);
     if (inode.kind === "directory") throw new DiskError("EISDIR", operation, path);
@@ -200,7 +189,6 @@ export class DiskModel {
     return inode;
   }
 
-  /** Creates a hard link at `to` for the file at `from`. */
   link(from: string, to: string): void {
     const inode = this.file("link", from);
     to = this.storedPath(to);
@@ -241,7 +229,6 @@ export class DiskModel {
     inode.durable = inode.bytes.slice();
   }
 
-  /** Sets the modification time of `path`, like the `touch` command. */
   touch(path: string, mtime: number): void {
     this.setAttributes(this.find("touch", path), { mtime });
     this.notifyWatchers(path);
@@ -318,10 +305,7 @@ export class DiskModel {
     this.#changeEntry(path, undefined);
   }
 
-  /**
-   * Mounts `device` on the folder `path`, or unmounts if `device` is `undefined`. As on real
-   * systems, watchers are not notified.
-   */
+  /** Unmounts if `device` is `undefined`. As on real systems, watchers are not notified. */
   mount(path: string, device: string | undefined): void {
     path = this.storedPath(path);
     this.syncAll();
@@ -353,10 +337,6 @@ export class DiskModel {
     for (const each of this.#journal.splice(0, last + 1)) applyJournalEntry(this.#durable, each);
   }
 
-  /**
-   * Removes a directory entry, adds one, or does both for a rename. Records the change as unsynced,
-   * and notifies the watchers.
-   */
   #changeEntry(removed: string | undefined, added: JournalEntry["added"]): void {
     const renaming = { removed, added };
     this.#journal.push(renaming);
@@ -371,7 +351,6 @@ export class DiskModel {
     if (added !== undefined) this.#notify(added.path);
   }
 
-  /** Notifies the watchers of a change at `path`. */
   notifyWatchers(path: string): void {
     this.#notify(this.storedPath(path));
   }
@@ -406,16 +385,12 @@ export class DiskModel {
 
   // ------------------------------------------------------------ crashing
 
-  /** Whether the disk has unsynced changes that a crash could lose. */
   get isUnsynced(): boolean {
     return this.#journal.length > 0 ||
       [...this.#names.values()].some(({ unsynced }) => unsynced.length > 0);
   }
 
-  /**
-   * Simulates a power failure. By default, the random number generator `draws` decides which
-   * unsynced changes survive.
-   */
+  /** Simulates a power failure. By default, `draws` decides which unsynced changes survive. */
   crash(draws: Draws, { unsynced = "chance" }: CrashOptions = {}): void {
     if (unsynced === "kept") return this.syncAll();
     const journal = this.#journal;
@@ -438,10 +413,7 @@ export class DiskModel {
 
   // ------------------------------------------------------------ times and numbers
 
-  /**
-   * Returns a timestamp that differs for each change, as on a file system with a high-resolution
-   * clock.
-   */
+  /** Differs for each change, as on a file system with a high-resolution clock. */
   #time(): number {
     return this.#now() + (++this.#ticks % 1_000) / 1_000;
   }
@@ -464,13 +436,7 @@ export class DiskModel {
   }
 }
 
-/**
- * Returns the part of an unsynced change that survives a crash: nothing, all of it, or its first
- * bytes.
- *
- * @param outcomeRandom a random number from 0 to 1 that selects one of the three cases
- * @param lengthRandom a random number from 0 to 1: the fraction of bytes that survive in the third case
- */
+/** Returns nothing, all of `change` or its first bytes, given random numbers from 0 to 1. */
 function survivingPart(
   change: UnsyncedChange,
   outcomeRandom: number,
@@ -496,9 +462,7 @@ function applyChange(bytes: Uint8Array, change: UnsyncedChange): Uint8Array {
   return after;
 }
 
-/**
- * Applies a creation, removal or rename to `names`. A renamed folder takes its contents with it.
- */
+/** A renamed folder takes its contents with it. */
 function applyJournalEntry(names: Map<string, Inode>, { removed, added }: JournalEntry): void {
   if (removed !== undefined) names.delete(removed);
   if (added === undefined) return;
@@ -525,7 +489,6 @@ export function statOf(inode: Inode): FileStat {
   };
 }
 
-/** Returns the parent folder of `path`, or `/` if the path has no folder part. */
 function parentOf(path: string): string {
   return path.slice(0, Math.max(0, path.lastIndexOf("/"))) || "/";
 }
@@ -544,7 +507,6 @@ export class CommonFolders {
     this.model = new DiskModel(wall, format);
   }
 
-  /** Returns whether `path` is a shared folder or is inside one. */
   holds(path: string): boolean {
     return this.#folders.some((folder) => path === folder || path.startsWith(`${folder}/`));
   }

@@ -27,35 +27,21 @@ import {
 import { Draws } from "../draws.ts";
 import { checkLatency, type Latency } from "../network/latency.ts";
 
-/**
- * Labels for the two random decisions about each disk operation: its latency, and whether it fails.
- * The random number generator (`Draws.at`) takes such a label as its `purpose` argument, and
- * returns an independent number for each label.
- */
+/** The `purpose` labels for `Draws.at`, which give an operation independent random decisions. */
 const LATENCY = 0;
 const FAILURE = 1;
-/**
- * The label for one random decision in a crash: how many unfinished disk operations still complete.
- * It is passed to the random number generator (`Draws.at`) as the `purpose` argument.
- */
+/** The `purpose` label for how many unfinished operations still complete in a crash. */
 const UNFINISHED = 2;
 
-/**
- * Schedules `fn` at the virtual `time`. `fn` is not called if the caller's thread has exited by
- * then.
- */
+/** Calls `fn` at the virtual `time`, unless the caller's thread has exited by then. */
 type Schedule = (time: number, description: string, fn: () => void) => void;
 
-/** The clock and scheduler of the thread that uses a disk. */
 interface DiskUser {
   readonly now: () => number;
   readonly later: Schedule;
   /** Called when an operation fails, to record the failure in the trace. */
   readonly failed?: (error: DiskError) => void;
-  /**
-   * Failure rules to use instead of the disk's own rules. If set, this user's operations also
-   * complete immediately, without simulated latency.
-   */
+  /** If set, replaces the disk's own rules, and operations complete without latency. */
   readonly rules?: DiskRules;
 }
 
@@ -138,20 +124,13 @@ export class SimulatedDisk {
     if (this.#hadFault || failing > 0 || full || readOnly) warnOnce(this.#bypassWarning);
   }
 
-  /**
-   * Records that this disk has had a fault. If the disk's actor also writes real files, which the
-   * fault cannot affect, prints a warning (see {@linkcode bypassed}).
-   */
+  /** Also prints the warning of {@linkcode bypassed}, if there is one. */
   #noteFault(): void {
     this.#hadFault = true;
     if (this.#bypassWarning !== undefined) warnOnce(this.#bypassWarning);
   }
 
-  /**
-   * Changes the disk's latency, capacity or failure rules.
-   *
-   * @throws InvalidOptionError naming the invalid rule
-   */
+  /** @throws InvalidOptionError naming the invalid rule */
   change(rules: Partial<DiskRules>): void {
     this.#rules = mergeDiskRules(this.#rules, rules);
     this.#noteFault();
@@ -170,10 +149,7 @@ export class SimulatedDisk {
     for (const proceed of this.#waiting.splice(0)) proceed();
   }
 
-  /**
-   * Simulates a power failure. Some pending operations complete first, and some unsynced data is
-   * lost.
-   */
+  /** A power failure: some pending operations complete, and some unsynced data is lost. */
   crash(options: CrashOptions = {}): void {
     this.#noteFault();
     const own = options.draw === undefined ? "" : `/${options.draw}`;
@@ -192,10 +168,7 @@ export class SimulatedDisk {
     for (const model of this.models) model.crash(draws, options);
   }
 
-  /**
-   * Returns the `Disk` interface through which one simulated thread (`user`) accesses this disk. If
-   * that thread exits, its pending operations never settle.
-   */
+  /** Returns one thread's view of the disk. If the thread exits, its operations never settle. */
   for(user: DiskUser): Disk {
     return new DiskView(this, user);
   }
@@ -217,10 +190,7 @@ export class SimulatedDisk {
     return this.for({ now, later: () => {}, rules: quiet });
   }
 
-  /**
-   * Starts a disk operation. After the operation's latency, runs `work` and settles with its
-   * result, unless the rules make the operation fail.
-   */
+  /** Runs `work` after the operation's latency, unless the rules make the operation fail. */
   begin<T>(
     user: DiskUser,
     access: DiskAccess,
@@ -275,8 +245,7 @@ export class SimulatedDisk {
   }
 
   /**
-   * Checks that the disk has room for the given number of additional bytes. Despite the name, no
-   * space is set aside.
+   * Despite the name, no space is set aside.
    *
    * @throws DiskError if the disk's capacity would be exceeded
    */
@@ -291,9 +260,7 @@ export class SimulatedDisk {
   }
 }
 
-/**
- * Returns a function that calls `fn` once, and returns or throws the same result on later calls.
- */
+/** Later calls return or throw the result of the first call. */
 function once<T>(fn: () => T): () => T {
   let outcome: (() => T) | undefined;
   return () => {
@@ -323,7 +290,6 @@ class DiskView implements Disk {
     if (disk.model.format.ignoresCase === true) this.ignoresCase = always;
   }
 
-  /** Starts a simulated operation that runs `work` on the file system that holds `path`. */
   #do<T>(
     access: DiskAccess,
     operation: string,
@@ -388,14 +354,9 @@ class DiskView implements Disk {
     });
   }
 
-  /**
-   * Renames an entry within one file system.
-   *
-   * @param noOverwrite whether an existing entry at `to` is an error
-   */
+  /** @param noOverwrite whether an existing entry at `to` is an error */
   #move(model: DiskModel, from: string, to: string, noOverwrite: boolean): void {
-    // Reject a rename between an actor's private files and a folder that all actors share. The
-    // simulation treats them as separate file systems.
+    // An actor's private files and the shared folders count as separate file systems.
     if (this.#disk.at(from) !== this.#disk.at(to)) throw new DiskError("EXDEV", "rename", to);
     model.move(from, to, noOverwrite);
   }
@@ -473,10 +434,7 @@ class SimulatedOpenFile implements DiskFile {
     this.#mode = mode;
   }
 
-  /**
-   * Starts a simulated operation on this file. Rejects with `EBADF` if the file is closed, or if
-   * the operation would modify a read-only file.
-   */
+  /** Rejects with `EBADF` if the file is closed, or is read-only and would be modified. */
   #do<T>(access: DiskAccess, operation: string, work: (model: DiskModel) => T): Promise<T> {
     const path = this.#path;
     if (!this.#open || (access !== "looks" && this.#mode === "read")) {
@@ -554,11 +512,7 @@ export interface DiskRules {
   readonly capacity: number;
 }
 
-/**
- * Validates the file system features and fills in their defaults.
- *
- * @throws InvalidOptionError naming the invalid feature
- */
+/** @throws InvalidOptionError naming the invalid feature */
 function checkedFormat({ ignoresCase = false, hardLinks = true }: DiskFormat): DiskFormat {
   const format = { ignoresCase, hardLinks };
   for (const [name, is] of Object.entries(format)) {
@@ -567,11 +521,7 @@ function checkedFormat({ ignoresCase = false, hardLinks = true }: DiskFormat): D
   return format;
 }
 
-/**
- * Returns `rules` with `changes` applied.
- *
- * @throws InvalidOptionError naming the invalid rule
- */
+/** @throws InvalidOptionError naming the invalid rule */
 function mergeDiskRules(rules: DiskRules, changes: Partial<DiskRules>): DiskRules {
   const changed = { ...rules, ...changes };
   const { latency, slow, failing, capacity } = changed;
@@ -592,10 +542,7 @@ function mergeDiskRules(rules: DiskRules, changes: Partial<DiskRules>): DiskRule
   return changed;
 }
 
-/**
- * Returns the error code with which an operation fails under `rules`, or `undefined` if it
- * succeeds. `u` is a random number in [0, 1).
- */
+/** Returns an error code, or `undefined` for success. `u` is a random number in [0, 1). */
 function diskFailure(rules: DiskRules, access: DiskAccess, u: number): string | undefined {
   if (rules.readOnly && access !== "looks") return "EROFS";
   if (rules.full && access === "grows") return "ENOSPC";

@@ -3,10 +3,7 @@
 import type { ActorCell } from "../../cell/actor_cell.ts";
 import type { ThreadLoop, WorldEvent } from "../thread_loop.ts";
 
-/**
- * Observes a simulation's events in order to inject faults, and extends the test's timeouts to
- * allow for those faults.
- */
+/** Observes events to inject faults, and extends the test's timeouts to allow for them. */
 export interface WorldMonitor {
   /** Milliseconds to add to the default timeout of the test's asks. */
   readonly askGraceMs?: number;
@@ -25,22 +22,14 @@ export interface WorldMonitor {
   waitFailed?(error: unknown, waitedMs: number): void;
 }
 
-/** The callbacks and settings of a simulation's event loop. */
 export interface WorldOptions {
   /** Called for every event, before it is handled. */
   onEvent?(at: number, event: WorldEvent): void;
-  /**
-   * Called with a line of text for the trace that describes what happened during the current event.
-   * `at` is the virtual time.
-   */
+  /** Called with a line for the trace about the current event. `at` is the virtual time. */
   onNote?(at: number, text: string): void;
-  /** Returns lines that describe what each actor is waiting for. */
   describeWaits(): readonly string[];
   /** Called once, when the simulation closes. */
   onClose?(): void;
-  /**
-   * Whether the actors are user code, which may use `process.nextTick` or leave rejections
-   * unhandled.
-   */
+  /** User code may use `process.nextTick` or leave rejections unhandled. */
   readonly runsUserActors?: boolean;
 }

@@ -4,10 +4,7 @@ import { InvariantError } from "../errors.ts";
 import type { WorldEvent } from "../thread_loop.ts";
 import { errorMessage } from "../../util/is_error.ts";
 
-/**
- * A check that runs after every simulated event. Returns `undefined` if the check passes. To fail,
- * it returns a description of the problem or throws.
- */
+/** Runs after every event. Returns `undefined` to pass. To fail, returns the reason or throws. */
 export type Invariant = () => string | undefined;
 
 /** The invariants of one simulation, and the first violation. */
@@ -19,7 +16,6 @@ export class Invariants {
     return this.#invariants.size;
   }
 
-  /** The error of the invariant that failed, if any. */
   get violation(): InvariantError | undefined {
     return this.#violation;
   }
@@ -30,10 +26,7 @@ export class Invariants {
     return { [Symbol.dispose]: () => void this.#invariants.delete(invariant) };
   }
 
-  /**
-   * Checks all invariants after `event`, at the virtual time `now`. If an invariant fails, removes
-   * all invariants and returns the error.
-   */
+  /** If an invariant fails, removes all invariants and returns the error. */
   check(event: WorldEvent, now: number): InvariantError | undefined {
     for (const invariant of this.#invariants) {
       let reason: string | undefined;
@@ -51,7 +44,6 @@ export class Invariants {
     return undefined;
   }
 
-  /** Removes all invariants and forgets any violation. */
   reset(): void {
     this.#invariants.clear();
     this.#violation = undefined;

@@ -1,15 +1,11 @@
 // The promises that code outside the actors awaits. Virtual time advances while any is pending.
 
-/** A result that code outside the actors is awaiting. */
 export interface PendingResult {
   /** The virtual time at which the wait began. */
   readonly since: number;
   /** Names the result in error messages. */
   readonly description: string;
-  /**
-   * Whether the promise stays pending when the simulation runs out of events. If false, the promise
-   * then rejects with a deadlock error.
-   */
+  /** Whether the promise stays pending, instead of rejecting, when no events remain. */
   readonly survivesDeadlock: boolean;
   /** Whether the promise is awaited or has a handler. Set only with `survivesDeadlock`. */
   isObserved?: boolean;
@@ -61,10 +57,7 @@ export class PendingResults {
     for (const { markHandled } of this.#pending) markHandled();
   }
 
-  /**
-   * Handles a deadlock by rejecting each pending result, except those with `survivesDeadlock`.
-   * `errorOf` creates the error for each result. Returns whether any result was rejected.
-   */
+  /** Rejects the results without `survivesDeadlock`, and returns whether there were any. */
   failDeadlocked(errorOf: (description: string) => Error): boolean {
     const deadlocked = [...this.#pending].filter(({ survivesDeadlock }) => !survivesDeadlock);
     for (const result of deadlocked) {
@@ -74,10 +67,8 @@ export class PendingResults {
     return deadlocked.length > 0;
   }
 
-  /** Rejects all results with `error`. */
   fail(error: Error): void {
-    // Mark all promises as handled first. The test may be awaiting only one of them, and the others
-    // would cause unhandled rejections.
+    // The test may await only one promise, and the others would cause unhandled rejections.
     this.markHandled();
     for (const { reject } of this.#pending) reject(error);
     this.clear();

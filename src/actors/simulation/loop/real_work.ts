@@ -13,7 +13,6 @@ const MAX_TURN_MS = 1_000;
 const SHORT_TURN_MS = 10;
 const blockingSources = new Set<string>();
 
-/** A call that an actor makes outside the simulation. */
 export interface RealCall<T = unknown> {
   readonly loop: ThreadLoop;
   /** The virtual time at which the actor receives the result. */
@@ -35,7 +34,6 @@ export class RealWork {
 
   /** The calls that have begun and not finished. */
   readonly running: Set<RealCall> = new Set();
-  /** The number of calls that have finished. */
   finishedCalls = 0;
 
   get isPending(): boolean {
@@ -48,7 +46,6 @@ export class RealWork {
     this.#tasks.add(done);
   }
 
-  /** Waits for the pending work. */
   async finish(): Promise<void> {
     await Promise.all(this.#tasks);
   }

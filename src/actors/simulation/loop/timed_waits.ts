@@ -2,7 +2,6 @@
 
 import { NotReachedError, StalledError } from "../errors.ts";
 
-/** A pending wait for a virtual time or for a condition. */
 interface TimedWait {
   readonly description: string;
   /** The virtual time at which the wait ends or times out. */
@@ -68,10 +67,7 @@ export class TimedWaits {
     return promise;
   }
 
-  /**
-   * Returns whether any pending wait is ready to settle, because its condition is true or because
-   * its time expires before `next`, the time of the next event.
-   */
+  /** Returns whether a wait's condition is true, or it expires before the next event at `next`. */
   canEnd(next: number): boolean {
     for (const { end, holds } of this.#pending) {
       if (next > end || holds?.()) return true;
@@ -106,7 +102,6 @@ export class TimedWaits {
     return end;
   }
 
-  /** Rejects all waits with the error that `errorOf` returns. */
   fail(errorOf: (description: string) => Error): void {
     for (const { markHandled, reject, description } of this.#pending) {
       markHandled();

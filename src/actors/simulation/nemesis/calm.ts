@@ -8,18 +8,12 @@ import type { ThreadLoop, WorldEvent } from "../thread_loop.ts";
 import { Arrival } from "../network/network.ts";
 import type { Nemesis } from "./nemesis.ts";
 
-/**
- * The maximum virtual time that `world.calm()` waits. It is reached if actors are never idle or
- * keep failing to start.
- */
+/** In virtual time. It is reached if actors are never idle or keep failing to start. */
 const RECOVERY_TIMEOUT_MS = 30_000;
 /** The time that a restart may take in addition to its backoff delay. */
 const RESTART_MS = 1_000;
 
-/**
- * Matches the description of a simulated event that is a timer or a check for unresponsive threads
- * (`look`). Such events occur even while all actors are idle, so they do not count as pending work.
- */
+/** Timers and checks for unresponsive threads (`look`) occur even while all actors are idle. */
 const TIMER_EVENT = /^(timer|look)/;
 
 /** Resolves when all faults have ended and the actors are idle, or after a time limit. */
@@ -53,15 +47,11 @@ export async function calm(
   nemesis?.markRecovered();
 }
 
-/** Returns whether `event` is pending work, as opposed to a timer or a liveness check. */
 function isWork(event: WorldEvent): boolean {
   return event instanceof Arrival || !TIMER_EVENT.test(event.describe());
 }
 
-/**
- * Returns whether a thread has started, and none of its actors is busy, has queued messages or
- * awaits a reply.
- */
+/** Whether the thread has started, and no actor is busy, has messages or awaits a reply. */
 function isThreadIdle({ actors }: ThreadLoop): boolean {
   if (actors === undefined) return false;
   for (const { by } of actors.out.asks.waiting) if (by !== undefined) return false;

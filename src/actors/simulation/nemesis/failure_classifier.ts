@@ -41,11 +41,7 @@ export class FailureClassifier {
     this.#isSupervised = isSupervised;
   }
 
-  /**
-   * Examines a system event for clues about why the test may fail later. Records three things: an
-   * actor failed because of an error in its own code, a supervisor gave up during injected faults,
-   * or an unsupervised actor exited because of those faults.
-   */
+  /** Records the events that may explain a later failure of the test. */
   observe({ kind, name, actor, data }: SystemEvent): void {
     const { isDisturbed } = this.#nemesis;
     if (kind === "supervisor.gave_up") this.#gaveUp ||= isDisturbed;
@@ -59,10 +55,7 @@ export class FailureClassifier {
     }
   }
 
-  /**
-   * Returns a reason if injected faults explain the test's failure with `error`. Returns
-   * `undefined` if it is a real failure.
-   */
+  /** Returns a reason if injected faults explain `error`, or `undefined` for a real failure. */
   findInconclusiveReason(error: unknown): string | undefined {
     if (this.#hadOwnError) return undefined;
     if (this.#gaveUp) return "a supervisor exceeded its restart limit";

@@ -17,24 +17,16 @@ import {
 
 /** The fraction of seeds that run without faults. */
 const QUIET_SHARE = 0.05;
-/**
- * The fraction of seeds whose runs get many short faults. Such faults change the order of events,
- * but are too brief to cause timeouts.
- */
+/** The fraction of seeds with many short faults, which reorder events but cause no timeouts. */
 const JITTERY_SHARE = 0.15;
 /** The fraction of seeds in which one real call is slow, if the actors make such calls. */
 const SLOW_CALL_SHARE = 0.3;
 const MAX_JITTER_MS = 30;
 const MOMENTS_PER_FAULT = 25;
-/**
- * The maximum number of crashes in a run. More would mostly test the supervisor's restart limit.
- */
+/** More crashes in a run would mostly test the supervisor's restart limit. */
 const MAX_CRASHES = 2;
 
-/**
- * The relative probability of each kind of fault. `loss` and `partition` have low weights because
- * they expose mostly the same bugs.
- */
+/** `loss` and `partition` have low weights because they expose mostly the same bugs. */
 const WEIGHTS: Readonly<Record<RandomFaultKind, number>> = {
   pause: 3,
   delay: 2,
@@ -52,10 +44,7 @@ const LATENCIES: readonly Latency[] = [uniform(0.05, 0.5), uniform(0.05, 2), str
 export class FaultPlanner {
   readonly #profile: Profile;
   readonly #options: Required<RandomFaults>;
-  /**
-   * For each requested kind of fault, the actors that it can target and the events at which it can
-   * begin. Kinds without targets are left out.
-   */
+  /** Kinds of fault without targets are left out. */
   readonly #candidates = new Map<RandomFaultKind, Candidates>();
   readonly #all: MomentSet;
   readonly #realResults: MomentSet;
@@ -80,7 +69,6 @@ export class FaultPlanner {
     }
   }
 
-  /** Picks the distribution of message latencies for the simulation that runs with `seed`. */
   latencyOf(seed: number): Latency {
     return pick(keyedRandom(`${seed}/nemesis latency`), LATENCIES);
   }
@@ -95,15 +83,13 @@ export class FaultPlanner {
     return [{ do: "delay", who, peer: REAL_PEER, for: ms, ...this.#all.triggerAt(position) }];
   }
 
-  /** Generates the random faults to inject into the simulation that runs with `seed`. */
   scheduleOf(seed: number | string): ScheduledFault[] {
     const random = keyedRandom(`${seed}/nemesis`);
     const style = random.next();
     if (style < QUIET_SHARE || this.#candidates.size === 0) return [];
     const isJittery = style < QUIET_SHARE + JITTERY_SHARE;
     const count = isJittery ? 3 + random.below(6) : this.#drawCount(random);
-    // Use at most three kinds of fault per seed, because one kind can hide a bug that another
-    // exposes.
+    // Use at most three kinds per seed, because one kind can hide a bug that another exposes.
     const weighted = [...this.#candidates.keys()].flatMap((kind) =>
       Array<RandomFaultKind>(WEIGHTS[kind]).fill(kind)
     );
@@ -169,10 +155,6 @@ export class FaultPlanner {
     return (anywhere ? this.#all : moments).draw(random);
   }
 
-  /**
-   * Randomly picks the target, duration and other parameters of a fault that begins at the recorded
-   * event `position`.
-   */
   #drawAction(
     random: Random,
     kind: RandomFaultKind,
@@ -186,8 +168,7 @@ export class FaultPlanner {
     const active = stepping.length > 0 && random.next() < 0.7 ? stepping : neighbors;
     const target = pick(random, active.length > 0 && random.next() < 0.9 ? active : actors);
     const who = target.name;
-    // Half of the loss faults last only 1 ms, which drops a single message and lets the retry
-    // through.
+    // Half of the loss faults last 1 ms, which drops one message and lets the retry through.
     const ms = kind === "loss" && random.next() < 0.5 ? 1 : this.#drawDuration(random, isJittery);
     if (kind === "pause") return { do: kind, who, for: ms };
     if (kind === "crash") {
@@ -208,18 +189,14 @@ export class FaultPlanner {
     return { do: kind, who, ...(peer !== undefined && { peer }), for: ms };
   }
 
-  /**
-   * Randomly picks a fault's duration in milliseconds. With `isJittery`, the duration is too short
-   * to cause timeouts.
-   */
+  /** In milliseconds. With `isJittery`, the duration is too short to cause timeouts. */
   #drawDuration(random: Random, isJittery: boolean): number {
     const { maxDuration } = this.#options;
     if (isJittery) return logUniform(random, 1, Math.min(MAX_JITTER_MS, maxDuration));
     const timers = this.#profile.timers.filter((ms) => ms < maxDuration);
     const style = random.below(4);
     if (style === 0 && timers.length > 0) {
-      // Make the fault last longer than one of the timers that the actors set, so that their
-      // timeout handling runs.
+      // Outlast one of the actors' timers, so that their timeout handling runs.
       return Math.min(Math.ceil(pick(random, timers) * (1.05 + 2 * random.next())), maxDuration);
     }
     // Also try very long faults, so that a lease (a time-limited lock) expires during the fault. An
@@ -232,7 +209,6 @@ export class FaultPlanner {
     return logUniform(random, MAX_JITTER_MS, Math.min(DEFAULT_ASK_TIMEOUT, maxDuration));
   }
 
-  /** Returns the actors that a fault of `kind` can target. */
   #targetsOf(kind: RandomFaultKind): FaultTarget[] {
     const { actors, moments } = this.#profile;
     if (kind === "crash") {
@@ -253,10 +229,7 @@ function isNetworkFault(kind: RandomFaultKind): boolean {
   return kind !== "pause" && kind !== "crash";
 }
 
-/**
- * Where one kind of fault can be injected. `actors` are its possible targets. `moments` are the
- * events of those actors' threads, recorded in a run without faults, at which it can begin.
- */
+/** The actors that one kind of fault can target, and the events at which it can begin. */
 interface Candidates {
   readonly actors: readonly FaultTarget[];
   readonly moments: MomentSet;

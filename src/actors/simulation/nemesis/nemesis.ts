@@ -13,9 +13,7 @@ import { describeScheduledFault, REAL_PEER, type ScheduledFault } from "./schedu
 import { Targets, type Victim } from "./targets.ts";
 import { isError } from "../../util/is_error.ts";
 
-/**
- * The time that actors get for their timeouts, retries and restarts after all faults have ended.
- */
+/** The time that actors get for timeouts, retries and restarts after all faults have ended. */
 const RECOVERY_MS = 60_000;
 
 /** How often a fault on a group strikes its most recently active actor instead of a random one. */
@@ -75,10 +73,7 @@ export class Nemesis implements WorldMonitor {
     return this.#injected;
   }
 
-  /**
-   * Whether the actors may currently be affected by injected faults. True from the first fault
-   * until `world.calm()` has let the actors recover.
-   */
+  /** True from the first fault until `world.calm()` has let the actors recover. */
   get isDisturbed(): boolean {
     return this.#injected.length > 0 && this.#phase !== "recovered";
   }
@@ -93,10 +88,7 @@ export class Nemesis implements WorldMonitor {
     return this.#triggers.profile(this.targets.list());
   }
 
-  /**
-   * Returns whether injected faults may have caused `error`. That is the case if a call that the
-   * test awaited failed with `error` between the first fault and the actors' recovery.
-   */
+  /** True if a call of the test failed with `error` between the first fault and the recovery. */
   mayHaveCaused(error: unknown): boolean {
     return this.#disturbedErrors.has(error as object);
   }
@@ -173,7 +165,6 @@ export class Nemesis implements WorldMonitor {
     if (this.#phase === "active") this.#triggers.timerSet(thread, ms);
   }
 
-  /** Remembers `error` as possibly caused by a fault, for {@linkcode mayHaveCaused}. */
   waitFailed(error: unknown, waitedMs: number): void {
     // Attribute the error to the faults only if the call waited less than `askGraceMs`, the total
     // duration of all faults plus a recovery time. A longer wait indicates a real hang.
@@ -222,9 +213,8 @@ export class Nemesis implements WorldMonitor {
     // Only a supervisor can postpone the restart, and the parent of a key may be another actor.
     const hold = ms !== undefined && target.supervised && { for: ms };
     const crash = this.#faults.crash(addressOf(target), { unsynced, ...hold });
-    // Injecting the crash fails if the actor or its supervisor exits first, or if the test ends.
-    // Ignore that error. Call `withdraw`, so that the trace recorder does not label a later crash
-    // as this random fault.
+    // The crash fails if the actor or its supervisor exits first, or if the test ends. The recorder
+    // must then not label a later crash as this random fault.
     this.#crashes.push(crash.catch(() => withdraw?.()));
     return true;
   }

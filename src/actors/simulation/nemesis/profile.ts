@@ -10,7 +10,7 @@ import { Arrival, type ThreadName } from "../network/network.ts";
 import type { ScheduledFault } from "./schedule.ts";
 import type { KnownActor, Targets } from "./targets.ts";
 
-/** The maximum number of events that are recorded, which limits memory use in a very long run. */
+/** Limits memory use in a very long run. */
 const MAX_MOMENTS = 100_000;
 
 /**
@@ -42,28 +42,18 @@ function actionOfMessage({ message }: Arrival): string | undefined {
   return first !== undefined && "method" in first ? `${first.kind} ${first.method}` : first?.kind;
 }
 
-/**
- * An event that was recorded in the run without faults, with the threads that it sent messages to.
- */
+/** An event that was recorded in the run without faults. */
 export interface RecordedMoment extends Moment {
-  /**
-   * The threads that received a message that was sent while this event was handled. The main thread
-   * is not listed.
-   */
+  /** The threads, other than the main thread, to which messages were sent during this event. */
   readonly receivers: ThreadName[];
 }
 
-/**
- * The events, actors and timers of a run without faults, from which fault schedules are generated.
- */
+/** The recording of a run without faults, from which fault schedules are generated. */
 export interface Profile {
   readonly moments: readonly RecordedMoment[];
   /** The user's actors, without supervisors. */
   readonly actors: readonly FaultTarget[];
-  /**
-   * A sample of the timer durations that the actors used, in milliseconds. Durations are grouped by
-   * powers of two, such as 64 to 127 ms, and only the longest of each group is kept.
-   */
+  /** The longest timer of the actors in each power of two, such as 64 to 127 ms. */
   readonly timers: readonly number[];
 }
 
@@ -142,8 +132,7 @@ export class FaultTriggers {
   /** Records the length of an actor's timer, so that generated faults can outlast it. */
   timerSet({ threadName }: ThreadLoop, ms: number): void {
     if (threadName === MAIN && !this.#targets?.usesMainThread) return;
-    // Ignore timers with a fractional length. Such a length is the computed time until a deadline,
-    // not a timeout that the user chose.
+    // A fractional length is the computed time until a deadline, not a timeout that the user chose.
     if (!Number.isInteger(ms) || ms <= 1 || ms >= 2 ** 31) return;
     const magnitude = Math.clz32(ms);
     this.#timers.set(magnitude, Math.max(ms, this.#timers.get(magnitude) ?? 0));

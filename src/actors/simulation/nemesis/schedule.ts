@@ -90,11 +90,7 @@ export function resolveRandomFaults(
   return { kinds: FAULT_KINDS.filter((kind) => kinds.includes(kind)), neverCrash, maxDuration };
 }
 
-/**
- * Validates the `faultSchedule` option.
- *
- * @throws InvalidOptionError
- */
+/** @throws InvalidOptionError */
 export function checkSchedule(schedule: readonly ScheduledFault[]): void {
   if (!Array.isArray(schedule)) {
     throw new InvalidOptionError("faultSchedule", schedule, "an array of faults");

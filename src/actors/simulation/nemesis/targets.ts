@@ -11,7 +11,6 @@ import { MAIN } from "../../runtime/core/kernel.ts";
 import type { SharedResources } from "../shared_resources.ts";
 import type { ThreadLoop } from "../thread_loop.ts";
 
-/** One of the user's actors. */
 export interface KnownActor {
   readonly cell: ActorCell;
   readonly loop: ThreadLoop;
@@ -117,7 +116,6 @@ export class Targets {
     return owner?.isMember ? owner.name : loop.threadName;
   }
 
-  /** Records that the thread `loop` is about to handle an event. */
   markThreadActive(loop: ThreadLoop): void {
     const owner = this.#threadOwners.get(loop);
     if (owner !== undefined) this.markActive(owner.cell, loop);

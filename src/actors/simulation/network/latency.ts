@@ -101,15 +101,11 @@ export function empirical(samples: readonly number[]): Latency {
   };
 }
 
-/**
- * Sets the function name of `latency` to `source`, so that a failed test can print its options as
- * code.
- */
+/** Lets a failed test print its options as code. */
 function withSourceName(source: string, latency: Latency): Latency {
   return Object.defineProperty(latency, "name", { value: source });
 }
 
-/** Throws unless the latency parameter `name` is at least `min` milliseconds. */
 function check(name: string, ms: number, min: number = 0): void {
   checkNumber(ms, `latency.${name}`, { unit: "a number of milliseconds", from: min });
 }

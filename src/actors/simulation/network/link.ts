@@ -6,22 +6,14 @@ import { CLEAR, type LinkRule } from "../../runtime/core/faults/fault_rules.ts";
 import { Draws } from "../draws.ts";
 import { checkLatency, type Latency } from "./latency.ts";
 
-/**
- * Labels for the random decisions about a message: its latency, whether it is lost, and so on. The
- * random number generator (`Draws.at`) takes such a label as its `purpose` argument, and returns an
- * independent number for each label.
- */
+/** The `purpose` labels for `Draws.at`, which give a message independent random decisions. */
 const LATENCY = 0;
 const LOSS = 1;
 const DUPLICATION = 2;
 const SECOND_LATENCY = 3;
 const REORDERING = 4;
 const EXTRA_LATENCY = 5;
-/**
- * Each random decision about a message has a numeric label, and different labels give independent
- * random numbers. Adding this offset to the label of a latency gives the label of that latency's
- * jitter.
- */
+/** Added to the label of a latency, this gives the label of that latency's jitter. */
 const JITTER_LABEL_OFFSET = 8;
 
 /** Schedules the delivery of a message at the time `at`. `copy` is true for a duplicate. */
@@ -35,10 +27,7 @@ export class SimulatedLink<T> {
   readonly #draws: Draws;
   readonly #arrive: ScheduleArrival<T>;
   #rules: LinkRules;
-  /**
-   * Whether the current rules only delay messages (see `isPlain`). Cached as a fast path, because
-   * links usually have no faults.
-   */
+  /** Caches `isPlain` as a fast path, because links usually have no faults. */
   #plain: boolean;
   #sent = 0;
   /** The latest arrival time so far. An in-order message never arrives earlier than this. */
@@ -62,10 +51,7 @@ export class SimulatedLink<T> {
     return this.#waiting.length;
   }
 
-  /**
-   * Replaces the link's rules at the time `now`, and releases held messages if the new rules allow
-   * it.
-   */
+  /** Also releases held messages if the new rules allow it. */
   change(rules: LinkRules, now: number): void {
     this.#rules = rules;
     this.#plain = isPlain(rules);
@@ -83,10 +69,7 @@ export class SimulatedLink<T> {
     return this.#transmit(now, this.#sent++, message, reliable);
   }
 
-  /**
-   * Holds, drops or schedules the message with the sequence number `n`, as the rules require.
-   * Returns `false` if the message is dropped.
-   */
+  /** `n` is the message's sequence number. Returns `false` if the message is dropped. */
   #transmit(now: number, n: number, message: T, reliable: boolean): boolean {
     if (this.#plain) {
       this.#deliverInOrder(now, n, message);
@@ -109,10 +92,7 @@ export class SimulatedLink<T> {
     this.#arrive(this.#lastArrivalAt, message, false);
   }
 
-  /**
-   * Schedules a message's arrival, and randomly reorders or duplicates the message as the rules
-   * require.
-   */
+  /** Randomly reorders or duplicates the message, as the rules require. */
   #deliverWithFaults(now: number, n: number, message: T): void {
     const { reordering, duplication } = this.#rules;
     if (reordering > 0 && this.#draws.at(n, REORDERING) < reordering) {
@@ -125,21 +105,14 @@ export class SimulatedLink<T> {
     }
   }
 
-  /**
-   * Returns a latency in milliseconds for the nth message on this link, including injected delay
-   * and jitter. Different values of `purpose` give independent latencies for the same message, for
-   * example for a duplicate.
-   */
+  /** In milliseconds. Each `purpose` gives an independent latency, such as for a duplicate. */
   #travelTime(n: number, purpose: number): number {
     const { latency, delay, jitter } = this.#rules;
     const travel = latency(this.#draws.at(n, purpose)) + delay;
     return jitter > 0 ? travel + jitter * this.#draws.at(n, purpose + JITTER_LABEL_OFFSET) : travel;
   }
 
-  /**
-   * Drops the held messages that the given predicate selects. Returns the arrival time of the last
-   * message in flight, or `now` if there is none.
-   */
+  /** Drops the selected held messages, and returns the last arrival time in flight, or `now`. */
   close(now: number, shouldDrop: (message: T) => boolean): number {
     this.#waiting = this.#waiting.filter(({ message }) => !shouldDrop(message));
     return Math.max(now, this.#lastArrivalAt);
@@ -155,7 +128,6 @@ export interface LinkRules extends LinkRule {
   readonly latency: Latency;
 }
 
-/** Returns link rules with the given `latency` and no faults. */
 export function cleanRules(latency: Latency): LinkRules {
   return { ...CLEAR, latency };
 }
@@ -168,14 +140,9 @@ export function isPlain({ loss, duplication, reordering, blocked, held }: LinkRu
   return loss === 0 && duplication === 0 && reordering === 0 && !blocked && !held;
 }
 
-/**
- * Returns `rules` with `changes` applied.
- *
- * @throws InvalidOptionError naming the invalid rule
- */
+/** @throws InvalidOptionError naming the invalid rule */
 export function mergeLinkRules(rules: LinkRules, changes: Partial<LinkRules>): LinkRules {
-  // Copy the fields by name, which is much faster than a spread. This runs millions of times when
-  // many seeds are tested.
+  // Copying by name is much faster than a spread, and a search runs this millions of times.
   const changed: LinkRules = {
     latency: changes.latency ?? rules.latency,
     delay: changes.delay ?? rules.delay,

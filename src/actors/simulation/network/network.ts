@@ -56,7 +56,6 @@ export class Network<T> {
     this.#exempt = new Set(exempt);
   }
 
-  /** Returns the one-way link from `from` to `to`, and creates it if necessary. */
   link(from: ThreadName, to: ThreadName): SimulatedLink<T> {
     let links = this.#links.get(from);
     if (links === undefined) this.#links.set(from, links = new Map());
@@ -83,8 +82,7 @@ export class Network<T> {
   }
 
   /**
-   * Changes the rules of the one-way link from `from` to `to`. `*` matches every thread that is not
-   * exempt.
+   * Changes one direction only. `*` matches every thread that is not exempt.
    *
    * @throws InvalidOptionError naming the invalid rule
    */
@@ -104,7 +102,6 @@ export class Network<T> {
     }
   }
 
-  /** Blocks all links between threads in different `groups`. */
   partition(groups: readonly (readonly ThreadName[])[], now: number): void {
     for (const [from, to] of crossGroupPairs(groups)) this.change(from, to, { blocked: true }, now);
   }
@@ -122,11 +119,7 @@ export class Network<T> {
     }
   }
 
-  /**
-   * Drops messages that a fault is holding back on the link from `from` to `to`. The given
-   * predicate selects the messages to drop. Returns the arrival time of the last message in flight,
-   * or `now` if there is none.
-   */
+  /** Drops the selected held messages, and returns the last arrival time in flight, or `now`. */
   close(
     from: ThreadName,
     to: ThreadName,
@@ -141,7 +134,6 @@ export class Network<T> {
   }
 }
 
-/** Yields all ordered pairs of threads that are in different groups. */
 function* crossGroupPairs(
   groups: readonly (readonly ThreadName[])[],
 ): Iterable<readonly [ThreadName, ThreadName]> {
@@ -153,11 +145,7 @@ function* crossGroupPairs(
   }
 }
 
-/**
- * A group of actor messages (envelopes) that travel together over a simulated link. As on real
- * threads, it contains everything that a thread sends to one other thread while handling a single
- * event.
- */
+/** As on real threads, all envelopes that one thread sends to another during a single event. */
 export interface NetworkMessage {
   readonly envelopes: Envelope[];
   readonly from: NodeId;

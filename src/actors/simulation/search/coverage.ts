@@ -7,17 +7,9 @@ import { formatNames } from "../trace/format_value.ts";
 import type { Happened } from "../trace/trace_recorder.ts";
 import { InconclusiveError, NeverHappenedError, NoAnswersError } from "./errors.ts";
 
-/**
- * A test fails if one of its required operations never succeeded in any run. That check applies
- * only if the operation was called at least this many times, because a few calls can all fail by
- * chance.
- */
+/** A required operation that never succeeds in fewer calls than this may fail by chance. */
 const MIN_CONCLUSIVE_CALLS = 20;
-/**
- * A test with random faults fails if no fault was injected, or if faults ended most runs early.
- * That check applies only if there were at least this many runs, because both can happen by chance
- * in a few runs.
- */
+/** In fewer runs than this, faults may be absent or end most runs early by chance. */
 const MIN_CONCLUSIVE_WORLDS = 10;
 
 /** Counters by name. A missing counter is 0. */
@@ -42,10 +34,7 @@ export interface Coverage {
   readonly calls: Counts;
   /** Number of recorded calls that succeeded, by operation. */
   readonly replies: Counts;
-  /**
-   * The names of the operations that the test's workload declared. Each of them must succeed in at
-   * least one run.
-   */
+  /** The operations that the workload declared. Each must succeed in at least one run. */
   readonly required: readonly string[];
 }
 
@@ -53,10 +42,7 @@ export interface Coverage {
 export interface CoverageRequirements {
   /** Events that must have occurred. */
   readonly sometimes?: readonly string[];
-  /**
-   * Lines of text that list the actors that random faults cannot target. Set only if random faults
-   * are enabled.
-   */
+  /** Lines that list the actors that random faults cannot target. Set only with random faults. */
   readonly faultLimits?: readonly string[] | undefined;
 }
 
@@ -70,12 +56,10 @@ export class HistoryObserver {
   readonly #required = new Set<string>();
   #histories = 0;
 
-  /** Counts a linearizability check. */
   checked(): void {
     this.#histories++;
   }
 
-  /** Counts a call to `operation`. */
   called(operation: string, succeeded: boolean): void {
     this.#calls.set(operation, (this.#calls.get(operation) ?? 0) + 1);
     this.#replies.set(operation, (this.#replies.get(operation) ?? 0) + Number(succeeded));
@@ -96,7 +80,6 @@ export class HistoryObserver {
   }
 }
 
-/** Returns the coverage of both sets of runs together. */
 export function mergeCoverage(a: Coverage | undefined, b: Coverage): Coverage {
   if (a === undefined) return b;
   return {

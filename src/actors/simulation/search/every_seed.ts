@@ -200,10 +200,7 @@ export function everySeed(
     : search(first as number, second as SeedTest, third, true);
 }
 
-/**
- * Implements `everySeed`: runs `test` for each seed, throws for the first failure, and then checks
- * that the runs tested enough.
- */
+/** Throws for the first failing seed, and then checks that the runs tested enough. */
 async function search(
   seeds: number | SeedRange | undefined,
   test: SeedTest,
@@ -278,8 +275,8 @@ async function search(
     progress.update(() => `ran ${pluralize(orders.seen.worlds, "seed")} without a failure`);
   }
   if (coverage === undefined) return;
-  // Skip the coverage check in a child process of the `troupe test` command. Each child runs only
-  // some of the seeds, so the command checks their combined coverage instead.
+  // A child process of `troupe test` runs only some of the seeds, so the command checks the
+  // combined coverage instead.
   const gap = reportFile ? undefined : checkCoverage(coverage, requirements());
   if (gap !== undefined && !givenSeeds) throw gap;
   if (gap !== undefined) console.error(`Seeds ${givenSeeds}: ${gap.message}`);
@@ -292,10 +289,7 @@ async function search(
   }
 }
 
-/**
- * Makes the test fail when an actor exits with an error that `isFailure` accepts. Errors caused by
- * injected faults are ignored.
- */
+/** Errors caused by injected faults are ignored. */
 function failOnActorErrors(
   testWorld: TestWorld,
   isFailure: true | ((name: string, error: Error) => boolean),
@@ -395,10 +389,7 @@ function findDifference(first: Trial, second: Trial): string | undefined {
   return `This failure is not reproducible: the same seed ${outcome} when it was replayed. ${cause}`;
 }
 
-/**
- * Formats the options that reproduce a run as source code. The root actor cannot be printed, so it
- * appears as a variable named `root`.
- */
+/** Returns source code. The root actor cannot be printed, so it appears as the variable `root`. */
 function replayOptions(seed: number, world: WorldOptions): string {
   const { onTrace: _trace, onEvent: _event, onCrash: _crash, root, faultSchedule, ...rest } = world;
   const text = formatTraceValue(

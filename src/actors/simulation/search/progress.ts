@@ -8,7 +8,6 @@ const now = performance.now.bind(performance);
 /** The real time before the first progress line, and between two lines. */
 const PROGRESS_INTERVAL_MS = 5_000;
 
-/** The clock and the output of a {@linkcode SearchProgress}. */
 interface ProgressOutput {
   /** Returns the real time in milliseconds. */
   now(): number;

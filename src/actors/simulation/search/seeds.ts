@@ -26,10 +26,7 @@ export interface SeedRange {
   readonly minutes?: number;
 }
 
-/**
- * The results of a seed search without failures. A child process of the `troupe test` command
- * reports them to its parent.
- */
+/** What a child process of `troupe test` reports to its parent after a search without failures. */
 export interface SearchReport {
   /** One hash for each run, computed from the order in which the actors received their messages. */
   readonly orders: readonly number[];
@@ -122,10 +119,7 @@ function isSeed(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
 
-/**
- * The maximum number of distinct message orderings that a seed search remembers. Beyond this limit,
- * every ordering that is not remembered counts as new, even if it repeats.
- */
+/** Beyond this limit, every ordering that is not remembered counts as new, even if it repeats. */
 const MAX_TRACKED_ORDERINGS = 1_000_000;
 
 /** Statistics on the message orderings that a seed search covered. */
@@ -162,21 +156,14 @@ export class OrderingCounter {
     return { worlds, orders: this.#orders, unseen: worlds === 0 ? 1 : this.#once / worlds };
   }
 
-  /**
-   * Returns whether new message orderings have become rare. For example, if the argument is 100,
-   * "rare" means that at most 1 in 100 runs finds a new ordering. The result is then always `false`
-   * for fewer than 300 runs, because that sample is too small.
-   */
+  /** Always `false` for fewer than `3 * runsPerNewOrdering` runs, which is too small a sample. */
   areRare(runsPerNewOrdering: number): boolean {
     return this.#worlds >= 3 * runsPerNewOrdering &&
       this.#once * runsPerNewOrdering <= this.#worlds;
   }
 }
 
-/**
- * Formats ordering statistics, such as `36 distinct message orderings; 1 seed in 50 finds a new
- * ordering`.
- */
+/** Returns text such as `36 distinct message orderings; 1 seed in 50 finds a new ordering`. */
 export function formatOrderings({ worlds, orders, unseen }: Seen): string {
   const rest = unseen === 0
     ? "each ordering occurred more than once"

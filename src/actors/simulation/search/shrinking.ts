@@ -7,10 +7,7 @@ import { isError } from "../../util/is_error.ts";
 
 /** The maximum number of test runs for one minimization. */
 const MAX_SHRINK_RUNS = 500;
-/**
- * Limits for minimizing a failing test by trying other seeds. The first is the number of seeds to
- * try for each step that is left out. The second is the total number of test runs.
- */
+/** The number of seeds to try for each step that is left out, and the total number of runs. */
 const [MAX_OTHER_SEEDS, MAX_OTHER_SEED_RUNS] = [200, 2_000];
 
 /** Runs and records the named steps of a test, and skips the steps that shrinking has removed. */
@@ -32,10 +29,7 @@ export class TestSteps {
     return this.#taken;
   }
 
-  /**
-   * Records the step named `what` and returns the result of `act`. Returns `undefined` without
-   * calling `act` if the step is excluded.
-   */
+  /** Returns `undefined` without calling `act` if the step is excluded. */
   take<T>(what: string, act: () => T): T | undefined {
     checkFunction(act, "act");
     const times = (this.#seen.get(what) ?? 0) + 1;

@@ -42,7 +42,6 @@ const runningTests = new Set<() => void>();
 
 /** Watches the start, the test and the shutdown of one run. */
 export class StallWatchdog {
-  /** Whether the watchdog has failed the run. */
   hasFired = false;
   readonly #seed: number;
   readonly #timeoutMs: number | undefined;

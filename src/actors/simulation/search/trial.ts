@@ -22,7 +22,6 @@ import { isError } from "../../util/is_error.ts";
 /** A test function that receives a new simulated world. The test fails if the function throws. */
 export type SeedTest = (world: TestWorld) => Promise<void>;
 
-/** The outcome of a test in one world. */
 export interface Trial {
   /** Undefined if the test passed, or if injected faults explain its failure. */
   readonly failure: { readonly error: unknown } | undefined;
@@ -37,9 +36,7 @@ export interface Trial {
   readonly unsimulated: readonly string[];
   /** A hash of the order in which the actors received their messages. */
   readonly order: number;
-  /** The behavior that this run exercised. */
   readonly coverage: Coverage;
-  /** The names of the test steps that ran. */
   readonly steps: readonly string[];
   /** The scheduled faults that began. */
   readonly injected: readonly InjectedFault[];
@@ -47,7 +44,6 @@ export interface Trial {
   readonly profile: Profile | undefined;
 }
 
-/** Runs `test` in a new simulation with `seed`, and returns the outcome. */
 export async function runTrial(
   seed: number,
   test: SeedTest,
@@ -76,9 +72,8 @@ async function runTest(world: TestWorld, test: SeedTest, watchdog: StallWatchdog
     if (!isAfterExit(error)) stray ??= new StrayError(threadName, world.now, error);
   };
   resources.onUncaughtError = recordStray;
-  // Add an invariant that no actor has had an uncaught ("stray") error. When an invariant fails,
-  // the simulation rejects every call that the test is awaiting, so such an error fails the test
-  // immediately.
+  // A failed invariant rejects every call that the test awaits, so an uncaught ("stray") error
+  // fails the test immediately.
   const strayInvariant = world.always(() => stray === undefined);
   try {
     const work = platformHooks ? platformHooks.observing(observer, () => test(world)) : test(world);
@@ -177,7 +172,6 @@ function describeFaults(nemesis: Nemesis, error: unknown): string[] {
   return ["Injected faults:", ...lines, ...onlyDrops ? [tcp] : [], ...hintsFor(nemesis, error)];
 }
 
-/** Returns advice on how to fix a test that failed with `error` after faults were injected. */
 function hintsFor(nemesis: Nemesis, error: unknown): string[] {
   if (nemesis.mayHaveCaused(error)) {
     return ["A call of the test failed during a fault. If the call may fail, catch its error."];
@@ -191,7 +185,6 @@ function hintsFor(nemesis: Nemesis, error: unknown): string[] {
   return ["If the assertion holds only after the actors have recovered, await world.calm() first."];
 }
 
-/** If `error` is a timeout, returns lines that describe the actors' pending work. */
 function describePendingWork(error: unknown, waits: readonly string[]): readonly string[] {
   if (!isTimeout(error)) return [];
   const { code } = error as { readonly code?: unknown };
@@ -201,7 +194,6 @@ function describePendingWork(error: unknown, waits: readonly string[]): readonly
   return waits.length === 0 ? [] : ["Pending work:", ...formatWaits(waits)];
 }
 
-/** Returns whether `error` or one of its causes is a timeout. */
 function isTimeout(error: unknown): boolean {
   if (!isError(error)) return false;
   return (error as { readonly code?: unknown }).code === "timeout" || isTimeout(error.cause);

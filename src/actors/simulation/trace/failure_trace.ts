@@ -3,23 +3,16 @@
 import { LOAD_METHOD, OUTCOME_METHOD } from "../../key_protocol/storage.ts";
 import { TEST, type TraceEntry } from "./trace_recorder.ts";
 
-/** The events that led to the failure of a test. */
 interface FailureTrace {
   readonly entries: readonly TraceEntry[];
   /** The most recent entries, formatted as lines. */
   readonly story: readonly string[];
 }
 
-/**
- * A linearizability error names an operation and its end time. A reply in the trace is taken to
- * belong to that operation if their times differ by less than this.
- */
+/** A reply matches a linearizability error's operation if their times are closer than this. */
 const TIME_TOLERANCE_MS = 1e-3;
 
-/**
- * Returns the trace entries that led to `error`. If `error` names the operation that violated
- * linearizability, the trace ends at the reply to that operation.
- */
+/** If `error` names an operation that violated linearizability, the trace ends at its reply. */
 export function buildFailureTrace(entries: readonly TraceEntry[], error: unknown): FailureTrace {
   const at = blamedReplyTime(error);
   const end = at === undefined
@@ -58,14 +51,9 @@ const ROUTINE_METHODS: readonly unknown[] = [
   "holdRestart",
   "releaseRestart",
 ];
-/**
- * A failure report collapses a block of trace lines that repeats. This is the maximum number of
- * lines in such a block.
- */
+/** The maximum number of lines in a repeating block that is collapsed. */
 const MAX_CYCLE_LINES = 8;
-/**
- * A repeating sequence of trace lines is collapsed if it occurs at least this many times in a row.
- */
+/** A block of lines is collapsed if it occurs at least this many times in a row. */
 const MIN_CYCLES = 4;
 
 /**
@@ -77,10 +65,7 @@ const MIN_CYCLES = 4;
 export function selectCausalEntries(entries: readonly TraceEntry[]): TraceEntry[] {
   const actors = lastActors(entries);
   const causes: TraceEntry[] = [];
-  /**
-   * Returns whether an entry is a reply that the test received from an actor that has no causal
-   * link to the end of the trace.
-   */
+  /** A reply to the test from an actor that has no causal link to the end of the trace. */
   const isUnrelatedReply = ({ by, to }: TraceEntry): boolean => to === TEST && !actors.has(by);
   for (let i = entries.length - 1; i >= 0; i--) {
     const entry = entries[i]!;
@@ -167,8 +152,7 @@ function findRowsAfterCrash(rows: readonly Row[], at: number): number[] {
 
 /** Keeps the first and last occurrence of a sequence that repeats, and counts the others. */
 function foldRepeats(entries: readonly TraceEntry[]): Row[] {
-  // Entries with equal keys count as repeats. Give each injected fault (`act`) a unique key, its
-  // index, so that faults are never collapsed.
+  // Each injected fault (`act`) gets a unique key, so that faults are never collapsed.
   const keys = entries.map((entry, i) => entry.kind === "act" ? i : describeEntry(entry));
   const toRow = (entry: TraceEntry): Row => ({ text: formatTraceLine(entry), count: 1, entry });
   const rows: Row[] = [];
@@ -185,7 +169,6 @@ function foldRepeats(entries: readonly TraceEntry[]): Row[] {
   return rows;
 }
 
-/** Finds the shortest sequence at `start` that occurs at least {@linkcode MIN_CYCLES} times. */
 function findCycle(
   keys: readonly unknown[],
   start: number,

@@ -3,10 +3,7 @@
 import { TAG } from "../../codec/deep_copy.ts";
 import { isError } from "../../util/is_error.ts";
 
-/**
- * Formats `value` as source text, truncated with `...` at about `maxLength` characters. Control
- * characters are escaped.
- */
+/** Returns source text with control characters escaped, cut at about `maxLength` characters. */
 export function formatTraceValue(value: unknown, maxLength: number = 100): string {
   const parts: string[] = [];
   write(value, parts, { room: maxLength, depth: 0 });
@@ -40,10 +37,7 @@ export function escapeTraceText(text: string): string {
   });
 }
 
-/**
- * Appends `value` to `parts` as source text. The last argument tracks how many more characters may
- * be output, and is reduced by the length of that text.
- */
+/** Appends `value` to `parts`, and subtracts its length from `budget.room`. */
 function write(value: unknown, parts: string[], budget: Budget): void {
   const put = (text: string): void => {
     parts.push(text);
@@ -99,21 +93,14 @@ function write(value: unknown, parts: string[], budget: Budget): void {
   budget.room = inner.room;
 }
 
-/**
- * Formats an actor ref, an error or an actor definition that has been serialized for sending in a
- * message.
- */
+/** Formats a serialized actor ref, error or actor definition. */
 function formatTagged(fields: Readonly<Record<string, unknown>>): string {
   const { [TAG]: tag, name, id, message } = fields;
   if (tag === "error") return escapeTraceText(`${name}: ${message}`);
   return `<${tag}${name ?? id ? ` ${escapeTraceText(String(name ?? id))}` : ""}>`;
 }
 
-/**
- * Formats a function for display. Latency distributions are named after the call that created them,
- * such as `uniform(1, 5)`, so such a name is returned as it is. Any other function is shown as its
- * source code if that is short, and otherwise by its name.
- */
+/** Latency distributions are named after the call that created them, such as `uniform(1, 5)`. */
 function formatFunction(fn: { readonly name: string }, maxLength: number): string {
   if (fn.name.endsWith(")")) return fn.name;
   const source = String(fn).replace(/\s+/g, " ");

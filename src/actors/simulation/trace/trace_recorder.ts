@@ -12,7 +12,6 @@ import type { ThreadName } from "../network/network.ts";
 import { describeFault } from "./describe_fault.ts";
 import { escapeTraceText, formatTraceValue } from "./format_value.ts";
 
-/** The name under which code outside actors appears in the trace. */
 export const TEST = "test";
 
 /** One entry in the event trace of a simulated world, such as a message, a timer or a fault. */
@@ -49,16 +48,10 @@ export interface TraceEntry {
   readonly random?: true;
 }
 
-/**
- * When the trace grows too long, old entries are discarded. At least this many recent entries are
- * always kept.
- */
+/** The number of recent entries that survive when a long trace is trimmed. */
 const MIN_KEPT_ENTRIES = 5_000;
 
-/**
- * The error codes of a disk that is failing, full or read-only. Other codes, such as `ENOENT` for a
- * missing file, are ordinary results of a healthy disk.
- */
+/** Other codes, such as `ENOENT` for a missing file, are ordinary results of a healthy disk. */
 const DISK_FAILURE_CODES: readonly string[] = ["EIO", "ENOSPC", "EROFS"];
 
 /** Records the event trace of one simulation: messages, replies, timers, faults and failures. */
@@ -81,10 +74,7 @@ export class TraceRecorder {
   /** The entries of unanswered asks, keyed by the asking thread and the ask's ID. */
   readonly #pendingAsks = new Map<string, TraceEntry>();
   readonly #labels = new Map<ActorId, string>();
-  /**
-   * Maps each thread's name to the display name of the first actor seen on that thread. The trace
-   * describes a fault on the thread with that actor's name.
-   */
+  /** The first actor seen on each thread, whose name the trace uses for faults on that thread. */
   readonly #threadLabels = new Map<ThreadName, string>();
   /** The actors whose messages are only counted, because their heartbeats would fill the trace. */
   readonly #hidden = new Set<string | undefined>();
@@ -111,10 +101,7 @@ export class TraceRecorder {
     return { messages, lost, crashes, diskFailures, errors, ...events };
   }
 
-  /**
-   * The number of requests and replies that have been sent but not handled, including lost
-   * messages.
-   */
+  /** The number of requests and replies that were sent but not handled, including lost messages. */
   get undelivered(): number {
     return this.#undelivered;
   }
@@ -127,10 +114,6 @@ export class TraceRecorder {
     return [...this.#orderHashes.values()].reduce((sum, one) => sum + one >>> 0, 0);
   }
 
-  /**
-   * Adds a received message or timer to the receiving actor's running hash. Comparing these hashes
-   * shows whether two runs delivered messages in the same order.
-   */
   #hashReceipt(receiver: string, received: string): void {
     this.#orderHashes.set(
       receiver,
@@ -138,7 +121,6 @@ export class TraceRecorder {
     );
   }
 
-  /** Increments the counter named `what`. */
   count(what: string): void {
     this.#counts.set(what, (this.#counts.get(what) ?? 0) + 1);
   }
@@ -181,10 +163,7 @@ export class TraceRecorder {
     return pendingAsk;
   }
 
-  /**
-   * Adds a trace entry for an ask or a tell, and returns it. Returns `undefined` if the sender or
-   * receiver is an internal actor.
-   */
+  /** Returns `undefined` if the sender or receiver is an internal actor. */
   #recordRequest(
     { kind, to, method, args, meta }: RequestEnvelope,
     from: NodeId,
@@ -202,20 +181,14 @@ export class TraceRecorder {
     return entry;
   }
 
-  /** Records the delivery of the replies among `envelopes`. */
   arrived(envelopes: readonly Envelope[]): void {
     for (const envelope of envelopes) if (envelope.kind === "reply") this.#recordDelivery(envelope);
   }
 
-  /** Records that an actor has started to handle the request with these arguments. */
   recordRequestStart(args: unknown): void {
     this.#recordDelivery(args);
   }
 
-  /**
-   * Adds a trace entry for a callback that `actor` runs. The second argument describes the trigger,
-   * such as `timer fires`.
-   */
   recordActorCallback(actor: ActorId, trigger: string): void {
     const who = this.#label(actor);
     const isHelper = ACTOR_ROLES.has(this.#loop(nodeOf(actor))?.actors?.cell(actor)!);
@@ -233,10 +206,7 @@ export class TraceRecorder {
     this.note(who, why, "timer");
   }
 
-  /**
-   * Sets the delivery time of a message's trace entry to now. The argument identifies the message:
-   * it is the arguments array of a request, or the envelope of a reply.
-   */
+  /** `messageKey` is the arguments array of a request, or the envelope of a reply. */
   #recordDelivery(messageKey: unknown): void {
     const entry = typeof messageKey === "object" && messageKey !== null
       ? this.#inFlight.get(messageKey)
@@ -249,17 +219,12 @@ export class TraceRecorder {
     this.onMessage?.(entry);
   }
 
-  /**
-   * Moves an entry to the end of the trace. Used for a message that is delivered at the same
-   * instant as a fault event, such as the end of a pause, so that the message is listed after that
-   * event.
-   */
+  /** Lists a message after a fault event of the same instant, such as the end of a pause. */
   #moveToEnd(entry: TraceEntry): void {
     const index = this.#entries.lastIndexOf(entry);
     if (index !== -1) this.#entries.push(...this.#entries.splice(index, 1));
   }
 
-  /** Records that a faulty link has duplicated `envelope` as `copy`. */
   doubled(envelope: Envelope, copy: Envelope): void {
     const entry = this.#inFlight.get(keyOf(envelope));
     if (entry === undefined) return;
@@ -268,7 +233,6 @@ export class TraceRecorder {
     this.#undelivered++;
   }
 
-  /** Records that a message was dropped, for the reason `why`. */
   lost(envelope: Envelope, why: string): void {
     const entry = this.#inFlight.get(keyOf(envelope));
     if (entry === undefined) return;
@@ -277,7 +241,6 @@ export class TraceRecorder {
     this.onMessage?.(entry);
   }
 
-  /** Returns the name under which `actor` appears in the trace. */
   nameOf(actor: ActorId): string {
     return this.#label(actor) ?? actor;
   }
@@ -296,15 +259,10 @@ export class TraceRecorder {
     }
   }
 
-  /** Adds a free-text trace entry about the actor or thread `who`. */
   note(who: string, text: string, kind: TraceEntry["kind"] = "event"): void {
     this.#add(kind, who, undefined, undefined, text);
   }
 
-  /**
-   * Adds a trace entry for a failed disk operation of `actor`. The text `hint` is printed after the
-   * error code.
-   */
   diskFailed(actor: ActorId, { operation, path, code }: DiskError, hint: string = ""): void {
     if (DISK_FAILURE_CODES.includes(code)) this.count("diskFailures");
     const who = this.#label(actor);
@@ -313,10 +271,7 @@ export class TraceRecorder {
     }
   }
 
-  /**
-   * Adds a trace entry for an intervention from outside the actors, such as an injected fault.
-   * `isRandom` is true if `everySeed` generated the fault, and false if the test's code caused it.
-   */
+  /** Records an outside intervention. `isRandom` is true if `everySeed` generated the fault. */
   recordAction(what: string, isRandom: boolean = false): void {
     this.#lastFaultAt = this.#now();
     const words = what.split(" ").map((word) => this.#threadLabels.get(word) ?? word);
@@ -360,10 +315,7 @@ export class TraceRecorder {
     return this.#push({ kind, at: this.#now(), came: undefined, by, to, method, text });
   }
 
-  /**
-   * Appends an entry to the trace and returns it. If the trace is too long, discards old entries
-   * except for some faults.
-   */
+  /** If the trace is too long, discards old entries except for some faults. */
   #push(entry: TraceEntry): TraceEntry {
     const isHidden = this.#hidden.has(entry.by) || this.#hidden.has(entry.to);
     if (isHidden && entry.kind !== "event") return entry;
@@ -379,10 +331,7 @@ export class TraceRecorder {
     return entry;
   }
 
-  /**
-   * Returns an actor's name for the trace, or `actor <n>` if it has no name. Returns `undefined`
-   * for the runtime's internal actors.
-   */
+  /** Returns the name or `actor <n>`, or `undefined` for the runtime's internal actors. */
   #label(id: ActorId): string | undefined {
     const known = this.#labels.get(id);
     if (known !== undefined) return known;
@@ -414,11 +363,7 @@ function formatRealValue(value: unknown): string {
   }
 }
 
-/**
- * Returns an object by which the recorder recognizes a message both when it is sent and when it
- * arrives: the arguments array of a request, or otherwise the envelope itself. The simulation does
- * not copy that object in transit.
- */
+/** The simulation does not copy this object in transit, so it identifies the message on arrival. */
 function keyOf(envelope: Envelope): object {
   return "args" in envelope ? envelope.args as object : envelope;
 }
@@ -446,10 +391,7 @@ export interface Happened {
   readonly [event: string]: number;
 }
 
-/**
- * Formats the predefined counters, such as `12 messages, 1 crash`. Counters that are 0 are omitted,
- * except for messages.
- */
+/** Returns text such as `12 messages, 1 crash`. Omits counters of 0, except for messages. */
 export function formatEventCounts(
   { messages, lost, crashes, diskFailures, errors }: Happened,
 ): string {
