@@ -71,7 +71,6 @@ export function serveRequest(draft: StateDraft, request: number, call: Superviso
   }
 }
 
-/** Adds an effect that replies to `request` with `value`. */
 function answer(
   draft: StateDraft,
   request: number,
@@ -80,7 +79,6 @@ function answer(
   draft.effects.push({ kind: "reply", request, answer: { ok: true, value } });
 }
 
-/** Adds an effect that rejects `request` with `error`. */
 function refuse(draft: StateDraft, request: number, error: Refusal): void {
   draft.effects.push({ kind: "reply", request, answer: { ok: false, error } });
 }
@@ -89,19 +87,12 @@ function notFound(child: ChildSelector): ChildNotFoundError {
   return new ChildNotFoundError("id" in child ? child.id : child.actor);
 }
 
-/**
- * Returns the child with the given actor ID or child ID. Children of a dynamic supervisor can be
- * found only by actor ID.
- */
+/** Children of a dynamic supervisor can be found only by actor ID. */
 function find(draft: StateDraft, child: ChildSelector): Child | undefined {
   if ("actor" in child) return childOf(draft.table, child.actor);
   return isDynamic(draft) ? undefined : getChild(draft.table, child.id);
 }
 
-/**
- * Handles a `startChild` request: validates `spec` and starts the child, or rejects the request if
- * the ID is taken.
- */
 function startChild(draft: StateDraft, request: number, spec: AnyChildSpec): void {
   let complete: CompleteSpec;
   try {
@@ -120,10 +111,6 @@ function startChild(draft: StateDraft, request: number, spec: AnyChildSpec): voi
   refuse(draft, request, new ChildAlreadyPresentError(id));
 }
 
-/**
- * Handles a dynamic supervisor's `startChild` request: starts a child from the template, unless
- * `maxChildren` is reached.
- */
 function startDynamic(
   draft: StateDraft,
   request: number,
@@ -138,10 +125,7 @@ function startDynamic(
   add(draft, request, `${template.id}#${nextToken(draft)}`, spec);
 }
 
-/**
- * Returns whether the supervisor has reached `maxChildren`. Restarting children count, as with
- * Elixir's `max_children`.
- */
+/** Restarting children count, as with Elixir's `max_children`. */
 function isFull(draft: StateDraft): boolean {
   return childCount(draft.table) >= draft.flags.maxChildren;
 }
@@ -153,10 +137,7 @@ function add(draft: StateDraft, request: number, key: string, spec: CompleteSpec
   beginOperation(draft, { kind: "add", request, key }, [], [key]);
 }
 
-/**
- * Handles a `terminateChild` request: stops a running child, or cancels the pending restart of a
- * child.
- */
+/** Stops a running child, or cancels the pending restart of a child. */
 function terminateChild(draft: StateDraft, request: number, selector: ChildSelector): void {
   if ("id" in selector && isDynamic(draft)) {
     return refuse(draft, request, new DynamicSupervisorError("terminateChild"));
@@ -175,10 +156,7 @@ function exitedRecently(draft: StateDraft, selector: ChildSelector): boolean {
   return "actor" in selector && isRecent(draft.gone, selector.actor);
 }
 
-/**
- * If the requested child is stopped, passes the child to the callback. Otherwise, rejects the
- * request with the appropriate error.
- */
+/** Rejects the request unless the child is stopped. */
 function withStoppedChild(
   draft: StateDraft,
   request: number,

@@ -21,10 +21,7 @@ export interface SupervisedChild {
 /** Maps each supervisor on this thread to a function that returns its state. */
 export const SUPERVISOR_READERS: WeakMap<ActorCell, () => SupervisorState> = new WeakMap();
 
-/**
- * Lists all children. For a dynamic supervisor, lists only the running children that have been
- * restarted.
- */
+/** For a dynamic supervisor, lists only the running children that have been restarted. */
 export function listSupervised({ table, template, operation }: SupervisorState): SupervisedChild[] {
   const starting = new Set(operation?.starts);
   return mapValues(table.children)

@@ -4,7 +4,6 @@ import type { ActorId, AnyRef, ExitReason } from "../mod.ts";
 import { FNV_BASIS, hash as hashText } from "../random.ts";
 import type { CompleteSpec } from "./spec.ts";
 
-/** The lifecycle state of a child. */
 type ChildStatus =
   /** The specification exists but no actor is running. OTP reports this state as `undefined`. */
   | { readonly kind: "stopped" }
@@ -21,7 +20,6 @@ type ChildStatus =
     readonly wait: "try_again" | "backoff";
   };
 
-/** A child of a supervisor. */
 export interface Child {
   /** The child's ID. It is generated for a child of a dynamic supervisor. */
   readonly key: string;
@@ -40,10 +38,7 @@ export interface Child {
 /** A supervisor's children, indexed by key and by actor ID. */
 export interface ChildTable {
   readonly children: PersistentMap<Child>;
-  /**
-   * Maps actor IDs to child keys. Covers running children, and the previous actor of each
-   * restarting child.
-   */
+  /** Maps actor IDs to keys, including the previous actor of each restarting child. */
   readonly byRef: PersistentMap<string>;
   readonly nextOrder: number;
 }
@@ -89,7 +84,6 @@ export function childCount(table: ChildTable): number {
   return table.children.size;
 }
 
-/** Returns the children in start order. */
 export function inStartOrder(table: ChildTable): Child[] {
   return mapValues(table.children).sort((a, b) => a.order - b.order);
 }
@@ -99,9 +93,7 @@ export function inStopOrder(table: ChildTable): Child[] {
   return inStartOrder(table).reverse();
 }
 
-/**
- * Returns `table` with `child` replacing the child of the same key, and updates the actor ID index.
- */
+/** Replaces the child of the same key, and updates the actor ID index. */
 export function putChild(table: ChildTable, child: Child): ChildTable {
   const old = refOf(getChild(table, child.key)?.status);
   const ref = refOf(child.status);
@@ -126,10 +118,7 @@ function refOf(status: ChildStatus | undefined): ActorId | undefined {
   return status === undefined || status.kind === "stopped" ? undefined : status.ref?.id;
 }
 
-/**
- * Returns a copy of `child` with `changes`. The fields are listed because spreading an object that
- * was itself created by a spread is many times slower.
- */
+/** Lists the fields, because spreading an object that a spread created is many times slower. */
 export function changedChild(child: Child, changes: Partial<Omit<Child, "key" | "order">>): Child {
   return {
     key: child.key,
@@ -142,15 +131,11 @@ export function changedChild(child: Child, changes: Partial<Omit<Child, "key" | 
   };
 }
 
-/** Returns a copy of `child` with the status `stopped`. */
 export function stoppedChild(child: Child): Child {
   return changedChild(child, { status: STOPPED });
 }
 
-/**
- * Returns a copy of `child` that is running as `ref`. The arguments of a temporary child are
- * dropped, because it is never restarted.
- */
+/** Drops the arguments of a temporary child, because it is never restarted. */
 export function startedChild(child: Child, ref: AnyRef, now: number): Child {
   return changedChild(child, {
     spec: withoutArgs(child.spec),
@@ -159,7 +144,6 @@ export function startedChild(child: Child, ref: AnyRef, now: number): Child {
   });
 }
 
-/** Returns `spec` without its `args` if the child is temporary, and unchanged otherwise. */
 function withoutArgs(spec: CompleteSpec): CompleteSpec {
   return spec.restart === "temporary" ? { ...spec, args: undefined } : spec;
 }
@@ -192,12 +176,10 @@ const NO_SLOTS: readonly undefined[] = Object.freeze(
 
 const EMPTY: PersistentMap<never> = Object.freeze({ size: 0, root: undefined });
 
-/** Returns an empty persistent map. */
 export function emptyMap<V>(): PersistentMap<V> {
   return EMPTY;
 }
 
-/** Returns the value for `key`, or undefined if the key is absent. */
 export function mapGet<V>(map: PersistentMap<V>, key: string): V | undefined {
   const hash = hashOf(key);
   let node = map.root;
@@ -207,13 +189,11 @@ export function mapGet<V>(map: PersistentMap<V>, key: string): V | undefined {
   return node === undefined ? undefined : find(node, key)?.[1];
 }
 
-/** Returns a copy of `map` with `key` set to `value`. */
 export function mapSet<V>(map: PersistentMap<V>, key: string, value: V): PersistentMap<V> {
   const added = mapGet(map, key) === undefined ? 1 : 0;
   return { size: map.size + added, root: insert(map.root, hashOf(key), 0, [key, value]) };
 }
 
-/** Returns a copy of `map` without `key`. */
 export function mapDelete<V>(map: PersistentMap<V>, key: string): PersistentMap<V> {
   if (mapGet(map, key) === undefined) return map;
   return { size: map.size - 1, root: remove(map.root, hashOf(key), 0, key) };
@@ -226,17 +206,13 @@ export function mapValues<V>(map: PersistentMap<V>): V[] {
   return values;
 }
 
-/**
- * Returns a superset of the keys whose values differ between `a` and `b`. Subtrees that the maps
- * share are skipped.
- */
+/** Returns a superset of the keys whose values differ. Shared subtrees are skipped. */
 export function changedKeys<V>(a: PersistentMap<V>, b: PersistentMap<V>): Set<string> {
   const keys = new Set<string>();
   collectChangedKeys(a.root, b.root, keys);
   return keys;
 }
 
-/** Adds to `into` the keys of all subtrees that the tries `a` and `b` do not share. */
 function collectChangedKeys<V>(
   a: Node<V> | undefined,
   b: Node<V> | undefined,
@@ -258,10 +234,7 @@ function eachEntry<V>(node: Node<V> | undefined, fn: (entry: Entry<V>) => void):
   else node.entries.forEach(fn);
 }
 
-/**
- * Returns a copy of the trie `node` with `entry` set. `shift` is the number of hash bits that
- * higher levels have used.
- */
+/** `shift` is the number of hash bits that higher levels have used. */
 function insert<V>(
   node: Node<V> | undefined,
   hash: number,
@@ -297,7 +270,6 @@ function remove<V>(
   return entries.length === 0 ? undefined : { hash: node.hash, entries };
 }
 
-/** Returns a copy of the trie branch `node` in which the child at index `slot` is replaced. */
 function replace<V>(node: Branch<V>, slot: number, child: Node<V> | undefined): Branch<V> {
   const slots = node.slots.slice();
   slots[slot] = child;
@@ -308,7 +280,6 @@ function find<V>(leaf: Leaf<V>, key: string): Entry<V> | undefined {
   return leaf.entries.find(([other]) => other === key);
 }
 
-/** Returns the index of the branch slot that `hash` selects at the bit offset `shift`. */
 function slotOf(hash: number, shift: number): number {
   return (hash >>> shift) & (SLOTS_PER_BRANCH - 1);
 }
@@ -317,10 +288,7 @@ function hashOf(key: string): number {
   return hashText(key, FNV_BASIS);
 }
 
-/**
- * An immutable first-in, first-out queue. Adding and taking return a new queue in amortized
- * constant time.
- */
+/** An immutable first-in, first-out queue. Adding and taking cost amortized constant time. */
 export interface PersistentQueue<T> {
   readonly size: number;
   /** The items to take next, oldest first. */
@@ -337,12 +305,10 @@ const EMPTY_QUEUE: PersistentQueue<never> = Object.freeze({
   back: undefined,
 });
 
-/** Returns an empty persistent queue. */
 export function emptyQueue<T>(): PersistentQueue<T> {
   return EMPTY_QUEUE;
 }
 
-/** Returns a copy of `queue` with `item` appended. */
 export function queueAdd<T>(queue: PersistentQueue<T>, item: T): PersistentQueue<T> {
   return { size: queue.size + 1, front: queue.front, back: { item, rest: queue.back } };
 }
@@ -365,15 +331,11 @@ export interface RecentSet {
   readonly order: PersistentQueue<string>;
 }
 
-/** The maximum number of strings in a {@linkcode RecentSet}. */
 export const RECENT_LIMIT = 1_000;
 
 export const EMPTY_RECENT_SET: RecentSet = { known: emptyMap(), order: emptyQueue() };
 
-/**
- * Returns `recent` with `text` added, and evicts the oldest string if the set is full. `text` must
- * not be in the set.
- */
+/** Evicts the oldest string if the set is full. `text` must not be in the set. */
 export function addRecent(recent: RecentSet, text: string): RecentSet {
   const known = mapSet(recent.known, text, true);
   const order = queueAdd(recent.order, text);

@@ -38,7 +38,6 @@ import {
   updateExpectedNames,
 } from "./state.ts";
 
-/** The outcome of {@linkcode decide}. */
 interface Decision {
   readonly state: SupervisorState;
   readonly effects: readonly SupervisorEffect[];
@@ -68,10 +67,7 @@ export function decide(
   return { state: stateAfter(draft), effects: draft.effects };
 }
 
-/**
- * Takes in a new event. Start results, stop results and shutdown requests apply at once. Other
- * events are queued.
- */
+/** Start results, stop results and shutdown requests apply at once. Other events are queued. */
 function receive(draft: StateDraft, event: SupervisorEvent): void {
   switch (event.kind) {
     case "start":
@@ -95,17 +91,13 @@ function receive(draft: StateDraft, event: SupervisorEvent): void {
   }
 }
 
-/** Begins to start the supervisor's initial children in order. */
 function boot(draft: StateDraft): void {
   if (draft.phase !== "new") return;
   draft.phase = "booting";
   beginOperation(draft, { kind: "boot" }, [], inStartOrder(draft.table).map((child) => child.key));
 }
 
-/**
- * Passes the result of a child's start to the operation that is waiting for it. If no operation is
- * waiting, a started actor is killed.
- */
+/** If no operation is waiting for this start, a started actor is killed. */
 function receiveOutcome(
   draft: StateDraft,
   event: SupervisorEvent & { kind: "started" | "start_failed" | "start_ignored" },
@@ -126,10 +118,7 @@ function receiveOutcome(
   }
 }
 
-/**
- * Handles a child's exit. If the current operation is not waiting for the exit, marks the child as
- * exited and queues the event.
- */
+/** Queues the event, unless the current operation is waiting for this exit. */
 function receiveExit(draft: StateDraft, event: SupervisorEvent & { kind: "exited" }): void {
   if (actorStopped(draft, event.actor, event.reason)) return;
   markEnded(draft, event.actor, event.reason);
@@ -156,11 +145,7 @@ function advance(draft: StateDraft): void {
   }
 }
 
-/**
- * Returns whether the supervisor has been asked to shut down and has not begun to do so. The
- * supervisor checks this before each start or stop of a child, to avoid starting children that it
- * would immediately stop again.
- */
+/** Checked before each start or stop, to avoid starting children that would stop again at once. */
 function mustExit(draft: StateDraft): boolean {
   return draft.shutdown !== undefined && draft.phase !== "stopping";
 }
@@ -174,9 +159,6 @@ function handleNext(draft: StateDraft): boolean {
   return true;
 }
 
-/**
- * Handles a queued event: a child's exit, a restart retry, an elapsed backoff delay or a request.
- */
 function handle(draft: StateDraft, event: SupervisorEvent): void {
   switch (event.kind) {
     case "exited":
@@ -190,13 +172,11 @@ function handle(draft: StateDraft, event: SupervisorEvent): void {
   }
 }
 
-/** The result of an attempt to start a child. */
 type StartOutcome =
   | { readonly kind: "started"; readonly ref: AnyRef; readonly info?: unknown }
   | { readonly kind: "start_failed"; readonly error: Error }
   | { readonly kind: "start_ignored" };
 
-/** Handles the outcome of the start that `operation` waits for. */
 function onStartSettled(
   draft: StateDraft,
   operation: Operation,
@@ -215,10 +195,6 @@ function onStartSettled(
   }
 }
 
-/**
- * Records that `child` is running as `ref`, and stores that result in the operation. If the start
- * was an automatic restart, also increments the child's restart count.
- */
 function onChildStarted(
   draft: StateDraft,
   operation: Operation,
@@ -233,20 +209,13 @@ function onChildStarted(
   draft.operation = { goal, stops, starts, step, awaiting, result: { ref, info } };
 }
 
-/**
- * Handles a child whose `init` returned `ignore`. The child stays listed as stopped, unless it is
- * temporary or belongs to a dynamic supervisor.
- */
+/** `init` returned `ignore`. The child stays listed, unless it is temporary or dynamic. */
 function onStartIgnored(draft: StateDraft, goal: OperationGoal, child: Child): void {
   const kept = !isDynamic(draft) && (goal.kind === "restart" || child.spec.restart !== "temporary");
   if (kept) updateChild(draft, stoppedChild(child));
   else forgetChild(draft, child);
 }
 
-/**
- * Handles a child's failed start. Depending on `goal`, the supervisor exits, rejects the request,
- * or retries the restart.
- */
 function onStartFailed(draft: StateDraft, goal: OperationGoal, child: Child, error: Error): void {
   switch (goal.kind) {
     case "boot":
@@ -266,16 +235,12 @@ function onStartFailed(draft: StateDraft, goal: OperationGoal, child: Child, err
   }
 }
 
-/** Ends the current operation and sends `answer` as the reply to `request`. */
 function endOperation(draft: StateDraft, request: number, answer: SupervisorReply): void {
   draft.operation = undefined;
   draft.effects.push({ kind: "reply", request, answer });
 }
 
-/**
- * Returns the error reply for a child that failed to start. A taken name is reported as
- * `ChildAlreadyStartedError`.
- */
+/** A taken name is reported as `ChildAlreadyStartedError`. */
 function startFailureAnswer(draft: StateDraft, child: Child, error: Error): SupervisorReply {
   if (error instanceof AlreadyRegisteredError) {
     const { id, options: { name = id } } = child.spec;

@@ -37,7 +37,6 @@ import type { CompleteSpec } from "./spec.ts";
 import { isStoppingForRestart, type SupervisorState } from "./state.ts";
 import { isError } from "../util/is_error.ts";
 
-/** The resolve and reject functions of a pending request. */
 interface PendingReply {
   readonly resolve: (value: unknown) => void;
   readonly reject: (error: Error) => void;
@@ -52,24 +51,15 @@ export class EffectRunner {
   #state: SupervisorState;
   /** Events that are waiting to be handled. Each event has a matching callback in the mailbox. */
   #queue: PersistentQueue<SupervisorEvent> = emptyQueue();
-  /**
-   * Whether events are queued in the supervisor's mailbox. False during `init` and termination,
-   * when the mailbox is blocked and events must be handled immediately.
-   */
+  /** False during `init` and termination, when the mailbox is blocked and events cannot wait. */
   #usesMailbox = false;
   readonly #requests = new Map<number, PendingReply>();
   #lastRequest = 0;
   readonly #timers = new Map<number, Disposable>();
   readonly #expected = new Map<string, Promise<Membership | undefined>>();
-  /**
-   * The children whose exit has already been handled. Each exit is reported twice, first by a
-   * monitor and then by a link. This set is used to ignore the second report.
-   */
+  /** Exits that a monitor has reported, so that the link's second report is ignored. */
   readonly #reportedExits = new Set<ActorId>();
-  /**
-   * The children whose restart is postponed by fault injection, by key. The value is the event that
-   * triggers the restart, or undefined if the restart is not due yet.
-   */
+  /** Restarts that fault injection postpones, by key: the trigger, or undefined until it is due. */
   readonly #held = new Map<string, SupervisorEvent | undefined>();
   /** The actors that the earlier instances of each child have left running. */
   readonly #oldChildren = new WeakMap<CompleteSpec, readonly ActorId[]>();
@@ -92,10 +82,7 @@ export class EffectRunner {
     ctx.onTerminate((reason) => this.#terminate(reason));
   }
 
-  /**
-   * Starts all static children. If a child fails to start, rejects after the earlier children have
-   * stopped.
-   */
+  /** If a static child fails to start, rejects after the earlier children have stopped. */
   async start(): Promise<void> {
     await new Promise((resolve, reject) => {
       this.#up = { resolve, reject };
@@ -104,19 +91,14 @@ export class EffectRunner {
     this.#usesMailbox = true;
   }
 
-  /**
-   * Passes a request to the state machine and returns the reply.
-   *
-   * @param convertReply converts the reply before it is returned
-   */
+  /** Passes a request to the state machine and returns the converted reply. */
   ask<T, R = T>(
     call: SupervisorCall,
     convertReply: (answer: T) => R = (answer) => answer as unknown as R,
   ): Promise<R> {
     return new Promise((resolve, reject) => {
       const request = ++this.#lastRequest;
-      // Convert the reply before resolving the promise. Converting it in a `then`
-      // callback would add a microtask, which could change the order of the supervisor's replies.
+      // Converting in a `then` callback would add a microtask, which could reorder the replies.
       this.#requests.set(request, {
         resolve: (value) => resolve(convertReply(value as T)),
         reject,
@@ -125,10 +107,7 @@ export class EffectRunner {
     });
   }
 
-  /**
-   * Postpones the next restart of the child that runs as `actor`. Returns the child's key, or
-   * undefined if there is no such child.
-   */
+  /** Postpones a child's next restart. Returns its key, or undefined if there is no such child. */
   holdRestart(actor: ActorId): string | undefined {
     const key = runningChild(this.#state.table, actor)?.key;
     if (key !== undefined) this.#held.set(key, undefined);
@@ -142,10 +121,6 @@ export class EffectRunner {
     if (due !== undefined) this.#handle(due);
   }
 
-  /**
-   * Runs `event` through the state machine, stores the new state, and performs the resulting
-   * effects.
-   */
   #handle(event: SupervisorEvent): void {
     const { clock, random } = this.#ctx;
     const { state, effects } = decide(this.#state, event, clock.now(), () => random.next());
@@ -158,10 +133,7 @@ export class EffectRunner {
     }
   }
 
-  /**
-   * Handles `event` after the messages that are already in the mailbox, or at once if the mailbox
-   * is not in use.
-   */
+  /** Handles `event` after the queued messages, or at once if the mailbox is not in use. */
   #deliver(event: SupervisorEvent): void {
     // The supervisor was killed while a child was starting or stopping, so its context is unusable.
     if (internalsOf(this.#ctx).cell.state === "dead") return;
@@ -205,8 +177,7 @@ export class EffectRunner {
         return this.#reply(effect.request, effect.answer);
       case "report": {
         const { kind, ...data } = effect.report;
-        // For a child of a dynamic supervisor, add its registered name to the event. Such a child's
-        // ID is only a generated number, which a reader of the event would not recognize.
+        // A dynamic child's ID is only a generated number, so add its registered name to the event.
         const { template, table } = this.#state;
         const name = template && getChild(table, data.id)?.spec.options.name;
         return this.#ctx.emit(`supervisor.${kind}`, name === undefined ? data : { ...data, name });
@@ -218,10 +189,7 @@ export class EffectRunner {
     }
   }
 
-  /**
-   * Spawns a linked and monitored child, and reports the outcome and the child's later exit to the
-   * state machine.
-   */
+  /** Spawns a linked and monitored child, and reports the outcome and its later exit. */
   async #start({ token, spec }: SupervisorEffect & { kind: "start" }): Promise<void> {
     const actors = this.#listOldChildren(spec);
     if (actors.length > 0) {
@@ -253,7 +221,6 @@ export class EffectRunner {
     return this.#oldChildren.get(spec)?.filter((id) => base.endOf(id) === undefined) ?? [];
   }
 
-  /** Stops or kills a child, and reports its exit to the state machine. */
   async #stop({ ref, reason, timeout }: SupervisorEffect & { kind: "stop" }): Promise<void> {
     const { cell, node: { termination } } = internalsOf(this.#ctx);
     let end: ExitReason;
@@ -269,10 +236,7 @@ export class EffectRunner {
     this.#deliver({ kind: "stopped", actor: ref.id, reason: end });
   }
 
-  /**
-   * Handles the restart `event` after `ms` milliseconds. If the child's restart is postponed by
-   * then, the event waits for `releaseRestart`.
-   */
+  /** If the restart is postponed when `ms` has elapsed, `event` waits for `releaseRestart`. */
   #after(
     ms: number,
     token: number,
@@ -323,10 +287,7 @@ export class EffectRunner {
     this.#handle({ kind: "exited", actor, reason, ...(held && { held }) });
   }
 
-  /**
-   * Handles the exit of a linked actor. As in OTP, the supervisor stops if that actor is its
-   * parent. If the actor is neither the parent nor a child, the supervisor only emits an event.
-   */
+  /** As in OTP, the parent's exit stops the supervisor. A foreign exit only emits an event. */
   #onLinkedExit({ ref, reason }: Down): void {
     if (ref.id === this.#ctx.parent) this.#ctx.stop(reason);
     // Ignore exit signals from children, because their monitors report those exits.
@@ -344,10 +305,7 @@ export class EffectRunner {
     this.#ctx.post(() => this.#ctx.stop(reason));
   }
 
-  /**
-   * The supervisor's `onTerminate` callback. Handles the queued events directly, because the
-   * mailbox no longer runs, and then stops all children.
-   */
+  /** Handles the queued events directly, because the mailbox no longer runs. */
   async #terminate(reason: ExitReason): Promise<void> {
     this.#ending = true;
     this.#usesMailbox = false;

@@ -17,17 +17,11 @@ export type SupervisorCall =
   | { readonly kind: "which_children" }
   | { readonly kind: "count_children" };
 
-/**
- * An input to the supervisor's state machine. Events are handled one at a time, and are queued
- * while an operation is in progress.
- */
+/** Events are handled one at a time, and are queued while an operation is in progress. */
 export type SupervisorEvent =
   /** Starts the static children. This is always the first event, and occurs exactly once. */
   | { readonly kind: "start" }
-  /**
-   * A child has started. `info` is optional extra data for the caller, like `Info` in OTP's `{ok,
-   * Pid, Info}` result.
-   */
+  /** `info` is extra data for the caller, like `Info` in OTP's `{ok, Pid, Info}` result. */
   | {
     readonly kind: "started";
     readonly token: number;
@@ -37,9 +31,7 @@ export type SupervisorEvent =
   | { readonly kind: "start_failed"; readonly token: number; readonly error: Error }
   /** The child's `init` returned `ignore`. */
   | { readonly kind: "start_ignored"; readonly token: number }
-  /**
-   * A monitored actor exited. This event may arrive for any actor, at any time, and more than once.
-   */
+  /** A monitored actor exited. This may arrive for any actor, at any time, and more than once. */
   | {
     readonly kind: "exited";
     readonly actor: ActorId;
@@ -53,10 +45,7 @@ export type SupervisorEvent =
   }
   /** The actor that a `stop` effect targeted has exited. */
   | { readonly kind: "stopped"; readonly actor: ActorId; readonly reason: ExitReason }
-  /**
-   * It is time to retry the failed start of the child `key`. A `try_again` effect scheduled this
-   * event.
-   */
+  /** Scheduled by a `try_again` effect, to retry the failed start of the child `key`. */
   | { readonly kind: "try_again"; readonly key: string; readonly token: number }
   /** The delay of a `backoff` effect has elapsed. */
   | { readonly kind: "backoff_elapsed"; readonly key: string; readonly token: number }
@@ -110,10 +99,7 @@ export interface ChildSpecInfo {
   readonly name: string | undefined;
 }
 
-/**
- * The reply to a request that starts a child. `ref` is undefined if the child's `init` returned
- * `ignore`.
- */
+/** `ref` is undefined if the child's `init` returned `ignore`. */
 export interface StartResult {
   readonly ref: AnyRef | undefined;
   readonly info: unknown;
@@ -131,10 +117,7 @@ export type SupervisorReply =
 export type SupervisorReport =
   /** A child exited unexpectedly (OTP's `child_terminated`). */
   | { readonly kind: "child_failed"; readonly id: string; readonly reason: ExitReason }
-  /**
-   * The supervisor is restarting the child `id`. `attempt` is the number of restarts in the current
-   * intensity window, and `delay` is the backoff in milliseconds.
-   */
+  /** `attempt` counts the restarts in the intensity window. `delay` is the backoff in ms. */
   | {
     readonly kind: "restart";
     readonly id: string;
@@ -146,10 +129,7 @@ export type SupervisorReport =
   | { readonly kind: "start_failed"; readonly id: string; readonly error: Error }
   /** A child that was asked to stop exited with an unexpected reason (OTP's `shutdown_error`). */
   | { readonly kind: "shutdown_error"; readonly id: string; readonly reason: ExitReason }
-  /**
-   * Too many restarts (OTP's `reached_max_restart_intensity`). `why` is the limit that was
-   * exceeded.
-   */
+  /** OTP's `reached_max_restart_intensity`. `why` is the restart limit that was exceeded. */
   | {
     readonly kind: "gave_up";
     readonly id: string;
@@ -160,15 +140,9 @@ export type SupervisorReport =
   /** The supervisor is shutting down because a significant child exited. */
   | { readonly kind: "auto_shutdown"; readonly id: string };
 
-/**
- * An action that the state machine asks the supervisor actor to perform. Any result is reported
- * back as an event.
- */
+/** An action for the supervisor actor to perform. Any result is reported back as an event. */
 export type SupervisorEffect =
-  /**
-   * Spawns a child. The result is a `started`, `start_failed` or `start_ignored` event with the
-   * same token.
-   */
+  /** The result is a `started`, `start_failed` or `start_ignored` event with the same token. */
   | { readonly kind: "start"; readonly token: number; readonly spec: CompleteSpec }
   /**
    * Stops a child with `reason`, and kills it after `timeout`, or at once for `brutal_kill`. The
@@ -186,10 +160,7 @@ export type SupervisorEffect =
   | { readonly kind: "backoff"; readonly key: string; readonly token: number; readonly ms: number }
   /** Cancels a scheduled `backoff_elapsed` event. If the event arrives anyway, it is ignored. */
   | { readonly kind: "cancel_backoff"; readonly token: number }
-  /**
-   * Updates the child names that are declared with `registry.expect()`: declares `added` and
-   * withdraws `gone`.
-   */
+  /** Declares the names `added` with `registry.expect()`, and withdraws the names `gone`. */
   | {
     readonly kind: "expect";
     readonly added: readonly string[];

@@ -23,10 +23,7 @@ import {
 } from "./state.ts";
 import { stoppedCleanly, triggersAutoShutdown } from "./strategy.ts";
 
-/**
- * Begins an operation that stops the children `stops` and then starts the children `starts`. No
- * other operation may be in progress.
- */
+/** Stops `stops` and then starts `starts`. No other operation may be in progress. */
 export function beginOperation(
   draft: StateDraft,
   goal: OperationGoal,
@@ -36,16 +33,12 @@ export function beginOperation(
   draft.operation = { goal, stops, starts, step: 0, awaiting: undefined, result: undefined };
 }
 
-/** Returns a copy of `operation` that waits for `awaiting`. */
 export function waitingFor(operation: Operation, awaiting: Awaiting | undefined): Operation {
   const { goal, stops, starts, step, result } = operation;
   return { goal, stops, starts, step, awaiting, result };
 }
 
-/**
- * Runs the next step of `operation`, which must not be waiting for an event. Returns false if no
- * steps remain.
- */
+/** `operation` must not be waiting for an event. Returns false if no steps remain. */
 export function takeStep(draft: StateDraft, operation: Operation): boolean {
   const { goal, stops, starts, step, result } = operation;
   const stop = stops[step];
@@ -58,10 +51,7 @@ export function takeStep(draft: StateDraft, operation: Operation): boolean {
   return true;
 }
 
-/**
- * Stops the child `key` and makes `operation` wait for its exit. Does not wait if the child is no
- * longer running.
- */
+/** Makes `operation` wait for the child's exit, unless the child is no longer running. */
 function stopOne(draft: StateDraft, operation: Operation, key: string): void {
   const child = getChild(draft.table, key);
   if (child === undefined) return;
@@ -72,17 +62,13 @@ function stopOne(draft: StateDraft, operation: Operation, key: string): void {
   draft.operation = waitingFor(operation, { kind: "stop", actor: status.ref.id });
 }
 
-/** Emits a `stop` effect for `child` if it is running. */
 function requestStop(draft: StateDraft, child: Child): void {
   if (child.status.kind !== "running") return;
   const { ref } = child.status;
   draft.effects.push({ kind: "stop", ref, reason: SHUTDOWN, timeout: child.spec.shutdown });
 }
 
-/**
- * Starts the child `key` and makes `operation` wait for the result. Does nothing if the child is
- * running or was removed.
- */
+/** Makes `operation` wait for the result. Does nothing if the child is running or was removed. */
 function startOne(draft: StateDraft, operation: Operation, key: string): void {
   const child = getChild(draft.table, key);
   if (child === undefined || child.status.kind === "running") return;
@@ -91,10 +77,7 @@ function startOne(draft: StateDraft, operation: Operation, key: string): void {
   draft.operation = waitingFor(operation, { kind: "start", key, token });
 }
 
-/**
- * Stops all children of a dynamic supervisor concurrently. Their shutdown timeouts therefore run in
- * parallel and do not add up.
- */
+/** For a dynamic supervisor. The shutdown timeouts run in parallel and do not add up. */
 function stopConcurrently(draft: StateDraft, children: readonly Child[]): void {
   let left = 0;
   for (const child of children) {
@@ -110,10 +93,7 @@ function stopConcurrently(draft: StateDraft, children: readonly Child[]): void {
   draft.operation = waitingFor(operation, { kind: "many", left });
 }
 
-/**
- * Handles the exit of `actor` if the current operation is waiting for it to stop. Returns whether
- * that was the case.
- */
+/** Handles the exit and returns true only if the current operation is waiting for it. */
 export function actorStopped(draft: StateDraft, actor: ActorId, reason: ExitReason): boolean {
   const { operation } = draft;
   const awaiting = operation?.awaiting;
@@ -127,10 +107,6 @@ export function actorStopped(draft: StateDraft, actor: ActorId, reason: ExitReas
   return true;
 }
 
-/**
- * Records that a child that was being stopped has exited. Reports a `shutdown_error` if `reason` is
- * unexpected.
- */
 function childStopped(draft: StateDraft, child: Child, reason: ExitReason): void {
   if (!stoppedCleanly(child, reason)) {
     report(draft, { kind: "shutdown_error", id: child.key, reason });
@@ -151,10 +127,7 @@ export function settleStopped(draft: StateDraft, child: Child): void {
   else updateChild(draft, stoppedChild(child));
 }
 
-/**
- * Removes `child` from the table. A dynamic supervisor remembers the child's actor ID for a while,
- * so that terminating it again succeeds.
- */
+/** A dynamic supervisor remembers the actor ID for a while, so a second termination succeeds. */
 export function forgetChild(draft: StateDraft, child: Child): void {
   const { status } = child;
   if (isDynamic(draft) && status.kind !== "stopped" && status.ref !== undefined) {
@@ -163,10 +136,7 @@ export function forgetChild(draft: StateDraft, child: Child): void {
   draft.table = removeChild(draft.table, child.key);
 }
 
-/**
- * Begins the supervisor's shutdown with `reason`. Children stop one at a time in reverse start
- * order, or concurrently in a dynamic supervisor.
- */
+/** Children stop one at a time in reverse start order, or concurrently in a dynamic supervisor. */
 export function beginExit(draft: StateDraft, reason: ExitReason): void {
   draft.phase = "stopping";
   const children = inStopOrder(draft.table);
@@ -176,11 +146,7 @@ export function beginExit(draft: StateDraft, reason: ExitReason): void {
   stopConcurrently(draft, children);
 }
 
-/**
- * Shuts the supervisor down because restarting `child` would exceed a restart limit.
- *
- * @param exceededLimit the limit that would be exceeded
- */
+/** Shuts the supervisor down because restarting `child` would exceed a restart limit. */
 export function giveUp(
   draft: StateDraft,
   child: Child,
@@ -192,10 +158,7 @@ export function giveUp(
   beginExit(draft, SHUTDOWN);
 }
 
-/**
- * Shuts the supervisor down if `autoShutdown` requires it, after `child` has exited and will not be
- * restarted.
- */
+/** Called after `child` has exited and will not be restarted. */
 export function checkAutoShutdown(draft: StateDraft, child: Child): void {
   if (!triggersAutoShutdown(draft.flags.autoShutdown, child, draft.table)) return;
   report(draft, { kind: "auto_shutdown", id: child.key });

@@ -14,10 +14,7 @@ import {
 import { nextToken, report, type StateDraft, updateChild } from "./state.ts";
 import { isFailure, restartGroupOf, restartVerdict } from "./strategy.ts";
 
-/**
- * Handles an exit that the supervisor did not request. Does nothing unless `actor` is a running
- * child.
- */
+/** Handles an unrequested exit. Does nothing unless `actor` is a running child. */
 export function childExited(
   draft: StateDraft,
   actor: ActorId,
@@ -52,9 +49,7 @@ export function tryAgain(draft: StateDraft, key: string, token: number): void {
   if (child?.status.kind === "restarting") restartChild(draft, child, child.status.ref, undefined);
 }
 
-/**
- * Restarts a child after its backoff delay. The restart was already counted when the delay began.
- */
+/** The restart was already counted when the delay began. */
 export function backoffElapsed(draft: StateDraft, key: string, token: number): void {
   const child = waitingChild(draft, key, token);
   if (child?.status.kind === "restarting") beginRestart(draft, child, child.status.ref);
@@ -94,7 +89,6 @@ function restartChild(
   beginBackoff(draft, failed, ref, delay);
 }
 
-/** Returns the child's own backoff settings, or else the supervisor's. */
 function backoffOf(draft: StateDraft, child: Child): CompleteBackoff | undefined {
   return child.spec.backoff ?? draft.flags.backoff;
 }
@@ -108,30 +102,20 @@ function resetBackoffIfStable(draft: StateDraft, child: Child): Child {
     : child;
 }
 
-/**
- * Begins the operation that restarts `child` and the siblings that the supervisor's strategy
- * restarts with it.
- */
 function beginRestart(draft: StateDraft, child: Child, ref: AnyRef | undefined): void {
   updateChild(draft, stoppedChild(child));
   const { stops, starts } = restartGroupOf(draft.flags.strategy, draft.table, child.key);
   beginOperation(draft, { kind: "restart", key: child.key, ref }, stops, starts);
 }
 
-/**
- * Begins a delayed restart by stopping the siblings that the strategy restarts together with
- * `child`. All of them start again after `ms` milliseconds.
- */
+/** Stops the siblings that restart with `child`. All start again after `ms` milliseconds. */
 function beginBackoff(draft: StateDraft, child: Child, ref: AnyRef | undefined, ms: number): void {
   updateChild(draft, stoppedChild(child));
   const { stops } = restartGroupOf(draft.flags.strategy, draft.table, child.key);
   beginOperation(draft, { kind: "pause", key: child.key, ref, ms }, stops, []);
 }
 
-/**
- * Starts the backoff timer of the child `key`. Called after the siblings that restart with the
- * child have stopped.
- */
+/** Called after the siblings that restart with the child have stopped. */
 export function startBackoffTimer(
   draft: StateDraft,
   key: string,
@@ -142,19 +126,13 @@ export function startBackoffTimer(
   draft.effects.push({ kind: "backoff", key, token, ms });
 }
 
-/**
- * Schedules a retry of a failed automatic restart. Messages that are already in the mailbox are
- * handled first.
- */
+/** Retries a failed automatic restart after the messages that are already in the mailbox. */
 export function retryLater(draft: StateDraft, key: string, ref: AnyRef | undefined): void {
   const token = markRestarting(draft, key, ref, "try_again");
   draft.effects.push({ kind: "try_again", key, token });
 }
 
-/**
- * Marks the child `key` as waiting for a restart. Returns a new token that identifies the event
- * that ends the wait.
- */
+/** Returns a new token that identifies the event that ends the wait. */
 function markRestarting(
   draft: StateDraft,
   key: string,
@@ -169,10 +147,7 @@ function markRestarting(
   return token;
 }
 
-/**
- * The times of the restarts within the intensity window, oldest first, in milliseconds on a
- * monotonic clock.
- */
+/** The restarts within the intensity window, oldest first, in ms on a monotonic clock. */
 export type RestartTimes = readonly number[];
 
 /**
@@ -188,10 +163,7 @@ function isWithinPeriod(at: number, now: number, periodMs: number): boolean {
   return at >= now - periodMs;
 }
 
-/**
- * Returns whether there were more than `intensity` restarts. With an intensity of 0, the first
- * restart exceeds the limit (OTP rules T3, T4).
- */
+/** With an intensity of 0, the first restart exceeds the limit (OTP rules T3, T4). */
 export function exceedsIntensity(restarts: RestartTimes, intensity: number): boolean {
   return restarts.length > intensity;
 }

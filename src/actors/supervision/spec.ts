@@ -156,11 +156,7 @@ export function child<A, P extends Methods<P>>(
   return spec;
 }
 
-/**
- * Validates a child specification and returns it with defaults applied.
- *
- * @throws InvalidOptionError naming the field and its value
- */
+/** @throws InvalidOptionError naming the field and its value */
 export function checkSpec(spec: AnyChildSpec, autoShutdown: AutoShutdown): CompleteSpec {
   if (typeof spec !== "object" || spec === null) {
     throw new InvalidOptionError("a child", spec, "the result of child()");
@@ -199,11 +195,7 @@ export function checkSpec(spec: AnyChildSpec, autoShutdown: AutoShutdown): Compl
   };
 }
 
-/**
- * Validates a list of child specifications and returns them with defaults applied.
- *
- * @throws InvalidOptionError for the first invalid specification, or for a duplicate ID
- */
+/** @throws InvalidOptionError for the first invalid specification, or for a duplicate ID */
 export function checkSpecs(
   specs: readonly AnyChildSpec[],
   autoShutdown: AutoShutdown,
@@ -240,10 +232,7 @@ function checkShutdown(field: string, value: unknown): void {
   );
 }
 
-/**
- * Validates the `significant` option. It cannot be true for a permanent child, which is always
- * restarted, or if `autoShutdown` is `never`.
- */
+/** Cannot be true for a permanent child, which always restarts, or if `autoShutdown` is `never`. */
 function checkSignificant(
   field: string,
   significant: unknown,
@@ -352,12 +341,7 @@ const STRATEGIES: readonly string[] = ["one_for_one", "one_for_all", "rest_for_o
 const AUTO_SHUTDOWNS: readonly string[] = ["never", "any_significant", "all_significant"];
 const COMMON_OPTION_KEYS = ["intensity", "periodMs", "autoShutdown", "backoff"];
 
-/**
- * Validates the options of a supervisor and applies the defaults: `one_for_one`, 1 restart in 5000
- * ms, and no automatic shutdown.
- *
- * @throws InvalidOptionError naming the option and its value
- */
+/** @throws InvalidOptionError naming the option and its value */
 export function checkSupervisorOptions(options: SupervisorOptions): SupervisorFlags {
   checkKeys(options, ["strategy", ...COMMON_OPTION_KEYS]);
   const { strategy = "one_for_one" } = options;
@@ -365,12 +349,7 @@ export function checkSupervisorOptions(options: SupervisorOptions): SupervisorFl
   return { ...checkCommon(options), strategy, maxChildren: Infinity };
 }
 
-/**
- * Validates the options of a dynamic supervisor and applies the defaults: 1 restart in 5000 ms, no
- * automatic shutdown, and unlimited children.
- *
- * @throws InvalidOptionError naming the option and its value
- */
+/** @throws InvalidOptionError naming the option and its value */
 export function checkDynamicOptions(options: DynamicSupervisorOptions): SupervisorFlags {
   checkKeys(options, ["maxChildren", ...COMMON_OPTION_KEYS]);
   const { maxChildren = Infinity } = options;
@@ -383,10 +362,6 @@ export function checkDynamicOptions(options: DynamicSupervisorOptions): Supervis
   return { ...checkCommon(options), strategy: "simple_one_for_one", maxChildren };
 }
 
-/**
- * Validates the options that static and dynamic supervisors share, and returns them with defaults
- * applied.
- */
 function checkCommon(options: CommonOptions): Omit<SupervisorFlags, "strategy" | "maxChildren"> {
   const { intensity = 1, periodMs = 5_000, autoShutdown = "never", backoff } = options;
   checkNumber(intensity, "intensity", { unit: "restarts", whole: true, from: 0 });
@@ -407,10 +382,7 @@ function checkOneOf(field: string, value: unknown, known: readonly string[]): vo
   }
 }
 
-/**
- * Returns warnings about settings that are valid but probably unintended. The supervisor emits them
- * as events when it starts.
- */
+/** Finds valid but probably unintended settings. The supervisor emits the warnings at its start. */
 export function configurationWarnings(
   flags: SupervisorFlags,
   specs: readonly CompleteSpec[],
@@ -420,10 +392,7 @@ export function configurationWarnings(
   ) => [...transientSupervisorWarnings(spec), ...lowIntensityWarnings(flags, spec)]);
 }
 
-/**
- * Returns a warning if `spec` is a transient supervisor, which is not restarted after it exceeds
- * its restart limit.
- */
+/** A transient supervisor is not restarted after it exceeds its restart limit. */
 function transientSupervisorWarnings(spec: CompleteSpec): string[] {
   if (spec.type !== "supervisor" || spec.restart !== "transient" || spec.significant) return [];
   return [
@@ -431,10 +400,7 @@ function transientSupervisorWarnings(spec: CompleteSpec): string[] {
   ];
 }
 
-/**
- * Returns a warning if the child's backoff allows more restarts per period than the supervisor's
- * `intensity` permits.
- */
+/** Warns if the backoff allows more restarts per period than `intensity` permits. */
 function lowIntensityWarnings(flags: SupervisorFlags, spec: CompleteSpec): string[] {
   const backoff = spec.backoff ?? flags.backoff;
   if (backoff === undefined || spec.restart === "temporary") return [];
@@ -472,15 +438,10 @@ export interface Backoff {
 /** Backoff settings with all defaults applied. */
 export type CompleteBackoff = Required<Backoff>;
 
-/**
- * The default jitter, as Pekko recommends. Without jitter, many children would restart at the same
- * moment.
- */
+/** As Pekko recommends. Without jitter, many children would restart at the same moment. */
 const DEFAULT_RANDOM_FACTOR = 0.2;
 
 /**
- * Validates backoff settings and returns them with defaults applied.
- *
  * @param where the name of the option in error messages, such as `backoff of child "a"`
  * @throws InvalidOptionError if a field is invalid
  */
@@ -513,33 +474,22 @@ export function backoffDelay(backoff: CompleteBackoff, n: number, random: number
   return cappedDelay(backoff, n) * (1 + random * backoff.randomFactor);
 }
 
-/**
- * Returns the delay before restart `n` without jitter. If `2 ** n` overflows to Infinity, the cap
- * still applies.
- */
+/** Excludes jitter. If `2 ** n` overflows to Infinity, the cap still applies. */
 function cappedDelay(backoff: CompleteBackoff, n: number): number {
   return Math.min(backoff.max, backoff.min * 2 ** n);
 }
 
-/**
- * Returns whether a child that ran from `startedAt` to `now` ran long enough to reset its backoff
- * delay.
- */
 export function backoffResets(backoff: CompleteBackoff, startedAt: number, now: number): boolean {
   return now - startedAt >= backoff.resetAfter;
 }
 
-/**
- * Returns how many restarts the backoff allows within `periodMs` if every start fails immediately.
- * Jitter is ignored.
- */
+/** Assumes that every start fails immediately, and ignores jitter. */
 export function restartsWithinPeriod(backoff: CompleteBackoff, periodMs: number): number {
   let attempts = 0;
   let at = 0;
   while (at <= periodMs && attempts < backoff.maxRestarts) {
     const delay = cappedDelay(backoff, attempts);
-    // Once the delay has reached its maximum, all later delays are equal. Count those restarts with
-    // one division, because a loop could need very many iterations.
+    // Delays at the maximum are equal. Divide, because a loop could need very many iterations.
     const restartsAtMaxDelay = delay === backoff.max ? Math.floor((periodMs - at) / delay) : 0;
     attempts += 1 + restartsAtMaxDelay;
     at += (1 + restartsAtMaxDelay) * delay;

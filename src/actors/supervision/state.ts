@@ -35,10 +35,7 @@ export type OperationGoal =
   | { readonly kind: "terminate_request"; readonly request: number }
   /** Automatically restarts the child `key`, whose previous actor was `ref`. */
   | { readonly kind: "restart"; readonly key: string; readonly ref: AnyRef | undefined }
-  /**
-   * Stops the siblings that restart together with the child `key`, before a backoff delay of `ms`
-   * milliseconds.
-   */
+  /** Stops the siblings that restart with `key`, before a backoff delay of `ms` milliseconds. */
   | {
     readonly kind: "pause";
     readonly key: string;
@@ -58,10 +55,7 @@ export type Awaiting =
   | { readonly kind: "stop"; readonly actor: ActorId }
   | { readonly kind: "many"; readonly left: number };
 
-/**
- * A multi-step operation that stops some children in sequence, and then starts some children in
- * sequence.
- */
+/** Stops some children in sequence, and then starts some children in sequence. */
 export interface Operation {
   readonly goal: OperationGoal;
   /** The keys of the children to stop, in order. */
@@ -71,10 +65,7 @@ export interface Operation {
   /** The number of stop and start steps that have begun. */
   readonly step: number;
   readonly awaiting: Awaiting | undefined;
-  /**
-   * The result of the most recent child start in this operation. If a request such as `startChild`
-   * began the operation, this result is sent as the reply.
-   */
+  /** The latest child start, which is the reply if a request such as `startChild` is the goal. */
   readonly result: StartResult | undefined;
 }
 
@@ -94,10 +85,7 @@ export interface SupervisorState {
   readonly inbox: PersistentQueue<SupervisorEvent>;
   /** The exit reason, if the supervisor has been asked to stop. */
   readonly shutdown: ExitReason | undefined;
-  /**
-   * The actor IDs of the children that a dynamic supervisor has recently removed. `terminateChild`
-   * succeeds for these IDs instead of reporting an unknown child.
-   */
+  /** The actors that a dynamic supervisor recently removed. `terminateChild` succeeds for them. */
   readonly gone: RecentSet;
   readonly lastToken: number;
   /**
@@ -113,7 +101,6 @@ export interface SupervisorState {
   readonly expects: boolean;
 }
 
-/** Returns the state of a supervisor that has not started yet. */
 export function initialState(
   flags: SupervisorFlags,
   specs: readonly CompleteSpec[],
@@ -123,7 +110,6 @@ export function initialState(
   return { ...emptyState(flags), table, expects: specs.some(isNameExpected) };
 }
 
-/** Returns the state of a dynamic supervisor that has not started yet. */
 export function initialDynamicState(
   flags: SupervisorFlags,
   template: CompleteSpec,
@@ -160,10 +146,7 @@ export interface StateDraft extends Mutable<SupervisorState> {
   readonly effects: SupervisorEffect[];
 }
 
-/**
- * Extracts the new state from `draft`. Fields are copied explicitly for speed, because this runs
- * for every event.
- */
+/** Copies the fields explicitly for speed, because this runs for every event. */
 export function stateAfter(draft: SupervisorState): SupervisorState {
   return {
     flags: draft.flags,
@@ -181,10 +164,7 @@ export function stateAfter(draft: SupervisorState): SupervisorState {
   };
 }
 
-/**
- * Returns a new unique number, used mainly to match an effect with the event that reports its
- * result.
- */
+/** Returns a unique number, used mainly to match an effect with the event for its result. */
 export function nextToken(draft: StateDraft): number {
   return ++draft.lastToken;
 }
@@ -194,7 +174,6 @@ export function report(draft: StateDraft, report: SupervisorReport): void {
   draft.effects.push({ kind: "report", report });
 }
 
-/** Stores `child` in the draft's table, replacing the child with the same key. */
 export function updateChild(draft: StateDraft, child: Child): void {
   draft.table = putChild(draft.table, child);
 }
@@ -237,10 +216,7 @@ export function updateExpectedNames(draft: StateDraft, before: SupervisorState):
   if (added.length + gone.length > 0) draft.effects.push({ kind: "expect", added, gone });
 }
 
-/**
- * Returns the keys of the children whose `registry.expect()` declaration may differ between the two
- * states. Returns undefined if all children must be checked.
- */
+/** The children whose `registry.expect()` declaration may have changed, or undefined for all. */
 function affectedKeys(
   before: SupervisorState,
   after: SupervisorState,

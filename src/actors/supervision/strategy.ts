@@ -7,26 +7,16 @@ import type { Restart, SupervisorFlags } from "./spec.ts";
 import type { Child, ChildTable } from "./child_table.ts";
 import { inStartOrder } from "./child_table.ts";
 
-/**
- * What a supervisor does with a child that has exited: restart it, keep it listed as stopped, or
- * remove it.
- */
+/** What happens to an exited child: it is restarted, kept listed as stopped, or removed. */
 type Verdict = "restart" | "keep" | "forget";
 
-/**
- * Returns whether a child with the `restart` policy that exited with `reason` is restarted, kept as
- * stopped, or removed.
- */
 export function restartVerdict(restart: Restart, reason: ExitReason): Verdict {
   if (restart === "temporary") return "forget";
   if (restart === "permanent" || isAbnormal(reason)) return "restart";
   return "keep";
 }
 
-/**
- * Returns whether an exit is reported as a failure: any exit of a permanent child, or an abnormal
- * exit of another child (OTP's `child_terminated`).
- */
+/** Whether an exit is reported as a failure (OTP's `child_terminated`). */
 export function isFailure(restart: Restart, reason: ExitReason): boolean {
   return restart === "permanent" || isAbnormal(reason);
 }
@@ -37,7 +27,6 @@ interface RestartGroup {
   readonly starts: readonly string[];
 }
 
-/** Returns the children that `strategy` stops and starts when the child `key` must be restarted. */
 export function restartGroupOf(
   strategy: SupervisorFlags["strategy"],
   table: ChildTable,
@@ -54,7 +43,6 @@ export function restartGroupOf(
   }
 }
 
-/** Returns the restart group for `rest_for_one`: the child `key` and all later children. */
 function restGroup(children: readonly Child[], key: string): RestartGroup {
   return toRestartGroup(children.slice(children.findIndex((child) => child.key === key)), key);
 }
@@ -74,10 +62,7 @@ function toRestartGroup(children: readonly Child[], key: string): RestartGroup {
   };
 }
 
-/**
- * Returns whether the supervisor must shut down under its `autoShutdown` policy, now that `child`
- * has exited and will not be restarted. `table` must already reflect that exit.
- */
+/** `child` has exited and will not be restarted. `table` must already reflect that exit. */
 export function triggersAutoShutdown(
   autoShutdown: SupervisorFlags["autoShutdown"],
   child: Child,
@@ -94,10 +79,7 @@ export function triggersAutoShutdown(
   }
 }
 
-/**
- * Returns whether `child` has the `significant` option and is running or restarting. As in OTP, a
- * stopped child is inactive regardless of why it stopped.
- */
+/** As in OTP, a stopped child is inactive regardless of why it stopped. */
 function isSignificantAndActive(child: Child): boolean {
   return child.spec.significant && child.status.kind !== "stopped";
 }

@@ -238,9 +238,8 @@ export function dynamicSupervisor<A, P extends Methods<P>>(
 const COMMON_METHODS = ["terminateChild", "whichChildren", "countChildren", "getChildSpec"];
 
 /**
- * Creates the actor definition of a supervisor. All methods interleave, because a request may wait
- * for child exits that arrive through the same mailbox. The state machine still serves requests one
- * at a time.
+ * All methods interleave, because a request may wait for child exits that arrive through the same
+ * mailbox. The state machine still serves requests one at a time.
  */
 function defineSupervisor<A, P extends Protocol>(
   init: (ctx: ActorContext, args: A) => Promise<P | Ignore>,
@@ -249,9 +248,6 @@ function defineSupervisor<A, P extends Protocol>(
   return { kind: "supervisor", init, interleaving: [...COMMON_METHODS, ...methods] };
 }
 
-/**
- * Emits the configuration `warnings` as events, and then starts the supervisor's initial children.
- */
 async function start(
   ctx: ActorContext,
   runner: EffectRunner,
@@ -272,7 +268,6 @@ export type RestartHolds = {
   releaseRestart(key: string): void;
 };
 
-/** Returns the actor methods that static and dynamic supervisors share. */
 function commonMethods(runner: EffectRunner): CommonProtocol & RestartHolds {
   return {
     holdRestart: (actor) => runner.holdRestart(actor),
@@ -286,9 +281,8 @@ function commonMethods(runner: EffectRunner): CommonProtocol & RestartHolds {
 }
 
 /**
- * Converts a request argument to a child selector. A ref selects the child by its actor ID. Any
- * other value, including a ref by name, is converted to a string and used as a child ID. The
- * argument arrives in a message, so it may have any type.
+ * The argument arrives in a message, so it may have any type. A ref selects by actor ID. Any other
+ * value, including a ref by name, becomes a child ID.
  */
 function toChildSelector(child: string | AnyRef): ChildSelector {
   const { id } = Object(child);
@@ -299,10 +293,7 @@ function refIn(result: StartResult): AnyRef | undefined {
   return result.ref;
 }
 
-/**
- * Picks the allowed spawn options from `options`, which arrive in a message and may contain
- * anything.
- */
+/** `options` arrive in a message and may contain anything. */
 function instanceOptions(options: InstanceOptions | undefined): SpawnOptions {
   checkSpelling(Object(options), ["name", "meta", "placement"]);
   const { name, meta, placement }: InstanceOptions = Object(options);
