@@ -12,7 +12,6 @@ import type { SimulationOptions, TestWorld, ThreadName, TraceEntry } from "../si
 import { WORLD_OPTIONS } from "../simulation/system.ts";
 import { errorMessage } from "../util/is_error.ts";
 
-/** Maximum number of failing crash points that the error message lists. */
 const MAX_LISTED_CRASHES = 10;
 /** Maximum length of each error in the list of failing crash points. */
 const MAX_ERROR_CHARS = 200;
@@ -249,11 +248,7 @@ export async function everyCrash(
   return tries;
 }
 
-/**
- * Validates the `crash` and `again` options.
- *
- * @throws InvalidOptionError if either is out of range, or if `again` is set without `crash`
- */
+/** @throws InvalidOptionError if either is out of range, or if `again` is set without `crash` */
 function checkCrashOptions(crash: number | undefined, again: number | undefined): void {
   const minCrash = again === undefined ? 1 : 0;
   if (crash !== undefined) checkNumber(crash, "crash", { whole: true, from: minCrash });
@@ -278,19 +273,13 @@ function gaveUpAfterSecondCrash({ failure, happened }: Trial): boolean {
   return isUnanswered || code === "start_failed" || (happened["supervisor.gave_up"] ?? 0) > 0;
 }
 
-/**
- * Identifies a crash point by event counts: the first crash, and optionally a second crash during
- * the restart.
- */
+/** The event counts of the first crash, and optionally of a second crash during the restart. */
 type CrashPoint = Pick<FatalCrash, "crash" | "again">;
 
 /** One run of the test, which crashes the actor at one crash point. */
 class CrashRun {
   crashes = 0;
-  /**
-   * The time and preceding event of the final planned crash. Undefined until that crash has
-   * happened.
-   */
+  /** Undefined until the final planned crash has happened. */
   finalCrash: Pick<FatalCrash, "at" | "after"> | undefined;
   /**
    * Number of simulation events that the actor's restart took after the first crash. In a run
@@ -327,7 +316,6 @@ class CrashRun {
     this.#hasBegun = from === undefined;
   }
 
-  /** Runs `test` in a new world, with this run's crashes injected, and returns the result. */
   run(seed: number, test: SeedTest, options: SimulationOptions): Promise<Trial> {
     const onTrace = (line: string): void => {
       this.#last = line;
@@ -339,10 +327,7 @@ class CrashRun {
     }, { ...options, onTrace });
   }
 
-  /**
-   * Hooks into the test world to count events and inject the crashes. Also retries a `world.spawn`
-   * call that an injected crash interrupted.
-   */
+  /** Counts events and injects the crashes. Retries a `world.spawn` that a crash interrupted. */
   #instrument(testWorld: TestWorld): void {
     const { system, world, spawn, step } = testWorld;
     const where = this.#where;
@@ -372,10 +357,7 @@ class CrashRun {
     };
   }
 
-  /**
-   * Called after every simulation event. Counts the events and crashes the actor when the crash
-   * point is reached.
-   */
+  /** Crashes the actor when the count of events reaches the crash point. */
   #afterEvent(testWorld: TestWorld): void {
     const { crash, again } = this.#crashPoint;
     if (this.finalCrash !== undefined && again !== undefined) return;
@@ -396,10 +378,7 @@ class CrashRun {
     }
   }
 
-  /**
-   * Crashes the actor's thread, if it is still running. `isLast` marks the final crash of this run,
-   * whose time and preceding event are recorded.
-   */
+  /** Does nothing if the thread is not running. `isLast` marks the final crash of this run. */
   #crash(testWorld: TestWorld, isLast: boolean): void {
     const { world } = testWorld;
     const thread = internalsOf(testWorld).simulated.resources.loopAt(this.#where);
@@ -416,11 +395,7 @@ class CrashRun {
     });
   }
 
-  /**
-   * Returns the error that explains why the test reached no crash point.
-   *
-   * @param isSinglePoint whether the caller requested one specific crash point
-   */
+  /** @param isSinglePoint whether the caller requested one specific crash point */
   explainNoCrash(isSinglePoint: boolean): InvalidOptionError {
     if (!this.#hasBegun) {
       return new InvalidOptionError(
@@ -455,10 +430,7 @@ class CrashRun {
   }
 }
 
-/**
- * Shortens an error message to its first line. If that line ends with a colon, as in assertion
- * errors, joins the following lines to it.
- */
+/** Keeps the first line, or all lines if the first ends with a colon, as in assertion errors. */
 function summarizeError(error: unknown): string {
   const message = errorMessage(error).trim();
   const [first = ""] = message.split("\n", 1);

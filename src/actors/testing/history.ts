@@ -134,10 +134,7 @@ export class History {
     }
   }
 
-  /**
-   * Returns a strictly increasing timestamp, so that events at the same clock time keep their
-   * order.
-   */
+  /** Strictly increasing, so that events at the same clock time keep their order. */
   #nextTimestamp(): number {
     const now = this.#now();
     if (now > this.#last + MIN_TIME_STEP_MS) return this.#last = now;

@@ -149,10 +149,7 @@ function drawHistory(operations: readonly Operation[], marked?: Operation): stri
   ).join("\n");
 }
 
-/**
- * Formats an operation as `read() = 1`, as `write(2)` if the reply was undefined, or as `write(2) =
- * ?` if no reply arrived.
- */
+/** Returns `read() = 1`, `write(2)` for an undefined reply, or `write(2) = ?` for no reply. */
 function formatOperation({ name, args, end, answer }: Operation): string {
   const call = `${name}(${args.map(formatValue).join(", ")})`;
   if (end === Infinity) return `${printable(call)} = ?`;
@@ -175,10 +172,7 @@ interface Violation {
 
 /** The remaining work that the search may do, shared by all keys. */
 interface Budget {
-  /**
-   * The remaining number of search steps, called trials. One trial tries to append one operation to
-   * a candidate order of operations.
-   */
+  /** The remaining search steps. One trial tries to append one operation to a candidate order. */
   trials: number;
 }
 
@@ -203,9 +197,8 @@ function findViolation<State>(
     if (part === undefined) parts.set(key, [operation]);
     else part.push(operation);
   }
-  // The operations of each key are searched separately. Take turns among the keys that are still
-  // undecided. Otherwise, one expensive key could use up the budget and hide a violation in another
-  // key.
+  // Take turns among the undecided keys. Otherwise, one expensive key could use up the budget and
+  // hide a violation in another key.
   let undecided: { readonly part: Operation[]; search?: LinearizationSearch<State> }[] = [
     ...parts.values(),
   ]
@@ -224,10 +217,7 @@ function findViolation<State>(
   return undefined;
 }
 
-/**
- * Number of search steps spent on the operations of one key before the search moves on to the next
- * key.
- */
+/** The search steps spent on one key before the search moves on to the next key. */
 const TRIALS_PER_TURN = 1_000;
 
 /**
@@ -276,10 +266,7 @@ function findEarliestViolation<State>(
   return { operation, right, operations };
 }
 
-/**
- * Maximum number of alternative replies that are tested when the error message suggests a valid
- * reply.
- */
+/** The most replies that are tested when the error message suggests a valid reply. */
 const MAX_ALTERNATIVE_REPLIES = 20;
 
 /**
@@ -311,16 +298,10 @@ interface InFlightOperation {
   readonly answer: number | undefined;
 }
 
-/**
- * The moment at which a reply arrives. `due` is the operation that gets the reply, and so must have
- * taken effect by this moment.
- */
+/** `due` is the operation that gets the reply, and so must have taken effect by this moment. */
 interface ReplyArrival {
   readonly due: InFlightOperation;
-  /**
-   * The operations that are open (started but not finished) when this reply arrives. They are
-   * sorted by reply time, latest first.
-   */
+  /** The operations that have started but not finished, sorted by reply time, latest first. */
   readonly open: readonly InFlightOperation[];
 }
 
@@ -351,15 +332,9 @@ class LinearizationSearch<State> {
   readonly #states: Interner<State>;
   readonly #answers = new Interner<unknown>();
   readonly #calls = new Interner<readonly [name: string, ...args: unknown[]]>();
-  /**
-   * Cache of model transitions, indexed by call and then by state, because there are few calls and
-   * many states.
-   */
+  /** Cached by call and then by state, because there are few calls and many states. */
   readonly #steps: Map<number, ModelTransition>[] = [];
-  /**
-   * The keys of all search nodes queued so far, indexed by the next reply that they must explain.
-   * Prevents visiting a node twice.
-   */
+  /** The keys of the nodes queued so far, by next reply, so that no node is visited twice. */
   readonly #seen: Set<number | string>[] = [];
   /** The number of possible values of `PartialLinearization.taken`. */
   readonly #takenValues: number;
@@ -401,10 +376,7 @@ class LinearizationSearch<State> {
     return this.#violation(this.#furthest);
   }
 
-  /**
-   * Returns the distinct replies that the model produced for the call of `operation`, in all states
-   * in which this search tried the call.
-   */
+  /** Returns the model's distinct replies to a call, in all states in which it was tried. */
   answersTo({ name, args }: Operation): unknown[] {
     const call = this.#calls.of([name, ...args]);
     const steps = [...this.#steps[call] ?? []].sort(([a], [b]) => a - b);
@@ -446,19 +418,13 @@ class LinearizationSearch<State> {
     }
   }
 
-  /**
-   * Returns a key for detecting duplicate search nodes. The key is a string only if no safe integer
-   * can hold it, because small integers hash faster.
-   */
+  /** A string only if no safe integer can hold the key, because small integers hash faster. */
   #keyOf({ taken, state }: PartialLinearization): number | string {
     const key = state * this.#takenValues + Number(taken);
     return Number.isSafeInteger(key) ? key : `${taken} ${state}`;
   }
 
-  /**
-   * Applies the interned `call` to the interned model `state`, and returns the next state and the
-   * expected reply. Results are cached.
-   */
+  /** `state` and `call` are interned IDs. Results are cached. */
   #step(state: number, call: number): ModelTransition {
     const steps = this.#steps[call] ??= new Map();
     let step = steps.get(state);
@@ -479,10 +445,7 @@ class LinearizationSearch<State> {
     return step;
   }
 
-  /**
-   * Lists the replies in order of arrival, each with the operations that were in flight at that
-   * time.
-   */
+  /** Lists the replies in order of arrival, each with the operations that were then in flight. */
   #arrivalsOf(operations: readonly Operation[]): ReplyArrival[] {
     const arrivals: ReplyArrival[] = [];
     let open: InFlightOperation[] = [];
@@ -508,10 +471,7 @@ class LinearizationSearch<State> {
     return arrivals;
   }
 
-  /**
-   * Builds the violation for the first reply that no order explains, with the replies that would
-   * have been valid.
-   */
+  /** Reports the first reply that no order explains, and the valid alternatives. */
   #violation(furthest: readonly PartialLinearization[]): Violation {
     const { operation, call } = this.#arrivals[furthest[0]!.at]!.due;
     const right = new Set(furthest.map(({ state }) => this.#step(state, call).answer!));
@@ -545,9 +505,6 @@ class Interner<T> {
     return this.#number(this.#ofObjects, text, value);
   }
 
-  /**
-   * Returns the ID that `numbers` holds for `key`. For a new key, stores `value` under the next ID.
-   */
   #number<K>(numbers: Map<K, number>, key: K, value: T): number {
     let number = numbers.get(key);
     if (number === undefined) {
@@ -557,7 +514,6 @@ class Interner<T> {
     return number;
   }
 
-  /** Returns the value whose ID is `number`. */
   at(number: number): T {
     return this.#values[number]!;
   }

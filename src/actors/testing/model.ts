@@ -44,10 +44,7 @@ export interface Model<State> {
   key?(...args: readonly unknown[]): unknown;
 }
 
-/**
- * Applies the model's operation `name` to `state`.
- * @throws InvalidOptionError if the model has no such operation, or the result is not an outcome
- */
+/** @throws InvalidOptionError if the model has no such operation, or it returns no outcome */
 export function applyOperation<State>(
   { operations }: Model<State>,
   state: State,
@@ -72,10 +69,7 @@ export function applyOperation<State>(
   });
 }
 
-/**
- * Returns whether `value` has the form `{ state, answer? }`. Other keys are rejected, because a
- * misspelled `answer` would accept every reply.
- */
+/** Rejects other keys, because a misspelled `answer` would accept every reply. */
 function isOutcome(value: unknown): boolean {
   if (typeof value !== "object" || value === null || !("state" in value)) return false;
   for (const key in value) if (key !== "state" && key !== "answer") return false;

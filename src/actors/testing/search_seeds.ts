@@ -19,10 +19,7 @@ const FIRST_BATCH_SEEDS = 20;
 /** Batches grow until one takes this long, at which point process start-up time is negligible. */
 const TARGET_BATCH_MS = 8_000;
 
-/**
- * The default of {@linkcode SeedSearch.graceMs}. Generous, because on a busy machine a process may
- * still be starting when the time limit expires.
- */
+/** Generous, because on a busy machine a process may still be starting at the time limit. */
 const DEFAULT_GRACE_MS = 15_000;
 
 /**
@@ -35,16 +32,13 @@ const WORLDS_PER_NEW_ORDER = 1_000;
 /** A line that `process.emitWarning` prints. */
 const WARNING = /^(?:\(node:\d+\) )?Warning: (.+)$/gm;
 
-/** Options of `searchSeeds`. */
 interface SeedSearch {
   /** A program and its arguments that run tests with `everySeed`. */
   readonly command: readonly [program: string, ...args: string[]];
   readonly cwd: string;
   /** The first seed, a non-negative integer. */
   readonly from: number;
-  /**
-   * Maximum number of seeds. With `Infinity`, the search stops when new message orders become rare.
-   */
+  /** Maximum number of seeds. With `Infinity`, the search stops when new orders become rare. */
   readonly seeds: number;
   /** Time limit in milliseconds, after which no new seed is started. */
   readonly ms: number;
@@ -64,7 +58,6 @@ interface SearchTotal {
   readonly requirements: CoverageRequirements;
 }
 
-/** The result of `searchSeeds`. */
 interface SeedSearchResult {
   /** Number of seeds that passed. */
   readonly seeds: number;
@@ -72,15 +65,9 @@ interface SeedSearchResult {
   readonly searches: readonly SearchTotal[];
   /** The distinct warnings that the test processes printed. */
   readonly warnings: readonly string[];
-  /**
-   * The first failure, which stopped the search. Its seed is undefined if the tests failed outside
-   * `everySeed`.
-   */
+  /** The failure that stopped the search. Its seed is undefined if it was outside `everySeed`. */
   readonly failure?: { readonly seed: number | undefined; readonly output: string } | undefined;
-  /**
-   * The seed range of a batch that was still running after the grace period. One of those seeds
-   * hangs or is very slow.
-   */
+  /** A batch that outlasted the grace period. One of its seeds hangs or is very slow. */
   readonly unfinished?: readonly [first: number, last: number] | undefined;
 }
 
@@ -148,8 +135,7 @@ export async function searchSeeds(search: SeedSearch): Promise<SeedSearchResult>
       }
       if (batch.code !== 0) {
         failure ??= batch;
-        // Tests run seeds in order and stop at the first failure, so the earlier seeds of the batch
-        // count as passed.
+        // Tests run seeds in order and stop at the first failure, so the earlier seeds have passed.
         seeds += (batch.seed ?? first) - first;
         return stopper.abort();
       }
@@ -199,16 +185,13 @@ interface PassedSearch extends SearchReport {
   readonly last: number;
 }
 
-/**
- * The JSON line that a test process writes to its result file when an `everySeed` call fails.
- * `failed` is the failing seed.
- */
+/** The JSON line for an `everySeed` call that fails. `failed` is the failing seed. */
 interface FailedSearch {
   readonly failed: number;
 }
 
 /**
- * Runs the test command with one batch of seeds. Returns undefined if `stopSignal` aborts first.
+ * Returns undefined if `stopSignal` aborts first.
  *
  * @throws NoSeedsError if the command passes without running any seeds
  */

@@ -12,10 +12,7 @@ import type { ModuleExports } from "../../runtime/core/import_module.ts";
 
 type Evaluate = () => Promise<ModuleExports>;
 
-/**
- * The root folder of troupe's own modules and their file extension, in either the source or the
- * built layout.
- */
+/** The folder and the extension of troupe's own modules, in the source or the built layout. */
 const PACKAGE_ROOT = fileURLToPath(new URL("../../../", import.meta.url));
 const MODULE_EXTENSION = import.meta.url.slice(import.meta.url.lastIndexOf("."));
 /**
@@ -23,15 +20,9 @@ const MODULE_EXTENSION = import.meta.url.slice(import.meta.url.lastIndexOf("."))
  * receives the exports, and the table of each file's `import.meta`.
  */
 const [SHARED, EXPORT, IMPORT_METAS] = ["__troupeShared", "__troupeExport", "__troupePlaces"];
-/**
- * Number of lines that precede the bundled code in the generated function. Needed to map stack
- * positions.
- */
+/** The lines before the bundled code in the generated function, for mapping stack positions. */
 const WRAPPER_LINES = 3;
-/**
- * Marks the plugin's own `build.resolve()` calls, which esbuild passes back to the plugin, to
- * prevent infinite recursion.
- */
+/** Prevents infinite recursion: esbuild passes the plugin's own `build.resolve()` calls back. */
 const OWN_RESOLVE_MARKER = Symbol("asked");
 
 const AsyncFunction = (async () => {}).constructor as FunctionConstructor;
@@ -62,10 +53,7 @@ export function bundle(url: string): Promise<Evaluate> {
   return pendingBundle;
 }
 
-/**
- * Rewrites the bundle positions in `text`, such as a stack trace, to positions in the original
- * source files.
- */
+/** Rewrites the bundle positions in `text`, such as a stack trace, to source positions. */
 export function inSources(text: string): string {
   return text.replace(
     /troupe-bundle-(\d+)(?:, <anonymous>)?:(\d+):(\d+)/g,
@@ -77,10 +65,6 @@ export function inSources(text: string): string {
   );
 }
 
-/**
- * Bundles the module at `path` with esbuild and records its source map. Returns a function that
- * evaluates a fresh copy of the module.
- */
 async function buildBundle(path: string): Promise<Evaluate> {
   const { build } = await import("esbuild").catch((cause) => {
     const why = "world.load() and freshModules require esbuild. Install it with: npm install " +
@@ -199,10 +183,7 @@ function sharedModulesPlugin(
   };
 }
 
-/**
- * Resolves an import to a file path. Falls back to the runtime's resolver, because esbuild cannot
- * find the packages in Deno's cache.
- */
+/** Falls back to the runtime's resolver, because esbuild cannot find packages in Deno's cache. */
 async function resolveImport(
   build: PluginBuild,
   { path, importer, kind, resolveDir }: OnResolveArgs,
@@ -222,10 +203,7 @@ async function resolveImport(
   }
 }
 
-/**
- * Builds the replacement for `import.meta`, `__dirname`, `__filename` and `require.resolve` in the
- * file at `path`.
- */
+/** Also replaces `__dirname`, `__filename` and `require.resolve` in the file at `path`. */
 function createImportMeta(path: string): object {
   const url = pathToFileURL(path).href;
   const require = module.createRequire(path);

@@ -51,8 +51,7 @@ function reportUnsimulated(apiName: string, ignoresRuntimeCalls = true): Virtual
       `uses ${apiName}${at}, which is not simulated, so runs may not be reproducible. Wrap the ` +
         "call in ctx.real(() => ...).",
     );
-    // Run the real function outside the simulation, so that its internal timers and randomness are
-    // real too.
+    // Run outside the simulation, so that the function's own timers and randomness are real too.
     return ignoresRuntimeCalls ? onBehalfOf(environment, real) : real();
   };
   return virtual;
@@ -156,10 +155,7 @@ function patchIo(): void {
 
 const OBSERVER = new AsyncLocalStorage<HistoryObserver>();
 
-/**
- * Returns the current values of the globals that test mocks commonly replace, for detecting new
- * mocks.
- */
+/** The current values of the globals that tests commonly mock, for detecting new mocks. */
 const mockableGlobals = (): readonly unknown[] => [
   Date,
   Date.now,
@@ -172,10 +168,7 @@ const mockableGlobals = (): readonly unknown[] => [
 let seen: readonly unknown[] = [];
 let openWorlds = 0;
 
-/**
- * Patches time and randomness again if a test has installed mocks, so that actors keep virtual time
- * while other code sees the mocks.
- */
+/** Lets actors keep virtual time and seeded randomness while other code sees a test's mocks. */
 function repatchIfMocked(): void {
   if (mockableGlobals().every((fn, i) => fn === seen[i])) return;
   patchTime();
@@ -185,21 +178,14 @@ function repatchIfMocked(): void {
 
 const isStray = (error: unknown): boolean => ENVIRONMENT.getStore()?.stray(error) === true;
 
-/**
- * Returns the object that counts the checked operation histories of the current `everySeed` or
- * `everyCrash` run. Returns undefined outside such a run.
- */
+/** Returns the observer of the current `everySeed` or `everyCrash` run, or undefined if none. */
 export function currentObserver(): HistoryObserver | undefined {
   return OBSERVER.getStore();
 }
 
-/**
- * Installs all patches. Runs at import time, because modules that load later may capture the
- * platform's functions.
- */
+/** Runs at import time, because modules that load later may capture the platform's functions. */
 function install(): void {
-  // Register the handler for actors' uncaught errors before Deno's test runner adds its own
-  // listener.
+  // Register the handler for uncaught errors before Deno's test runner adds its own listener.
   const filter = suppressUncaught(isStray);
   observeRealTimers();
   repatchIfMocked();
@@ -212,8 +198,7 @@ function install(): void {
       filter();
       return {
         [Symbol.dispose]() {
-          // Disable the AsyncLocalStorage instances when the last test world closes, because on
-          // Node 20 an active instance slows down every `await`.
+          // On Node 20, an active AsyncLocalStorage slows down every `await`.
           if (--openWorlds > 0) return;
           for (const storage of [ENVIRONMENT, REAL_CALLER, OBSERVER]) storage.disable();
         },

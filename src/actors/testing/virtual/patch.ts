@@ -12,10 +12,7 @@ import type { SimulatedEnvironment } from "../../simulation/ambient.ts";
 export const ENVIRONMENT: AsyncLocalStorage<SimulatedEnvironment | undefined> =
   new AsyncLocalStorage();
 
-/**
- * The simulated thread that started the unsimulated work that is currently running, such as a
- * `ctx.real()` callback.
- */
+/** The simulated thread that started the running real work, such as a `ctx.real()` callback. */
 export const REAL_CALLER: AsyncLocalStorage<SimulatedEnvironment> = new AsyncLocalStorage();
 
 /** Calls `fn` with the real platform, on behalf of the simulated thread `caller`. */
@@ -37,10 +34,7 @@ export type VirtualImplementation = (
   ...args: any[]
 ) => unknown;
 
-/**
- * The wrappers that this module created. A marker property would be unreliable, because mocks copy
- * the properties of the function that they replace.
- */
+/** A marker property would be unreliable, because mocks copy the properties of the original. */
 const wrappers = new WeakSet<object>();
 
 /**
@@ -60,8 +54,7 @@ export function wrapFunction(
   for (const key of Reflect.ownKeys(real)) {
     if (key === "arguments" || key === "caller") continue;
     const property = Object.getOwnPropertyDescriptor(real, key)!;
-    // Wrap the `promisify.custom` function too, because `promisify` returns it and would bypass the
-    // wrapper.
+    // `promisify` returns the `promisify.custom` function, which would bypass the wrapper.
     if (key === promisify.custom && typeof property.value === "function") {
       property.value = createWrapper(property.value);
     }
@@ -86,10 +79,7 @@ export function wrapFunction(
   });
 }
 
-/**
- * Patches each function of `target` that is named in `virtuals`, so that simulated actors get the
- * virtual implementation.
- */
+/** Gives simulated actors the virtual implementation of each function in `virtuals`. */
 export function patchFunctions(
   target: object | undefined,
   virtuals: Readonly<Record<string, VirtualImplementation>>,

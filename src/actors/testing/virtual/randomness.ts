@@ -9,16 +9,9 @@ import type { Fn, VirtualImplementation } from "./patch.ts";
 import { ENVIRONMENT, patchFunctions } from "./patch.ts";
 import { scheduleImmediate } from "./time.ts";
 
-/**
- * The random streams of each simulated thread. Numbers and bytes use separate streams, so that a
- * library that refills its byte pool does not change `Math.random`.
- */
+/** Separate streams keep a library that refills its byte pool from changing `Math.random`. */
 const streams = new WeakMap<SimulatedEnvironment, Readonly<Record<"numbers" | "bytes", Random>>>();
 
-/**
- * Returns the seeded generators of the simulated thread `environment`, and creates them on first
- * use.
- */
 function streamsOf(
   environment: SimulatedEnvironment,
 ): Readonly<Record<"numbers" | "bytes", Random>> {
@@ -63,18 +56,12 @@ const NATIVE = {
   randomInt: nodeCrypto.randomInt,
 } as const;
 
-/**
- * Validates `args` by calling the platform's real function `name`, which throws if they are
- * invalid. The result is discarded.
- */
+/** Calls the platform's real function, which throws if `args` are invalid. */
 function validate(name: keyof typeof NATIVE, args: readonly unknown[]): void {
   ENVIRONMENT.run(undefined, () => Reflect.apply(NATIVE[name], undefined, args));
 }
 
-/**
- * Returns a replacement for a function of `node:crypto`. The replacement returns the result of
- * `generate`, or passes it to a callback if the last argument is a function.
- */
+/** The replacement passes its result to a callback if the last argument is a function. */
 function withOptionalCallback(
   name: keyof typeof NATIVE,
   generate: (environment: SimulatedEnvironment, ...args: never[]) => unknown,

@@ -12,10 +12,7 @@ import { ENVIRONMENT, patchFunctions, wrapFunction } from "./patch.ts";
 
 /** The longest timer delay. As in Node.js, a longer delay is treated as 1 ms. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
-/**
- * Virtual time that `setImmediate` takes. Nonzero, so that a loop of immediates still lets time
- * advance.
- */
+/** In virtual time. Nonzero, so that a loop of immediates still lets time advance. */
 const IMMEDIATE_MS = 0.01;
 /**
  * Virtual timers that were converted to numeric IDs, as browser-style code does. The IDs start far
@@ -63,10 +60,6 @@ class VirtualTimer implements Disposable {
     return this;
   }
 
-  /**
-   * Runs the timer's callback when its delay has elapsed, and reschedules the timer if it is an
-   * interval.
-   */
   #due(): void {
     if (this.#repeats) this.refresh();
     else this.#forget();
@@ -99,7 +92,6 @@ class VirtualTimer implements Disposable {
     return this;
   }
 
-  /** Removes this timer from the table of numeric timer IDs. */
   #forget(): void {
     if (this.#number !== undefined) timersById.delete(this.#number);
   }
@@ -115,19 +107,14 @@ class VirtualTimer implements Disposable {
   }
 }
 
-/**
- * Normalizes a timer delay as Node.js does: whole milliseconds, or 1 if the value is out of range.
- */
+/** As in Node.js: whole milliseconds, or 1 if the value is out of range. */
 function delayOf(ms: unknown): number {
   // Unlike `Number()`, multiplication throws for a bigint, as Node's timers do.
   const delay = (ms as number) * 1;
   return delay >= 1 && delay <= MAX_TIMER_MS ? Math.trunc(delay) : 1;
 }
 
-/**
- * Schedules `fn` like `setImmediate` on the virtual clock, as for the completion callback of an
- * asynchronous API.
- */
+/** `setImmediate` on the virtual clock, also for the callbacks of asynchronous APIs. */
 export function scheduleImmediate(
   environment: SimulatedEnvironment,
   fn: Fn,
@@ -141,10 +128,7 @@ interface TimerOptions {
   readonly ref?: boolean | undefined;
 }
 
-/**
- * Resolves with `value` after `ms` milliseconds of virtual time, or rejects if `signal` is aborted
- * first.
- */
+/** Resolves after `ms` of virtual time, or rejects if `signal` is aborted first. */
 function wait(
   environment: SimulatedEnvironment,
   ms: number,
@@ -194,10 +178,7 @@ function validateNatively(ms: unknown, options: unknown = {}): Promise<unknown> 
   });
 }
 
-/**
- * Implements `setTimeout` of `node:timers/promises` on the virtual clock, including argument
- * validation.
- */
+/** The virtual `setTimeout` of `node:timers/promises`, including argument validation. */
 function sleep(
   environment: SimulatedEnvironment,
   ms: unknown,
@@ -259,10 +240,7 @@ const PROMISES: Readonly<Record<string, VirtualImplementation>> = {
   setInterval: ({ environment }, ms, value, options) => ticks(environment, ms, value, options),
 };
 
-/**
- * Wraps a `clearTimeout`-style function so that it also clears virtual timers. Works for every
- * caller, including the test itself.
- */
+/** The wrapper also clears virtual timers, for every caller, including the test itself. */
 function wrapClearTimer(real: Fn): Fn {
   return (timer: unknown) => {
     const own = timer instanceof VirtualTimer
@@ -312,8 +290,7 @@ export function patchTime(): void {
   });
   patchFunctions(AbortSignal, {
     timeout({ environment, real }, ms) {
-      // For an unusual delay, call the real `AbortSignal.timeout` so that it throws its own error
-      // if the delay is invalid.
+      // The real `AbortSignal.timeout` throws its own error if the delay is invalid.
       if (!Number.isInteger(ms) || ms < 0 || ms > MAX_TIMER_MS) ENVIRONMENT.run(undefined, real);
       const ending = new AbortController();
       const reason = new DOMException("The operation was aborted due to timeout", "TimeoutError");
@@ -348,7 +325,6 @@ export function patchTime(): void {
   }
 }
 
-/** Makes `util.promisify(target[name])` return the function `value`. */
 function setPromisifyCustom(target: object, name: string, value: Fn): void {
   Reflect.defineProperty(Reflect.get(target, name), promisify.custom, {
     value,
