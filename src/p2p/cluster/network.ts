@@ -61,16 +61,12 @@ const VOTER_REPORT_TIMEOUT_MS = 5_000;
  */
 const FORWARDED_EVENTS: readonly string[] = ["peer.up", "peer.down", "peer.role", "election.win"];
 
-/**
- * The time limit for closing the connections to other machines when this machine leaves the
- * network.
- */
+/** The time limit for closing the connections when this machine leaves the network. */
 const GOODBYE_TIMEOUT_MS = 2_000;
 
 /** The default time for which the old passphrase is accepted. */
 const DEFAULT_OLD_PASSPHRASE_MS = 86_400_000;
 
-/** The configuration with which a cluster connects to other machines. */
 export interface NetworkSetup {
   readonly gateway: ActorDefinition<GatewayArgs, GatewayProtocol>;
   /**
@@ -78,10 +74,7 @@ export interface NetworkSetup {
    * the user's options. The membership that an earlier run saved is merged into this object.
    */
   readonly args: GatewayArgs;
-  /**
-   * How many of this machine's peers are available as voters. The tracker (leader) chooses the
-   * actual voters.
-   */
+  /** How many local peers are available as voters. The tracker chooses the actual voters. */
   readonly voters: number;
   /** Whether other machines may inject faults into this machine's peers. Default: `false`. */
   readonly allowsFaults?: boolean;
@@ -183,10 +176,7 @@ export class ClusterNetwork {
     });
   }
 
-  /**
-   * Updates the start arguments of the gateway actor. The object is changed in place, because the
-   * supervisor passes the same object to a restarted gateway.
-   */
+  /** Mutates the object, because the supervisor passes the same one to a restarted gateway. */
   #updateArgs(args: Partial<GatewayArgs>): void {
     Object.assign(this.#setup.args, args);
   }
@@ -221,7 +211,6 @@ export class ClusterNetwork {
     return { name: this.#setup.args.machine, key, address: addresses.join(", ") };
   }
 
-  /** Returns the machines that are connected now. */
   async connected(): Promise<readonly ConnectedMachine[]> {
     return await this.#gateway?.ask.machines() ?? [];
   }
@@ -358,16 +347,12 @@ export class ClusterNetwork {
     });
   }
 
-  /** Creates the agent that handles fault requests from other machines. */
   createFaultAgent(cluster: ClusterContext): FaultAgent {
     const { args: { machine }, allowsFaults = false } = this.#setup;
     return new FaultAgent(cluster, machine, allowsFaults);
   }
 
-  /**
-   * Sets the injected fault, such as loss or delay, for messages from the local peer `from` to the
-   * remote peer `to`.
-   */
+  /** Sets the injected fault for messages from the local peer `from` to the remote peer `to`. */
   link(from: string, to: string, rule: LinkRule): void {
     this.#gateway?.tell.link(peerName(from), peerName(to), rule);
   }
@@ -442,10 +427,7 @@ export class ClusterNetwork {
     this.#gateway?.tell.news(String(data["peer"]), kind, fields);
   }
 
-  /**
-   * Sends the current state of all running local peers to the gateway actor after it has started,
-   * so that it can pass that state on to other machines.
-   */
+  /** Call this after the gateway has started, so that it can inform other machines. */
   forwardPeerStates(peers: readonly PeerView[]): void {
     for (const { id: peer, role, epoch, tracker, up, machine } of peers) {
       if (!up || machine !== undefined) continue;

@@ -33,7 +33,6 @@ export const VOTING_OPTIONS: Readonly<Record<keyof VotingOptions, OptionRow>> = 
   ...counting,
 };
 
-/** All options that {@linkcode checkOptionRows} validates. */
 const ROWS = { ...VOTING_OPTIONS, watch: { is: "flag" } } as const;
 
 /**
@@ -99,11 +98,6 @@ export function validateOptions(options: ClusterSettings): void {
   }
 }
 
-/**
- * Validates the `ignore` option.
- *
- * @throws InvalidOptionError unless `ignore` is undefined or an array of strings
- */
 export function checkPatterns(ignore: unknown = []): void {
   if (Array.isArray(ignore) && ignore.every((pattern) => typeof pattern === "string")) return;
   throw new InvalidOptionError("ignore", ignore, 'an array of patterns, such as ["*.tmp"]');
@@ -125,10 +119,7 @@ export function termsOf(options: ClusterSettings): string {
   return [timing, ...others].join(", ");
 }
 
-/**
- * Returns the longest round trip to another machine that the election timers allow, in
- * milliseconds.
- */
+/** Returns the longest round trip to another machine that the election timers allow. */
 export function maxRoundTripMs(options: ClusterSettings): number {
   return longestRoundTrip(timersOf(options));
 }

@@ -33,11 +33,7 @@ export class ClusterSimulationBackend implements ClusterBackend {
   /** Keeps virtual time running while the cluster has event listeners. */
   #listenerHold: Disposable | undefined;
 
-  /**
-   * Creates the simulated world of one machine.
-   *
-   * @param beside another machine's world, to simulate several machines together
-   */
+  /** `beside` is another machine's world, to simulate several machines together. */
   constructor(options: SimulatedClusterOptions, beside?: SimulatedWorld) {
     this.#options = options;
     const { seed, latency, startLatency, disk, onTrace } = options;

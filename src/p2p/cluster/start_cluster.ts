@@ -10,7 +10,6 @@ import { LocalCluster, startOrClose } from "./cluster.ts";
 import { ThreadBackend } from "./thread_backend.ts";
 import { peerIds } from "./targets.ts";
 
-/** Validates `options` and starts a cluster. This is the implementation of `createCluster`. */
 export async function startCluster(
   options: ClusterOptions | SimulatedClusterOptions,
 ): Promise<Cluster> {
@@ -53,11 +52,7 @@ export async function startCluster(
   return await startOrClose(new LocalCluster(options, backend, others));
 }
 
-/**
- * Checks that the shared folders exist.
- *
- * @throws InvalidOptionError if a folder is missing or `sharedBy` names an unknown peer
- */
+/** @throws InvalidOptionError if a folder is missing or `sharedBy` names an unknown peer */
 function validateFolders({ shared, sharedBy = {}, ...settings }: ClusterOptions): void {
   if (shared !== undefined && !isFolder(shared)) throw noFolder("shared", shared);
   const ids = peerIds(settings);
@@ -69,7 +64,6 @@ function validateFolders({ shared, sharedBy = {}, ...settings }: ClusterOptions)
   }
 }
 
-/** Creates the error for an option whose folder does not exist. */
 function noFolder(option: string, path: string): InvalidOptionError {
   return new InvalidOptionError(option, path, "an existing folder");
 }

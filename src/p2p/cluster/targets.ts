@@ -5,7 +5,6 @@ import type { ClusterSettings, Target } from "./api.ts";
 import type { ClusterView } from "./events/view.ts";
 import { currentTracker } from "./events/view.ts";
 
-/** The default number of peers in a cluster or scenario. */
 export const DEFAULT_PEERS = 5;
 /** The maximum number of peers in one process. */
 export const MAX_PEERS = 100;

@@ -241,10 +241,8 @@ export class SharedDiskReservations {
   }
 }
 
-/** The version of the log line format. */
 const LOG_FORMAT_VERSION = 1;
 
-/** A peer's open log file and its buffered lines. */
 interface Log {
   readonly file: number;
   lines: string;
@@ -262,10 +260,7 @@ class LogFiles {
     this.#logs.set(peer, { file: openSync(path, "a", 0o600), lines: "" });
   }
 
-  /**
-   * Buffers `event` for the log of `peer`, and schedules a flush. Does nothing if that log is not
-   * open.
-   */
+  /** Buffers `event`. Does nothing if the log of `peer` is not open. */
   write(peer: string, event: SystemEvent): void {
     const log = this.#logs.get(peer);
     if (log === undefined) return;
@@ -276,7 +271,6 @@ class LogFiles {
     queueMicrotask(() => this.#flush());
   }
 
-  /** Writes the buffered lines of all logs to their files. */
   #flush(): void {
     this.#due = false;
     for (const [peer, log] of this.#logs) {
@@ -317,7 +311,6 @@ function logLine(event: SystemEvent): string {
   );
 }
 
-/** A `JSON.stringify` replacer that reduces an error to its name, code and message. */
 function serializeErrors(_key: string, value: unknown): unknown {
   if (isError(value)) {
     const error = toError(value) as Error & { readonly code?: unknown };
@@ -348,10 +341,7 @@ class RunFolders {
   /** The hash cache folders that this run has locked. */
   readonly lockedHashCaches: Set<string> = new Set();
 
-  /**
-   * Creates the folder for this run. If the user did not specify a folder, generates a new folder
-   * and points the `latest` symlink to it.
-   */
+  /** Without the `folder` option, generates a folder and points the `latest` symlink to it. */
   constructor(options: ClusterOptions, now: Date) {
     this.root = options.folder === undefined ? createRunFolder(now) : resolve(options.folder);
     makeFolder(join(this.root, "logs"));
@@ -402,10 +392,7 @@ class RunFolders {
   }
 }
 
-/**
- * Creates a unique run folder named after the time `now`, points the `latest` symlink to it, and
- * returns its path.
- */
+/** Creates a unique folder named after `now`, and points the `latest` symlink to it. */
 function createRunFolder(now: Date): string {
   const parent = resolve(RUNS);
   makeFolder(parent);

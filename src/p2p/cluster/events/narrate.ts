@@ -10,13 +10,9 @@ import {
 import type { EventLevel, EventTone } from "./event_row.ts";
 import { EVENTS } from "./event_table.ts";
 
-/** The readable message for an event. */
 export interface Narration {
   readonly text: string;
-  /**
-   * The visibility in consoles and logs. If undefined, the message is shown only if the user asks
-   * for all events.
-   */
+  /** If undefined, consoles and logs show the message only if the user asks for all events. */
   readonly level: EventLevel | undefined;
   readonly tone: EventTone;
   readonly peer: string;
@@ -46,10 +42,6 @@ export function narrate(event: DescribableEvent, fault?: string): Narration | un
   };
 }
 
-/**
- * Evaluates a property of an event definition, such as `level`. The property is either a constant,
- * which is returned unchanged, or a function, which is called with the event's `facts`.
- */
 function evaluateProperty<T extends string | undefined>(
   property: T | ((facts: EventFacts) => T),
   facts: EventFacts,

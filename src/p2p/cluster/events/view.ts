@@ -11,14 +11,11 @@ export function emptyView(peers: readonly string[]): ClusterView {
   return new Map(peers.map((id) => [id, down(id, 0)]));
 }
 
-/** Returns the state of a peer that is not running. */
 function down(id: string, epoch: number): PeerView {
   return { id, up: false, role: "down", epoch, tracker: undefined };
 }
 
-/**
- * Returns the view after `event`. Returns the same object if the event does not affect the view.
- */
+/** Returns the same object if the event does not affect the view. */
 export function applyEvent(
   view: ClusterView,
   { kind, data }: Pick<SystemEvent, "kind" | "data">,
@@ -65,10 +62,7 @@ function withoutMachine(
   ]);
 }
 
-/**
- * Returns a peer's state after a `peer.role` event. The vote count is kept only while the peer is a
- * candidate in the same epoch.
- */
+/** The vote count is kept only while the peer is a candidate in the same epoch. */
 function roleOf({ id, candidacy, machine }: PeerView, data: SystemEvent["data"]): PeerView {
   const role = data["role"] as PeerView["role"];
   const epoch = data["epoch"] as number;
@@ -84,7 +78,6 @@ function roleOf({ id, candidacy, machine }: PeerView, data: SystemEvent["data"])
   };
 }
 
-/** Extracts a candidate's vote count from the fields of an `election.count` event. */
 function candidacyOf({ epoch, votes, needed }: SystemEvent["data"]): PeerView["candidacy"] {
   return { epoch: epoch as number, votes: votes as number, needed: needed as number };
 }
@@ -92,10 +85,7 @@ function candidacyOf({ epoch, votes, needed }: SystemEvent["data"]): PeerView["c
 /** The tracker that a peer follows, and the peer's epoch. */
 export type Following = Pick<PeerView, "id" | "epoch" | "tracker">;
 
-/**
- * Builds a {@linkcode Following} from the fields of a `peer.role` event. By default, there is no
- * tracker.
- */
+/** Takes the fields of a `peer.role` event. By default, there is no tracker. */
 export function followingOf(id: string, epoch: number = 0, tracker?: unknown): Following {
   return { id, epoch, tracker: typeof tracker === "string" ? tracker : undefined };
 }

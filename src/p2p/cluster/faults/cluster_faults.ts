@@ -22,10 +22,7 @@ import { FAULT_ROWS, FAULT_VERBS, isPeerVerb } from "./fault_table.ts";
 import type { LinksFault } from "./link_table.ts";
 import { changeOf, peersOf } from "./link_table.ts";
 
-/**
- * Pass this value to a peer's `timing()` method to keep the peer's election timeout random instead
- * of fixing it.
- */
+/** The argument of a peer's `timing()` method that keeps its election timeout random. */
 const RANDOM_TIMING = -1;
 /**
  * The time limit for looking up one actor in the name registry. Before an injected fault stops the
@@ -278,18 +275,12 @@ export class ClusterFaults implements Faults {
     return this.#ledger.endAll();
   }
 
-  /**
-   * Ends all injected `pause` faults of a peer that has exited. The peer's other faults apply again
-   * when it restarts.
-   */
+  /** Ends the peer's `pause` faults. Its other faults apply again when it restarts. */
   peerExited(peer: string): void {
     this.#ledger.threadExited(peer);
   }
 
-  /**
-   * Applies the active link faults again. Call this method after the gateway (the actor that
-   * connects to other machines) has restarted and lost its fault rules.
-   */
+  /** Call this after the gateway has restarted and lost its fault rules. */
   reapplyLinkFaults(): void {
     this.#ledger.reapplyLinks();
   }
@@ -303,11 +294,7 @@ export class ClusterFaults implements Faults {
     return targets.map((target) => this.#cluster.resolve(target));
   }
 
-  /**
-   * Returns the ID of the running local peer that `target` refers to.
-   *
-   * @throws InvalidOptionError if there is no such peer, or it is down
-   */
+  /** @throws InvalidOptionError if there is no such local peer, or it is down */
   #resolveRunning(target: Target): string {
     const peer = this.#cluster.resolveOwn(target);
     this.#cluster.lifecycle.check(peer);

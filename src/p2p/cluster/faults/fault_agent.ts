@@ -44,10 +44,7 @@ interface OutgoingFault {
   readonly undo: Undo;
   readonly fault: LinksFault;
   readonly machines: ReadonlySet<string>;
-  /**
-   * One promise per request, which settles when the other machine has applied or rejected the
-   * fault.
-   */
+  /** Each promise settles when the other machine has applied or rejected the fault. */
   readonly requests: Promise<void>[];
 }
 
@@ -70,10 +67,7 @@ export class FaultAgent {
   readonly #machine: string;
   /** Whether other machines may inject faults into this machine's peers. */
   readonly #allowsFaults: boolean;
-  /**
-   * The faults sent to other machines (`#outgoing`) and received from them (`#incoming`), by local
-   * fault ID.
-   */
+  /** The faults sent to other machines and received from them, by local fault ID. */
   readonly #outgoing = new Map<number, OutgoingFault>();
   readonly #incoming = new Map<number, IncomingFault>();
   /**
@@ -89,7 +83,6 @@ export class FaultAgent {
     this.#allowsFaults = allowsFaults;
   }
 
-  /** The child spec of the agent's actor. */
   get spec(): ReturnType<typeof child> {
     const name = faultAgentName(this.#machine);
     return child({ id: "troupe.steward", name, start: this.#actor });
@@ -135,10 +128,7 @@ export class FaultAgent {
     throw new FarError("not_allowed", why);
   }
 
-  /**
-   * Returns the controls with which the machine `by` may crash, stop or restart the local `peer`.
-   * Throws if this machine does not allow faults or has no such peer.
-   */
+  /** Throws if this machine does not allow faults or has no such peer. */
   #controlsOf(by: string, peer: string): PeerControls {
     this.#requireFaultsAllowed();
     const { peers } = this.#cluster;
@@ -164,10 +154,7 @@ export class FaultAgent {
     this.#heldPeers.delete(peer);
   }
 
-  /**
-   * Applies a link fault that the machine `by` injected, until the fault is undone or that machine
-   * disconnects.
-   */
+  /** Applies the fault until it is undone or the injecting machine `by` disconnects. */
   async #disturb(by: string, asker: AnyRef, id: number, fault: LinksFault): Promise<void> {
     this.#requireFaultsAllowed();
     // This machine may already have this fault, because the sender repeats its faults after a
@@ -178,10 +165,7 @@ export class FaultAgent {
     this.#incoming.set(undo.id, { by, id, undo, monitor });
   }
 
-  /**
-   * Stops applying a fault that another machine injected. `by` is that machine, and `id` is the
-   * fault's ID on that machine.
-   */
+  /** `by` is the machine that injected the fault, and `id` is the fault's ID on that machine. */
   async #end(by: string, id: number): Promise<void> {
     const [localId, incoming] =
       [...this.#incoming].find(([, each]) => each.by === by && each.id === id) ??
@@ -208,17 +192,13 @@ export class FaultAgent {
 
   // ------------------------------------------------------------ outgoing fault requests
 
-  /** Returns a ref to the fault agent of another machine. */
   #agentAt(machine: string): NameRef<FaultAgentProtocol> {
     const { registry } = this.#ctx as ActorContext;
     const options = { timeout: Infinity, background: true };
     return registry.via<FaultAgentProtocol>(faultAgentName(machine)).with(options);
   }
 
-  /**
-   * Returns controls for the peers of another machine. Calls reject unless that machine allows
-   * faults.
-   */
+  /** Calls reject unless `machine` allows faults. */
   controlsAt(machine: string): PeerControls {
     const by = this.#machine;
     const { ask } = this.#agentAt(machine);
@@ -245,10 +225,7 @@ export class FaultAgent {
     return begun;
   }
 
-  /**
-   * Asks `machine` to apply a fault. If the machine rejects the request, undoes the fault and
-   * rethrows the error.
-   */
+  /** If the machine rejects the request, undoes the fault and rethrows the error. */
   async #sendFault(machine: string, { undo, fault }: OutgoingFault): Promise<void> {
     try {
       await this.#agentAt(machine).ask.disturb(this.#machine, null, undo.id, fault);
@@ -290,10 +267,7 @@ export class FaultAgent {
     });
   }
 
-  /**
-   * Notifies `machine` that a fault has ended. `origin` is the machine that injected the fault, and
-   * `id` is the fault's ID on `origin`.
-   */
+  /** `origin` is the machine that injected the fault, and `id` is the fault's ID there. */
   #sendFaultEnd(machine: string, origin: string, id: number): void {
     // The request fails if the machine is disconnected. That is harmless, because the disconnection
     // ends the fault there.
@@ -301,11 +275,7 @@ export class FaultAgent {
   }
 }
 
-/**
- * Returns `asker`, the ref of the actor that sent a fault request from another machine.
- *
- * @throws FarError if the ref is missing, because that machine has not finished connecting
- */
+/** @throws FarError if the requesting machine has not finished connecting */
 function requireAsker(asker: AnyRef | null | undefined): AnyRef {
   if (asker) return asker;
   throw new FarError(

@@ -25,15 +25,11 @@ export interface FaultButton {
   /** The tooltip, which describes the button's effect. */
   readonly about: string;
   readonly key?: string;
-  /**
-   * The peer that the button targets if the user has not selected a peer. Absent if the fault
-   * targets no peer.
-   */
+  /** The target if the user has selected no peer. Absent if the fault targets no peer. */
   readonly who?: string;
   readonly with?: Readonly<Record<string, unknown>>;
 }
 
-/** The definition of one kind of fault. */
 interface FaultRow {
   /** The description of the fault in the documentation. */
   readonly description: string;
@@ -369,7 +365,6 @@ export type DetailsOf<V extends FaultVerb> = {
   readonly [D in keyof Details<V>]?: ParameterValue<Details<V>[D]>;
 };
 
-/** A fault parameter with its name. */
 export type NamedDetail = readonly [name: string, detail: FaultDetail];
 
 const DETAILS: ReadonlyMap<FaultVerb, readonly NamedDetail[]> = new Map(
@@ -381,9 +376,7 @@ export function detailsOf(verb: FaultVerb): readonly NamedDetail[] {
   return DETAILS.get(verb) ?? [];
 }
 
-/**
- * Returns the targeting parameters of `verb`, followed by the parameters that configure its effect.
- */
+/** Returns the targeting parameters, followed by those that configure the effect. */
 export function keysOf(verb: FaultVerb): readonly NamedDetail[] {
   return [...Object.entries(FAULT_ROWS[verb].targeting ?? {}), ...detailsOf(verb)];
 }
@@ -398,13 +391,11 @@ export function verbsWhere(predicate: (row: FaultRow) => boolean): ReadonlySet<u
   return new Set(FAULT_VERBS.filter((verb) => predicate(FAULT_ROWS[verb])));
 }
 
-/** Returns whether an arbitrary value is a {@linkcode PeerVerb}. */
 export function isPeerVerb(verb: unknown): verb is PeerVerb {
   const resource = FAULT_ROWS[verb as FaultVerb]?.resource;
   return resource === "thread" || resource === "disk";
 }
 
-/** Returns whether the fault accepts a duration. */
 export function acceptsDuration(verb: FaultVerb): boolean {
   return FAULT_ROWS[verb].resource !== undefined || verb === "crash";
 }
@@ -418,16 +409,11 @@ export function hasSeverity(verb: unknown): verb is FaultVerb {
   return details !== undefined && (impact === "slowdown" || impact === "network");
 }
 
-/**
- * Returns the names of all fault parameters that have one of the given value types, across all
- * kinds of faults.
- */
 export function detailsOfType(...types: readonly ParameterType[]): ReadonlySet<string> {
   const all = FAULT_VERBS.flatMap(detailsOf);
   return new Set(all.filter(([, { type }]) => types.includes(type)).map(([name]) => name));
 }
 
-/** The field names and types of a fault event. */
 type FaultEventFields = Readonly<Record<string, "text" | "number" | "flag" | "list">>;
 
 /**
@@ -444,17 +430,13 @@ const EVENT_FIELD_OVERRIDES: Readonly<Partial<Record<FaultVerb, FaultEventFields
 /** The faults that emit no `fault.*` event, because election events already report them. */
 const VERBS_WITHOUT_EVENT: readonly FaultVerb[] = ["campaign", "addVoter", "removeVoter"];
 
-/**
- * Returns the fields of the event `fault.<verb>` other than `id` and `peers`, or undefined if the
- * fault emits no event.
- */
+/** Omits `id` and `peers`. Returns undefined if the fault emits no event. */
 export function faultEventFields(verb: FaultVerb): FaultEventFields | undefined {
   return VERBS_WITHOUT_EVENT.includes(verb)
     ? undefined
     : EVENT_FIELD_OVERRIDES[verb] ?? detailFields(verb);
 }
 
-/** Returns the parameters of the fault `verb` as event fields, each with its field type. */
 function detailFields(verb: FaultVerb): FaultEventFields {
   const typeOf = (type: ParameterType): FaultEventFields[string] =>
     type === "flag" ? "flag" : type === "word" ? "text" : "number";

@@ -7,9 +7,7 @@ import {
   partitionedPairs,
 } from "../../../actors/runtime/core/faults/links.ts";
 
-/**
- * A link fault or partition in the form that is sent between machines. Peers are identified by ID.
- */
+/** A link fault or partition as it is sent between machines, with peers identified by ID. */
 export type LinksFault =
   | {
     readonly verb: "link";
@@ -25,15 +23,11 @@ export type LinksFault =
     readonly oneWay: boolean;
   };
 
-/** Returns the peers that `fault` affects. */
 export function peersOf(fault: LinksFault): readonly string[] {
   return fault.verb === "link" ? [...new Set([...fault.from, ...fault.to])] : fault.peers;
 }
 
-/**
- * Returns the links that `fault` affects and the effect on them. Only links that start at a peer in
- * `senders` are included.
- */
+/** Includes only the links that start at a peer in `senders`. */
 export function changeOf(fault: LinksFault, senders: readonly string[]): LinkChange {
   if (fault.verb === "partition") {
     const { peers, groups, oneWay } = fault;

@@ -47,7 +47,6 @@ export function hashCacheOf(shared: string, cwd: string = "."): string {
   return resolve(cwd, PRIVATE_FOLDER, "hashed", name);
 }
 
-/** The name of the log folder inside a run folder. */
 export const LOGS = "logs";
 
 /** The subfolder of `.troupe` that holds one folder for each machine of a network. */
@@ -67,10 +66,7 @@ export function latestLogs(root: string): string | undefined {
     .sort((a, b) => b.at - a.at)[0]?.path;
 }
 
-/**
- * Returns the latest modification time of the files in `folder`. Modification times are used
- * because not every file system records creation times.
- */
+/** Uses modification times, because not every file system records creation times. */
 function lastWritten(folder: string): number {
   const files = readdirSync(folder).map((file) => statSync(join(folder, file)).mtimeMs);
   return Math.max(0, ...files);

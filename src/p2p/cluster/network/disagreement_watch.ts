@@ -10,7 +10,6 @@ import { agreement } from "../events/view.ts";
  * election. After this time, they query each other for files instead of the tracker.
  */
 const TOLERANCE_MS = 2_000;
-/** The interval between two checks while the peers disagree about the tracker. */
 const CHECK_INTERVAL_MS = 250;
 
 const RELEVANT_EVENTS: readonly string[] = ["peer.up", "peer.down", "peer.role", "machine.down"];
@@ -22,14 +21,9 @@ const RELEVANT_EVENTS: readonly string[] = ["peer.up", "peer.down", "peer.role",
  */
 export class DisagreementWatch implements Disposable {
   readonly #cluster: ClusterContext;
-  /**
-   * The local peers that currently query other peers for files directly, instead of using the file
-   * index of the tracker (leader).
-   */
+  /** The local peers that query other peers for files instead of using the tracker's index. */
   readonly #peersQueryingDirectly = new Set<string>();
-  /**
-   * The time at which the peers began to disagree about the tracker, or `undefined` if they agree.
-   */
+  /** `undefined` while the peers agree on a tracker. */
   #disagreeingSince: number | undefined;
   #timer: Disposable | undefined;
   #stopped = false;
@@ -38,9 +32,7 @@ export class DisagreementWatch implements Disposable {
     this.#cluster = cluster;
   }
 
-  /**
-   * Schedules a check if a peer's state has changed. Must be called for every event of the cluster.
-   */
+  /** Must be called for every event of the cluster. */
   handleEvent({ kind, data }: SystemEvent): void {
     if (kind === "peer.down") this.#peersQueryingDirectly.delete(String(data["peer"]));
     if (RELEVANT_EVENTS.includes(kind)) this.#schedule();

@@ -112,16 +112,11 @@ function readEarlierRelease(
   return [{ ...options, folder: "", known: roster.all, legacy: known.network === undefined }];
 }
 
-/** Returns the path of the file that holds the key of the machine in `folder`. */
 export function identityPath(folder: string): string {
   return join(folder, "machine");
 }
 
-/**
- * Returns whether `folder` contains a valid machine key.
- *
- * @throws the file system's error if the key file exists but cannot be read
- */
+/** @throws the file system's error if the key file exists but cannot be read */
 export function hasIdentity(folder: string): boolean {
   return readSaved(folder) !== undefined;
 }

@@ -61,10 +61,7 @@ export class KnownMachines implements Machines {
     });
   }
 
-  /**
-   * Returns the peers in the newest voter set that any peer reports, or an empty list if none
-   * responds.
-   */
+  /** The peers of the newest voter set that any peer reports. Empty if none responds. */
   async #voters(): Promise<readonly string[]> {
     const config = await this.#cluster.network?.electorate(this.#cluster.registry).catch(() =>
       undefined
@@ -96,7 +93,6 @@ export class KnownMachines implements Machines {
   }
 }
 
-/** Returns a copy of `all`, sorted by name. */
 function byName<M extends { readonly name: string }>(all: readonly M[]): M[] {
   return [...all].sort((a, b) => a.name < b.name ? -1 : 1);
 }
@@ -120,11 +116,6 @@ class VotesNeededError extends Refusal {
   }
 }
 
-/**
- * Checks that `machine` is one of the names in `known`.
- *
- * @throws InvalidOptionError if it is not
- */
 function checkMachineName(machine: string, expected: string, known: readonly string[]): void {
   if (known.includes(machine)) return;
   const names = [...new Set(known)].sort().join(", ") || "there are none";

@@ -17,7 +17,6 @@ import { hasIdentity, identityPath } from "./identity.ts";
  * a busy system.
  */
 const EXIT_TIMEOUT_MS = 10_000;
-/** The interval between attempts to take the lock while the previous owner exits. */
 const POLL_INTERVAL_MS = 100;
 
 /**
@@ -71,10 +70,7 @@ export function openMachineFolder(cwd: string, name: string): string {
   return adoptKeyFile(folder);
 }
 
-/**
- * Returns the temporary path of a machine's key file during the migration from an earlier version's
- * layout.
- */
+/** The temporary path of a key file during the migration from an earlier layout. */
 function keyFileOf(folder: string): string {
   return `${folder}.key`;
 }

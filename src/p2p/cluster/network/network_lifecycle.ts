@@ -31,10 +31,7 @@ export class NetworkLifecycle {
    * Used to report those machines as down if the gateway crashes.
    */
   readonly #connections = new Map<unknown, NodeId>();
-  /**
-   * The timer that runs for `SAVE_INTERVAL_MS` after each save of the member list. Further changes
-   * are not saved to disk until the timer fires.
-   */
+  /** Runs after each save of the member list. Further changes are not saved until it fires. */
   #saveTimer: Disposable | undefined;
   #isUnsaved = false;
 
@@ -117,10 +114,7 @@ export class NetworkLifecycle {
     }
   }
 
-  /**
-   * Gives a peer that lost its vote record a new voter ID, so that the tracker can make the peer a
-   * voter again.
-   */
+  /** A peer that lost its vote record needs a new voter ID to be made a voter again. */
   #renew(peer: string): void {
     const { backend, waits } = this.#cluster;
     // Ignore a failure to write the new voter ID to disk. The peer then stays a non-voter until it
@@ -131,10 +125,7 @@ export class NetworkLifecycle {
     );
   }
 
-  /**
-   * Saves the member list, and then waits `SAVE_INTERVAL_MS` before the next save. Frequent saves
-   * would slow down the peers' writes of their votes.
-   */
+  /** Saves are throttled, because frequent ones would slow down the peers' vote writes. */
   #save(): void {
     this.#saveTimer = this.#trySave()
       ? this.#cluster.backend.after(SAVE_INTERVAL_MS, () => this.#save())

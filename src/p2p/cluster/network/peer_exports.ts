@@ -31,7 +31,6 @@ const nothing = z.tuple([]);
 
 const peers = z.array(id).max(MAX_PEERS);
 
-/** The schema of the file versions in a tracker's reply. */
 const found = z.array(z.object({
   name: text,
   size: z.number().int().nonnegative(),

@@ -53,10 +53,7 @@ export class QuorumWatch implements Disposable {
     this.#timer = undefined;
   }
 
-  /**
-   * Emits `network.no_quorum` if too few voters are available to form a quorum. Otherwise schedules
-   * another check.
-   */
+  /** Emits `network.no_quorum` if there is no quorum, and otherwise schedules another check. */
   async #check(): Promise<void> {
     const timer = this.#timer;
     const missing = await votersMissingForQuorum(this.#cluster);

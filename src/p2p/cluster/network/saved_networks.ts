@@ -11,7 +11,6 @@ export const NETWORKS = "networks";
 /** The `fingerprint` of a network whose folder no passphrase may claim. */
 export const NO_FINGERPRINT = "none";
 
-/** What a machine remembers about one network. */
 export interface SavedNetwork {
   /** The folder of the votes and downloads, relative to the machine's folder. */
   readonly folder: string;

@@ -8,10 +8,7 @@ import type { PeerView } from "../api.ts";
 import type { ClusterContext } from "../context.ts";
 import { machineNameOf } from "../targets.ts";
 
-/**
- * How long to wait after a change of connections or roles before checking whether a
- * better-connected peer should become the tracker (leader).
- */
+/** How long after a change of connections or roles to check for a better-connected tracker. */
 const SETTLE_DELAY_MS = 3_000;
 
 /**
@@ -50,10 +47,7 @@ export class TrackerPlacement implements Disposable {
     this.#cluster = cluster;
   }
 
-  /**
-   * Call when roles or connections have changed. Schedules a check of whether a better-connected
-   * peer should become the tracker (leader).
-   */
+  /** Call this when roles or connections have changed. */
   changed(connectivity: Connectivity = this.#connectivity): void {
     this.#connectivity = connectivity;
     const allSeeAll = [...connectivity.values()].every(({ length }) =>
@@ -68,10 +62,7 @@ export class TrackerPlacement implements Disposable {
     );
   }
 
-  /**
-   * Checks whether the tracker (leader) needs a relay to reach a majority of the voters. If so, and
-   * a local peer reaches a majority directly, makes that peer start an election.
-   */
+  /** If the better-connected peer is local, makes it start an election. */
   async #checkPlacement(): Promise<void> {
     this.#timer = undefined;
     const { network, registry, peers } = this.#cluster;

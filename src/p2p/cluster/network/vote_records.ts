@@ -47,15 +47,12 @@ export function legacyGeneration(network: string): string {
   return `${"0".repeat(TIME_DIGITS)}-${network}`;
 }
 
-/** The location of one peer's vote record. */
 interface PeerDisk {
   readonly id: string;
   readonly disk: Disk;
-  /** The folder of the peer's vote record. */
   readonly state: string;
 }
 
-/** How a machine enters its network. */
 export interface NetworkEntry {
   /**
    * What happens to the stored votes of the machine's peers at startup:

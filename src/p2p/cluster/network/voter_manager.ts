@@ -13,10 +13,7 @@ import { type Candidate, type MachineFacts, nextVoterChange } from "./voter_plan
 
 /** The interval at which the voter set is checked for voters to add or remove. */
 const REVIEW_INTERVAL_MS = 1_000;
-/**
- * The delay between an event and the resulting check of the voter set, so that one check covers a
- * burst of events.
- */
+/** Delays the check after an event, so that one check covers a burst of events. */
 const EVENT_DELAY_MS = 20;
 /** How long a peer may take to report its state. */
 const REPORT_TIMEOUT_MS = 1_000;
@@ -35,10 +32,7 @@ export class VoterManager implements Disposable {
   readonly #voterIds = new Map<string, string>();
   /** When each connected machine connected. */
   readonly #connectedAt = new Map<string, number>();
-  /**
-   * For each voter that does not respond to this machine's tracker, the time at which that was
-   * first noticed.
-   */
+  /** When each voter was first noticed not to respond to this machine's tracker. */
   #silentSince = new Map<string, number>();
   #connectivity: Connectivity = new Map();
   #timer: { readonly delay: number; readonly handle: Disposable } | undefined;
@@ -50,10 +44,7 @@ export class VoterManager implements Disposable {
     this.#network = network;
   }
 
-  /**
-   * Records changes of connections and peers, and schedules a check of the voter set. Must be
-   * called for every event of the cluster.
-   */
+  /** Must be called for every event of the cluster. */
   handleEvent({ kind, at, data }: SystemEvent): void {
     if (kind === "network.sight") this.#connectivity = data["sight"] as Connectivity;
     else if (kind === "machine.down") this.#connectedAt.delete(String(data["machine"]));
@@ -66,10 +57,7 @@ export class VoterManager implements Disposable {
     this.#schedule(EVENT_DELAY_MS);
   }
 
-  /**
-   * Schedules a check of the voter set in `delay` milliseconds, unless a check is running or is
-   * scheduled with at most that delay.
-   */
+  /** Does nothing if a check is running, or is scheduled with at most `delay` milliseconds. */
   #schedule(delay: number): void {
     if (this.#stopped || this.#reviewing || (this.#timer?.delay ?? Infinity) <= delay) return;
     this.#timer?.handle[Symbol.dispose]();
@@ -82,10 +70,7 @@ export class VoterManager implements Disposable {
     );
   }
 
-  /**
-   * If the tracker runs on this machine, applies the next change to the voter set and schedules
-   * another check.
-   */
+  /** Changes the voter set only if the tracker runs on this machine. */
   async #review(): Promise<void> {
     this.#timer = undefined;
     const tracker = this.#ownTracker;
@@ -113,10 +98,7 @@ export class VoterManager implements Disposable {
     }
   }
 
-  /**
-   * Returns the current voters and the peers that follow `tracker`, each with the facts that decide
-   * whether it should vote.
-   */
+  /** Returns the current voters and the peers that follow `tracker`. */
   async #candidates(tracker: PeerView): Promise<Candidate[]> {
     const cluster = this.#cluster;
     const followers = () =>
@@ -154,10 +136,7 @@ export class VoterManager implements Disposable {
     });
   }
 
-  /**
-   * Returns the uptime and connectivity of the machine `name`, by which machines are ranked as
-   * voters.
-   */
+  /** Machines are ranked as voters by these facts. */
   #factsOf(name: string, { cards }: MemberList, now: number): MachineFacts {
     return {
       name,
@@ -167,10 +146,7 @@ export class VoterManager implements Disposable {
     };
   }
 
-  /**
-   * Asks `peer` for its voter ID and caches the reply. The ID changes only after a restart, so each
-   * running peer is asked once.
-   */
+  /** The ID changes only after a restart, so each running peer is asked once. */
   async #learnVoterId(peer: string): Promise<void> {
     if (this.#voterIds.has(peer)) return;
     const report = await this.#cluster.peer(peer).with({ timeout: REPORT_TIMEOUT_MS }).ask

@@ -10,10 +10,7 @@ const SILENCE_LIMIT_MS = 30_000;
  * from three to five machines only when five machines are stable.
  */
 const STABLE_AFTER_MS = 30_000;
-/**
- * The maximum number of voters that the tracker chooses. Voters that an operator adds can exceed
- * this number.
- */
+/** Limits the tracker's choice. Voters that an operator adds can exceed this number. */
 export const MAX_VOTERS = 5;
 
 /** A voter, or a peer that follows the tracker and could become a voter. */
@@ -27,21 +24,14 @@ export interface Candidate {
   readonly leads: boolean;
   /** Whether the peer's machine allows the peer to vote. */
   readonly mayVote: boolean;
-  /**
-   * An operator's override for this peer, if any: `true` after the command `troupe voters add`, and
-   * `false` after `troupe voters remove`.
-   */
+  /** An operator's override: `true` after `troupe voters add`, and `false` after `remove`. */
   readonly pin: boolean | undefined;
   /** How long the voter has not responded to the tracker, or `undefined` if it responds. */
   readonly silentMs: number | undefined;
-  /**
-   * Whether the voter is permanently gone: its machine has left or is banned, or the peer has lost
-   * its vote record.
-   */
+  /** Permanently gone: the machine has left or is banned, or the peer lost its vote record. */
   readonly gone: boolean;
 }
 
-/** The properties of a machine that decide whether it votes. */
 export interface MachineFacts {
   readonly name: string;
   /** How long the machine has been connected to the tracker's machine. */
@@ -76,7 +66,6 @@ export function nextVoterChange(candidates: readonly Candidate[]): VoterSetChang
   return surplus && { remove: surplus.id };
 }
 
-/** Returns whether a voter is permanently gone or has not responded for `SILENCE_LIMIT_MS`. */
 function isDead({ gone, silentMs = 0 }: Candidate): boolean {
   return gone || silentMs >= SILENCE_LIMIT_MS;
 }
@@ -124,9 +113,6 @@ function seniorityOf({ votes, pin }: Candidate): number {
   return !votes ? 2 : pin === true ? 1 : 0;
 }
 
-/**
- * Returns whether the peer already votes, or its machine has been connected for `STABLE_AFTER_MS`.
- */
 function isStable({ votes, machine }: Candidate): boolean {
   return votes || machine.connectedMs >= STABLE_AFTER_MS;
 }

@@ -177,10 +177,6 @@ export class NamedPeer implements PeerHandle {
     return askPatiently({ clock, signal }, this.id, ref, send, Infinity);
   }
 
-  /**
-   * Runs a file or folder download: validates `options`, assigns a transfer ID, sends the request
-   * with `ask`, and passes progress events to `onProgress`.
-   */
   async #fetch<T>(
     name: PeerRequestName,
     options: FolderOptions,

@@ -53,13 +53,11 @@ export class PeerLifecycle {
     return !this.isUp(id) && (!this.#restarts || this.#held.has(id));
   }
 
-  /** Records that the peer `id` is running on the thread `node`. */
   peerStarted(id: string, node: NodeId): void {
     this.#held.delete(id);
     this.#nodes.set(id, node);
   }
 
-  /** Returns the running peer on thread `node`. */
   peerAt(node: NodeId): string | undefined {
     for (const [id, home] of this.#nodes) if (home === node) return id;
     return undefined;

@@ -4,7 +4,6 @@
 import type { ParamType, ParamTypes } from "../../../actors/control/params.ts";
 import type { FolderOptions, PeerHandle } from "../api.ts";
 
-/** The description and parameters of a method. */
 export interface Signature {
   /** The description of the method in the documentation. */
   readonly description: string;
@@ -18,13 +17,11 @@ export interface Signature {
   readonly reportsProgress?: true;
 }
 
-/** A request that can be sent to a peer. */
 interface PeerRequest extends Signature {
   /** Whether the request has no timeout, because its duration depends on the amount of data. */
   readonly isLong?: true;
 }
 
-/** The names of the methods of `PeerHandle`. */
 export type PeerRequestName = Exclude<keyof PeerHandle, "id">;
 
 /**
@@ -101,7 +98,6 @@ export const PEER_REQUESTS: Readonly<Record<PeerRequestName, PeerRequest>> = {
   election: { description: "starts an election" },
 };
 
-/** Returns the names of the options that a method accepts. */
 export function optionsOf({ options = {}, reportsProgress }: Signature): string[] {
   return [...Object.keys(options), ...reportsProgress ? ["signal", "onProgress"] : []];
 }

@@ -44,10 +44,7 @@ export class PeerSpecs {
     this.#backend = backend;
   }
 
-  /**
-   * Writes each new peer's initial vote record (the file that stores its votes). Used only if the
-   * cluster runs on a single machine.
-   */
+  /** Writes each new peer's initial vote record. Used only on a single machine. */
   async provision(): Promise<void> {
     await provisionVoteRecords(
       this.#peers.map((id) => ({ disk: this.#backend.preparePeerFolders(id), ...this.#args(id) })),
@@ -86,9 +83,6 @@ export class PeerSpecs {
     return sharing;
   }
 
-  /**
-   * Builds the start arguments of the peer `id` from the cluster's options and the peer's folders.
-   */
   #args(id: string): PeerArgs {
     const folders = this.#backend.paths(id);
     const reservations = this.#backend.sharedReservations(id);

@@ -24,20 +24,14 @@ const FORCED_EPOCH_GAP = 1_000;
  */
 const FORCED_EPOCH_SPREAD = 1_000_000;
 
-/**
- * One voter in the voter set, with the state that it reported. `report` is undefined if the voter
- * did not respond.
- */
+/** `report` is undefined if the voter did not respond. */
 interface SurveyedVoter {
   readonly voter: string;
   readonly peer: string;
   readonly report: VoterReport | undefined;
 }
 
-/**
- * The state of the voter set. `intact` lists the voters with intact records, and `silent` lists the
- * voters that do not respond.
- */
+/** `intact` lists the voters with intact records, and `silent` those that do not respond. */
 interface Survey {
   readonly needed: number;
   readonly members: readonly SurveyedVoter[];
@@ -171,10 +165,7 @@ export async function votersMissingForQuorum(
   return members.filter((member) => !intact.includes(member)).map(({ peer }) => peer);
 }
 
-/**
- * Asks all reachable peers for their voter state. Returns the newest voter set, with the voters
- * that have intact records and the voters that did not respond.
- */
+/** Asks all reachable peers for their voter state. */
 async function surveyVoters(cluster: ClusterContext): Promise<Survey> {
   const peers = new Map<string, VoterReport>();
   await Promise.all(
@@ -203,10 +194,7 @@ async function surveyVoters(cluster: ClusterContext): Promise<Survey> {
   };
 }
 
-/**
- * Asks a peer for its voter ID, epoch and voter set. Resolves to undefined if the request fails or
- * times out.
- */
+/** Resolves to undefined if the request fails or times out. */
 function requestVoterReport(peer: NameRef<PeerProtocol>): Promise<VoterReport | undefined> {
   return peer.with({ timeout: SURVEY_TIMEOUT_MS }).ask.standing().catch(() => undefined);
 }

@@ -16,7 +16,6 @@ export type Absence = "down" | "lost" | "unwritten" | "silent";
 /** A voter that cannot vote now. */
 export interface MissingVoter {
   readonly voter: string;
-  /** The ID of the voter's peer. */
   readonly peer: string;
   readonly why: Absence;
   /** The disk error, if the voter cannot write its record. */
@@ -30,16 +29,12 @@ export interface MissingVoter {
   readonly away?: true;
 }
 
-/** The availability of the voters, relative to the quorum. */
 export interface VoterOutlook {
   readonly voters: readonly string[];
   /** The size of the quorum. */
   readonly needed: number;
   readonly missing: readonly MissingVoter[];
-  /**
-   * The number of voters that can still fail without losing the quorum. Negative if the quorum is
-   * lost.
-   */
+  /** How many more voters can fail without losing the quorum. Negative if it is lost. */
   readonly spare: number;
   /** The voters whose disks are slow, if there are any. */
   readonly slow?: readonly VoteRecordProblem[];
@@ -132,10 +127,7 @@ export function neededVoters(
     .map(({ id }) => id);
 }
 
-/**
- * Returns the warning that is shown when this machine stops although the other machines need the
- * vote of the local `peer` for a quorum.
- */
+/** The warning for a machine that stops although the others need the vote of its `peer`. */
 export function neededVoterText(peer: string): string {
   return `${peer} is stopping, but the other machines need its vote to elect a tracker. They can ` +
     `still share files. If this machine will not return, run ${REPAIR_COMMAND} on one of them`;
@@ -231,14 +223,10 @@ function reasonOf(problem: VoteRecordProblem): string {
   return RECORD_PROBLEMS[problem.why].reason(problem);
 }
 
-/** Returns advice on how to fix a vote record problem. */
 export function remedyOf(problem: VoteRecordProblem): string {
   return RECORD_PROBLEMS[problem.why].remedy(problem);
 }
 
-/**
- * Describes a vote record problem in one sentence that names the peer, the reason and the remedy.
- */
 export function describeRecordProblem(problem: VoteRecordProblem): string {
   return `${problem.peer} ${reasonOf(problem)}: ${remedyOf(problem)}`;
 }

@@ -24,7 +24,6 @@ const STATUS_TIMEOUT_MS = 1_000;
 /** The pause before a change is requested again from a tracker that is busy with another change. */
 const BUSY_RETRY_MS = 100;
 
-/** The addition or removal of one voter ID. */
 type Change = { readonly add: string } | { readonly remove: string };
 
 /** Adds and removes voters, and retries across tracker changes. */
@@ -72,10 +71,7 @@ export class VoterSetEditor {
     }
   }
 
-  /**
-   * Adds the peer `id` as a voter, after removing any outdated voter IDs of that peer. Returns the
-   * new voter set.
-   */
+  /** First removes any outdated voter IDs of the peer. Returns the new voter set. */
   async #add(id: string): Promise<readonly string[]> {
     const { voter, lost } = await this.#cluster.peer(id).ask.status();
     if (lost && !this.#cluster.peers.includes(id)) {
@@ -100,10 +96,7 @@ export class VoterSetEditor {
     return this.#lock.runExclusive("electorate", () => this.#remove(ids));
   }
 
-  /**
-   * Checks that a quorum would remain, and then removes the peers `ids` from the voter set one at a
-   * time. Returns the new voter set.
-   */
+  /** Checks that a quorum would remain, and then removes the peers one at a time. */
   async #remove(ids: readonly string[]): Promise<readonly string[]> {
     let voters = await this.#voters();
     const left = voters.filter((voter) => !ids.includes(peerOf(voter)));
@@ -126,10 +119,7 @@ export class VoterSetEditor {
     });
   }
 
-  /**
-   * Replaces the voter set by force after the quorum was lost. Uses {@linkcode forceElectorate} on
-   * a single machine, and {@linkcode startGeneration} in a network.
-   */
+  /** Replaces the voter set by force after the quorum was lost. */
   force(): Promise<readonly string[]> {
     const cluster = this.#cluster;
     const { network } = cluster;
@@ -139,10 +129,7 @@ export class VoterSetEditor {
     );
   }
 
-  /**
-   * Returns an error that explains why no tracker can be elected, or undefined if a quorum may
-   * exist.
-   */
+  /** Explains why no tracker can be elected. Returns undefined if a quorum may exist. */
   lackOfQuorum(): Promise<Error | undefined> {
     return lackOfQuorum(this.#cluster);
   }
@@ -173,10 +160,7 @@ export class VoterSetEditor {
     return status !== undefined && (status.lost || status.voter !== voter) ? "lost" : undefined;
   }
 
-  /**
-   * Builds the error for a change after which too few voters would be available to form a quorum.
-   * The message says why each `missing` voter is unavailable.
-   */
+  /** The error for a change that would leave no quorum. It explains each `missing` voter. */
   async #noQuorumError(
     id: string,
     change: Change,
@@ -197,7 +181,6 @@ export class VoterSetEditor {
     return new InvalidOptionError("peer", id, expected);
   }
 
-  /** Returns the current tracker's voter set. */
   #voters(): Promise<readonly string[]> {
     return this.#withTracker(async ({ tracker }) =>
       (await this.#cluster.peer(tracker).ask.status()).voters
@@ -230,10 +213,7 @@ export class VoterSetEditor {
     });
   }
 
-  /**
-   * Calls `request`, and retries for up to `CHANGE_TIMEOUT_MS` while the tracker is busy with
-   * another change of the voter set.
-   */
+  /** Retries for up to `CHANGE_TIMEOUT_MS` while the tracker is busy with another change. */
   async #whenIdle<T>(request: () => Promise<T>): Promise<T> {
     for (let waited = 0;; waited += BUSY_RETRY_MS) {
       try {
@@ -281,10 +261,7 @@ export class VoterSetEditor {
   }
 }
 
-/**
- * Returns whether a failed request to the tracker is worth retrying, such as after a crash or a
- * change of tracker.
- */
+/** Whether a failed request is worth retrying, such as after a crash or a failover. */
 function isTransient(error: unknown): boolean {
   return error instanceof ActorError || error instanceof NotTrackerError ||
     error instanceof ElectorateError;

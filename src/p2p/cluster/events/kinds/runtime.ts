@@ -178,7 +178,6 @@ export const RUNTIME: Rows = {
   },
 };
 
-/** The events of traced messages between peers. */
 export const MESSAGES: Rows = {
   "message.sent": {
     fields: { to: "peer", message: "text", epoch: "number", mid: "text" },
