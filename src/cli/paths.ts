@@ -58,7 +58,7 @@ export async function resolveExistingPath(
   );
 }
 
-/** The folder need not exist yet. Throws a UsageError that names `option` for a file. */
+/** @throws UsageError that names `option` if the path is a file. It need not exist yet. */
 export async function resolveOutputFolder(
   option: string,
   path: string,

@@ -169,7 +169,11 @@ function isEscape(
   return next !== "" && !/[\p{L}\p{N}]/u.test(next);
 }
 
-/** Returns the words without their quotes. Throws a ConsoleError if a quote is not closed. */
+/**
+ * Returns the words without their quotes.
+ *
+ * @throws ConsoleError if a quote is not closed
+ */
 export function parseLine(line: string, platform: string = process.platform): string[] {
   const words = splitLine(line, platform);
   const last = words.at(-1);

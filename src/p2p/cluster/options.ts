@@ -98,6 +98,7 @@ export function validateOptions(options: ClusterSettings): void {
   }
 }
 
+/** @throws InvalidOptionError unless `ignore` is undefined or an array of strings */
 export function checkPatterns(ignore: unknown = []): void {
   if (Array.isArray(ignore) && ignore.every((pattern) => typeof pattern === "string")) return;
   throw new InvalidOptionError("ignore", ignore, 'an array of patterns, such as ["*.tmp"]');

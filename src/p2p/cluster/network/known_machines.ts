@@ -116,6 +116,7 @@ class VotesNeededError extends Refusal {
   }
 }
 
+/** @throws InvalidOptionError if `machine` is not in `known` */
 function checkMachineName(machine: string, expected: string, known: readonly string[]): void {
   if (known.includes(machine)) return;
   const names = [...new Set(known)].sort().join(", ") || "there are none";
