@@ -16,10 +16,7 @@ import type { Bundle, Chunk } from "./protocol.ts";
 /** The ID under which the upload queue groups all requests that do not come from an actor. */
 const EXTERNAL_REQUESTER = "outside";
 
-/**
- * The error codes of invalid requests. The upload queue penalizes a requester that causes them
- * repeatedly.
- */
+/** The upload queue penalizes a requester that causes these errors repeatedly. */
 const INVALID_REQUEST_CODES: readonly string[] = ["bad_range", "bad_message", "not_shared"];
 
 /** Serves chunks and bundles of small files through a queue that enforces the upload limits. */
@@ -35,7 +32,7 @@ export class Uploads {
     this.#queue = new UploadQueue(ctx.clock, { bytesPerSecond: upBytesPerSecond, uploads });
   }
 
-  /** Changes the upload limits. Omitted limits keep their values. */
+  /** Omitted limits keep their values. */
   setLimits({ upBytesPerSecond, uploads }: TransferLimits): void {
     this.#queue.setLimits({ bytesPerSecond: upBytesPerSecond, uploads });
   }
@@ -48,10 +45,7 @@ export class Uploads {
     });
   }
 
-  /**
-   * Reads as many single-chunk files as fit into `buffer`, and transfers the buffer back to the
-   * requester.
-   */
+  /** Reads as many single-chunk files as fit into `buffer`, and transfers the buffer back. */
   bundle(fileIds: readonly string[], buffer: ArrayBuffer): Promise<Bundle> {
     return this.#serve(estimateBundleBytes(this.#holder, fileIds, buffer), async () => {
       const lengths = await packBundle(this.#holder, fileIds, buffer);
@@ -62,10 +56,7 @@ export class Uploads {
     });
   }
 
-  /**
-   * Returns whether the sender of the current request has earlier requests waiting in the upload
-   * queue.
-   */
+  /** Returns whether the current request's sender has earlier requests in the upload queue. */
   queued(): boolean {
     return this.#queue.isWaiting(this.#requester);
   }
@@ -74,9 +65,7 @@ export class Uploads {
     return this.#ctx.request?.from ?? EXTERNAL_REQUESTER;
   }
 
-  /**
-   * Runs `work`, which uploads `bytes` bytes, when the upload queue admits the current requester.
-   */
+  /** Runs `work`, which uploads `bytes` bytes, when the queue admits the current requester. */
   async #serve<T>(bytes: number, work: () => Promise<T>): Promise<T> {
     const requester = this.#requester;
     const signal = this.#ctx.request?.signal ?? this.#ctx.signal;
@@ -122,10 +111,7 @@ export class SharedParts {
     return [...this.#parts.values()].map(({ name }) => name);
   }
 
-  /**
-   * Returns the record to announce for the partial download of `name`, or `undefined` if there is
-   * none.
-   */
+  /** Returns the record of the partial download of `name`, if there is one. */
   announced(name: string): FileRecord | undefined {
     for (const [fileId, part] of this.#parts) {
       if (part.name !== name || part.announcedBytes === 0 || this.#holder.has(fileId)) continue;
@@ -151,8 +137,7 @@ export class SharedParts {
   }
 
   /**
-   * Announces a download's progress whenever another eighth of the file has arrived. Announcing
-   * every chunk would overload the tracker.
+   * Announces each eighth of the file, because announcing every chunk would overload the tracker.
    */
   announceProgress(fileId: string): void {
     const known = this.#parts.get(fileId);

@@ -60,7 +60,6 @@ export function isLowerHex(text: string): boolean {
   return invalid === 0;
 }
 
-/** Whether `a` and `b` hold the same bytes. */
 export function sameBytes(a: Uint8Array, b: Uint8Array): boolean {
   if (a.length !== b.length) return false;
   for (let i = 0; i < a.length; i++) if (a[i] !== b[i]) return false;
@@ -91,21 +90,14 @@ export function isZero(bytes: Uint8Array): boolean {
   return true;
 }
 
-/** The number of hexadecimal digits in a line's checksum. */
 const CHECKSUM_DIGITS = 8;
 
-/**
- * Returns `payload` as a line that starts with a checksum, so that damage can be detected.
- * `payload` must not contain a newline.
- */
+/** The checksum reveals damage. `payload` must not contain a newline. */
 export function encodeChecksummedLine(hashing: Hashing, payload: string): string {
   return `${checksum(hashing, payload)} ${payload}\n`;
 }
 
-/**
- * Returns the payload of a checksummed `line`, or undefined if the checksum does not match. `line`
- * must not include its newline.
- */
+/** Returns `undefined` if the checksum does not match. `line` must not include its newline. */
 export function decodeChecksummedLine(hashing: Hashing, line: string): string | undefined {
   const payload = line.slice(CHECKSUM_DIGITS + 1);
   return line === `${checksum(hashing, payload)} ${payload}` ? payload : undefined;
@@ -136,10 +128,7 @@ export function formatRanges(sorted: Iterable<number>): string {
   return ranges.map(([from, to]) => from === to ? `${from}` : `${from}-${to}`).join(",");
 }
 
-/**
- * Parses a list of ranges, such as `0-3,7`, into numbers. Returns undefined if `text` is malformed,
- * or if a number is equal to or greater than the given limit.
- */
+/** Parses a list such as `0-3,7`. Returns `undefined` if it is malformed or reaches `limit`. */
 export function parseRanges(text: string, limit: number): number[] | undefined {
   if (!RANGES.test(text)) return undefined;
   const numbers: number[] = [];
@@ -155,15 +144,10 @@ export function parseRanges(text: string, limit: number): number[] | undefined {
 /** The chunk list of a holder that has the whole file. */
 const ALL_CHUNKS = "all";
 
-/**
- * The maximum length of a holder's chunk list. A valid list is shorter, even without any ranges.
- */
+/** A valid list is shorter, even without any ranges. */
 const MAX_CHUNK_LIST_LENGTH = 1_000_000;
 
-/**
- * Formats which of `count` chunks a holder has: `all`, ranges such as `0-3,7`, or an empty string
- * for none.
- */
+/** Returns `all`, ranges such as `0-3,7`, or an empty string for no chunks. */
 export function formatChunkList(count: number, has: (index: number) => boolean): string {
   const indexes: number[] = [];
   for (let index = 0; index < count; index++) if (has(index)) indexes.push(index);

@@ -52,10 +52,7 @@ export const PARTIAL_DOWNLOAD_RETENTION_MS: number = 30 * DAY_MS;
 /** How long a peer remembers that a file was deleted. */
 export const TOMBSTONE_RETENTION_MS: number = 90 * DAY_MS;
 
-/**
- * The maximum number of deleted files that a peer or the tracker remembers. The oldest records are
- * dropped first.
- */
+/** The limit for a peer or the tracker. The oldest tombstones are dropped first. */
 export const MAX_TOMBSTONES = 100_000;
 
 /** The chunk size and chunk count limits for building and validating manifests. */
@@ -69,13 +66,9 @@ export interface ManifestLimits {
    * negligible. Larger chunks are used only to keep the chunk count of very large files down.
    */
   readonly easyChunkSize: number;
-  /**
-   * The chunk count above which the chunk size doubles, while the size is below `easyChunkSize`.
-   */
+  /** The chunk count above which a chunk size below `easyChunkSize` doubles. */
   readonly targetChunks: number;
-  /**
-   * The chunk count above which the chunk size doubles, once the size has reached `easyChunkSize`.
-   */
+  /** The chunk count above which a chunk size of at least `easyChunkSize` doubles. */
   readonly manyChunks: number;
   readonly maxChunks: number;
 }
@@ -95,8 +88,5 @@ export const MANIFEST_LIMITS: ManifestLimits = {
   maxChunks: 65_536,
 };
 
-/**
- * The maximum number of file names in one `owns` request, which asks a peer whether it has any of
- * those files in its shared folders.
- */
+/** The maximum number of file names in one `owns` request. */
 export const MAX_NAMES_PER_REQUEST = 1_000;

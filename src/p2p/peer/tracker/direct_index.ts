@@ -6,18 +6,12 @@ import { NotTrackerError } from "../errors.ts";
 import type { PeerRef } from "../protocol.ts";
 import { RetainedCatalogue, TrackerService } from "./tracker_service.ts";
 
-/**
- * The epoch (election term) that marks an announcement as sent directly to another peer instead of
- * to a tracker. No real tracker has this epoch.
- */
+/** Marks an announcement as sent directly to another peer. No real tracker has this epoch. */
 export const DIRECT_EPOCH = 0;
 
 /** The longest time that a peer waits for an election before it asks the other peers directly. */
 const MAX_ELECTION_WAIT_MS = 2_000;
-/**
- * How long a peer keeps its private file index without a query. The index then closes and cancels
- * its subscriptions to other peers.
- */
+/** After this time without a query, the index closes and cancels its subscriptions. */
 const IDLE_TIMEOUT_MS = 60_000;
 /** How long a subscription may stay unanswered before it is repeated. The time doubles each time. */
 const RESUBSCRIBE_MS = 1_000;
@@ -85,10 +79,7 @@ export class DirectIndex {
     return this.#open?.service.announced;
   }
 
-  /**
-   * Returns this peer's private file index, and opens it if necessary. Returns `undefined` if
-   * queries should go to the tracker, or if a tracker may be elected soon.
-   */
+  /** Returns `undefined` if queries should go to the tracker, or if one may be elected soon. */
   use(): TrackerService | undefined {
     const now = this.#ctx.clock.now();
     const hasNoTracker = this.#lostAt !== undefined && now >= this.#lostAt + this.#electionWait;
@@ -111,38 +102,24 @@ export class DirectIndex {
     return this.#open.service;
   }
 
-  /**
-   * Records whether this peer has a tracker. Closes the direct index when a tracker is found,
-   * unless the tracker is being bypassed.
-   */
+  /** Closes the index when a tracker is found, unless the tracker is being bypassed. */
   trackerChanged(hasTracker: boolean): void {
     this.#lostAt = hasTracker ? undefined : this.#lostAt ?? this.#ctx.clock.now();
     if (hasTracker && !this.#bypassing) this.#close();
   }
 
-  /**
-   * Sets whether to use the direct index even if this peer has a tracker. That is needed while some
-   * connected peers do not follow the same tracker.
-   */
+  /** Needed while some connected peers do not follow the same tracker. */
   bypassTracker(on: boolean): void {
     this.#bypassing = on;
     if (!on && this.#lostAt === undefined) this.#close();
   }
 
-  /**
-   * Updates the open index after another peer has appeared or disappeared, and subscribes to new
-   * peers.
-   */
   peersChanged(): void {
     if (this.#open === undefined) return;
     this.#open.service.peersChanged();
     this.#subscribeToAll(this.#open);
   }
 
-  /**
-   * Creates an empty direct index, and fills it by subscribing to the announcements of this peer
-   * and all connected peers.
-   */
   #openIndex(now: number): OpenIndex {
     const runningPeers = (): string[] => [this.#self, ...this.#directory.ids];
     const open = this.#open = {
@@ -165,10 +142,7 @@ export class DirectIndex {
     return open;
   }
 
-  /**
-   * Subscribes to the file announcements of every known peer that has no subscription yet. A
-   * restarted peer has a new actor, and therefore needs a new subscription.
-   */
+  /** A restarted peer has a new actor, and therefore needs a new subscription. */
   #subscribeToAll(open: OpenIndex): void {
     for (const [peer, ref] of this.#directory.others()) {
       if (open.subscriptions.get(peer)?.ref.id === ref.id) continue;
@@ -176,10 +150,7 @@ export class DirectIndex {
     }
   }
 
-  /**
-   * Asks a peer to announce its files to this peer. Repeats the request, with a doubled delay, if
-   * no announcement arrives within `timeoutMs` milliseconds.
-   */
+  /** Repeats the request, with a doubled delay, if no announcement arrives within `timeoutMs`. */
   #subscribe(open: OpenIndex, peer: string, ref: PeerRef, timeoutMs: number): void {
     const subscription = { ref, cancel: new AbortController(), answered: false };
     open.subscriptions.get(peer)?.cancel.abort();

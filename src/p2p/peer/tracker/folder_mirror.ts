@@ -18,14 +18,12 @@ import type { ChangePage, Found } from "../protocol.ts";
 import type { SharedFiles } from "../index/shared_files.ts";
 import type { TrackerClient, TrackerFinder } from "./tracker_finder.ts";
 
-/** The parts of a peer that a mirror uses. */
 export interface MirrorContext {
   readonly ctx: { readonly clock: Clock };
   readonly finder: Pick<TrackerFinder, "ask">;
   readonly sharedFiles: Pick<SharedFiles, "tombstones" | "loaded" | "flush">;
 }
 
-/** Options of {@linkcode FolderMirror}. */
 export interface MirrorOptions {
   /**
    * Whether the peer stores and announces the folder's deletions, so that they stay in effect while
@@ -34,16 +32,10 @@ export interface MirrorOptions {
   readonly remember?: boolean;
 }
 
-/**
- * The changes that one refresh has fetched from the tracker. They are applied together, so that
- * readers see a consistent state.
- */
+/** The changes of one refresh. They are applied together, so readers see a consistent state. */
 interface Update {
   readonly reset: boolean;
-  /**
-   * The peers' records of each name in the fetched pages. The array is empty if no peer has the
-   * name.
-   */
+  /** The peers' records of each fetched name. The array is empty if no peer has the name. */
   readonly holdings: Map<string, readonly Holding[]>;
   readonly tombstones: readonly Tombstone[];
   readonly last: ChangePage;
@@ -70,10 +62,7 @@ export class FolderMirror {
    * with that content. Only such copies can be marked as deleted (`gone`).
    */
   readonly #orphans = new Set<string>();
-  /**
-   * The deletion records (tombstones) that this mirror has received. The peer may also have older
-   * tombstones stored on disk.
-   */
+  /** The tombstones that this mirror has received. The peer may have older ones on disk. */
   readonly #seen = new TombstoneSet();
   /** The ID of the peer that owns each online shared folder, by folder ID. */
   #shares = new Map<string, string>();
@@ -116,18 +105,12 @@ export class FolderMirror {
     return this.#holdings.keys();
   }
 
-  /**
-   * Returns the known versions of the file `name`. A version is marked as `gone` if its owner
-   * deleted it and only downloaded copies remain.
-   */
+  /** A version is `gone` if its owner deleted it and only downloaded copies remain. */
   versions(name: string): readonly Found[] {
     return versionsOf(this.#view, name);
   }
 
-  /**
-   * Returns whether the shared folder in `origin` is online, and its peer has announced all of the
-   * folder's file names.
-   */
+  /** Returns whether the shared folder is online, and all of its names have been announced. */
   isOnline(origin: Origin | undefined): boolean {
     return origin !== undefined && this.#view.ownerOf(origin) !== undefined;
   }
@@ -162,9 +145,7 @@ export class FolderMirror {
     return changed;
   }
 
-  /**
-   * Fetches all pages of changes since the last refresh from the tracker, without applying them.
-   */
+  /** Fetches all pages of changes since the last refresh, without applying them. */
   async #fetch(tracker: TrackerClient): Promise<Update> {
     const slicer = new TimeSlicer(this.#context.ctx.clock);
     const holdings = new Map<string, Holding[]>();
@@ -176,8 +157,7 @@ export class FolderMirror {
       if (page.reset) holdings.clear();
       reset ||= page.reset;
       for (const name of page.vacant) holdings.set(name, []);
-      // The tracker sends all records of one file name consecutively, so they can be grouped in one
-      // pass.
+      // The tracker sends all records of one name consecutively, so one pass can group them.
       let group: Holding[] = [];
       for (const holding of rows.holdings) {
         const { name } = holding.record;
@@ -190,10 +170,7 @@ export class FolderMirror {
     }
   }
 
-  /**
-   * Applies the fetched changes to the mirror, and returns the names whose versions or tombstones
-   * may have changed.
-   */
+  /** Returns the names whose versions or tombstones may have changed. */
   #apply({ reset, holdings, tombstones, last }: Update): Set<string> {
     const changed = new Set<string>();
     this.#seen.evictExpired(this.#context.ctx.clock.wall());
@@ -215,10 +192,7 @@ export class FolderMirror {
     return changed;
   }
 
-  /**
-   * Replaces the list of online shared folders, and returns whether any folder went online or
-   * offline.
-   */
+  /** Returns whether any shared folder went online or offline. */
   #setShares(shares: ChangePage["shares"]): boolean {
     const before = this.#shares;
     this.#shares = new Map(shares);
@@ -226,10 +200,7 @@ export class FolderMirror {
       shares.some(([id, owner]) => before.get(id) !== owner);
   }
 
-  /**
-   * Replaces the peers' records of the file `name`. Removes any tombstone for a version that an
-   * owner shares again, and updates whether the file exists only as a downloaded copy.
-   */
+  /** Also revokes the tombstone of a version that an owner shares again, and updates `#orphans`. */
   #setHoldings(name: string, holdings: readonly Holding[]): void {
     this.#countOriginals(this.#holdings.get(name) ?? NONE, -1);
     this.#countOriginals(holdings, 1);
@@ -266,10 +237,7 @@ export class FolderMirror {
     }
   }
 
-  /**
-   * Records a tombstone, and persists it if `remember` is set. Returns whether the tombstone is
-   * new.
-   */
+  /** Persists the tombstone if `remember` is set. Returns whether the tombstone is new. */
   #addTombstone(tombstone: Tombstone): boolean {
     const isNew = this.#seen.add(tombstone);
     if (isNew && this.#remember && this.#context.sharedFiles.tombstones.add(tombstone)) {
@@ -283,10 +251,7 @@ function isRefused({ record }: Holding): boolean {
   return record.kind === "refused";
 }
 
-/**
- * Returns whether a peer's record describes an original file with the content `fileId`, as opposed
- * to a downloaded copy.
- */
+/** A downloaded copy is not an original. */
 function isOriginalOf({ record }: Holding, fileId: string): boolean {
   return isOwned(record) && record.fileId === fileId;
 }

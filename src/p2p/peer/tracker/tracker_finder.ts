@@ -18,22 +18,16 @@ import type { Following } from "../../../distributed/voter/mod.ts";
 
 /** How long a query waits for a tracker to respond. */
 const TRACKER_TIMEOUT_MS = 5_000;
-/**
- * How long an incomplete answer is retried while a new tracker is still rebuilding its catalogue.
- */
+/** How long an incomplete answer is retried while a new tracker rebuilds its catalogue. */
 const CATALOGUE_REBUILD_WAIT_MS = 2_000;
 /** The interval between attempts if no change notification arrives. */
 const RETRY_INTERVAL_MS = 50;
 
-/** The election state from which a {@linkcode TrackerFinder} determines the tracker. */
 interface TrackerState {
   readonly following: Following | undefined;
   /** This peer's tracker service, or `undefined` unless this peer is the tracker. */
   readonly service: TrackerService | undefined;
-  /**
-   * Whether this peer is the tracker and may answer queries. That requires a valid lease, during
-   * which no other tracker can be elected.
-   */
+  /** Whether this peer is the tracker and has a lease, during which no other can be elected. */
   readonly serving: boolean;
 }
 
@@ -100,9 +94,7 @@ export class TrackerFinder {
     return tracker instanceof RemoteTracker || this.#getState().serving ? tracker : undefined;
   }
 
-  /**
-   * Wakes the waiting queries. Call this method when the tracker or the set of peers has changed.
-   */
+  /** Call this method when the tracker or the set of peers has changed, to wake waiting queries. */
   changed(): void {
     const waiting = this.#waiting;
     this.#waiting = [];
@@ -264,10 +256,7 @@ export class TrackerWatch {
   readonly #down: (peer: string) => void;
   #watched: { readonly id: string; readonly end: AbortController } | undefined;
 
-  /**
-   * @param down called with the ID of a tracker that has exited, but not for a tracker that only
-   * hangs
-   */
+  /** @param down called with the ID of a tracker that has exited, but not if it only hangs */
   constructor(ctx: ActorContext, down: (peer: string) => void) {
     this.#ctx = ctx;
     this.#down = down;

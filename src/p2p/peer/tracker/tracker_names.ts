@@ -10,10 +10,7 @@ import {
 } from "../../../actors/mod.ts";
 import { CURRENT_NAME, epochName } from "../../../distributed/election/mod.ts";
 
-/**
- * The initial delay before a failed registration is retried. The delay doubles up to
- * {@linkcode MAX_RETRY_DELAY_MS}.
- */
+/** The delay before a failed registration is retried doubles up to the maximum. */
 const MIN_RETRY_DELAY_MS = 100;
 const MAX_RETRY_DELAY_MS = 2_000;
 
@@ -30,15 +27,9 @@ export class TrackerNames {
   readonly #peer: string;
   readonly #self: AnyRef;
   readonly #onHigherEpoch: (epoch: number) => void;
-  /**
-   * The epoch (election term) for which this peer should be registered as the tracker, or
-   * `undefined` if it should not be registered.
-   */
+  /** The epoch to register for, or `undefined` if this peer should not be registered. */
   #wantedEpoch: number | undefined;
-  /**
-   * The epoch (election term) for which this peer last tried to register as the tracker. The
-   * registration may exist even if the attempt failed.
-   */
+  /** The epoch of the last attempt. The registration may exist even if the attempt failed. */
   #attemptedEpoch: number | undefined;
   /** The epoch for which registration has succeeded. */
   #registeredEpoch: number | undefined;
@@ -54,10 +45,7 @@ export class TrackerNames {
     this.#onHigherEpoch = onHigherEpoch;
   }
 
-  /**
-   * Registers this peer as the tracker of `epoch`. Retries until it succeeds or
-   * {@linkcode withdraw} is called.
-   */
+  /** Retries the registration until it succeeds or {@linkcode withdraw} is called. */
   claim(epoch: number): void {
     this.#wantedEpoch = epoch;
     this.#retryDelayMs = MIN_RETRY_DELAY_MS;
@@ -66,16 +54,12 @@ export class TrackerNames {
     this.#ctx.after(0, () => void this.#reconcile());
   }
 
-  /** Removes this peer's registration as the tracker of `epoch`, if there is one. */
   withdraw(epoch: number): void {
     if (this.#wantedEpoch === epoch) this.#wantedEpoch = undefined;
     void this.#reconcile();
   }
 
-  /**
-   * Updates the registry until it reflects whether this peer is the tracker, and for which epoch.
-   * Only one such loop runs at a time.
-   */
+  /** Updates the registry until it reflects `#wantedEpoch`. Only one such loop runs at a time. */
   async #reconcile(): Promise<void> {
     if (this.#busy) return;
     this.#busy = true;
@@ -114,10 +98,7 @@ export class TrackerNames {
     }
   }
 
-  /**
-   * Registers this peer as `p2p.tracker.epoch.<epoch>` and as `p2p.tracker.current`. Reports a
-   * conflict if another peer is registered as the tracker of the same or a higher epoch.
-   */
+  /** Reports a conflict if another peer is registered for the same or a higher epoch. */
   async #register(epoch: number): Promise<void> {
     const { registry } = this.#ctx;
     const meta = { peer: this.#peer, epoch };
@@ -156,10 +137,7 @@ export class TrackerNames {
     this.#ctx.emit("election.violation", { peer: this.#peer, invariant: "I7", epoch, peers });
   }
 
-  /**
-   * Removes this peer's registrations as `p2p.tracker.epoch.<epoch>` and `p2p.tracker.current`, and
-   * ignores errors.
-   */
+  /** Removes both of this peer's names, and ignores errors. */
   async #remove(epoch: number): Promise<void> {
     const { registry } = this.#ctx;
     try {

@@ -20,10 +20,7 @@ import { CatalogueQueries } from "./catalogue_queries.ts";
  */
 export class RetainedCatalogue {
   readonly catalogue: Catalogue = new Catalogue();
-  /**
-   * The ID of the actor that announced each peer's files, by peer ID. A peer gets a new actor ID
-   * when it restarts.
-   */
+  /** The actor that announced each peer's files, by peer ID. A restarted peer has a new actor. */
   readonly actorIds: Map<string, string> = new Map();
 }
 
@@ -65,11 +62,7 @@ export class TrackerService extends CatalogueQueries implements Disposable {
     this.#removeExitedPeers();
   }
 
-  /**
-   * Checks that a request is addressed to this epoch's tracker.
-   *
-   * @throws NotTrackerError if `epoch` is a different epoch
-   */
+  /** @throws NotTrackerError if `epoch` is not this tracker's epoch */
   check(epoch: number): void {
     if (epoch !== this.epoch) throw new NotTrackerError(this.#peer, epoch, this.epoch);
   }
@@ -126,10 +119,7 @@ export class TrackerService extends CatalogueQueries implements Disposable {
     );
   }
 
-  /**
-   * Removes the files of peers that are no longer running. This covers only unmonitored peers,
-   * because a monitored peer's files are removed when its exit is reported.
-   */
+  /** Covers only unmonitored peers. A monitored peer's files are removed when it exits. */
   #removeExitedPeers(): void {
     const runningPeers = new Set(this.#runningPeers());
     for (const { peerId } of this.#catalogue.peers()) {
@@ -141,8 +131,7 @@ export class TrackerService extends CatalogueQueries implements Disposable {
   }
 
   /**
-   * Purges the files of removed peers in small steps, so that votes and heartbeats are processed in
-   * between.
+   * Purges removed peers' files in steps, so that votes and heartbeats are processed in between.
    */
   #sweep(): void {
     if (this.#sweeping || !this.#catalogue.sweep()) return;
@@ -158,16 +147,12 @@ export class TrackerService extends CatalogueQueries implements Disposable {
     return this.#catalogue.completeness(this.#runningPeers()).missing.length === 0;
   }
 
-  /** Updates the catalogue after a peer has appeared or disappeared. */
   peersChanged(): void {
     this.#removeExitedPeers();
     this.emitIfComplete();
   }
 
-  /**
-   * Emits `catalogue.complete` the first time that every running peer has announced all of its
-   * files.
-   */
+  /** Emits `catalogue.complete` only the first time that the catalogue is complete. */
   emitIfComplete(): void {
     if (this.#complete || !this.#isComplete) return;
     this.#complete = true;
@@ -215,7 +200,6 @@ export class TrackerRole {
     return this.#service;
   }
 
-  /** Opens or closes the tracker service after the peer's role or epoch has changed. */
   follow({ role, epoch }: ElectionView): void {
     if (this.#service !== undefined && (role !== "tracker" || this.#service.epoch !== epoch)) {
       this.#service[Symbol.dispose]();
@@ -231,11 +215,7 @@ export class TrackerRole {
     );
   }
 
-  /**
-   * Returns the tracker service for `epoch`.
-   *
-   * @throws NotTrackerError if this peer is not the tracker of that epoch
-   */
+  /** @throws NotTrackerError if this peer is not the tracker of `epoch` */
   getService(epoch: number): TrackerService {
     if (this.#service === undefined) throw this.#notTracker(epoch);
     this.#service.check(epoch);

@@ -25,10 +25,7 @@ export interface Announcement {
   readonly peerId: string;
   /** The peer's start count, which increases with every restart. */
   readonly incarnation: number;
-  /**
-   * The announcement's sequence number, normally the previous number plus one. An announcement with
-   * `full` set may skip numbers.
-   */
+  /** Normally the previous number plus one. An announcement with `full` set may skip numbers. */
   readonly version: number;
   /** Whether the tracker must discard the peer's earlier records. */
   readonly full?: boolean;
@@ -44,17 +41,11 @@ export interface Announcement {
   readonly add: readonly FileRecord[];
   /** Names that the peer no longer has. They are applied before `add`. */
   readonly remove: readonly string[];
-  /**
-   * Records of deleted files, from the peer's own shared folders and from the remote folders that
-   * it keeps in sync.
-   */
+  /** Deletions in the peer's own shared folders and in the remote folders that it keeps in sync. */
   readonly tombstones?: readonly Tombstone[];
 }
 
-/**
- * The wire format of an announcement. `add` and `tombstones` are JSON strings that contain one
- * array (row) per file.
- */
+/** The wire format. `add` and `tombstones` are JSON strings with one array (row) per file. */
 export interface AnnouncementMessage extends Omit<Announcement, "add" | "tombstones"> {
   readonly add: string;
   readonly tombstones: string;
@@ -72,7 +63,6 @@ const FIELDS = [
   "tombstones",
 ] as const;
 
-/** Converts an announcement to its wire format. */
 export function writeAnnouncement(announcement: Announcement): AnnouncementMessage {
   const { add, tombstones = [] } = announcement;
   return {
@@ -119,17 +109,13 @@ export function readAnnouncement(value: unknown, from: string): Announcement {
       ),
     }),
     add: readUniqueRecords(add),
-    // Use `Array.from`, because `map` would skip the holes of a sparse array without validating
-    // them.
+    // `map` would skip the holes of a sparse array without validating them.
     remove: Array.from(remove, (name, i) => validName(name, `announcement.remove[${i}]`)),
     tombstones: tombstones.map(readTombstone),
   };
 }
 
-/**
- * Validates and decodes the rows of an announcement. Throws `BadMessageError` if a row is invalid
- * or a name occurs twice.
- */
+/** @throws BadMessageError if a row is invalid or a name occurs twice */
 function readUniqueRecords(rows: readonly unknown[]): FileRecord[] {
   const names = new Set<string>();
   let origin: Origin | undefined;
@@ -142,7 +128,7 @@ function readUniqueRecords(rows: readonly unknown[]): FileRecord[] {
   });
 }
 
-/** Validates an optional boolean field of a message. A missing value counts as `false`. */
+/** A missing value counts as `false`. */
 function readFlag(value: unknown, where: string): boolean {
   if (value === undefined || typeof value === "boolean") return value === true;
   throw new BadMessageError(where, value, "true or false");

@@ -42,8 +42,7 @@ export type Applied =
 interface IndexedPeer {
   readonly id: string;
   /**
-   * An array that contains only this peer's ID. All of the peer's file records reuse this array as
-   * their list of peers, which saves memory.
+   * Contains only this peer's ID. All of the peer's records share this array, which saves memory.
    */
   readonly ids: readonly string[];
   readonly incarnation: number;
@@ -54,10 +53,7 @@ interface IndexedPeer {
   present: boolean;
   version: number;
   complete: boolean;
-  /**
-   * The IDs of the peer's own shared folders. Undefined until the peer has announced all of its
-   * file names.
-   */
+  /** The IDs of the peer's own shared folders. Undefined until it has announced all names. */
   listedShares: readonly string[] | undefined;
   readonly files: LargeMap<PeerHolding>;
   /** The number of entries in `files` that are folders. */
@@ -109,10 +105,7 @@ export class Catalogue implements CatalogueView {
   readonly #sorted = new SortedNames<IndexedName>();
   /** Departed peers whose files {@linkcode sweep} has not completely removed yet. */
   readonly #departedPeers: IndexedPeer[] = [];
-  /**
-   * The peer that owns each shared folder, by folder ID. Includes only folders whose file names
-   * have all been announced.
-   */
+  /** The owner of each shared folder whose file names have all been announced, by folder ID. */
   readonly #shareOwners = new Map<string, IndexedPeer>();
   #files = 0;
 
@@ -209,10 +202,7 @@ export class Catalogue implements CatalogueView {
     return { announced, missing };
   }
 
-  /**
-   * Returns whether every peer in `runningPeers` has announced all its names, even if it is still hashing
-   * some files.
-   */
+  /** A peer that has announced all of its names may still be hashing some files. */
   hasAllNames(runningPeers: Iterable<string>): boolean {
     return [...runningPeers].every((peerId) => {
       const peer = this.#peers.get(peerId);
@@ -273,26 +263,17 @@ export class Catalogue implements CatalogueView {
     return { entries, more: false };
   }
 
-  /**
-   * @internal Yields the file names that at least one online peer has, in sorted order, starting at
-   * `first`.
-   */
+  /** @internal Yields the sorted names that an online peer has, starting at `first`. */
   *presentNames(first = ""): Generator<IndexedName, void, undefined> {
     for (const named of this.#sorted.from(first)) if (hasPresentHolder(named)) yield named;
   }
 
-  /**
-   * Returns the sorted file names from `first` on, including the names of files that are known only
-   * as deleted.
-   */
+  /** Returns the sorted names from `first` on, including those that are known only as deleted. */
   allNames(first: string): Iterable<{ readonly name: string }> {
     return this.#sorted.from(first);
   }
 
-  /**
-   * Returns the records that online peers have announced for the file `name`. Identical records of
-   * several peers are merged into one item.
-   */
+  /** Returns the online peers' records of `name`, with identical records merged into one item. */
   holdings(name: string): readonly Holding[] {
     const all = this.#names.get(name)?.holdings ?? [];
     if (all.length === 1 && all[0]!.peer.present) return all;
@@ -329,10 +310,7 @@ export class Catalogue implements CatalogueView {
     return this.#ids.startingWith(prefix);
   }
 
-  /**
-   * Throws `TooManyError` if applying the announcement would exceed the limit on peers, or on one
-   * peer's files or folders.
-   */
+  /** @throws TooManyError above the limit on peers, or on one peer's files or folders */
   #checkLimits(announcement: Announcement, peer: IndexedPeer | undefined): void {
     if (!this.#peers.has(announcement.peerId) && this.#peers.size >= MAX_PEERS) {
       throw new TooManyError("Peers in the file index", this.#peers.size + 1, MAX_PEERS);
@@ -357,10 +335,7 @@ export class Catalogue implements CatalogueView {
     return { name, versions: versionsOf(this, name) };
   }
 
-  /**
-   * Shows or hides a peer's files in queries, and adds all of the peer's file names to the change
-   * log.
-   */
+  /** Shows or hides a peer's files in queries, and adds all of its names to the change log. */
   #setPresent(peer: IndexedPeer, present: boolean): void {
     if (peer.present === present) return;
     peer.present = present;
@@ -376,10 +351,7 @@ export class Catalogue implements CatalogueView {
     for (const by of listedShares ?? []) this.#shareOwners.set(by, peer);
   }
 
-  /**
-   * Removes a peer and queues its files for gradual removal by `sweep()`. Returns the number of
-   * entries that the peer had.
-   */
+  /** Queues the peer's files for `sweep()`, and returns the number of entries that it had. */
   #forget(peerId: string): number {
     const peer = this.#peers.get(peerId);
     if (peer === undefined) return 0;
@@ -392,10 +364,7 @@ export class Catalogue implements CatalogueView {
     return files;
   }
 
-  /**
-   * Adds or replaces a peer's record of one file. If the peer is the file's owner, the file
-   * evidently exists, so any tombstone that marks this version as deleted is removed.
-   */
+  /** An owner's record proves that the file exists, so it revokes a tombstone of that version. */
   #add(peer: IndexedPeer, record: FileRecord): void {
     const { name } = record;
     this.#remove(peer, name);
@@ -417,10 +386,7 @@ export class Catalogue implements CatalogueView {
     this.log.add(name);
   }
 
-  /**
-   * Records that a file was deleted. Ignores a tombstone that is already known. Also ignores the
-   * tombstone if an online owner still shares the supposedly deleted version.
-   */
+  /** Ignores a tombstone that is known, or whose version an online owner still shares. */
   #addTombstone(tombstone: Tombstone): void {
     const { name } = tombstone;
     const isRevoked = this.#names.get(name)?.holdings.some(({ peer, record }) =>
@@ -441,7 +407,7 @@ export class Catalogue implements CatalogueView {
     return named;
   }
 
-  /** Removes a peer's record of `name`. Returns whether the peer had one. */
+  /** Returns whether the peer had a record of `name`. */
   #remove(peer: IndexedPeer, name: string): boolean {
     const holding = peer.files.get(name);
     if (holding === undefined) return false;
@@ -459,10 +425,7 @@ export class Catalogue implements CatalogueView {
     return true;
   }
 
-  /**
-   * Deletes the file `name` from the index if no peer has the file and no deletion is recorded for
-   * it.
-   */
+  /** A name is unused if no peer has the file and no deletion is recorded for it. */
   #dropIfUnused(name: string): void {
     if (this.#names.get(name)?.holdings.length !== 0 || this.tombstones(name).length > 0) return;
     this.#names.delete(name);
@@ -474,15 +437,11 @@ function isFile({ record }: Holding): boolean {
   return record.kind === undefined;
 }
 
-/**
- * @internal Returns whether this entry may appear in search results. Only regular files do,
- * including files that are still being hashed.
- */
+/** @internal Only regular files are searchable, including those that are still being hashed. */
 export function isSearchable({ holdings }: IndexedName): boolean {
   return holdings.some(({ record: { kind } }) => kind === undefined || kind === "looking");
 }
 
-/** Returns whether an online peer has the name. */
 function hasPresentHolder({ holdings }: IndexedName): boolean {
   return holdings.some(({ peer }) => peer.present);
 }

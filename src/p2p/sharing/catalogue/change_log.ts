@@ -1,9 +1,6 @@
 // An ordered log of the file names whose entries in the tracker's index have changed.
 
-/**
- * The minimum number of recent changes that the log keeps. A client that has fallen further behind
- * must fetch the whole file list again.
- */
+/** A client that has fallen further behind must fetch the whole file list again. */
 const KEPT_ENTRIES = 100_000;
 
 /** A bounded log of names. The position of an entry never changes. */
@@ -25,7 +22,7 @@ export class ChangeLog {
     return this.#names[position - this.#start]!;
   }
 
-  /** Appends a changed name. Discards the older half of the log when the log is full. */
+  /** Discards the older half of the log when the log is full. */
   add(name: string): void {
     if (this.#names.push(name) < 2 * KEPT_ENTRIES) return;
     this.#names = this.#names.slice(KEPT_ENTRIES);

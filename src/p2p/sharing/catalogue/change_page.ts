@@ -17,10 +17,7 @@ import type { Holding } from "./versions.ts";
 /** The maximum number of log entries that one query inspects, so that heartbeats are not delayed. */
 const MAX_LOG_STEPS = 20_000;
 
-/**
- * The number of file records at which a page of changes counts as full. All records of one file
- * name go on the same page, so a page may have a few more.
- */
+/** All records of one file name go on the same page, so a page may have a few more. */
 const PAGE_ROWS = MAX_RESULTS;
 
 /**
@@ -97,10 +94,7 @@ export function changesSince(
   };
 }
 
-/**
- * Adds the files below `prefix` to the page in sorted order. Returns the last added name if the
- * page became full, or undefined if the listing is complete.
- */
+/** Returns the last added name if the page became full, or undefined if the listing is complete. */
 function listInto(
   page: PageBuilder,
   catalogue: Catalogue,
@@ -131,9 +125,7 @@ class PageBuilder {
     return this.rows.length + this.vacant.length >= PAGE_ROWS;
   }
 
-  /**
-   * Adds all records and tombstones of `name` to the page, unless the page already has that name.
-   */
+  /** Adds all records and tombstones of `name`, unless the page already has that name. */
   add(name: string): void {
     if (this.#names.has(name)) return;
     this.#names.add(name);
@@ -161,10 +153,7 @@ export function readChanges(
   };
 }
 
-/**
- * Validates and decodes a `[peer IDs, encoded record]` pair from a page of changes. To save memory,
- * reuses the `origin` object of the `previous` result if both are equal.
- */
+/** To save memory, reuses the `origin` object of the `previous` result if both are equal. */
 function readHolding(pair: unknown, previous: Holding | undefined): Holding {
   const peers: unknown = Array.isArray(pair) ? pair[0] : undefined;
   if (!Array.isArray(peers) || peers.length === 0 || !peers.every(isString)) {

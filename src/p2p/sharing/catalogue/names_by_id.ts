@@ -26,12 +26,10 @@ export class NamesById {
     }
   }
 
-  /** Returns the names under which the content `fileId` is shared. */
   of(fileId: string): Iterable<string> {
     return toNameList(this.#names.get(fileId));
   }
 
-  /** Returns the names of all files whose ID starts with `prefix`. */
   startingWith(prefix: string): Set<string> {
     // Fast path: a folder download looks up every large file by its full ID.
     if (prefix.length === 2 * HASH_BYTES) return new Set(this.of(prefix));

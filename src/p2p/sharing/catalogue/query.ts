@@ -15,7 +15,6 @@ import { validInteger } from "../validate.ts";
 /** How a search query matched, or `none` if nothing matched. */
 export type FoundBy = "name" | "id" | "substring" | "glob" | "words" | "none";
 
-/** The result of a search in the tracker's file index. */
 export interface SearchResult {
   readonly by: FoundBy;
   /** The matching entries. Those that match in the same way are sorted by name. */
@@ -24,16 +23,10 @@ export interface SearchResult {
   readonly more: boolean;
 }
 
-/**
- * Matches a query that may be a file ID prefix. Fewer than 8 hexadecimal digits are more likely a
- * name.
- */
+/** Fewer than 8 hexadecimal digits are more likely a name. */
 const ID_PREFIX = /^[0-9a-f]{8,64}$/;
 
-/**
- * Matches a character that may have several lookalike encodings, such as a space or an accented
- * letter.
- */
+/** Matches a character with lookalike encodings, such as a space or an accented letter. */
 const MAY_NEED_NORMALIZING = /[^!-~]/;
 
 /**
@@ -167,10 +160,7 @@ function searchByIdPrefix(catalogue: Catalogue, prefix: string, most: number): C
   return entries;
 }
 
-/**
- * Returns up to `most + 1` names that satisfy `fits`. The extra name shows that the result is
- * truncated.
- */
+/** Returns up to `most + 1` names. The extra name shows that the result is truncated. */
 function findMatchingNames(
   catalogue: Catalogue,
   most: number,
@@ -189,16 +179,11 @@ function toSearchResult(by: FoundBy, entries: CatalogueEntry[], most: number): S
   return { by, entries: entries.slice(0, most), more: entries.length > most };
 }
 
-/**
- * A compiled glob pattern. `*` matches any sequence of characters, including `/`, and `?` matches
- * one character.
- */
+/** `*` matches any sequence of characters, including `/`, and `?` matches one character. */
 interface Glob {
   /** Returns whether the pattern matches all of `text`. */
   matches(text: string): boolean;
-  /**
-   * The number of character comparisons so far, which lets the caller limit an expensive pattern.
-   */
+  /** The character comparisons so far, which let the caller limit an expensive pattern. */
   readonly steps: number;
 }
 
@@ -240,15 +225,11 @@ export function compileGlob(pattern: string): Glob {
   };
 }
 
-/**
- * Returns the number of UTF-16 code units of the character at index `t`: 2 for a surrogate pair,
- * otherwise 1.
- */
+/** Returns the number of UTF-16 code units of the character at index `t`. */
 function widthAt(text: string, t: number): number {
   return text.codePointAt(t)! > 0xffff ? 2 : 1;
 }
 
-/** Returns whether `text` contains a glob wildcard, `*` or `?`. */
 export function isGlob(text: string): boolean {
   return /[*?]/.test(text);
 }

@@ -97,10 +97,7 @@ const MAX_COLUMNS = 13;
 /** The value of the kind column in the row of a tombstone. */
 const DELETED = "deleted";
 
-/**
- * Returns whether two file origins refer to the same shared folder, even if that folder was moved
- * in the meantime.
- */
+/** A shared folder stays the same even if it was moved in the meantime. */
 export function isSameShare(a: Origin | undefined, b: Origin | undefined): boolean {
   if (a === undefined || b === undefined) return false;
   return a.by === b.by || a.dir !== undefined && a.dir === b.dir;
@@ -111,10 +108,7 @@ export function tombstoneCovers(tombstone: Tombstone, origin: Origin | undefined
   return isSameShare(tombstone.origin, origin) && origin!.n <= tombstone.origin.n;
 }
 
-/**
- * Returns whether the record describes a file in one of the announcing peer's own shared folders,
- * as opposed to a download.
- */
+/** Returns whether the file is in one of the peer's own shared folders, and is not a download. */
 export function isOwned({ copy, have }: FileRecord): boolean {
   return copy !== true && have === undefined;
 }
@@ -157,10 +151,7 @@ export function fromRow(row: Row, previous?: Origin): FileRecord {
   } as FileRecord;
 }
 
-/**
- * Reads the origin columns of a row without validation. Returns `undefined` if the row has no
- * origin.
- */
+/** Does not validate the row. Returns `undefined` if the row has no origin. */
 function originOf(row: Row): Origin | undefined {
   const by = row[6] ?? undefined;
   if (by === undefined) return undefined;
@@ -172,7 +163,6 @@ function hasOrigin(row: Row, { by, n, dir }: Origin): boolean {
   return row[7] === n && row[6] === by && (row[8] ?? undefined) === dir;
 }
 
-/** Converts a tombstone to a row. */
 export function tombstoneToRow({ name, origin, deletedAt }: Tombstone): Row {
   return [name, 0, "", DELETED, deletedAt, null, origin.by, origin.n, origin.dir];
 }
@@ -265,10 +255,6 @@ export function validText(value: unknown, where: string, max: number): string {
   throw new BadMessageError(where, value, `a string of at most ${max} characters`);
 }
 
-/**
- * Returns `row` if it is an array with at most `MAX_COLUMNS` elements, and otherwise throws
- * `BadMessageError`.
- */
 function checkColumns(row: unknown): Row {
   if (Array.isArray(row) && row.length <= MAX_COLUMNS) return row;
   throw new BadMessageError("row", row, `an array of at most ${MAX_COLUMNS} columns`);

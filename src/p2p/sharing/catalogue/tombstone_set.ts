@@ -37,18 +37,12 @@ export class TombstoneSet {
     return this.#all.values();
   }
 
-  /**
-   * Returns the tombstones for the file `name`, one for each shared folder from which that file was
-   * deleted.
-   */
+  /** Returns one tombstone for each shared folder from which `name` was deleted. */
   get(name: string): readonly Tombstone[] {
     return this.#all.size === 0 ? NONE : this.#byName.get(name) ?? NONE;
   }
 
-  /**
-   * Adds a tombstone. Returns `false` if the set already has the same or a later deletion of that
-   * file from the same shared folder.
-   */
+  /** Returns `false` if the set has the same or a later deletion from the same shared folder. */
   add(tombstone: Tombstone): boolean {
     const { name, origin } = tombstone;
     const known = this.get(name);
@@ -100,7 +94,6 @@ export class TombstoneSet {
     }
   }
 
-  /** Removes the oldest tombstones until there is room for `EVICTION_BATCH` new ones. */
   #evict(): void {
     for (const oldest of this.#all) {
       if (this.#all.size <= MAX_TOMBSTONES - EVICTION_BATCH) return;

@@ -42,32 +42,22 @@ export interface CatalogueVersion extends Facts {
   readonly gone?: true;
 }
 
-/** A version together with its name. */
 export interface NamedVersion extends CatalogueVersion {
   /** The path relative to the shared folder, with `/` as the separator. */
   readonly name: string;
 }
 
-/**
- * A file record, together with the sorted IDs of all online peers that announced an identical
- * record.
- */
+/** A file record, with the sorted IDs of all online peers that announced an identical record. */
 export interface Holding {
   readonly record: FileRecord;
   readonly peers: readonly string[];
 }
 
-/**
- * Read access to a file index, from which {@linkcode isDeleted} decides whether a version was
- * deleted.
- */
+/** The read access to a file index that {@linkcode isDeleted} needs. */
 export interface CatalogueView {
   holdings(name: string): readonly Holding[];
   tombstones(name: string): readonly Tombstone[];
-  /**
-   * Returns the ID of the peer that owns the shared folder in `origin`. Returns `undefined` if that
-   * peer is offline or has not announced all of the folder's file names.
-   */
+  /** Returns `undefined` if the owner is offline or has not announced all of the folder's names. */
   ownerOf(origin: Origin): string | undefined;
 }
 
@@ -94,10 +84,7 @@ export function isDeleted(view: CatalogueView, name: string, origin: Origin): bo
   return !parentFoldersOf(name).some(isUnreadable);
 }
 
-/**
- * Returns all versions of the file `name`, sorted by the number of peers that have them, highest
- * first.
- */
+/** The versions that the most peers have come first. */
 export function versionsOf(view: CatalogueView, name: string): NamedVersion[] {
   const holdings = view.holdings(name);
   const only = holdings[0];
@@ -144,7 +131,7 @@ function merge(view: CatalogueView, group: readonly Holding[]): NamedVersion {
   return version;
 }
 
-/** Builds a version from a record and its holders. A version without owners is marked as a copy. */
+/** A version without owners is marked as a copy. */
 function toNamedVersion(
   record: FileRecord,
   holders: readonly string[],

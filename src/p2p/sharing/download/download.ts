@@ -33,10 +33,7 @@ import { findTarget, folderOf, makeParentFolders, moveToNumberedName } from "./t
 import { validFileId } from "../validate.ts";
 import { withExtendableTimeout } from "../time_slicer.ts";
 
-/**
- * The maximum number of attempts to give a finished download its final name. An attempt fails if
- * another file has just taken the chosen name.
- */
+/** An attempt fails if another file has just taken the chosen name. */
 const RENAME_ATTEMPTS = 10;
 
 /**
@@ -83,10 +80,7 @@ class DownloadRun {
     this.swarm = new Swarm(options, () => this.#notifier.notify());
   }
 
-  /**
-   * Runs the download to completion. Converts an abort to `DownloadAbortedError`, and a disk error
-   * to `DownloadDiskError`.
-   */
+  /** Converts an abort to `DownloadAbortedError`, and a disk error to `DownloadDiskError`. */
   async run(): Promise<DownloadResult> {
     const { name } = this.#options;
     const wake = (): void => this.#notifier.notify();
@@ -111,10 +105,6 @@ class DownloadRun {
     return { done, total, rate, secondsLeft, holders: this.swarm.progress() };
   }
 
-  /**
-   * Validates the options, creates the download folder, obtains the manifest and downloads the
-   * file.
-   */
   async #download(): Promise<DownloadResult> {
     const { disk, name, fileId, folder, repair } = this.#options;
     checkSafeName(name);
@@ -128,18 +118,14 @@ class DownloadRun {
     try {
       return await this.#downloadWithManifest(root, manifest);
     } finally {
-      // Delete the partial file of a repair. Repairs are never resumed, so the file would only
-      // waste space.
+      // Repairs are never resumed, so the partial file would only waste space.
       if (repair !== undefined) {
         await PartFile.discard(this.#options, root, manifest.fileId).catch(() => {});
       }
     }
   }
 
-  /**
-   * Chooses the target name, downloads the missing chunks into a partial file, and moves that file
-   * into place. Downloads nothing if an identical file already exists.
-   */
+  /** Downloads nothing if an identical file already exists. */
   async #downloadWithManifest(root: string, manifest: Manifest): Promise<DownloadResult> {
     const { name } = this.#options;
     const finished = new Set<string>();
@@ -188,10 +174,7 @@ class DownloadRun {
     }
   }
 
-  /**
-   * Requests the manifest from one peer and validates it. On a failure or timeout, records the
-   * failure for that peer and returns `undefined`.
-   */
+  /** Records a failure or timeout against the peer, and then returns `undefined`. */
   async #requestManifest(member: SwarmMember): Promise<Manifest | undefined> {
     const { clock, hashing, fileId, limits, askManifest } = this.#options;
     const ms = this.swarm.firstMs;
@@ -229,10 +212,7 @@ class DownloadRun {
     return { name, path, isPresent: false };
   }
 
-  /**
-   * Completes a download whose content already exists at `target`, and deletes any partial file for
-   * it.
-   */
+  /** For content that already exists at `target`. Deletes any partial file for it. */
   async #finishAsExisting(
     root: string,
     target: DownloadTarget,
@@ -242,10 +222,7 @@ class DownloadRun {
     return this.#result("existed", target, manifest);
   }
 
-  /**
-   * Reserves disk space and obtains all missing chunks, first from local files and then from other
-   * peers.
-   */
+  /** Takes the missing chunks first from local files, and then from other peers. */
   async #fillPartFile(part: PartFile, root: string): Promise<void> {
     const { hashing } = this.#options;
     const { manifest } = part;
@@ -358,10 +335,7 @@ class DownloadRun {
     }
   }
 
-  /**
-   * Completes a download after its rename: syncs the folder, so that the new name survives a crash,
-   * and removes the journal.
-   */
+  /** Syncs the folder, so that the new name survives a crash, and removes the journal. */
   async #commitRename(
     part: PartFile,
     root: string,

@@ -18,10 +18,7 @@ import { Turnstile, withExtendableTimeout } from "../time_slicer.ts";
 const PROGRESS_INTERVAL_MS = 100;
 /** The interval at which holders with an incomplete file are asked again for their chunk lists. */
 const CHUNK_LIST_REFRESH_MS = 500;
-/**
- * The maximum number of times that a chunk request's timeout is extended while the request waits in
- * the other peer's upload queue. The extensions total one hour.
- */
+/** For a request that waits in the other peer's upload queue. The extensions total one hour. */
 const MAX_TIMEOUT_EXTENSIONS = 240;
 const TIMEOUT_EXTENSION_MS = 15_000;
 /**
@@ -42,7 +39,6 @@ const DOWNLOAD_ENDED = new Error("the download has ended");
 /** The abort reason for a duplicate request whose chunk another holder has delivered first. */
 const DUPLICATE_LOST = new Error("another holder was faster");
 
-/** The arguments of {@linkcode fetchChunks}. */
 interface FetchChunksPorts {
   readonly options: DownloadOptions;
   readonly swarm: Swarm;
@@ -103,10 +99,7 @@ class ChunkFetcher {
     this.#checkpointer = new Checkpointer(ports.part, ports.options, (error) => this.#fail(error));
   }
 
-  /**
-   * Sends chunk requests until every chunk is written, and checkpoints and reports progress in
-   * between. Waits for open requests and writes before it settles.
-   */
+  /** Waits for open requests and writes before it settles. */
   async run(): Promise<void> {
     const { notifier, signal, swarm, part } = this.#ports;
     swarm.begin(part.manifest);
@@ -131,10 +124,6 @@ class ChunkFetcher {
     if (this.#fatal !== undefined) throw this.#fatal.error;
   }
 
-  /**
-   * Starts chunk requests until the concurrency limit is reached or no holder can take another
-   * request.
-   */
   #startRequests(): void {
     const { swarm } = this.#ports;
     const slots = Math.min(this.#maxSlots + this.#queued, this.#maxSlots * MAX_CONCURRENCY_FACTOR);
@@ -148,10 +137,7 @@ class ChunkFetcher {
     }
   }
 
-  /**
-   * Chooses an overdue chunk to request from a second holder, once every chunk has been requested
-   * (endgame mode).
-   */
+  /** Once every chunk is requested (endgame mode), chooses an overdue one for a second holder. */
   #chooseDuplicate(): ChunkChoice | undefined {
     if (this.#todo.size > 0 || this.#duplicates >= this.#maxDuplicates) return undefined;
     const { options: { clock }, swarm } = this.#ports;
@@ -175,10 +161,7 @@ class ChunkFetcher {
     this.#wakeTimer = { at, timer };
   }
 
-  /**
-   * Starts to fetch and write chunk `index` from one holder in the background, and wakes the fetch
-   * loop afterwards.
-   */
+  /** Runs the request in the background, and wakes the fetch loop afterwards. */
   #start(member: SwarmMember, index: number): void {
     member.inFlight++;
     const since = this.#ports.options.clock.now();
@@ -190,9 +173,7 @@ class ChunkFetcher {
     });
   }
 
-  /**
-   * Fetches, verifies and writes one chunk. Requeues the chunk if the request fails. Never rejects.
-   */
+  /** Requeues the chunk if the request fails. Never rejects. */
   async #fetchAndWrite(
     member: SwarmMember,
     index: number,
@@ -219,10 +200,7 @@ class ChunkFetcher {
     await this.#write(index, bytes, reply);
   }
 
-  /**
-   * Writes a verified chunk to the partial file, and returns its buffer to the pool. A write error
-   * fails the download.
-   */
+  /** Returns the buffer to the pool afterwards. A write error fails the download. */
   async #write(index: number, bytes: Uint8Array, buffer: ArrayBuffer): Promise<void> {
     const { part, onChunk } = this.#ports;
     try {
@@ -234,10 +212,7 @@ class ChunkFetcher {
     this.#pool.release(buffer);
   }
 
-  /**
-   * Waits for the rate limit, and then requests one chunk from a holder. The timeout is extended
-   * while the holder reports that the request is in its upload queue.
-   */
+  /** The timeout is extended while the holder reports that the request is in its upload queue. */
   async #fetch(member: SwarmMember, index: number, signal: AbortSignal): Promise<ArrayBuffer> {
     const { options, swarm, part: { manifest } } = this.#ports;
     await options.throttle?.(chunkLength(manifest.size, manifest.chunkSize, index), signal);
@@ -265,20 +240,14 @@ class ChunkFetcher {
     }
   }
 
-  /**
-   * Records that a request is waiting in another peer's upload queue. Allows one more concurrent
-   * request and one more duplicate request, so that a faster peer can deliver the chunk instead.
-   */
+  /** Allows one more request and one more duplicate, so that a faster peer can send the chunk. */
   #onRequestQueued(): void {
     this.#queued++;
     this.#maxDuplicates++;
     this.#ports.notifier.notify();
   }
 
-  /**
-   * Handles a failed chunk request, and records the failure for the peer `member`. The chunk is
-   * queued again, unless a duplicate request for it is still open.
-   */
+  /** Queues the chunk again, unless a duplicate request for it is still open. */
   #onRequestFailed(member: SwarmMember, index: number, signal: AbortSignal, error: unknown): void {
     try {
       // Unregister this request before counting the chunk's open requests. Otherwise, two requests
@@ -293,7 +262,6 @@ class ChunkFetcher {
     }
   }
 
-  /** Returns the error that lists the chunks that no holder could provide. */
   #incomplete(): IncompleteError {
     const { options, part, swarm } = this.#ports;
     const missing = part.missing();
@@ -307,9 +275,6 @@ class ChunkFetcher {
     );
   }
 
-  /**
-   * Does the periodic work that is due: refreshes the holders' chunk lists, and reports progress.
-   */
   #tick(): void {
     const { swarm, options: { clock } } = this.#ports;
     const now = clock.now();
@@ -327,7 +292,6 @@ class ChunkFetcher {
     this.#ports.onTick();
   }
 
-  /** Records the first fatal error, and wakes the fetch loop so that it throws the error. */
   #fail(error: unknown): void {
     this.#fatal ??= { error };
     this.#ports.notifier.notify();
@@ -382,9 +346,7 @@ class BufferPool {
     return this.#free.pop() ?? new ArrayBuffer(this.#bytes);
   }
 
-  /**
-   * Returns `buffer` to the pool. Discards the buffer if it has the wrong size or the pool is full.
-   */
+  /** Discards the buffer if it has the wrong size or the pool is full. */
   release(buffer: ArrayBuffer): void {
     if (buffer.byteLength === this.#bytes && this.#free.length < this.#max) this.#free.push(buffer);
   }
@@ -393,10 +355,7 @@ class BufferPool {
 interface ChunkRequest extends OutstandingRequest {
   readonly controller: AbortController;
   readonly done: Promise<void>;
-  /**
-   * Whether the holder has answered this request. The chunk is then being written to the partial
-   * file.
-   */
+  /** Set while the received chunk is being written to the partial file. */
   answered: boolean;
 }
 
@@ -412,7 +371,6 @@ class ChunkRequests {
     return this.#requests.size;
   }
 
-  /** Returns the number of open requests for chunk `index`. */
   countFor(index: number): number {
     return this.#byIndex.get(index)?.size ?? 0;
   }
@@ -464,10 +422,7 @@ class ChunkRequests {
     if (same?.size === 0) this.#byIndex.delete(index);
   }
 
-  /**
-   * Marks one request for chunk `index` as answered, and aborts the other requests for that chunk.
-   * `winner` is the abort signal of the answered request.
-   */
+  /** Aborts the chunk's other requests. `winner` is the abort signal of the answered request. */
   markAnswered(index: number, winner: AbortSignal, why: unknown): void {
     for (const request of this.#byIndex.get(index) ?? []) {
       if (request.controller.signal === winner) request.answered = true;

@@ -19,20 +19,13 @@ interface PartStamp {
   readonly inode: string;
 }
 
-/** The maximum size of a journal that is read. The limit is enough for a file of 1 TiB. */
+/** Enough for a file of 1 TiB. */
 const MAX_JOURNAL_BYTES = 64 * 2 ** 20;
 
-/** The parsed content of a download journal. */
 export interface JournalContent {
-  /**
-   * The indexes of the chunks that were verified and written. A machine crash may have lost their
-   * data.
-   */
+  /** The chunks that were verified and written. A machine crash may have lost their data. */
   readonly verified: readonly number[];
-  /**
-   * The partial file's metadata when the journal was closed, or undefined if it was not closed
-   * cleanly.
-   */
+  /** The partial file's metadata at closing, or undefined if the journal was not closed cleanly. */
   readonly closed: PartStamp | undefined;
   /** The length of the journal in bytes, up to the end of its last valid line. */
   readonly length: number;
@@ -57,9 +50,7 @@ export class Journal {
   #file: DiskFile | undefined;
   #length: number;
 
-  /**
-   * @param length the number of bytes to keep of the existing journal, or 0 to start a new journal
-   */
+  /** @param length the number of bytes to keep of the existing journal, or 0 to start a new one */
   constructor(disk: Disk, hashing: Hashing, path: string, manifest: Manifest, length: number) {
     this.#disk = disk;
     this.#hashing = hashing;
@@ -68,10 +59,7 @@ export class Journal {
     this.#length = length;
   }
 
-  /**
-   * Appends the indexes of chunks that were verified and written. The entry survives a process
-   * crash, but may be lost in a machine crash.
-   */
+  /** The entry survives a process crash, but may be lost in a machine crash. */
   async verified(sorted: readonly number[]): Promise<void> {
     await this.#append(`verified ${formatRanges(sorted)}`);
   }
@@ -81,10 +69,7 @@ export class Journal {
     await this.#file?.sync();
   }
 
-  /**
-   * Appends the `closed` line and syncs the journal. Call only after the partial file has been
-   * synced and will not be written again.
-   */
+  /** Call this method only after the partial file has been synced and will not be written again. */
   async closed(stamp: PartStamp): Promise<void> {
     await this.#append(`closed ${stamp.size} ${stamp.mtime} ${stamp.inode}`);
     await this.sync();
@@ -103,10 +88,7 @@ export class Journal {
     this.#length += bytes.length;
   }
 
-  /**
-   * Opens or creates the journal file. This is deferred until the first entry, because a small
-   * download finishes without one.
-   */
+  /** Deferred until the first entry, because a small download finishes without one. */
   async #open(): Promise<DiskFile> {
     const fresh = this.#length === 0;
     if (fresh) await this.#disk.remove(this.#path);
@@ -124,7 +106,6 @@ export class Journal {
     }
   }
 
-  /** Returns `payload` as a journal line with a checksum. */
   #line(payload: string): string {
     return encodeChecksummedLine(this.#hashing, payload);
   }
@@ -193,10 +174,7 @@ export function parseJournal(
   return { verified: [...verified].sort((a, b) => a - b), closed, length };
 }
 
-/**
- * Parses a `verified` line into chunk indexes below `count`, or a `closed` line into the partial
- * file's metadata. Returns `undefined` for an invalid line.
- */
+/** Returns `undefined` for an invalid line. Chunk indexes must be below `count`. */
 function parseEntry(
   payload: string,
   count: number,

@@ -48,10 +48,7 @@ export function encodeLogRecord(
   return [new TextEncoder().encode(line), concatenate(files)];
 }
 
-/**
- * Returns the bytes of all files as one array. Files that arrived in the same reply are already
- * adjacent in memory, and are not copied.
- */
+/** Files that arrived in the same reply are already adjacent in memory, and are not copied. */
 function concatenate(files: readonly SmallFile[]): Uint8Array {
   const { buffer, byteOffset } = files[0]?.bytes ?? new Uint8Array();
   let length = 0;

@@ -13,9 +13,7 @@ import type { ManifestLimits } from "../limits.ts";
 import type { Manifest } from "../manifest/manifest.ts";
 import type { DiskReservation } from "./disk_reservation.ts";
 
-/**
- * The timeouts after which a download treats a peer that has not sent a requested chunk as stalled.
- */
+/** The timeouts after which a peer that has not sent a requested chunk counts as stalled. */
 export interface StallTimeouts {
   /** The timeout for a manifest, and for a chunk while the holder's speed is unknown. */
   readonly firstMs: number;
@@ -31,10 +29,7 @@ export interface StallTimeouts {
 export interface LocalChunkSource {
   /** The absolute path of the local file. */
   readonly path: string;
-  /**
-   * The local file's last known manifest. Without it, each chunk is looked for only at the same
-   * offset.
-   */
+  /** The last known manifest. Without it, each chunk is looked for only at the same offset. */
   readonly manifest?: Manifest | undefined;
 }
 
@@ -73,10 +68,7 @@ export interface DownloadOptions {
   readonly install?:
     | ((path: string, root: string) => Promise<{ name: string; path: string } | undefined>)
     | undefined;
-  /**
-   * The modification time and permissions for the saved file. They override the values in the
-   * manifest.
-   */
+  /** The saved file's modification time and permissions, which override those in the manifest. */
   readonly attributes?: FileAttributes | undefined;
   /**
    * Tracks the disk space that running downloads have reserved. Pass the same instance to all
@@ -116,8 +108,7 @@ export interface DownloadOptions {
   /** Waits until the bandwidth limit allows the download to request another `bytes` bytes. */
   readonly throttle?: ((bytes: number, signal: AbortSignal) => Promise<void>) | undefined;
   /**
-   * Looks for more holders when no known holder has the missing chunks. If omitted, only known
-   * holders are used.
+   * Called when no known holder has the missing chunks. If omitted, only known holders are used.
    */
   readonly moreHolders?: ((signal: AbortSignal) => Promise<Iterable<string>>) | undefined;
   /** Called with the progress at most every 100 ms, and once at the end. */
@@ -133,10 +124,7 @@ export interface DownloadOptions {
    * download it without a gap.
    */
   readonly onSaved?: ((result: DownloadResult) => Promise<void>) | undefined;
-  /**
-   * Called when a holder is dropped. `banned` is true if it sent invalid data and is never used
-   * again.
-   */
+  /** `banned` is true if the holder sent invalid data and is never used again. */
   readonly onHolderLost?: ((holder: string, why: unknown, banned: boolean) => void) | undefined;
   /** The maximum number of concurrent requests to one holder. Default: 32. */
   readonly window?: number | undefined;
@@ -146,21 +134,14 @@ export interface DownloadOptions {
    */
   readonly bufferBytes?: number | undefined;
   readonly stall?: Partial<StallTimeouts> | undefined;
-  /**
-   * The number of written bytes after which the partial file is synced to disk. Default: 32 MiB.
-   */
+  /** The number of written bytes after which the partial file is synced. Default: 32 MiB. */
   readonly flushBytes?: number | undefined;
-  /**
-   * The interval at which new data in the partial file is synced to disk, in milliseconds. Default:
-   * 2,000.
-   */
+  /** The interval at which new data in the partial file is synced. Default: 2,000 ms. */
   readonly flushMs?: number | undefined;
   readonly limits?: ManifestLimits | undefined;
 }
 
-/**
- * Read access to the verified chunks of an unfinished download, for serving them to other peers.
- */
+/** Read access to the verified chunks of an unfinished download, for serving them. */
 export interface PartialDownload {
   readonly manifest: Manifest;
   /** Returns whether chunk `index` has been verified and written. */
@@ -188,7 +169,6 @@ export interface SourceStatus {
   readonly secondsLeft: number | undefined;
 }
 
-/** A snapshot of a download's progress. */
 export interface DownloadProgress {
   /** The verified bytes on disk, including those from earlier attempts. */
   readonly done: number;
@@ -202,24 +182,15 @@ export interface DownloadProgress {
   readonly holders: readonly SourceStatus[];
 }
 
-/** The result of a successful download. */
 export interface DownloadResult {
-  /**
-   * `existed` means that a file with the same content was already present, so nothing was written.
-   */
+  /** `existed` means that the same content was already present, so nothing was written. */
   readonly kind: "downloaded" | "existed";
-  /**
-   * The saved file's relative name. It is numbered, as in `name (2)`, if a different file had the
-   * requested name.
-   */
+  /** The saved file's relative name, such as `name (2)` if another file had the requested name. */
   readonly name: string;
   /** The absolute path of the saved file. */
   readonly path: string;
   readonly manifest: Manifest;
-  /**
-   * The metadata of the completely written file, read just before its final rename. Undefined if
-   * the file already existed.
-   */
+  /** The file's metadata just before its final rename. Undefined if the file already existed. */
   readonly written?: FileStat | undefined;
   /** The bytes received from holders during this attempt. */
   readonly fetched: number;
@@ -231,7 +202,6 @@ export interface DownloadResult {
   readonly from: ReadonlyMap<string, number>;
 }
 
-/** A handle to a running download. */
 export interface Download {
   /**
    * Resolves when the file has its final name. Rejects with `DownloadAbortedError`,

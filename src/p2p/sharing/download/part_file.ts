@@ -40,9 +40,7 @@ export class PartFile {
   #unsynced = 0;
   /** The chain of journal appends, which keeps them in order. */
   #journalAppends: Promise<void> = Promise.resolve();
-  /**
-   * Whether a sync has failed. The data on disk is then uncertain, even if a later sync succeeds.
-   */
+  /** After a failed sync, the data on disk is uncertain, even if a later sync succeeds. */
   #syncFailed = false;
   /** Whether this attempt created the file, so that all unwritten regions contain zeros. */
   #isFresh = false;
@@ -89,7 +87,6 @@ export class PartFile {
     return part;
   }
 
-  /** Returns the path of the partial file for `fileId` in the download folder `root`. */
   static pathOf(root: string, fileId: string): string {
     return `${privateFolder(root)}/${fileId}.part`;
   }
@@ -158,10 +155,7 @@ export class PartFile {
     return this.#unsynced;
   }
 
-  /**
-   * Reads the verified chunk `index` into `into`. Returns the number of bytes read, or 0 if the
-   * file is closed.
-   */
+  /** Reads a verified chunk. Returns the number of bytes read, or 0 if the file is closed. */
   async read(index: number, into: Uint8Array): Promise<number> {
     if (this.#file === undefined) return 0;
     return await this.#file.read(into, index * this.manifest.chunkSize);
@@ -189,10 +183,7 @@ export class PartFile {
     if (mode !== undefined) await setAttributes(this.#file!, { mode: mode & 0o666 | 0o600 });
   }
 
-  /**
-   * Copies the missing chunks that the local file `source` contains, and verifies each chunk. An
-   * unreadable source is skipped.
-   */
+  /** Copies and verifies the missing chunks that `source` contains. Skips an unreadable source. */
   async copyFrom(
     source: LocalChunkSource,
     signal: AbortSignal,
@@ -233,10 +224,7 @@ export class PartFile {
     return this.#journalAppends;
   }
 
-  /**
-   * Syncs the file and its journal, so that the written chunks survive a machine crash. Calls must
-   * not overlap.
-   */
+  /** Makes the written chunks survive a machine crash. Calls must not overlap. */
   async flush(): Promise<void> {
     this.#unsynced = 0;
     await this.appendToJournal();
@@ -284,10 +272,7 @@ export class PartFile {
     await this.#ports.disk.remove(this.#journalPath);
   }
 
-  /**
-   * Returns whether the file already contains only zeros at chunk `index`. Returns false if the
-   * read fails.
-   */
+  /** Returns `false` if the read fails. */
   async #hasZeros(index: number, length: number): Promise<boolean> {
     if (this.#isFresh) return true;
     const existing = new Uint8Array(length);
@@ -295,10 +280,7 @@ export class PartFile {
     return read === length && isZero(existing);
   }
 
-  /**
-   * Syncs the partial file to disk, and remembers a failure so that the journal is never marked as
-   * cleanly closed.
-   */
+  /** Remembers a failure, so that the journal is never marked as cleanly closed. */
   async #sync(): Promise<void> {
     try {
       await this.#file!.sync();
@@ -331,17 +313,13 @@ export class PartFile {
     this.#journal = this.#newJournal(0);
   }
 
-  /** Closes and deletes the partial file and its journal. */
   async #deleteFiles(): Promise<void> {
     await this.#close();
     await this.#ports.disk.remove(this.path);
     await this.removeJournal();
   }
 
-  /**
-   * Reopens the partial file of an earlier attempt and restores its verified chunks. Returns false
-   * if there is no usable partial file.
-   */
+  /** Returns `false` if there is no usable partial file from an earlier attempt. */
   async #resume(finished: ReadonlySet<string>, signal: AbortSignal): Promise<boolean> {
     const { disk, hashing } = this.#ports;
     const existing = await disk.stat(this.path);
@@ -370,10 +348,7 @@ export class PartFile {
     return true;
   }
 
-  /**
-   * Hashes the `claimed` chunks in the partial file, and returns the indexes of those that match
-   * the manifest.
-   */
+  /** Returns the `claimed` chunks whose hashes match the manifest. */
   async #verifyAll(claimed: readonly number[], signal: AbortSignal): Promise<number[]> {
     const verified: number[] = [];
     let sinceTurn = 0;
@@ -418,10 +393,7 @@ function createChunkLocator(
   return (index) => places.get(toHex(chunkHash(wanted, index)));
 }
 
-/**
- * Returns whether the journal was closed cleanly, and the partial file still has the size,
- * modification time and inode recorded then.
- */
+/** Returns `false` if the journal was not closed cleanly. */
 function isUnchangedSinceClose({ closed }: JournalContent, now: FileStat): boolean {
   return closed !== undefined && closed.size === now.size && closed.mtime === now.mtime &&
     closed.inode === now.inode;

@@ -28,8 +28,7 @@ export async function restoreFromLogs(ports: HashingPorts, root: string): Promis
     const intact: string[] = [];
     for (const file of readLoggedFiles(hashing, await disk.readFile(path, MAX_LOG_BYTES))) {
       const isIntact = await restoreLoggedFile(ports, root, file).catch((error: unknown) => {
-        // Skip a file that is unreadable or now lies below a symlink, because the user has changed
-        // it.
+        // A file that is unreadable or now lies below a symlink was changed by the user.
         if (!isFileError(error)) throw error;
         return false;
       });
@@ -41,10 +40,7 @@ export async function restoreFromLogs(ports: HashingPorts, root: string): Promis
   }
 }
 
-/**
- * Restores one file from its logged copy if a crash damaged it. Returns true if the file was
- * already intact, in which case it may still need a sync.
- */
+/** Returns `true` if the file was already intact, in which case it may still need a sync. */
 async function restoreLoggedFile(
   ports: HashingPorts,
   root: string,
@@ -66,10 +62,7 @@ async function restoreLoggedFile(
   return false;
 }
 
-/**
- * Atomically replaces a file that a crash damaged with its copy from the write-ahead log. Does
- * nothing if the file has changed since `seen`.
- */
+/** Replaces the file atomically. Does nothing if the file has changed since `seen`. */
 async function replaceDamagedFile(
   { disk }: HashingPorts,
   root: string,

@@ -29,7 +29,6 @@ export interface SmallFile {
   readonly mode?: number | undefined;
 }
 
-/** A small file that has been saved to disk. */
 export interface SavedFile {
   readonly file: FileVersion;
   readonly manifest: Manifest;
@@ -37,25 +36,16 @@ export interface SavedFile {
   readonly already: boolean;
 }
 
-/** Options of {@linkcode saveSmall} and `saveBatch`. */
 export interface SaveSmallOptions {
-  /**
-   * A number that no concurrent call uses. It is part of the temporary file names, which keeps
-   * concurrent calls apart. Default: 0.
-   */
+  /** A number that no concurrent call uses, for the temporary file names. Default: 0. */
   readonly lane?: number;
   /** The log that makes the files durable. Without a log, each file is synced. */
   readonly log?: WriteAheadLog | undefined;
-  /**
-   * Whether to skip a file whose name is taken, instead of saving it as `name (2)`. Default:
-   * `false`.
-   */
+  /** Whether to skip a file whose name is taken, instead of numbering it. Default: `false`. */
   readonly onlyNew?: boolean;
 }
 
-/**
- * The disk error codes that affect every file, such as a full disk, and so abort the whole batch.
- */
+/** These errors affect every file, and so abort the whole batch. */
 const WHOLE_DISK_ERROR_CODES: readonly string[] = [
   "ENOSPC",
   "EDQUOT",
@@ -68,10 +58,7 @@ const WHOLE_DISK_ERROR_CODES: readonly string[] = [
 /** The resolutions of modification times on exFAT and on FAT32. */
 const [MIN_COARSE_TICK_MS, MAX_COARSE_TICK_MS] = [10, 2_000];
 
-/**
- * The number of files that are written concurrently: enough to keep a disk busy without many open
- * files.
- */
+/** Enough to keep a disk busy without many open files. */
 const WRITE_CONCURRENCY = 32;
 
 interface TemporaryFile {
@@ -102,10 +89,7 @@ export async function saveSmall(
   using _hold = log?.hold();
   const saved: SavedFile[] = [];
   const targets: (DownloadTarget | undefined)[] = files.map(() => undefined);
-  /**
-   * The temporary files, in the order of `files`. They are renamed in this order, so if two files
-   * want the same name, the first one gets it.
-   */
+  /** In the order of `files`, so that the first of two files that want the same name gets it. */
   const written: (TemporaryFile | undefined)[] = files.map(() => undefined);
   let logged: ReadonlySet<SmallFile> = new Set();
   const createdFolders = new Set<string>();
@@ -210,18 +194,12 @@ export function isFileError(error: unknown): boolean {
     !(error instanceof DiskError && WHOLE_DISK_ERROR_CODES.includes(error.code));
 }
 
-/**
- * Ignores an error that affects only one file, such as a name that is taken or too long, so that
- * the batch continues. Rethrows any other error.
- */
+/** Lets the batch continue after an error of one file, such as a name that is taken or too long. */
 function ignoreFileError(error: unknown): undefined {
   if (!isFileError(error)) throw error;
 }
 
-/**
- * Returns the temporary path for file number `n` of a batch. Concurrent batches use different
- * `lane` numbers.
- */
+/** `n` is the file's number in its batch. Concurrent batches use different `lane` numbers. */
 export function temporaryPath(root: string, lane: number, n: number): string {
   return `${root}/${PRIVATE_FOLDER}/${lane}-${n}.small`;
 }
@@ -260,28 +238,19 @@ async function writeTemporaryFile(
   }
 }
 
-/**
- * Applies a downloaded file's modification time and permissions. Errors are ignored, because some
- * disks do not support these attributes.
- */
+/** Ignores errors, because some disks do not support these attributes. */
 export async function setAttributes(file: DiskFile, attributes: FileAttributes): Promise<void> {
   const { mtime, executable, mode } = attributes;
   if (mtime === undefined && executable !== true && mode === undefined) return;
   await file.setAttributes?.(withOwnerReadPermission(attributes)).catch(() => {});
 }
 
-/**
- * Returns the attributes with the owner's read permission added, whatever mode the remote peer
- * sent.
- */
+/** The user must be able to read the file, whatever mode the remote peer sent. */
 function withOwnerReadPermission({ mtime, executable, mode }: FileAttributes): FileAttributes {
   return { mtime, executable, mode: mode === undefined ? undefined : mode | 0o400 };
 }
 
-/**
- * Renames a temporary file to its target. If the name was taken in the meantime, uses a numbered
- * name unless `onlyNew` is set.
- */
+/** If the name was taken in the meantime, uses a numbered name unless `onlyNew` is set. */
 async function renameToTarget(
   ports: HashingPorts,
   root: string,
@@ -302,10 +271,7 @@ async function renameToTarget(
   return await toSavedFile(ports, small, other, other.isPresent);
 }
 
-/**
- * Reads the metadata of the downloaded file at `target`, and returns the record to add to the file
- * index.
- */
+/** Returns the record to add to the file index. */
 async function toSavedFile(
   { disk }: HashingPorts,
   { manifest }: SmallFile,

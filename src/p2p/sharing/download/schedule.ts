@@ -13,7 +13,6 @@ export interface HolderView {
   readonly msPerChunk?: number | undefined;
 }
 
-/** A scheduling decision: request chunk `index` from `holder`. */
 export interface ChunkChoice {
   readonly holder: string;
   readonly index: number;
@@ -51,10 +50,7 @@ export function nextRequest(
   return best;
 }
 
-/**
- * Returns a peer's open requests as a fraction of its request limit. A peer that is paused after a
- * busy reply counts as fully loaded.
- */
+/** A peer that is paused after a busy reply counts as fully loaded. */
 function loadOf({ inFlight, window }: HolderView): number {
   return window > 0 ? inFlight / window : 1;
 }
@@ -115,9 +111,7 @@ export function windowFor(rate: number, chunkSize: number, max: number): number 
  * `bench/transfer`).
  */
 const DEFAULT_BUFFER_BYTES = 8 * 2 ** 20;
-/**
- * The preferred minimum number of chunks in flight, which keeps two holders and a disk write busy.
- */
+/** Enough to keep two holders and a disk write busy. */
 const PREFERRED_CHUNKS_IN_FLIGHT = 4;
 const MAX_DEFAULT_BUFFER_BYTES = 32 * 2 ** 20;
 const MIN_CHUNKS_IN_FLIGHT = 2;
@@ -143,10 +137,7 @@ export function maxChunksInFlight(chunkSize: number, bytes?: number): number {
   return Math.max(MIN_CHUNKS_IN_FLIGHT, Math.floor((bytes ?? defaultBytes) / chunkSize));
 }
 
-/**
- * Controls when a slow chunk request is also sent to a second, idle peer. That happens once the
- * request has been open for this multiple of the idle peer's response time.
- */
+/** A request is also sent to an idle peer after this multiple of that peer's response time. */
 const DUPLICATE_DELAY_FACTOR = 2;
 
 /** The minimum age of a request before it is duplicated to a second holder. */
@@ -163,10 +154,7 @@ export interface OutstandingRequest {
   readonly since: number;
 }
 
-/**
- * The result of {@linkcode chooseDuplicateRequest}: a request to send to a second peer, a time at
- * which to check again, or undefined if no other peer can help.
- */
+/** A request for a second peer, a time to check again, or undefined if no other peer can help. */
 type EndgameDecision = ChunkChoice | { readonly at: number } | undefined;
 
 /**

@@ -6,10 +6,7 @@ import { isZero } from "../encodings.ts";
 /** The block size of most file systems. */
 const BLOCK_BYTES = 4_096;
 
-/**
- * The shortest run of zeros between data that is left as a hole in a sparse file. Shorter runs are
- * written, because each hole costs an extra write call.
- */
+/** Shorter runs of zeros are written, because each hole costs an extra write call. */
 const MIN_HOLE_BYTES = 4 * BLOCK_BYTES;
 
 type Range = [start: number, end: number];
@@ -27,10 +24,7 @@ export function findData(bytes: Uint8Array): Range[] {
   return ranges;
 }
 
-/**
- * Writes only the given `ranges` of `bytes` to the file. `position` is the file offset that
- * corresponds to `bytes[0]`.
- */
+/** `position` is the file offset that corresponds to `bytes[0]`. */
 export async function writeRanges(
   file: DiskFile,
   bytes: Uint8Array,

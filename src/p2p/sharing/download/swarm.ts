@@ -15,10 +15,7 @@ import { RateMeter } from "../throttles.ts";
 import { type HolderView, windowFor } from "./schedule.ts";
 import { withExtendableTimeout } from "../time_slicer.ts";
 
-/**
- * The number of failures after which a download stops using a source peer for good. Delivering a
- * chunk resets the peer's count.
- */
+/** A holder is then dropped for good. Delivering a chunk resets its count. */
 const MAX_HOLDER_FAILURES = 3;
 
 /**
@@ -31,18 +28,12 @@ const FAILED_HOLDER_DELAY_MS = 1_000;
 /** How many consecutive busy replies a holder may send before it is dropped. */
 const MAX_BUSY_REPLIES = 6;
 
-/**
- * The number of consecutive `no_chunk` replies after which a source peer is dropped. The limit
- * applies to a peer that claimed to have those chunks.
- */
+/** A holder is dropped after this many consecutive denials of chunks that it claimed to have. */
 const MAX_NO_CHUNK_REPLIES = 32;
 
 const BUSY_BACKOFF_MS = 100;
 
-/**
- * The maximum number of times that a stuck download polls for new source peers and new chunks
- * before it gives up.
- */
+/** How often a stuck download polls for new holders and new chunks before it gives up. */
 const MAX_SEARCH_ATTEMPTS = 20;
 const SEARCH_INTERVAL_MS = 500;
 
@@ -77,16 +68,11 @@ export class Swarm {
   #manifest: Manifest | undefined;
   #search: Promise<void> | undefined;
   #ended = false;
-  /**
-   * Whether the last search for more source peers found none. Sending a request clears the flag.
-   */
+  /** Whether the last search found no more holders. Sending a request clears the flag. */
   #searchFailed = false;
   /** Whether a request has been sent since the last search for holders began. */
   #requestedSinceSearch = false;
-  /**
-   * The most recent error that cost the download a source: either a holder was dropped, or a search
-   * for more holders failed.
-   */
+  /** The error of the most recently dropped holder or failed search for holders. */
   lastLoss: unknown;
   /** The IDs of all holders that have ever been part of this swarm. */
   readonly seen: Set<string> = new Set();
@@ -121,10 +107,7 @@ export class Swarm {
     return this.#rarity.lacking;
   }
 
-  /**
-   * Whether requests to any source peer are temporarily paused because that peer reported being
-   * busy.
-   */
+  /** Whether requests to any holder are paused because it reported being busy. */
   get hasBackoff(): boolean {
     for (const member of this.#members.values()) if (member.backoffTimer !== undefined) return true;
     return false;
@@ -166,7 +149,6 @@ export class Swarm {
     return known === undefined;
   }
 
-  /** Sets a holder's chunk size from the manifest, and asks the holder which chunks it has. */
   #initializeMember(member: SwarmMember): void {
     member.chunkSize = this.#manifest!.chunkSize;
     void this.#fetchChunkList(member);
@@ -178,10 +160,7 @@ export class Swarm {
     return undefined;
   }
 
-  /**
-   * Records that a chunk request was sent. The download is then no longer stuck, so a running
-   * search for more source peers ends.
-   */
+  /** The download is no longer stuck, so a running search for more holders ends. */
   recordRequest(): void {
     this.#searchFailed = false;
     this.#requestedSinceSearch = true;
@@ -194,10 +173,7 @@ export class Swarm {
     }
   }
 
-  /**
-   * Fetches the chunk list of `member`. Returns whether the holder has gained chunks. Never
-   * rejects.
-   */
+  /** Returns whether the holder has gained chunks. Never rejects. */
   async #fetchChunkList(member: SwarmMember): Promise<boolean> {
     const { askHave, clock } = this.#options;
     const manifest = this.#manifest;
@@ -266,10 +242,7 @@ export class Swarm {
     }
   }
 
-  /**
-   * Adds the given peers as holders, and refreshes the chunk lists of all holders. Returns whether
-   * a holder was added or has gained chunks.
-   */
+  /** Also refreshes all chunk lists. Returns whether a holder was added or has gained chunks. */
   async #findNewSources(holderIds: readonly string[]): Promise<boolean> {
     let added = false;
     for (const id of holderIds) {
@@ -282,10 +255,7 @@ export class Swarm {
     return added || grown.includes(true);
   }
 
-  /**
-   * Returns the timeout for a chunk request to a holder, in milliseconds, based on its response
-   * time.
-   */
+  /** The timeout depends on the holder's response time. */
   chunkTimeoutMs({ msPerChunk }: SwarmMember): number {
     const { firstMs, factor, minMs, maxMs } = this.#stall;
     if (msPerChunk === undefined) return firstMs;
@@ -293,8 +263,7 @@ export class Swarm {
   }
 
   /**
-   * Asks a slow `member` whether this download's requests are waiting in its upload queue. Returns
-   * false on any error.
+   * Asks whether this download's requests are in the upload queue. Returns `false` on any error.
    */
   async isQueuedAt(member: SwarmMember): Promise<boolean> {
     const { askQueued, clock } = this.#options;
@@ -311,10 +280,7 @@ export class Swarm {
     return this.#stall.firstMs;
   }
 
-  /**
-   * Records that a holder delivered a valid chunk of `bytes` bytes in `ms` milliseconds, and resets
-   * its failure count.
-   */
+  /** Also resets the holder's failure count. */
   recordSuccess(member: SwarmMember, bytes: number, ms: number): void {
     member.recordChunk(bytes, ms);
     this.#losses.delete(member.id);
@@ -359,10 +325,7 @@ export class Swarm {
     }, ms);
   }
 
-  /**
-   * Removes a failed holder and aborts its requests. The holder may be added again after a delay,
-   * unless it is `banned`.
-   */
+  /** The holder may be added again after a delay, unless it is `banned`. */
   #dropHolder(member: SwarmMember, why: unknown, banned: boolean): void {
     this.#members.delete(member.id);
     this.#rarity.forget(member.lacks);
@@ -398,19 +361,12 @@ export class SwarmMember implements HolderView {
   readonly rate: RateMeter;
   inFlight = 0;
   bytes = 0;
-  /**
-   * The backoff timer, set while the holder receives no requests because it reported being busy.
-   */
+  /** Set while the holder receives no requests because it reported being busy. */
   backoffTimer: Disposable | undefined;
   busy = 0;
-  /** Whether the holder has sent its chunk list. */
   hasChunkList = false;
-  /**
-   * The number of requests that the holder has denied with the error `no_chunk` (it lacks the
-   * chunk) since it last delivered a chunk.
-   */
+  /** The number of `no_chunk` replies since the holder last delivered a chunk. */
   denied = 0;
-  /** Whether a request for the holder's chunk list is in progress. */
   isFetchingChunkList = false;
   /** The holder's smoothed response time for a chunk, or undefined before its first chunk. */
   msPerChunk: number | undefined;
@@ -418,10 +374,7 @@ export class SwarmMember implements HolderView {
   chunkSize = 0;
   readonly #maxWindow: number;
   readonly #controller = new AbortController();
-  /**
-   * The callbacks to run when the holder is dropped. Every request adds one, and a set is much
-   * cheaper than listeners on an AbortSignal.
-   */
+  /** Every request adds a callback, and a set is much cheaper than listeners on an AbortSignal. */
   readonly #onEnd = new Set<(why: unknown) => void>();
 
   constructor(id: string, clock: Clock, maxWindow: number) {
@@ -441,9 +394,7 @@ export class SwarmMember implements HolderView {
     return this.#controller.signal;
   }
 
-  /**
-   * Updates the holder's statistics for a chunk that arrived `ms` milliseconds after its request.
-   */
+  /** `ms` is the time from the request to the chunk's arrival. */
   recordChunk(bytes: number, ms: number): void {
     this.bytes += bytes;
     this.rate.add(bytes);
@@ -452,17 +403,13 @@ export class SwarmMember implements HolderView {
     this.msPerChunk = this.msPerChunk === undefined ? ms : this.msPerChunk * 0.75 + ms * 0.25;
   }
 
-  /**
-   * Calls `fn` when the holder is dropped or the download ends. Dispose the result to unsubscribe.
-   */
+  /** Calls `fn` when the holder is dropped or the download ends, until the result is disposed. */
   onEnd(fn: (why: unknown) => void): Disposable {
     this.#onEnd.add(fn);
     return { [Symbol.dispose]: () => void this.#onEnd.delete(fn) };
   }
 
-  /**
-   * Aborts all open requests to this holder with the reason `why`, and cancels its backoff timer.
-   */
+  /** Aborts all open requests to this holder, and cancels its backoff timer. */
   end(why: unknown): void {
     this.backoffTimer?.[Symbol.dispose]();
     this.#controller.abort(why);
@@ -486,10 +433,7 @@ class ChunkRarity {
     this.#lacking = new Uint16Array(count);
   }
 
-  /**
-   * Replaces the contents of `lacks`, a holder's set of missing chunks, with the given chunk
-   * indexes, and updates the counts. Returns whether the holder has gained a chunk.
-   */
+  /** `lacks` is a holder's set of missing chunks. Returns whether the holder has gained a chunk. */
   replace(lacks: Set<number>, currentlyLacks: Iterable<number>): boolean {
     const before = new Set(lacks);
     this.forget(lacks);
@@ -498,9 +442,7 @@ class ChunkRarity {
     return false;
   }
 
-  /**
-   * Adds chunk `index` to a holder's set of missing chunks `lacks`, and updates that chunk's count.
-   */
+  /** `lacks` is a holder's set of missing chunks. */
   add(lacks: Set<number>, index: number): void {
     if (lacks.has(index)) return;
     lacks.add(index);
@@ -513,7 +455,6 @@ class ChunkRarity {
     lacks.clear();
   }
 
-  /** Adds `by` to the number of holders that lack chunk `index`. */
   #count(index: number, by: number): void {
     if (this.#lacking === undefined) return;
     this.#lacking[index]! += by;

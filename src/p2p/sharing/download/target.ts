@@ -11,11 +11,8 @@ import { joinName, numberedName, parentFoldersOf } from "../safe_name.ts";
 /** The maximum number of names that are tried for one file: `name`, `name (2)` and so on. */
 const MAX_NUMBERED_NAMES = 1_000;
 
-/** The location at which a download is saved. */
 export interface DownloadTarget {
-  /**
-   * The relative name: the requested name, or a numbered name such as `name (2)` if that is taken.
-   */
+  /** The requested relative name, or a numbered name such as `name (2)` if that is taken. */
   readonly name: string;
   /** The absolute path of the target. */
   readonly path: string;
@@ -103,11 +100,7 @@ export function folderOf(root: string, name: string): string {
   return end < 0 ? root : joinName(root, name.slice(0, end));
 }
 
-/**
- * Checks that each existing parent of `name` is a real folder.
- *
- * @throws ExistsError if a parent is a file or a symlink
- */
+/** @throws ExistsError if an existing parent of `name` is a file or a symlink */
 export async function checkParentFolders(disk: Disk, root: string, name: string): Promise<void> {
   for (const folder of parentFoldersOf(name)) {
     if (!await hasFolder(disk, root, folder, name)) return;
@@ -131,10 +124,7 @@ async function hasFolder(
   throw new ExistsError(name, `"${folder}" exists and is a ${stat.kind}, not a folder`);
 }
 
-/**
- * Hashes the file at `path`, and returns whether it has exactly the content that `manifest`
- * describes.
- */
+/** Hashes the file to compare it with `manifest`. */
 async function hasContent(
   ports: HashingPorts,
   path: string,

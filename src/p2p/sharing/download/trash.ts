@@ -13,30 +13,19 @@ import { TimeSlicer } from "../time_slicer.ts";
 
 const RETENTION_DAYS = 30;
 
-/**
- * The maximum number of versions of one name that the trash keeps per day. It keeps the day's first
- * version and the latest ones.
- */
+/** The trash keeps the day's first version of a name, and the latest ones. */
 const MAX_VERSIONS_PER_DAY = 10;
 
 /** The maximum total size of the trash, on a disk with plenty of space. */
 const MAX_TOTAL_BYTES = 20 * 2 ** 30;
 
-/**
- * The trash may use at most this fraction of the disk space that would be free if it were empty.
- */
+/** The trash may use this fraction of the disk space that would be free if it were empty. */
 const MAX_DISK_FRACTION = 1 / 4;
 
-/**
- * A purge shrinks the trash to this fraction of its size limit, so that the next trashed file does
- * not trigger another purge.
- */
+/** A purge goes below the size limit, so that the next trashed file does not trigger another. */
 const PURGE_TARGET_FRACTION = 0.9;
 
-/**
- * Extra bytes to free in addition to a download's size. They leave room for the download's journal
- * and for the file index.
- */
+/** Freed in addition to a download's size, for its journal and for the file index. */
 const SPARE_BYTES = 2 ** 16;
 
 /** The name of a day's folder, such as `2026-03-14` or `2026-03-14 (2)`. */
@@ -71,9 +60,7 @@ export class Trash {
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #onPurge: (purge: TrashPurge) => void;
-  /**
-   * Serializes operations, so that a purge cannot remove a folder into which a file is being moved.
-   */
+  /** Keeps a purge from removing a folder into which a file is being moved. */
   readonly #lock = new Semaphore(1);
   /** The day, counted from the Unix epoch, on which expired files were last removed. */
   #expiredOn: number | undefined;
@@ -134,10 +121,7 @@ export class Trash {
     }
   }
 
-  /**
-   * Frees a slot when the trash has too many versions of one file for the day. Keeps the day's
-   * first version, deletes the second, and moves each later version down by one.
-   */
+  /** Frees a slot by deleting the day's second version, and moving each later one down by one. */
   async #dropSecondVersion(pathOf: (version: number) => string): Promise<void> {
     const disk = this.#disk;
     const paths: string[] = [];
@@ -187,7 +171,7 @@ export class Trash {
     await this.#prune(root, path);
   }
 
-  /** Removes the empty parent folders of `path` inside the trash. The caller must hold the lock. */
+  /** The caller must hold the lock. */
   async #prune(root: string, path: string): Promise<void> {
     const top = pathBelow(root, TRASH_FOLDER);
     for (let { folder } = splitPath(path); folder.length > top.length;) {
@@ -196,10 +180,7 @@ export class Trash {
     }
   }
 
-  /**
-   * Deletes trashed files, oldest first, until `wanted` bytes are freed, and reports the purge.
-   * Returns whether any file was deleted.
-   */
+  /** Stops when `wanted` bytes are freed, and returns whether any file was deleted. */
   async #purge(
     root: string,
     oldestFirst: readonly TrashedFile[],
@@ -248,7 +229,6 @@ export class Trash {
     );
   }
 
-  /** Returns the path and date of each daily subfolder of the trash. */
   async #listDays(root: string): Promise<{ path: string; day: string }[]> {
     const top = pathBelow(root, TRASH_FOLDER);
     return (await this.#disk.list(top).catch(ignoreDiskError) ?? []).flatMap(({ name, kind }) => {
@@ -257,10 +237,7 @@ export class Trash {
     });
   }
 
-  /**
-   * Removes the folders of days that are past the retention period. Does nothing if it already ran
-   * today.
-   */
+  /** Removes the days that are past the retention period. Runs at most once a day. */
   async #expire(root: string): Promise<void> {
     const now = this.#clock.wall();
     const today = Math.floor(now / DAY_MS);
@@ -287,9 +264,7 @@ function totalSize(files: readonly TrashedFile[]): number {
   return files.reduce((sum, { size }) => sum + size, 0);
 }
 
-/**
- * The cached date formatter. It is created on first use, because that takes several milliseconds.
- */
+/** Created on first use, because that takes several milliseconds. */
 let calendar: Intl.DateTimeFormat | undefined;
 
 /** Formats a time in milliseconds since the Unix epoch as a UTC date, such as `2026-03-14`. */

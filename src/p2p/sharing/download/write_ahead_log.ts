@@ -8,13 +8,9 @@ import { joinName } from "../safe_name.ts";
 import { encodeLogRecord } from "./log_record.ts";
 import type { SmallFile } from "./save_small.ts";
 
-/** The maximum size of a write-ahead log. */
 export const MAX_LOG_BYTES: number = 64 * 2 ** 20;
 
-/**
- * The minimum number of files for which the write-ahead log is used. With fewer files, syncing each
- * file is just as fast.
- */
+/** With fewer files, syncing each file is just as fast. */
 export const MIN_LOGGED_FILES = 33;
 
 /** The maximum fraction of the free disk space that a write-ahead log may use. */
@@ -49,14 +45,10 @@ interface OpenLog {
 export class WriteAheadLog {
   readonly #ports: HashingPorts;
   #log: OpenLog | undefined;
-  /**
-   * The chain of appends. They must not overlap, because any record after an incomplete one is
-   * lost.
-   */
+  /** The chain of appends, which must not overlap: any record after an incomplete one is lost. */
   #last: Promise<unknown> = Promise.resolve();
   /**
-   * One promise for each caller that is still saving logged files. A checkpoint waits for all of
-   * them before it removes the log.
+   * One promise for each caller that is still saving logged files. A checkpoint awaits them all.
    */
   readonly #holds = new Set<Promise<void>>();
 
@@ -103,10 +95,7 @@ export class WriteAheadLog {
     return appended;
   }
 
-  /**
-   * Writes one record with `files` to the log and syncs it, creating the log if necessary. Returns
-   * `false` if the log is full or unavailable.
-   */
+  /** Returns `false` if the log is full or unavailable. */
   async #appendRecord(root: string, files: readonly SmallFile[]): Promise<boolean> {
     const log = this.#log ??= await this.#createLog(root);
     if (log === undefined || log.isBlocked || log.isCheckpointing || log.root !== root) {
@@ -127,10 +116,7 @@ export class WriteAheadLog {
     return true;
   }
 
-  /**
-   * Creates a log file and syncs its folder. Returns undefined if the disk has too little free
-   * space.
-   */
+  /** Returns `undefined` if the disk has too little free space. */
   async #createLog(root: string): Promise<OpenLog | undefined> {
     const { disk } = this.#ports;
     if (await disk.freeSpace(root) * MAX_FREE_SPACE_FRACTION < MAX_LOG_BYTES) return undefined;
@@ -237,10 +223,7 @@ export async function syncFile(disk: Disk, path: string): Promise<void> {
   }
 }
 
-/**
- * Returns whether the file's modification time equals `expected` within 1 ms. This is usually false on
- * disks that round timestamps to seconds.
- */
+/** Allows a difference of 1 ms. Usually `false` on disks that round timestamps to seconds. */
 export function hasModificationTime(
   { mtime }: Pick<FileStat, "mtime">,
   expected: number | undefined,
