@@ -33,10 +33,6 @@ export function resolveObserve(observe: SystemOptions["observe"]): ObserveSettin
   );
 }
 
-/**
- * Returns whether the `TROUPE_OBSERVE` environment variable is enabled, and throws if its value is
- * invalid.
- */
 function readEnvironment(): boolean {
   const value = process.env["TROUPE_OBSERVE"] ?? "";
   if (value === "1" || value === "true") return true;
@@ -44,10 +40,7 @@ function readEnvironment(): boolean {
   throw new InvalidOptionError("TROUPE_OBSERVE", value, "1 or 0");
 }
 
-/**
- * Loads the control socket server. The server is imported by URL, so that programs without the
- * `observe` option neither load nor bundle it.
- */
+/** Imports the server by URL, so that programs without `observe` neither load nor bundle it. */
 export async function loadObserver(): Promise<StartObserved> {
   const url = moduleUrl("../control/system_server.ts", import.meta.url);
   const server = await importModule(url.href).catch((error) => {

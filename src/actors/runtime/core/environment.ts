@@ -1,7 +1,6 @@
 // Fails early with a helpful message if Deno denies access to environment variables. Otherwise, a
 // dependency that reads them would fail with an obscure stack trace.
 
-/** The part of the `Deno` global that is used to test for the environment permission. */
 interface WithDeno {
   readonly Deno?: { readonly env: { toObject(): unknown } };
 }

@@ -54,12 +54,7 @@ export class GracefulStop {
     this.#inOrderEnd = now + timeout * ORDERED_STOP_FRACTION;
   }
 
-  /**
-   * Waits until `work` settles, but no longer than the rest of the shutdown timeout.
-   *
-   * @param minWaitMs the minimum time in milliseconds that `work` is given, even if the shutdown
-   * timeout expires sooner
-   */
+  /** Waits for `work` until the shutdown times out, but gives it at least `minWaitMs`. */
   async wait(work: Promise<unknown>, minWaitMs: number = 0): Promise<void> {
     const ms = Math.max(minWaitMs, this.#deadline - this.#clock.now());
     await (ms === Infinity ? work : settledWithin(this.#clock, work, ms));
@@ -133,10 +128,7 @@ export class GracefulStop {
     if (!this.#over) await this.#node.termination.stop(top.id, { timeout: Infinity });
   }
 
-  /**
-   * Stops the actor `id` gracefully, and waits for its exit. The actor gets a limited time to
-   * handle the one-way messages that are still in its mailbox.
-   */
+  /** The actor gets a limited time to handle the tells that are still in its mailbox. */
   async #stop(id: ActorId): Promise<void> {
     if (this.#over) return;
     const stop = (drain?: "tells"): Promise<unknown> =>
@@ -147,9 +139,8 @@ export class GracefulStop {
   }
 
   /**
-   * Waits for `work`, which needs a response from the thread `node`. Late in the shutdown (after
-   * the fraction {@linkcode ORDERED_STOP_FRACTION} of its timeout), unresponsive threads are
-   * skipped. If this thread is skipped, the method stops waiting and returns `undefined`.
+   * Waits for `work`, which needs the thread `node`. After {@linkcode ORDERED_STOP_FRACTION} of the
+   * timeout, stops waiting for an unresponsive thread and returns `undefined`.
    */
   async #unlessSkipped<T>(node: NodeId, work: Promise<T>): Promise<T | undefined> {
     if (node === this.#node.id || this.#inOrderEnd === Infinity) return await work;
@@ -186,11 +177,7 @@ export class GracefulStop {
     }
   }
 
-  /**
-   * Returns the main thread's actors and the actors of other threads (`remote`) in one list, oldest
-   * first. Leaves out each thread's kernel, the built-in actor that handles requests such as
-   * spawns.
-   */
+  /** Merges the main thread's actors with `remote`, and leaves out each thread's kernel. */
   #oldestFirst(remote: readonly ActorInfo[]): readonly LiveActor[] {
     const now = this.#clock.now();
     const local = this.#node.cells.filter(({ state }) => state !== "dead")
@@ -200,10 +187,7 @@ export class GracefulStop {
       .sort((a, b) => b.ageMs - a.ageMs);
   }
 
-  /**
-   * Returns the actors on the thread `node`, or an empty array if the thread exits before it
-   * replies.
-   */
+  /** Returns an empty array if the thread exits before it replies. */
   async #listActorsOn(node: NodeId): Promise<readonly ActorInfo[]> {
     const reply = this.#manager.kernel(node).with({ timeout: Infinity }).ask.inspect();
     return await reply.then(({ info }) => info.actors, () => []);

@@ -5,13 +5,9 @@ import { type ActorDefinition, isDefinition, type ModuleSource, type Protocol } 
 import { checkSyntax, RUNTIME } from "./platform.ts";
 import { isError, isErrorOf } from "../../util/is_error.ts";
 
-/** The exports of a module, by name. */
 export type ModuleExports = Readonly<Record<string, unknown>>;
 
-/**
- * Imports the user module at `url`. Rejects with the error that the module threw, or with a load
- * error that includes the location of any syntax error.
- */
+/** Rejects with the module's own error, or with a load error that locates any syntax error. */
 export async function importModule(url: string): Promise<ModuleExports> {
   try {
     return await import(url);
@@ -23,10 +19,7 @@ export async function importModule(url: string): Promise<ModuleExports> {
 /** The total time allowed for locating a syntax error with `node --check`. */
 const SYNTAX_CHECK_TIMEOUT_MS = 5_000;
 
-/**
- * Returns a more helpful error for a failed import of `url`, or `error` itself if there is nothing
- * to add.
- */
+/** Returns a more helpful error, or `error` itself if there is nothing to add. */
 async function explainLoadError(url: string, error: unknown): Promise<unknown> {
   if (RUNTIME === "deno" || !isError(error)) return error;
   const { code } = error as { readonly code?: unknown };
@@ -44,10 +37,7 @@ async function explainLoadError(url: string, error: unknown): Promise<unknown> {
   return new SyntaxError(`${error.message} at ${location}`, { cause: error });
 }
 
-/**
- * Returns whether a `SyntaxError` came from the module loader, rather than from running code such
- * as `JSON.parse`.
- */
+/** Distinguishes the module loader from running code that throws, such as `JSON.parse`. */
 function isLoaderError({ stack = "" }: Error): boolean {
   const first = stack.split("\n").find((line) => line.startsWith("    at "));
   return first === undefined || first.includes("node:internal/");
@@ -86,19 +76,12 @@ async function locateSyntaxError(url: string, { message }: Error): Promise<strin
 /** Definitions that are already loaded and need no import, by module URL. */
 const preloadedDefinitions = new Map<string, ActorDefinition<never, Protocol>>();
 
-/**
- * Remembers that `definition` is the default export of the module at `url`. That actor can then be
- * spawned without importing the module.
- */
+/** Records the default export of `url`, so that it can be spawned without an import. */
 export function preloadDefinition(url: string, definition: ActorDefinition<never, Protocol>): void {
   preloadedDefinitions.set(url, definition);
 }
 
-/**
- * Imports the module and returns the actor definition that it exports.
- *
- * @throws TypeError if the export is missing or is not an actor definition
- */
+/** @throws TypeError if the export is missing or is not an actor definition */
 export async function loadDefinition(
   source: ModuleSource,
   load: (url: string) => Promise<ModuleExports> = importModule,
@@ -113,10 +96,7 @@ export async function loadDefinition(
   return definition;
 }
 
-/**
- * Returns the error message for a module export that is missing or is not a usable actor
- * definition, including advice on how to fix it. `found` is the value of that export.
- */
+/** @param found the value of the export */
 function explainBadExport(
   { url, export: name }: ModuleSource,
   module: ModuleExports,
@@ -136,10 +116,7 @@ function explainBadExport(
     "Export the result of actor(), and pass the name of that export to fromModule(url, name)";
 }
 
-/**
- * Returns the export `name` of a module. For a module compiled to CommonJS, the export is a
- * property of the default export.
- */
+/** For a module compiled to CommonJS, the export is a property of the default export. */
 function exportOf(module: ModuleExports, name: string): unknown {
   const found = module[name];
   if (isDefinition(found)) return found;

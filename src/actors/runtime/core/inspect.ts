@@ -12,7 +12,6 @@ import { reportThread } from "./thread_report.ts";
 import type { Measurements } from "./usage.ts";
 import type { ActorInfo, NodeInfo, ThreadReport } from "./wire.ts";
 
-/** How long `inspect()` waits for a reply from a worker thread. */
 const NODE_TIMEOUT_MS = 1_000;
 
 /** An actor and its descendants, as returned by `system.inspect()`. */
@@ -193,10 +192,6 @@ export class Inspector {
     return [...actors.values()];
   }
 
-  /**
-   * Describes the main thread, the worker threads, and the terminated threads that are still
-   * running.
-   */
   #threads(): ThreadInfo[] {
     const { threads, zombies, liveness } = this.#manager;
     const now = this.#node.host.clock.now();
@@ -243,20 +238,13 @@ export class Inspector {
   }
 }
 
-/**
- * Returns the method that `thread` is running and its elapsed time, as recorded in the thread's
- * heartbeat.
- */
 function currentWorkOf(thread: OwnedThread, now: number): ThreadInfo["current"] {
   const { current } = thread.heartbeat;
   return current &&
     { actor: current.actor, method: current.method, sinceMs: Math.max(0, now - current.since) };
 }
 
-/**
- * Returns placeholder state for an actor whose real state is unknown, because its thread has not
- * answered any `system.inspect()` call since the actor started.
- */
+/** Stands in for an actor whose thread has not answered `inspect()` since the actor started. */
 function placeholderInfo(id: ActorId, hosted: HostedActor, ageMs: number): ActorInfo {
   return {
     id,
@@ -273,12 +261,7 @@ function placeholderInfo(id: ActorId, hosted: HostedActor, ageMs: number): Actor
   };
 }
 
-/**
- * Arranges actors by parent, oldest first, and adds their restart counts.
- *
- * @param respondingThreads the threads that responded to the inspection. Actors on any other thread are
- * marked as stale.
- */
+/** Arranges actors by parent, oldest first. Actors outside `respondingThreads` are stale. */
 function buildActorTree(
   actors: readonly ActorInfo[],
   supervisors: ThreadReport["supervisors"],

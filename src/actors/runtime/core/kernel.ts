@@ -29,10 +29,7 @@ import type { KernelProtocol, MainKernelProtocol, SpawnRequest } from "./wire.ts
 /** The node ID of the main thread. */
 export const MAIN = "main" as NodeId;
 
-/**
- * The settings of an `ActorNode` (the actor runtime of one thread) that differ between the main
- * thread, worker threads and simulated threads.
- */
+/** The settings that differ between the main thread, worker threads and simulated threads. */
 interface NodeDependencies extends Pick<RegistryLink, "announce" | "ensureStarted"> {
   readonly contexts: AsyncContexts | undefined;
   /**
@@ -46,9 +43,8 @@ interface NodeDependencies extends Pick<RegistryLink, "announce" | "ensureStarte
 }
 
 /**
- * Creates the actor runtime (`node`) and the name registry client (`names`) of the thread `id`.
- * Also returns `kernel`, the common methods of the built-in actor that serves requests from other
- * threads. The caller must add its own methods to `kernel` and then install that actor.
+ * Returns a thread's runtime, its registry client and the methods that all kernels share. The
+ * caller must add its own methods to `kernel` and then install that actor.
  */
 export function wireNode(
   id: NodeId,
@@ -72,22 +68,14 @@ export function wireNode(
   return { node, names, kernel: kernelMethods(node, host, names) };
 }
 
-/**
- * Returns a ref to the main thread's kernel, the built-in actor that handles requests such as
- * starting an actor on a new thread. Calls through this ref have no timeout, because starting an
- * actor is already limited by `startTimeout`.
- */
+/** Calls through this ref have no timeout, because `startTimeout` already limits a spawn. */
 export function mainKernel(node: ActorNode): ActorRef<MainKernelProtocol> {
   return makeRef<MainKernelProtocol>(node.outside, kernelId(MAIN), "main").with({
     timeout: Infinity,
   });
 }
 
-/**
- * Returns the methods that every thread offers to other threads through its built-in kernel actor,
- * such as `spawn` and `inspect`. As a side effect, gives the registry client `names` a function
- * that checks whether an actor is alive.
- */
+/** Returns the methods that all kernels share. Also lets `names` check whether actors are alive. */
 function kernelMethods(node: ActorNode, host: MainHost, names: RegistryClient): KernelProtocol {
   names.attach((id) => {
     if (nodeOf(id) !== node.id) return node.host.down(nodeOf(id)) === undefined;
@@ -121,20 +109,13 @@ function kernelMethods(node: ActorNode, host: MainHost, names: RegistryClient): 
   };
 }
 
-/**
- * Returns the abort signal of the request that this thread's built-in kernel actor is currently
- * handling. The signal aborts if the sender cancels that request.
- */
 export function callerSignal(node: ActorNode): LazyAbortSignal | undefined {
   return node.cell(kernelId(node.id))?.current?.life;
 }
 
 /**
- * Converts the arguments of a `spawn` call into a message that asks another thread to start the
- * actor.
- *
- * @throws InvalidOptionError if the actor definition is not from `fromModule()`, because functions
- * cannot be sent between threads
+ * @throws InvalidOptionError if the definition is not from `fromModule()`, because functions cannot
+ * be sent between threads
  */
 export function toSpawnRequest(
   { definition, args, options, parentLinks, sender }: RemoteSpawn,

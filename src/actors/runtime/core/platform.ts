@@ -52,19 +52,13 @@ export function randomSeed(): number {
   return cryptography().randomBytes(4).readUInt32BE();
 }
 
-/**
- * Calls `fn` on the next tick. If called from a microtask, `fn` runs after the microtask queue has
- * drained.
- */
+/** Calls `fn` on the next tick, which for a microtask is after the microtask queue has drained. */
 export function afterPromises(fn: () => void): void {
   if (IS_NEXT_TICK_FAKE) afterEvents(fn);
   else nextTick(fn);
 }
 
-/**
- * Calls `fn` in the next event loop iteration, after pending I/O callbacks have run. Fake timers do
- * not delay the call.
- */
+/** Calls `fn` after pending I/O callbacks have run. Fake timers do not delay the call. */
 export function afterEvents(fn: () => void): void {
   if (!IS_IMMEDIATE_FAKE) setImmediate(fn);
   // Fake timers do not replace this function.
@@ -82,22 +76,13 @@ export function inPassing(fn: () => void): void {
   setTimeout(fn, 1).unref();
 }
 
-/**
- * The async context in which this module was loaded. It carries no state of any request, so it
- * serves as the basis for empty contexts.
- */
+/** Carries no state of any request, so it serves as the basis for empty contexts. */
 const ROOT_CONTEXT = new AsyncResource("troupe");
 
-/**
- * Whether an enabled `AsyncLocalStorage` slows down every promise in its thread, as it does before
- * Node 24.
- */
+/** Before Node 24, an enabled `AsyncLocalStorage` slows down every promise in its thread. */
 const STORAGE_SLOWS_PROMISES = RUNTIME === "node" && parseInt(RUNTIME_VERSION) < 24;
 
-/**
- * On older Node versions, an enabled `AsyncLocalStorage` slows down every promise. The storage is
- * therefore disabled after it has been unused for this long.
- */
+/** A storage that slows down promises is disabled after it has been unused for this long. */
 const STORAGE_IDLE_MS = 100;
 
 let idleTimer: ReturnType<typeof setTimeout> | undefined;
@@ -122,7 +107,6 @@ export function asyncMarks<M>(): AsyncMarks<M> {
   return FRAMES.createMarks();
 }
 
-/** The event that Deno dispatches for an uncaught exception or an unhandled rejection. */
 interface StrayEvent extends Event {
   readonly reason?: unknown;
   readonly error?: unknown;
@@ -134,11 +118,7 @@ interface StrayEvent extends Event {
  * event from all other listeners.
  */
 interface StrayFilter {
-  /**
-   * Called for an uncaught exception or an unhandled rejection.
-   *
-   * @param promise the rejected promise, or `undefined` for an uncaught exception
-   */
+  /** @param promise the rejected promise, or `undefined` for an uncaught exception */
   stray(error: unknown, promise: unknown): boolean;
   /** Called when a handler is attached to a promise that was reported as an unhandled rejection. */
   handled(promise: unknown): boolean;
@@ -169,7 +149,6 @@ export function filterStrays(filter: StrayFilter): () => void {
   };
 }
 
-/** Applies `filter` to Deno's global events for uncaught errors and unhandled rejections. */
 function filterDenoEvents(filter: StrayFilter): void {
   const global = globalThis as unknown as EventTarget;
   for (const kind of ["unhandledrejection", "error"]) {
@@ -185,10 +164,7 @@ function filterDenoEvents(filter: StrayFilter): void {
   });
 }
 
-/**
- * Returns this thread's heap usage and limit in bytes. About four times faster than
- * `process.memoryUsage`, which also makes a system call.
- */
+/** In bytes. About four times faster than `process.memoryUsage`, which makes a system call. */
 export function heapState(): { readonly used: number; readonly limit: number } {
   // Bun has no fixed limit, and its `getHeapStatistics` walks the whole heap.
   if (IS_BUN) return { used: process.memoryUsage().heapUsed, limit: Infinity };
@@ -196,7 +172,6 @@ export function heapState(): { readonly used: number; readonly limit: number } {
   return { used, limit };
 }
 
-/** Returns the operating system's directory for temporary files. */
 export function temporaryFolder(): string {
   return tmpdir();
 }
@@ -206,23 +181,16 @@ export function errorText(error: unknown): string {
   return inspect(error);
 }
 
-/** Returns the `node:diagnostics_channel` channel with this name. */
 export function observersOf(name: string): Channel {
   return channel(name);
 }
 
-/**
- * Returns whether debug logging may be enabled, that is, whether the `DEBUG` environment variable
- * is set. Calling `enable()` in the `debug` package also sets that variable.
- */
+/** Whether debug logging may be enabled. `enable()` in the `debug` package also sets `DEBUG`. */
 export function tracesWanted(): boolean {
   return Boolean(process.env["DEBUG"]);
 }
 
-/**
- * Runs `node --check` on the module at the file URL `url`, for at most `timeout` milliseconds.
- * Returns the module's source and the checker's stderr. The module is not executed.
- */
+/** Runs `node --check`, which does not execute the module, for at most `timeout` milliseconds. */
 export async function checkSyntax(
   url: string,
   timeout: number,
@@ -243,10 +211,7 @@ export async function checkSyntax(
   });
 }
 
-/**
- * Returns SHA-256 functions from `node:crypto`, which use the CPU's SHA instructions and are faster
- * than WebAssembly.
- */
+/** `node:crypto` uses the CPU's SHA instructions, and is faster than WebAssembly. */
 export function platformHashing(): Hashing {
   return { sha256: () => new Sha256(), sha256Hex: (data) => cryptography().hash("sha256", data) };
 }

@@ -28,23 +28,14 @@ import {
 } from "../../supervision/mod.ts";
 import type { KernelProtocol } from "./wire.ts";
 
-/**
- * The number of registry restarts per minute that are allowed before the failure escalates to the
- * top supervisor.
- */
+/** After more restarts of the registry, the failure escalates to the top supervisor. */
 const MAX_RESTARTS_PER_MINUTE = 20;
 
-/**
- * The name registry has its own supervisor. `SUPERVISOR_ID` identifies that supervisor among the
- * children of the system's top supervisor, and `REGISTRY_ID` identifies the registry under its
- * supervisor.
- */
+/** The child IDs of the registry's own supervisor and of the registry under that supervisor. */
 const SUPERVISOR_ID = "names";
 const REGISTRY_ID = "registry";
 
-/** The parts of a system that {@linkcode RegistryControls} uses. */
 interface RegistryOwner {
-  /** The definition of the registry actor. */
   readonly definition: ActorDefinition<void, Protocol>;
   readonly registry: Registry;
   /** Returns the system's top supervisor. Called only after that supervisor has started. */
@@ -73,10 +64,7 @@ export class RegistryControls {
     });
   }
 
-  /**
-   * Returns the specification with which the system starts the supervisor of the name registry. If
-   * `onDemand` is set, that supervisor starts without the registry, which is added on first use.
-   */
+  /** With `onDemand`, the supervisor starts without the registry, which is added on first use. */
   supervisor(onDemand: boolean): AnyChildSpec {
     this.#onDemand = onDemand;
     const start = supervisor(
@@ -86,19 +74,13 @@ export class RegistryControls {
     return child({ id: SUPERVISOR_ID, start });
   }
 
-  /**
-   * Starts the name registry if it is configured to start on first use and has never been started.
-   * Has no effect if the registry is running, stopped or restarting.
-   */
+  /** Starts an on-demand registry once. Has no effect if it is running, stopped or restarting. */
   ensureStarted(): Promise<void> | undefined {
     if (!this.#onDemand) return undefined;
     return this.#starting ??= this.#startFirst().finally(() => (this.#starting = undefined));
   }
 
-  /**
-   * Asks the registry's supervisor to start the registry for the first time. Rejects only if the
-   * registry fails to start.
-   */
+  /** Rejects only if the registry fails to start. */
   async #startFirst(): Promise<void> {
     try {
       const names = await this.#findSupervisor();
@@ -142,11 +124,7 @@ export class RegistryControls {
     await this.#system.registry.lookup(REGISTRY_NAME);
   }
 
-  /**
-   * Returns the supervisor of the name registry, by searching the children of the system's top
-   * supervisor. It cannot be looked up by name, because it must be reachable while the registry is
-   * down.
-   */
+  /** The supervisor has no name, because it must be reachable while the registry is down. */
   async #findSupervisor(): Promise<ActorRef<SupervisorProtocol>> {
     const top = this.#system.root().as<SupervisorProtocol>();
     const children = await top.ask.whichChildren();
@@ -156,15 +134,11 @@ export class RegistryControls {
   }
 }
 
-/**
- * When a thread exits, the names of its actors are unregistered before the other threads are
- * notified. This is the longest time that the notification waits for the registry.
- */
+/** How long the notification of a thread's exit waits for the registry to free its names. */
 const FREE_NAMES_TIMEOUT_MS = 1_000;
 /** How long a new registry waits for each thread to report the names that its actors hold. */
 const RECLAIM_TIMEOUT_MS = 2_000;
 
-/** The parts of a thread manager that {@linkcode RegistryAnnouncer} uses. */
 export interface AnnouncerContext {
   readonly clock: Clock;
   readonly sender: Sender;
@@ -190,10 +164,7 @@ export class RegistryAnnouncer {
     return this.#id && nodeOf(this.#id);
   }
 
-  /**
-   * Announces the new registry `id` to all threads. The registry starts serving requests once the
-   * threads have reported their names.
-   */
+  /** The new registry starts serving requests once all threads have reported their names. */
   async announce(id: ActorId): Promise<void> {
     this.#id = id;
     await Promise.all(this.#system.nodes().map((node) => this.#introduce(node, id)));
@@ -228,10 +199,7 @@ export class RegistryAnnouncer {
     await settledWithin(this.#system.clock, freed, FREE_NAMES_TIMEOUT_MS);
   }
 
-  /**
-   * Sends the registry's ID to the thread `node`, and waits a limited time for that thread to
-   * register its names again.
-   */
+  /** Sends the registry's ID, and waits a limited time for `node` to register its names again. */
   async #introduce(node: NodeId, id: ActorId): Promise<void> {
     const kernel = this.#system.kernel(node);
     await kernel.with({ timeout: RECLAIM_TIMEOUT_MS }).ask.registryIs(id).catch(() => {

@@ -22,7 +22,6 @@ function locationOf(line: string): string | undefined {
   return frame?.[2] ?? frame?.[3];
 }
 
-/** Returns whether the location of a frame is in troupe's own code. */
 export function isOwnLocation(location: string): boolean {
   if (packageRoot === undefined) {
     const [here = ""] = listLocations(String(new Error().stack));
@@ -59,7 +58,6 @@ export function foldOwnFrames(text: string): string {
   });
 }
 
-/** Returns whether a location is neither in troupe nor in the platform. */
 export function isUserLocation(location: string): boolean {
   return !PLATFORM_LOCATION.test(location) && !isOwnLocation(location);
 }

@@ -3,7 +3,6 @@
 
 import { afterEvents, filterStrays } from "./platform.ts";
 
-/** The predicates passed to {@linkcode suppressUncaught}, in order. */
 const suppressionRules = new Set<(error: unknown) => boolean>();
 /**
  * Reinstalls the filter for uncaught errors if another package has replaced `process.emit`.
@@ -29,9 +28,7 @@ export function suppressUncaught(isExcused: (error: unknown) => boolean): () => 
 
 /** The number of pending {@linkcode betweenSteps} callbacks. */
 let pendingSteps = 0;
-/**
- * Promises that were rejected between simulation steps and are still unhandled, with their reasons.
- */
+/** Promises that were rejected between steps and are still unhandled, with their reasons. */
 const deferredRejections = new Map<unknown, unknown>();
 
 /**

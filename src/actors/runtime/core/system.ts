@@ -55,18 +55,13 @@ import type { KernelProtocol, MainKernelProtocol } from "./wire.ts";
 const SHUTDOWN_TIMEOUT_MS = 10_000;
 /** Raises that default in a system with very many actors. One save to a store takes 1 ms or more. */
 const SHUTDOWN_MS_PER_ACTOR = 5;
-/**
- * How long to delay a message such as "The supervisor restarts ...", so that the report of the
- * crash is printed first.
- */
+/** How long a restart message is delayed, so that the report of the crash is printed first. */
 const CRASH_REPORT_WAIT_MS = 500;
 
 /** Milliseconds after the shutdown timeout for which the system waits for killed threads to exit. */
 const THREAD_EXIT_GRACE_MS = 500;
 
-/**
- * An actor system whose threads, real or simulated, are provided by a {@linkcode SystemBackend}.
- */
+/** An actor system whose threads, real or simulated, come from a {@linkcode SystemBackend}. */
 export class HostedSystem implements ActorSystem {
   readonly seed: string;
   readonly registry: Registry;
@@ -80,10 +75,7 @@ export class HostedSystem implements ActorSystem {
   /** The running actors that were started with `system.spawn`, oldest first. */
   readonly #spawned = new Set<ActorId>();
   readonly #remote = new RemoteActors();
-  /**
-   * Whether the system shuts down when the user's root supervisor gives up (reaches its restart
-   * limit). If false, the system restarts that supervisor.
-   */
+  /** Whether the system shuts down when the user's root supervisor gives up, or restarts it. */
   readonly #endsWithRoot: boolean;
   readonly #reports: CrashReports | undefined;
   #root: AnyRef | undefined;
@@ -160,11 +152,7 @@ export class HostedSystem implements ActorSystem {
     });
   }
 
-  /**
-   * Returns the methods of the main thread's kernel, the built-in actor that serves requests from
-   * other threads. Adds the methods that manage worker threads to `common`, the methods that every
-   * thread's kernel has.
-   */
+  /** Adds the methods that manage worker threads to those that every thread's kernel has. */
   #kernel(common: KernelProtocol): MainKernelProtocol {
     const manager = this.#manager;
     return {
@@ -182,10 +170,7 @@ export class HostedSystem implements ActorSystem {
     };
   }
 
-  /**
-   * Starts the top supervisor, which starts the registry and then `root`. The system shuts down
-   * when that supervisor exits.
-   */
+  /** Starts the registry and then `root` under the top supervisor, whose exit ends the system. */
   async start(root: ActorDefinition<void, Protocol> | undefined): Promise<void> {
     const onDemand = root === undefined && this.#backend.registryOnDemand === true;
     const top = supervisor({ strategy: "rest_for_one", intensity: this.#endsWithRoot ? 0 : 1 }, [
@@ -353,10 +338,7 @@ export class HostedSystem implements ActorSystem {
     this.#listeners.clear();
   }
 
-  /**
-   * Returns the IDs of the running actors. Supervisors and the registry are left out, because they
-   * have no cleanup of their own.
-   */
+  /** Leaves out supervisors and the registry, because they have no cleanup of their own. */
   #workers(): ActorId[] {
     const local = this.#node.cells.filter(({ kind }) => kind === "worker").map(({ id }) => id);
     return [...local, ...this.#remote.workers];
@@ -366,10 +348,7 @@ export class HostedSystem implements ActorSystem {
     return this.shutdown();
   }
 
-  /**
-   * Updates the system's own records from an event, and then delivers the event to the debug log
-   * and the listeners.
-   */
+  /** Updates the system's own records before the debug log and the listeners see the event. */
   #emit(emitted: SystemEvent): void {
     const event = this.#remote.track(emitted);
     const { kind, actor } = event;
@@ -383,19 +362,12 @@ export class HostedSystem implements ActorSystem {
   }
 }
 
-/**
- * Returns whether the actor definition `root` may be a supervisor. A definition from `fromModule()`
- * counts, because its kind is unknown until the module is loaded.
- */
+/** A definition from `fromModule()` counts, because its kind is unknown until it is loaded. */
 function maySupervise(root: SystemOptions["root"]): boolean {
   return root?.kind === "supervisor" || root?.source !== undefined;
 }
 
-/**
- * Returns the error to print in the crash report of an exited thread. There is such an error in two
- * cases: the thread crashed while it had running actors, or the system terminated it for being
- * unresponsive. Otherwise returns `undefined`.
- */
+/** Undefined unless the thread crashed with running actors, or was killed as unresponsive. */
 function reportableCause(
   thread: OwnedThread,
   reason: ExitReason,

@@ -201,11 +201,7 @@ export interface ActorSystem extends AsyncDisposable {
 /** Named thread pools. `size` is the maximum number of threads in each pool. */
 export type Pools = Readonly<Record<string, { readonly size: number }>>;
 
-/**
- * Validates the `threads` option and returns the size of each pool, by name.
- *
- * @throws InvalidOptionError naming the pool and its size
- */
+/** @throws InvalidOptionError naming the pool and its size */
 export function poolSizes(pools: Pools = {}): ReadonlyMap<string, number> {
   const sizes = new Map<string, number>();
   for (const [name, pool] of Object.entries(pools)) {

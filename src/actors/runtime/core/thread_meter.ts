@@ -38,7 +38,6 @@ interface Group {
   spawnedBy: string | undefined;
 }
 
-/** The measurements of one running actor. */
 interface Account {
   readonly cell: ActorCell;
   readonly usage: Usage;

@@ -15,8 +15,6 @@ import { ThreadMeter } from "./thread_meter.ts";
 import type { ActorInfo, ThreadReport } from "./wire.ts";
 
 /**
- * Returns the state of this thread.
- *
  * @param searches if given, an observed thread adds its measurements, and lists only the notable
  * members of each group and the members that match a search
  */
@@ -55,7 +53,6 @@ function countUntimedAsks({ out }: ActorNode): Record<string, number> {
   return counts;
 }
 
-/** Returns the state of one local actor for `system.inspect()`. */
 function inspectCell(cell: ActorCell, node: ActorNode, now: number): ActorInfo {
   const { current, state, work, module } = cell;
   const pool = POOL_READERS.get(cell)?.();

@@ -30,7 +30,6 @@ export interface Usage {
   slowestMs: number;
 }
 
-/** Returns the usage of an actor that has done nothing. */
 export function emptyUsage(): Usage {
   return {
     handled: 0,
@@ -63,12 +62,10 @@ export function addUsage(sum: Usage, part: Readonly<Usage>): Usage {
   return sum;
 }
 
-/** Returns the number of messages that were dropped or rejected, or timed out. */
 export function countLosses({ dropped, rejected, timeouts }: Readonly<Usage>): number {
   return dropped + rejected + timeouts;
 }
 
-/** The measurements of one running actor. */
 export interface MeasuredActor {
   readonly id: ActorId;
   readonly usage: Usage;

@@ -34,7 +34,6 @@ export interface ThreadData {
   readonly lifeline?: MessagePort;
   /** The thread's injected faults. Absent if the thread does not support fault injection. */
   readonly faults?: FaultView;
-  /** Whether the thread measures its actors for the observer. */
   readonly isObserved: boolean;
 }
 
@@ -170,11 +169,7 @@ export interface ThreadReport {
 /** The methods that every thread's kernel actor offers to other threads. */
 export type KernelProtocol = RegistryListener & {
   spawn(request: SpawnRequest): Promise<ActorId>;
-  /**
-   * Gives the receiving thread a `port` for exchanging messages with the thread `node`. If that
-   * thread supports fault injection, `faultSlot` is the index of its entry in the shared fault
-   * memory.
-   */
+  /** @param faultSlot the index of `node` in the shared fault memory, if it supports faults */
   link(node: NodeId, port: unknown, faultSlot?: number): void;
   /** Signals that the faults that are injected into ("disturb") this thread have changed. */
   disturbed(): void;
@@ -194,15 +189,9 @@ export type MainKernelProtocol = KernelProtocol & {
   spawnElsewhere(request: SpawnRequest): Promise<ActorId>;
   kill(id: ActorId): void;
   announce(id: ActorId): void;
-  /**
-   * Starts the name registry if it is configured to start on first use and has never been started.
-   */
+  /** Starts the registry if it starts on first use and has never been started. */
   wantRegistry(): Promise<void> | undefined;
-  /**
-   * Reports an actor's exit.
-   *
-   * @param at the exit time, on the clock of the actor's thread
-   */
+  /** @param at the exit time, on the clock of the actor's thread */
   ended(id: ActorId, reason: ExitReason, at: number): void;
   event(event: SystemEvent): void;
   /** Emits a batch of events, in order. */

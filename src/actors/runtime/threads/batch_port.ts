@@ -17,13 +17,8 @@ type Listener = (event: { data: unknown }) => void;
  */
 type Deliver = (batch: PackedBatch) => Promise<PackedBatch>;
 
-/** The events of a {@linkcode BatchPort}. */
 interface BatchPortEvents {
-  /**
-   * Called for each batch from the other side.
-   *
-   * @param direct whether the other side posted `batch` with {@linkcode BatchPort.sendDirect}
-   */
+  /** @param direct whether the other side posted `batch` with {@linkcode BatchPort.sendDirect} */
   received(batch: PackedBatch, direct: boolean): void;
   /** The port has closed, and every batch from the other side has been received. */
   closed(): void;
@@ -33,10 +28,7 @@ interface BatchPortEvents {
   failed(batch: PackedBatch, transfer: Transfer, error: Error): void;
 }
 
-/**
- * A comlink call that has no messages to carry back still needs an empty return value (a
- * "receipt"). This many receipts are collected and then posted as one message.
- */
+/** A call with no messages to carry back returns an empty "receipt". Receipts are batched. */
 const RECEIPTS_PER_MESSAGE = 16;
 
 /**
@@ -64,20 +56,11 @@ export class BatchPort {
   readonly #remote: Comlink.Remote<Deliver>;
   #onCall: Listener | undefined;
   #onReturn: Listener | undefined;
-  /**
-   * Completes the latest comlink call from the other thread, with a batch of outgoing messages as
-   * the return value. `undefined` if no call is waiting.
-   */
+  /** Completes the other thread's latest call with a batch. `undefined` if no call is waiting. */
   #resolveCall: ((batch: PackedBatch) => void) | undefined;
-  /**
-   * An outgoing batch of messages that has been given to comlink as the return value of the other
-   * thread's call, but is not posted yet. Comlink posts it a few microtasks later.
-   */
+  /** A batch that comlink has been given as a return value, and posts a few microtasks later. */
   #returning: { readonly batch: PackedBatch; readonly transfer: Transfer } | undefined;
-  /**
-   * Return values of comlink calls that carry no messages and have not been posted yet. They are
-   * not urgent, because they only let the other thread free the promises of its calls.
-   */
+  /** Empty return values can wait, because they only let the other thread free its promises. */
   #receipts: unknown[] = [];
   /**
    * Whether comlink has received a return value from the other thread, but has not yet delivered
@@ -85,10 +68,7 @@ export class BatchPort {
    * messages must wait so that they stay in order.
    */
   #isDeliveringReturn = false;
-  /**
-   * Incoming messages that wait until comlink has delivered an earlier batch, so that batches stay
-   * in order.
-   */
+  /** Incoming messages wait here until comlink has delivered an earlier batch, to stay in order. */
   readonly #backlog = new LinkedQueue<unknown>();
   /** The time after which messages wait in the backlog, unless the event loop has turned. */
   #deliverUntil = 0;
@@ -144,10 +124,7 @@ export class BatchPort {
     if (!this.#released) this.#post(batch, batch, transfer);
   }
 
-  /**
-   * Sends any outgoing batch that comlink would otherwise post a few microtasks later as a return
-   * value. The batch is posted synchronously as a new call, and the return value is left empty.
-   */
+  /** Posts the batch in `#returning` synchronously as a new call, and empties the return value. */
   flush(): void {
     const returning = this.#returning;
     if (returning === undefined) return;
@@ -155,10 +132,7 @@ export class BatchPort {
     this.sendNow(returning.batch.splice(0), returning.transfer);
   }
 
-  /**
-   * Releases the comlink proxy for the other side. Until then, comlink's global registry prevents
-   * this object from being garbage collected.
-   */
+  /** Until this call, comlink's global registry keeps this object from being garbage collected. */
   release(): void {
     if (this.#released) return;
     this.#released = true;
@@ -211,10 +185,7 @@ export class BatchPort {
     }
   }
 
-  /**
-   * Dispatches an incoming message, or queues it if an earlier batch has not been delivered yet or
-   * the event loop must turn first.
-   */
+  /** Queues the message if an earlier batch is undelivered or the event loop must turn first. */
   #arrive(message: unknown): void {
     if (this.#isTurnOverdue()) return void this.#backlog.push(message);
     if (!this.#isDeliveringReturn && this.#backlog.size === 0) return this.#dispatch(message);
@@ -271,10 +242,7 @@ interface ComlinkMessage {
   readonly argumentList?: readonly unknown[];
 }
 
-/**
- * If `message` is a comlink call of the exposed function with a batch as its only argument, returns
- * that batch. Returns `undefined` for any other message.
- */
+/** Returns the batch only if `message` calls the exposed function with that single argument. */
 function argumentOf(message: unknown): PackedBatch | undefined {
   const { type, path, argumentList } = Object(message) as ComlinkMessage;
   const isCall = type === "APPLY" && Array.isArray(path) && path.length === 0 &&
@@ -282,25 +250,17 @@ function argumentOf(message: unknown): PackedBatch | undefined {
   return isCall ? resultOf(argumentList[0]) : undefined;
 }
 
-/**
- * If `message` is a comlink value of the type `RAW` that contains an array, returns that array as a
- * batch. Otherwise returns `undefined`.
- */
+/** Returns the batch only if `message` is a comlink value of the type `RAW` with an array. */
 function resultOf(message: unknown): PackedBatch | undefined {
   const { type, value } = Object(message) as ComlinkMessage;
   return type === "RAW" && Array.isArray(value) ? value : undefined;
 }
 
-/**
- * Returns whether `message` is a batch that was posted directly, without the comlink library. Such
- * a batch is an array that starts with a number. The only other arrays are lists of empty comlink
- * return values, which start with an object.
- */
+/** A direct batch starts with a number, whereas a list of receipts starts with an object. */
 function isDirect(message: unknown): message is PackedBatch {
   return Array.isArray(message) && typeof message[0] === "number";
 }
 
-/** Returns whether `message` is a comlink return value with an empty batch. */
 function isReceipt(message: unknown): boolean {
   return resultOf(message)?.length === 0;
 }
@@ -320,10 +280,6 @@ function parseMessage(message: unknown): unknown {
   }
 }
 
-/**
- * Creates a comlink endpoint that sends with `post` and passes comlink's message listener to
- * `listen`.
- */
 function endpoint(
   post: (message: unknown, transfer: Transfer) => void,
   listen: (listener: Listener) => void,

@@ -78,7 +78,6 @@ export function timeOriginError(): number {
   return measureWallClockOffset(clockStart, Date.now);
 }
 
-/** The precision of {@linkcode measureWallClockOffset}, in milliseconds. */
 const OFFSET_PRECISION_MS = 0.1;
 /** Ends the measurement if both clocks stand still, such as under fake timers. */
 const MAX_CLOCK_READINGS = 100_000;

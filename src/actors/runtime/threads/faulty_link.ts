@@ -9,10 +9,7 @@ import type { PackedBatch } from "./packing.ts";
 import { Packer, unpack } from "./packing.ts";
 import type { LinkFaults } from "../core/faults/fault_board.ts";
 
-/**
- * To reorder a message, the link doubles its normal delay and adds a random delay. This is the
- * maximum of that random delay.
- */
+/** A reordered message gets twice its normal delay, plus a random delay of up to this. */
 const MAX_REORDER_DELAY_MS = 10;
 
 /**
@@ -21,7 +18,6 @@ const MAX_REORDER_DELAY_MS = 10;
  */
 export type DropReason = "blocked" | "shut_out" | "lost";
 
-/** The parts of a link that {@linkcode FaultyLink} uses. */
 interface FaultyLinkEvents {
   /** Posts a batch to the port immediately. */
   post(batch: PackedBatch, transfer: TransferListItem[]): void;
@@ -30,10 +26,7 @@ interface FaultyLinkEvents {
   dropped(envelope: Envelope, why: DropReason): void;
 }
 
-/**
- * A delayed message with its transferred buffers. It is a clone, so later changes by the sender do
- * not affect it.
- */
+/** A clone with its transferred buffers, so that later changes by the sender do not affect it. */
 interface DelayedMessage {
   readonly packed: PackedBatch;
   readonly transfer: TransferListItem[];
@@ -54,10 +47,7 @@ export class FaultyLink {
   #inFlight: { readonly message: DelayedMessage; readonly due: number }[] = [];
   /** Outgoing messages that wait until the link is no longer blocked or held. */
   #heldOutgoing: DelayedMessage[] = [];
-  /**
-   * Incoming messages that arrived while the link was blocked and that must never be lost, such as
-   * exit signals. They are delivered when the link is unblocked.
-   */
+  /** Messages that must not be lost, such as exit signals, wait here during a block. */
   #heldIncoming: Envelope[] = [];
   #timer: Disposable | undefined;
   readonly #reorderTimers = new Set<Disposable>();
@@ -69,23 +59,16 @@ export class FaultyLink {
     this.#events = events;
   }
 
-  /**
-   * Whether an outgoing batch can bypass fault handling: the link has no faults and no delayed
-   * messages.
-   */
+  /** Whether an outgoing batch can bypass fault handling. */
   get clear(): boolean {
     return this.#faults.clear && this.#inFlight.length === 0 && this.#heldOutgoing.length === 0;
   }
 
-  /**
-   * Whether incoming messages can be delivered directly: the incoming direction is not blocked, and
-   * no earlier message is being held.
-   */
+  /** Whether incoming messages can bypass {@linkcode admit}. */
   get open(): boolean {
     return !this.#faults.incomingBlocked && this.#heldIncoming.length === 0;
   }
 
-  /** Splits an outgoing batch into its messages, and applies the link's faults to each message. */
   send(batch: PackedBatch, transfer: readonly TransferListItem[]): void {
     const { rule } = this.#faults;
     this.#unpark(rule);
@@ -113,10 +96,7 @@ export class FaultyLink {
     return [];
   }
 
-  /**
-   * Releases the held messages that the link's current faults allow. Call this after the faults
-   * change.
-   */
+  /** Releases the held messages that the link's new faults allow. */
   faultsChanged(): void {
     this.#unpark(this.#faults.rule);
     if (this.#heldIncoming.length > 0 && !this.#faults.incomingBlocked) {
@@ -134,11 +114,7 @@ export class FaultyLink {
     this.#heldIncoming = [];
   }
 
-  /**
-   * Clones a message and takes ownership of its transferred buffers, so that the message can be
-   * sent later. If the message cannot be cloned, reports it as undeliverable and returns
-   * `undefined`.
-   */
+  /** Takes over the transferred buffers. On failure, reports it and returns `undefined`. */
   #cloneMessage(
     envelope: Envelope,
     transfer: readonly TransferListItem[],
@@ -162,7 +138,6 @@ export class FaultyLink {
     for (const message of parked) this.#applyRule(message, rule);
   }
 
-  /** Holds, drops, duplicates, reorders or delays one outgoing message, as `rule` requires. */
   #applyRule(message: DelayedMessage, rule: LinkRule): void {
     const { envelope } = message;
     const reliable = isReliable(envelope);
@@ -184,12 +159,10 @@ export class FaultyLink {
     this.#deliverInOrder(message, this.#clock.now() + this.#travelTime(rule));
   }
 
-  /** Returns `true` with the given probability, from 0 to 1. */
   #chance(probability: number): boolean {
     return probability > 0 && this.#random.next() < probability;
   }
 
-  /** Returns the injected delay for one message in milliseconds, including random jitter. */
   #travelTime({ delay, jitter }: LinkRule): number {
     return jitter > 0 ? delay + jitter * this.#random.next() : delay;
   }
@@ -210,10 +183,7 @@ export class FaultyLink {
     this.#arm();
   }
 
-  /**
-   * Sets a timer that delivers the delayed in-order messages when they are due, unless that timer
-   * is already set.
-   */
+  /** Sets the timer for the next delayed in-order message, unless it is already set. */
   #arm(): void {
     const [next] = this.#inFlight;
     if (this.#timer !== undefined || next === undefined) return;
@@ -236,7 +206,6 @@ export class FaultyLink {
   }
 }
 
-/** Packs one envelope into a batch of its own. */
 function packedAlone(envelope: Envelope): PackedBatch {
   const packer = new Packer();
   packer.add(envelope);

@@ -32,10 +32,7 @@ import { type LinkFaultSettings, ThreadLink } from "./link.ts";
 import { yieldToOthers } from "./platform.ts";
 import { importInThread } from "./tsx.ts";
 
-/**
- * How long to wait for a dead thread's port to close before assuming that no more messages will
- * arrive.
- */
+/** How long to wait for a dead thread's port to close before assuming that no messages remain. */
 const CLOSE_GRACE_MS = 250;
 
 /**
@@ -71,13 +68,9 @@ export class ThreadHost implements MainHost {
   /** Callbacks that wait for this thread's injected faults to change. */
   readonly #faultWaiters: (() => void)[] = [];
   readonly #links = new Map<NodeId, ThreadLink>();
-  /**
-   * Outgoing messages that wait until a channel to their target thread is open, by target thread.
-   */
+  /** Outgoing messages that wait until a channel to their target thread is open. */
   readonly #queued = new Map<NodeId, { envelope: Envelope; transfer: readonly ArrayBuffer[] }[]>();
-  /**
-   * Callbacks to run once no outgoing message is waiting for a channel to another thread to open.
-   */
+  /** Callbacks to run once `#queued` is empty. */
   readonly #linkWaiters: (() => void)[] = [];
   readonly #down = new RecentExits<NodeId>();
   /** The exit reasons that other threads sent just before they exited. */
@@ -85,16 +78,9 @@ export class ThreadHost implements MainHost {
   /** For each dead thread, the callback that waits for its port to close. */
   readonly #portCloseWaiters = new Map<NodeId, () => void>();
   #node!: ActorNode;
-  /**
-   * The time at which the running actor method started or last flushed its outgoing messages.
-   * `Infinity` if no method is running.
-   */
+  /** When the running method started or last flushed its messages, or `Infinity` if none runs. */
   #unflushedSince = Infinity;
-  /**
-   * The number of sends that remain until the thread next checks whether the running method has run
-   * so long that its outgoing messages must be flushed. The next field is the current number of
-   * sends between two checks.
-   */
+  /** The number of sends until the next call of `#flushIfLongRunning`. */
   #sendsUntilCheck = 1;
   #sendsPerCheck = 1;
   #onSend: ((to: NodeId, envelope: Envelope) => void) | undefined;
@@ -124,10 +110,7 @@ export class ThreadHost implements MainHost {
     });
   }
 
-  /**
-   * Gives this object the thread's `ActorNode`, which runs the thread's actors. Must be called
-   * before any other method.
-   */
+  /** Must be called before any other method. */
   attach(node: ActorNode): void {
     this.#node = node;
   }
@@ -183,10 +166,7 @@ export class ThreadHost implements MainHost {
     return unrefTimeout(fn, ms);
   }
 
-  /**
-   * Flushes outgoing messages if the current method has been running for long, so that its progress
-   * messages do not wait until it finishes.
-   */
+  /** Keeps the progress messages of a long method from waiting until the method finishes. */
   #flushIfLongRunning(): void {
     const now = this.clock.now();
     const long = now - this.#unflushedSince >= this.turnMs;
@@ -197,10 +177,7 @@ export class ThreadHost implements MainHost {
     this.flush();
   }
 
-  /**
-   * Asks for a message channel to the thread `to` before any message needs it. Does nothing if the
-   * channel is open or already requested, or if that thread is dead.
-   */
+  /** Requests a channel before any message needs it, unless it exists or the thread is dead. */
   connectTo(to: NodeId): void {
     if (this.#links.has(to) || this.#down.has(to) || this.#queued.has(to)) return;
     this.#queued.set(to, []);
@@ -234,10 +211,7 @@ export class ThreadHost implements MainHost {
     this.#role.emit(event);
   }
 
-  /**
-   * Records that `actor` starts `method`, and then blocks this thread if a slow or pause fault is
-   * active.
-   */
+  /** Also blocks this thread if a slow or pause fault is active. */
   onWorkStarted(actor: ActorId, method: string, at: number): void {
     this.#unflushedSince = at;
     this.#sendsPerCheck = this.#sendsUntilCheck = 1;
@@ -245,7 +219,6 @@ export class ThreadHost implements MainHost {
     this.#faults?.blockIfFaulted(this.#condemned);
   }
 
-  /** Records that no method is running. */
   onWorkFinished(): void {
     this.#unflushedSince = Infinity;
     this.#heartbeat?.recordFinish();
@@ -261,10 +234,7 @@ export class ThreadHost implements MainHost {
     return this.#links.size;
   }
 
-  /**
-   * Adds a link to the thread `to` over `port`, and sends the envelopes that were waiting for it.
-   * `faultSlot` is that thread's index in the shared memory for injected faults, if it has one.
-   */
+  /** @param faultSlot the index of `to` in the shared fault memory, if it supports faults */
   link(to: NodeId, port: unknown, faultSlot?: number): void {
     const own = port as MessagePort;
     if (this.#links.has(to) || this.#down.has(to)) return own.close();
@@ -286,10 +256,7 @@ export class ThreadHost implements MainHost {
     this.#forgetQueue(to);
   }
 
-  /**
-   * Returns the fault settings for the link to the thread whose `FaultBoard` index is `faultSlot`.
-   * Returns `undefined` if either thread does not support faults.
-   */
+  /** Returns `undefined` if either thread does not support faults. */
   #linkFaultsFor(faultSlot: number | undefined): LinkFaultSettings | undefined {
     if (this.#faults === undefined || faultSlot === undefined) return undefined;
     const random = this.random.stream(`link to ${faultSlot}`);
@@ -306,9 +273,7 @@ export class ThreadHost implements MainHost {
     this.#node.base.event("link.dropped", undefined, data);
   }
 
-  /**
-   * Applies a change of this thread's injected faults to its links and its stalled disk operations.
-   */
+  /** Applies a change of this thread's faults to its links and its stalled disk operations. */
   disturbed(): void {
     for (const link of this.#links.values()) link.faultsChanged();
     for (const proceed of this.#faultWaiters.splice(0)) proceed();
@@ -326,10 +291,7 @@ export class ThreadHost implements MainHost {
     });
   }
 
-  /**
-   * Discards the messages that were waiting for a channel to the thread `node`. If no messages are
-   * waiting for any other thread either, resolves the pending {@linkcode whenLinked} calls.
-   */
+  /** Discards the messages for `node`. If no others wait, resolves {@linkcode whenLinked}. */
   #forgetQueue(node: NodeId): void {
     this.#queued.delete(node);
     if (this.#queued.size > 0) return;
@@ -341,19 +303,13 @@ export class ThreadHost implements MainHost {
     for (const link of this.#links.values()) link.flush();
   }
 
-  /**
-   * Reports an envelope that could not be cloned for sending, so that its request fails with
-   * `cause`.
-   */
+  /** Fails the request of an envelope that could not be cloned. */
   #undeliverable(to: NodeId, envelope: Envelope, cause: Error): void {
     if (envelope.kind === "reply") this.#node.out.undeliverableReply(to, envelope.id, cause);
     else this.#node.out.undeliverable(envelope, cause);
   }
 
-  /**
-   * Called when the port to the thread `node` closes. If an {@linkcode awaitLast} call is waiting
-   * for that, resumes it. Otherwise, marks the thread as dead and fails the pending requests to it.
-   */
+  /** Resumes a waiting `awaitLast`, or else marks the thread dead and fails its requests. */
   #closed(node: NodeId): void {
     this.#links.delete(node);
     const proceed = this.#portCloseWaiters.get(node);
@@ -370,7 +326,6 @@ export class ThreadHost implements MainHost {
     );
   }
 
-  /** Stores the exit reason that the thread `node` sent as its last message. */
   recordExitNotice(node: NodeId, reason: ExitReason): void {
     this.#exitNotices.set(node, reason);
   }
@@ -419,10 +374,7 @@ export class ThreadHost implements MainHost {
     });
   }
 
-  /**
-   * Sends this thread's exit reason and closes all links. Does not notify this thread's actors,
-   * because the thread is about to be terminated.
-   */
+  /** Does not notify this thread's actors, because the thread is about to be terminated. */
   abandon(): void {
     this.sendExitNotice();
     for (const link of this.#links.values()) link.abandon();

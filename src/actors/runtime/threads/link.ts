@@ -10,7 +10,6 @@ import { type DropReason, envelopeContains, FaultyLink } from "./faulty_link.ts"
 import { type PackedBatch, Packer, unpack } from "./packing.ts";
 import { atEndOfTurn } from "./platform.ts";
 
-/** The events of a link. */
 interface LinkEvents {
   /** Receives everything that the other side sent in one turn of its event loop. */
   received(batch: readonly Envelope[]): void;
@@ -24,7 +23,6 @@ interface LinkEvents {
   dropped(envelope: Envelope, why: DropReason): void;
 }
 
-/** The fault injection settings of a link. */
 export interface LinkFaultSettings {
   readonly faults: LinkFaults;
   readonly clock: Clock;
@@ -47,16 +45,9 @@ export class ThreadLink {
   /** Whether the queued envelopes are already scheduled to be sent during this event loop turn. */
   #scheduled = false;
   #closed = false;
-  /**
-   * Whether {@linkcode ThreadLink.sendNow} is trying to post a message and has not failed. If the
-   * message cannot be cloned, the error handler clears this flag, which is how `sendNow` detects
-   * the failure.
-   */
+  /** Set while `sendNow` posts. `#failed` clears it, which is how `sendNow` sees a failure. */
   #isTryingToSend = false;
-  /**
-   * The ID of the most recent request that was posted directly to the port, without the comlink RPC
-   * library. The reply to that request is posted directly too.
-   */
+  /** The ID of the latest request that bypassed comlink. Its reply is posted directly too. */
   #directAsk = 0;
 
   readonly #endOfTurn = (): void => {
@@ -85,7 +76,6 @@ export class ThreadLink {
     });
   }
 
-  /** Unpacks an incoming batch, applies any injected faults, and delivers the envelopes. */
   #receive(batch: PackedBatch, direct: boolean): void {
     let envelopes: readonly Envelope[];
     try {
@@ -116,7 +106,6 @@ export class ThreadLink {
     this.#port.unref();
   }
 
-  /** Applies a change to the link's injected faults. */
   faultsChanged(): void {
     this.#faultyLink?.faultsChanged();
   }
@@ -132,10 +121,7 @@ export class ThreadLink {
     atEndOfTurn(this.#endOfTurn);
   }
 
-  /**
-   * Returns whether `envelope` is the reply to a request that was posted directly to the port,
-   * without the comlink RPC library. Such a reply is posted directly too.
-   */
+  /** Returns whether `envelope` is the reply to a request that bypassed comlink. */
   #repliesDirectly(envelope: Envelope): boolean {
     return envelope.kind === "reply" && envelope.id === this.#directAsk;
   }
@@ -169,10 +155,7 @@ export class ThreadLink {
     return crossed;
   }
 
-  /**
-   * Sends the queued envelopes as one batch, through fault injection if a fault is active. With
-   * `now`, posts synchronously.
-   */
+  /** With `now`, posts synchronously unless a fault is active. */
   #sendQueued(now: boolean): void {
     if (this.#outbox.empty || this.#closed) return;
     const batch = this.#outbox.take();

@@ -97,10 +97,7 @@ export class Packer {
     return packed;
   }
 
-  /**
-   * Writes a `TARGET` entry with a request's receiver, method, metadata and callers, unless they
-   * match the previous request.
-   */
+  /** Writes a `TARGET` entry, unless its fields match those of the previous request. */
   #aim(
     { to, method, meta }: RequestEnvelope,
     chain: Target["chain"],
@@ -118,10 +115,6 @@ export class Packer {
     if (chain !== undefined) { for (const actor of chain) this.#packed.push(actor); }
   }
 
-  /**
-   * Appends a request's weight, its number of arguments, and its arguments to the batch. The weight
-   * is twice the flow control `cost`, plus 1 if the arguments need decoding (`coded`).
-   */
   #writeArguments({ args, cost, coded }: RequestEnvelope): void {
     const list = args as readonly unknown[];
     this.#packed.push(cost * 2 + (coded ? 1 : 0), list.length);
@@ -129,11 +122,7 @@ export class Packer {
   }
 }
 
-/**
- * Decodes a batch into its envelopes.
- *
- * @throws TypeError if `packed` is not a valid batch
- */
+/** @throws TypeError if `packed` is not a valid batch */
 export function unpack(packed: PackedBatch): Envelope[] {
   return new Unpacker(packed).envelopes();
 }
@@ -161,10 +150,6 @@ class Unpacker {
     return this.#packed[this.#at++];
   }
 
-  /**
-   * Reads a `TARGET` entry, which sets the receiver, method, metadata and callers of the following
-   * requests.
-   */
   #aim(): void {
     const [to, method] = [this.#next(), this.#next()];
     const meta = this.#next() ?? undefined;
@@ -230,7 +215,6 @@ class Unpacker {
     return this.#target;
   }
 
-  /** Reads a length-prefixed list. */
   #list(): unknown[] {
     const from = ++this.#at;
     this.#at += this.#packed[from - 1] as number;

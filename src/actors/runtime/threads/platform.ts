@@ -112,10 +112,7 @@ const THREADS_HAVE_PRIORITIES: boolean = RUNTIME === "node" && process.platform 
  */
 const BACKGROUND_NICE = 10;
 
-/**
- * Returns the operating system's ID of the calling thread, or 0 if {@linkcode lowerThreadPriority}
- * is not supported.
- */
+/** Returns 0 if {@linkcode lowerThreadPriority} is not supported. */
 export function currentOsThreadId(): number {
   if (!THREADS_HAVE_PRIORITIES) return 0;
   try {
@@ -126,10 +123,7 @@ export function currentOsThreadId(): number {
   }
 }
 
-/**
- * Permanently lowers the scheduling priority of this process's thread `tid`. Does nothing if `tid`
- * is 0.
- */
+/** The change is permanent. Does nothing if `tid` is 0. */
 export function lowerThreadPriority(tid: number): void {
   if (tid === 0) return;
   try {
@@ -173,7 +167,6 @@ export const yieldToOthers: (fn: () => void) => void = RUNTIME === "node" ? afte
   );
 };
 
-/** Returns a function that schedules callbacks by posting a message from this thread to itself. */
 function createSelfMessageScheduler(): (fn: () => void) => void {
   let waiting: (() => void)[] = [];
   let port: MessagePort | undefined;
@@ -205,7 +198,6 @@ function createSelfMessageScheduler(): (fn: () => void) => void {
 export const onPortMessage: (port: MessagePort, fn: (message: unknown) => void) => void =
   RUNTIME === "node" ? (port, fn) => void port.on("message", fn) : createDenoPortListener();
 
-/** Returns the Deno implementation of {@linkcode onPortMessage}. */
 function createDenoPortListener(): typeof onPortMessage {
   let finder: EventTarget | undefined;
   const find = (): EventTarget => {
@@ -287,10 +279,7 @@ declare const Deno: {
 /** How long to wait before checking whether a removed folder has been recreated. */
 const REPLACED_MS = 50;
 
-/**
- * Watches a folder tree on Deno. Resolves to true when `folder` is removed, and to false when
- * `signal` is aborted.
- */
+/** Resolves to true when `folder` is removed, and to false when `signal` is aborted. */
 async function watchOnDeno(
   folder: string,
   onChange: (changed?: string) => void,

@@ -8,10 +8,7 @@ import { Script } from "node:vm";
 import { parentPort, workerData } from "node:worker_threads";
 import type { ThreadStart } from "./thread_script.ts";
 
-/**
- * The delay between a thread's startup message and the creation of its code cache. By then, most
- * functions that the thread uses have been compiled.
- */
+/** By this time after startup, most functions that the thread uses have been compiled. */
 const CODE_CACHE_DELAY_MS = 200;
 
 /**

@@ -10,10 +10,7 @@ import { THREAD_ENTRY } from "./thread_entry.ts";
 import type { ThreadStart } from "./thread_script.ts";
 import { collectCodeCache, scriptOf } from "./thread_script.ts";
 
-/**
- * Some of troupe's built-in actors have their own entry point for a worker thread. This maps the
- * URL of such an actor's module to the URL of that entry point.
- */
+/** The thread entry points of the built-in actors that have their own, by module URL. */
 const DEDICATED_ENTRIES: ReadonlyMap<string | undefined, URL> = new Map([
   [
     moduleUrl("../../../../workers/peer.ts", import.meta.url).href,
@@ -24,15 +21,9 @@ const DEDICATED_ENTRIES: ReadonlyMap<string | undefined, URL> = new Map([
     moduleUrl("../../../../workers/registry_thread.ts", import.meta.url),
   ],
 ]);
-/**
- * The URL of a small worker entry point that loads the thread's real, bundled CommonJS script,
- * using the V8 code cache to skip compilation.
- */
+/** A small entry point that loads the thread's bundled CommonJS script with the V8 code cache. */
 const RUN_SCRIPT = moduleUrl("../../../../workers/compiled.cjs", import.meta.url);
-/**
- * Whether bundled entry scripts are used. They exist only in the compiled package, and only Node
- * runs them.
- */
+/** Bundled entry scripts exist only in the compiled package, and only Node runs them. */
 const USES_ENTRY_SCRIPTS = RUNTIME === "node" && THREAD_ENTRY.pathname.endsWith(".js");
 /**
  * The URL prefix of troupe's own actor modules, which are safe to preload. A user's module may have
@@ -40,16 +31,10 @@ const USES_ENTRY_SCRIPTS = RUNTIME === "node" && THREAD_ENTRY.pathname.endsWith(
  */
 const BUILT_IN_MODULES_URL = new URL(".", THREAD_ENTRY).href;
 
-/**
- * The maximum number of threads that are started in advance at once. More would only slow each
- * other down.
- */
+/** More threads that start at once would only slow each other down. */
 const MAX_PRESTARTED_THREADS = 2 * CORES;
 
-/**
- * The delay between a thread's exit and the start of a spare thread, so that the start does not
- * compete with the other threads' recovery.
- */
+/** A spare thread waits after an exit, so that it does not compete with the recovery of others. */
 const SPARE_START_DELAY_MS = 250;
 
 /** A thread that was started in advance and has no actor yet. */
@@ -58,27 +43,18 @@ interface SpareThread {
   readonly needs: ThreadNeeds;
   /** The environment that the thread copied when it started. See {@linkcode inheritedEnvironment}. */
   readonly environment: string | undefined;
-  /**
-   * Whether the thread is kept for a future restart. If false, it was started for an upcoming spawn
-   * (see {@linkcode SpareThreads.expect}).
-   */
+  /** True if the thread is kept for a future restart, and false if it is for an expected spawn. */
   readonly kept: boolean;
   /** Removes the thread from the list of spare threads, for example when it exits. */
   readonly gone: () => void;
 }
 
-/**
- * Worker threads that were started in advance and wait for an actor. They do not keep the process
- * alive.
- */
+/** Worker threads that were started in advance. They do not keep the process alive. */
 export class SpareThreads {
   readonly #keepsSpare: boolean;
   readonly #spareStartDelayMs: number;
   #waiting: SpareThread[] = [];
-  /**
-   * The queue of threads that should be started in advance (see {@linkcode expect}) but have not
-   * been started yet.
-   */
+  /** The threads that were passed to {@linkcode expect} but have not been started yet. */
   #expected: ThreadNeeds[] = [];
   #timer: ReturnType<typeof setTimeout> | undefined;
   #closed = false;
@@ -92,10 +68,7 @@ export class SpareThreads {
     this.#spareStartDelayMs = later;
   }
 
-  /**
-   * Returns a worker that matches `needs`: a spare worker if there is one, and otherwise a new
-   * worker. Discards the spare workers that were started before `process.env` changed.
-   */
+  /** Prefers a spare worker, but discards those that were started before `process.env` changed. */
   take(needs: ThreadNeeds): Worker {
     this.#terminateWhere((each) => each.environment !== inheritedEnvironment(each.needs));
     const found = this.#waiting.find((each) => haveSameNeeds(each.needs, needs));
@@ -115,10 +88,7 @@ export class SpareThreads {
     return worker;
   }
 
-  /**
-   * Starts `threads` in advance and in parallel, because the caller is about to request them one
-   * after another. Disposing the result terminates any of them that were never requested.
-   */
+  /** Starts `threads` early and in parallel. Disposing of the result terminates the unused ones. */
   expect(threads: readonly ThreadNeeds[]): Disposable {
     this.#expected.push(...threads);
     this.#startAhead();
@@ -130,10 +100,7 @@ export class SpareThreads {
     };
   }
 
-  /**
-   * Schedules the start of a spare thread with the same `needs` as a thread that has exited, so
-   * that the next restart is fast.
-   */
+  /** Schedules a spare thread like the thread that has exited, so that the next restart is fast. */
   keep(needs: ThreadNeeds): void {
     if (!this.#keepsSpare || this.#closed) return;
     clearTimeout(this.#timer);
@@ -183,7 +150,6 @@ export class SpareThreads {
   }
 }
 
-/** Creates a `Worker` with the entry module, heap limits and options that `needs` specifies. */
 function start(needs: ThreadNeeds): Worker {
   const { oldMb, youngMb } = needs.heap ?? {};
   const { name, env, execArgv } = needs.worker ?? {};
@@ -215,10 +181,6 @@ function preloadableModule({ module }: ThreadNeeds): string | undefined {
   return module?.startsWith(BUILT_IN_MODULES_URL) ? module : undefined;
 }
 
-/**
- * Returns whether two thread specifications are interchangeable: they have the same heap limits,
- * preloaded module and worker options.
- */
 function haveSameNeeds(a: ThreadNeeds, b: ThreadNeeds): boolean {
   return a.heap?.oldMb === b.heap?.oldMb && a.heap?.youngMb === b.heap?.youngMb &&
     preloadableModule(a) === preloadableModule(b) && isDeepStrictEqual(a.worker, b.worker);

@@ -33,10 +33,7 @@ export class WorkerThread extends OwnedThread {
   readonly exited: Promise<void>;
   readonly gone: Promise<void>;
   readonly #worker: Worker;
-  /**
-   * Whether the thread sleeps before it is terminated. True if fault injection is enabled and the
-   * runtime can terminate a blocked thread.
-   */
+  /** Requires fault injection, and a runtime that can terminate a blocked thread. */
   readonly #sleeps: boolean;
   #terminateTimer: ReturnType<typeof setTimeout> | undefined;
   #hasExited = false;
@@ -92,10 +89,7 @@ export class WorkerThread extends OwnedThread {
     this.#worker.unref();
   }
 
-  /**
-   * Terminates the thread. With fault injection enabled, the thread first closes its ports and
-   * sleeps briefly.
-   */
+  /** With fault injection, the thread first closes its ports and sleeps briefly. */
   retire(): void {
     if (!this.#sleeps || !this.up || this.#hasExited) return this.terminate();
     this.#worker.postMessage(SLEEP);

@@ -12,11 +12,7 @@ const MAX_FAULTY_THREADS = 256;
 
 const NO_CLOCK_FAULTS = "threads share the machine's clock, so this fault works only in simulation";
 
-/**
- * Returns functions that apply faults by writing them to `board`, the shared memory from which
- * worker threads read their faults. `slotOf` converts a thread's name to the name of its entry in
- * `board`.
- */
+/** @param slotOf converts a thread's name to the name of its entry in `board` */
 export function createBoardEffects(
   board: FaultBoard,
   slotOf: (thread: string) => string,
@@ -37,33 +33,21 @@ export function createBoardEffects(
   };
 }
 
-/**
- * Assigns each new thread an entry in a `FaultBoard`, the shared memory from which worker threads
- * read their injected faults.
- */
+/** Assigns each new thread an entry in a `FaultBoard`. */
 export interface BoardSlots {
   readonly board: FaultBoard;
-  /**
-   * Assigns an entry in the shared fault memory to a starting thread, and returns the entry's name.
-   * Returns `undefined` if the thread gets no entry, so that faults cannot affect it.
-   */
+  /** Returns the entry's name, or `undefined` if faults cannot affect the thread. */
   assign(thread: ThreadOptions): string | undefined;
   release(node: NodeId): void;
 }
 
-/**
- * Assigns entries in a `FaultBoard` that the user created with a fixed list of actor names. A
- * thread gets the entry that has the name of its actor. Other threads get no entry.
- */
+/** For a user's `FaultBoard`. A thread gets an entry only if the board lists its actor's name. */
 export function fixedSlots(board: FaultBoard): BoardSlots {
   const assign = ({ purpose }: ThreadOptions): string | undefined => board.view(purpose) && purpose;
   return { board, assign, release() {} };
 }
 
-/**
- * Implements `system.faults` for real threads. Each thread name gets a slot in one `FaultBoard`,
- * the shared memory from which worker threads read their faults.
- */
+/** Implements `system.faults` for real threads, with a `FaultBoard` slot for each thread name. */
 export class ThreadFaultBackend implements SystemFaultBackend, BoardSlots {
   readonly board: FaultBoard = new FaultBoard(
     Array.from({ length: MAX_FAULTY_THREADS }, (_, slot) => String(slot)),
@@ -74,10 +58,7 @@ export class ThreadFaultBackend implements SystemFaultBackend, BoardSlots {
   readonly #slots = new Map<string, string>();
   /** The names of the running threads. */
   readonly #names = new Map<NodeId, string>();
-  /**
-   * For each active link or disk fault, the names of the affected threads. Their slots in the
-   * shared fault memory must not be given to other threads.
-   */
+  /** The threads of each active link or disk fault. Their slots must not go to other threads. */
   readonly #faulty = new Map<string, readonly string[]>();
 
   constructor() {
@@ -98,10 +79,7 @@ export class ThreadFaultBackend implements SystemFaultBackend, BoardSlots {
     };
   }
 
-  /**
-   * Records whether a link (two `names`) or a disk (one name) has a fault. While it does, those
-   * threads' slots in the shared fault memory are not given to other threads.
-   */
+  /** @param names two names for a link, or one name for a disk */
   #mark(names: readonly string[], isFaulty: boolean): void {
     const key = JSON.stringify(names);
     if (isFaulty) this.#faulty.set(key, names);
@@ -112,10 +90,7 @@ export class ThreadFaultBackend implements SystemFaultBackend, BoardSlots {
     return this.#names.get(node);
   }
 
-  /**
-   * Chooses a name for a starting thread, and returns the thread's slot in the shared fault memory.
-   * Returns `undefined` if no slot is free, or if the thread runs the name registry.
-   */
+  /** Also names the thread. Returns `undefined` for the registry, or if no slot is free. */
   assign({ node, purpose, pool, module }: ThreadOptions): string | undefined {
     if (purpose === REGISTRY_NAME) return undefined;
     const named = pool === undefined && purpose !== module;
@@ -135,18 +110,13 @@ export class ThreadFaultBackend implements SystemFaultBackend, BoardSlots {
     this.#names.delete(node);
   }
 
-  /** Returns the board slot for the thread `name`, and throws if the board is full. */
   #slotOf(name: string): string {
     const slot = this.#findSlot(name);
     if (slot !== undefined) return slot;
     throw new RangeError(`Faults cannot affect more than ${MAX_FAULTY_THREADS} threads at a time`);
   }
 
-  /**
-   * Returns the slot in the shared fault memory for the thread `name`, and assigns one if
-   * necessary. If all slots are taken, reuses a slot whose thread has exited and has no faults.
-   * Returns `undefined` if there is none.
-   */
+  /** Assigns or reuses a slot if necessary. Returns `undefined` if none is available. */
   #findSlot(name: string): string | undefined {
     const slot = this.#slots.get(name) ??
       (this.#slots.size < MAX_FAULTY_THREADS ? String(this.#slots.size) : this.#evict());
@@ -154,9 +124,7 @@ export class ThreadFaultBackend implements SystemFaultBackend, BoardSlots {
     return slot;
   }
 
-  /**
-   * Frees and returns the oldest slot that has no running thread and no link or disk fault, if any.
-   */
+  /** Frees and returns the oldest slot that has no running thread and no link or disk fault. */
   #evict(): string | undefined {
     const used = new Set([...this.#names.values(), ...[...this.#faulty.values()].flat()]);
     for (const [name, slot] of this.#slots) {

@@ -9,15 +9,11 @@ import { fileURLToPath } from "node:url";
 import type { Worker } from "node:worker_threads";
 import { replaceFileSync } from "./disk/replace_file_sync.ts";
 
-/** The bundled entry script that a thread runs. */
 export interface ThreadScript {
   readonly file: string;
   /** The script's V8 code cache from an earlier run, which saves compiling it again. */
   readonly compiled?: Uint8Array;
-  /**
-   * Whether the thread is asked to give the main thread a new V8 code cache for this script. The
-   * thread creates one only if the existing cache (`compiled`) is missing or V8 rejects it.
-   */
+  /** Whether the thread sends back a new code cache if `compiled` is missing or V8 rejects it. */
   readonly gives: boolean;
 }
 
@@ -30,22 +26,15 @@ export interface ThreadStart {
 
 /** The in-memory code cache of one script. */
 interface CacheEntry {
-  /**
-   * The script's V8 code cache. Initially read from the file that troupe's build created, if there
-   * is one. Replaced when a worker thread sends a newer cache.
-   */
+  /** Initially read from the build's cache file, if any. A worker thread may replace it. */
   compiled: Uint8Array | undefined;
-  /**
-   * Whether a worker thread has already been asked to create a V8 code cache for this script, or
-   * has sent one. Only one thread at a time is asked.
-   */
+  /** Whether a thread was asked for a cache, or has sent one. Only one is asked at a time. */
   asked: boolean;
 }
 
 /** The code caches, by script path. */
 const codeCaches = new Map<string, CacheEntry>();
 
-/** Returns the bundled script and code cache for the thread entry module `entry`. */
 export function scriptOf(entry: URL): ThreadScript {
   const file = fileURLToPath(entry).replace(/\.js$/, ".cjs");
   let found = codeCaches.get(file);
@@ -57,10 +46,7 @@ export function scriptOf(entry: URL): ThreadScript {
   return { file, gives: !asked, ...(compiled && { compiled }) };
 }
 
-/**
- * Stores the code cache that `worker` sends. If the worker exits without sending one, the next
- * worker is asked.
- */
+/** If the worker exits without sending a code cache, the next worker is asked. */
 export function collectCodeCache(worker: Worker, { file, gives }: ThreadScript): void {
   const found = codeCaches.get(file);
   if (!gives || found === undefined) return;
@@ -72,7 +58,6 @@ export function collectCodeCache(worker: Worker, { file, gives }: ThreadScript):
   worker.once("exit", () => found.asked = given);
 }
 
-/** Returns the in-memory code cache of the script `file`, if there is one. */
 export function compiledCode(file: string): Uint8Array | undefined {
   return codeCaches.get(file)?.compiled;
 }
@@ -102,11 +87,7 @@ export function writeCode(file: string, code: Uint8Array): void {
   replaceFileSync({ path, temporary: `${path}.new` }, Buffer.concat([hashOf(file, code), code]));
 }
 
-/**
- * Reads the V8 code cache of the script `file` from disk. Returns `undefined` if there is no cache,
- * or if the cache was created for a different version of the script or by a different build of
- * Node.
- */
+/** Returns `undefined` if the cache is missing, or is for another script version or Node build. */
 export function readCode(file: string): Uint8Array | undefined {
   try {
     const kept = readFileSync(cachePathOf(file));

@@ -8,26 +8,19 @@ import { getEnvironmentData, setEnvironmentData } from "node:worker_threads";
 import { importModule, type ModuleExports } from "../core/import_module.ts";
 import { NODE_FLAGS } from "./platform.ts";
 
-/**
- * Matches a Node flag that loads tsx, whether the `tsx` command or the user's `--import` added it.
- */
+/** Matches a Node flag that loads tsx, whether the `tsx` command or the user added it. */
 const TSX_FLAG_PATTERN = /^(?:--import=)?"?(tsx|tsx\/esm|.*\/tsx\/dist\/loader\.mjs)"?$/;
 
 const KEY = "troupe.tsx";
 
-/**
- * The location from which tsx is resolved, or `undefined` if the program does not run under tsx.
- */
+/** The location from which tsx is resolved, or `undefined` if the program does not use tsx. */
 const TSX_BASE: string | undefined = getEnvironmentData(KEY) as string | undefined ?? baseInFlags();
 
 // Pass the location on explicitly, because a worker may have different flags and environment
 // variables.
 if (TSX_BASE !== undefined) setEnvironmentData(KEY, TSX_BASE);
 
-/**
- * Returns the location from which to resolve tsx if a Node flag loads tsx, and otherwise
- * `undefined`.
- */
+/** Returns `undefined` if no Node flag loads tsx. */
 function baseInFlags(): string | undefined {
   const loader = NODE_FLAGS.map((flag) => TSX_FLAG_PATTERN.exec(flag)?.[1]).find(Boolean);
   if (loader === undefined) return undefined;
@@ -43,7 +36,6 @@ export async function importInThread(url: string): Promise<ModuleExports> {
   return await importModule(url);
 }
 
-/** Installs tsx's CommonJS and ESM hooks in this thread, resolving tsx from `base`. */
 async function register(base: string): Promise<void> {
   const load = process.getBuiltinModule("node:module").createRequire(base);
   load("tsx/cjs/api").register();

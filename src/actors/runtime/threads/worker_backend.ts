@@ -28,10 +28,7 @@ import { type BoardSlots, fixedSlots, ThreadFaultBackend } from "./thread_faults
 import { HostedSystem } from "../core/system.ts";
 import { preloadDebugLog } from "../core/events/listeners.ts";
 
-/**
- * Validates the options and creates the worker thread backend for a new system. The system's clock
- * starts now.
- */
+/** Validates the options. The system's clock starts now. */
 export function workerBackend(
   { faults, reserve = true, onGiveUp }: Pick<SystemOptions, "faults" | "reserve" | "onGiveUp"> = {},
 ): SystemBackend {

@@ -30,8 +30,7 @@ import { sleepOnRequest } from "./sleep_before_end.ts";
 import type { ThreadStart } from "./thread_script.ts";
 
 /**
- * The entry point of a worker thread. Waits for the startup data from the main thread, and then
- * joins the system as a node.
+ * The entry point of a worker thread, which waits for its startup data and joins the system.
  *
  * @param own the definition of the thread's actor, if the entry module has already imported it
  */
@@ -44,10 +43,7 @@ export function runThread(own?: ActorDefinition<never, Protocol>): void {
   else loadDefinition({ url: module, export: "default" }).catch(() => {});
 }
 
-/**
- * Joins this worker thread to the system: creates its actor node, starts its heartbeat, installs
- * its crash handlers, and reports that it is ready.
- */
+/** Creates the thread's actor node, heartbeat and crash handlers, and reports that it is ready. */
 function becomeNode(data: ThreadData): void {
   const { node: id, port, start, seed, heartbeat: memory, beatMs, heap } = data;
   const clock = threadClock(start - timeOriginError());
@@ -156,10 +152,7 @@ export class EventOutbox {
     this.#timer ??= this.#clock.setTimeout(() => this.flush(), EVENT_BATCH_MS);
   }
 
-  /**
-   * Sends the buffered events now. Called before any other message to the main thread, which must
-   * not overtake them.
-   */
+  /** Called before any other message to the main thread, which must not overtake the events. */
   flush(): void {
     this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;
@@ -173,7 +166,7 @@ export class EventOutbox {
     }
   }
 
-  /** Sends a single event. If its data cannot be cloned, sends the event without its data. */
+  /** If the event's data cannot be cloned, sends the event without it. */
   #sendAlone(event: SystemEvent): void {
     try {
       this.#send([event]);

@@ -9,27 +9,16 @@ import { foldOwnFrames, isUserLocation, listLocations } from "../stack_frames.ts
 import { pluralize, printable } from "../../../util/text.ts";
 import { isError } from "../../../util/is_error.ts";
 
-/**
- * The ID under which the system's built-in top supervisor lists the actor that the user passed as
- * the `root` option.
- */
+/** The child ID of the user's `root` actor under the built-in top supervisor. */
 export const ROOT_CHILD = "root";
 
-/**
- * The maximum length of the two lists of recent crashes. One list pairs each crash with the restart
- * that follows it. The other list prevents the same stack trace from being printed twice.
- */
+/** Limits both `#reportedCrashes` and `#lastSeenAt`. */
 const MAX_REMEMBERED_CRASHES = 256;
 
-/**
- * If the same error causes another crash within this time, the new report omits the stack trace.
- */
+/** If the same error causes another crash within this time, its report omits the stack trace. */
 const DUPLICATE_WINDOW_MS = 60_000;
 
-/**
- * The maximum number of actors that one crash report names. Actors beyond this limit still appear
- * in the system's events.
- */
+/** Actors beyond this limit of a crash report still appear in the system's events. */
 const MAX_LISTED_ACTORS = 10;
 
 /**
@@ -39,15 +28,9 @@ const MAX_LISTED_ACTORS = 10;
 export class CrashReports {
   readonly #write: (report: string) => void;
   readonly #top: () => ActorId | undefined;
-  /**
-   * The errors of failed restarts, by supervisor and child ID. Each error is kept until the
-   * supervisor tries another restart or gives up.
-   */
+  /** By supervisor and child ID. An error is kept until the supervisor tries again or gives up. */
   readonly #restartErrors = new Map<string, unknown>();
-  /**
-   * The crashes that have been reported, but whose follow-up message (the supervisor restarts the
-   * actor or gives up) is not printed yet. Each entry is a result of {@linkcode crashKey}.
-   */
+  /** The `crashKey` of each reported crash whose supervisor's reaction is not printed yet. */
   readonly #reportedCrashes: string[] = [];
   /**
    * Queued messages that say that a supervisor restarted an actor or gave up, oldest first.
@@ -56,25 +39,15 @@ export class CrashReports {
    * arrive after the supervisor's event.
    */
   #pendingReactions: { readonly to: string | undefined; readonly report: string }[] = [];
-  /**
-   * The overloaded actors for which the warning about dropped `tell` messages has already been
-   * printed.
-   */
+  /** The actors for which the warning about dropped tells has already been printed. */
   readonly #overloadWarned = new Set<ActorId>();
   readonly #schedule: (fn: () => void) => Disposable;
   #reactionTimer: Disposable | undefined;
-  /**
-   * The actors that were killed because they did not stop in time, and whose report is not printed
-   * yet. They are grouped by the advice text that ends the report, and each group gets one report.
-   */
+  /** Actors that did not stop in time, by the advice that ends the report that they will share. */
   readonly #unreportedKills = new Map<string, Set<string>>();
   #killReportTimer: Disposable | undefined;
-  /**
-   * The time at which each crash cause last occurred, oldest first. Used to avoid printing the same
-   * stack trace twice.
-   */
+  /** When each cause last occurred, oldest first, so that no stack trace is printed twice. */
   readonly #lastSeenAt = new Map<string, number>();
-  /** The time of the last event. */
   #lastEventAt = 0;
 
   /**
@@ -92,7 +65,6 @@ export class CrashReports {
     this.#schedule = later;
   }
 
-  /** Handles a system event, and writes or queues the report that the event requires, if any. */
   handleEvent({ kind, at, actor, name, data }: SystemEvent): void {
     this.#lastEventAt = at;
     const who = (): string => labelOf(actor, name ?? data["module"] as string | undefined);
@@ -186,12 +158,7 @@ export class CrashReports {
     }
   }
 
-  /**
-   * Reports that a thread exited, together with the actors that it hosted.
-   *
-   * @param cause `undefined` if the thread was terminated on purpose, in which case no crash is
-   * reported
-   */
+  /** @param cause `undefined` if the thread was terminated on purpose, which is not a crash */
   reportThreadExit(
     node: NodeId,
     cause: Error | undefined,
@@ -206,10 +173,7 @@ export class CrashReports {
     } else this.#printReadyReactions();
   }
 
-  /**
-   * Immediately prints all queued messages: those about supervisors that restarted an actor or gave
-   * up, and those about actors that were killed.
-   */
+  /** Immediately prints the queued reactions of supervisors and the reports of killed actors. */
   flush(): void {
     this.#reactionTimer?.[Symbol.dispose]();
     this.#reactionTimer = undefined;
@@ -219,10 +183,7 @@ export class CrashReports {
     this.#flushKills();
   }
 
-  /**
-   * Queues the report of an actor that was killed because it did not stop in time. Actors that are
-   * killed together share one report.
-   */
+  /** Actors that are killed together share one report. */
   #stopTimedOut(who: string, timeout: number, isShutdown: boolean): void {
     const advice = isShutdown
       ? `The shutdown timed out after ${
@@ -236,7 +197,6 @@ export class CrashReports {
     this.#killReportTimer ??= this.#schedule(() => this.#flushKills());
   }
 
-  /** Writes the queued reports of actors that were killed because they did not stop in time. */
   #flushKills(): void {
     this.#killReportTimer?.[Symbol.dispose]();
     this.#killReportTimer = undefined;
@@ -249,10 +209,7 @@ export class CrashReports {
     }
   }
 
-  /**
-   * Reports that an actor failed to handle a `tell` (a one-way message), because no caller receives
-   * that error. Skips the report if the same error occurred recently.
-   */
+  /** Reports the error because no caller receives it, unless the same error occurred recently. */
   #tellFailed(who: string, method: unknown, error: unknown): void {
     if (!this.#recordIfNew(`tell ${rootCauseKey(error)}`)) return;
     this.#write(
@@ -277,10 +234,7 @@ export class CrashReports {
     this.#write(`${what} ${outcome}: ${escapeControls(String(error))}`);
   }
 
-  /**
-   * Reports that tells to the overloaded actor `to` are being dropped. Only the first drop is
-   * reported, because a sender that is too fast would flood the log.
-   */
+  /** Reports only the first dropped tell, because a sender that is too fast would flood the log. */
   #reportOverrun(to: ActorId, method: unknown): void {
     if (this.#overloadWarned.has(to)) return;
     this.#overloadWarned.add(to);
@@ -290,21 +244,16 @@ export class CrashReports {
     );
   }
 
-  /**
-   * Records that the report of a crash has been printed. The follow-up message, which says that the
-   * supervisor restarts the actor or gives up, can then be printed too.
-   */
+  /** Allows the supervisor's reaction to `crash` to be printed. */
   #markReported(crash: string): void {
     this.#reportedCrashes.push(crash);
     if (this.#reportedCrashes.length > MAX_REMEMBERED_CRASHES) this.#reportedCrashes.shift();
   }
 
   /**
-   * Queues a message that says how a supervisor reacted to a crash, for example by restarting the
-   * actor. The message is printed after the report of that crash.
+   * Prints a supervisor's reaction, such as a restart, after the report of the crash.
    *
-   * @param causeKey identifies the crash (see {@linkcode crashKey}), or `undefined` if the message does
-   * not have to wait for a crash report
+   * @param causeKey a {@linkcode crashKey}, or `undefined` if there is no report to wait for
    */
   #queueReaction(causeKey: string | undefined, report: string): void {
     this.#pendingReactions.push({ to: causeKey, report });
@@ -314,10 +263,7 @@ export class CrashReports {
     }
   }
 
-  /**
-   * Prints queued messages about supervisors that restarted an actor or gave up, in order. Stops at
-   * the first message that must still wait for the report of the crash that caused it.
-   */
+  /** Prints in order, and stops at the first reaction whose crash has not been reported yet. */
   #printReadyReactions(): void {
     for (
       let first = this.#pendingReactions[0];
@@ -333,9 +279,8 @@ export class CrashReports {
   }
 
   /**
-   * Returns whether the report of `crash` has been printed, by searching the list of reported
-   * crashes. The crash of a single actor is then removed from the list, because it causes only one
-   * restart. The crash of a whole thread stays in the list, because it can cause several restarts.
+   * Returns whether `crash` has been reported. An actor's crash is then forgotten, because it
+   * causes only one restart. A thread's crash is kept, because it can cause several.
    */
   #takeReported(crash: string): boolean {
     const index = this.#reportedCrashes.indexOf(crash);
@@ -389,10 +334,7 @@ export class CrashReports {
     return undefined;
   }
 
-  /**
-   * Records that the error with this key has occurred now. Returns `false` if the same error
-   * already occurred within the last {@linkcode DUPLICATE_WINDOW_MS} milliseconds.
-   */
+  /** Returns false if the same error occurred within the last {@linkcode DUPLICATE_WINDOW_MS}. */
   #recordIfNew(errorKey: string): boolean {
     const last = this.#lastSeenAt.get(errorKey) ?? -Infinity;
     this.#lastSeenAt.delete(errorKey);
@@ -421,35 +363,27 @@ function rootCauseKey(error: unknown): string {
   }
 }
 
-/** Returns the quoted name or ID of the child that a supervisor event refers to. */
 function childLabel(data: SystemEvent["data"]): string {
   return quote(data["name"] ?? data["id"]);
 }
 
 /**
- * Returns a string that identifies a crash, so that the crash can be paired with the restart that
- * it causes. The string is the thread's ID if a whole thread exited, and the error text if one
- * actor crashed. Returns `undefined` if the exit was not a crash.
+ * Returns the key that pairs a crash with its restart: the thread's ID if a thread exited, or the
+ * error text if an actor crashed. Returns `undefined` if the exit was not a crash.
  */
 function crashKey(reason: ExitReason | undefined): string | undefined {
   if (reason?.kind === "nodedown") return reason.node;
   return reason?.kind === "error" ? `error ${reason.error}` : undefined;
 }
 
-/**
- * Returns whether a key from {@linkcode crashKey} identifies a thread exit instead of an actor's
- * error.
- */
 function isThreadKey(crash: string): boolean {
   return !crash.startsWith("error ");
 }
 
-/** Formats an actor as `name (ID)`, or as its ID alone if it has no name. */
 function labelOf(actor: ActorId | undefined, name: string | undefined): string {
   return name === undefined ? String(actor) : `${escapeControls(name)} (${actor})`;
 }
 
-/** Joins the first few labels, and counts the others. */
 function listActors(labels: readonly string[]): string {
   const listed = labels.slice(0, MAX_LISTED_ACTORS).join(", ");
   const more = labels.length - MAX_LISTED_ACTORS;
@@ -466,10 +400,7 @@ function formatDelay(delay: unknown): string {
   return Number(delay) > 0 ? ` after ${Math.round(Number(delay))} ms` : "";
 }
 
-/**
- * Returns the "because the child ..." part of a restart message, which states the child's exit
- * reason. Used if no crash report explains the restart.
- */
+/** Returns the "because the child ..." part of a restart message that no crash report explains. */
 function formatReason(reason: ExitReason | undefined): string {
   if (reason === undefined) return "";
   return escapeControls(
@@ -479,7 +410,6 @@ function formatReason(reason: ExitReason | undefined): string {
   );
 }
 
-/** Formats a value as JSON, with control characters escaped. */
 function quote(id: unknown): string {
   return escapeControls(JSON.stringify(id) ?? String(id));
 }

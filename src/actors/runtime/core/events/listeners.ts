@@ -15,18 +15,12 @@ export class Listeners {
   readonly #onActiveChange: ((is: boolean) => void) | undefined;
   #hasListeners = false;
 
-  /**
-   * @param onListenersChanged called with `true` when the first listener is added, and with `false` when the
-   * last listener is removed
-   */
+  /** @param onListenersChanged receives true for the first listener, and false when none is left */
   constructor(onListenersChanged?: (is: boolean) => void) {
     this.#onActiveChange = onListenersChanged;
   }
 
-  /**
-   * Calls `fn` for every event of `kind`, or for all events if `kind` is `*`, until the result is
-   * disposed or `signal` is aborted.
-   */
+  /** The kind `*` matches all events. Disposing of the result or aborting `signal` removes `fn`. */
   add(kind: string, fn: Listener, signal?: AbortSignal): Disposable {
     // Wrap `fn`, so that the same function can be added twice and removed separately.
     const listener = (event: SystemEvent): void => {
@@ -63,10 +57,6 @@ export class Listeners {
     this.#updateActive();
   }
 
-  /**
-   * Notifies the owner of this object if the first listener was just added or the last listener was
-   * just removed.
-   */
   #updateActive(): void {
     const any = this.#emitter.eventNames().length > 0;
     if (any === this.#hasListeners) return;
@@ -110,14 +100,11 @@ export function trace(event: SystemEvent): void {
   if (debugEnabled) writeDebugLog(event);
 }
 
-/**
- * Preloads the `debug` package if `DEBUG` is set, so that a short-lived program loses no log lines.
- */
+/** Loads `debug` early if `DEBUG` is set, so that a short-lived program loses no log lines. */
 export async function preloadDebugLog(): Promise<void> {
   if (tracesWanted()) await loadDebugPackage();
 }
 
-/** Returns the cached diagnostics channel for events of `kind`. */
 function channelOf(kind: string): ReturnType<typeof observersOf> {
   let found = channels.get(kind);
   if (found === undefined) channels.set(kind, found = observersOf(`${PREFIX}:${kind}`));

@@ -7,21 +7,12 @@ import { REGISTRY_NAME } from "../../../registry/mod.ts";
 import { ROOT_NAME } from "../system_api.ts";
 import type { FaultTarget } from "./api.ts";
 
-/**
- * The maximum number of exited actors that are remembered, so that faults can still target them by
- * name.
- */
+/** Exited actors are remembered so that faults can still target them by name. */
 const MAX_EXITED_ACTORS = 1_000;
 
-/**
- * The record of an actor that faults can target. If several actors have used the same name, for
- * example across restarts, the name refers to the record of the newest actor.
- */
+/** If several actors have used a name, such as across restarts, it refers to the newest entry. */
 export interface DirectoryEntry {
-  /**
-   * The name that a test uses to inject a fault into the actor. For an actor without a name, this
-   * is the actor's ID.
-   */
+  /** The name by which faults target the actor, or its ID if it has no name. */
   readonly name: string;
   readonly id: ActorId;
   readonly node: NodeId;
@@ -37,10 +28,7 @@ export class ActorDirectory {
   /** The names of exited actors, oldest first. */
   readonly #exited = new Set<string>();
 
-  /**
-   * Adds the actor of an `actor.started` event to the directory, and returns its entry. Ignores the
-   * built-in registry actor and returns `undefined` for it.
-   */
+  /** Handles `actor.started`. Ignores the built-in registry, and returns `undefined` for it. */
   started(event: SystemEvent, thread: string | undefined): DirectoryEntry | undefined {
     if (event.name === REGISTRY_NAME) return undefined;
     const { node, parent } = event;
@@ -65,10 +53,7 @@ export class ActorDirectory {
     return previous !== undefined && this.isUp(previous) ? undefined : thread;
   }
 
-  /**
-   * Records an actor's exit. Its name stays valid as a fault target until
-   * {@linkcode MAX_EXITED_ACTORS} newer actors have exited.
-   */
+  /** The name stays a valid target until {@linkcode MAX_EXITED_ACTORS} newer actors have exited. */
   exited(id: ActorId): void {
     const entry = this.#running.get(id);
     this.#running.delete(id);
@@ -80,7 +65,6 @@ export class ActorDirectory {
     this.#entries.delete(oldest);
   }
 
-  /** Records the exit of every actor on the thread `node`. */
   threadExited(node: NodeId): void {
     for (const entry of this.#running.values()) if (entry.node === node) this.exited(entry.id);
   }
@@ -89,7 +73,6 @@ export class ActorDirectory {
     return this.#running.has(id);
   }
 
-  /** Returns the running supervisor of an actor, if it has one. */
   supervisorOf({ parent }: DirectoryEntry): ActorId | undefined {
     return parent !== undefined && this.#running.get(parent)?.kind === "supervisor"
       ? parent
@@ -120,7 +103,7 @@ export class ActorDirectory {
   }
 
   /**
-   * Returns the entry of the actor with this name, ID or ref.
+   * Accepts a name, ID or ref.
    *
    * @throws InvalidOptionError if no such actor has started
    */

@@ -12,10 +12,7 @@ export type Unsynced = NonNullable<CrashFaultOptions["unsynced"]>;
 export interface FaultEffects {
   /** Returns the reason why the runtime does not support `verb`, or `undefined` if it does. */
   refusal(verb: string): string | undefined;
-  /**
-   * Sets the faults, such as delay or loss, for messages from the thread named `from` to the thread
-   * named `to`. The threads do not have to be running.
-   */
+  /** Sets the faults from one named thread to another. They do not have to be running. */
   link(from: string, to: string, rule: LinkRule): void;
   /**
    * One function for each kind of fault (`pause`, `slow` and so on), which applies that fault to a
@@ -30,10 +27,7 @@ export interface FaultEffects {
       begun?: ParametersOf<V>,
     ) => void;
   };
-  /**
-   * Clears the fault state of a thread that has exited, so that the next thread with the same name
-   * does not inherit that state.
-   */
+  /** Clears the faults of an exited thread, so that its successor does not inherit them. */
   gone(thread: string): void;
 }
 

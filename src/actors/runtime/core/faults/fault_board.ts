@@ -15,11 +15,7 @@ import { type DiskRule, hasNoDiskFaults, isClear, type LinkRule } from "./fault_
 export class FaultBoard {
   readonly #slots: ReadonlyMap<string, number>;
   readonly #memory: FaultMemory;
-  /**
-   * The names of the actors whose faults have changed. Each actor's thread is notified once, in the
-   * next microtask. This avoids many notifications when a single fault, such as a partition,
-   * changes many links of one thread.
-   */
+  /** Each thread is notified once per microtask, because one fault can change many of its links. */
   readonly #pendingNotifications = new Set<string>();
   #onChange: (name: string) => void = () => {};
 
@@ -95,10 +91,6 @@ export class FaultBoard {
     this.#notify(name);
   }
 
-  /**
-   * Schedules a microtask that notifies the thread of the actor named `name` that its faults have
-   * changed.
-   */
   #notify(name: string): void {
     this.#pendingNotifications.add(name);
     if (this.#pendingNotifications.size > 1) return;
@@ -109,9 +101,6 @@ export class FaultBoard {
     });
   }
 
-  /**
-   * Returns the shared-memory index of the actor named `name`, and throws if the name is unknown.
-   */
   #index(name: string): number {
     const index = this.#slots.get(name);
     if (index !== undefined) return index;
@@ -153,9 +142,7 @@ export interface FaultView {
 class FaultMemory {
   readonly slotCount: number;
   readonly memory: SharedArrayBuffer;
-  /**
-   * The fault flags of each one-way link between two threads. The index is `from * slotCount + to`.
-   */
+  /** The flags of each one-way link, at the index `from * slotCount + to`. */
   readonly #links: Int32Array;
   readonly #linkNumbers: Float64Array;
   readonly #paused: Int32Array;
@@ -165,11 +152,7 @@ class FaultMemory {
   /** For each thread, the milliseconds added to each disk operation. */
   readonly #diskDelaysMs: Float64Array;
 
-  /**
-   * @param slots the number of threads for which faults can be stored
-   * @param memory an existing buffer that was created for the same number of threads. Default: a
-   * new buffer.
-   */
+  /** @param memory an existing buffer for the same number of threads (`slots`) */
   constructor(slots: number, memory?: SharedArrayBuffer) {
     this.slotCount = slots;
     const links = slots * slots;
@@ -194,11 +177,7 @@ class FaultMemory {
     Atomics.store(this.#links, link, flags);
   }
 
-  /**
-   * Returns whether the link from the thread with the index `from` to the thread with the index
-   * `to` has no faults. This check runs for every batch of messages, so it needs only one memory
-   * read.
-   */
+  /** Runs for every batch of messages, so it needs only one memory read. */
   isClear(from: number, to: number): boolean {
     return this.#links[from * this.slotCount + to] === 0;
   }
@@ -207,7 +186,6 @@ class FaultMemory {
     return ((this.#links[from * this.slotCount + to] as number) & BLOCKED) !== 0;
   }
 
-  /** Reads the faults on the one-way link between the threads with the indexes `from` and `to`. */
   link(from: number, to: number): LinkRule {
     const link = from * this.slotCount + to;
     const flags = this.#links[link] as number;
@@ -243,9 +221,7 @@ class FaultMemory {
     Atomics.store(this.#disks, slot, hasNoDiskFaults(rule) ? 0 : ACTIVE | flags);
   }
 
-  /**
-   * Returns the disk faults of the thread with the index `slot`, or `undefined` if there are none.
-   */
+  /** Returns `undefined` if the disk has no faults. */
   disk(slot: number): DiskRule | undefined {
     const flags = this.#disks[slot] as number;
     if (flags === 0) return undefined;
@@ -261,18 +237,11 @@ class FaultMemory {
     this.#eventDelaysMs[slot] = ms;
   }
 
-  /**
-   * Returns the milliseconds for which the thread with the index `slot` must block before each
-   * event.
-   */
   slow(slot: number): number {
     return this.#eventDelaysMs[slot] as number;
   }
 
-  /**
-   * Blocks the calling thread while the thread with the index `slot` is marked as paused, for at
-   * most `ms` milliseconds.
-   */
+  /** Blocks the calling thread while `slot` is paused, for at most `ms` milliseconds. */
   waitPaused(slot: number, ms: number): void {
     Atomics.wait(this.#paused, slot, 1, ms);
   }
@@ -295,10 +264,6 @@ export class ThreadFaultView {
     this.slot = place;
   }
 
-  /**
-   * Returns a view of the faults on the link between this thread and the thread with the index
-   * `to`.
-   */
   link(to: number): LinkFaults {
     return new LinkFaults(this.#memory, this.slot, to);
   }
@@ -308,12 +273,7 @@ export class ThreadFaultView {
     return this.#memory.disk(this.slot);
   }
 
-  /**
-   * Blocks this whole thread if a `slow` or `pause` fault is active on it.
-   *
-   * @param isDeclaredDead returns whether the main thread has declared this thread dead, which ends the
-   * blocking early
-   */
+  /** Blocks the whole thread during a `slow` or `pause` fault, or until it is declared dead. */
   blockIfFaulted(isDeclaredDead: () => boolean): void {
     const slow = this.#memory.slow(this.slot);
     if (slow > 0) this.#spin(slow, isDeclaredDead);

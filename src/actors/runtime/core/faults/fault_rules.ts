@@ -33,7 +33,6 @@ export const CLEAR: LinkRule = {
   held: false,
 };
 
-/** Returns whether `rule` contains no faults. */
 export function isClear(rule: LinkRule): boolean {
   const { delay, jitter, loss, duplication, reordering, blocked, held } = rule;
   return delay === 0 && jitter === 0 && loss === 0 && duplication === 0 && reordering === 0 &&
@@ -59,20 +58,15 @@ export function hasNoDiskFaults({ slow, failing, full, stalled }: DiskRule): boo
   return slow === 0 && !failing && !full && !stalled;
 }
 
-/** The source from which {@linkcode faultyDisk} reads a disk's current faults. */
 interface DiskFaultSource {
   /** Returns the current faults, or `undefined` if there are none. */
   rule(): DiskRule | undefined;
-  /** Resolves after `ms` milliseconds. */
   wait(ms: number): Promise<void>;
   /** Resolves the next time that the faults may have changed. */
   changed(): Promise<void>;
 }
 
-/**
- * Wraps `disk` so that its operations suffer the faults in `state`. Without faults, the overhead is
- * one check per operation.
- */
+/** Without faults, the overhead is one check per operation. */
 export function faultyDisk(disk: Disk, state: DiskFaultSource): Disk {
   const faulty = interceptDisk(disk, (method, { verb, access, pathOf }, file) => {
     if (access === undefined) return method;

@@ -8,27 +8,20 @@ import { computeLinkRules, type LinkChange } from "./links.ts";
 import type { ParameterizedVerb, ParameterType, ThreadVerb } from "./parameters.ts";
 import { listParameters, sumOf } from "./parameters.ts";
 
-/**
- * The operations that a `FaultLedger` (the list of ongoing faults) needs from the actor system or
- * cluster that owns it.
- */
+/** What a ledger needs from the actor system or cluster that owns it. */
 interface LedgerHost {
   /** The message of the error for a fault that is injected after {@linkcode FaultLedger.close}. */
   readonly closedMessage: string;
   effects(): FaultEffects;
   isUp(thread: string): boolean;
   now(): number;
-  /** Calls `fn` after `ms` milliseconds. */
   after(ms: number, fn: () => void): Disposable;
   emit(kind: string, data: Readonly<Record<string, unknown>>): void;
   /** Called after the fault `id` has ended. */
   ended?(id: number): void;
 }
 
-/**
- * Describes what an ongoing fault does. It either disturbs links between threads, applies
- * parameters such as a delay to one thread, or runs its own callbacks.
- */
+/** A fault either disturbs links, applies parameters to one thread, or runs its own callbacks. */
 type FaultEffect =
   | { readonly links: LinkChange }
   | { readonly thread: string; readonly parameters: object }
@@ -39,7 +32,6 @@ type FaultEffect =
     settled?(): Promise<void>;
   };
 
-/** An ongoing fault. */
 interface LedgerEntry<Verb> {
   readonly id: number;
   readonly verb: Verb;
@@ -82,11 +74,7 @@ export class FaultLedger<Verb extends string> {
     if (this.#closed) throw new SystemClosedError(this.#host.closedMessage);
   }
 
-  /**
-   * Validates the names and values of a fault's parameters.
-   *
-   * @throws InvalidOptionError naming the invalid parameter
-   */
+  /** @throws InvalidOptionError naming the invalid parameter */
   checkParameters(verb: ParameterizedVerb, parameters: object): void {
     checkOptions(parameters, "fault");
     checkSpelling(parameters, listParameters(verb).map(([name]) => name));
@@ -118,10 +106,7 @@ export class FaultLedger<Verb extends string> {
     return id;
   }
 
-  /**
-   * Begins an ongoing fault: emits its `fault.<verb>` event, applies it, and returns a handle that
-   * undoes it. Throws the same errors as {@linkcode checkSupported}.
-   */
+  /** Emits `fault.<verb>` and applies the fault. Throws like {@linkcode checkSupported}. */
   begin(
     verb: Verb,
     targets: readonly string[],
@@ -137,10 +122,6 @@ export class FaultLedger<Verb extends string> {
     return { id, undo, after: (ms) => this.#endAfter(entry, ms), [Symbol.asyncDispose]: undo };
   }
 
-  /**
-   * Schedules the end of a fault in `ms` milliseconds, and cancels any end that was scheduled
-   * earlier.
-   */
   #endAfter(entry: LedgerEntry<Verb>, ms: number): void {
     const { id } = entry;
     if (!(ms >= 0)) throw new InvalidOptionError("ms", ms, "a non-negative number of milliseconds");
@@ -174,10 +155,7 @@ export class FaultLedger<Verb extends string> {
     for (const entry of this.#linksFirst()) void this.end(entry);
   }
 
-  /**
-   * Returns the link faults followed by all faults. Link faults appear twice, which is harmless
-   * because ending a fault again has no effect.
-   */
+  /** Link faults appear twice, which is harmless because ending a fault again has no effect. */
   #linksFirst(): LedgerEntry<Verb>[] {
     const entries = this.active;
     return [...entries.filter(({ effect }) => "links" in effect), ...entries];
@@ -188,10 +166,7 @@ export class FaultLedger<Verb extends string> {
     this.#closed = true;
   }
 
-  /**
-   * Ends the pauses of a thread that has exited. Its other faults stay active, and apply to the
-   * next thread with the same name.
-   */
+  /** Ends only pauses. Other faults stay active for the next thread with the same name. */
   threadExited(thread: string): void {
     this.endPauses(thread);
     this.#host.effects().gone(thread);
@@ -201,10 +176,7 @@ export class FaultLedger<Verb extends string> {
     for (const entry of this.#onThread(thread)) if (entry.verb === "pause") void this.end(entry);
   }
 
-  /**
-   * Applies ongoing faults to a thread that has just started. Faults target threads by name, so the
-   * new thread inherits the faults of an earlier thread named `thread`.
-   */
+  /** Faults target threads by name, so a new thread inherits the faults of its predecessor. */
   threadStarted(thread: string): void {
     for (const entry of this.#onThread(thread)) if (entry.verb !== "disk") this.#apply(entry);
   }
@@ -219,10 +191,7 @@ export class FaultLedger<Verb extends string> {
     return this.active.filter(({ effect }) => "thread" in effect && effect.thread === thread);
   }
 
-  /**
-   * Updates the links or the thread that a fault affects, after that fault has begun or ended.
-   * Other faults may be active there too, so this applies the combined effect of all active faults.
-   */
+  /** Applies the combined effect of all active faults to the links or thread of this fault. */
   #apply({ verb, effect }: LedgerEntry<Verb>, begins = false): void {
     if ("update" in effect) return effect.update();
     const effects = this.#host.effects();
@@ -248,18 +217,12 @@ export class FaultLedger<Verb extends string> {
   }
 }
 
-/**
- * Returns the fields of a `fault.*` event that name the affected actors. The field `peers` lists
- * their names, whether they are cluster peers or ordinary actors. If there is exactly one name, the
- * field `peer` holds it too.
- */
+/** The fields are named `peers` and `peer` even if the targets are ordinary actors. */
 function targetFields(peers: readonly string[]): object {
   return { peers, ...(peers.length === 1 && { peer: peers[0] }) };
 }
 
-/**
- * The valid range of each numeric type of fault parameter, with a description for error messages.
- */
+/** The valid range of each numeric type of parameter, with a description for error messages. */
 const RANGES: Readonly<
   Partial<Record<ParameterType, { readonly expected: string; contains(value: number): boolean }>>
 > = {

@@ -10,25 +10,16 @@ export interface LinkChange {
   readonly fault: LinkFault;
 }
 
-/** The combined faults on the link from one peer to another. */
 interface PairRule {
   readonly from: string;
   readonly to: string;
   readonly rule: LinkRule;
 }
 
-/**
- * Combines all faults on one link into a single rule. For example, their delays add up (see
- * {@linkcode sumOf}).
- */
 export function combineLinkFaults(faults: Iterable<LinkFault>): LinkRule {
   return sumOf("link", [...faults]);
 }
 
-/**
- * Returns one rule for each of the given one-way links. The rule combines all ongoing faults that
- * affect that link.
- */
 export function computeLinkRules(
   activeFaults: readonly LinkChange[],
   linksToCompute: readonly (readonly [from: string, to: string])[],

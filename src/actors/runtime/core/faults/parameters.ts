@@ -20,24 +20,16 @@ export type ParameterType =
   | "groups"
   | "cuts";
 
-/** Describes one parameter of a fault. */
 export interface FaultDetail {
   readonly type: ParameterType;
   /** The allowed values, if the parameter is one of a fixed set of strings (its type is `word`). */
   readonly values?: readonly string[];
   /** The parameter's key in scenario files. Default: the parameter's name. */
   readonly fileKey?: string;
-  /**
-   * The words that a user can type on the command line for this parameter of the `link` command,
-   * such as `drop` or `loss`. The preferred word is first. Default: the parameter's name.
-   */
+  /** The words that `troupe link` accepts, with the preferred word first. Default: the name. */
   readonly cliNames?: readonly string[];
-  /** Whether the parameter is required. */
   readonly required?: boolean;
-  /**
-   * Whether the parameter applies only once, when the fault begins. Such parameters are not
-   * combined across overlapping faults.
-   */
+  /** Applies only when the fault begins, and is not combined across overlapping faults. */
   readonly once?: boolean;
   /**
    * Another kind of fault that the runtime must support for this parameter to work. For example,
@@ -112,7 +104,6 @@ export const NEEDS_RUNNING: Readonly<Record<ThreadVerb, boolean>> = {
   clock: true,
 };
 
-/** Every {@linkcode SystemFaultVerb}. */
 export const SYSTEM_VERBS: readonly SystemFaultVerb[] = [
   "crash",
   "restart",
@@ -120,7 +111,6 @@ export const SYSTEM_VERBS: readonly SystemFaultVerb[] = [
   ...Object.keys(FAULT_PARAMETERS) as ParameterizedVerb[],
 ];
 
-/** Returns whether `verb` is a {@linkcode ThreadVerb}. */
 export function isThreadVerb(verb: string): verb is ThreadVerb {
   return Object.hasOwn(NEEDS_RUNNING, verb);
 }
@@ -172,11 +162,6 @@ export function sumOf<V extends ParameterizedVerb>(
   return sum as Sum<V>;
 }
 
-/**
- * Combines the values that two overlapping faults have for one parameter. The parameter's type
- * decides how: factors multiply, probabilities combine as independent events, and other values add
- * up.
- */
 function combine(parameterType: ParameterType, a: number, b: number): number {
   if (parameterType === "factor") return a * b;
   // Probabilities combine as `1 - (1 - a)(1 - b)`. If either is 0, `a + b` gives the same result

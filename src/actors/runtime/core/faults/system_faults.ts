@@ -198,10 +198,7 @@ export class HostedFaults implements SystemFaults {
     return handle;
   }
 
-  /**
-   * Asks the actor's supervisor not to restart the actor until the returned handle is undone. This
-   * is recorded as an ongoing `crash` fault.
-   */
+  /** Records an ongoing `crash` fault, during which the supervisor does not restart the actor. */
   async #holdRestart(entry: DirectoryEntry): Promise<Undo> {
     const supervisor = this.#supervisorOf(entry, "keep it down");
     const child = await supervisor.ask.holdRestart(entry.id);
@@ -214,10 +211,7 @@ export class HostedFaults implements SystemFaults {
     return this.#ledger.begin("crash", [entry.name], { how: "terminate" }, { update });
   }
 
-  /**
-   * Crashes the actor's thread if the thread is dedicated to that actor. Otherwise, kills only the
-   * actor.
-   */
+  /** Crashes the actor's thread if it is dedicated to that actor, and otherwise only the actor. */
   #kill({ id, node, thread, parent }: DirectoryEntry, unsynced: Unsynced): void {
     const owned = this.#manager.threads.find((each) => each.node === node);
     const ownsThread = owned?.exclusive === true &&
@@ -272,20 +266,14 @@ export class HostedFaults implements SystemFaults {
     await this.#until(`"${name}" to start`, isReplaced);
   }
 
-  /**
-   * Ends the crash faults that keep the actor `name` down, so that its supervisor can restart it.
-   */
+  /** Ends the crash faults that keep the actor down, so that its supervisor can restart it. */
   #endHolds(name: string): void {
     for (const fault of this.#ledger.active) {
       if (fault.verb === "crash" && fault.targets.includes(name)) void this.#ledger.end(fault);
     }
   }
 
-  /**
-   * Returns a ref to the actor's supervisor. Throws if the actor has no running supervisor.
-   * `purpose` completes the error message and says why a supervisor is needed, such as "keep it
-   * down".
-   */
+  /** Throws if no supervisor is running. `purpose` ends the message, such as "keep it down". */
   #supervisorOf(entry: DirectoryEntry, purpose: string): Supervisor {
     const id = this.#directory.supervisorOf(entry);
     if (id !== undefined) return makeRef(this.#node.outside, id, `supervisor of ${entry.name}`);
@@ -328,10 +316,7 @@ export class HostedFaults implements SystemFaults {
 
   // ------------------------------------------------------------ called by the system
 
-  /**
-   * Tracks actor starts, actor exits and thread exits, and applies ongoing faults to restarted
-   * threads.
-   */
+  /** Tracks actors and threads, and applies ongoing faults to restarted threads. */
   observe(event: SystemEvent): void {
     if (this.#enabled === undefined) return;
     if (event.kind === "actor.started") this.#actorStarted(event);
@@ -341,10 +326,6 @@ export class HostedFaults implements SystemFaults {
     for (const check of this.#watchers) check();
   }
 
-  /**
-   * Records a started actor. If its thread is new, applies the ongoing faults for that thread's
-   * name.
-   */
   #actorStarted(event: SystemEvent): void {
     const { node } = event;
     const thread = this.#backend.threadName(node);
@@ -378,10 +359,7 @@ export class HostedFaults implements SystemFaults {
   }
 }
 
-/**
- * Returns the child ID under which the actor's supervisor lists the actor. Returns `undefined` if
- * there is none, as for a child of a dynamic supervisor.
- */
+/** Returns `undefined` if the actor has no child ID, as under a dynamic supervisor. */
 async function findChildId(
   { ask }: Supervisor,
   { id: actor, name }: DirectoryEntry,
@@ -413,11 +391,7 @@ function threadsOf(entries: readonly DirectoryEntry[], verb: SystemFaultVerb): s
   return entries.map((entry) => threadOf(entry, verb));
 }
 
-/**
- * Returns the name of the actor's thread.
- *
- * @throws InvalidOptionError if that thread does not support faults
- */
+/** @throws InvalidOptionError if the actor's thread does not support faults */
 function threadOf({ name, node, thread }: DirectoryEntry, verb: SystemFaultVerb): string {
   if (thread !== undefined) return thread;
   const [why, hint] = node === "main"

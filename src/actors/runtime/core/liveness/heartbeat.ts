@@ -4,8 +4,7 @@
 import type { ActorId, NodeId } from "../../../mod.ts";
 import { actorId } from "../../../mod.ts";
 
-// The layout of a thread's heartbeat in shared memory. These are the indexes of the 32-bit integer
-// fields, which come first.
+// The indexes of the 32-bit integer fields, which come first in shared memory.
 const BEAT_COUNT_INDEX = 0;
 const STARTED_WORK_INDEX = 1;
 const METHOD = 2;
@@ -14,8 +13,7 @@ const CONDEMNED = 4;
 const TID = 5;
 const IDLE_DELAY = 6;
 const INT_COUNT = 8;
-// The indexes of the heartbeat's 64-bit float fields, which follow the integer fields in shared
-// memory.
+// The indexes of the 64-bit float fields, which follow the integer fields.
 const BEAT_TIME_INDEX = 0;
 const SINCE = 1;
 const HEAP_USED = 2;
@@ -47,10 +45,7 @@ export interface Heartbeat {
   readonly beats: number;
   /** The time of the last heartbeat, in milliseconds on the worker thread's clock. */
   readonly beatAt: number;
-  /**
-   * The number of actor methods, `init` functions and callbacks that the thread has begun so far.
-   * Wraps around on overflow.
-   */
+  /** The number of methods, `init` functions and callbacks begun. Wraps around on overflow. */
   readonly begun: number;
   /**
    * An idle ("dozing") thread sends heartbeats less often. This is the number of milliseconds that
@@ -66,7 +61,6 @@ export interface Heartbeat {
   condemn(): void;
 }
 
-/** Allocates the shared memory for one thread's heartbeat. */
 export function allocateHeartbeat(): SharedArrayBuffer {
   return new SharedArrayBuffer(NAMES_OFFSET + NAME_SLOTS * SLOT_BYTES);
 }
@@ -82,10 +76,7 @@ export class HeartbeatWriter {
   readonly #slots = new Map<string, number>();
   #lastActor: ActorId | undefined;
   #lastMethod: string | undefined;
-  /**
-   * A callback that restores the normal heartbeat interval. Set only while the thread is idle and
-   * therefore sends heartbeats less often.
-   */
+  /** Restores the normal heartbeat interval. Set only in idle mode. */
   #wake: (() => void) | undefined;
 
   constructor(memory: SharedArrayBuffer) {
@@ -94,7 +85,6 @@ export class HeartbeatWriter {
     this.#names = new Uint8Array(memory, NAMES_OFFSET);
   }
 
-  /** Records the operating system's ID of this thread. */
   setOsThreadId(tid: number): void {
     Atomics.store(this.#words, TID, tid);
   }
@@ -111,18 +101,13 @@ export class HeartbeatWriter {
     return this.#words[STARTED_WORK_INDEX] as number;
   }
 
-  /**
-   * Enters idle mode, in which heartbeats are `ms` milliseconds further apart. The next method that
-   * starts ends idle mode and calls `wake`.
-   */
+  /** Makes heartbeats `ms` further apart, until the next method starts and calls `wake`. */
   enterIdleMode(ms: number, wake: () => void): void {
     this.#wake = wake;
     Atomics.store(this.#words, IDLE_DELAY, ms);
   }
 
-  /**
-   * Records in shared memory that `actor` has started `method`, and ends idle mode if it is active.
-   */
+  /** Also ends idle mode. */
   recordStart(actor: ActorId, method: string, at: number): void {
     const words = this.#words;
     if (actor !== this.#lastActor) {
@@ -148,18 +133,12 @@ export class HeartbeatWriter {
     this.#words[METHOD] = 0;
   }
 
-  /**
-   * Whether the main thread has declared this thread dead. A dead thread must have no further
-   * effects.
-   */
+  /** Whether the main thread has declared this thread dead, so it must have no further effects. */
   get condemned(): boolean {
     return this.#words[CONDEMNED] !== 0;
   }
 
-  /**
-   * Stores a method name in the shared name table and returns its slot. Returns `NAME_SLOTS` if the
-   * table is full.
-   */
+  /** Returns the name's slot in the shared table, or `NAME_SLOTS` if the table is full. */
   #addName(method: string): number {
     const slot = this.#slots.size + 1;
     if (slot >= NAME_SLOTS) return NAME_SLOTS;
@@ -225,7 +204,6 @@ export class HeartbeatReader implements Heartbeat {
     };
   }
 
-  /** Reads the method name in `slot` of the shared name table. */
   #name(slot: number): string {
     const at = slot * SLOT_BYTES;
     // Copy the bytes, because TextDecoder rejects shared memory.

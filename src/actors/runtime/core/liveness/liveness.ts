@@ -4,10 +4,7 @@ import { InvalidOptionError, type NodeId } from "../../../mod.ts";
 import { checkNumber, COUNT, unknownOption } from "../../../validate.ts";
 import type { CurrentWork, Heartbeat } from "./heartbeat.ts";
 
-/**
- * How many times per heartbeat interval the main thread checks for unresponsive threads. A hang can
- * be noticed up to two checks late, so a higher number detects it sooner.
- */
+/** A hang can be noticed up to two checks late, so a higher number detects it sooner. */
 const CHECKS_PER_BEAT = 4;
 
 /**
@@ -27,13 +24,13 @@ export function idleDelayMs(intervalMs: number): number {
 
 /** The evidence that a thread is unresponsive. */
 export interface Suspicion {
+  /** The suspicion level. A healthy thread is silent this long with a probability of 10^-phi. */
   readonly phi: number;
   /** Milliseconds since the thread last sent a heartbeat or began to handle a message. */
   readonly silentMs: number;
   readonly current: CurrentWork | undefined;
 }
 
-/** Callbacks that {@linkcode Liveness} calls once each time a thread's state changes. */
 interface LivenessEvents {
   unresponsive(node: NodeId, suspicion: Suspicion): void;
   /** Called when a suspected thread becomes active again after `silentMs` milliseconds. */
@@ -43,18 +40,12 @@ interface LivenessEvents {
 interface WatchedThread {
   readonly heartbeat: Heartbeat;
   history: BeatHistory;
-  /**
-   * The thread's heartbeat count at the previous liveness check. The next three fields are also
-   * copies of the heartbeat's fields from that check.
-   */
+  /** This field and the next three are copies of the heartbeat's fields at the previous check. */
   beats: number;
   beatAt: number;
   begun: number;
   dozeMs: number;
-  /**
-   * The time at which the watched thread was last seen active. The time is measured on a clock that
-   * stops while the main thread is suspended, for example during system sleep.
-   */
+  /** When the thread was last active, on a clock that stops while the main thread is suspended. */
   seen: number;
   /**
    * Whether to leave the current heartbeat interval out of the statistics. Set if the main thread
@@ -81,10 +72,7 @@ export class Liveness {
   /** The total milliseconds for which the main thread has been running rather than suspended. */
   #runningMs = 0;
   #checkedAt: number | undefined;
-  /**
-   * Milliseconds that are added to the interval between liveness checks while all threads are idle.
-   * Otherwise 0.
-   */
+  /** Added to the interval between checks while all threads are idle. Otherwise 0. */
   #idleSlackMs = 0;
 
   constructor(options: Required<LivenessOptions>, events: LivenessEvents) {
@@ -111,19 +99,12 @@ export class Liveness {
     this.#watched.delete(node);
   }
 
-  /**
-   * Returns how long the thread `node` has been silent and what it is running, if the thread is
-   * considered unresponsive. Otherwise returns `undefined`.
-   */
+  /** Returns `undefined` unless the thread is considered unresponsive. */
   suspicion(node: NodeId): Suspicion | undefined {
     return this.#watched.get(node)?.suspicion;
   }
 
-  /**
-   * Returns how long the thread `node` has been without a heartbeat (`silentMs`), and how strongly
-   * that suggests a hang (`phi`), as of the last check. Both are 0 before the thread's first
-   * heartbeat.
-   */
+  /** Both values are as of the last check, and are 0 before the thread's first heartbeat. */
   state(node: NodeId): { readonly phi: number; readonly silentMs: number } {
     const watched = this.#watched.get(node);
     if (watched === undefined || watched.beats === 0) return { phi: 0, silentMs: 0 };
@@ -157,10 +138,7 @@ export class Liveness {
     return this.checkIntervalMs + this.#idleSlackMs;
   }
 
-  /**
-   * Checks one thread for new activity, and reports if the thread has become unresponsive or has
-   * recovered.
-   */
+  /** Reports if the thread has become unresponsive or has recovered. */
   #checkThread(node: NodeId, watched: WatchedThread): void {
     const { beats, begun } = watched.heartbeat;
     const silentMs = this.#runningMs - watched.seen;
@@ -180,10 +158,7 @@ export class Liveness {
     this.#events.unresponsive(node, watched.suspicion);
   }
 
-  /**
-   * Records that a thread has sent new heartbeats. Adds their average interval to the statistics
-   * from which the thread's normal interval is estimated, unless this interval is unusually long.
-   */
+  /** Adds the mean interval of the new heartbeats to the history, unless it is unusually long. */
   #recordBeats(watched: WatchedThread, beats: number): void {
     const { beatAt } = watched.heartbeat;
     // Use the thread's own timestamps, so that the interval does not depend on when this check
@@ -243,7 +218,7 @@ const DEFAULTS: Required<LivenessOptions> = {
 const DEFAULT_MAX_ZOMBIES = 16;
 
 /**
- * Validates the `liveness` option and fills in its defaults.
+ * Fills in the defaults.
  *
  * @throws InvalidOptionError naming the option and its value
  */
@@ -268,11 +243,7 @@ export function checkLiveness(options: LivenessOptions = {}): Required<LivenessO
   return complete;
 }
 
-/**
- * Validates the `maxZombies` option and returns it, or its default.
- *
- * @throws InvalidOptionError
- */
+/** @throws InvalidOptionError */
 export function checkMaxZombies(value: number = DEFAULT_MAX_ZOMBIES): number {
   checkNumber(value, "maxZombies", { ...COUNT, orInfinity: true });
   return value;
@@ -281,7 +252,6 @@ export function checkMaxZombies(value: number = DEFAULT_MAX_ZOMBIES): number {
 /** The observed heartbeat intervals in milliseconds, oldest first. Never empty. */
 export type BeatHistory = readonly number[];
 
-/** The sensitivity settings of the failure detector. */
 interface PhiOptions {
   /**
    * The phi at which a thread is suspected. At 8, a healthy thread stays silent this long with a
@@ -302,17 +272,11 @@ const MAX_HISTORY_LENGTH = 200;
  */
 const MIN_DEVIATION_MS = 25;
 
-/**
- * Returns the initial history: two intervals with a mean of `expectedMs` and a standard deviation
- * of a quarter of that.
- */
+/** Returns two intervals with the mean `expectedMs` and a standard deviation of a quarter of it. */
 export function firstHistory(expectedMs: number): BeatHistory {
   return [expectedMs * 0.75, expectedMs * 1.25];
 }
 
-/**
- * Returns `history` with `intervalMs` appended. Drops the oldest interval if the history is full.
- */
 export function recordInterval(history: BeatHistory, intervalMs: number): BeatHistory {
   return [...history.slice(1 - MAX_HISTORY_LENGTH), intervalMs];
 }
@@ -358,10 +322,7 @@ function phiOf(y: number): number {
   return natural / Math.LN10;
 }
 
-/**
- * Inverts {@linkcode phiOf} by bisection: returns the number of standard deviations at which phi
- * reaches `threshold`.
- */
+/** Inverts {@linkcode phiOf} by bisection. */
 function deviationsAt(threshold: number): number {
   let [low, high] = [-50, 50];
   while (high < 1e9 && phiOf(high) < threshold) high *= 2;

@@ -12,7 +12,6 @@ import type { KernelProtocol } from "../wire.ts";
 /** How long to wait for a thread to exit before announcing its death anyway. */
 const EXIT_GRACE_MS = 250;
 
-/** The parts of a thread manager that {@linkcode NodeDownNotices} uses. */
 export interface NodeDownContext {
   readonly host: MainHost;
   readonly announcer: RegistryAnnouncer;
@@ -48,11 +47,7 @@ export class NodeDownNotices {
     this.#system = system;
   }
 
-  /**
-   * Starts announcing the exit of `thread`.
-   *
-   * @param cause the error that Node or Deno reported, if the thread exited by itself
-   */
+  /** @param cause the error that Node or Deno reported, if the thread exited by itself */
   begin(thread: OwnedThread, cause: Error | undefined): void {
     const { node } = thread;
     this.#inProgress.set(
@@ -61,10 +56,7 @@ export class NodeDownNotices {
     );
   }
 
-  /**
-   * Resolves when the exit of `node` has been announced, or immediately if no announcement is in
-   * progress.
-   */
+  /** Resolves immediately if no announcement of the exit of `node` is in progress. */
   async waitFor(node: NodeId): Promise<void> {
     await this.#inProgress.get(node);
   }

@@ -15,17 +15,11 @@ export abstract class OwnedThread {
   readonly startedAt: number;
   abstract readonly heartbeat: Heartbeat;
   readonly actors: HostedActors = new HostedActors();
-  /**
-   * Resolves when the thread reports that it can receive messages. Rejects if the thread exits
-   * first.
-   */
+  /** Resolves when the thread can receive messages. Rejects if the thread exits first. */
   readonly ready: Promise<void>;
   /** Resolves when Node or Deno reports the thread's exit. */
   abstract readonly exited: Promise<void>;
-  /**
-   * Resolves when the thread has really stopped running, which can be later than
-   * {@linkcode exited}.
-   */
+  /** Resolves when the thread has stopped running, which can be later than {@linkcode exited}. */
   abstract readonly gone: Promise<void>;
   /** The error that the thread reported before it exited, if any. */
   crash: Error | undefined;
@@ -76,13 +70,10 @@ export abstract class OwnedThread {
    * {@linkcode gone} resolves when the thread has stopped.
    */
   abstract retire(): void;
-  /** Terminates the thread immediately. */
   abstract terminate(): void;
 }
 
-/**
- * The main thread's record of an actor that was spawned into a worker thread from another thread.
- */
+/** An actor that was spawned into a worker thread from another thread. */
 export interface HostedActor {
   readonly name: string | undefined;
   /** A short description of the module that defines the actor, for display (see `moduleLabel`). */
@@ -106,19 +97,17 @@ class HostedActors {
    */
   readonly #exitedEarly = new Set<ActorId>();
 
-  /** Records that a spawn of `hosted` has begun. */
   spawnStarted(hosted: HostedActor): void {
     this.#starting.add(hosted);
   }
 
-  /** Records that the spawn of `hosted` has finished. `id` is `undefined` if the spawn failed. */
+  /** `id` is `undefined` if the spawn failed. */
   spawnFinished(hosted: HostedActor, id?: ActorId): void {
     this.#starting.delete(hosted);
     if (id !== undefined && !this.#exitedEarly.has(id)) this.#running.set(id, hosted);
     if (this.#starting.size === 0) this.#exitedEarly.clear();
   }
 
-  /** Records that the actor `id` has exited. */
   actorExited(id: ActorId): void {
     if (!this.#running.delete(id) && this.#starting.size > 0) this.#exitedEarly.add(id);
   }
@@ -128,7 +117,6 @@ class HostedActors {
     return this.#running.size === 0 && this.#starting.size === 0;
   }
 
-  /** The running actors, by ID. */
   get running(): ReadonlyMap<ActorId, HostedActor> {
     return this.#running;
   }
@@ -139,10 +127,7 @@ class HostedActors {
   }
 }
 
-/**
- * Resolves when the thread is ready. Rejects if the thread exits first, if `ms` milliseconds pass,
- * or if `signal` is aborted.
- */
+/** Rejects if the thread exits first, if `ms` milliseconds pass, or if `signal` is aborted. */
 export function whenReady(
   { ready }: Pick<OwnedThread, "ready">,
   ms: number,
@@ -157,11 +142,7 @@ export function whenReady(
 /** How long a failed spawn waits for its thread's exit, to learn the cause of the failure. */
 const EXIT_CAUSE_TIMEOUT_MS = 500;
 
-/**
- * Returns the most specific known cause of a failed spawn on `thread`.
- *
- * @param error the error with which the spawn request was rejected
- */
+/** Returns the most specific known cause of a spawn that was rejected with `error`. */
 export async function diagnoseStartFailure(
   thread: OwnedThread,
   error: unknown,
@@ -186,7 +167,6 @@ export async function diagnoseStartFailure(
   return thread.crash ?? (reason?.kind === "nodedown" ? reason.cause : undefined) ?? error;
 }
 
-/** Returns whether `error` is an `Error` whose `code` is one of `codes`. */
 export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return isError(error) && "code" in error && codes.includes(String(error.code));
 }

@@ -11,11 +11,8 @@ import type { OwnedThread } from "./owned_thread.ts";
  */
 const ZOMBIE_TIMEOUT_MS = 3_000;
 
-/** The events of {@linkcode TerminatingThreads}. */
 interface TerminationEvents {
-  /**
-   * Called when a terminated thread is still running after the timeout, and so becomes a zombie.
-   */
+  /** Called when a terminated thread is still running after the timeout, and becomes a zombie. */
   stuck(node: NodeId, sinceMs: number): void;
   /** Called when a zombie thread finally stops. */
   gone(node: NodeId, afterMs: number): void;
@@ -45,7 +42,6 @@ export class TerminatingThreads {
     this.#events = events;
   }
 
-  /** Starts tracking a thread that has just been terminated. */
   add(thread: OwnedThread): void {
     const endedAt = this.#clock.now();
     const since = (): number => this.#clock.now() - endedAt;
@@ -77,10 +73,7 @@ export class TerminatingThreads {
     throw new TooManyZombiesError(zombies.map(({ thread }) => thread.node), this.#maxZombies);
   }
 
-  /**
-   * Terminates all tracked threads immediately. Used at shutdown, when their teardown can no longer
-   * slow down other threads.
-   */
+  /** Used at shutdown, when the teardown of these threads can no longer slow down others. */
   terminateAllNow(): void {
     for (const { thread } of this.#dead) thread.terminate();
   }
@@ -96,10 +89,7 @@ const KILL_TIMEOUT_MS = 5_000;
 
 interface PendingKill {
   readonly at: number;
-  /**
-   * The number of heartbeats that the thread had sent when it was asked to kill an actor. If
-   * several such requests are pending, this refers to the oldest.
-   */
+  /** The thread's heartbeat count at the time of the oldest pending request. */
   readonly beats: number;
 }
 
@@ -111,11 +101,7 @@ interface PendingKill {
 export class PendingKills {
   readonly #sent = new Map<NodeId, PendingKill>();
 
-  /**
-   * Records that a kill request was sent to the thread `node`.
-   *
-   * @param beats the thread's current heartbeat count
-   */
+  /** @param beats the thread's current heartbeat count */
   add(node: NodeId, beats: number, now: number): void {
     const before = this.#sent.get(node);
     if (before === undefined || wasHandled(before, beats)) this.#sent.set(node, { at: now, beats });
@@ -138,11 +124,7 @@ export class PendingKills {
   }
 }
 
-/**
- * Returns whether a thread has certainly handled a request to kill one of its actors. That is the
- * case once the thread has sent two heartbeats since the request. The first heartbeat proves
- * nothing, because it may have been sent before the request arrived.
- */
+/** Needs two heartbeats, because the first may have been sent before the request arrived. */
 function wasHandled(request: PendingKill, currentBeatCount: number): boolean {
   return currentBeatCount > request.beats + 1;
 }

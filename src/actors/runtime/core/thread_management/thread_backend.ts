@@ -23,10 +23,7 @@ import type { Liveness, LivenessOptions } from "../liveness/liveness.ts";
 import type { OwnedThread } from "./owned_thread.ts";
 import type { KernelProtocol, SpawnRequest } from "../wire.ts";
 
-/**
- * The operations that a thread's actors need, such as spawning or killing an actor on another
- * thread, and whose implementation differs between the main thread and worker threads.
- */
+/** The operations whose implementation differs between the main thread and worker threads. */
 export interface HostRole {
   /** Requests a link between this thread and the thread `to`. */
   connect(to: NodeId): void;
@@ -41,26 +38,18 @@ export interface HostRole {
   ended(id: ActorId, reason: ExitReason): void;
   /** This thread's heartbeat. Absent on the main thread. */
   readonly heartbeat?: HeartbeatWriter;
-  /**
-   * The faults injected into this thread. Absent if the thread does not support fault injection.
-   */
+  /** Absent if the thread does not support fault injection. */
   readonly faults?: ThreadFaultView;
 }
 
 /** Called when a thread exits, with the cause if the main thread knows it. */
 export type OnThreadEnd = (cause: Error | undefined) => void;
 
-/** Options for starting a thread. */
 export interface ThreadOptions {
   readonly node: NodeId;
-  /**
-   * Describes what the thread is for. For a thread with a single actor, this is the actor's name,
-   * or its module URL if it has no name. For a thread of a pool, this is the pool's name.
-   */
+  /** The pool's name, or else the name or module URL of the thread's only actor. */
   readonly purpose: string;
-  /**
-   * The thread's pool, or `undefined` if the thread is dedicated to one actor and exits with it.
-   */
+  /** `undefined` if the thread is dedicated to one actor and exits with it. */
   readonly pool: string | undefined;
   readonly heap: HeapLimits | undefined;
   readonly worker: WorkerOptions | undefined;
@@ -72,9 +61,7 @@ export interface ThreadOptions {
 
 /** Starts and connects real or simulated threads. */
 export interface ThreadBackend {
-  /**
-   * Starts a thread that is linked to the main thread. Calls `ended` once, when the thread exits.
-   */
+  /** Starts a thread that is linked to the main thread, and calls `ended` once when it exits. */
   start(options: ThreadOptions, ended: OnThreadEnd): OwnedThread;
   /**
    * Informs the backend that `threads` will soon be requested in this order, so that it can start
@@ -94,28 +81,16 @@ export interface ThreadBackend {
   scheduleChecks(ms: number, check: () => number): Disposable;
 }
 
-/**
- * The environment in which the main thread's actors run: their clock and their message channels to
- * other threads.
- */
+/** The clock of the main thread's actors, and their message channels to other threads. */
 export interface MainHost extends Host {
   readonly clock: Clock;
-  /**
-   * Captures and restores async contexts for this thread's actors. Default: the implementation
-   * based on `AsyncResource`.
-   */
+  /** Default: the implementation based on `AsyncResource`. */
   readonly contexts?: AsyncContexts | undefined;
   /** The number of threads to which this thread has a link. */
   readonly links: number;
-  /**
-   * Gives this object the thread's `ActorNode`, which runs the thread's actors. Must be called
-   * before any other method.
-   */
+  /** Must be called before any other method. */
   attach(node: ActorNode): void;
-  /**
-   * Starts using `port` to exchange messages with the thread `to`. If that thread supports fault
-   * injection, `faultSlot` is the index of its entry in the shared fault memory (see `FaultView`).
-   */
+  /** @param faultSlot the index of `to` in the shared fault memory, if it supports faults */
   link(to: NodeId, port: unknown, faultSlot?: number): void;
   /** Called when the faults that are injected into ("disturb") this thread have changed. */
   disturbed(): void;
@@ -136,56 +111,33 @@ export interface MainHost extends Host {
   close(): void;
 }
 
-/** The part of the thread manager that backends use. */
 export interface ThreadOwner {
   readonly liveness: Pick<Liveness, "suspicion">;
-  /** Returns the kernel actor of the thread `node`. */
   kernel(node: NodeId): ActorRef<KernelProtocol>;
 }
 
 /** The parts that differ between systems of real and of simulated threads. */
 export interface SystemBackend {
-  /** The definition of the registry actor. */
   readonly registry: ActorDefinition<void, Protocol>;
   /** Whether a system without a root actor starts the registry only on first use. */
   readonly registryOnDemand?: boolean;
   /** Carries out `system.faults`. `undefined` if fault injection is disabled. */
   readonly faults?: SystemFaultBackend | undefined;
-  /**
-   * Creates the object that provides the main thread's actors with a clock and with message
-   * channels to other threads.
-   */
   host(seed: string, role: HostRole): MainHost;
-  /**
-   * Creates the `ThreadBackend`, which starts and connects worker threads.
-   *
-   * @param manager returns the system's thread manager. Do not call it before the first thread
-   * starts.
-   */
+  /** @param manager must not be called before the first thread starts */
   threads(
     seed: string,
     host: MainHost,
     liveness: Required<LivenessOptions>,
     manager: () => ThreadOwner,
   ): ThreadBackend;
-  /**
-   * Called when the top supervisor gives up because it has reached its restart limit.
-   *
-   * @param ended resolves when the system has shut down
-   */
+  /** Called when the top supervisor gives up. `ended` resolves when the system has shut down. */
   gaveUp?(ended: Promise<void>): void;
-  /**
-   * Converts a spawn into a request that can be sent to another thread.
-   *
-   * @throws InvalidOptionError if the actor cannot run on another thread
-   */
+  /** @throws InvalidOptionError if the actor cannot run on another thread */
   request(spawn: RemoteSpawn): SpawnRequest;
 }
 
-/**
- * Shortens a thread's description for display. A module URL becomes the file name without its
- * extension. Any other string, such as an actor name, is returned unchanged.
- */
+/** Shortens a module URL to its file name without the extension. Other strings are unchanged. */
 export function shortPurpose(purpose: string): string {
   if (!/^(file|https?):/.test(purpose)) return purpose;
   return purpose.slice(purpose.lastIndexOf("/") + 1).replace(/\.[jt]s$/, "");

@@ -41,16 +41,12 @@ import type { KernelProtocol, SpawnRequest } from "../wire.ts";
  */
 const START_GRACE_MS = 500;
 
-/** The options of a thread manager. */
 interface ThreadManagerOptions {
   /** The maximum number of threads in each pool, by pool name. */
   readonly pools: ReadonlyMap<string, number>;
   readonly liveness: Required<LivenessOptions>;
   readonly maxZombies: number;
-  /**
-   * The main thread's registry client. It is notified when a thread exits, as are the registry
-   * clients of the worker threads.
-   */
+  /** The main thread's registry client, which is notified when a thread exits. */
   readonly names: Pick<RegistryClient, "nodeDown">;
   /**
    * Called after the exit of `thread` has been announced to all other threads.
@@ -78,10 +74,7 @@ export class ThreadManager {
   readonly #threads = new Map<NodeId, OwnedThread>();
   /** The threads of each pool, in round-robin order. */
   readonly #pooled = new Map<string, NodeId[]>();
-  /**
-   * The pairs of threads that have a message channel between them. Each entry is the two thread IDs
-   * in sorted order, joined by `|`.
-   */
+  /** The {@linkcode linkKey} of each pair of threads that have a message channel. */
   readonly #linked = new Set<string>();
   #started = 0;
   #closed = false;
@@ -149,20 +142,14 @@ export class ThreadManager {
 
   // ------------------------------------------------------------ spawning
 
-  /**
-   * Runs `work`, which is expected to request the given `threads` one after another. To save time,
-   * the backend may start those threads in advance and in parallel.
-   */
+  /** The backend may start `threads` early and in parallel. `work` requests them one by one. */
   withPrestartedThreads<T>(threads: readonly ThreadNeeds[], work: () => Promise<T>): Promise<T> {
     if (threads.length === 0) return work();
     const ahead = this.#backend.expect?.(threads);
     return work().finally(() => ahead?.[Symbol.dispose]());
   }
 
-  /**
-   * Starts an actor on a new dedicated thread or on a pool thread, and resolves with the actor's
-   * ID.
-   */
+  /** Starts an actor on a new dedicated thread or on a pool thread. */
   async spawn(request: SpawnRequest, signal?: Abortable): Promise<ActorId> {
     const {
       placement,
@@ -308,9 +295,7 @@ export class ThreadManager {
     if (thread !== undefined) thread.crash = error;
   }
 
-  /**
-   * Records an actor's exit, and terminates the actor's thread if it was dedicated to that actor.
-   */
+  /** Also terminates the actor's thread if it was dedicated to that actor. */
   actorEnded(id: ActorId, reason: ExitReason, at: number): void {
     const thread = this.#threads.get(nodeOf(id));
     if (thread === undefined) return;
@@ -332,10 +317,7 @@ export class ThreadManager {
     this.#host.send(thread.node, { kind: "kill", to: id, reason: KILLED }, []);
   }
 
-  /**
-   * Terminates a thread as if it had crashed, so that its actors exit with the reason `nodedown`.
-   * Returns whether the thread existed.
-   */
+  /** The thread's actors exit with `nodedown`, as after a crash. Returns whether it existed. */
   terminate(node: NodeId): boolean {
     const thread = this.#threads.get(node);
     if (thread === undefined) return false;
@@ -343,7 +325,6 @@ export class ThreadManager {
     return true;
   }
 
-  /** Terminates the registry's thread as if it had crashed. */
   crashRegistry(): void {
     const { node } = this.#announcer;
     if (node !== undefined) this.terminate(node);
@@ -361,10 +342,7 @@ export class ThreadManager {
     return next;
   }
 
-  /**
-   * Emits `node.unresponsive`. Also terminates the thread if the system's `liveness.kill` option is
-   * set, or if one of the thread's actors has the `killUnresponsive` option.
-   */
+  /** Terminates the thread if `liveness.kill` or an actor's `killUnresponsive` is set. */
   #onUnresponsive(node: NodeId, suspicion: Suspicion): void {
     const { phi, silentMs, current } = suspicion;
     this.#emitEvent("node.unresponsive", node, {
@@ -395,10 +373,7 @@ export class ThreadManager {
     this.#finish(thread, reason);
   }
 
-  /**
-   * Terminates `thread`, and begins to notify the other threads. `reason` becomes the exit reason
-   * of the thread's actors. Has no effect if the thread is already being terminated.
-   */
+  /** `reason` becomes the exit reason of the thread's actors. Only the first call has an effect. */
   #finish(thread: OwnedThread, reason: ExitReason): void {
     if (thread.reason !== undefined) return;
     thread.reason = reason;
@@ -407,9 +382,7 @@ export class ThreadManager {
     this.#onThreadExit(thread, undefined);
   }
 
-  /**
-   * Forgets an exited thread and its links, and begins to announce the exit to the other threads.
-   */
+  /** Forgets the thread and its links, and begins to announce its exit. */
   #onThreadExit(thread: OwnedThread, cause: Error | undefined): void {
     const { node } = thread;
     if (!this.#threads.delete(node)) return;
@@ -441,12 +414,11 @@ export class ThreadManager {
     this.#host.emit({ kind, at: this.#host.clock.now(), node, actor, name, data });
   }
 
-  /** Returns whether the thread `node` is currently considered unresponsive. */
   isUnresponsive(node: NodeId): boolean {
     return this.#liveness.suspicion(node) !== undefined;
   }
 
-  /** Prepares for shutdown by releasing the spare threads that were kept for restarts. */
+  /** Releases the spare threads that were kept for restarts. */
   prepareShutdown(): void {
     this.#backend.close?.();
   }

@@ -34,10 +34,7 @@ const LEASE_BREAK_MS = 45_000;
 /** The delay between attempts to open a file that is under a lease. */
 const LEASE_RETRY_MS = 100;
 
-/**
- * The `open()` flags for each mode. `O_NONBLOCK` keeps a FIFO from blocking the call, so that the
- * FIFO can be detected and rejected.
- */
+/** `O_NONBLOCK` keeps a FIFO from blocking `open()`, so that it can be detected and rejected. */
 export const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
   read: O_RDONLY | NO_FOLLOW | NONBLOCK,
   write: O_RDWR | NO_FOLLOW | NONBLOCK,
@@ -52,10 +49,7 @@ export const OPEN_FLAGS: Readonly<Record<OpenMode, number>> = {
  */
 const MIN_BACKGROUND_WRITE_BYTES = 64 * 2 ** 10;
 
-/**
- * Opens a regular file. Rejects with `ELOOP` for a symlink, `EISDIR` for a folder, and `EINVAL` for
- * any other kind of file.
- */
+/** Rejects with `ELOOP` for a symlink, `EISDIR` for a folder, and `EINVAL` for a special file. */
 export function openFile(path: string, mode: OpenMode): Promise<DiskFile> {
   return withDiskErrors("open", path, async () => {
     const fd = await openDescriptor(path, OPEN_FLAGS[mode]);
@@ -71,10 +65,7 @@ export function openFile(path: string, mode: OpenMode): Promise<DiskFile> {
   });
 }
 
-/**
- * Reads the start of a regular file into `into`. Returns the number of bytes read, and the file's
- * stats as of after the read.
- */
+/** Reads the start of a regular file. The returned stats are as of after the read. */
 export async function peekAt(path: string, into: Uint8Array): Promise<Peeked> {
   const fd = await openDescriptor(path, OPEN_FLAGS.read);
   try {
@@ -87,10 +78,7 @@ export async function peekAt(path: string, into: Uint8Array): Promise<Peeked> {
   }
 }
 
-/**
- * Returns whether `path` is a symlink, on platforms that lack `O_NOFOLLOW` (Windows). Always
- * returns `false` elsewhere, because `open()` with that flag rejects symlinks by itself.
- */
+/** Checks only without `O_NOFOLLOW` (on Windows). Elsewhere, `open()` itself rejects symlinks. */
 export function isSymlinkDespiteFlags(path: string): boolean {
   return NO_FOLLOW === 0 &&
     fs.lstatSync(path, { throwIfNoEntry: false })?.isSymbolicLink() === true;
@@ -102,10 +90,7 @@ function requireFile(kind: FileStat["kind"], path: string): void {
   }
 }
 
-/**
- * Opens `path` and returns its file descriptor. If another process holds a lease on the file, the
- * first attempt fails and makes the kernel break the lease, so this function retries.
- */
+/** Retries if another process holds a lease, which the failed attempt makes the kernel break. */
 async function openDescriptor(path: string, flags: number): Promise<number> {
   if (isSymlinkDespiteFlags(path)) {
     throw new DiskError(flags === OPEN_FLAGS.create ? "EEXIST" : "ELOOP", "open", path);
@@ -122,9 +107,7 @@ async function openDescriptor(path: string, flags: number): Promise<number> {
 
 class OpenFile implements DiskFile {
   readonly #path: string;
-  /**
-   * The file descriptor. Cleared on close, because the system reuses the number for other files.
-   */
+  /** Cleared on close, because the system reuses the number for other files. */
   #fd: number | undefined;
   /** The background operations that are still using the file descriptor. */
   readonly #backgroundOperations = new Set<Promise<unknown>>();
@@ -177,10 +160,7 @@ class OpenFile implements DiskFile {
     return this.inBackground("write", (fd) => this.#queue.write(fd, bytes, position));
   }
 
-  /**
-   * Runs and tracks a background operation. Used for work that may take seconds, which must not
-   * block the thread's heartbeat.
-   */
+  /** For work that may take seconds, which must not block the thread's heartbeat. */
   protected async inBackground(
     operation: string,
     work: (fd: number) => Promise<void>,
@@ -194,10 +174,7 @@ class OpenFile implements DiskFile {
     }
   }
 
-  /**
-   * Calls `work` with the file descriptor, and converts any error to a `DiskError`. Rejects with
-   * `EBADF` if the file is closed.
-   */
+  /** Converts any error to a `DiskError`. Rejects with `EBADF` if the file is closed. */
   #attempt<T>(operation: string, work: (fd: number) => T | Promise<T>): Promise<T> {
     return withDiskErrors(operation, this.#path, () => {
       if (this.#fd === undefined) throw new DiskError("EBADF", operation, this.#path);
@@ -218,9 +195,7 @@ class DurableFile extends OpenFile {
   }
 }
 
-/**
- * Reads from `position` until `into` is full or the file ends. Returns the number of bytes read.
- */
+/** Reads until `into` is full or the file ends. Returns the number of bytes read. */
 function readFullySync(fd: number, into: Uint8Array, position: number): number {
   let done = 0;
   while (done < into.length) {
@@ -231,17 +206,13 @@ function readFullySync(fd: number, into: Uint8Array, position: number): number {
   return done;
 }
 
-/** Synchronously writes all of `bytes` at `position`. */
 export function writeFullySync(fd: number, bytes: Uint8Array, position: number): void {
   for (let done = 0; done < bytes.length;) {
     done += requireProgress(fs.writeSync(fd, bytes, done, bytes.length - done, position + done));
   }
 }
 
-/**
- * Sets a file's modification time and permissions. The time is set first, so that it is applied
- * even if the file system does not support permissions and `fchmod` throws.
- */
+/** Sets the time first, so that it is applied even if the file system rejects `fchmod`. */
 export function setAttributesSync(fd: number, { mtime, executable, mode }: FileAttributes): void {
   if (mtime !== undefined) {
     // Node.js reads a negative number as the current time. A `Date` has only whole milliseconds.
@@ -255,18 +226,13 @@ export function setAttributesSync(fd: number, { mtime, executable, mode }: FileA
   }
 }
 
-/**
- * Returns `written`, or throws if it is 0, because a write loop without progress would never end.
- */
+/** Throws if `written` is 0, because a write loop without progress would never end. */
 function requireProgress(written: number): number {
   if (written === 0) throw new Error("nothing was written");
   return written;
 }
 
-/**
- * Flushes a file to disk in the background. A sync may take seconds, and must not block the
- * thread's heartbeat.
- */
+/** A sync may take seconds, and must not block the thread's heartbeat. */
 export function fsyncInBackground(fd: number): Promise<void> {
   return new Promise((resolve, reject) => {
     fs.fsync(fd, (error) => error ? reject(error) : resolve());
@@ -288,7 +254,7 @@ class WriteQueue {
   readonly #waiting: QueuedWrite[] = [];
   #busy = false;
 
-  /** Queues a write. The caller must not modify `bytes` until the promise settles. */
+  /** The caller must not modify `bytes` until the promise settles. */
   write(fd: number, bytes: Uint8Array, position: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const settle = (error: Error | null): void => error === null ? resolve() : reject(error);
@@ -309,10 +275,7 @@ class WriteQueue {
     });
   }
 
-  /**
-   * Removes and returns the first queued write. On Node, also takes the following writes that
-   * continue where the previous write ends.
-   */
+  /** Takes the first queued write, and on Node also the following writes that continue it. */
   #adjacent(): QueuedWrite[] {
     const together: QueuedWrite[] = [];
     let end = this.#waiting[0]?.position;
@@ -346,7 +309,6 @@ function writeAll(
   else fs.write(fd, first!, 0, first!.length, position, next);
 }
 
-/** Returns `parts` without their first `bytes` bytes. */
 function restAfter(parts: readonly Uint8Array[], bytes: number): Uint8Array[] {
   const rest: Uint8Array[] = [];
   let skipped = 0;

@@ -19,10 +19,7 @@ import { clearInterval, setInterval } from "node:timers";
 import { DiskError, InvalidOptionError } from "../../../mod.ts";
 import { makeFolder } from "./make_folder.ts";
 
-/**
- * The interval at which the owner of a lock updates the lock file's modification time to show that
- * it is alive.
- */
+/** The owner of a lock updates the file's modification time to show that it is alive. */
 const TOUCH_INTERVAL_MS = 1_000;
 /**
  * The owner of a lock counts as dead if it does not update the lock file within this time. Used
@@ -37,30 +34,20 @@ const WRITE_POLL_MS = 5;
 /** The maximum number of attempts if the lock file keeps disappearing or cannot be read. */
 const MAX_LOCK_ATTEMPTS = 20;
 
-/** Describes the lock of one kind of folder. */
 interface LockKind {
   /** The cluster option that specifies the folder, for error messages. */
   readonly option: "folder" | "downloads";
-  /**
-   * The name of the lock file. The file holds the owner's process ID, PID namespace and start time.
-   */
+  /** The lock file's name. It holds the owner's process ID, PID namespace and start time. */
   readonly file: string;
 }
 
 const RUN: LockKind = { option: "folder", file: "lock" };
-/**
- * The lock of a downloads folder. Its file name is distinctive, because a user's folder may already
- * have a file named `lock`.
- */
+/** The file name is distinctive, because a user's folder may already have a file named `lock`. */
 const DOWNLOADS: LockKind = { option: "downloads", file: ".troupe-lock" };
 
-/** The process that holds a lock. */
 interface Owner {
   readonly pid: number;
-  /**
-   * The host name and PID namespace of the owner. Undefined if an earlier version of troupe wrote
-   * the lock.
-   */
+  /** The host name and PID namespace. Undefined if an earlier version of troupe wrote the lock. */
   readonly namespace: string | undefined;
   /** The owner's {@linkcode processStartTime}, if known. */
   readonly start: string | undefined;
@@ -137,10 +124,7 @@ function lock(folder: string, kind: LockKind, timeoutMs: number): Disposable {
   };
 }
 
-/**
- * Identifies the scope in which process IDs are valid: the host name, plus the PID namespace on
- * Linux.
- */
+/** The scope in which process IDs are valid: the host name, plus the PID namespace on Linux. */
 function pidNamespace(): string {
   try {
     return `${hostname()} ${readlinkSync("/proc/self/ns/pid")}`;
@@ -149,10 +133,7 @@ function pidNamespace(): string {
   }
 }
 
-/**
- * Returns the start time of process `pid` in clock ticks, or an empty string if it is unavailable.
- * The start time distinguishes processes that reuse an ID.
- */
+/** In clock ticks, or empty if unavailable. It distinguishes processes that reuse an ID. */
 function processStartTime(pid: number): string {
   try {
     const text = readFileSync(`/proc/${pid}/stat`, "utf8");
@@ -165,7 +146,7 @@ function processStartTime(pid: number): string {
 }
 
 /**
- * Creates a lock file atomically. Returns `false` if the file already exists.
+ * Atomic. Returns `false` if the file already exists.
  *
  * @throws DiskError if the disk is full
  */
@@ -191,11 +172,7 @@ function parseOwner(text: string): Owner {
   return { pid: Number(pid), namespace: namespace || undefined, start: start || undefined };
 }
 
-/**
- * Returns whether the owner of the lock file at `path` is still running. If checking the process ID
- * is inconclusive, blocks for up to `timeoutMs` milliseconds to see whether the owner updates the
- * file.
- */
+/** If the process ID is inconclusive, blocks up to `timeoutMs` to see if the file is updated. */
 function isOwnerAlive({ pid, namespace, start }: Owner, path: string, timeoutMs: number): boolean {
   if (namespace !== undefined && namespace !== pidNamespace()) {
     const ownerId = `${pid} ${namespace}`;
@@ -216,10 +193,7 @@ function isOwnerAlive({ pid, namespace, start }: Owner, path: string, timeoutMs:
     isTouchedWithin(path, timeoutMs);
 }
 
-/**
- * Returns whether the process is suspended, such as by Ctrl-Z. A suspended owner is alive but
- * cannot touch its lock file.
- */
+/** An owner that is suspended, such as by Ctrl-Z, is alive but cannot touch its lock file. */
 function isSuspended(pid: number): boolean {
   if (process.platform === "win32") return false;
   try {
@@ -316,7 +290,6 @@ function readWhenWritten(path: string, timeoutMs: number): string | undefined {
   return text;
 }
 
-/** Returns the file's content, or undefined if the file is missing or unreadable. */
 function read(path: string): string | undefined {
   try {
     return readFileSync(path, "utf8");
@@ -341,7 +314,6 @@ function isAlive(pid: number): boolean {
   }
 }
 
-/** Creates the error for a folder that the process `owner` has locked. */
 function inUse(folder: string, owner: number, { option, file }: LockKind): InvalidOptionError {
   const expected =
     `a folder that no other cluster uses, but process ${owner} holds its lock file "${file}"`;

@@ -49,7 +49,6 @@ function systemCode(error: unknown): string {
   return isErrorOf(error, TypeError) || isErrorOf(error, RangeError) ? "EINVAL" : "EIO";
 }
 
-/** Returns whether the system error code of `error` is one of `codes`. */
 export function hasSystemCode(error: unknown, codes: readonly string[]): boolean {
   return codes.includes(systemCode(error));
 }
@@ -68,7 +67,6 @@ export function statSync(path: string): FileStat | undefined {
   }
 }
 
-/** Returns the result of `work`, or `fallback` if it throws. */
 export function tryOrDefault<T>(work: () => T, fallback: T): T {
   try {
     return work();
@@ -77,7 +75,6 @@ export function tryOrDefault<T>(work: () => T, fallback: T): T {
   }
 }
 
-/** Converts `node:fs` stats to a `FileStat`. */
 export function toStat(stats: BigIntStats): FileStat {
   const bits = Number(stats.mode);
   const mode = bits & 0o777;
@@ -100,7 +97,6 @@ export function toStat(stats: BigIntStats): FileStat {
   return stat;
 }
 
-/** Returns the kind of a file system entry. */
 export function kindOf(entry: BigIntStats | Dirent): EntryKind {
   if (entry.isSymbolicLink()) return "symlink";
   if (entry.isFile()) return "file";

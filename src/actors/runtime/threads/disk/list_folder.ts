@@ -5,10 +5,7 @@ import type { DirectoryEntry } from "../../../mod.ts";
 import { afterEvents } from "../../core/platform.ts";
 import { kindOf } from "./fs_adapters.ts";
 
-/**
- * The number of entries that are read before yielding to the event loop. A smaller folder is read
- * synchronously.
- */
+/** A folder with fewer entries is read synchronously, without yielding to the event loop. */
 const ENTRIES_PER_TURN = 1_024;
 
 /** The number of entries that are merged before yielding to the event loop. */
@@ -22,7 +19,7 @@ export async function listFolder(path: string): Promise<DirectoryEntry[]> {
   return listSmallFolder(path) ?? await listLargeFolder(path);
 }
 
-/** Lists a small folder synchronously. Returns `undefined` if the folder has too many entries. */
+/** Returns `undefined` if the folder has too many entries. */
 function listSmallFolder(path: string): DirectoryEntry[] | undefined {
   const folder = fs.opendirSync(path, { bufferSize: ENTRIES_PER_TURN });
   try {
@@ -37,10 +34,7 @@ function listSmallFolder(path: string): DirectoryEntry[] | undefined {
   }
 }
 
-/**
- * Lists a large folder asynchronously. Opens it again, because Deno cannot continue a synchronous
- * read asynchronously.
- */
+/** Opens the folder again, because Deno cannot continue a synchronous read asynchronously. */
 async function listLargeFolder(path: string): Promise<DirectoryEntry[]> {
   const folder = fs.opendirSync(path, { bufferSize: ENTRIES_PER_TURN });
   try {
@@ -67,7 +61,6 @@ function sorted(entries: DirectoryEntry[]): DirectoryEntry[] {
   return entries.sort((a, b) => a.name < b.name ? -1 : 1);
 }
 
-/** Merges the sorted lists in `parts` into one sorted list. */
 async function mergeAll(parts: DirectoryEntry[][]): Promise<DirectoryEntry[]> {
   for (let [one, other] = parts; other !== undefined; [one, other] = parts) {
     parts.splice(0, 2);

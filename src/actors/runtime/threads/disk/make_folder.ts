@@ -30,10 +30,7 @@ function uppermostMissing(path: string): string | undefined {
   return missing;
 }
 
-/**
- * Creates a single folder. Ignores `EEXIST`, because another thread or process may create it
- * concurrently.
- */
+/** Ignores `EEXIST`, because another thread or process may create the folder concurrently. */
 function makeOne(folder: string, mode: number | undefined): void {
   try {
     mkdirSync(folder, { mode });

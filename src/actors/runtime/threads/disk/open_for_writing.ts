@@ -5,7 +5,6 @@ import { join } from "node:path";
 import { tryOrDefault } from "./fs_adapters.ts";
 import { yieldToEventLoop } from "./list_folder.ts";
 
-/** The directory in which Linux lists the open files of each process. */
 const PROC_DIR = "/proc";
 
 /** The mask of the access mode in an open file's flags. The mode 0 means read-only. */
@@ -41,10 +40,7 @@ export async function openForWriting(folders: readonly string[]): Promise<Readon
   return written;
 }
 
-/**
- * Returns whether the file descriptor `number` is open for writing in the process whose `/proc`
- * folder is `processDir`.
- */
+/** @param number a file descriptor of the process whose `/proc` folder is `processDir` */
 function isForWriting(processDir: string, number: string): boolean {
   const info = tryOrDefault(() => fs.readFileSync(`${processDir}/fdinfo/${number}`, "latin1"), "");
   const flags = parseInt(/^flags:\s*(\d+)/m.exec(info)?.[1] ?? "0", 8);

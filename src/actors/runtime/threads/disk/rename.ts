@@ -16,9 +16,7 @@ import {
 } from "./fs_adapters.ts";
 import { makeFolder } from "./make_folder.ts";
 
-/**
- * The error codes for a file system without links, or a user who may not create them.
- */
+/** The error codes for a file system without links, or a user who may not create them. */
 const NO_LINK_CODES: readonly string[] = [
   UNSUPPORTED_ON_WINDOWS,
   "EPERM",
@@ -41,10 +39,7 @@ const FILE_IN_USE_CODES: readonly string[] = process.platform === "win32"
 /** The internal error code that cancels a replacement because the old file has changed. */
 const CHANGED_CODE = "ECHANGED";
 
-/**
- * How long (`limit`) and how often (`interval`) to retry a rename while another program has the file
- * open.
- */
+/** How long and how often to retry a rename while another program has the file open. */
 const FILE_IN_USE_RETRY_MS = { limit: 10_000, interval: 100 };
 
 /**
@@ -137,7 +132,6 @@ export async function replace(
   return replaced;
 }
 
-/** Returns whether the file at `path` exists and has the expected inode, size and time. */
 function isUnchanged(
   path: string,
   expected: Pick<FileStat, "inode" | "size" | "mtime"> | undefined,
@@ -161,20 +155,14 @@ async function retryWhileInUse(work: () => void): Promise<void> {
   }
 }
 
-/**
- * Renames a file. If a file already exists at `to`, the renamed file replaces it and gets its
- * permissions.
- */
+/** If a file exists at `to`, the renamed file replaces it and gets its permissions. */
 export function renameKeepingMode(from: string, to: string): void {
   const replaced = fs.lstatSync(to, { throwIfNoEntry: false });
   if (replaced?.isFile()) fs.chmodSync(from, replaced.mode & 0o777);
   fs.renameSync(from, to);
 }
 
-/**
- * Renames a file, and fails if `to` exists. Uses a hard link, which checks and creates atomically,
- * whereas `rename` would overwrite.
- */
+/** Fails if `to` exists. A hard link checks and creates atomically, whereas `rename` overwrites. */
 export function renameExclusive(from: string, to: string): void {
   try {
     fs.linkSync(from, to);

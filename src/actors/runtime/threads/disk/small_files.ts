@@ -14,10 +14,7 @@ import { renameExclusive } from "./rename.ts";
 /** The time after which a batch operation stops, so that a slow disk does not delay heartbeats. */
 const BATCH_MS = 4;
 
-/**
- * Applies `work` to the items in order, and stops once {@linkcode BATCH_MS} milliseconds have
- * passed. Returns the results so far, at least one unless `items` is empty.
- */
+/** Stops after {@linkcode BATCH_MS}, but always processes the first item. */
 function mapWithinTimeBudget<T, R>(items: readonly T[], work: (item: T) => R): R[] {
   const end = performance.now() + BATCH_MS;
   const results: R[] = [];
@@ -28,7 +25,6 @@ function mapWithinTimeBudget<T, R>(items: readonly T[], work: (item: T) => R): R
   return results;
 }
 
-/** Implements `Disk.readMany`. */
 export function readManySync(
   paths: readonly string[],
   into: Uint8Array,
@@ -73,7 +69,6 @@ function readSmallSync(
   }
 }
 
-/** Implements `Disk.writeMany`. */
 export function writeManySync(
   temporary: string,
   files: readonly NewFile[],

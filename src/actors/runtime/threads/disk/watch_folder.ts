@@ -13,10 +13,7 @@ import { listFolder, yieldToEventLoop } from "./list_folder.ts";
 /** How long to collect file system events before checking for added and removed folders. */
 const SCAN_DELAY_MS = 50;
 
-/**
- * If at least this many paths changed in one folder, the folder is listed once instead of calling
- * `stat` for each path.
- */
+/** With this many changed paths, a folder is listed once instead of calling `stat` on each. */
 const MIN_LISTED_CHANGES = 32;
 
 /** How long a scan of folders may run before it yields to the event loop. */
@@ -65,14 +62,11 @@ export async function watchFolder(
   throw new DiskError("EREMOTE", "watch", folder);
 }
 
-/**
- * Returns whether `path` is inside troupe's private folder, whose partial files change constantly.
- */
+/** The partial files in troupe's private folder change constantly. */
 function isPrivate(path: string | undefined): boolean {
   return path?.split(/[/\\]/).includes(PRIVATE_FOLDER) === true;
 }
 
-/** Returns whether `folder` is on a network file system. */
 function isRemote(folder: string): boolean {
   try {
     // A mapped network drive resolves to a UNC path.
@@ -93,15 +87,9 @@ class PerFolderWatcher {
   readonly done: Promise<void>;
   readonly #top: string;
   readonly #onChange: OnChange;
-  /**
-   * The watchers by folder path. `id` holds the folder's device and inode, to detect that another
-   * folder has replaced it.
-   */
+  /** By folder path. `id` is the device and inode, to detect that the folder has been replaced. */
   readonly #watchers = new Map<string, { readonly watcher: FSWatcher; readonly id: string }>();
-  /**
-   * The paths at which a folder may have been added or removed since the last scan, by parent
-   * folder.
-   */
+  /** Where a folder may have been added or removed since the last scan, by parent folder. */
   #changed = new Map<string, Set<string>>();
   #timer: NodeJS.Timeout | undefined;
   #scanning = false;
@@ -133,10 +121,7 @@ class PerFolderWatcher {
     void this.#scan(initial, (folder) => fs.statSync(folder).mtimeMs >= startedAt - SCAN_DELAY_MS);
   }
 
-  /**
-   * Reports an `fs.watch` event as a change. After a rename event, also schedules a scan for added
-   * or removed folders.
-   */
+  /** After a rename event, also schedules a scan for added or removed folders. */
   #onEvent(folder: string, watcher: FSWatcher, event: string, name: string | null): void {
     const path = !name ? folder : folder.endsWith(sep) ? folder + name : folder + sep + name;
     if (name === PRIVATE_FOLDER) return;
@@ -151,10 +136,7 @@ class PerFolderWatcher {
     this.#onChange(path);
   }
 
-  /**
-   * Closes the watcher of a folder that was moved, removed or failed, schedules a new scan of its
-   * path, and reports a change.
-   */
+  /** Handles a folder that was moved or removed, or whose watcher failed. */
   #forget(folder: string, watcher: FSWatcher): void {
     watcher.close();
     if (this.#watchers.get(folder)?.watcher === watcher) this.#unwatch(folder);
@@ -228,7 +210,7 @@ class PerFolderWatcher {
   }
 
   /**
-   * Returns the device and inode of the folder at `path`, or `undefined` if there is no folder.
+   * Returns the device and inode, or `undefined` if there is no folder at `path`.
    *
    * @throws if the watched root folder is gone
    */
@@ -244,7 +226,7 @@ class PerFolderWatcher {
     }
   }
 
-  /** Starts a watcher for `folder`. Returns `false` if the folder is gone or not readable. */
+  /** Returns `false` if the folder is gone or not readable. */
   #watch(folder: string, id: string): boolean {
     try {
       const watcher = fs.watch(
@@ -275,10 +257,7 @@ class PerFolderWatcher {
   }
 }
 
-/**
- * Returns the paths of the direct subfolders of `path`, excluding symlinks and troupe's private
- * folder.
- */
+/** Returns the direct subfolders, excluding symlinks and troupe's private folder. */
 async function foldersIn(path: string): Promise<string[]> {
   try {
     if (isLeafFolder(path)) return [];
