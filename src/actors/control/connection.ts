@@ -4,7 +4,6 @@ import type { Socket } from "node:net";
 import { StringDecoder } from "node:string_decoder";
 import { codeOf, ConnectionLostError, errorText, hintOf, RemoteError } from "./errors.ts";
 
-/** A JSON-RPC call that expects a response. */
 interface Request {
   readonly jsonrpc: "2.0";
   readonly id: number | string;
@@ -18,7 +17,6 @@ interface Request {
  */
 type Notification = Omit<Request, "id">;
 
-/** The result of a request, or its error. */
 type Response =
   | { readonly jsonrpc: "2.0"; readonly id: number | string; readonly result: unknown }
   | {
@@ -27,10 +25,8 @@ type Response =
     readonly error: WireError;
   };
 
-/** The named parameters of a request. */
 export type Params = Readonly<Record<string, unknown>>;
 
-/** The error object of a JSON-RPC response. */
 export interface WireError {
   /** The JSON-RPC error number. Errors that a method throws have the number -32000. */
   readonly code: number;
@@ -39,19 +35,15 @@ export interface WireError {
   readonly data?: { readonly code?: string | undefined; readonly hint?: string | undefined };
 }
 
-/** The JSON-RPC 2.0 error numbers that this module uses. */
 const RPC = { parse: -32700, invalid: -32600, noMethod: -32601, failed: -32000 } as const;
 
-/** Describes a line that is not a valid JSON-RPC message. */
 interface Malformed {
   readonly malformed: string;
   readonly id: number | string | null;
   readonly code: number;
 }
 
-/**
- * Parses and validates one JSON-RPC message. Never throws: an invalid line yields a `Malformed`.
- */
+/** Never throws: an invalid line yields a `Malformed`. */
 export function readMessage(line: string): Request | Notification | Response | Malformed {
   let value: unknown;
   try {
@@ -79,7 +71,6 @@ export function readMessage(line: string): Request | Notification | Response | M
   return { malformed: "Expected a method, a result or an error", id: known, code: RPC.invalid };
 }
 
-/** Returns whether `value` is a non-null object and not an array. */
 export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === "object" && value !== null && !Array.isArray(value);
 }
@@ -89,33 +80,23 @@ function isWireError(value: unknown): value is WireError {
     typeof value["message"] === "string";
 }
 
-/**
- * The maximum length of a message in characters. The limit is high enough for a reply that lists
- * over a million files.
- */
+/** In characters. High enough for a reply that lists over a million files. */
 const MAX_LINE_LENGTH = 256 * 1024 * 1024;
 /** Events are dropped while more than this many bytes are buffered for a slow reader. */
 const MAX_BUFFERED_BYTES = 8 * 1024 * 1024;
 
-/** The context that the handler of a request receives. */
 export interface RpcCallContext {
   /** Aborted when the caller cancels the request or disconnects. */
   readonly signal: AbortSignal;
-  /** Sends a progress notification to the caller. */
   progress(value: unknown): void;
 }
 
-/** The handlers for the requests and notifications that arrive on a connection. */
 export interface RpcService {
-  /**
-   * Handles a request and returns its result. A thrown error or rejection becomes the error
-   * response.
-   */
+  /** A thrown error or a rejection becomes the error response. */
   serve?(method: string, params: Params, call: RpcCallContext): unknown;
   notified?(method: string, params: Params): void;
 }
 
-/** Options for an outgoing request: cancellation and a progress callback. */
 export interface CallOptions {
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((value: unknown) => void) | undefined;
@@ -167,12 +148,7 @@ export class Connection {
     );
   }
 
-  /**
-   * Sends a request and resolves with its result.
-   *
-   * @throws RemoteError if the other side returns an error, or ConnectionLostError if the
-   * connection closes
-   */
+  /** @throws RemoteError from the other side, or ConnectionLostError if the connection closes */
   call(method: string, params: Params = {}, options: CallOptions = {}): Promise<unknown> {
     const { signal, onProgress } = options;
     if (this.#isClosed) return Promise.reject(createConnectionLostError());
@@ -198,34 +174,23 @@ export class Connection {
     });
   }
 
-  /** Sends a notification, which has no response. */
   notify(method: string, params: Params): void {
     this.#send({ jsonrpc: "2.0", method, params });
   }
 
-  /**
-   * Sends a notification, or drops it if the send buffer is full. The other side later receives the
-   * number of dropped notifications.
-   */
+  /** Drops the notification if the send buffer is full, and later reports how many were dropped. */
   notifyOrDrop(method: string, params: Params): void {
     if (this.#socket.writableLength > MAX_BUFFERED_BYTES) this.#dropped++;
     else this.notify(method, params);
   }
 
-  /**
-   * Flushes buffered messages and closes the connection. Destroys the socket after `timeoutMs`,
-   * because the other side may never close its half.
-   */
+  /** Flushes and closes. The other side may never close its half, so the wait is limited. */
   close(timeoutMs: number = 1_000): Promise<void> {
     this.#socket.end();
     const timer = setTimeout(() => this.#socket.destroy(), timeoutMs);
     return this.closed.finally(() => clearTimeout(timer));
   }
 
-  /**
-   * Notifies the other side of how many notifications were dropped while the send buffer was full,
-   * if any.
-   */
   #reportDropped(): void {
     if (this.#dropped === 0) return;
     this.notify("dropped", { events: this.#dropped });
@@ -233,7 +198,7 @@ export class Connection {
   }
 
   /**
-   * Writes `message` as one line, unless the connection is closed.
+   * Does nothing if the connection is closed.
    *
    * @throws RangeError if the message exceeds the length limit
    */
@@ -248,10 +213,6 @@ export class Connection {
     this.#socket.write(`${line}\n`);
   }
 
-  /**
-   * Parses one received line and dispatches it as a request, notification or response. Replies with
-   * an error if it is malformed.
-   */
   #handleLine(line: string): void {
     const message = readMessage(line);
     if ("malformed" in message) {
@@ -263,7 +224,6 @@ export class Connection {
     } else this.#handleResponse(message);
   }
 
-  /** Runs the handler for an incoming request, and sends its result or error as the response. */
   async #serve({ id, method, params }: Request): Promise<void> {
     const controller = new AbortController();
     this.#serving.set(id, controller);
@@ -283,7 +243,6 @@ export class Connection {
     }
   }
 
-  /** Handles `cancel` and `progress` notifications, and passes all others to the service. */
   #handleNotification({ method, params }: Notification): void {
     const { id, value } = params;
     if (method === "cancel") {
@@ -292,7 +251,6 @@ export class Connection {
     else this.#service.notified?.(method, params);
   }
 
-  /** Resolves or rejects the outgoing request to which `message` responds. */
   #handleResponse(message: Response): void {
     const pending = this.#pending.get(message.id as number);
     if (pending === undefined) return;
@@ -300,7 +258,6 @@ export class Connection {
     else pending.resolve(message.result);
   }
 
-  /** Rejects all outgoing requests and aborts all running handlers after the socket has closed. */
   #handleClose(): void {
     this.#isClosed = true;
     for (const { reject } of [...this.#pending.values()]) reject(createConnectionLostError());

@@ -9,7 +9,6 @@ import { isError } from "../util/is_error.ts";
 
 /** Options for errors that the user can fix. */
 interface HintOptions extends ErrorOptions {
-  /** A sentence that explains how to fix the problem. */
   readonly hint?: string;
 }
 

@@ -4,10 +4,7 @@ import type { NodeId, SystemEvent } from "../mod.ts";
 import { timeOf } from "../observer/time_of_day.ts";
 import { isRecord } from "./connection.ts";
 
-/**
- * An event in the JSON format of the control socket. `node` is the ID of the thread that emitted
- * it.
- */
+/** An event as JSON. `node` is the ID of the thread that emitted it. */
 export interface WireEvent {
   readonly kind: string;
   /** Milliseconds since the cluster started. */
@@ -20,31 +17,25 @@ export interface WireEvent {
   readonly data: Readonly<Record<string, unknown>>;
 }
 
-/** Converts `event` to the wire format. */
 function toWire(event: SystemEvent): WireEvent {
   const { kind, at, node, actor, name, data } = event;
   const time = timeOf(event).toISOString();
   return { kind, at: Math.round(at * 1000) / 1000, time, node: String(node), actor, name, data };
 }
 
-/**
- * Converts a received event to a `SystemEvent`. Its data contains only JSON values, and `actor` is
- * not restored.
- */
+/** The result's data contains only JSON values, and `actor` is not restored. */
 export function fromWire(event: WireEvent): SystemEvent {
   const { kind, at, node, name, data } = event;
   const time = Date.parse(event.time);
   return { kind, at, time, node: node as NodeId, actor: undefined, name, data };
 }
 
-/** Returns whether `value` has the required fields of a {@linkcode WireEvent}. */
 export function isWireEvent(value: unknown): value is WireEvent {
   return isRecord(value) && typeof value["kind"] === "string" &&
     typeof value["at"] === "number" && typeof value["time"] === "string" &&
     isRecord(value["data"]);
 }
 
-/** Selects events by kind and by peer. */
 export interface EventFilter {
   /** Exact kinds, or prefixes such as `election.*`. An empty list matches all kinds. */
   readonly kinds?: readonly string[];
@@ -52,7 +43,6 @@ export interface EventFilter {
   readonly peers?: readonly string[];
 }
 
-/** Returns whether an event matches both the kinds and the peers of a filter. */
 export function matchesEventFilter(
   { kinds = [], peers = [] }: EventFilter,
   { kind, data }: Pick<SystemEvent, "kind" | "data">,
@@ -62,7 +52,6 @@ export function matchesEventFilter(
     (peers.length === 0 || (typeof peer === "string" && peers.includes(peer)));
 }
 
-/** Returns whether `kind` equals `wanted`. A trailing `*` in `wanted` matches any suffix. */
 function matchesKind(wanted: string, kind: string): boolean {
   return wanted.endsWith("*") ? kind.startsWith(wanted.slice(0, -1)) : kind === wanted;
 }
@@ -77,14 +66,9 @@ const EVENT_BUFFER_SIZE = 5_000;
 export class EventFeed {
   readonly #buffer: WireEvent[] = [];
   readonly #subscribers = new Set<(event: WireEvent) => void>();
-  /** The index of the oldest event once the ring buffer is full. */
   #oldest = 0;
 
-  /**
-   * Returns the most recent events that match `filter`, oldest first.
-   *
-   * @param limit the maximum number of events to return
-   */
+  /** Returns the `limit` most recent events that match `filter`, oldest first. */
   last(limit: number, filter: EventFilter): WireEvent[] {
     if (limit === 0) return [];
     const inOrder = [...this.#buffer.slice(this.#oldest), ...this.#buffer.slice(0, this.#oldest)];
@@ -100,7 +84,6 @@ export class EventFeed {
     return { [Symbol.dispose]: () => void this.#subscribers.delete(reader) };
   }
 
-  /** Stores an event and passes it to the subscribers. */
   add(event: SystemEvent): void {
     const wire = toWire(event);
     if (this.#buffer.length < EVENT_BUFFER_SIZE) this.#buffer.push(wire);

@@ -12,15 +12,10 @@ import { probeSocket, toSocketAddress } from "./sockets.ts";
 /** A running process already listens at the socket. */
 export class SocketInUseError extends UsageError {}
 
-/**
- * The interval at which the socket's timestamps are refreshed, because macOS deletes temporary
- * files that are unused for three days.
- */
+/** macOS deletes temporary files that are unused for three days. */
 const TOUCH_INTERVAL_MS = 3_600_000;
 
-/**
- * A listening control socket. Disposing of it closes all connections and removes the socket file.
- */
+/** Disposing of the server closes all connections and removes the socket file. */
 export interface ControlServer extends AsyncDisposable {
   readonly path: string;
 }
@@ -105,10 +100,7 @@ function closeServer(server: Server, path: string, ino: number): Promise<void> {
   return over;
 }
 
-/**
- * Makes `server` listen at `path`. On Windows, it listens at a named pipe and creates an empty file
- * at `path` for discovery.
- */
+/** On Windows, listens at a named pipe and creates an empty file at `path` for discovery. */
 function bindServer(server: Server, path: string): Promise<void> {
   return new Promise((resolve, reject) => {
     server.once("error", reject);

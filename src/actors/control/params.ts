@@ -32,7 +32,6 @@ const NUMBER = {
   holds: (value: unknown): boolean => typeof value === "number" && value >= 0,
 };
 
-/** The validator, the description for errors and the default value of each parameter type. */
 const TYPES: Readonly<
   Record<ParamType, { expected: string; holds(value: unknown): boolean; leftOut?: unknown }>
 > = {
@@ -55,7 +54,6 @@ const TYPES: Readonly<
   "object": { expected: "an object", holds: (value) => typeof value === "object", leftOut: {} },
 };
 
-/** Returns whether a parameter of `type` is required. */
 export function isRequiredParam(type: ParamType): boolean {
   return !type.endsWith("?") && TYPES[type].leftOut === undefined;
 }

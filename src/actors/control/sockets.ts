@@ -29,10 +29,7 @@ export function controlFolder(env: Readonly<Record<string, string | undefined>>)
   return join(tmpdir(), `troupe-${uid ?? userInfo().username}`);
 }
 
-/**
- * Returns the numeric user ID, or `undefined` on Windows. Socket folders are named by this ID,
- * because the user of a container may have no passwd entry and therefore no name.
- */
+/** Undefined on Windows. Folders use the ID because a container's user may have no name. */
 function userId(): number | undefined {
   return process.getuid?.();
 }
@@ -56,11 +53,7 @@ export function ensurePrivateFolder(folder: string): void {
   if ((is.mode & 0o077) !== 0) chmodSync(folder, 0o700);
 }
 
-/**
- * Returns the path of the control socket for the cluster `name`.
- *
- * @throws UsageError if the name is invalid or the path is too long for a socket
- */
+/** @throws UsageError if the name is invalid or the path is too long for a socket */
 export function socketPath(folder: string, name: string): string {
   if (!isClusterName(name)) {
     throw new UsageError(
@@ -98,7 +91,6 @@ export function toSocketAddress(path: string, platform: string = process.platfor
   return `\\\\.\\pipe\\troupe-${folderHash}-${name}`;
 }
 
-/** Returns whether `text` is a valid cluster name. */
 function isClusterName(text: string): boolean {
   return /^[a-z0-9][a-z0-9-]{0,62}$/i.test(text);
 }
@@ -132,10 +124,7 @@ export function generateClusterName(seed: string): string {
   return `${first}-${second}`;
 }
 
-/**
- * Returns `name` if it is not in `taken`, and otherwise appends the lowest free number, such as
- * `name-2`.
- */
+/** Appends the lowest free number if `name` is taken, such as `name-2`. */
 export function findFreeName(name: string, taken: ReadonlySet<string>): string {
   if (!taken.has(name)) return name;
   let number = 2;
@@ -143,7 +132,6 @@ export function findFreeName(name: string, taken: ReadonlySet<string>): string {
   return `${name}-${number}`;
 }
 
-/** Returns the 32-bit FNV-1a hash of `text`. */
 function fnv1a(text: string): number {
   let hash = 0x811c9dc5;
   for (const byte of new TextEncoder().encode(text)) {
@@ -155,10 +143,7 @@ function fnv1a(text: string): number {
 /** How long a cluster may take to accept a connection. */
 const CONNECT_TIMEOUT_MS = 2_000;
 
-/**
- * Connects to the socket at `path`. Rejects with the system's error, or with a NoAnswerError after
- * a timeout.
- */
+/** Rejects with the system's error, or with a NoAnswerError after a timeout. */
 export function openSocket(path: string): Promise<Socket> {
   return new Promise((resolve, reject) => {
     const socket = connect(toSocketAddress(path));
@@ -179,10 +164,7 @@ export function openSocket(path: string): Promise<Socket> {
   });
 }
 
-/**
- * Checks whether a process listens at `path`. `stale` means that the socket is missing or its
- * process has exited.
- */
+/** `stale` means that the socket is missing or its process has exited. */
 export async function probeSocket(path: string): Promise<"alive" | "stale" | "unknown"> {
   try {
     (await openSocket(path)).destroy();

@@ -3,12 +3,8 @@
 import type { Connection } from "./connection.ts";
 import type { EventFeed, EventFilter, WireEvent } from "./event_wire.ts";
 
-/** The parameters of the `subscribe` method. */
 export interface SubscribeOptions extends EventFilter {
-  /**
-   * The ID of the subscription. The client chooses the ID, because events with this ID can arrive
-   * before the client has read the reply to `subscribe`.
-   */
+  /** The client chooses the ID, because events can arrive before it has read the reply. */
   readonly subscription?: number;
   /** The number of recent events to return. */
   readonly last: number;

@@ -39,10 +39,7 @@ export type StartObserved = (
   start: (options: SystemOptions) => Promise<ActorSystem>,
 ) => Promise<ActorSystem>;
 
-/**
- * Starts an actor system and serves its control socket until the system shuts down. The socket does
- * not keep the process alive. See {@linkcode StartObserved}.
- */
+/** The socket does not keep the process alive. */
 export const startObserved: StartObserved = async (options, settings, start) => {
   const folder = controlFolder(process.env);
   const name = settings.name ?? deriveProgramName(process.argv[1]);
@@ -69,10 +66,7 @@ export const startObserved: StartObserved = async (options, settings, start) => 
   return system;
 };
 
-/**
- * Listens under `name`, or under `name-2`, `name-3` and so on if other copies of the program are
- * running.
- */
+/** Uses `name-2`, `name-3` and so on if other copies of the program are running. */
 async function listenUnderFreeName(
   folder: string,
   name: string,
@@ -111,10 +105,7 @@ class Observation {
     };
   }
 
-  /**
-   * Returns a function that creates the JSON-RPC request handler for each new connection to the
-   * system's control socket.
-   */
+  /** Returns a function that creates the request handler for each new connection. */
   serve(
     system: ActorSystem,
     name: string,
@@ -168,11 +159,7 @@ class Observation {
     };
   }
 
-  /**
-   * Collects the current actors, threads, incidents and crashes of the system.
-   *
-   * @param searches the members of groups that match one of these searches are listed
-   */
+  /** @param searches the members of groups that match one of these searches are listed */
   async #snapshot(system: ActorSystem, searches: readonly string[]): Promise<Snapshot> {
     // Take the timestamp first. Threads read their counters as soon as the request arrives, whereas
     // the result has to wait for the slowest thread.
@@ -186,10 +173,7 @@ class Observation {
     return { at, time, actors, threads: listThreads(survey), incidents, crashes };
   }
 
-  /**
-   * Crashes the actor whose label or ID is `wanted`. Rejects if faults are disabled or the actor is
-   * the top supervisor.
-   */
+  /** `wanted` is a label or an ID. Rejects for the top supervisor, or if faults are disabled. */
   async #crash(system: ActorSystem, wanted: string): Promise<{ label: string; id: string }> {
     if (!this.#allowsFaults) {
       throw new UsageError("This system is read-only, so its actors cannot be crashed", {

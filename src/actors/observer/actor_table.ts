@@ -26,7 +26,6 @@ const TOP_SUPERVISOR = "main/1";
 /** The state of a system. Only an observed system has measurements. */
 type Inspection = SystemInfo & Partial<Survey>;
 
-/** The row key and tree depth under which an actor's children are listed. */
 interface Parent {
   readonly key: string;
   readonly depth: number;
@@ -41,7 +40,6 @@ export class ActorTable {
   /** The labels of the children that have left the table, oldest first. */
   readonly #formerLabels = new Map<string, string>();
 
-  /** Returns the label that the actor `id` has in the table, or recently had. */
   findLabel(id: string): string | undefined {
     this.#labels ??= new Map(this.#rows.map(({ id, label }) => [id, label]));
     return this.#labels.get(id) ?? this.#formerLabels.get(id);
@@ -115,10 +113,7 @@ function labelActor(actor: ActorTree, definition: string | undefined): string {
     (description === undefined ? id : `${id} (${description})`);
 }
 
-/**
- * Returns the running and absent children of an actor. For a pool, returns the children of its
- * per-thread supervisors.
- */
+/** Includes absent children. For a pool, returns the children of its per-thread supervisors. */
 function listChildren(actor: ActorTree): (ActorTree | AbsentChild)[] {
   // Each thread of a pool has a supervisor of its own, which is an implementation detail.
   if (actor.pool !== undefined) return actor.children.flatMap(listChildren);
@@ -154,12 +149,10 @@ function sortByFirstSeen<T extends Pick<ActorTree, "childId">>(
   return ranked.sort((a, b) => a.position - b.position).map(({ child }) => child);
 }
 
-/** Returns the row key of a supervised child, which stays the same across restarts. */
 function childKey(parent: Parent, childId: string): string {
   return `${parent.key}/${JSON.stringify(childId)}`;
 }
 
-/** Returns the threads of a system, each with its number of actors and its total usage. */
 export function listThreads({ threads, nodes, measurements }: Inspection): ThreadRow[] {
   const listed = new Map(nodes.map(({ node, actors }) => [node, actors.length]));
   return threads.map(({ node, state, pool, heapUsed, silentMs }) => {
@@ -178,7 +171,6 @@ export function listThreads({ threads, nodes, measurements }: Inspection): Threa
   });
 }
 
-/** The maximum number of IDs that the error for an ambiguous label lists. */
 const MAX_LISTED_IDS = 5;
 
 /**

@@ -55,7 +55,6 @@ export class Groups {
     return this.#members.has(actor);
   }
 
-  /** Returns the measurements of the actor `id`, if the system is observed. */
   measurementsOf(id: string): MeasuredActor | undefined {
     return this.#measured.get(id);
   }

@@ -39,12 +39,10 @@ export class ObservedHistory {
   #actors: readonly TrackedActor[] = [];
   #threads: Snapshot["threads"] = [];
 
-  /** The actors of the latest snapshot, in depth-first order. */
   get actors(): readonly TrackedActor[] {
     return this.#actors;
   }
 
-  /** Appends a snapshot to each actor's series and to the total, and drops expired samples. */
   add({ at, actors, threads }: Pick<Snapshot, "at" | "actors" | "threads">): void {
     const elapsedMs = at - (this.times.at(-1) ?? at);
     this.times.push(at);
@@ -108,7 +106,6 @@ interface Sample extends Work {
   readonly actors: number;
 }
 
-/** The sums over some rows in one snapshot. */
 interface Sums extends Pick<Sample, "handled" | "queued"> {
   readonly rows: number;
 }

@@ -8,7 +8,6 @@ import { describeError, truncate } from "./plain_data.ts";
 import type { Incident } from "./protocol.ts";
 
 const MAX_INCIDENTS = 100;
-/** The maximum number of actor names that the report of a thread crash lists. */
 const MAX_NAMED_ACTORS = 3;
 const MAX_SUBJECT_LENGTH = 300;
 
@@ -18,9 +17,7 @@ interface Entry {
   readonly origin: string;
 }
 
-/**
- * Builds a log of crashes, injected faults and supervisor responses from an actor system's events.
- */
+/** Builds a log of crashes, injected faults and supervisor responses from a system's events. */
 export class IncidentLog {
   readonly #findLabel: (actor: string) => string | undefined;
   /** The incidents by the key that their repetitions share, least recent first. */
@@ -33,10 +30,7 @@ export class IncidentLog {
   #last = 0;
   #crashes = 0;
 
-  /**
-   * @param findLabel returns the label that the observer's table shows for an actor ID, or
-   * undefined if the table does not list the actor
-   */
+  /** @param findLabel returns an actor's label in the table, or undefined if it is not listed */
   constructor(findLabel: (actor: string) => string | undefined) {
     this.#findLabel = findLabel;
   }
@@ -46,15 +40,11 @@ export class IncidentLog {
     return [...this.#incidents.values()].map(({ incident }) => incident);
   }
 
-  /** The number of all crashes so far. */
   get crashes(): number {
     return this.#crashes;
   }
 
-  /**
-   * Records an incident if the event reports a crash, an injected fault or a supervisor's response.
-   * Also tracks the actors on each thread.
-   */
+  /** Records crashes, faults and supervisor responses, and tracks the actors on each thread. */
   add(event: SystemEvent): void {
     const { kind, node, actor = "", data } = event;
     switch (kind) {
@@ -95,16 +85,13 @@ export class IncidentLog {
     return typeof group === "string" && !hasChildId ? group : label ?? defaultLabel(event);
   }
 
-  /** Returns the name or child ID of the child that a supervisor event concerns. */
   #labelChild({ actor, name, data }: SystemEvent): string {
     const label = String(data["name"] ?? data["id"]);
     const isGenerated = data["name"] === undefined && /#\d+$/.test(label);
     return isGenerated ? `a child of ${name ?? this.#findLabel(String(actor)) ?? actor}` : label;
   }
 
-  /**
-   * Records the crash of a thread as one incident that names the actors that were running on it.
-   */
+  /** Records one incident that names the actors that were running on the thread. */
   #addThreadCrash(event: SystemEvent): void {
     const actors = [...this.#threads.get(event.node) ?? []];
     this.#threads.delete(event.node);
@@ -175,10 +162,7 @@ export class IncidentLog {
   }
 }
 
-/**
- * Returns a summary and the stack trace of an exit reason, or `undefined` if the exit is not a
- * failure.
- */
+/** Returns `undefined` if the exit is not a failure. */
 function describeFailure(
   reason: ExitReason | undefined,
 ): ReturnType<typeof describeError> | undefined {
@@ -198,14 +182,12 @@ function describeFailure(
   }
 }
 
-/** Describes the restart limit that made a supervisor give up. */
 function describeLimit({ data }: SystemEvent): string {
   if (data["why"] === "max_restarts") return "The child reached backoff.maxRestarts";
   const restarts = pluralize(Number(data["intensity"]), "restart");
   return `More than ${restarts} within ${Number(data["periodMs"]) / 1_000} s`;
 }
 
-/** Returns the registered name of the event's actor, or else its ID and module. */
 function defaultLabel({ actor, name, data: { module } }: SystemEvent): string {
   return name ?? (typeof module === "string" ? `${actor} (${module})` : String(actor));
 }

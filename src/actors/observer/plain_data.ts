@@ -11,7 +11,6 @@ const MAX_DEPTH = 6;
 /** The maximum number of errors that are followed through `cause`. */
 const MAX_CAUSES = 5;
 
-/** Returns `text`, truncated with an ellipsis if it is longer than `limit`. */
 export function truncate(text: string, limit: number = MAX_STRING_LENGTH): string {
   return text.length > limit ? `${text.slice(0, limit)}…` : text;
 }
@@ -46,10 +45,7 @@ export function toPlainData(data: object): Record<string, unknown> {
   }
 }
 
-/**
- * Returns only the standard fields of an error, because other properties may contain private
- * message data.
- */
+/** Only the standard fields, because other properties may contain private message data. */
 function errorFields({ name, message, code, stack, cause }: Error & { code?: unknown }): object {
   return { name, message, code, stack, cause: isError(cause) ? cause : undefined };
 }

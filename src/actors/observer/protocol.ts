@@ -47,19 +47,14 @@ export interface KeysReply {
   readonly count?: number;
 }
 
-/** The state of a worker pool. */
 export type PoolInfo = NonNullable<ActorInfo["pool"]>;
 
-/** One actor or one group of actors in a {@linkcode Snapshot}. */
 export interface ActorRow extends Readonly<Usage> {
   /** Identifies the actor across restarts, unlike `id`. */
   readonly key: string;
   /** The actor ID, or `undefined` for a group and for a child that is not running. */
   readonly id: string | undefined;
-  /**
-   * The actor's display name. It is the first of these values that exists: the registered name, the
-   * child ID, the name of the definition, the actor ID.
-   */
+  /** The first that exists of the registered name, child ID, definition name and actor ID. */
   readonly label: string;
   /** The number of ancestors. */
   readonly depth: number;
@@ -97,10 +92,8 @@ export interface ActorRow extends Readonly<Usage> {
   readonly isMember?: boolean | undefined;
 }
 
-/** One thread in a {@linkcode Snapshot}. */
 export interface ThreadRow extends Pick<ThreadInfo, "state" | "pool" | "heapUsed" | "silentMs"> {
   readonly id: string;
-  /** The number of actors on the thread. */
   readonly actors: number;
   /** The sum over all actors that have run on the thread, including those that have exited. */
   readonly usage: Readonly<Usage>;
@@ -108,7 +101,6 @@ export interface ThreadRow extends Pick<ThreadInfo, "state" | "pool" | "heapUsed
 
 /** A crash or the response of a supervisor, with its repetitions. */
 export interface Incident {
-  /** Identifies the incident. */
   readonly number: number;
   /** The number of occurrences. The other fields describe the latest occurrence. */
   readonly count: number;

@@ -6,7 +6,6 @@ import { addUsage, emptyUsage, type MeasuredActor, type Usage } from "../runtime
 import type { Group, Groups } from "./groups.ts";
 import type { ActorRow } from "./protocol.ts";
 
-/** The position of a row in the table. */
 type Place = Pick<ActorRow, "key" | "label" | "depth">;
 
 /** A child of a supervisor that is not running. */
@@ -14,7 +13,6 @@ export type AbsentChild = NonNullable<ActorTree["restarting"]>[number] & {
   readonly state: "restarting" | "stopped";
 };
 
-/** Returns the row of an idle worker that has done nothing. */
 export function blankRow({ key, label, depth }: Place): ActorRow {
   return Object.assign(
     emptyUsage(),
@@ -37,7 +35,6 @@ export function blankRow({ key, label, depth }: Place): ActorRow {
   );
 }
 
-/** Returns the row of a running actor. */
 export function runningRow(actor: ActorTree, groups: Groups, place: Place): ActorRow {
   const measured = groups.measurementsOf(actor.id);
   const queued = groups.countQueued(actor);
@@ -102,7 +99,6 @@ export function groupRow({ parts, members }: Group, groups: Groups, place: Place
   };
 }
 
-/** Returns the placeholder row of a child that is not running. */
 export function absentRow({ kind, restarts, state }: AbsentChild, place: Place): ActorRow {
   return { ...blankRow(place), kind, restarts, state };
 }

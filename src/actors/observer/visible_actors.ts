@@ -15,7 +15,6 @@ const RANKS: Readonly<Record<"busy" | "mailbox" | "problems", (actor: TrackedAct
   problems: ({ row }: TrackedActor): number => (row.restarts ?? row.crashes) + countLosses(row),
 };
 
-/** The user's choices for the table. */
 export interface TableView {
   readonly order: "tree" | keyof typeof RANKS;
   /** Words that the label, ID or source file of a listed actor must contain. */
@@ -24,21 +23,14 @@ export interface TableView {
   readonly expanded: ReadonlyMap<string, boolean>;
 }
 
-/** One line of the table. */
 export interface VisibleActor {
   readonly actor: TrackedActor;
   readonly indent: number;
-  /**
-   * Whether the actor's children are shown. Undefined if the actor has no children, or if the table
-   * is a flat list.
-   */
+  /** Undefined if the actor has no children, or if the table is a flat list. */
   readonly isExpanded: boolean | undefined;
 }
 
-/**
- * Returns the rows to display. The rows form a tree by default, and a flat list if the user has
- * entered a search or chosen a sort order.
- */
+/** Returns a tree by default, and a flat list after a search or with a sort order. */
 export function listVisible(actors: readonly TrackedActor[], view: TableView): VisibleActor[] {
   const words = splitSearch(view.search);
   if (view.order === "tree" && words.length === 0) return listTree(actors, view.expanded);
@@ -61,10 +53,7 @@ export function listVisible(actors: readonly TrackedActor[], view: TableView): V
   return listed.map((actor) => ({ actor, indent: 0, isExpanded: undefined }));
 }
 
-/**
- * Returns the actors in tree order, without the descendants of collapsed actors. A collapsed
- * group still shows its notable members.
- */
+/** Omits the descendants of collapsed actors. A collapsed group still shows its notable members. */
 function listTree(
   actors: readonly TrackedActor[],
   expanded: TableView["expanded"],
@@ -87,9 +76,6 @@ function listTree(
   return visible;
 }
 
-/**
- * Returns whether the actor at index `parent` has so many direct children that it starts collapsed.
- */
 function hasManyChildren(actors: readonly TrackedActor[], parent: number): boolean {
   const last = parent + actors[parent]!.descendants;
   let children = 0;

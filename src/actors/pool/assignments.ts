@@ -20,24 +20,15 @@ const LONG_TASK_MS = 50;
  */
 const [SLOW_TASK_CAPACITY, QUICK_TASK_CAPACITY] = [16, 64];
 
-/**
- * If a thread's replies are less than this far apart, its tasks count as quick, and the pool may
- * queue more tasks on it.
- */
+/** If a thread's replies are less than this far apart, its tasks count as quick. */
 const QUICK_TASK_MS = 0.1;
 
-/** A submitted task. */
 export interface Task {
   /** The thread that holds the task, or undefined while the task is queued. */
   thread: Thread | undefined;
-  /**
-   * The ID of the request that sent the task to `thread`, or 0 while the task is in the pool's
-   * queue.
-   */
+  /** The ID of the request that sent the task to `thread`, or 0 while the task is queued. */
   id: number;
-  /**
-   * The index of the task's entry in the memory that the pool shares with `thread` (see `Offers`).
-   */
+  /** The index of the task's entry in `thread.offers`. */
   slot: number;
   readonly method: string;
   readonly priority: number;
@@ -58,7 +49,6 @@ export interface Task {
   cleanUp: (() => void) | undefined;
 }
 
-/** A thread of a pool. */
 export interface Thread {
   readonly offers: Offers;
   /** The thread's worker actor, or `undefined` while the thread is not running. */
@@ -67,33 +57,20 @@ export interface Thread {
   readonly tasks: Task[];
   /** The streams that the thread has returned and that have not ended. */
   readonly streams: Set<object>;
-  /**
-   * The maximum number of running and queued tasks that the thread may hold. If `tasksPerThread` is
-   * above 1, the capacity equals that number.
-   */
+  /** The limit on running and queued tasks. It equals `tasksPerThread` if that is above 1. */
   capacity: number;
-  /**
-   * The number of tasks that are "late": they were cancelled, but are still running on this thread.
-   */
+  /** The number of tasks that were cancelled, but are still running on this thread. */
   late: number;
-  /**
-   * When the pool last heard from this thread: the time of its last reply or finished stream. Also
-   * reset when an idle thread gets a task.
-   */
+  /** The time of the last reply or finished stream. Also reset when an idle thread gets a task. */
   lastActiveAt: number;
-  /**
-   * Whether the thread has fallen behind. If so, no more tasks are queued on it until it replies.
-   */
+  /** The thread has fallen behind, so no more tasks are queued on it until it replies. */
   slow: boolean;
 }
 
 /** The actions that carry out the decisions of {@linkcode Assignments}. */
 interface AssignmentEvents {
   send(thread: Thread, task: Task): void;
-  /**
-   * Called when a task that has not started is taken back from its thread, before the task returns
-   * to the queue.
-   */
+  /** Called when an unstarted task is taken back, before it returns to the queue. */
   returned(task: Task): void;
 }
 
@@ -140,10 +117,7 @@ export class Assignments {
     }));
   }
 
-  /**
-   * The number of tasks that are waiting: those in the pool's queue, plus those that are queued on
-   * a thread behind its running tasks.
-   */
+  /** Counts the pool's queue, and the tasks that wait on a thread behind its running tasks. */
   get notStarted(): number {
     return this.threads.reduce(
       (sum, { tasks }) => sum + Math.max(0, tasks.length - this.#tasksPerThread),
@@ -151,20 +125,14 @@ export class Assignments {
     );
   }
 
-  /**
-   * Whether any task waits in the pool's queue or behind a running task, so that {@linkcode assign}
-   * may have work to do.
-   */
+  /** Whether any task waits in the pool's queue or behind a running task. */
   get backlog(): boolean {
     if (this.waiting.size > 0) return true;
     for (const thread of this.threads) if (this.hasAhead(thread)) return true;
     return false;
   }
 
-  /**
-   * Whether `thread` has tasks that were sent to it ahead of time and still wait for a running task
-   * to finish.
-   */
+  /** Whether the thread has tasks that were sent in advance and wait behind a running task. */
   hasAhead({ tasks }: Thread): boolean {
     return tasks.length > this.#tasksPerThread;
   }
@@ -179,10 +147,7 @@ export class Assignments {
     if (this.waiting.size === 0) this.#balance();
   }
 
-  /**
-   * Sends queued tasks to the least busy threads. Sends nothing until at least one thread is
-   * running out of tasks. Waiting until then lets several tasks be sent in one message.
-   */
+  /** Waits until a thread is running out of tasks, so that several tasks can share one message. */
   #fill(): void {
     this.#reclaimFromSlowThreads();
     if (!this.threads.some((thread) => acceptsTasks(thread) && this.#runsLow(thread))) return;
@@ -193,10 +158,7 @@ export class Assignments {
     }
   }
 
-  /**
-   * Returns whether a thread needs more tasks, because it can start one now or because its queue is
-   * at most half full.
-   */
+  /** Whether the thread can start a task now, or its queue is at most half full. */
   #runsLow({ tasks: { length }, capacity }: Thread): boolean {
     return length < this.#tasksPerThread || length <= capacity / 2;
   }
@@ -216,10 +178,7 @@ export class Assignments {
     return this.#leastBusy(this.#tasksPerThread);
   }
 
-  /**
-   * Returns the thread that has the fewest tasks. Considers only threads that can accept another
-   * task and that have fewer than `limit` tasks.
-   */
+  /** Considers only threads that can accept another task and have fewer than `limit` tasks. */
   #leastBusy(limit: number): Thread | undefined {
     let choice: Thread | undefined;
     let least = limit;
@@ -233,10 +192,7 @@ export class Assignments {
     return choice;
   }
 
-  /**
-   * Makes room for a more urgent task. Moves every task that has a lower priority than `priority`
-   * and has not started from its thread back to the pool's queue.
-   */
+  /** Makes room for an urgent task by taking back all unstarted tasks with a lower priority. */
   #takeBackBelow(priority: number): void {
     this.#lowestSentPriority = Infinity;
     for (const thread of this.threads) {
@@ -247,10 +203,7 @@ export class Assignments {
     }
   }
 
-  /**
-   * Redistributes tasks if one thread is free while others have a backlog. Takes back the newer
-   * half of the tasks of each thread with a backlog, and assigns those tasks again.
-   */
+  /** If a thread is free, takes back the newer half of each backlog and assigns it again. */
   #balance(): void {
     if (this.free === undefined) return;
     for (const thread of this.threads) {
@@ -262,17 +215,13 @@ export class Assignments {
     this.#fill();
   }
 
-  /**
-   * Moves `task` from its thread back to the pool's queue. Returns `false` if that is impossible,
-   * because the task has already started or has transferred buffers to the thread.
-   */
+  /** Returns false if the task has already started or has transferred buffers to its thread. */
   takeBack(task: Task): boolean {
     if (transfersBuffers(task) || !withdraw(task)) return false;
     this.requeue(task);
     return true;
   }
 
-  /** Records that `task` is being sent to `thread` in the request with the ID `id`. */
   add(thread: Thread, task: Task, id: number): void {
     if (thread.tasks.length === 0) thread.lastActiveAt = this.#clock.now();
     task.thread = thread;
@@ -282,7 +231,6 @@ export class Assignments {
     if (task.priority < this.#lowestSentPriority) this.#lowestSentPriority = task.priority;
   }
 
-  /** Records that the thread of `task` has finished it. */
   done(task: Task): void {
     const { thread } = task;
     if (thread === undefined) return;
@@ -297,10 +245,7 @@ export class Assignments {
     remove(task);
   }
 
-  /**
-   * Moves `task` from its thread back to the pool's queue. The caller must first have called
-   * `withdraw`, so that the thread can no longer start the task.
-   */
+  /** The caller must first call `withdraw`, so that the thread can no longer start the task. */
   requeue(task: Task): void {
     this.#events.returned(task);
     remove(task);

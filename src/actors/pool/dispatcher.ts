@@ -26,21 +26,11 @@ import { Assignments, remove, transfersBuffers, withdraw } from "./assignments.t
 import type { PoolSettings, TaskOptions } from "./options.ts";
 import { AWAIT_STREAMS_METHOD, AWAIT_TASK_METHOD, TaskFailure } from "./task_thread.ts";
 
-/**
- * The shortest and longest interval, in milliseconds, between two checks for results that threads
- * saved in shared memory.
- */
+/** The range of intervals between checks for results that threads saved in shared memory. */
 const [MIN_RESULT_POLL_MS, MAX_RESULT_POLL_MS] = [4, 128];
 
-/**
- * The callbacks through which a {@linkcode TaskDispatcher} talks to the code that starts and stops the
- * pool's threads.
- */
 interface DispatcherEvents {
-  /**
-   * Returns how many more threads may become available: those that are starting, plus those that
-   * the pool can still add.
-   */
+  /** Counts the threads that are starting, and those that the pool can still add. */
   spareThreads(): number;
   /** Called when tasks are waiting. */
   backlog(): void;
@@ -50,15 +40,10 @@ interface DispatcherEvents {
 
 /** Sends each task to the thread that {@linkcode Assignments} chooses, and settles its promise. */
 export class TaskDispatcher {
-  /**
-   * If none of the pool's threads can start, the error that prevents them. Otherwise `undefined`.
-   */
+  /** Set only while none of the pool's threads can start. */
   outage: Error | undefined;
   readonly #inside: ContextInternals;
-  /**
-   * Sends messages on behalf of the pool's owner. Actor refs and streams in task results are bound
-   * to this sender.
-   */
+  /** Actor refs and streams in task results are bound to this sender. */
   readonly #owner: Sender;
   readonly #settings: PoolSettings;
   readonly #events: DispatcherEvents;
@@ -69,12 +54,8 @@ export class TaskDispatcher {
   #highestPriority = 0;
   #assigning = false;
   #resultPoll: { readonly timer: Disposable; readonly ms: number } | undefined;
-  /**
-   * Once the pool is stopping, the error that explains why it rejects new tasks. Otherwise
-   * `undefined`.
-   */
+  /** Set once the pool is stopping. It explains why new tasks are rejected. */
   #closedReason: Error | undefined;
-  /** Callbacks that wait until all tasks have settled. */
   readonly #onIdle: (() => void)[] = [];
 
   constructor(
@@ -173,8 +154,6 @@ export class TaskDispatcher {
   }
 
   /**
-   * Checks that the pool can accept a new task.
-   *
    * @throws AskAbortedError if `signal` is aborted or the pool is stopping
    * @throws MailboxFullError if the queue is full
    */
@@ -211,10 +190,7 @@ export class TaskDispatcher {
     });
   }
 
-  /**
-   * Assigns a task with encoded arguments to `thread`, and posts it immediately or in the next
-   * batch.
-   */
+  /** Posts a task with encoded arguments, either immediately or in the next batch. */
   #send(thread: Thread, task: Task): void {
     const args = task.args as Encoded;
     const envelope = this.#open(thread, task, args);
@@ -243,10 +219,7 @@ export class TaskDispatcher {
     this.#post({ ...envelope, args }, transfer);
   }
 
-  /**
-   * Assigns `task` to `thread`, and registers a pending request for it. Returns the request
-   * message, which the caller must send.
-   */
+  /** Assigns `task` to `thread` and registers its request, which the caller must then send. */
   #open(thread: Thread, task: Task, args: Omit<Encoded, "transfer">): AskEnvelope {
     const { cell, node: { out, host } } = this.#inside;
     const { method, deadline, options: { timeout = Infinity, signal, meta } } = task;
@@ -283,18 +256,12 @@ export class TaskDispatcher {
     };
   }
 
-  /**
-   * Posts `envelope` directly to the thread's port. Returns false if that is not possible, as in a
-   * simulation or during a fault.
-   */
+  /** Returns false if the port cannot be used directly, as in a simulation or during a fault. */
   #postDirect(envelope: AskEnvelope, transfer: readonly ArrayBuffer[]): boolean {
     return this.#inside.node.host.sendNow?.(nodeOf(envelope.to), envelope, transfer, true) === true;
   }
 
-  /**
-   * Sends a task through the normal batched message path, or fails its ask if the thread's actor
-   * has exited.
-   */
+  /** Uses the normal batched path, or fails the ask if the thread's actor has exited. */
   #post(envelope: AskEnvelope, transfer: readonly ArrayBuffer[]): void {
     const { base, out } = this.#inside.node;
     const gone = base.endOf(envelope.to);
@@ -316,10 +283,7 @@ export class TaskDispatcher {
     this.#assignSoon();
   }
 
-  /**
-   * Handles a task whose result is a stream. Makes the pool's owner the reader of the stream, and
-   * counts `thread` as busy until the stream ends.
-   */
+  /** The pool's owner reads the stream, and `thread` counts as busy until the stream ends. */
   #addStream(thread: Thread, stream: RemoteStream): void {
     thread.streams.add(stream);
     stream.handTo(this.#owner, () => {
@@ -329,11 +293,7 @@ export class TaskDispatcher {
     });
   }
 
-  /**
-   * Handles the failure of the request that ran `task`. Usually rejects the task. If the thread
-   * exited, the task may instead be resolved with a result that the thread saved in shared memory,
-   * or be queued again.
-   */
+  /** If the thread exited, the task may instead resolve with a saved result or be queued again. */
   #fail(task: Task, actor: ActorId, error: Error): void {
     // Ignore the failure of a cancelled task. That task stays assigned to its thread until it has
     // stopped running.
@@ -349,10 +309,7 @@ export class TaskDispatcher {
     this.#assignSoon();
   }
 
-  /**
-   * Handles the exit of the thread that holds `task`. If the task has not started and transfers no
-   * buffers, it is queued again.
-   */
+  /** A task that has not started and transfers no buffers is queued again. */
   #onThreadLost(task: Task, actor: ActorId, { reason }: NoProcError): void {
     const thread = task.thread as Thread;
     if (thread.actor === actor) thread.actor = undefined;
@@ -369,10 +326,6 @@ export class TaskDispatcher {
     task.reject(error);
   }
 
-  /**
-   * Marks `task` as settled and removes its timer. If no unsettled task remains, notifies the
-   * callers that wait for an idle pool.
-   */
   #settle(task: Task): void {
     task.settled = true;
     task.cleanUp?.();
@@ -389,23 +342,16 @@ export class TaskDispatcher {
     return saved !== undefined;
   }
 
-  /**
-   * Resolves the finished tasks of `thread` with the results that the thread saved in shared
-   * memory. The thread cannot post its replies for them while a later task is blocking it.
-   */
+  /** A thread cannot post the replies to finished tasks while a later task is blocking it. */
   #recoverAll({ tasks }: Thread): void {
     while (tasks.length > 1 && this.#recover(tasks[0] as Task));
   }
 
-  /** Restarts the polling for results in shared memory at the shortest interval. */
   #pollResultsSoon(): void {
     if (this.#resultPoll?.ms !== MIN_RESULT_POLL_MS) this.#pollResultsIn(MIN_RESULT_POLL_MS);
   }
 
-  /**
-   * Checks after `ms` milliseconds for results that threads saved in shared memory, and then
-   * repeats with a growing interval.
-   */
+  /** Checks for saved results after `ms`, and then repeats with a growing interval. */
   #pollResultsIn(ms: number): void {
     const { host } = this.#inside.node;
     this.#stopWatching();
@@ -425,7 +371,6 @@ export class TaskDispatcher {
 
   // ------------------------------------------------------------ cancellation
 
-  /** Cancels `task` when its signal aborts or its timeout expires. */
   #armCancellation(task: Task): void {
     const { method, options: { signal, timeout = Infinity } } = task;
     const { clock } = this.#inside.node.host;
@@ -450,8 +395,7 @@ export class TaskDispatcher {
   }
 
   /**
-   * Cancels `task`, and rejects its promise. If the task is already running, its thread gets a
-   * grace period to finish it.
+   * If the task is already running, its thread gets a grace period to finish it.
    *
    * @param errorOf creates the rejection error, given whether the task had started
    */
@@ -507,7 +451,6 @@ export class TaskDispatcher {
 
   // ------------------------------------------------------------ threads and shutdown
 
-  /** Records that the thread at index `index` is ready for tasks. */
   workerUp(index: number, actor: ActorId): void {
     const thread = this.threads[index] as Thread;
     thread.actor = actor;
@@ -516,7 +459,6 @@ export class TaskDispatcher {
     this.#assignSoon();
   }
 
-  /** Records that the thread at index `index`, which ran `actor`, has exited. */
   workerDown(index: number, actor: ActorId): void {
     const thread = this.threads[index] as Thread;
     if (thread.actor === actor) thread.actor = undefined;
@@ -571,11 +513,7 @@ function markDelivered(error: Error): Error {
   return error instanceof ActorError ? Object.assign(error, { delivered: "yes" }) : error;
 }
 
-/**
- * Creates the timeout error of a task.
- *
- * @param outage the error that keeps all threads from starting, if any
- */
+/** @param outage the error that keeps all threads from starting, if any */
 function taskTimeoutError(
   label: string,
   method: string,

@@ -32,30 +32,22 @@ export class PoolHealth {
   readonly #ready = new Map<number, ActorId>();
   readonly #failing = new Set<number>();
 
-  /**
-   * @param changed called whenever the pool's state changes. A new `cause` error with the same
-   * message as the previous one does not count as a change.
-   */
+  /** @param changed is not called for a new `cause` with the same message as the previous one */
   constructor(changed: (state: PoolState) => void) {
     this.#changed = changed;
   }
 
-  /** Records that the thread at index `index` is ready for tasks. */
   workerUp(index: number, actor: ActorId): void {
     this.#ready.set(index, actor);
     this.#failing.delete(index);
     this.#update(this.state.cause);
   }
 
-  /**
-   * Records that `actor`, which ran in the thread at `index`, has exited. This counts as a failure,
-   * unless the pool stopped that thread for being idle or has already replaced it.
-   */
+  /** Counts as a failure, unless the pool stopped the idle thread or has already replaced it. */
   workerDown(index: number, actor: ActorId, cause: Error): void {
     if (this.#ready.get(index) === actor) this.failed(index, cause);
   }
 
-  /** Records that the thread at index `index` crashed or failed to start. */
   failed(index: number, cause: Error): void {
     this.#ready.delete(index);
     this.#failing.add(index);
@@ -73,7 +65,6 @@ export class PoolHealth {
     this.#become({ kind: "ended", ready: 0, cause: undefined });
   }
 
-  /** Recomputes the pool's state from its ready and failed threads. */
   #update(cause: Error | undefined): void {
     const ready = this.#ready.size;
     if (this.#failing.size === 0) this.#become({ kind: "up", ready, cause: undefined });

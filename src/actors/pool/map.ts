@@ -2,12 +2,8 @@
 
 import { offAbort, onAbort } from "../cell/lifetime.ts";
 
-/** How {@linkcode mapItems} processes its items. */
 interface Mapping<T, R> {
-  /**
-   * The maximum number of items in progress. An item is in progress from when it is taken from the
-   * input until the consumer reads its result.
-   */
+  /** Limits the items that were taken from the input and whose results are still unread. */
   readonly concurrency: number;
   /** Whether results are yielded in input order instead of completion order. */
   readonly ordered: boolean;
@@ -17,16 +13,11 @@ interface Mapping<T, R> {
    */
   readonly start: (unwanted: AbortSignal) => (item: T) => R | PromiseLike<R>;
   readonly signal: AbortSignal | undefined;
-  /**
-   * Creates the error to throw when `signal` is aborted. The argument is the signal's abort reason.
-   */
+  /** Creates the error to throw from the abort reason of `signal`. */
   readonly aborted: (why: unknown) => Error;
 }
 
-/**
- * A slot for one result. Once the item has settled, `outcome` returns the value or throws the
- * error.
- */
+/** Once the item has settled, `outcome` returns the value or throws the error. */
 interface Result<R> {
   outcome?: () => R;
 }
@@ -123,7 +114,6 @@ export async function* mapItems<T, R>(
   }
 }
 
-/** An iterator, and how to close it. */
 interface Opened<T> {
   next(): Promise<IteratorResult<T, unknown>>;
   close(): unknown;
@@ -166,10 +156,6 @@ class Source<T> {
   }
 }
 
-/**
- * Wraps a web stream, Node.js stream, iterable or async iterable in a common interface for reading
- * and closing.
- */
 function open<T>(items: Iterable<T> | AsyncIterable<T>): Opened<T> {
   if (items instanceof ReadableStream) {
     const reader = (items as ReadableStream<T>).getReader();

@@ -5,11 +5,7 @@ import { isPlain } from "../runtime/threads/packing.ts";
 /** Maximum length of a saved result as JSON, in UTF-16 code units. */
 const MAX_RESULT_LENGTH = 512;
 
-/**
- * The maximum number of values, including nested ones, in a task result that is saved in shared
- * memory. Checking whether a larger result can be saved would cost as much as sending it in a
- * message.
- */
+/** Includes nested values. Checking a larger result would cost as much as sending it. */
 const MAX_RESULT_VALUES = 32;
 
 /**
@@ -38,10 +34,7 @@ export class Offers {
   #current = 0;
   #currentId = 0;
 
-  /**
-   * @param from either the number of task slots to allocate (in the pool), or the shared memory
-   * that the pool allocated (in a worker thread)
-   */
+  /** @param from the number of slots to allocate (in the pool), or that memory (in a thread) */
   constructor(from: number | SharedArrayBuffer) {
     const memory = typeof from === "number" ? new SharedArrayBuffer(from * SLOT_BYTES) : from;
     const slots = memory.byteLength / SLOT_BYTES;
@@ -55,10 +48,7 @@ export class Offers {
 
   // ------------------------------------------------------------ the pool's side
 
-  /**
-   * Marks the task with this request ID as available for the thread to start. Returns the index of
-   * the shared-memory slot that the task occupies. The caller must ensure that a slot is free.
-   */
+  /** Offers a task to the thread, and returns its slot. The caller must ensure that one is free. */
   add(requestId: number): number {
     const slot = this.#free.pop() as number;
     Atomics.store(this.#offered, slot, idOf(requestId));
@@ -70,16 +60,12 @@ export class Offers {
     return Atomics.exchange(this.#offered, slot, 0) !== 0;
   }
 
-  /** Makes `slot` available for another task. */
   release(slot: number): void {
     this.withdraw(slot);
     this.#free.push(slot);
   }
 
-  /**
-   * Returns the result that the thread saved in shared memory for the task with this request ID, if
-   * any.
-   */
+  /** Returns `undefined` if the thread has saved no result for this request. */
   savedResult(slot: number, requestId: number): { readonly value: unknown } | undefined {
     if (Atomics.load(this.#resultIds, slot) !== idOf(requestId)) return undefined;
     const start = slot * MAX_RESULT_LENGTH;
@@ -89,10 +75,7 @@ export class Offers {
 
   // ------------------------------------------------------------ the thread's side
 
-  /**
-   * Called by the thread before it runs the task with this request ID. Returns `false` if the pool
-   * has already cancelled the task or moved it to another thread.
-   */
+  /** Returns false if the pool has already cancelled the task or moved it to another thread. */
   start(requestId: number): boolean {
     const id = idOf(requestId);
     const slot = this.#offered.indexOf(id);

@@ -179,11 +179,7 @@ export function poolSettings(options: PoolOptions, cores: number): PoolSettings 
   return { ...options, label, size, minSize, idleTimeout, tasksPerThread, maxQueue, grace };
 }
 
-/**
- * Validates the options of `pool.with()`.
- *
- * @throws InvalidOptionError
- */
+/** @throws InvalidOptionError */
 export function checkTaskOptions(options: TaskOptions): void {
   const { idempotencyKey }: CallOptions = Object(options);
   if (idempotencyKey !== undefined) {
@@ -198,11 +194,7 @@ export function checkTaskOptions(options: TaskOptions): void {
   }
 }
 
-/**
- * Validates the arguments of `pool.map()`.
- *
- * @throws InvalidOptionError
- */
+/** @throws InvalidOptionError */
 export function checkMap(items: unknown, task: unknown, options: MapOptions): void {
   if (!(Symbol.iterator in Object(items) || Symbol.asyncIterator in Object(items))) {
     throw new InvalidOptionError("items", items, "an iterable or an async iterable");

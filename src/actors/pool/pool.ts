@@ -198,10 +198,7 @@ function submitCalls(dispatcher: TaskDispatcher, internal: Protocol): Forward {
   };
 }
 
-/**
- * Implements {@linkcode Pool.stop}: drains the tasks if requested, stops the pool's actor, and
- * kills busy threads after `timeout`.
- */
+/** Drains if requested, stops the pool's actor, and kills busy threads after `timeout`. */
 async function stopPool(
   { inside: { cell, node }, dispatcher, threads }: PoolInternals,
   { drain = false, timeout = Infinity }: PoolStopOptions,

@@ -57,10 +57,7 @@ export class PoolThreads {
   readonly #health: PoolHealth;
   readonly #slots: readonly ThreadSlot[];
   readonly #starts = new AbortController();
-  /**
-   * The number of threads that the pool currently maintains, including threads that are starting or
-   * restarting.
-   */
+  /** Includes threads that are starting or restarting. */
   #count = 0;
   #idleTimer: Disposable | undefined;
   /** Keeps the process alive while a pool with `allowExitOnIdle` has work. */
@@ -88,10 +85,7 @@ export class PoolThreads {
     });
   }
 
-  /**
-   * The number of threads that may still become available: those that are starting for the first
-   * time, plus those that the pool can still add.
-   */
+  /** Counts the threads that are starting for the first time, and those that can still be added. */
   get spare(): number {
     return this.#slots.filter(({ state }) => state !== "on").length;
   }
@@ -123,22 +117,17 @@ export class PoolThreads {
     }
   }
 
-  /** Marks a slot as `starting`, and counts it toward the pool's number of threads. */
   #occupy(slot: ThreadSlot): void {
     slot.state = "starting";
     this.#count++;
   }
 
-  /** Starts a thread in an unused slot. */
   #add(slot: ThreadSlot): Promise<unknown> {
     this.#occupy(slot);
     return this.#tryToStart(slot);
   }
 
-  /**
-   * Starts a thread in `slot`, and tries again later if the thread cannot be created at all. The
-   * thread's supervisor restarts a thread that crashes, but does not retry this kind of failure.
-   */
+  /** Tries again later if the thread cannot be created at all, which its supervisor does not do. */
   #tryToStart(slot: ThreadSlot): Promise<unknown> {
     const attempt: ThreadSlot["supervisor"] = this.#spawn(slot, false).catch((error) => {
       if (this.#ending) return undefined;
@@ -151,13 +140,7 @@ export class PoolThreads {
     return slot.supervisor = attempt;
   }
 
-  /**
-   * Starts a thread for one position in the pool, together with the supervisor that restarts that
-   * thread.
-   *
-   * @param required whether the promise rejects if the `init` function of the user's actor throws.
-   * If false, the supervisor retries instead.
-   */
+  /** @param required whether to reject if the user's `init` throws, instead of retrying */
   async #spawn({ index, thread }: ThreadSlot, required: boolean): Promise<AnyRef> {
     const { name = "pool", heap, worker, startTimeout, tasksPerThread } = this.#settings;
     const { start, source, args } = this.#spec;
@@ -183,7 +166,6 @@ export class PoolThreads {
     return ref;
   }
 
-  /** Records that the thread at `index` is ready, and monitors its actor `ref`. */
   workerUp(index: number, ref: AnyRef): void {
     if (!this.#turnOn(index)) return;
     this.#ctx.monitor(ref, ({ reason }) => {
@@ -196,15 +178,11 @@ export class PoolThreads {
     this.updateKeepAlive();
   }
 
-  /** Records that the thread at `index` failed to start. */
   failed(index: number, error: Error): void {
     if (this.#turnOn(index)) this.#health.failed(index, error);
   }
 
-  /**
-   * Records that the attempt to start the thread at `index` has finished, by changing its state
-   * from `starting` to `on`. Returns `false` if the pool has stopped that thread in the meantime.
-   */
+  /** Called after a start attempt. Returns false if the thread was stopped meanwhile. */
   #turnOn(index: number): boolean {
     const slot = this.#slots[index] as ThreadSlot;
     if (slot.state !== "starting") return slot.state === "on";
@@ -225,10 +203,7 @@ export class PoolThreads {
     this.#idleTimer = host.setUnrefTimeout?.(retire, wait) ?? host.clock.setTimeout(retire, wait);
   }
 
-  /**
-   * Stops the threads above `minSize` that have been idle for `idleTimeout`, and schedules the next
-   * check.
-   */
+  /** Stops the threads above `minSize` that have been idle for `idleTimeout`. */
   #retireIdle(): void {
     if (this.#ending) return;
     const { minSize, idleTimeout } = this.#settings;
@@ -248,10 +223,7 @@ export class PoolThreads {
     this.#scheduleIdleCheck(next);
   }
 
-  /**
-   * Stops an idle thread and frees its slot. Starts a thread again if tasks have arrived in the
-   * meantime.
-   */
+  /** Starts a thread again if tasks have arrived while the idle thread was stopping. */
   async #retire(slot: ThreadSlot): Promise<void> {
     slot.state = "stopping";
     slot.thread.actor = undefined;
@@ -262,9 +234,7 @@ export class PoolThreads {
     this.grow();
   }
 
-  /**
-   * Stops the supervisor of a slot, and with it the slot's thread. Resolves when they have exited.
-   */
+  /** Resolves when the slot's supervisor and its thread have exited. */
   #stop(slot: ThreadSlot): Promise<void> {
     const { supervisor } = slot;
     if (supervisor === undefined) return Promise.resolve(slot.stopped);
@@ -277,7 +247,6 @@ export class PoolThreads {
     });
   }
 
-  /** Stops all threads concurrently. */
   async stop(): Promise<void> {
     await Promise.all(this.#slots.map((slot) => this.#stop(slot)));
   }
@@ -302,7 +271,6 @@ export class PoolThreads {
   }
 }
 
-/** Returns the reason for a thread's exit as an error. */
 function errorOf(reason: ExitReason): Error {
   const error = reason.kind === "error"
     ? reason.error

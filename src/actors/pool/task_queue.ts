@@ -2,7 +2,6 @@
 
 import { EventHeap } from "../simulation/heap.ts";
 
-/** The fields of a task that the queue uses. */
 interface Queued {
   readonly priority: number;
   /** The task's position in the order of submission. */
@@ -11,9 +10,7 @@ interface Queued {
   readonly settled: boolean;
 }
 
-/**
- * Queued tasks, ordered by descending priority and then by submission.
- */
+/** Queued tasks, ordered by descending priority and then by submission. */
 export class TaskQueue<T extends Queued> {
   readonly #heap = new EventHeap<T>();
   /** Tasks that were taken back from a thread. They run before other tasks of the same priority. */

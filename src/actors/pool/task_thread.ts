@@ -15,21 +15,14 @@ import { Offers } from "./offers.ts";
  * them apart from tasks that are sent to the pool's name.
  */
 export type PoolProtocol = {
-  /**
-   * Reports that the pool's thread at `index` has come up and is ready for tasks. `ref` is the
-   * actor that runs them.
-   */
+  /** Reports that the thread at `index` is ready for tasks, which the actor `ref` runs. */
   "troupe.ready"(index: number, ref: AnyRef): void;
   /** Reports that the user's actor failed to start in the thread at index `index`. */
   "troupe.failed"(index: number, error: Error): void;
-  /**
-   * Resolves when the pool has finished starting. By then, the pool's actor has received a success
-   * or failure report from each thread that it started initially.
-   */
+  /** Resolves once each thread that the pool started initially has reported success or failure. */
   "troupe.open"(): void;
 };
 
-/** The arguments of one thread of a pool. */
 export interface TaskThreadArgs {
   readonly index: number;
   readonly offers: SharedArrayBuffer;
@@ -40,22 +33,15 @@ export interface TaskThreadArgs {
    * up.
    */
   readonly mayFail: Int32Array;
-  /**
-   * Whether tasks may overlap, that is, whether the thread runs several async tasks concurrently.
-   */
+  /** Whether the thread runs several async tasks concurrently. */
   readonly overlap: boolean;
   readonly pool: ActorRef<PoolProtocol>;
-  /**
-   * The module and export that define the user's actor. Each task calls one method of that actor.
-   */
+  /** The module and export that define the user's actor. */
   readonly source: ModuleSource;
   readonly args: unknown;
 }
 
-/**
- * The name of an internal method of each pool thread. It takes a task's request ID, and replies
- * once that task is no longer running.
- */
+/** This method takes a task's request ID, and replies once that task is no longer running. */
 export const AWAIT_TASK_METHOD = "troupe.idle";
 
 /** The name of the method that replies when all of the thread's streams have been read. */
@@ -169,10 +155,7 @@ function replyBatcher(
   };
 }
 
-/**
- * Calls a task's method, and wraps its errors in a `TaskFailure` so that they do not crash the
- * thread's actor.
- */
+/** Wraps a task's errors in a `TaskFailure`, so that they do not crash the thread's actor. */
 function run(method: (...args: unknown[]) => unknown, args: unknown[]): unknown {
   try {
     const result = method(...args);
@@ -182,7 +165,6 @@ function run(method: (...args: unknown[]) => unknown, args: unknown[]): unknown 
   }
 }
 
-/** Returns whether `result` is a promise or another thenable. */
 function isPending(result: unknown): boolean {
   return typeof result === "object" && result !== null && "then" in result;
 }

@@ -62,7 +62,6 @@ export interface Tasks<P extends Methods<P>> {
 type ItemOf<F> = F extends (item: infer T) => unknown ? T : never;
 type ResultOf<F> = F extends (...args: never[]) => Promise<infer R> ? R : never;
 
-/** The pool to which a {@linkcode Tasks} view submits its tasks. */
 export interface TaskSubmitter {
   /** The name of the pool in messages. */
   readonly label: string;
@@ -78,7 +77,6 @@ export interface TaskSubmitter {
  */
 const mapArguments = new WeakSet<object>();
 
-/** Returns a view of `pool` that applies `options` to each task. */
 export function createTasksView<P extends Methods<P>>(
   pool: TaskSubmitter,
   options: TaskOptions,

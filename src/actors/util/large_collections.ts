@@ -75,7 +75,6 @@ export class LargeMap<V> {
   }
 }
 
-/** Yields the keys or the values of all `maps`, one map after the other. */
 function* chain<T>(
   maps: readonly Map<string, unknown>[],
   method: "keys" | "values",
@@ -105,11 +104,7 @@ const MAX_BLOCK_ENTRIES = 512;
  */
 export class SortedNames<T extends { readonly name: string }> {
   readonly #blocks: T[][] = [];
-  /**
-   * The position just after the most recent insertion, as a block number and an index within that
-   * block. Names are usually added in ascending order, so the next name probably belongs at this
-   * position.
-   */
+  /** The position after the latest insertion. Names are usually added in ascending order. */
   #hintBlock = 0;
   #hintIndex = 0;
 
@@ -130,10 +125,7 @@ export class SortedNames<T extends { readonly name: string }> {
     }
   }
 
-  /**
-   * Returns whether `name` belongs directly after the most recently inserted entry. If so, the
-   * insertion needs no binary search.
-   */
+  /** Whether `name` belongs directly after the latest insertion, so that no search is needed. */
   #belongsAtHint(name: string): boolean {
     const block = this.#blocks[this.#hintBlock];
     const index = this.#hintIndex;
@@ -144,7 +136,6 @@ export class SortedNames<T extends { readonly name: string }> {
     return next === this.#blocks.length || name < this.#blocks[next]![0]!.name;
   }
 
-  /** Removes the entry named `name`, if there is one. */
   delete(name: string): void {
     const at = this.#blockOf(name);
     const block = this.#blocks[at];

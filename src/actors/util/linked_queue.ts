@@ -27,7 +27,6 @@ export class LinkedQueue<T> {
     return this.#last;
   }
 
-  /** Appends `item` to the queue and returns its entry. */
   push(item: T): QueueEntry<T> {
     const entry: QueueEntry<T> = { item, previous: this.#last, next: undefined };
     if (this.#last === undefined) this.#first = entry;
@@ -37,7 +36,6 @@ export class LinkedQueue<T> {
     return entry;
   }
 
-  /** Inserts `item` before all other items and returns its entry. */
   unshift(item: T): QueueEntry<T> {
     return this.insertBefore(this.#first, item);
   }
@@ -51,7 +49,6 @@ export class LinkedQueue<T> {
     return previous === undefined ? this.#first = entry : previous.next = entry;
   }
 
-  /** Removes and returns the oldest item. */
   shift(): T | undefined {
     const first = this.#first;
     if (first === undefined) return undefined;
@@ -59,7 +56,7 @@ export class LinkedQueue<T> {
     return first.item;
   }
 
-  /** Removes the entry `entry`, which must be in this queue. */
+  /** `entry` must be in this queue. */
   remove(entry: QueueEntry<T>): void {
     const { previous, next } = entry;
     if (previous === undefined) this.#first = next;

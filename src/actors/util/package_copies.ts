@@ -1,10 +1,7 @@
 // Lets several copies of troupe in one program, such as in a monorepo, recognize each other's
 // objects through global symbols.
 
-/**
- * Returns the thread-wide value for `key`, which all copies of troupe share. The first caller
- * creates the value with `make`.
- */
+/** Returns the thread-wide value for `key`. The first caller in any copy of troupe creates it. */
 export function sharedAcrossCopies<T>(key: string, make: () => T): T {
   return (globalThis as Record<symbol, T | undefined>)[Symbol.for(`troupe.${key}`)] ??= make();
 }

@@ -15,9 +15,7 @@ export function pluralize(number: number, one: string, many = `${one}s`): string
   return `${number} ${number === 1 ? one : many}`;
 }
 
-/**
- * Formats a duration as whole milliseconds, such as `250 ms`. Durations below 1 ms are not rounded.
- */
+/** Rounds to whole milliseconds, such as `250 ms`, except for durations below 1 ms. */
 export function formatMs(ms: number): string {
   return `${ms < 1 ? ms : Math.round(ms)} ms`;
 }
@@ -71,10 +69,7 @@ export function nearest(word: string, known: Iterable<string>): string | undefin
   return best;
 }
 
-/**
- * Returns the number of insertions, deletions, substitutions and adjacent swaps that turn `a` into
- * `b`.
- */
+/** Counts insertions, deletions, substitutions and swaps of adjacent characters. */
 export function editDistance(a: string, b: string): number {
   let beforeLast: number[] = [];
   let last = Array.from({ length: b.length + 1 }, (_, index) => index);
