@@ -23,17 +23,13 @@ import { electionChecks } from "./elections.ts";
 export interface Check {
   /** The name under which scenarios list the check. */
   readonly name: string;
-  /** One sentence that states the property being checked. */
   readonly description: string;
   /** Whether the property must hold at all times, so that a `within` time limit has no effect. */
   readonly throughout?: boolean;
   evaluate(seen: Observations, planned: PlannedCheck): Omit<CheckResult, "check">;
 }
 
-/**
- * Liveness check (L1): once all faults are undone, the peers agree on one tracker within the time
- * limit.
- */
+/** Liveness (L1): once all faults are undone, the peers agree on one tracker in time. */
 const agreedCheck: Check = {
   name: "agreed",
   description: "all running peers agree on one tracker soon after the last fault",
@@ -114,7 +110,7 @@ function measureAgreementAfterFaults(
   return { took: since - after, what: fired.length === 0 ? "the start" : "the last fault" };
 }
 
-/** The arguments of `findAgreementTime`. Times are in milliseconds since the start of the run. */
+/** Times are in milliseconds since the start of the run. */
 interface AgreementQuery {
   readonly journal: readonly TraceLine[];
   /** IDs of the peers that must agree. The tracker must be among these peers. */
@@ -155,10 +151,7 @@ function findAgreementTime(
   return agreement === undefined ? undefined : since;
 }
 
-/**
- * Checks that, after recovery, the network's file index lists exactly the files that the running
- * peers share. The `list net` console command prints this index.
- */
+/** The file index is what the `list net` console command prints. */
 const fileIndexCheck: Check = {
   name: "catalogue-truth",
   description:
@@ -200,10 +193,7 @@ const fileIndexCheck: Check = {
   },
 };
 
-/**
- * Describes how the network's actual file index differs from the expected index: missing files,
- * extra files and wrong holders.
- */
+/** Describes the missing files, extra files and wrong holders. */
 function describeIndexDifference(
   actualIndex: Parameters<typeof indexMatchesShared>[0],
   expectedHolders: ReturnType<typeof expectedIndex>,
@@ -229,7 +219,6 @@ function describeIndexDifference(
   ].filter((text) => text !== "").join(", ") || "the index became correct only later";
 }
 
-/** Checks that no ask without a timeout is still waiting at the end of the run. */
 const answeredCheck: Check = {
   name: "answered",
   description: "no ask without a timeout is still waiting at the end of the run",
@@ -247,7 +236,6 @@ const answeredCheck: Check = {
   },
 };
 
-/** Checks that every requested download completed and matches the shared file. */
 const downloadsCheck: Check = {
   name: "downloads",
   description: "every requested download completes, and its content matches the shared file",
@@ -293,7 +281,6 @@ const downloadsCheck: Check = {
   },
 };
 
-/** Checks that no supervisor exceeded its restart limit. */
 const supervisionCheck: Check = {
   name: "supervision",
   description: "no supervisor exceeds its restart limit",
@@ -350,10 +337,7 @@ export function evaluateStatistic(
   };
 }
 
-/**
- * Formats a statistic with its unit. Fractions get three decimals, because one decimal would show
- * 0.04 as 0.
- */
+/** Fractions get three decimals, because one decimal would show 0.04 as 0. */
 function formatStatistic(value: number, unit: Stat["unit"]): string {
   if (unit === "part") return `${Math.round(value * 1_000) / 1_000}`;
   return `${Math.round(value * 10) / 10}${unit === "ms" ? " ms" : ""}`;
@@ -406,10 +390,7 @@ const faultsFiredCheck = {
   },
 };
 
-/**
- * Describes the trigger event that never occurred, as a message suffix. Returns "" if the trigger
- * is not an event.
- */
+/** Returns a message suffix, or "" if the trigger is not an event. */
 function describeMissingEvent(when: Trigger): string {
   if (!("event" in when)) return "";
   const { event, nth = 1, where = {} } = when;
@@ -420,7 +401,6 @@ function describeMissingEvent(when: Trigger): string {
     : `: no ${event} event${which} occurred in time`;
 }
 
-/** All checks, by name. */
 export const CHECKS: ReadonlyMap<string, Check> = new Map(
   [
     ...electionChecks,
@@ -435,16 +415,12 @@ export const CHECKS: ReadonlyMap<string, Check> = new Map(
   ) => [check.name, check]),
 );
 
-/** The verdict of a run, with the result of each check. */
 interface Judgement {
   readonly verdict: Verdict;
   readonly checks: readonly CheckResult[];
 }
 
-/**
- * Evaluates the checks that the schedule lists. Also returns a result for each violated election
- * invariant that the schedule does not list.
- */
+/** Evaluates the listed checks, and adds a result for each unlisted invariant that is violated. */
 export function evaluateChecks(observations: Observations): CheckResult[] {
   const { schedule } = observations;
   const broken = electionChecks.filter(({ name }) => !isListed(schedule, name))
@@ -456,7 +432,6 @@ export function evaluateChecks(observations: Observations): CheckResult[] {
   ];
 }
 
-/** Returns whether the schedule lists the check `name`. */
 export function isListed({ checks }: Schedule, name: string): boolean {
   return checks.some(({ check }) => check === name);
 }
@@ -501,10 +476,7 @@ function evaluateCheck(observations: Observations, planned: PlannedCheck): Check
   return { check: formatCheckName(planned), ...check.evaluate(observations, planned) };
 }
 
-/**
- * Returns the display name of a check. A statistic check includes its threshold, such as
- * `failover.p99 < 500`.
- */
+/** A statistic check includes its threshold, such as `failover.p99 < 500`. */
 export function formatCheckName({ check, stat, op, limit }: PlannedCheck): string {
   return check === "stat" ? `${stat} ${op} ${limit}` : check;
 }

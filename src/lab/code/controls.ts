@@ -445,12 +445,9 @@ class TrackedPromise<T> extends Promise<T> {
  * end, and fails if any of them rejects.
  */
 class UnawaitedCalls {
-  /** Calls that the program has not awaited so far. */
   readonly #unawaited = new Set<TrackedPromise<unknown>>();
 
-  /**
-   * Starts `work` and returns its result as a promise that is tracked until the program awaits it.
-   */
+  /** Starts `work`, and tracks the returned promise until the program awaits it. */
   track<T>(work: () => Promise<T>): Promise<T> {
     const call = new TrackedPromise<T>((resolve) => resolve(work()));
     this.#unawaited.add(call);
@@ -461,10 +458,7 @@ class UnawaitedCalls {
     return call;
   }
 
-  /**
-   * Waits for all calls that the program did not await. Rejects with the error of the earliest call
-   * that failed.
-   */
+  /** Rejects with the error of the earliest unawaited call that failed. */
   async awaitAll(): Promise<void> {
     for (const act of this.#unawaited) await act;
   }
@@ -564,7 +558,6 @@ export class Expectation {
     this.#recordCheck("==", expected, (value, other) => value === other);
   }
 
-  /** Compares the value with `limit`, and records the outcome as a passed or failed check. */
   #recordCheck(op: string, limit: number, holds: (value: number, limit: number) => boolean): void {
     const ok = holds(this.#value, limit);
     this.#add({

@@ -82,7 +82,6 @@ export function scenario(
   };
 }
 
-/** Runs a scenario program once, lets the cluster recover, and evaluates the checks. */
 async function runBody(
   name: string,
   body: ScenarioBody,
@@ -120,7 +119,6 @@ async function runBody(
   return { result: experiment.toResult(schedule, findings, began, made), schedule };
 }
 
-/** How a scenario program ended: its verdict and, if the program threw, the error. */
 interface ProgramOutcome {
   readonly verdict: Verdict;
   readonly message: string;

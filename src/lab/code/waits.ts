@@ -47,11 +47,7 @@ export class Waits {
     this.#signal = signal;
   }
 
-  /**
-   * Waits for the next event of `kind` whose data matches `where`.
-   *
-   * @throws NeverHappenedError on timeout
-   */
+  /** @throws NeverHappenedError if no event of `kind` matches `where` in time */
   event(
     kind: string,
     { within = DEFAULT_WAIT_TIMEOUT_MS, where = {} }: Within & {
@@ -87,11 +83,7 @@ export class Waits {
     });
   }
 
-  /**
-   * Waits until all running peers agree on one tracker.
-   *
-   * @throws NeverHappenedError on timeout
-   */
+  /** @throws NeverHappenedError if the running peers do not agree on one tracker in time */
   async agreed(
     { within = DEFAULT_WAIT_TIMEOUT_MS, above }: Within & { readonly above?: number } = {},
   ): Promise<Agreement> {

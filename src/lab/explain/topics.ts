@@ -9,7 +9,6 @@ import { parseStat } from "../statistics/mod.ts";
 export interface Topic {
   readonly kind: "check" | "statistic" | "mutant";
   readonly name: string;
-  /** Aliases of the topic's name. */
   readonly also?: readonly string[];
   /** A one-sentence definition. */
   readonly description: string;
@@ -113,13 +112,9 @@ const CHECK_TOPICS: readonly Topic[] = [
   })),
 ];
 
-/** The topics for all checks and mutants. */
 export const TOPICS: readonly Topic[] = CHECK_TOPICS;
 
-/**
- * Returns the topic with the given name or alias, or a topic generated for the statistic `name`.
- * Returns undefined if the name is unknown.
- */
+/** Finds a topic by name or alias, or generates one for a statistic. Undefined if unknown. */
 export function explain(name: string): Topic | undefined {
   const word = name.toLowerCase();
   const found = TOPICS.find((topic) =>
@@ -128,10 +123,7 @@ export function explain(name: string): Topic | undefined {
   return found ?? explainStatistic(name);
 }
 
-/**
- * Builds the help topic for a statistic such as `failover.p99`. Returns undefined if `name` is not
- * a statistic.
- */
+/** Returns undefined if `name` is not a statistic, such as `failover.p99`. */
 function explainStatistic(name: string): Topic | undefined {
   try {
     const { metric } = parseStat(name);

@@ -3,7 +3,6 @@
 import type { Random } from "../../actors/mod.ts";
 import type { PlannedCheck, PlannedFault, Who } from "../scenario/schedule.ts";
 
-/** The random stream and cluster properties that a fault generator needs. */
 export interface FaultGeneratorContext {
   readonly random: Random;
   /** IDs of all peers. */
@@ -20,10 +19,7 @@ export interface FaultGeneratorContext {
 /** A generated fault that has no ID or trigger yet. */
 type GeneratedFault = Omit<PlannedFault, "id" | "when">;
 
-/**
- * A named kind of fault, with a function that generates random faults of that kind. Each fuzz run
- * uses a random subset of the kinds.
- */
+/** A kind of fault. Each fuzz run uses a random subset of the kinds. */
 export interface FaultGenerator {
   readonly name: string;
   readonly draw: (context: FaultGeneratorContext) => GeneratedFault;
@@ -36,10 +32,7 @@ export interface FaultGenerator {
  */
 const MIN_SLEEP_MS = 20;
 
-/**
- * The peers that a random fault may target. `tracker` is listed twice to make it more likely,
- * because most bugs involve the tracker.
- */
+/** `tracker` is listed twice to make it more likely, because most bugs involve the tracker. */
 const WEIGHTED_TARGETS: readonly Who[] = [
   "tracker",
   "tracker",
@@ -50,17 +43,13 @@ const WEIGHTED_TARGETS: readonly Who[] = [
   "one",
 ];
 
-/** Returns a random element of `items`. */
 function pick<T>(random: Random, items: readonly T[]): T {
   return items[random.below(items.length)]!;
 }
 
 const pickTarget = ({ random }: FaultGeneratorContext): Who => pick(random, WEIGHTED_TARGETS);
 
-/**
- * Returns a random fault duration in whole milliseconds. Most durations are short, but some exceed
- * the maximum election timeout.
- */
+/** Returns whole milliseconds. Most durations are short, but some exceed `timeoutMax`. */
 function randomDurationMs({ random, timeoutMax }: FaultGeneratorContext): number {
   const most = random.next() < 0.5 ? timeoutMax / 2 : 4 * timeoutMax;
   return 1 + Math.floor(random.next() * most);
@@ -244,14 +233,10 @@ export const VOTER_KINDS: readonly FaultGenerator[] = [
 interface Drill {
   readonly name: string;
   faults(context: DrillContext): readonly PlannedFault[];
-  /**
-   * Returns extra checks for this scripted fault sequence, which run in addition to the standard
-   * checks.
-   */
+  /** Returns checks that run in addition to the standard checks. */
   checks?(context: DrillContext): readonly PlannedCheck[];
 }
 
-/** The random stream and cluster properties that a {@linkcode Drill} needs. */
 export interface DrillContext {
   readonly random: Random;
   readonly peers: readonly string[];
@@ -271,10 +256,7 @@ const FIRST_ELECTION_TIMEOUTS = 2;
  */
 const MAX_UNAVAILABLE_TIMEOUTS = 10;
 
-/**
- * All drills. A drill is a scripted sequence of faults. A fuzz run that uses a drill gets no random
- * faults.
- */
+/** A fuzz run that uses a drill gets no random faults. */
 export const DRILLS: readonly Drill[] = [
   {
     // The tracker can send but not receive. Its followers still get heartbeats, so the tracker must

@@ -28,7 +28,6 @@ import type {
   Violation,
 } from "./invariant.ts";
 
-/** All safety invariants of the election. */
 export const INVARIANTS: readonly Invariant[] = [
   oneWinner,
   backedWins,
@@ -59,7 +58,6 @@ interface Route {
  * ```
  */
 export class TraceChecker {
-  /** The invariant handlers, by kind of event. */
   readonly #routes = new Map<ObservedEvent["kind"], Route>();
   readonly #claims: ClaimVerifier;
   readonly #complete: boolean;
@@ -110,7 +108,6 @@ export class TraceChecker {
     return this.#violations;
   }
 
-  /** Number of events processed so far. */
   get events(): number {
     return this.#events;
   }
@@ -133,9 +130,6 @@ export class TraceChecker {
     else this.#claims.advance(peer, at);
   }
 
-  /**
-   * Returns the invariant handlers for one kind of event, and creates an empty entry on first use.
-   */
   #routeOf(kind: ObservedEvent["kind"]): Route {
     let route = this.#routes.get(kind);
     if (route === undefined) {
@@ -168,9 +162,7 @@ class EvidenceBuffer {
     this.#next = (this.#next + 1) % MAX_EVIDENCE_EVENTS;
   }
 
-  /**
-   * Returns the buffered events of `epoch` that `peers` emitted or that concern them, oldest first.
-   */
+  /** Returns the events of `epoch` that `peers` emitted or that concern them, oldest first. */
   evidence(epoch: number, peers: readonly PeerId[]): Occurrence[] {
     const events = [...this.#events.slice(this.#next), ...this.#events.slice(0, this.#next)];
     return events.filter(({ peer, event }) =>

@@ -3,9 +3,7 @@
 
 import type { PeerId } from "../../distributed/election/mod.ts";
 
-/**
- * Number of epochs for which the verifier remembers what each peer did, such as its votes and wins.
- */
+/** Number of epochs for which each peer's facts, such as its votes and wins, are kept. */
 const MAX_REMEMBERED_EPOCHS = 512;
 
 /**
@@ -28,9 +26,7 @@ interface Claim {
 }
 
 interface PeerFacts {
-  /**
-   * What this peer did according to its own events, such as `win`. Keyed by epoch, oldest first.
-   */
+  /** What the peer did according to its own events, such as `win`, by epoch, oldest first. */
   readonly facts: Map<number, string[]>;
   readonly open: Set<Claim>;
   /** Timestamp of the latest event received from this peer. */
@@ -53,10 +49,7 @@ export class ClaimVerifier {
     this.#complete = complete;
   }
 
-  /**
-   * Records a fact about `peer` in `epoch`, such as a win or a vote, and confirms the pending
-   * claims that wait for this fact.
-   */
+  /** Also confirms the pending claims that wait for this fact, such as a win or a vote. */
   recordFact(peer: PeerId, epoch: number, fact: string): void {
     const { facts, open } = this.#source(peer);
     let known = facts.get(epoch);
@@ -123,10 +116,7 @@ export class ClaimVerifier {
     for (const claim of source.open) if (claim.at < at) this.#ruleOut(peer, source, claim);
   }
 
-  /**
-   * Notes that `peer` crashed, and excuses pending claims about the peer, because its last events
-   * may be lost.
-   */
+  /** Excuses the pending claims about `peer`, because its last events may be lost. */
   markCrashed(peer: PeerId, at: number): void {
     const source = this.#source(peer);
     source.diedAt = at;
@@ -136,32 +126,24 @@ export class ClaimVerifier {
     }
   }
 
-  /**
-   * Notes that `peer` can no longer confirm `claim`, and fails the claim if too few peers remain.
-   */
   #ruleOut(peer: PeerId, source: PeerFacts, claim: Claim): void {
     source.open.delete(claim);
     claim.of.delete(peer);
     this.#failIfImpossible(claim);
   }
 
-  /**
-   * Closes `claim` if too few peers remain to confirm it, and reports the claim unless a crash
-   * excuses it.
-   */
+  /** Closes `claim` if too few peers remain to confirm it, and reports it unless it is excused. */
   #failIfImpossible(claim: Claim): void {
     if (claim.of.size >= claim.need) return;
     this.#close(claim);
     if (!claim.excused) claim.unmet();
   }
 
-  /** Removes `claim` from the pending claims of every peer. */
   #close(claim: Claim): void {
     for (const peer of claim.of) this.#source(peer).open.delete(claim);
     claim.of.clear();
   }
 
-  /** Returns the facts and pending claims of `peer`, and creates an empty entry on first use. */
   #source(peer: PeerId): PeerFacts {
     let source = this.#sources.get(peer);
     if (source === undefined) {

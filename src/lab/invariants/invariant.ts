@@ -14,10 +14,7 @@ export interface CheckerSetup {
    */
   readonly quorum?: number;
   readonly unsafe?: boolean;
-  /**
-   * Returns a peer's URI, which breaks ties between candidates (see `precedes`). Default:
-   * `peer://<id>`.
-   */
+  /** The URI breaks ties between candidates (see `precedes`). Default: `peer://<id>`. */
   readonly uriOf?: (peer: PeerId) => string;
   /**
    * Whether all events arrive, in timestamp order, as in a simulation. On real threads, a crashed
@@ -27,15 +24,12 @@ export interface CheckerSetup {
    * @default false
    */
   readonly complete?: boolean;
-  /**
-   * Returns the timestamp, in milliseconds, that violation messages show as time zero. Default: 0.
-   */
+  /** The timestamp, in milliseconds, that violation messages show as time zero. Default: 0. */
   readonly origin?: () => number;
   /** IDs of the invariants to check. Default: all. */
   readonly only?: readonly string[];
 }
 
-/** The cluster state and the reporting function that the checker passes to each invariant. */
 export interface InvariantContext {
   readonly setup: CheckerSetup;
   readonly claims: ClaimVerifier;
@@ -46,15 +40,12 @@ export interface InvariantContext {
   broken(message: string, epoch: number, about: readonly PeerId[], key?: string): void;
 }
 
-/**
- * Checks one event against an invariant, and reports any violation through the invariant's context.
- */
+/** Checks one event, and reports any violation through the invariant's context. */
 export type InvariantHandler = (occurrence: Occurrence) => void;
 
 /** A safety property of the election that is checked against the event trace. */
 export interface Invariant {
   readonly id: string;
-  /** One sentence that states the property. */
   readonly description: string;
   /** The event kinds that the invariant subscribes to. */
   readonly on: readonly ObservedEvent["kind"][];
@@ -63,10 +54,7 @@ export interface Invariant {
 
 /** An event that the election's host emits, in addition to the state machine's own trace events. */
 type HostEvent =
-  /**
-   * The vote record has reached the disk. Messages that depend on the record have not been sent
-   * yet.
-   */
+  /** The vote record has reached the disk. Messages that depend on it have not been sent yet. */
   | { readonly kind: "stored"; readonly epoch: number; readonly votedFor: PeerId | undefined }
   /**
    * A tracker stepped down. `until` is the latest time at which its lease allowed it to serve, on
@@ -84,7 +72,6 @@ type HostEvent =
 /** Any peer event that the invariants can check. */
 export type ObservedEvent = TraceEvent | HostEvent;
 
-/** An event together with its time and the peer that emitted it. */
 export interface Occurrence {
   /** Time of the event in milliseconds, on a clock that all peers share. */
   readonly at: number;
@@ -97,10 +84,7 @@ export interface Violation {
   /** ID of the violated invariant, `I1` to `I10`. See src/lab/invariants/. */
   readonly invariant: string;
   readonly message: string;
-  /**
-   * Deduplication key. Reports with the same key describe one violation, and the later report is
-   * more complete.
-   */
+  /** Reports with the same key describe one violation, and the later report is more complete. */
   readonly key?: string;
   /** The events that prove the violation, in the order in which they arrived. */
   readonly evidence: readonly Occurrence[];
@@ -119,7 +103,6 @@ function formatOccurrence({ at, peer, event }: Occurrence): string {
   return `  ${at.toFixed(3).padStart(12)} ms  ${peer}  ${kind}  ${facts.join(", ")}`.trimEnd();
 }
 
-/** Default capacity of a {@linkcode BoundedMap}. */
 const DEFAULT_CAPACITY = 1024;
 
 /**

@@ -28,10 +28,7 @@ export class SystemEventFeed {
     this.#checker = checker;
   }
 
-  /**
-   * Forwards an event to the checker and returns the converted event. Returns undefined for events
-   * that the invariants ignore.
-   */
+  /** Returns the converted event, or undefined if the invariants ignore the event. */
   observe({ kind, at, data }: SystemEvent): ObservedEvent | undefined {
     this.#clocks.observe(kind, at, data);
     const { peer, voter, ...facts } = data;
@@ -66,10 +63,7 @@ export class SystemEventFeed {
 
 const ELECTION_PREFIX = "election.";
 
-/**
- * Converts the kind of a system event to the name that the invariants use, such as `election.win`
- * to `win`. Returns undefined for unrelated events.
- */
+/** Converts `election.win` to `win`, for example. Returns undefined for unrelated events. */
 function observedKind(kind: string): string | undefined {
   if (kind === "peer.down") return "down";
   if (kind === "tracker.registered") return "registered";
@@ -100,8 +94,7 @@ export class PeerClocks {
   >();
 
   /**
-   * Records the event if it starts or ends a clock fault or a sleep. `at` is the true time in
-   * milliseconds.
+   * Records the start or end of a clock fault or a sleep. `at` is the true time in milliseconds.
    */
   observe(kind: string, at: number, data: Readonly<Record<string, unknown>>): void {
     const sleeps = kind === "fault.pause" && data["asleep"] === true;
@@ -117,10 +110,7 @@ export class PeerClocks {
     else this.#rates.set(data["id"], { peers, rate: sleeps ? 0 : Number(data["rate"] ?? 1) });
   }
 
-  /**
-   * Returns the current speed of the peer's clock relative to true time, with all active faults
-   * combined.
-   */
+  /** The current speed of the peer's clock relative to true time, under all active faults. */
   #rateOf(peer: string): number {
     let all = 1;
     for (const { peers, rate } of this.#rates.values()) if (peers.includes(peer)) all *= rate;
@@ -193,10 +183,7 @@ export class GenerationFeeds {
     this.#create = create;
   }
 
-  /**
-   * Returns the checker input for the generation (election history) that `event` belongs to. Call
-   * this method for every event, in order.
-   */
+  /** Call this method for every event, in order. */
   feedFor({ kind, data }: SystemEvent): SystemEventFeed {
     const { peer } = data;
     const isElection = kind.startsWith(ELECTION_PREFIX) && kind !== "election.violation";

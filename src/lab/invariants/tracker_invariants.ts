@@ -3,7 +3,6 @@
 import type { PeerId } from "../../distributed/election/mod.ts";
 import { BoundedMap, type Invariant } from "./invariant.ts";
 
-/** I1: at most one peer wins each epoch, even if the wins occur at different times. */
 export const oneWinner: Invariant = {
   id: "I1",
   description: "at most one peer wins each epoch",
@@ -24,7 +23,6 @@ export const oneWinner: Invariant = {
   },
 };
 
-/** I5: the epoch on a peer's disk never decreases, even across restarts. */
 export const epochsRise: Invariant = {
   id: "I5",
   description: "the epoch stored on a peer's disk never decreases",
@@ -162,7 +160,6 @@ export const registeredByWinner: Invariant = {
   },
 };
 
-/** I9: a peer follows a tracker only if that tracker won the epoch. */
 export const followedWinners: Invariant = {
   id: "I9",
   description: "a peer follows a tracker only if that tracker won the epoch",

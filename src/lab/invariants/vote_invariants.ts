@@ -237,7 +237,6 @@ export const backedCandidacies: Invariant = {
   },
 };
 
-/** I10: every counted vote was written to the voter's disk before it was sent. */
 export const writeAhead: Invariant = {
   id: "I10",
   description: "every counted vote was written to the voter's disk before it was sent",

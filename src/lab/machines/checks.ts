@@ -10,9 +10,7 @@ import type { PeerProtocol } from "../../p2p/peer/mod.ts";
 import type { MachineOptions, SimulatedMachines } from "./machines.ts";
 import type { FailedCheck } from "./fuzz_run.ts";
 
-/**
- * Time limit, counted from the last fault, for connected machines to download each other's files.
- */
+/** Time limit, from the last fault, for connected machines to download each other's files. */
 const DOWNLOAD_DEADLINE_MS = 10_000;
 /**
  * Minimum time for which two machines must have been connected when the download deadline expires.
@@ -30,7 +28,6 @@ const AGREEMENT_DEADLINE_MS = 30_000;
 /** The interval between two attempts or observations. */
 const POLL_INTERVAL_MS = 250;
 
-/** Returns the name of the file that `machine` shares for the download check. */
 function sampleName(machine: string): string {
   return `${machine}.txt`;
 }
@@ -129,7 +126,6 @@ async function hasLostMajority(
   return able.length < majority(voters.length);
 }
 
-/** Describes the role and epoch of every peer as the machine `name` sees them. */
 function describeView(machines: SimulatedMachines, name: string): string {
   return machines.get(name).view().map(({ id, role, epoch, tracker }) => {
     const follows = role === "follower" && tracker !== undefined ? ` of ${tracker}` : "";

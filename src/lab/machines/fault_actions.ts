@@ -160,9 +160,7 @@ const LATE_JOIN_SHARE = 0.5;
 const MAX_LINK_FAULTS = 3;
 /** The maximum numbers of machine restarts and of disk losses of running peers. */
 const MAX_OUTAGES = { restarts: 2, disks: 1 } as const;
-/**
- * The maximum number of graceful restarts, folder losses, firewalls, moves, isolations and copies.
- */
+/** Limits the graceful restarts, folder losses, firewalls, moves, isolations and copies. */
 const MAX_ENVIRONMENT_CHANGES = 4;
 /** The maximum number of retirements, simultaneous stops, renames and forced voter sets. */
 const MAX_TURNOVER = 3;
@@ -184,7 +182,6 @@ const LATENCY_MS = { usual: 2, slow: 10, seldom: 0.2 } as const;
 const SINGLE_MACHINE_ACTIONS = ["crash peer", "crash gateway"] as const;
 const PAIR_ACTIONS = ["cut", "cut", "break", "break"] as const;
 
-/** Generates the machines and the fault schedule for `seed`. */
 export function planMachineFaults(
   seed: string | number,
   plan: MachinesFuzzPlan,
@@ -257,11 +254,7 @@ function generateVisit(
   return { at: 3 * FAULT_PERIOD_MS, does: "visit", machine, graceful, sameAddress };
 }
 
-/**
- * Generates random retirements, simultaneous stops, renames and forced voter sets.
- *
- * @param reachableMachine name of the machine that must stay reachable, and therefore never retires
- */
+/** @param reachableMachine the machine that must stay reachable, and therefore never retires */
 function generateTurnover(
   random: Random,
   names: readonly string[],
@@ -287,10 +280,7 @@ function generateTurnover(
   });
 }
 
-/**
- * Generates random peer crashes, gateway crashes, network outages and connection resets. The last
- * machine may also join late.
- */
+/** Also generates connection resets. The last machine may join late. */
 function generateCrashesAndCuts(
   random: Random,
   names: readonly string[],
@@ -327,10 +317,7 @@ function generateCrashesAndCuts(
   return actions;
 }
 
-/**
- * Generates random partitions and link faults that a machine injects between the peers of two
- * machines.
- */
+/** Generates partitions and link faults that a machine injects between two machines' peers. */
 function generateLinkFaults(random: Random, names: readonly string[]): MachineFaultAction[] {
   const pick = <T>(items: readonly T[]): T => items[random.below(items.length)]!;
   return Array.from({ length: random.below(MAX_LINK_FAULTS + 1) }, () => {
@@ -345,7 +332,6 @@ function generateLinkFaults(random: Random, names: readonly string[]): MachineFa
   });
 }
 
-/** Generates random machine restarts and losses of a peer's disk. */
 function generateOutages(
   random: Random,
   machines: Readonly<Record<string, number>>,

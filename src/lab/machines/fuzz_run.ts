@@ -12,7 +12,6 @@ import type { MachineFolder, MachineOptions, SimulatedMachine } from "./machines
 import { SimulatedMachines } from "./machines.ts";
 import { checkVisit } from "./visit.ts";
 
-/** A failed check of a multi-machine fuzz run. */
 export interface FailedCheck {
   /** The name of the check as used in scenarios, such as `one-winner-per-epoch` or `agreed`. */
   readonly check: string;
@@ -21,7 +20,6 @@ export interface FailedCheck {
   readonly at?: number;
 }
 
-/** The result of a multi-machine fuzz run. */
 interface MachineFuzzResult {
   /** The failed checks. Empty if the run passed. */
   readonly failures: readonly FailedCheck[];
@@ -42,7 +40,6 @@ const DEGRADED_LINK = {
   duplication: 0.2,
   reordering: 0.3,
 } as const;
-/** The delay between two attempts to start a machine that is rejected. */
 const START_RETRY_MS = 1_000;
 
 /**
@@ -85,7 +82,6 @@ class FaultDriver {
   readonly #machines: SimulatedMachines;
   readonly #schedule: MachineFaultSchedule;
   readonly #names: readonly string[];
-  /** The names of the running machines. */
   readonly #runningMachines = new Set<string>();
   /** The new identity key of each machine whose old key was lost with its data folder. */
   readonly #keys = new Map<string, string>();
@@ -108,10 +104,7 @@ class FaultDriver {
     return this.#machines.world.controls.now;
   }
 
-  /**
-   * Starts the machines, applies each fault action at its time, and returns the checks that fail
-   * after recovery.
-   */
+  /** Applies each fault action at its time, and returns the checks that fail after recovery. */
   async run(): Promise<FailedCheck[]> {
     const { actions } = this.#schedule;
     const late = actions.flatMap((action) => action.does === "join" ? [action.machine] : []);
@@ -150,10 +143,7 @@ class FaultDriver {
     return failures;
   }
 
-  /**
-   * Returns the current name of a machine, which differs from its name in the schedule after a
-   * rename.
-   */
+  /** A machine's current name differs from its name in the schedule after a rename. */
   #nameOf(machine: string): string {
     return this.#renamed.get(machine) ?? machine;
   }
@@ -162,10 +152,7 @@ class FaultDriver {
     return this.#machines.get(this.#nameOf(machine));
   }
 
-  /**
-   * Returns the current ID of `peer`. A peer ID begins with its machine's name, so renaming the
-   * machine changes the ID.
-   */
+  /** A peer ID begins with its machine's name, so renaming the machine changes the ID. */
   #peerOf(machine: string, peer: string): string {
     return `${this.#nameOf(machine)}${peer.slice(machine.length)}`;
   }
@@ -182,9 +169,7 @@ class FaultDriver {
     return checkAgreement(this.#machines, this.#running);
   }
 
-  /**
-   * Starts a copy of a machine, and checks that the copy is rejected and the network still agrees.
-   */
+  /** Checks that a copy of a machine is rejected and that the network still agrees. */
   async #copy(action: MachineFaultAction & { readonly does: "copy" }): Promise<FailedCheck[]> {
     const { machine } = action;
     this.applied.push({ ...action, at: this.ms });
@@ -327,9 +312,6 @@ class FaultDriver {
     return new Promise((resolve) => this.#machines.world.after(ms, resolve));
   }
 
-  /**
-   * Returns the start options of the machine `name`, including its key and the addresses to join.
-   */
   #optionsOf(name: string): MachineOptions {
     const { machines, mutant, oneAddress = [] } = this.#schedule;
     const others = this.#names.filter((other) => other !== name);

@@ -28,7 +28,6 @@ const KEPT = "election.config_kept";
 /** Matches the files that a simulated machine keeps between its runs. */
 const PERSISTENT_PATH = /\/election$|\/downloads\//;
 
-/** The options for starting a simulated machine. */
 export interface MachineOptions
   extends Pick<SimulatedClusterOptions, "peers" | "files" | "profile" | "peer"> {
   /** The hosts of the machines to join. Without `join` and `net`, the machine creates a network. */
@@ -89,18 +88,13 @@ export class SimulatedMachine extends LocalCluster {
     return this.#killed ? Promise.resolve() : super.leave();
   }
 
-  /**
-   * Crashes a simulated thread. `thread` is the thread's name. Does nothing if that thread is not
-   * running.
-   */
+  /** Does nothing if no thread with the name `thread` is running. */
   crashThread(thread: string): void {
     const { controls } = this.backend.world;
     if (controls.places().includes(thread)) controls.crash(thread);
   }
 
-  /**
-   * Stops the machine without notifying other machines, and returns its votes and downloads.
-   */
+  /** Stops the machine without notifying other machines, and returns its votes and downloads. */
   async kill(): Promise<MachineFolder["records"]> {
     this.#killed = true;
     for (const thread of [GATEWAY, ...this.peers.map(peerName)]) this.crashThread(thread);
@@ -191,9 +185,7 @@ export class SimulatedMachines implements Disposable {
     return await startOrClose((await this.#make(name, options, folder)).cluster);
   }
 
-  /**
-   * Builds a simulated machine without starting it. Restores the persistent state `folder`, if given.
-   */
+  /** Does not start the machine. Restores the persistent state `folder`, if given. */
   async #make(name: string, options: MachineOptions, folder: MachineFolder | undefined) {
     const { peers = 1, files, profile, peer, learner = false, allowsFaults = false } = options;
     const { host = name } = options;
@@ -294,10 +286,7 @@ export class SimulatedMachines implements Disposable {
     };
   }
 
-  /**
-   * Creates an invariant checker and its event feed. The checker needs no initial voters, because
-   * each peer reports its voter set.
-   */
+  /** The checker needs no initial voters, because each peer reports its voter set. */
   #createFeed(): SystemEventFeed {
     const setup = { voters: [], uriOf: (voter: string) => uriOf(peerOf(voter)) };
     return new SystemEventFeed(

@@ -16,7 +16,6 @@ import { peerOf } from "../../distributed/voter/voter_id.ts";
 import type { InvariantViolation } from "./protocol.ts";
 import type { Check, StoryStep, VerifyReport } from "./counterexample.ts";
 
-/** The checked invariants, by ID. */
 export const ADMISSION_INVARIANTS = {
   A1: "only one voter set is ever formed",
   A2: "a voter ID whose record was lost never votes again",
@@ -24,10 +23,7 @@ export const ADMISSION_INVARIANTS = {
   A4: "if no record is lost, all voters start",
 } as const;
 
-/**
- * The search limits of an {@linkcode AdmissionCheck}. Tests can also replace its decision functions
- * with deliberately buggy versions.
- */
+/** The search limits. Tests can also replace the decision functions with buggy versions. */
 export interface AdmissionOptions {
   /** The number of voting machines. */
   readonly peers: number;
@@ -173,7 +169,6 @@ export class AdmissionCheck implements Check {
     this.#violation = { invariant, message, story };
   }
 
-  /** Yields every step that `machine` can take in the state `world`. */
   *#moves(world: World, machine: number): Generator<Move> {
     const own = world.disks[machine]!;
     if (world.losses.reduce((sum, losses) => sum + losses) < this.#options.wipes) {
@@ -199,10 +194,7 @@ export class AdmissionCheck implements Check {
     }
   }
 
-  /**
-   * Returns every set of status messages that `machine` could have received, with at most one
-   * message from each other machine.
-   */
+  /** Returns every set of statuses that `machine` could have received, at most one per sender. */
   #inboxes({ sent }: World, machine: number): VoterStatus[][] {
     const statuses = sent.map((text) => JSON.parse(text) as VoterStatus);
     let inboxes: VoterStatus[][] = [[]];
@@ -285,7 +277,6 @@ function* start(world: World, machine: number): Generator<Move> {
   yield { machine, kind: "crash", text: `${text}, and crashes before it writes`, world: next };
 }
 
-/** Returns a copy of `world` in which `statuses` have been sent. */
 function send(world: World, ...statuses: readonly VoterStatus[]): World {
   const texts = statuses.map(({ id, voters, started }) => JSON.stringify({ id, voters, started }));
   return { ...world, sent: [...new Set([...world.sent, ...texts])].sort() };

@@ -21,10 +21,7 @@ export interface Automaton<L> {
   readonly locals: readonly L[];
   /** The transitions of each state, excluding no-ops. */
   readonly moves: readonly (readonly Move[])[];
-  /**
-   * For each state, a bit set of the obsolete messages. Their effect is over: they can never again
-   * affect the peer.
-   */
+  /** For each state, a bit set of the obsolete messages, which can never again affect the peer. */
   readonly over: readonly Uint32Array[];
 }
 
@@ -127,10 +124,7 @@ class PeerAutomatonBuilder<L> {
     return { locals: this.#locals, moves: this.#moves, over: this.#obsolete };
   }
 
-  /**
-   * Adds the transitions that the next untried message causes in state `id`, and notes whether the
-   * message is obsolete in that state.
-   */
+  /** Adds the transitions for the next untried message, and notes whether it is obsolete. */
   #tryNextMessage(id: number, local: L): void {
     const message = this.#triedMessages[id]!;
     const sent = this.#messages.get(message);
@@ -166,7 +160,6 @@ class PeerAutomatonBuilder<L> {
     }
   }
 
-  /** Returns the numeric ID of a peer state, and registers the state if it is new. */
   #idOf(local: L): number {
     const same = this.#idsByIdentity.get(local);
     if (same !== undefined) return same;
@@ -183,10 +176,6 @@ class PeerAutomatonBuilder<L> {
   }
 }
 
-/**
- * Returns whether two transitions have the same input, target state, sent messages, fault and
- * violation.
- */
 function isSame(a: Move, b: Move): boolean {
   return a.message === b.message && a.local === b.local && a.fault === b.fault &&
     a.broken === b.broken && a.sent.length === b.sent.length &&
@@ -240,7 +229,7 @@ class MessageTable {
   }
 
   /**
-   * Returns the ID of `sent`, and assigns an ID if the message is new.
+   * Assigns an ID if the message is new.
    *
    * @throws TooManyMessages
    */
@@ -270,10 +259,7 @@ class MessageTable {
     return (this.#concerning[peer]![id >>> 5]! >>> (id & 31) & 1) === 1;
   }
 
-  /**
-   * Returns whether the bit set at `offset` in `row` has a message that conflicts with message
-   * `id`.
-   */
+  /** Returns whether the bit set at `offset` in `row` conflicts with message `id`. */
   clashes(id: number, row: Uint32Array, offset: number): boolean {
     const excluded = this.#excluded[id]!;
     for (let word = 0; word < this.words; word++) {
@@ -332,9 +318,7 @@ export function minimise<L>(automaton: Automaton<L>): MinimizedAutomaton<L> {
   return { automaton: smaller, classes };
 }
 
-/**
- * Returns the equivalence class of each state. Classes are numbered in order of first occurrence.
- */
+/** Returns each state's equivalence class. Classes are numbered in order of first occurrence. */
 function classesOf<L>({ moves, over }: Automaton<L>): Int32Array {
   let classes = new Int32Array(moves.length);
   let count = assignClasses(classes, over.map((bits) => bits.join(" ")));
@@ -360,10 +344,7 @@ function classesOf<L>({ moves, over }: Automaton<L>): Int32Array {
   }
 }
 
-/**
- * Fills `classes` so that states with equal `keys` get the same class number. Returns the number of
- * classes.
- */
+/** Gives states with equal `keys` the same class number, and returns the number of classes. */
 function assignClasses(classes: Int32Array, keys: readonly string[]): number {
   const names = new Map<string, number>();
   keys.forEach((key, id) => {
@@ -374,18 +355,12 @@ function assignClasses(classes: Int32Array, keys: readonly string[]): number {
   return names.size;
 }
 
-/**
- * Returns whether a transition is invisible to other peers: it sends nothing, is no fault and
- * violates nothing.
- */
+/** Returns whether a transition is invisible to other peers. */
 function isInert(move: Move): boolean {
   return move.sent.length === 0 && move.fault === undefined && move.broken === undefined;
 }
 
-/**
- * Returns a string that identifies a transition by its input, its effects and the given ID of its
- * target state.
- */
+/** Identifies a transition by its input, its effects and the given target state. */
 function signature(move: Move, targetState: number): string {
   return `${prefixOf(move)}${targetState}`;
 }

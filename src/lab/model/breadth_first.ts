@@ -9,7 +9,6 @@ export class BreadthFirst {
   #depth = 0;
   #depthEnd = 1;
 
-  /** @param first the initial state */
   constructor(first: Uint32Array) {
     this.#table = new StateTable(first.length);
     this.#table.add(first);
@@ -30,10 +29,7 @@ export class BreadthFirst {
     return this.#table.size - this.#next;
   }
 
-  /**
-   * Dequeues the next unexplored state and copies it to the given array. The queue must not be
-   * empty.
-   */
+  /** Dequeues the next unexplored state into `target`. The queue must not be empty. */
   next(target: Uint32Array): void {
     if (this.#next === this.#depthEnd) {
       this.#depth++;
@@ -69,7 +65,6 @@ export class BreadthFirst {
   }
 }
 
-/** The initial capacity of a {@linkcode StateTable}. */
 const INITIAL_ROWS = 1 << 12;
 /** The maximum number of rows that a typed array can index. */
 const MAX_ROWS = 2 ** 31 - 1;
@@ -94,7 +89,6 @@ class StateTable {
     return this.#size;
   }
 
-  /** Copies the state with index `row` to the given array. */
   read(row: number, target: Uint32Array): void {
     const at = row * this.width;
     for (let i = 0; i < this.width; i++) target[i] = this.#rows[at + i]!;
@@ -132,7 +126,6 @@ class StateTable {
     this.#rows = grown;
   }
 
-  /** Doubles the number of hash slots, and rehashes all rows. */
   #growSlots(): void {
     const { width } = this;
     const slots = new Uint32Array(this.#slots.length * 2);

@@ -4,12 +4,8 @@ import type { Automata, Automaton, MinimizedAutomaton, Move } from "./automaton.
 import type { Outcome, Protocol } from "./protocol.ts";
 import type { MoveChain, PeerMove, Search, Violation } from "./search.ts";
 
-/**
- * One step of a counterexample: a peer's actions, up to the first action that other peers can
- * observe.
- */
+/** A peer's actions, up to the first action that other peers can observe. */
 export interface StoryStep {
-  /** The peer that acts. */
   readonly peer: string;
   /** The peer's actions, in order. */
   readonly does: readonly string[];
@@ -52,10 +48,7 @@ function movesOf<L>(search: Search<L>, { path, last }: Violation): PeerMove[] {
   return [...moves, last];
 }
 
-/**
- * Converts a linked list of moves, which starts at the last move, to an array in chronological
- * order.
- */
+/** The chain starts at the last move. The array is in chronological order. */
 function chainToArray(chain: MoveChain): Move[] {
   const moves: Move[] = [];
   for (let at: MoveChain | undefined = chain; at !== undefined; at = at.before) moves.push(at.move);
@@ -83,10 +76,7 @@ function findOriginalMove<L>(
   )!;
 }
 
-/**
- * Reruns the protocol to recover the full outcome, including its label, of a numbered `move` from
- * the state `local`.
- */
+/** Reruns the protocol to recover the full outcome of `move`, including its label. */
 function outcomeOf<L>(
   protocol: Protocol<L>,
   { messages, peers }: Automata<L>,
@@ -128,7 +118,6 @@ export interface VerifyReport {
   readonly depth: number;
   /** For each peer, the number of states before and after merging equivalent states. */
   readonly locals: readonly (readonly [all: number, classes: number])[];
-  /** The number of distinct messages. */
   readonly messages: number;
   /** The kinds of events that occurred in any run. */
   readonly seen: readonly string[];

@@ -110,10 +110,7 @@ function describeTraceEvent(event: TraceEvent): string[] {
   }
 }
 
-/**
- * Describes a peer's state, such as `candidate in epoch 1, voted for A, has votes from A; disk 1
- * A`.
- */
+/** For example: `candidate in epoch 1, voted for A, has votes from A; disk 1 A`. */
 export function describeLocal({ state, disk, writing, writesStalled }: Local): string {
   const { role, epoch, votedFor, tracker, tally, settings } = state;
   const parts = [`${role} in epoch ${epoch}`];

@@ -44,14 +44,10 @@ interface ElectionModel {
   /** The highest epoch that a peer may enter. */
   readonly epochs: number;
   readonly faults: FaultBudget;
-  /**
-   * The maximum number of pending disk writes per peer, at least 1. See
-   * {@linkcode limitPendingWrites}.
-   */
+  /** Maximum pending disk writes per peer, at least 1. See {@linkcode limitPendingWrites}. */
   readonly writes: number;
   /** The IDs of the invariants to check. Default: all. */
   readonly invariants?: readonly string[] | undefined;
-  /** Election options for every peer. */
   readonly options?: Partial<ElectionOptions> | undefined;
 }
 
@@ -163,10 +159,7 @@ export class ElectionProtocol implements Protocol<Local> {
     return epoch < this.#minEpochOf(peer, local);
   }
 
-  /**
-   * Returns the lowest epoch that the peer can ever be in again, allowing for restarts and disk
-   * losses.
-   */
+  /** The lowest epoch that the peer can ever be in again, allowing for restarts and disk losses. */
   #minEpochOf(peer: number, local: Local): number {
     const known = this.#minEpochs.get(local);
     if (known !== undefined) return known;
@@ -205,12 +198,10 @@ export class ElectionProtocol implements Protocol<Local> {
     return events;
   }
 
-  /** Returns the IDs of all voters except `peer`. */
   #others(peer: number): PeerId[] {
     return this.#settings[peer]!.electorate.filter((_, other) => other !== peer);
   }
 
-  /** Drops the outcomes whose epoch exceeds the search's limit. */
   #withinEpochLimit(outcomes: readonly Outcome<Local>[]): Outcome<Local>[] {
     return outcomes.filter(({ local }) => local.state.epoch <= this.#model.epochs);
   }
@@ -251,10 +242,7 @@ export class ElectionProtocol implements Protocol<Local> {
     return all;
   }
 
-  /**
-   * Applies one event with the election's step function. Returns undefined if the event has no
-   * effect.
-   */
+  /** Returns undefined if the event has no effect. */
   #step(peer: number, before: Local, event: Event, now: number): Outcome<Local> | undefined {
     const outcome = this.#model.step(before.state, event, now, fixedRandom);
     const idle = outcome.effects.length === 0 && isSameState(outcome.state, before.state);
@@ -340,19 +328,14 @@ export class ElectionProtocol implements Protocol<Local> {
     return { ...outcome, fault };
   }
 
-  /**
-   * Returns the given violation if its invariant was selected for checking, and undefined
-   * otherwise.
-   */
+  /** Returns undefined unless the violated invariant was selected for checking. */
   #ifChecked(violation: InvariantViolation | undefined): InvariantViolation | undefined {
     const { invariants } = this.#model;
     const counts = violation !== undefined && (invariants?.includes(violation.invariant) ?? true);
     return counts ? violation : undefined;
   }
 
-  /**
-   * Groups the messages of a step into one envelope per distinct message, with all its receivers.
-   */
+  /** Returns one envelope per distinct message, with all its receivers. */
   #envelop(from: number, outgoing: readonly Outgoing[]): Envelope[] {
     const envelopes = new Map<string, Envelope>();
     for (const { to, message } of outgoing) {
@@ -393,10 +376,7 @@ function uriOf(peer: PeerId): string {
   return `peer://${peer}`;
 }
 
-/**
- * Returns whether the model stores this message as in flight. Only vote requests, granted votes and
- * heartbeats are stored.
- */
+/** Returns whether the model stores this message as in flight. */
 function isKept(message: Message): boolean {
   return message.kind === "VOTE" || message.kind === "HB" ||
     (message.kind === "VOTE_R" && message.granted);
@@ -446,10 +426,7 @@ function preVoteGrant(from: PeerId, myEpoch: number): Message {
   return { ...messageHeader(from, myEpoch + 1), kind: "PREVOTE_R", granted: true, myEpoch };
 }
 
-/**
- * Returns the fields that all election messages share, with fixed values for the incarnation and
- * the voter set version.
- */
+/** The incarnation and the voter set version have fixed values. */
 function messageHeader(
   from: PeerId,
   epoch: number,
@@ -499,7 +476,6 @@ function conflictOf(
   return undefined;
 }
 
-/** Returns whether the message is a granted vote. */
 function isGrant({ message }: Envelope): boolean {
   return message.kind === "VOTE_R" && message.granted;
 }

@@ -5,14 +5,13 @@ import { FOREVER, majority, precedes } from "../../distributed/election/mod.ts";
 import type { Envelope, Local } from "./local_state.ts";
 import type { InvariantViolation } from "./protocol.ts";
 
-/** A step of one peer, with the context that the invariants need. */
 interface LocalStep {
   readonly before: Local;
   readonly after: Local;
   readonly event: Event;
   readonly effects: readonly Effect[];
   /**
-   * The messages sent in this step, including messages that waited for a write that just completed.
+   * The messages sent in this step, including those that waited for a write that just completed.
    */
   readonly leaving: readonly Envelope[];
   readonly uriOf: (peer: PeerId) => string;
@@ -219,7 +218,6 @@ function reportsNoViolation({ effects }: LocalStep): InvariantViolation | undefi
   return undefined;
 }
 
-/** Returns the trace events of the given kind among `effects`. */
 function emittedEvents<K extends TraceEvent["kind"]>(
   effects: readonly Effect[],
   kind: K,

@@ -11,7 +11,6 @@ interface PendingWrite {
   readonly then: readonly Envelope[];
 }
 
-/** A {@linkcode Sent} record together with its election message. */
 export interface Envelope extends Sent {
   readonly message: Message;
 }
@@ -129,10 +128,7 @@ export function normalizeMessage(message: Message): Message {
   return "seq" in common ? { ...common, seq: 1 } : common;
 }
 
-/**
- * Returns a key that is equal for equal peer states. New fields of the state are included
- * automatically.
- */
+/** Equal peer states have equal keys. New fields of the state are included automatically. */
 export function keyOf({ state, disk, writing, writesStalled }: Local): string {
   let key = disk.kind === "ok" ? recordKey(disk.record) : disk.kind;
   if (writesStalled) key += " stalled";
@@ -162,10 +158,7 @@ function normalizeIncarnation(record: DurableRecord): DurableRecord {
   return { ...record, incarnation: 1 };
 }
 
-/**
- * Returns a function that renumbers write IDs consecutively. It preserves their order and maps 0 to
- * 0.
- */
+/** Returns a function that renumbers write IDs consecutively, in order, and maps 0 to 0. */
 function ranks(writes: readonly number[]): (write: number) => number {
   const order = [...new Set([0, ...writes])].sort((a, b) => a - b);
   return (write) => order.indexOf(write);

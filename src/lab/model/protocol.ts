@@ -20,7 +20,6 @@ export type Fault = "restart" | "wipe" | "diskFault";
 /** How many faults of each kind one run may have. */
 export type FaultBudget = Readonly<Record<Fault, number>>;
 
-/** An invariant violation. */
 export interface InvariantViolation {
   /** The ID of the invariant, such as `I1`. See src/lab/invariants/. */
   readonly invariant: string;
@@ -92,9 +91,7 @@ export function packFaults(counts: Readonly<Record<Fault, number>>): PackedFault
   return packed;
 }
 
-/**
- * Returns whether, for every kind of fault, the count in `used` is at most the count in `allowed`.
- */
+/** Returns whether `used` is at most `allowed` for every kind of fault. */
 export function fitsBudget(used: PackedFaults, allowed: PackedFaults): boolean {
   return (used & 0xff) <= (allowed & 0xff) && (used & 0xff00) <= (allowed & 0xff00) &&
     (used & 0xff0000) <= (allowed & 0xff0000);

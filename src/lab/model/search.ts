@@ -20,9 +20,7 @@ export interface Violation extends InvariantViolation {
   readonly last: PeerMove;
 }
 
-/**
- * A step of the search: the index of a peer, and the {@linkcode VisibleMove} that the peer makes.
- */
+/** A step of the search. `peer` is the index of the peer that makes the move. */
 export interface PeerMove {
   readonly peer: number;
   readonly move: VisibleMove;
@@ -41,10 +39,7 @@ export class Search<L> {
   readonly #words: number;
   readonly #current: Uint32Array;
   readonly #successor: Uint32Array;
-  /**
-   * Caches visible moves by peer, by peer state, and by the messages in flight and remaining
-   * faults.
-   */
+  /** Caches visible moves by peer, peer state, and messages in flight plus remaining faults. */
   readonly #memo: Map<string, readonly VisibleMove[]>[][];
   #steps = 0;
   #violation: Violation | undefined;
@@ -69,12 +64,10 @@ export class Search<L> {
     return this.#violation;
   }
 
-  /** Whether the search is complete or has found a violation. */
   get ended(): boolean {
     return this.#violation !== undefined || this.states.left === 0;
   }
 
-  /** Explores up to `count` more states. */
   advance(count: number): void {
     for (let i = 0; i < count && !this.ended; i++) {
       this.states.next(this.#current);
@@ -82,10 +75,7 @@ export class Search<L> {
     }
   }
 
-  /**
-   * Returns a peer move that leads from the state `from` to the state `to`, or undefined if none
-   * does.
-   */
+  /** Returns undefined if no move leads from the state `from` to the state `to`. */
   moveBetween(from: Uint32Array, to: Uint32Array): PeerMove | undefined {
     for (let peer = 0; peer < this.#peers; peer++) {
       for (const move of this.#visible(from, peer)) {
@@ -114,10 +104,7 @@ export class Search<L> {
     }
   }
 
-  /**
-   * Returns the moves of `peer` in the state `row` that send a new message or violate an invariant.
-   * Results are cached.
-   */
+  /** Returns the moves that send a new message or violate an invariant. Results are cached. */
   #visible(row: Uint32Array, peer: number): readonly VisibleMove[] {
     const local = row[peer]!;
     const memo = this.#memo[peer]![local] ??= new Map();
@@ -139,9 +126,7 @@ export class Search<L> {
     }
   }
 
-  /**
-   * Returns a cache key made of the messages that can affect `peer` and the remaining fault budget.
-   */
+  /** The key consists of the messages that can affect `peer` and the remaining fault budget. */
   #cacheKey(row: Uint32Array, peer: number): string {
     const over = this.automata.peers[peer]!.over[row[peer]!]!;
     const faults = this.#faultsLeft(row);
@@ -157,7 +142,6 @@ export class Search<L> {
     return row[row.length - 1]!;
   }
 
-  /** Returns the IDs of the messages that are in flight in the state `row`. */
   #messagesIn(row: Uint32Array): number[] {
     const ids: number[] = [];
     for (let id = 0; id < this.automata.messages.size; id++) {
@@ -317,10 +301,7 @@ export interface MoveChain {
   readonly move: Move;
 }
 
-/**
- * The states that a peer can reach without sending a new message, each with the faults needed to
- * reach it.
- */
+/** The states reachable without sending a new message, each with the faults that it takes. */
 type Reached = ReadonlyMap<number, readonly PackedFaults[]>;
 
 interface SilentPathNode {

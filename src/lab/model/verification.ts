@@ -46,15 +46,12 @@ export class Verification implements Check {
     return this.#check.progress;
   }
 
-  /**
-   * The number of states found so far: single-peer states in the first phase, then system states.
-   */
+  /** The number of single-peer states found in the first phase, and then of system states. */
   get found(): number {
     const { states, locals } = this.progress;
     return states === 0 ? locals : states;
   }
 
-  /** Explores up to `count` more states. */
   advance(count: number): void {
     this.#check.advance(count);
   }
@@ -130,10 +127,6 @@ class OrderCheck implements Check {
     }
   }
 
-  /**
-   * Minimizes the completed automata of all peers, and creates the search over their combined
-   * states.
-   */
   #startSearch(): Phase {
     const full = this.#maker.automata;
     const minimal = full.peers.map((peer) => minimise(peer));

@@ -140,15 +140,11 @@ export function checkVerifyOptions(options: VerifyOptions): Verify {
   };
 }
 
-/** Returns the IDs of the invariants that a search checks, with or without leases. */
 export function invariantsOf(leases: boolean): readonly string[] {
   return leases ? [...MODEL_INVARIANTS, "I6"].sort(compareNatural) : MODEL_INVARIANTS;
 }
 
-/**
- * Throws for options that the lease model does not support: other protocols, and slow or failing
- * disks.
- */
+/** Throws for what the lease model does not support: other protocols, slow or failing disks. */
 function checkLeaseOptions(
   { protocol = "troupe", diskFaults = 0, writes = 1 }: VerifyOptions,
 ): void {
@@ -158,10 +154,7 @@ function checkLeaseOptions(
   if (writes > 1) throw new InvalidOptionError("writes", writes, why("1"));
 }
 
-/**
- * Returns `value`, or the given default if `value` is undefined. Throws unless `value` is an
- * integer from `min` to `max`.
- */
+/** Throws unless `value` is undefined or an integer from `min` to `max`. */
 function integerOption(
   name: string,
   value: number | undefined,

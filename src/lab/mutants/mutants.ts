@@ -34,14 +34,12 @@ export interface Mutant {
   readonly model?: VerifyOptions;
 }
 
-/** Returns a mutation that changes the state before each step. */
 function mutateStateBefore(
   change: (state: State, event: Event, now: number) => State,
 ): Mutant["mutate"] {
   return (step) => (state, event, now, rnd) => step(change(state, event, now), event, now, rnd);
 }
 
-/** Returns a mutation that changes the state after each step. */
 function mutateStateAfter(
   change: (before: State, after: State, effects: readonly Effect[]) => State,
 ): Mutant["mutate"] {
@@ -51,7 +49,6 @@ function mutateStateAfter(
   };
 }
 
-/** Returns a mutation that changes the effects of each step. */
 function mutateEffects(
   change: (effects: readonly Effect[]) => readonly Effect[],
 ): Mutant["mutate"] {
@@ -61,10 +58,7 @@ function mutateEffects(
   };
 }
 
-/**
- * Deliberate bug: a peer that is no longer a candidate still moves its vote from itself to a rival.
- * The protocol allows that only for a current candidate (rules R4 and R5).
- */
+/** Breaks rules R4 and R5: only a current candidate may move its vote to a rival. */
 const cedeFromAnyRole: Mutant = {
   name: "cede-from-any-role",
   says: "a peer that voted for itself cedes that vote even after its candidacy has ended",
@@ -77,10 +71,7 @@ const cedeFromAnyRole: Mutant = {
   model: { peers: 3, epochs: 1 },
 };
 
-/**
- * Deliberate bug: a candidate moves its vote to a rival, but keeps counting votes for itself. This
- * breaks rule R4 and invariant I4.
- */
+/** Breaks rule R4 and invariant I4. */
 const cedeWithoutWithdrawing: Mutant = {
   name: "cede-without-withdrawing",
   says: "a candidate that ceded its vote to another peer keeps counting votes for itself",
@@ -92,10 +83,7 @@ const cedeWithoutWithdrawing: Mutant = {
   model: { peers: 3, epochs: 1 },
 };
 
-/**
- * Deliberate bug: a peer sends its vote without storing it on disk, so it can vote again after a
- * crash. This breaks rule R2.
- */
+/** Breaks rule R2: the peer can vote again after a crash. */
 const voteNotPersisted: Mutant = {
   name: "vote-not-persisted",
   says: "a vote is sent before it is written to disk, so a crash makes the voter forget it",
@@ -110,10 +98,7 @@ const voteNotPersisted: Mutant = {
   model: { peers: 3, epochs: 1, restarts: 1 },
 };
 
-/**
- * Deliberate bug: a peer forgets its vote for the current epoch when it steps down. This breaks
- * rule R5.
- */
+/** Breaks rule R5. */
 const voteClearedOnStepDown: Mutant = {
   name: "vote-cleared-on-step-down",
   says: "a candidate or tracker that steps down forgets its vote in that epoch",
@@ -126,10 +111,7 @@ const voteClearedOnStepDown: Mutant = {
   model: { peers: 3, epochs: 1 },
 };
 
-/**
- * Deliberate bug: a peer forgets its vote for the current epoch when it starts to follow a tracker.
- * This breaks rule R3.
- */
+/** Breaks rule R3. */
 const voteClearedOnFollow: Mutant = {
   name: "vote-cleared-on-follow",
   says: "a peer that starts following a tracker forgets its vote in that epoch",
@@ -152,10 +134,7 @@ function isVoteRequestFromPrecedingPeer(state: State, event: Event): boolean {
   return message.epoch === state.epoch && precedes(message.uri, from, uri, peerId);
 }
 
-/**
- * Deliberate bug: one of the initial voters loses its vote record, and then votes again under its
- * old ID as if it were new. This breaks rule R9.
- */
+/** Breaks rule R9. */
 const founderBeginsAgain: Mutant = {
   name: "founder-begins-again",
   says: "a founding peer that lost its stored state acts as a new peer and votes again under its " +
@@ -170,10 +149,7 @@ const founderBeginsAgain: Mutant = {
   model: { peers: 1, newcomers: 1, changes: 1, wipes: 1 },
 };
 
-/**
- * Deliberate bug: when an operator forces a new voter set, the peer continues the old election
- * history. Rule R11 requires a new history (a generation) with its own epochs.
- */
+/** Breaks rule R11, which requires a new election history (a generation) with its own epochs. */
 const repairKeepsGeneration: Mutant = {
   name: "repair-keeps-generation",
   says:
@@ -185,21 +161,13 @@ const repairKeepsGeneration: Mutant = {
   model: { repairs: 1, invariants: ["I1"] },
 };
 
-/**
- * Deliberate bug: a peer starts the next election round while votes are still being written to slow
- * disks. The protocol requires the peer to wait longer (rows 29 to 31 of the table in
- * docs/election.md).
- */
+/** The protocol requires a longer wait (rows 29 to 31 of the table in docs/election.md). */
 const noPatience: Mutant = {
   name: "no-patience",
   says: "a peer starts the next election round while votes are still being written to slow disks",
   mutate: mutateStateBefore((state, _event, now) => ({ ...state, votedAt: now })),
 };
 
-/**
- * Deliberate bug: a tracker's lease starts when a heartbeat reply arrives, instead of when the
- * heartbeat was sent.
- */
 const leaseFromReceiveTime: Mutant = {
   name: "lease-from-receive-time",
   says:
@@ -220,10 +188,7 @@ const leaseFromReceiveTime: Mutant = {
   },
 };
 
-/**
- * Deliberate bug: a restarted peer votes immediately. It should wait, because before the restart it
- * may have promised the tracker not to vote for another candidate.
- */
+/** A restarted peer must wait, because it may have promised the tracker not to vote for a rival. */
 const noBootStickiness: Mutant = {
   name: "no-boot-stickiness",
   says: "a restarted peer votes immediately, although it may have promised a tracker not to vote",
@@ -232,9 +197,6 @@ const noBootStickiness: Mutant = {
   ),
 };
 
-/**
- * Deliberate bug: peers vote for a candidate while they still receive heartbeats from the tracker.
- */
 const noStickiness: Mutant = {
   name: "no-stickiness",
   says: "peers vote for a new candidate while they still receive heartbeats from the tracker",
@@ -245,7 +207,6 @@ const noStickiness: Mutant = {
   ),
 };
 
-/** Deliberate bug: a tracker does not step down when it loses contact with a quorum. */
 const noCheckQuorum: Mutant = {
   name: "no-check-quorum",
   says: "a tracker does not step down when it loses contact with a quorum",
@@ -256,10 +217,7 @@ const noCheckQuorum: Mutant = {
   ),
 };
 
-/**
- * Deliberate bug: heartbeat replies from a peer that lost its vote record still renew the tracker's
- * lease. This breaks rule R8.
- */
+/** Breaks rule R8. */
 const leaseOfTheLost: Mutant = {
   name: "lease-of-the-lost",
   says: "a tracker renews its lease with replies from a peer that lost its stored votes",
@@ -277,10 +235,7 @@ const leaseOfTheLost: Mutant = {
   },
 };
 
-/**
- * Deliberate bug: a candidate registers as tracker in the registry before it has won the election.
- * This breaks rule R7.
- */
+/** Breaks rule R7. */
 const nameOfALoser: Mutant = {
   name: "name-of-a-loser",
   says: "a candidate registers the tracker's name before it wins the election",
@@ -293,10 +248,7 @@ const nameOfALoser: Mutant = {
   ),
 };
 
-/**
- * Deliberate bug: a tracker keeps its lease after its machine has slept with its clock stopped.
- * This breaks rule R10.
- */
+/** Breaks rule R10: the machine's clock was stopped during the sleep. */
 const leaseOutlastsSleep: Mutant = {
   name: "lease-outlasts-sleep",
   says: "a tracker keeps its old lease after its machine wakes from sleep",
@@ -305,7 +257,6 @@ const leaseOutlastsSleep: Mutant = {
   model: { sleeps: 1 },
 };
 
-/** Deliberate bug: once a tracker has a lease, the lease never expires. */
 const endlessLease: Mutant = {
   name: "endless-lease",
   says: "a tracker's lease never expires, so the tracker serves until it learns of a later epoch",
@@ -314,10 +265,7 @@ const endlessLease: Mutant = {
   ),
 };
 
-/**
- * Deliberate bug: a follower votes for a new candidate, but keeps acknowledging the old tracker's
- * heartbeats. It thus supports two trackers at once.
- */
+/** The follower supports two trackers at once. */
 const servantOfTwo: Mutant = {
   name: "servant-of-two",
   says: "a peer votes for a new candidate but keeps replying to the old tracker's heartbeats",
@@ -361,11 +309,7 @@ export const MUTANTS: readonly Mutant[] = [
   repairKeepsGeneration,
 ];
 
-/**
- * Returns the mutant with the given name.
- *
- * @throws InvalidOptionError if the name is unknown. The message lists the valid names.
- */
+/** @throws InvalidOptionError if the name is unknown. The message lists the valid names. */
 export function mutantOf(name: string): Mutant {
   const mutant = MUTANTS.find((one) => one.name === name);
   if (mutant !== undefined) return mutant;

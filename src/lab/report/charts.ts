@@ -5,7 +5,6 @@ import { pluralize } from "../../actors/util/text.ts";
 import { ecdf } from "../statistics/mod.ts";
 import { html, type HtmlChild, type Markup } from "./html.ts";
 
-/** The edges of a rectangle, in pixels. */
 interface Box {
   readonly x0: number;
   readonly x1: number;
@@ -16,9 +15,7 @@ interface Box {
 const WIDTH_PX = 640;
 const HEIGHT_PX = 240;
 
-/**
- * The plot area of a chart, in SVG coordinates. `x0` is the left edge and `y0` is the bottom edge.
- */
+/** The plot area, in SVG coordinates. `x0` is the left edge and `y0` is the bottom edge. */
 const PLOT: Box = { x0: 52, x1: WIDTH_PX - 12, y0: HEIGHT_PX - 34, y1: 24 };
 
 /**
@@ -38,7 +35,6 @@ const COLORS = [
 const GRID_COLOR = "#d9d5cc";
 const FAULT_COLOR = "#b8232a";
 
-/** Lists the name and color of each series. */
 function renderLegend(names: readonly string[]): Markup {
   return html`<p class="legend">${
     names.map((name, k) =>
@@ -52,10 +48,7 @@ function renderLegend(names: readonly string[]): Markup {
   }</p>`;
 }
 
-/**
- * Renders an SVG chart with axes and grid lines around `content`. `title` is the label for screen
- * readers.
- */
+/** Draws axes and grid lines around `content`. `title` is the label for screen readers. */
 function renderChart(
   { title, x, y, xLabel, yLabel }: {
     readonly title: string;
@@ -98,7 +91,6 @@ function formatTick(value: number): string {
   return String(Math.round(value * 1000) / 1000);
 }
 
-/** A named time series. */
 export interface Series {
   readonly name: string;
   /** Pairs of time in milliseconds and value, sorted by time. */
@@ -200,7 +192,6 @@ export function renderStackedBars(
 /** Width reserved for the label of a marker line. */
 const MARKER_LABEL_WIDTH_PX = 120;
 
-/** A labelled vertical line in a chart. */
 export interface Marker {
   readonly at: number;
   readonly name: string;

@@ -16,7 +16,6 @@ interface EpochVotes {
   left?: number;
 }
 
-/** Renders a table of the votes in each epoch. An epoch with two winners is highlighted. */
 export function renderVotesSection(run: TracedRun): Markup {
   const epochs = votesByEpoch(run.lines);
   const rows = [...epochs].sort(([a], [b]) => a - b).map(
@@ -50,7 +49,6 @@ function formatSeconds(ms: number): string {
   return `${(ms / 1000).toFixed(3)} s`;
 }
 
-/** Collects each epoch's votes, winners and period of leadership from a trace. */
 function votesByEpoch(lines: readonly TraceLine[]): Map<number, EpochVotes> {
   const epochs = new Map<number, EpochVotes>();
   const of = (epoch: number): EpochVotes => {
@@ -93,10 +91,6 @@ function votesByEpoch(lines: readonly TraceLine[]): Map<number, EpochVotes> {
   return epochs;
 }
 
-/**
- * Returns whether the event ends a peer's leadership: the peer went down, or stepped down as
- * tracker.
- */
 function endsLeadership({ kind, role }: TraceLine): boolean {
   return kind === "peer.down" || kind === "election.stepdown" && role === "tracker";
 }
@@ -150,10 +144,7 @@ function renderSeriesFigure(
   }${title.slice(1)}.</figcaption></figure>`;
 }
 
-/**
- * Returns the number of files in the tracker's index over time. The count restarts at 0 after each
- * election.
- */
+/** The number of files in the tracker's index, which restarts at 0 after each election. */
 function catalogueSeries(lines: readonly TraceLine[]): Series[] {
   const points = lines.flatMap(({ kind, t, data }) => {
     if (kind === "election.win") return [[t, 0] as const];
@@ -163,7 +154,6 @@ function catalogueSeries(lines: readonly TraceLine[]): Series[] {
   return points.some(([, files]) => files > 0) ? [{ name: "files", points }] : [];
 }
 
-/** Returns the cumulative numbers of completed and failed downloads over time. */
 function downloadSeries(lines: readonly TraceLine[]): Series[] {
   const count = (kind: string): (readonly [number, number])[] => {
     const times = lines.filter((line) => line.kind === kind).map(({ t }) => t);
@@ -200,10 +190,7 @@ export interface TracedRun {
   readonly lines: readonly TraceLine[];
 }
 
-/**
- * Returns the caption that names the run behind a report section. An interactive session has no
- * seed, so its caption omits the seed.
- */
+/** An interactive session has no seed, so its caption omits the seed. */
 function describeDataSource({ why, result: { seed } }: TracedRun): string {
   return `Data from ${why}${seed === undefined ? "" : `, seed ${seed}`}`;
 }

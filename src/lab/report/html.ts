@@ -39,7 +39,6 @@ function stripIndentation(part: string): string {
   return part.replace(/\n\s+/g, "\n");
 }
 
-/** Converts an interpolated template value to HTML, and escapes everything except `Markup`. */
 function renderChild(child: HtmlChild): string {
   if (child === undefined || child === false) return "";
   if (child instanceof Markup) return child.text;
@@ -59,10 +58,8 @@ function escapeHtml(text: string): string {
   return text.replace(/[&<>"']/g, (sign) => ENTITIES[sign]!);
 }
 
-/** The parts of an HTML page other than its body. */
 interface PageParts {
   readonly title: string;
-  /** The page's inline CSS. */
   readonly style: string;
   /** JavaScript source that runs as a module after the body has been parsed. */
   readonly script: string;
@@ -86,7 +83,6 @@ const CONTENT_SECURITY_POLICY = [
   "font-src data:",
 ].join("; ");
 
-/** Renders a self-contained HTML page with inline style and script. */
 export function htmlPage(
   { title, style, script, served = false }: PageParts,
   ...body: readonly HtmlChild[]
@@ -112,10 +108,7 @@ export function htmlPage(
   `.text;
 }
 
-/**
- * Embeds `value` as JSON in a script element. Escapes `<`, so that the data cannot close the
- * element.
- */
+/** Escapes `<`, so that the JSON cannot close its script element. */
 export function jsonIsland(id: string, value: unknown): Markup {
   const text = JSON.stringify(value).replaceAll("<", "\\u003c");
   return html`<script type="application/json" id="${id}">${new Markup(text)}</script>`;

@@ -38,7 +38,6 @@ export interface MatrixTable {
   readonly notes: readonly string[];
 }
 
-/** Builds the header, rows and notes of the table for `matrix`. */
 export function buildMatrixTable(matrix: Matrix): MatrixTable {
   const rows = shownRows(matrix);
   const keys = Object.keys(rows[0]!.settings);
@@ -84,10 +83,7 @@ function shownRows({ rows }: Matrix): readonly MatrixRow[] {
   }));
 }
 
-/**
- * Returns the sentence that says whether the rows differ significantly, or why that cannot be
- * tested.
- */
+/** Says whether the rows differ significantly, or why that cannot be tested. */
 function significanceNote({ rows }: Matrix): string {
   const needed = runsNeeded(rows.length);
   const most = Math.max(...rows.map(({ runs }) => runs));
@@ -176,7 +172,6 @@ export function renderMatrixHeader(matrix: Matrix): Markup {
   `;
 }
 
-/** Renders the report section that compares all settings of a matrix. */
 export function renderMatrixSection(matrix: Matrix): Markup {
   const { head, rows, notes } = buildMatrixTable(matrix);
   return section(
@@ -197,10 +192,7 @@ const HEADER_HEIGHT_PX = 54;
 const AXIS_HEIGHT_PX = 28;
 const NOTE_HEIGHT_PX = 16;
 const MARGIN_PX = 12;
-/**
- * Horizontal gap between the charts of the matrix figure. Leaves room for the statistical
- * significance letters that are printed after the longest bar.
- */
+/** Leaves room for the significance letters that are printed after the longest bar. */
 const PANEL_GAP_PX = 46;
 const VERDICT_WIDTH_PX = 92;
 

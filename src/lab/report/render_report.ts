@@ -20,14 +20,10 @@ import type { MatrixSettings } from "../run_folder/layout.ts";
 import type { Matrix } from "../run_folder/matrix.ts";
 import type { Schedule } from "../scenario/mod.ts";
 
-/** The data that `renderReport` needs. */
 export interface ReportInput {
   readonly schedule: Schedule;
   readonly results: readonly RunResult[];
-  /**
-   * The overall verdict, including thresholds across runs. Default: derived from the verdicts of
-   * the individual runs.
-   */
+  /** The overall verdict, including thresholds across runs. Default: from the runs' verdicts. */
   readonly verdict?: Verdict;
   /** The number of runs that were planned. Default: the number of results. */
   readonly planned?: number;
@@ -49,10 +45,7 @@ export interface ReportInput {
   readonly facts: Readonly<Record<string, string>>;
 }
 
-/**
- * The rendered parts of a report. The page inserts its interactive view of the run between
- * `verdict` and `figures`.
- */
+/** The page inserts its interactive view of the run between `verdict` and `figures`. */
 export interface ReportText {
   readonly title: string;
   /** The verdict and the checks. For a matrix, the verdict and table of all settings come first. */
@@ -60,11 +53,7 @@ export interface ReportText {
   readonly figures: Markup;
 }
 
-/**
- * Renders the title, verdict and result sections of a report.
- *
- * @throws InvalidOptionError if `input.results` is empty
- */
+/** @throws InvalidOptionError if `input.results` is empty */
 export function renderReport(input: ReportInput): ReportText {
   const { schedule, results, traced, thresholds = [], matrix } = input;
   const summary = summarise(results, schedule.cluster);
@@ -91,9 +80,6 @@ export function renderReport(input: ReportInput): ReportText {
   };
 }
 
-/**
- * Renders the header with the verdict, a summary sentence and the command that reproduces the run.
- */
 function renderVerdictHeader(input: ReportInput, summary: Summary): Markup {
   const { schedule, commands, verdict = summary.verdict, planned = 0 } = input;
   const { runs, mode, notes } = summary;
@@ -136,7 +122,6 @@ function describeInconclusiveRuns({ all, inconclusive }: Summary["runs"]): strin
     : ` ${inconclusive} of ${all} runs were inconclusive.`;
 }
 
-/** Renders a shell command with a copy button. */
 function commandLine(command: string): Markup {
   return html`
     <p class="command">
@@ -145,10 +130,6 @@ function commandLine(command: string): Markup {
   `;
 }
 
-/**
- * Renders a table of all checks, each with its pass count, a representative result and its failing
- * seeds.
- */
 function renderChecksSection(
   { checks }: Summary,
   results: readonly RunResult[],
@@ -208,9 +189,7 @@ function formatCheckResult({ message, mended, measured, limit }: CheckResult): s
 
 /** The phases of a failover, in chronological order. */
 const FAILOVER_PHASES = ["detect", "prevote", "vote", "register", "adopt"] as const;
-/**
- * Maximum number of failovers in the bar chart. With more bars, each would be about a pixel wide.
- */
+/** With more failovers in the bar chart, each bar would be about a pixel wide. */
 const MAX_BARS = 300;
 
 type SeededFailover = Failover & { readonly seed: string };
@@ -248,7 +227,6 @@ function renderFailoverSection(summary: Summary, results: readonly RunResult[]):
   );
 }
 
-/** Summarizes the failover times, split votes and spurious elections in a paragraph. */
 function describeFailovers({ n, mean, ci, p50, max }: Distribution, summary: Summary): string {
   const { floor, splitRate = 0, spurious } = summary;
   const interval = ci === undefined
@@ -307,10 +285,6 @@ function renderPhaseTable({ failover }: Summary): Markup {
   return table(["part", "mean", "median", "p90", "longest"], rows);
 }
 
-/**
- * Renders the section for reproducing the runs: commands, seeds, versions, the scenario, and a CSV
- * export.
- */
 function renderReproduceSection(input: ReportInput): Markup {
   const { commands, schedule, source, facts, results } = input;
   const seeds = seedsText(results.map(({ seed }) => seed));

@@ -46,7 +46,6 @@ const LEGEND: readonly (readonly [Span["style"], string])[] = [
   ["culprit", "operation that failed a check"],
 ];
 
-/** Renders the timeline and the history of `run`. */
 export function renderSystemRun(run: TracedRun): Markup {
   const { why, result } = run;
   const evidence = new Set(result.checks.flatMap(({ evidence = [] }) => evidence));
@@ -104,7 +103,6 @@ export function renderSystemRun(run: TracedRun): Markup {
   `;
 }
 
-/** Renders one legend entry: a color swatch and its name. */
 function drawKey(style: Span["style"], name: string): Markup {
   const swatch = html`<rect width="12" height="12" fill="${STYLES[style][2]}" />`;
   return html`<span><svg width="12" height="12" aria-hidden="true">${swatch}</svg> ${name}</span>`;
@@ -143,10 +141,7 @@ function collectActorLanes(
   return lanes;
 }
 
-/**
- * Returns each client's operations as timeline intervals. Operations whose trace lines are in
- * `evidence` are highlighted.
- */
+/** Operations whose trace lines are in `evidence` are highlighted. */
 function collectClientLanes(
   lines: readonly TraceLine[],
   evidence: ReadonlySet<number>,

@@ -81,11 +81,8 @@ export interface Recovery {
 
 /** The input to a run's checks: the schedule, the recorded events and the cluster's final state. */
 export interface Observations {
-  /** The schedule that ran. */
   readonly schedule: Schedule;
-  /** The run's seed. */
   readonly seed: string;
-  /** Whether the run was simulated or live. */
   readonly mode: Mode;
   /** The injected faults, in order. */
   readonly fired: readonly FiredFault[];
@@ -95,9 +92,7 @@ export interface Observations {
   readonly journal: readonly TraceLine[];
   /** The requested downloads and their outcomes. */
   readonly downloads: readonly SeenDownload[];
-  /** The state of the cluster after recovery. */
   readonly recovery: Recovery;
-  /** The run's statistics. */
   readonly stats: RunStats;
 }
 
@@ -126,10 +121,7 @@ export function expectedIndex(
   return union;
 }
 
-/**
- * Returns whether the index listing `network` contains exactly the files in `shared`, each with the
- * correct holders.
- */
+/** Returns whether `network` lists exactly the files in `shared`, with the correct holders. */
 export function indexMatchesShared(
   network: readonly FoundFile[] | undefined,
   shared: Readonly<Record<string, readonly SharedFile[]>>,

@@ -228,10 +228,7 @@ export function lineText(line: TraceLine): string {
   return JSON.stringify(line, errorReplacer);
 }
 
-/**
- * A JSON replacer that keeps the name and message of an error, which would otherwise serialize as
- * `{}`.
- */
+/** Keeps the name and message of an error, which would otherwise serialize as `{}`. */
 function errorReplacer(_key: string, value: unknown): unknown {
   return isError(value) ? { name: value.name, message: value.message } : value;
 }

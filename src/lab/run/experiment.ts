@@ -132,10 +132,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
     return await this.subject.time.wait("the end of the scenario", this.#play(schedule));
   }
 
-  /**
-   * Starts the faults and the workload, waits until the schedule ends or the system halts, and
-   * evaluates the checks.
-   */
+  /** Runs until the schedule ends or the system halts, and then evaluates the checks. */
   async #play(schedule: Schedule): Promise<Findings> {
     const { subject } = this;
     const armed = [
@@ -170,10 +167,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
     }, fire);
   }
 
-  /**
-   * Schedules `fault` to be injected whenever its trigger fires. A schedule entry of the kind
-   * `undo` injects nothing, and ends other faults instead.
-   */
+  /** A schedule entry of the kind `undo` injects nothing, and ends other faults instead. */
   #armFault(fault: PlannedFault, until: number): Disposable {
     return this.arm(fault.id, fault.when, until, (count, event) => {
       if (fault.verb !== "undo") return void this.faults.fire(fault, count, event);

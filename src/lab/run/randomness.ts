@@ -17,7 +17,6 @@ export function sampleSpan(span: Span, random: Random): number {
   return typeof span === "number" ? span : span.min + random.next() * (span.max - span.min);
 }
 
-/** Returns a shuffled copy of `items`. */
 export function shuffled<T>(items: readonly T[], random: Random): T[] {
   const left = [...items];
   const result: T[] = [];

@@ -3,10 +3,7 @@
 import type { SystemEvent } from "../../actors/mod.ts";
 import type { TraceLine } from "../results/run_result.ts";
 
-/**
- * Frequent event kinds that no check needs. They are passed to `onLine` but not kept in the
- * journal.
- */
+/** Frequent event kinds that no check needs. They reach `onLine`, but not the journal. */
 const UNJOURNALED_KINDS: ReadonlySet<string> = new Set([
   "election.persist",
   "election.persisted",
@@ -95,10 +92,7 @@ export class Recorder {
     return seq;
   }
 
-  /**
-   * Converts an event to a trace line, adding its peer's incarnation, epoch and role and the
-   * event's cause, and records the line.
-   */
+  /** Records an event with its cause and its peer's incarnation, epoch and role. */
   #write(event: SystemEvent, seq: number, start: number): void {
     const { kind, at, data } = event;
     const { peer, epoch, role, ...rest } = data;
@@ -128,10 +122,6 @@ export class Recorder {
     });
   }
 
-  /**
-   * Passes a trace line to `onLine`, and adds it to the journal unless its kind is too frequent to
-   * keep.
-   */
   #keep(line: TraceLine): void {
     this.#onLine?.(line);
     if (!UNJOURNALED_KINDS.has(line.kind)) this.#journal.push(line);
@@ -167,15 +157,11 @@ class CauseTracker {
   /** Sequence number of the latest fault on each peer, by peer ID. */
   readonly #lastFault = new Map<string, number>();
 
-  /** Records that the fault with sequence number `seq` targeted `peers`. */
   recordFault(peers: readonly string[], seq: number): void {
     for (const peer of peers) this.#lastFault.set(peer, seq);
   }
 
-  /**
-   * Returns the sequence number of the event's cause, or undefined if no cause is known, as for a
-   * timeout.
-   */
+  /** Returns the cause's sequence number, or undefined if no cause is known, as for a timeout. */
   findCause({ kind, at, data }: SystemEvent, peer: string, seq: number): number | undefined {
     const last = this.#last.get(peer) ?? { seq: 0, at: -Infinity, persist: undefined };
     this.#last.set(peer, last);
@@ -225,10 +211,7 @@ class CauseTracker {
   }
 }
 
-/**
- * Stores the trace number `seq` under the message ID `mid`, and evicts the oldest entry when the
- * map is full.
- */
+/** Evicts the oldest entry when the map is full. */
 function remember(messages: Map<string, number>, mid: string, seq: number): void {
   messages.set(mid, seq);
   if (messages.size > MAX_REMEMBERED_MESSAGES) messages.delete(messages.keys().next().value!);

@@ -68,10 +68,7 @@ export async function runSchedule(schedule: Schedule, options: RunOptions): Prom
   return experiment.toResult(schedule, await experiment.play(schedule), began);
 }
 
-/**
- * Starts the system under test, which is the user's system or else the built-in cluster, and begins
- * a run.
- */
+/** The system under test is the user's system, or else the built-in cluster. */
 async function openExperiment(schedule: Schedule, options: ExperimentOptions): Promise<Experiment> {
   if (schedule.system !== undefined) {
     const { openSystem } = await import("../system/system_subject.ts");

@@ -5,9 +5,7 @@ import type { Random, SystemEvent } from "../../actors/mod.ts";
 import type { Trigger } from "../scenario/schedule.ts";
 import { nextOnGrid, roundToGrid, sampleSpan } from "./randomness.ts";
 
-/**
- * The services of a run that a trigger needs. Times are in milliseconds since the start of the run.
- */
+/** Times are in milliseconds since the start of the run. */
 interface TriggerContext {
   now(): number;
   at(time: number, fn: () => void): Disposable;
@@ -24,10 +22,7 @@ interface TriggerContext {
  */
 export type TriggerCallback = (count: number, event?: SystemEvent) => void;
 
-/**
- * Calls `fire` each time `trigger` is due, until `context.until` or until the returned handle is
- * disposed.
- */
+/** Calls `fire` each time `trigger` is due, until `context.until` or disposal of the result. */
 export function armTrigger(
   trigger: Trigger,
   context: TriggerContext,
@@ -95,10 +90,7 @@ function armEvent(
   };
 }
 
-/**
- * Returns whether an event's kind matches the kind that a trigger names. The trigger may omit the
- * `election.` prefix, so `win` matches `election.win`.
- */
+/** The trigger may omit the `election.` prefix, so `win` matches `election.win`. */
 export function matchesEventKind(kind: string, triggerKind: string): boolean {
   return kind === triggerKind || kind === `election.${triggerKind}`;
 }

@@ -25,9 +25,7 @@ export const RUN_FILES = {
   figure: "matrix.svg",
 } as const;
 
-/**
- * The contents of `verdict.json`: the overall outcome of running a scenario with all of its seeds.
- */
+/** The contents of `verdict.json`: the outcome of a scenario with all of its seeds. */
 export interface VerdictFile {
   readonly v: 1;
   readonly name: string;
@@ -44,17 +42,11 @@ export interface VerdictFile {
   readonly again?: string;
   /** Path of the scenario file, as the user typed it. */
   readonly file?: string;
-  /**
-   * Set if this run is part of a matrix, which runs one scenario with many combinations of
-   * settings.
-   */
+  /** Set if this run is part of a matrix. */
   readonly matrix?: MatrixMembership;
 }
 
-/**
- * Overrides for a scenario file. Maps a path such as `cluster.peers` to the value as the user typed
- * it.
- */
+/** Overrides for a scenario file, by path such as `cluster.peers`, as the user typed them. */
 export type MatrixSettings = Readonly<Record<string, string>>;
 
 /**
@@ -62,9 +54,7 @@ export type MatrixSettings = Readonly<Record<string, string>>;
  * combinations of settings.
  */
 export interface MatrixMembership {
-  /**
-   * The ID that all runs of one `--matrix` command share. It is the name of the first run's folder.
-   */
+  /** The ID that all runs of one `--matrix` command share: the name of the first run's folder. */
   readonly id: string;
   /** Name of the scenario, without the settings. */
   readonly scenario: string;
@@ -95,10 +85,7 @@ export function formatSettings(settings: MatrixSettings): string {
   return shortKeys(Object.keys(settings)).map((key, i) => `${key}=${values[i]}`).join(" ");
 }
 
-/**
- * Returns the folder name for a run of scenario `name` that starts at `now`, such as
- * `1123-105012-tracker-crash`.
- */
+/** Returns a name such as `1123-105012-tracker-crash` for a run that starts at `now`. */
 export function runFolderName(name: string, now: Date): string {
   const two = (value: number): string => String(value).padStart(2, "0");
   const day = two(now.getMonth() + 1) + two(now.getDate());

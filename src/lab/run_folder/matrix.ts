@@ -7,7 +7,6 @@ import { computeMatrixFigures, extractMeasurements } from "../statistics/mod.ts"
 import type { MatrixMembership, MatrixSettings, VerdictFile } from "./layout.ts";
 import { listRunsIn, type RunFolder } from "./read.ts";
 
-/** The results for one combination of settings in a `--matrix` run. */
 export interface MatrixRow extends MatrixFigures {
   readonly settings: MatrixSettings;
   /** ID of the saved run for this combination of settings. */
@@ -32,10 +31,7 @@ export interface MatrixMember {
   readonly matrix: MatrixMembership;
 }
 
-/**
- * Returns the saved runs of the matrix that `run` belongs to, in order. Returns an empty array if
- * `run` is not part of a matrix.
- */
+/** Returns the saved runs of the matrix of `run` in order, or none if `run` is not in a matrix. */
 export async function findMatrixMembers(run: RunFolder): Promise<MatrixMember[]> {
   const id = (await run.verdict())?.matrix?.id;
   if (id === undefined) return [];
@@ -47,18 +43,12 @@ export async function findMatrixMembers(run: RunFolder): Promise<MatrixMember[]>
   return members.sort((a, b) => a.matrix.place - b.matrix.place);
 }
 
-/**
- * Returns the first failed run among the runs of the `--matrix` command that produced `run`, if any
- * failed.
- */
+/** Returns the first failed run of the matrix that `run` belongs to, if any failed. */
 export async function findFailedSetting(run: RunFolder): Promise<RunFolder | undefined> {
   return (await findMatrixMembers(run)).find(({ verdict }) => verdict.verdict === "fail")?.folder;
 }
 
-/**
- * Loads the results of the matrix that `run` belongs to. Returns undefined if `run` is not part of
- * a matrix.
- */
+/** Returns undefined if `run` is not part of a matrix. */
 export async function loadMatrix(run: RunFolder): Promise<Matrix | undefined> {
   const members = await findMatrixMembers(run);
   return members.length === 0 ? undefined : await compareMembers(members);

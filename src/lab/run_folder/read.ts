@@ -30,10 +30,7 @@ export class TooManyResultsError extends TroupeError {
     "NODE_OPTIONS=--max-old-space-size=16000";
 }
 
-/**
- * Heap bytes needed per byte of the results file, including the statistics derived from the
- * results.
- */
+/** Includes the statistics that are derived from the results file. */
 const HEAP_BYTES_PER_FILE_BYTE = 2.5;
 
 /**
@@ -85,9 +82,7 @@ export class RunFolder {
     return await this.#readJson<VerdictFile>(RUN_FILES.verdict).catch(() => undefined);
   }
 
-  /**
-   * Returns the saved statistics of all seeds, or undefined if the file is missing or unreadable.
-   */
+  /** Returns undefined if the file is missing or unreadable. */
   async summary(): Promise<Summary | undefined> {
     return await this.#readJson<Summary>(RUN_FILES.summary).catch(() => undefined);
   }
@@ -189,10 +184,7 @@ export async function listRunsIn(runs: string): Promise<RunFolder[]> {
     .map(({ folder }) => folder);
 }
 
-/**
- * Creates the error for a working directory without saved scenario runs, with a hint on how to
- * create one.
- */
+/** The error for a working directory without saved scenario runs. */
 export function noRunsError(root: string): RunNotFoundError {
   const how = "Create a scenario with troupe init, then run it with troupe run <file>";
   return existsSync(join(root, RUNS_FOLDER))
@@ -239,7 +231,6 @@ export async function findRun(root: string, which: string): Promise<RunFolder> {
   );
 }
 
-/** Format version of the files of a saved run. */
 const FORMAT_VERSION = 1;
 
 /**

@@ -10,7 +10,6 @@ import type { MatrixMembership, VerdictFile } from "./layout.ts";
 import { evaluateThresholds, overallVerdict, scheduleForEachRun } from "./overall.ts";
 import type { RunFolderWriter } from "./write.ts";
 
-/** Options of `runAndSave`. */
 interface RunAndSaveOptions {
   readonly writer: RunFolderWriter;
   readonly seeds: readonly string[];
@@ -23,10 +22,7 @@ interface RunAndSaveOptions {
   readonly file?: string;
   /** The command that reruns all seeds. */
   readonly again?: string;
-  /**
-   * Set if this run is part of a matrix, which runs one scenario with many combinations of
-   * settings.
-   */
+  /** Set if this run is part of a matrix. */
   readonly matrix?: MatrixMembership;
   /**
    * The name by which the run's folder is called in the printed `troupe replay` commands. Default:
@@ -44,7 +40,6 @@ interface RunAndSaveOptions {
   readonly onLine?: (seed: string, line: TraceLine) => void;
 }
 
-/** The verdict, results and summary of all seeds of a scenario. */
 interface SavedOutcome {
   readonly verdict: VerdictFile;
   readonly results: readonly RunResult[];

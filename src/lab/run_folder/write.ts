@@ -75,12 +75,10 @@ export class RunFolderWriter implements AsyncDisposable {
     this.#results.write(JSON.stringify(result));
   }
 
-  /** Returns the path of the subfolder for the run with `seed`. */
   runPath(seed: string): string {
     return join(this.path, RUN_FILES.runs, seed.replace(/[^\w.-]/g, "_"));
   }
 
-  /** Opens the trace file of the run with `seed` for writing. */
   async events(seed: string): Promise<EventSink> {
     const folder = this.runPath(seed);
     await mkdir(folder, { recursive: true });
@@ -91,7 +89,6 @@ export class RunFolderWriter implements AsyncDisposable {
     };
   }
 
-  /** Saves the overall verdict and, if given, the summary. */
   async finish(verdict: VerdictFile, summary: Summary | undefined): Promise<void> {
     await this.#writeJson(RUN_FILES.verdict, verdict);
     if (summary !== undefined) await this.#writeJson(RUN_FILES.summary, summary);
@@ -106,10 +103,7 @@ export class RunFolderWriter implements AsyncDisposable {
   }
 }
 
-/**
- * Creates the folder `name` in `runs` and returns its path. Appends a number if a run from the same
- * second already has the name.
- */
+/** Returns the folder's path. Appends a number if a run from the same second has the name. */
 async function createUniqueFolder(runs: string, name: string): Promise<string> {
   makeFolder(runs);
   for (let i = 1;; i++) {
@@ -123,7 +117,6 @@ async function createUniqueFolder(runs: string, name: string): Promise<string> {
   }
 }
 
-/** Points the `latest` symlink in the folder of saved runs to the given run. */
 async function updateLatestLink(runsFolder: string, target: string): Promise<void> {
   const path = join(runsFolder, LATEST_LINK);
   await rm(path, { recursive: true, force: true });

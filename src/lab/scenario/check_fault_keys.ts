@@ -53,10 +53,7 @@ export function* detailMistakes(entry: FilePlanned, path: DataPath): Iterable<Mi
   }
 }
 
-/**
- * Reports a fault that needs at least one parameter to have an effect, such as `link`, but has
- * none.
- */
+/** Reports a fault that has none of the parameters that it needs for an effect, such as `link`. */
 function* validateHasEffect(entry: FilePlanned, path: DataPath): Iterable<Mistake> {
   const verb = FAULT_VERBS.find((one) => wordOf(one) === entry.do);
   if (!hasSeverity(verb)) return;
@@ -125,10 +122,7 @@ function* validatePartition(
   }
 }
 
-/**
- * Returns whether a key has a meaningful value. `false` and an empty list are equivalent to
- * omitting the key.
- */
+/** `false` and an empty list are equivalent to omitting the key. */
 function isSet(value: unknown): boolean {
   return value !== undefined && value !== false && !(Array.isArray(value) && value.length === 0);
 }

@@ -86,10 +86,7 @@ function validateComparisonRun(file: ScenarioFile): Mistake[] {
 /** A scenario time that has no unit and is below this value was probably meant as seconds. */
 const MIN_PLAUSIBLE_MS = 100;
 
-/**
- * Warns about small times without a unit, which are read as milliseconds but were probably meant as
- * seconds.
- */
+/** Small times without a unit are read as milliseconds, but were probably meant as seconds. */
 function warnUnitlessTimes(file: ScenarioFile): Mistake[] {
   const mistakes: Mistake[] = [];
   const checkTime = (value: unknown, path: DataPath): void => {
@@ -118,10 +115,6 @@ function warnUnitlessTimes(file: ScenarioFile): Mistake[] {
   return mistakes;
 }
 
-/**
- * Returns whether `value` is a time or range that has no unit and is implausibly short as
- * milliseconds.
- */
 function isSuspiciousUnitlessTime(value: unknown): boolean {
   const text = String(value).replace(/^every\s+/, "");
   if (!/^[\d.\s-]+$/.test(text)) return false;
@@ -242,10 +235,7 @@ function validateUndoIds({ faults = [] }: ScenarioFile): Mistake[] {
   });
 }
 
-/**
- * Returns a message suffix that explains why `word` is not a valid target, or undefined if it is
- * valid.
- */
+/** Returns a message suffix that explains why `word` is not a target, or undefined if it is. */
 function explainInvalidTarget(word: string, peers: number): string | undefined {
   if (word.startsWith("@event.")) return undefined;
   const [, number] = /^(?:peer-)?(\d+)$/.exec(word) ?? [];

@@ -4,10 +4,7 @@ import { SYSTEM_VERBS, type SystemFaultVerb } from "../../actors/runtime/core/fa
 import { type DataPath, formatPath, type Mistake, suggestAlternatives } from "./problem.ts";
 import type { FilePlanned, ScenarioFile } from "./scenario_file.ts";
 
-/**
- * The built-in checks for scenarios that test the user's own actors. The user's module does not
- * have to export them.
- */
+/** The checks for a user's own actors that the user's module does not have to export. */
 export const BUILT_IN_CHECKS: readonly string[] = ["supervision", "answered", "work"];
 
 /**
@@ -43,17 +40,11 @@ export function findSystemMistakes(
   ];
 }
 
-/**
- * Creates the mistake for a key or value that works only with the built-in cluster, and not with a
- * user's system.
- */
 function clusterOnly(path: DataPath, what: string, fix: string, key = true): Mistake {
   return { path, key, message: `${what} applies only to the built-in cluster. ${fix}` };
 }
 
-/**
- * Reports a fault that a user's system does not support. Also checks each fault in a `mix` list.
- */
+/** Reports a fault that a user's system does not support, also within a `mix` list. */
 function findFaultMistakes(fault: FilePlanned, path: DataPath): Mistake[] {
   const { do: verb, how = "terminate", mix } = fault;
   const refuse = (key: string, fix: string): Mistake[] => {

@@ -14,7 +14,6 @@ import { parseEvery, readDuration, readSpan, writeDuration } from "./quantities.
 import type { FilePlanned } from "./scenario_file.ts";
 import type { Span } from "./schedule.ts";
 
-/** The properties of a run that triggers are validated against. */
 interface RunLimits {
   readonly peers: number;
   /** Time after which no trigger fires, in milliseconds. */
@@ -128,10 +127,7 @@ function* validateEventTrigger(
   }
 }
 
-/**
- * Returns a description of the valid values if `value` can never match an event field of `type`.
- * Otherwise returns undefined.
- */
+/** Describes the valid values. Returns undefined if `value` can match an event field of `type`. */
 function explainFieldMismatch(type: FieldType, value: unknown, peers: number): string | undefined {
   switch (type) {
     case "peer": {

@@ -32,7 +32,6 @@ function rangeOf(size: Size): { readonly min: number; readonly max: number } {
   return typeof span === "number" ? { min: span, max: span } : span;
 }
 
-/** Returns a mistake if a file size can exceed `MAX_FILE_BYTES`. */
 function checkSize(size: Size, path: DataPath): Mistake[] {
   if (rangeOf(size).max <= MAX_FILE_BYTES) return [];
   const message = `${formatPath(path)} is ${size}, expected at most ` +
@@ -60,10 +59,7 @@ function checkInitialFiles({ cluster = {} }: ScenarioFile): Mistake[] {
   return [{ path, message }];
 }
 
-/**
- * Returns a mistake if `runs.seeds` has more than `MAX_RUNS` seeds, or a seed that is not a safe
- * integer.
- */
+/** Reports more than `MAX_RUNS` seeds, or a seed that is not a safe integer. */
 function checkSeeds({ runs = {} }: ScenarioFile): Mistake[] {
   if (runs.seeds === undefined) return [];
   const [first = 0, last = first] = String(runs.seeds).split("..").map(Number);

@@ -174,15 +174,11 @@ async function inspectSystem(
   }
 }
 
-/** Compares problems by line, then by column. */
 function byPosition(a: Problem, b: Problem): number {
   return a.line - b.line || a.column - b.column;
 }
 
-/**
- * Converts YAML syntax errors to problems. If a common cause is recognized, such as a tab or a `//`
- * comment, reports only that cause.
- */
+/** If a common cause is recognized, such as a tab or a `//` comment, reports only that cause. */
 function syntaxProblems(
   text: string,
   { errors }: Document.Parsed,
@@ -248,7 +244,6 @@ function readRunSettings({ runs = {} }: ScenarioFile): ReadScenario["runs"] {
 /** Maps data paths and text offsets to line and column positions in a scenario file. */
 class SourceLocator {
   readonly #name: string;
-  /** The lines of the source text. */
   readonly #sourceLines: readonly string[];
   readonly #document: Document.Parsed;
   readonly #lines: { linePos(offset: number): { line: number; col: number } };
@@ -265,14 +260,13 @@ class SourceLocator {
     this.#lines = lines;
   }
 
-  /** Converts a mistake at a data path to a problem with a line and column. */
   locate({ path, key = false, message }: Mistake): Problem {
     const [from, to] = this.#range(path, key);
     return this.at(from, to, message);
   }
 
   /**
-   * Creates a problem for the text between the offsets `from` and `to`, limited to the first line.
+   * The problem covers the text between the offsets `from` and `to`, up to the first line's end.
    */
   at(from: number, to: number, message: string): Problem {
     const { line, col } = this.#lines.linePos(from);

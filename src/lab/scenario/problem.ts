@@ -13,10 +13,7 @@ export interface Mistake {
   /** Whether the mistake is in the last key of `path` instead of in its value. */
   readonly key?: boolean;
   readonly message: string;
-  /**
-   * Whether this is only a warning. The file is valid and runs, but may not do what its author
-   * intended.
-   */
+  /** Whether this is only a warning: the file runs, but may not do what its author intended. */
   readonly harmless?: boolean;
 }
 
@@ -67,10 +64,7 @@ export function problemLines({ file, line, column, message, text, length }: Prob
   ];
 }
 
-/**
- * Replaces control characters with spaces, so that they cannot misalign the caret or control the
- * terminal.
- */
+/** Control characters could misalign the caret or control the terminal. */
 function stripControlCharacters(text: string): string {
   return text.replace(/\p{Cc}/gu, " ");
 }
@@ -157,10 +151,7 @@ export function explainIssue(issue: ZodIssue, data: unknown, schema: object): Mi
   return [{ path, message: `${where} is ${found}, expected ${expected}` }];
 }
 
-/**
- * Returns whether the unknown `key` is the remainder of a number with a decimal comma, such as the
- * `5s` in `{ at: 1,5s }`.
- */
+/** Detects the remainder of a number with a decimal comma, such as the `5s` in `{ at: 1,5s }`. */
 function isDecimalComma(entry: unknown, key: string): boolean {
   return /^\d/.test(key) && (entry as Record<string, unknown>)[key] === null;
 }
@@ -183,10 +174,7 @@ function explainInvalidChoice(
   return { path, message: `${where} is ${show(value)}${suggestAlternatives(text, known)}` };
 }
 
-/**
- * Returns a message suffix that suggests the known word nearest to `word`, or lists all known words
- * if none is near.
- */
+/** Returns a message suffix with the nearest known word, or with all of them if none is near. */
 export function suggestAlternatives(word: string, known: readonly string[]): string {
   const near = nearest(word, known);
   return near !== undefined
@@ -251,10 +239,7 @@ function valueAt(data: unknown, path: DataPath): unknown {
   return value;
 }
 
-/**
- * Returns the schema node for the value at `path`. Among `oneOf` alternatives, picks the one that
- * matches the value's `do` key.
- */
+/** Among `oneOf` alternatives, picks the node that matches the value's `do` key. */
 function nodeAt(schema: SchemaNode, data: unknown, path: DataPath): SchemaNode | undefined {
   const resolve = (node: SchemaNode | undefined): SchemaNode | undefined => {
     const [, name] = /^#\/\$defs\/(.*)$/.exec(node?.$ref ?? "") ?? [];

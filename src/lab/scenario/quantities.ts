@@ -20,10 +20,7 @@ const TIME = String.raw`${NUMBER}(\s*${TIME_UNIT}(\s*${NUMBER}\s*${TIME_UNIT})*)
 const SIZE = String.raw`${NUMBER}\s*([kKmMgGtTpP][iI]?)?[bB]?`;
 const range = (one: string): string => String.raw`${one}(\s*(\.\.|-)\s*${one})?`;
 
-/**
- * The accepted formats as JSON Schema patterns, for editors. The parse functions below are
- * authoritative.
- */
+/** The accepted formats, for the JSON Schema. The parse functions below are authoritative. */
 export const PATTERNS: Readonly<
   Record<"duration" | "shift" | "span" | "every" | "sizes" | "part", string>
 > = {
@@ -51,28 +48,19 @@ export function parseDuration(text: string): number | undefined {
   return removeFloatNoise(total);
 }
 
-/**
- * Returns whether a duration is a single digit without a unit. It would be read as milliseconds,
- * but the user probably meant seconds.
- */
+/** A single digit without a unit would be read as milliseconds, but probably means seconds. */
 export function isAmbiguousDuration(text: string): boolean {
   return /^\s*\d\s*$/.test(text);
 }
 
-/**
- * Parses a signed duration such as `200ms` or `-1.5 s` into milliseconds. Returns undefined if
- * `text` is invalid.
- */
+/** Parses a duration such as `200ms` or `-1.5 s` into milliseconds. Undefined if invalid. */
 export function parseShift(text: string): number | undefined {
   const [, sign = "", time = ""] = /^\s*([-+]?)(.*)$/.exec(text) ?? [];
   const ms = parseDuration(time);
   return ms !== undefined && sign === "-" ? -ms : ms;
 }
 
-/**
- * Parses a size such as `512`, `64KiB`, `1.5 MiB` or `10MB` into bytes. Returns undefined if `text`
- * is invalid.
- */
+/** Parses a size such as `512`, `64KiB`, `1.5 MiB` or `10MB`. Undefined if invalid. */
 export function parseBytes(text: string): number | undefined {
   const match = /^\s*(\d+(?:\.\d+)?)\s*(?:([kmgtp])(i?)b?|b)?\s*$/i.exec(text);
   if (match === null) return undefined;
@@ -82,10 +70,7 @@ export function parseBytes(text: string): number | undefined {
   return Number.isSafeInteger(bytes) ? bytes : undefined;
 }
 
-/**
- * Parses a fraction from 0 to 1, written as `0.1` or `10%`. Returns undefined if `text` is invalid
- * or out of range.
- */
+/** Parses a fraction from 0 to 1, such as `0.1` or `10%`. Undefined if invalid or out of range. */
 export function parseFraction(text: string): number | undefined {
   const [, digits, percent] = /^\s*(\d+(?:\.\d+)?)\s*(%?)\s*$/.exec(text) ?? [];
   const part = removeFloatNoise(Number(digits) / (percent === "%" ? 100 : 1));
@@ -100,10 +85,7 @@ export function parseSpan(text: string): Span | undefined {
   return parseRange(text, parseDuration);
 }
 
-/**
- * Parses a size or a range such as `64KiB..1MiB` into bytes. Returns undefined if `text` is
- * invalid.
- */
+/** Parses a size or a range such as `64KiB..1MiB` into bytes. Undefined if invalid. */
 export function parseSizes(text: string): Span | undefined {
   return parseRange(text, parseBytes);
 }
@@ -188,10 +170,7 @@ export function readFraction(value: string | number): number {
   return parseOrThrow(value, parseFraction, "a fraction from 0 to 1, or a percentage such as 10%");
 }
 
-/**
- * Returns a number unchanged, and parses a string. For an invalid string, throws an error that
- * names the `expected` format.
- */
+/** Returns a number unchanged. For an invalid string, throws an error that names `expected`. */
 function parseOrThrow<T>(
   value: string | number,
   parse: (text: string) => T | undefined,
@@ -213,10 +192,7 @@ export function writeSpan(span: Span): string {
   return `${writeDuration(span.min)}..${writeDuration(span.max)}`;
 }
 
-/**
- * Formats a size or a range of bytes for a scenario file, using the largest binary unit that
- * divides it evenly.
- */
+/** Uses the largest binary unit that divides the size evenly. */
 export function writeSizes(span: Span): string {
   const one = (bytes: number): string => {
     for (const [unit, size] of [["GiB", KIB ** 3], ["MiB", KIB ** 2], ["KiB", KIB]] as const) {

@@ -172,16 +172,12 @@ export interface ScenarioFile {
   };
 }
 
-/** An object with arbitrary keys and values. */
 export type Values = Readonly<Record<string, unknown>>;
 
 /** The kind of value that a key accepts, which determines its schema and its conversion. */
 export type ValueKind = ParameterType | OptionRow["is"] | "span" | "files" | "text";
 
-/**
- * The definition of a fault parameter or cluster option, limited to the fields that scenario files
- * need.
- */
+/** The fields of a fault parameter or cluster option that scenario files need. */
 type KeyDefinition = Omit<FaultDetail, "type"> & Pick<OptionRow, "most"> & {
   readonly type: ValueKind;
 };
@@ -206,7 +202,6 @@ const CLUSTER_KEY_TABLE: Readonly<Record<keyof ClusterPlan, KeyDefinition>> = {
   },
 };
 
-/** The definitions of the keys in a scenario file's `cluster` section. */
 export const CLUSTER_KEYS: KeyDefinitions = Object.entries(CLUSTER_KEY_TABLE).map(([name, key]) => [
   name,
   { ...key, fileKey: name.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`) },
@@ -264,10 +259,7 @@ const CONVERTERS: Readonly<Record<ValueKind, ValueConverter>> = {
   },
 };
 
-/**
- * Reads `keys` from a validated file `entry`, and returns them with the names and units of
- * schedules.
- */
+/** Returns `keys` of a validated file `entry`, with the names and units of schedules. */
 export function readKeys(keys: KeyDefinitions, entry: Values): Values {
   return omitUndefined(Object.fromEntries(keys.map(([name, { type, fileKey = name }]) => {
     const written = entry[fileKey];
@@ -278,10 +270,7 @@ export function readKeys(keys: KeyDefinitions, entry: Values): Values {
   })));
 }
 
-/**
- * Converts the `keys` of a schedule's `values` to the names and formats of scenario files. The
- * inverse of `readKeys`.
- */
+/** The inverse of `readKeys`. */
 export function writeKeys(keys: KeyDefinitions, values: Values): Values {
   return omitUndefined(Object.fromEntries(keys.map(([name, { type, fileKey = name }]) => {
     const value = values[name];
@@ -292,15 +281,11 @@ export function writeKeys(keys: KeyDefinitions, values: Values): Values {
   })));
 }
 
-/**
- * Converts a fault target from its file form to its schedule form, in which peer numbers are
- * strings.
- */
+/** Peer numbers are strings in a schedule. */
 export function readTarget(who: FileWho): Who {
   return typeof who === "object" ? who.map(String) : String(who);
 }
 
-/** Returns a copy of `fields` without the properties that are undefined. */
 export function omitUndefined(fields: Values): Record<string, unknown> {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }

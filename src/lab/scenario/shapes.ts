@@ -4,22 +4,15 @@ import type { Random } from "../../actors/mod.ts";
 import type { FAULTS } from "../../p2p/cluster/faults/fault_table.ts";
 import { partitionedPairs } from "../../actors/runtime/core/faults/links.ts";
 
-/**
- * The name of a network partition's layout, such as `ring` or `bridge`. Each shape is converted to
- * a list of blocked links (`Cuts`).
- */
+/** The layout of a network partition, such as `ring` or `bridge`. */
 export type PartitionShape = Exclude<
   typeof FAULTS.partition.targeting.shape.values[number],
   "cuts"
 >;
 
-/**
- * The blocked directed links of a partition, as pairs of a sender and the receivers that it cannot
- * reach.
- */
+/** The blocked directed links of a partition: each sender with the receivers it cannot reach. */
 export type Cuts = readonly (readonly [from: string, to: readonly string[]])[];
 
-/** The arguments of `cutsForShape`. */
 interface PartitionLayout {
   readonly shape: Exclude<PartitionShape, "groups">;
   readonly peers: readonly string[];
@@ -31,10 +24,7 @@ interface PartitionLayout {
   readonly who: readonly string[];
 }
 
-/**
- * Returns the links to block for a partition shape. Peers that are not in `who` get random
- * positions.
- */
+/** Returns the links to block. Peers that are not in `who` get random positions. */
 export function cutsForShape({ shape, peers, who }: PartitionLayout, random: Random): Cuts {
   const rest = shuffle(peers.filter((peer) => !who.includes(peer)), random);
   const all = [...who, ...rest];
@@ -82,11 +72,7 @@ export function cutsBetween(
   ]).filter(([, to]) => to.length > 0);
 }
 
-/**
- * Returns whether `a` and `b` are neighbors in the list `order`.
- *
- * @param isRing whether the list forms a ring, in which the first and last items are neighbors too
- */
+/** @param isRing whether the first and last items of `order` are neighbors too */
 function areAdjacent(order: readonly string[], a: string, b: string, isRing: boolean): boolean {
   const distance = Math.abs(order.indexOf(a) - order.indexOf(b));
   return distance === 1 || (isRing && distance === order.length - 1);

@@ -14,17 +14,13 @@ export interface Trial {
   readonly ms: number;
 }
 
-/** The result of `runTrial`. */
 export interface TrialResult {
   /** Index of the first seed that reproduced the failure, or undefined if none did. */
   readonly seedIndex: number | undefined;
   readonly runs: number;
 }
 
-/**
- * Runs a simplified schedule with each of the given seeds in order, until a seed reproduces the
- * failure or the time limit expires.
- */
+/** Runs the seeds in order, until a seed reproduces the failure or the time limit expires. */
 export async function runTrial(
   { schedule, seeds, culprit, ms }: Trial,
   signal?: AbortSignal,
@@ -56,14 +52,12 @@ export function culpritOf(result: RunResult): Culprit | undefined {
   return failed && { check: failed.check, id: idOf(failed) };
 }
 
-/** Returns whether `result` contains the failure that `culprit` identifies. */
 export function reproducesFailure(result: RunResult, culprit: Culprit): boolean {
   return result.checks.some((check) =>
     check.verdict === "fail" && check.check === culprit.check && idOf(check) === culprit.id
   );
 }
 
-/** Returns the ID that identifies a failure: the result's `culprit`, or else the check's name. */
 function idOf({ check, culprit }: CheckResult): string {
   return culprit ?? check;
 }

@@ -35,7 +35,6 @@ const SEVERITY_FLAGS = [
   "both",
   ...DETAILS.filter(([, { type }]) => type === "flag").map(([name]) => name),
 ];
-/** The kinds of fault that crash or stop a peer. */
 const CRASHING_VERBS = verbsWhere(({ impact }) => impact === "crash");
 /** Fault durations are not shortened below this value. */
 const MIN_FAULT_MS = 5;
@@ -55,7 +54,6 @@ export function* weakerFaults(fault: PlannedFault): Iterable<Simplification<Plan
 
 type CreateVariant = (what: string, change: Partial<PlannedFault>) => Simplification<PlannedFault>;
 
-/** Yields variants of a fault that each omit one target peer. */
 function* fewerTargets(
   { who }: PlannedFault,
   say: CreateVariant,
@@ -81,10 +79,7 @@ function* simplerVerb(
   }
 }
 
-/**
- * Yields variants of a fault that each remove or halve one parameter, such as a delay or a loss
- * rate.
- */
+/** Each variant removes or halves one parameter, such as a delay or a loss rate. */
 function* milderParameters(
   fault: PlannedFault,
   say: CreateVariant,
@@ -112,7 +107,6 @@ function hasEffect(
   return !hasSeverity(verb) || detailsOf(verb).some(([name]) => details[name]);
 }
 
-/** Yields variants of a partition that each block fewer links. */
 function* fewerCuts(
   { with: details = {} }: PlannedFault,
   say: CreateVariant,
@@ -146,7 +140,6 @@ function* shorterDurations(
   }
 }
 
-/** Returns the upper bound of a range, or the value itself if it is not a range. */
 function upperBound(span: Span | undefined): number | undefined {
   return typeof span === "object" ? span.max : span;
 }
@@ -160,9 +153,7 @@ const MIN_PEERS = 3;
 /** Minimum time that a shortened run continues after its last fault. */
 const MIN_TAIL_MS = 10;
 
-/**
- * Yields variants that simplify the schedule as a whole, the most aggressive simplification first.
- */
+/** Yields variants of the schedule as a whole, the most aggressive simplification first. */
 export function* weakerSchedules(schedule: Schedule): Iterable<Simplification<Schedule>> {
   if (schedule.system === undefined) yield* fewerPeers(schedule);
   yield* plainerCluster(schedule);
@@ -181,10 +172,7 @@ function* fewerPeers(schedule: Schedule): Iterable<Simplification<Schedule>> {
   }
 }
 
-/**
- * Returns `schedule` reduced to its first `count` peers. Faults and workload actions that target
- * only removed peers are dropped.
- */
+/** Keeps the first `count` peers. Drops the faults and work that target only removed peers. */
 function withPeers(schedule: Schedule, count: number): Schedule | undefined {
   const isRemaining = (peer: string): boolean => {
     const number = /^(?:peer-)?(\d+)$/.exec(peer)?.[1];
@@ -275,10 +263,7 @@ function* earlierFaults(schedule: Schedule): Iterable<Simplification<Schedule>> 
   }
 }
 
-/**
- * Moves every fault and workload action at or after the time `from` earlier by the given number of
- * milliseconds.
- */
+/** Moves the faults and workload actions at or after the time `from`. */
 function shiftEarlier(schedule: Schedule, from: number, shiftMs: number): Schedule {
   const move = <T extends PlannedFault | PlannedWork>(item: T): T => {
     const time = timeOf(item.when);
@@ -288,9 +273,7 @@ function shiftEarlier(schedule: Schedule, from: number, shiftMs: number): Schedu
   return { ...schedule, faults: schedule.faults.map(move), work: schedule.work.map(move) };
 }
 
-/**
- * Yields a variant with all fault times rounded to whole milliseconds, which are easier to read.
- */
+/** Rounds all fault times to whole milliseconds, which are easier to read. */
 function* rounderTimes(schedule: Schedule): Iterable<Simplification<Schedule>> {
   const rounded = (ms: number): number => Math.round(ms);
   const rough = schedule.faults.some(({ when, for: lasts }) =>

@@ -127,10 +127,7 @@ export function compare(
   };
 }
 
-/**
- * Returns the mean of A's samples and the mean of B's samples for each seed that has samples in
- * both sets.
- */
+/** Returns the means of A's and B's samples for each seed that has samples in both sets. */
 function pairBySeed(
   a: readonly RunResult[],
   b: readonly RunResult[],
@@ -223,10 +220,7 @@ function bootstrapMeans(samples: readonly number[], key: string): number[] {
   return means;
 }
 
-/**
- * Returns a sentence that says which of the means `a` and `b` is lower, by how much, and whether
- * the difference may be chance.
- */
+/** Says which of the means `a` and `b` is lower, by how much, and whether that may be chance. */
 function describeComparison(
   metric: string,
   unit: string,

@@ -22,10 +22,7 @@ export interface Distribution {
   readonly max: number;
 }
 
-/**
- * Computes the summary statistics of `samples`, or returns undefined if there are none. `key` seeds
- * the bootstrap.
- */
+/** Returns undefined if there are no samples. `key` seeds the bootstrap. */
 export function distributionOf(samples: readonly number[], key?: string): Distribution | undefined {
   if (samples.length === 0) return undefined;
   const ascending = sorted(samples);
@@ -46,7 +43,6 @@ export function distributionOf(samples: readonly number[], key?: string): Distri
 /** Minimum number of samples for reporting a 99th percentile, so that five samples lie above it. */
 const MIN_SAMPLES_FOR_P99 = 500;
 
-/** Returns a copy of `samples` in ascending order. */
 export function sorted(samples: readonly number[]): Float64Array {
   return Float64Array.from(samples).sort();
 }
@@ -72,16 +68,10 @@ export function mean(samples: ArrayLike<number>): number {
   return sum / samples.length;
 }
 
-/**
- * One step of an empirical cumulative distribution: a value `x` and the fraction of samples that
- * are at most `x`.
- */
+/** A value `x` and the fraction of samples that are at most `x`. */
 type EcdfStep = readonly [x: number, part: number];
 
-/**
- * Returns the empirical cumulative distribution of `samples`, with one step per distinct value in
- * ascending order.
- */
+/** Returns the empirical cumulative distribution: one step per distinct value, ascending. */
 export function ecdf(samples: readonly number[]): readonly EcdfStep[] {
   const ascending = sorted(samples);
   const steps: EcdfStep[] = [];
@@ -94,7 +84,6 @@ export function ecdf(samples: readonly number[]): readonly EcdfStep[] {
 /** The lower and upper bounds of an interval. */
 export type Interval = readonly [low: number, high: number];
 
-/** Options of `bootstrap` and `bootstrapMean`. */
 interface BootstrapOptions {
   /** Confidence level of the interval, greater than 0 and less than 1. Default: 0.95. */
   readonly confidence?: number;
@@ -114,10 +103,7 @@ const DEFAULT_RESAMPLES = 2_000;
  * 2,000 resamples lie in the tails.
  */
 const MAX_BOOTSTRAP_CONFIDENCE = 0.99;
-/**
- * Maximum number of values that are resampled individually. Larger sets are first reduced to group
- * means.
- */
+/** Larger sets are reduced to group means before they are resampled. */
 const MAX_BOOTSTRAP_SAMPLES = 1_000;
 
 /**
@@ -262,9 +248,7 @@ function studentCentralProbability(angle: number, degrees: number): number {
   return isOdd ? 2 / Math.PI * (angle + sine * sum) : sine * sum;
 }
 
-/**
- * Returns the two-sided tail probability of the normal distribution beyond `z` standard deviations.
- */
+/** Returns the normal distribution's two-sided tail probability beyond `z` standard deviations. */
 export function normalTails(z: number): number {
   return Math.max(
     0,

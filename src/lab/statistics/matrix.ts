@@ -20,7 +20,6 @@ export interface MatrixCell {
   readonly letters: string;
 }
 
-/** The metrics for one combination of settings in a `--matrix` run. */
 export interface MatrixFigures {
   readonly runs: number;
   readonly failovers: number;
@@ -33,7 +32,6 @@ export interface MatrixFigures {
   readonly unavailable: MatrixCell;
 }
 
-/** The measurements of one run that the matrix table needs. */
 export interface RunMeasurements {
   readonly seed: string;
   /** Duration of each failover, in milliseconds. */
@@ -43,9 +41,7 @@ export interface RunMeasurements {
   readonly ms: number;
 }
 
-/**
- * Extracts the measurements for the matrix table, so that the full result need not stay in memory.
- */
+/** Extracts what the matrix table needs, so that the full result need not stay in memory. */
 export function extractMeasurements({ seed, stats, ms }: RunResult): RunMeasurements {
   const { failovers, spurious: needless, unavailable } = stats;
   return { seed, failovers: failovers.map(({ all }) => all), needless, unavailable, ms };
@@ -87,9 +83,7 @@ function quantileColumn(p: number): Column {
   };
 }
 
-/**
- * Creates the column for a rate: the total of `of(run)` divided by the total duration of the runs.
- */
+/** The rate is the total of `of(run)` divided by the total duration of the runs. */
 function rateColumn(of: (run: RunMeasurements) => number): Column {
   const value = (runs: Runs): number => mean(runs.map(of)) / mean(runs.map(({ ms }) => ms));
   return { value, createScorer: () => (run) => value([run]) };
@@ -127,10 +121,7 @@ export function runsNeeded(combinationCount: number): number {
   return Math.ceil(1 + Math.log2(pairs / ALPHA));
 }
 
-/**
- * Computes one metric for every setting, and assigns letters so that settings with no common letter
- * differ significantly.
- */
+/** Assigns letters so that settings with no common letter differ significantly. */
 function computeColumn(settings: readonly Runs[], column: Column): MatrixCell[] {
   const rows = settings.map((runs) => ({ runs, value: column.value(runs), letters: "" }));
   const ranked = rows.filter(({ value }) => Number.isFinite(value)).sort((a, b) =>
@@ -155,10 +146,7 @@ function computeColumn(settings: readonly Runs[], column: Column): MatrixCell[] 
   return rows.map(({ value, letters }) => ({ ...(Number.isFinite(value) && { value }), letters }));
 }
 
-/**
- * Returns the p-value of the difference between two settings, using the seeds that have a score in
- * both.
- */
+/** Uses only the seeds that have a score in both settings. */
 function pairedPValue(a: Runs, b: Runs, column: Column): number {
   const scoreRun = column.createScorer([...a, ...b]);
   const bySeed = new Map(b.map((run) => [run.seed, scoreRun(run)]));

@@ -17,9 +17,7 @@ interface Metric {
  */
 export type FailoverPart = "detect" | "prevote" | "vote" | "register" | "adopt" | "win" | "all";
 
-/**
- * Every {@linkcode FailoverPart}: the phases in chronological order, followed by the two totals.
- */
+/** The phases in chronological order, followed by the two totals. */
 export const FAILOVER_PARTS: readonly FailoverPart[] = [
   "detect",
   "prevote",
@@ -99,7 +97,6 @@ export const METRICS: readonly Metric[] = [
   perRunMetric("lag", "ms", "largest event loop delay", ({ stats }) => stats.lag ?? 0),
 ];
 
-/** Returns the total number of messages of all kinds in a run. */
 function countMessages({ stats }: RunResult): number {
   return Object.values(stats.messages).reduce((sum, count) => sum + count, 0);
 }
@@ -113,11 +110,7 @@ const AGGREGATES: Readonly<Record<string, (samples: readonly number[]) => number
   n: (samples) => samples.length,
 };
 
-/**
- * Returns the metric called `name`.
- *
- * @throws InvalidOptionError if the metric is unknown; the message lists the known metrics
- */
+/** @throws InvalidOptionError if the metric is unknown; the message lists the known metrics */
 export function findMetric(name: string): Metric {
   const metric = METRICS.find((one) => one.name === name);
   if (metric !== undefined) return metric;

@@ -2,10 +2,7 @@
 
 import { normalTails, sorted } from "./distribution.ts";
 
-/**
- * Maximum number of differences for which the signed-rank test computes an exact p-value. Larger
- * samples use the normal approximation.
- */
+/** With more differences, the signed-rank test uses the normal approximation. */
 const MAX_EXACT_DIFFERENCES = 25;
 
 /**

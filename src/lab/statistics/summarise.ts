@@ -226,9 +226,6 @@ function findSlowestSeed(results: readonly RunResult[]): string | undefined {
   return worst?.seed;
 }
 
-/**
- * Counts the verdicts of each check across all runs, and collects its first failure and its notes.
- */
 function summariseChecks(results: readonly RunResult[]): CheckSummary[] {
   const names = new Set(results.flatMap(({ checks }) => checks.map(({ check }) => check)));
   return [...names].map((name) => {
@@ -259,10 +256,7 @@ function summariseChecks(results: readonly RunResult[]): CheckSummary[] {
 
 type SeededCheck = CheckResult & { readonly seed: string };
 
-/**
- * Groups `outcomes` by the message that `reasonOf` returns, and lists the seeds for each message,
- * most frequent first.
- */
+/** Lists the seeds for each message that `reasonOf` returns, most frequent first. */
 function groupByReason(
   outcomes: readonly SeededCheck[],
   reasonOf: (outcome: SeededCheck) => string | undefined,
@@ -310,10 +304,7 @@ export function failoverFloor(cluster: ClusterPlan): number {
   return timeoutMin + (timeoutMax - timeoutMin) / Math.max(voters, 1) - heartbeat / 2 + 4 * oneWay;
 }
 
-/**
- * Returns the caveats for reading the statistics, such as machine load or faults that had no
- * effect.
- */
+/** Examples of caveats are machine load and faults that had no effect. */
 function collectCaveats(
   results: readonly RunResult[],
   cluster: ClusterPlan | undefined,
@@ -360,10 +351,7 @@ function collectCaveats(
   return notes;
 }
 
-/**
- * Returns whether a link fault or partition affected no link, such as a ring of three peers or a
- * link from a peer to itself.
- */
+/** True for a ring of three peers, for example, or for a link from a peer to itself. */
 function changesNoLink({ verb, peers, with: { cuts, to }, failed }: FiredFault): boolean {
   if (failed !== undefined) return false;
   if (verb === "partition") return Array.isArray(cuts) && cuts.length === 0;

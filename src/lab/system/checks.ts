@@ -40,10 +40,7 @@ export function evaluateSupervision(
   return { check, verdict: "inconclusive", message: `${message}; ${advice}` };
 }
 
-/**
- * Checks that the user's `work` function returned, and that each kind of client operation succeeded
- * at least once.
- */
+/** Checks that `work` returned, and that each kind of client operation succeeded at least once. */
 export function evaluateWork(
   state: WorkState,
   operations: readonly TracedOperation[],
@@ -94,7 +91,6 @@ export function resultFromReturnValue(
     : { check, verdict: "pass", message: "the check passed" };
 }
 
-/** Returns the result of a check that threw `error`. */
 export function resultFromError(
   check: string,
   error: unknown,

@@ -25,10 +25,7 @@ export function createLineDescriber(): (line: TraceLine) => Narration | undefine
   };
 }
 
-/**
- * Describes an actor's lifecycle event or custom event in a few words. Returns undefined for events
- * that the report omits.
- */
+/** Describes a lifecycle event or custom event. Returns undefined if the report omits it. */
 function describeEvent(
   kind: string,
   actor: unknown,

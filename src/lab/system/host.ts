@@ -33,13 +33,11 @@ export interface SystemHost extends AsyncDisposable {
   /** Absent in a live run. */
   readonly simulated?: SimulatedWorld;
   /**
-   * Calls `fn`, which runs code from the user's module. In simulation, that code gets virtual
-   * timers and seeded randomness.
+   * Runs code from the user's module. In simulation, it gets virtual timers and seeded randomness.
    */
   enter<T>(fn: () => T): T;
 }
 
-/** The callbacks of a {@linkcode SystemHost}. */
 interface HostListeners {
   onEvent(event: SystemEvent): void;
   /** Called for an uncaught error on the simulated main thread. */
@@ -47,8 +45,7 @@ interface HostListeners {
 }
 
 /**
- * Starts the module's supervision tree, in simulation or on real threads according to
- * `options.mode`.
+ * Starts the module's supervision tree.
  *
  * @throws StartFailedError if the root fails to start
  */
@@ -60,10 +57,6 @@ export function startHost(
   return (options.mode === "sim" ? startSimulated : startLive)(module, options, listeners);
 }
 
-/**
- * Returns the module's root actor definition, calling `root` with `setup` if it is a factory
- * function.
- */
 function createRoot({ root }: SystemModule, setup: SystemSetup): ActorDefinition<void, Protocol> {
   return isDefinition(root) ? root as never : (root as (setup: SystemSetup) => never)(setup);
 }

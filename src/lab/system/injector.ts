@@ -9,9 +9,7 @@ import { FaultError, pickFromMix, resolveFault } from "../run/faults/resolve_fau
 import { suggestAlternatives } from "../scenario/problem.ts";
 import { type Cuts, cutsBetween } from "../scenario/shapes.ts";
 
-/**
- * The target keywords that a user's system supports. Election roles such as `tracker` are excluded.
- */
+/** The target keywords of a user's system, which has no election roles such as `tracker`. */
 const SELECTORS = ["one", "minority", "majority", "minority-third", "rest", "all", "crashed"];
 
 /**
@@ -78,7 +76,6 @@ export async function injectSystemFault(
   return handles.length === 0 ? undefined : end;
 }
 
-/** Calls the `system.faults` method that matches a fault, and passes each undo handle to `keep`. */
 async function applySystemFault(
   faults: SystemFaults,
   { verb, peers: actors, with: details, for: duration }: ResolvedFault,

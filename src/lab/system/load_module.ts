@@ -43,10 +43,6 @@ export async function loadSystemModule(
   }
 }
 
-/**
- * Throws unless the module exports a valid `root`, and any `work`, `checks` and `options` exports
- * are valid.
- */
 function checkExports(module: Readonly<Record<string, unknown>>): void {
   const { root, work, checks = {}, options = {} } = module;
   if (!isDefinition(root) && typeof root !== "function") {

@@ -27,10 +27,7 @@ export function nameEvents(emit: (event: SystemEvent) => void): (event: SystemEv
   return listener;
 }
 
-/**
- * Converts an event field to a JSON-safe value, because actors can emit any value but a trace holds
- * only JSON.
- */
+/** Actors can emit any value, but a trace holds only JSON. */
 function toJson(key: string, value: unknown): unknown {
   const { kind, error, cause } = Object(value) as Partial<Record<string, unknown>>;
   if (key === "reason" && typeof kind === "string") {

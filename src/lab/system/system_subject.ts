@@ -36,9 +36,7 @@ import { openWithRandomFaults } from "./random_faults.ts";
 import { nameEvents } from "./system_events.ts";
 import { TracedHistory } from "./traced_history.ts";
 
-/**
- * How often the run checks whether the system has recovered, and retries each `eventually` check.
- */
+/** How often the run checks for recovery, and retries each `eventually` check. */
 const POLL_INTERVAL_MS = 50;
 
 /** The defaults of `run.workload()`. */
@@ -47,7 +45,6 @@ const WORKLOAD = { each: Infinity, pause: 50 };
 /** The time that one call of a module's check may take. */
 const CHECK_TIMEOUT_MS = 60_000;
 
-/** Starts the system that the schedule's module exports, and begins a run. */
 export function openSystem(schedule: Schedule, options: ExperimentOptions): Promise<Experiment> {
   const open = (options: ExperimentOptions) => startRun(schedule.system!, options);
   return schedule.randomFaults ? openWithRandomFaults(schedule, options, open) : open(options);
@@ -147,10 +144,7 @@ export class SystemSubject implements Subject {
     this.#run.recorder.note((came ?? at) - this.#run.start, "lab.message", data);
   }
 
-  /**
-   * Calls the module's `work` function and tracks its outcome. Disposing of the result aborts
-   * `run.signal`.
-   */
+  /** Calls the module's `work` function. Disposing of the result aborts `run.signal`. */
   startWork(): Disposable {
     this.#work = "running";
     this.host.enter(async () => await this.#module.work?.(this.#context)).then(
@@ -247,10 +241,7 @@ export class SystemSubject implements Subject {
     }
   }
 
-  /**
-   * Calls the module's check named `check` once, and converts its return value, error or timeout to
-   * a result.
-   */
+  /** Calls the module's check once, and converts its return value, error or timeout to a result. */
   async #evaluate(check: string): Promise<CheckResult> {
     if (this.#isHalted) return haltedResult(check);
     const { checks = {} } = this.#module;
@@ -276,10 +267,7 @@ export class SystemSubject implements Subject {
     }
   }
 
-  /**
-   * Returns the operation and restart counts of the run, with a hash of its trace. The cluster
-   * statistics are empty.
-   */
+  /** The cluster statistics are empty. */
   #stats(): RunStats {
     const { journal } = this.#run.recorder;
     const { traced } = this.#history;
@@ -308,9 +296,7 @@ export class SystemSubject implements Subject {
   }
 }
 
-/**
- * Returns the inconclusive result for a check that could not finish because the system shut down.
- */
+/** The result of a check that could not finish because the system shut down. */
 function haltedResult(check: string): CheckResult {
   return { check, verdict: "inconclusive", message: "the system shut down during the run" };
 }

@@ -27,9 +27,7 @@ export interface TracedOperation {
   seq?: number;
 }
 
-/**
- * A history of client operations that also writes the outcome of each operation to the run's trace.
- */
+/** A history that also writes the outcome of each operation to the run's trace. */
 export class TracedHistory extends History {
   readonly #now: () => number;
   readonly #writeTraceLine: (data: OperationData) => number;

@@ -11,10 +11,7 @@ import type { ClusterUpdate, LiveEvent } from "./protocol.ts";
 const MAX_EVENTS = 10_000;
 const MAX_CHARACTERS = 4 * 1024 * 1024;
 
-/**
- * The maximum number of events that a {@linkcode EventJournal} keeps, and their maximum total JSON
- * length.
- */
+/** `characters` limits the total JSON length of the events. */
 interface JournalLimits {
   readonly events?: number;
   readonly characters?: number;
@@ -93,9 +90,7 @@ export class EventJournal {
   }
 
   /**
-   * Returns a scenario that repeats the faults that are still in the journal.
-   *
-   * @param plan the settings with which the cluster was created
+   * Repeats the faults that are still in the journal. `plan` is the cluster's original settings.
    */
   toScenario(name: string, plan: ClusterPlan = {}): Schedule {
     const events = this.#entries.map(({ event }) => event);
@@ -105,10 +100,7 @@ export class EventJournal {
     return scenarioFromEvents(name, [...peers.values()], plan, events);
   }
 
-  /**
-   * Removes the oldest events until the journal is within its limits, and applies them to the
-   * initial state of the peers.
-   */
+  /** Applies the evicted events to the initial state of the peers. */
   #evictOldest(): void {
     let gone = 0;
     while (this.#entries.length - gone > this.#maxEvents || this.#size > this.#maxCharacters) {

@@ -33,9 +33,7 @@ export interface LiveCluster {
   ): Promise<void>;
 }
 
-/** Options for {@linkcode openLivePage}. */
 interface LivePageOptions {
-  /** The HTML of the web UI. */
   readonly html: string;
   /** Returns the HTML of a page that plays `scenario` in simulation. */
   play(scenario: Schedule): Promise<string>;
@@ -93,10 +91,7 @@ export async function openLivePage(
   }, { port, secret: randomBytes(16).toString("base64url") });
 }
 
-/**
- * Subscribes to the cluster's events. Returns a `EventJournal` that contains the recent events and
- * stores each new event.
- */
+/** Returns a journal that contains the cluster's recent events and stores each new event. */
 async function startJournal(cluster: LiveCluster): Promise<EventJournal> {
   const past: LiveEvent[] = [];
   let now: readonly PeerView[] = [];
@@ -114,10 +109,7 @@ async function startJournal(cluster: LiveCluster): Promise<EventJournal> {
   return journal;
 }
 
-/**
- * Estimates the state that the peers had before the events in `past` happened, by working backwards
- * from the peers' current state.
- */
+/** Works backwards from the current state to the state before the events in `past`. */
 function estimateInitialPeers(
   past: readonly LiveEvent[],
   currentPeers: readonly PeerView[],
@@ -137,18 +129,13 @@ function estimateInitialPeers(
   });
 }
 
-/**
- * Returns the integer in the query parameter `after` or `number`, or `undefined` if there is none.
- */
+/** Returns the integer in the query parameter `after` or `number`, if there is one. */
 function parseNumberParam(query: URLSearchParams): number | undefined {
   const text = query.get("after") ?? query.get("number") ?? "";
   return /^\d{1,15}$/.test(text) ? Number(text) : undefined;
 }
 
-/**
- * Parses a JSON request body of the form `{ method, params }`. Returns `undefined` if it is
- * invalid.
- */
+/** Returns `undefined` unless `body` is JSON of the form `{ method, params }`. */
 function parseRequest(
   body: string,
 ): { readonly method: string; readonly params: Readonly<Record<string, unknown>> } | undefined {

@@ -18,10 +18,7 @@ export class LivenessProbe {
     this.#now = now;
   }
 
-  /**
-   * Sends a ping unless one is outstanding. Returns false if the outstanding ping has gone
-   * unanswered for too long.
-   */
+  /** Sends a ping unless one is outstanding. Returns false if that ping has waited too long. */
   check(): boolean {
     if (this.#sentAt === undefined) {
       this.#sentAt = this.#now();

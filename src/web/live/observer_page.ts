@@ -127,10 +127,7 @@ class Sampler {
     this.#requestedAt = -Infinity;
   }
 
-  /**
-   * Takes a snapshot and stores it under the next sequence number. Keeps the previous snapshot on
-   * failure.
-   */
+  /** Keeps the previous snapshot on failure. */
   async #sample(): Promise<void> {
     this.#requestedAt = performance.now();
     this.#isSampling = true;

@@ -15,10 +15,7 @@ import type { LiveEvent } from "./protocol.ts";
  */
 const LEAD_IN_MS = 1_000;
 const TAIL_MS = 3_000;
-/**
- * Longer gaps between faults are shortened to this length, because a replay shows nothing new in
- * them.
- */
+/** Longer gaps between faults are shortened to this, because a replay shows nothing new in them. */
 const MAX_GAP_MS = 5_000;
 
 /** The ID of a peer, and the name of its machine if the peer is remote. */
@@ -44,9 +41,7 @@ export function scenarioFromEvents(
   return scenarioFromFaults(name, peers, plan, faultsFromTrace(lines));
 }
 
-/**
- * Returns a scenario that injects `faults` in their original order, with long idle gaps shortened.
- */
+/** Keeps the order of `faults`, but shortens long idle gaps. */
 export function scenarioFromFaults(
   name: string,
   peers: readonly PeerLocation[],

@@ -4,7 +4,6 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 
-/** The response to one HTTP request. */
 export interface HttpReply {
   readonly status: number;
   readonly type: "application/json" | "text/html" | "text/plain";
@@ -13,10 +12,7 @@ export interface HttpReply {
 
 /** The handlers for the paths below the secret prefix of the URL. */
 interface PageRoutes {
-  /**
-   * Handles `GET path?query`. The empty path is the page itself. Returns `undefined` for an unknown
-   * path.
-   */
+  /** The empty path is the page itself. Returns `undefined` for an unknown path. */
   get(path: string, query: URLSearchParams): HttpReply | undefined | Promise<HttpReply | undefined>;
   /** Handles `POST path`. Resolves with `undefined` for an unknown path. */
   post(path: string, body: string): Promise<HttpReply | undefined>;
@@ -65,10 +61,7 @@ export async function servePage(
   };
 }
 
-/**
- * Checks the host, origin and URL secret of a request, and passes it to the matching route. Returns
- * 403, 404 or 405 if it cannot be served.
- */
+/** Checks the host, origin and URL secret. Returns 403, 404 or 405 if the request is not served. */
 async function handleRequest(
   request: IncomingMessage,
   served: PageRoutes,
@@ -110,7 +103,6 @@ async function readBody(request: IncomingMessage): Promise<string> {
   return Buffer.concat(chunks).toString("utf8");
 }
 
-/** Writes an HTTP response with security headers and with caching disabled. */
 function sendReply(response: ServerResponse, { status, type, text }: HttpReply): void {
   const body = Buffer.from(text);
   response.writeHead(status, {

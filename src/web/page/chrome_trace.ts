@@ -24,9 +24,7 @@ interface ChromeEvent {
 
 const CLUSTER_PID = 1;
 
-/**
- * Event kinds that get no instant marker: they are drawn as slices or flows, or are too frequent.
- */
+/** These kinds get no instant marker: they are drawn as slices or flows, or are too frequent. */
 const NON_INSTANT_KINDS =
   /^(message\.|peer\.role$|download\.progress$|election\.(lease|persist|stored))/;
 

@@ -96,9 +96,7 @@ function unexpiredAck({ settings }: State, at: number): number {
   return at === FOREVER || at + settings.lease > NOW ? at : NEVER;
 }
 
-/**
- * Returns the state after one tick without events: leases expire and followers forget the tracker.
- */
+/** After one tick without events, leases expire and followers forget the tracker. */
 export function afterTick(state: State): State {
   const leads = state.role === "tracker";
   return {

@@ -12,10 +12,7 @@ import {
 } from "../../../distributed/election/mod.ts";
 import { CURRENT_HEARTBEAT_SEQ, fixedRandom, NOW } from "./clock.ts";
 
-/**
- * The steps that a peer can take in a given state, and the messages that other peers can receive
- * from it.
- */
+/** The steps that a peer can take, and the messages that other peers can receive from it. */
 export interface EnabledSteps {
   readonly peer: PeerId;
   readonly epoch: number;
@@ -32,10 +29,7 @@ export interface EnabledSteps {
   readonly repairs: readonly Cause[];
   /** Deliveries of the messages in flight to the peer. */
   readonly inbox: readonly Cause[];
-  /**
-   * Messages that other peers can receive now: the peer's heartbeat, vote request, voter set and
-   * epoch.
-   */
+  /** What other peers can receive now: the heartbeat, vote request, voter set and epoch. */
   readonly messages: readonly Cause[];
   readonly resignation: Cause;
 }
@@ -61,11 +55,7 @@ export class StepEnumerator {
     this.#causes = causes;
   }
 
-  /**
-   * Returns the steps that are enabled in `state`.
-   *
-   * @param inbox the messages in flight to the peer
-   */
+  /** @param inbox the messages in flight to the peer */
   of(state: State, inbox: readonly InFlightMessage[]): EnabledSteps {
     const { epoch, tracker, settings: { peerId: peer }, role } = state;
     const leads = role === "tracker";
@@ -107,9 +97,7 @@ export class StepEnumerator {
     };
   }
 
-  /**
-   * Returns the heartbeat that the tracker sends on its next timer, or undefined if it steps down.
-   */
+  /** Returns the heartbeat of the tracker's next timer, or undefined if the tracker steps down. */
   #nextHeartbeat(state: State): Message | undefined {
     const { effects } = this.#step(state, TIMER, NOW, fixedRandom);
     for (const effect of effects) {
@@ -140,10 +128,7 @@ export class StepEnumerator {
     return this.#causes.of(first, ...grants);
   }
 
-  /**
-   * Returns the requests to add or remove each other peer as a voter. Returns none while a change
-   * is in progress.
-   */
+  /** Requests to add or remove each other peer as a voter. Empty while a change is in progress. */
   #changesOf({ config: { voters }, settings, change }: State): Cause[] {
     if (change !== undefined) return [];
     const changes = this.#names.filter((peer) => peer !== settings.peerId)
@@ -158,7 +143,6 @@ export function uriOf(peer: PeerId): string {
   return `peer://${peer}`;
 }
 
-/** Returns the fields that all messages of a peer in this state share. */
 function messageHeader({ settings, epoch, config }: State): Omit<Message, "kind"> {
   return {
     epoch,
@@ -170,7 +154,6 @@ function messageHeader({ settings, epoch, config }: State): Omit<Message, "kind"
   };
 }
 
-/** Returns the CONFIG message with which a peer announces its voter set. */
 function configMessageOf(state: State): Message {
   return { ...messageHeader(state), epoch: 0, kind: "CONFIG", voters: state.config.voters };
 }
@@ -276,10 +259,7 @@ export function normalizeInbox(
     .sort((a, b) => a.text < b.text ? -1 : 1);
 }
 
-/**
- * Returns the in-flight messages as they are after one clock tick. Every heartbeat reply then
- * counts as a reply to an expired heartbeat (sequence number 1).
- */
+/** After one tick, every heartbeat reply answers an expired heartbeat (sequence number 1). */
 export function inboxAfterTick(messages: readonly InFlightMessage[]): readonly InFlightMessage[] {
   return messages.map((inFlight) =>
     isReply(inFlight.message) && inFlight.message.seq !== 1
@@ -308,10 +288,7 @@ function matters(state: State, { from, message }: InFlightMessage): boolean {
   }
 }
 
-/**
- * Returns whether a heartbeat reply can still extend the lease or confirm that a new voter is
- * running.
- */
+/** Returns whether the reply can still extend the lease or confirm that a new voter is running. */
 function canRenewLease(state: State, from: PeerId, message: HeartbeatReply): boolean {
   if (message.seq !== CURRENT_HEARTBEAT_SEQ) return false;
   const { config, acks, change, newcomerAck } = state;
@@ -320,18 +297,13 @@ function canRenewLease(state: State, from: PeerId, message: HeartbeatReply): boo
   return change !== undefined && "add" in change && change.add === from && newcomerAck < 0;
 }
 
-/**
- * Returns whether a heartbeat reply gives the tracker new information about the sender's voter set.
- */
+/** Returns whether the reply gives the tracker new information about the sender's voter set. */
 function reportsNewConfig(state: State, from: PeerId, message: HeartbeatReply): boolean {
   const newer = compareToOwnConfig(state, message);
   return newer > 0 || (newer === 0 && !state.holders.includes(from));
 }
 
-/**
- * Compares the voter set version in a message with the peer's own. The result is positive if the
- * message's version is newer.
- */
+/** The result is positive if the message's voter set version is newer than the peer's own. */
 function compareToOwnConfig(
   state: State,
   { configEpoch, configVersion, generation }: Message,

@@ -80,14 +80,10 @@ interface LeaseModel {
   readonly step: StepFunction;
   /** The initial number of voters. */
   readonly peers: number;
-  /**
-   * The number of peers that start as non-voters: new peers, or peers with a new ID after a disk
-   * loss.
-   */
+  /** The number of initial non-voters: new peers, or peers with a new ID after a disk loss. */
   readonly newcomers: number;
   /** The maximum number of times that an operator forces a voter set. */
   readonly repairs: number;
-  /** Election options for every peer. */
   readonly election: Partial<ElectionOptions>;
 }
 
@@ -161,9 +157,7 @@ export class LeasedPeers {
     return this.#boot(peer, { kind: "ok", record }, []);
   }
 
-  /**
-   * Returns the ID of the peer's state after a crash and restart. With `wipe`, the disk is lost.
-   */
+  /** Returns the ID of the state after a crash and restart. With `wipe`, the disk is lost. */
   restart(peer: number, local: number, wipe: boolean): number {
     const { disk, inbox } = this.#locals[local]!;
     return wipe || disk.kind !== "ok"
@@ -171,15 +165,11 @@ export class LeasedPeers {
       : this.#boot(peer, disk, inbox);
   }
 
-  /** Returns whether a peer in state `local` serves requests as the tracker. */
   isServing(local: number): boolean {
     return this.#serving[local]!;
   }
 
-  /**
-   * Returns the number of the peer's generation (its election history). The number is 0 until an
-   * operator forces a voter set.
-   */
+  /** The peer's generation (election history) is 0 until an operator forces a voter set. */
   generationOf(local: number): number {
     return Number(this.#locals[local]!.state.config.generation ?? 0);
   }
@@ -215,15 +205,11 @@ export class LeasedPeers {
     return this.#deliveries[local]![cause] ??= this.#withInbox(local, [inFlight]);
   }
 
-  /**
-   * Returns the result of a peer in state `local` handling the events in `cause`. The result is
-   * cached.
-   */
+  /** The result is cached. */
   outcome(local: number, cause: Cause): Outcome {
     return this.#outcomes[local]![cause.id] ??= this.#computeOutcome(local, cause);
   }
 
-  /** Returns the enabled steps of a peer in state `local`. */
   enabledSteps(local: number): EnabledSteps {
     const { state, inbox } = this.#locals[local]!;
     return this.#knownOffers[local] ??= this.#offers.of(state, inbox);
@@ -246,10 +232,7 @@ export class LeasedPeers {
     return `${describeLocal({ state, disk, writing: [], writesStalled: false })}, ${held}${serves}`;
   }
 
-  /**
-   * Boots the peer from `disk`, with `inbox` in flight to it, and returns the ID of the resulting
-   * state.
-   */
+  /** Returns the ID of the state after booting from `disk`, with `inbox` in flight to the peer. */
   #boot(peer: number, disk: RecordRead, inbox: readonly InFlightMessage[]): number {
     const events: Event[] = [{ kind: "boot", disk }];
     const after = this.#runner.run(initialState(this.#settings[peer]!), disk, events);
@@ -279,7 +262,6 @@ export class LeasedPeers {
     });
   }
 
-  /** Returns the numeric ID of a peer state, and registers the state if it is new. */
   #intern(local: Local): number {
     const key = [local.key, ...local.inbox.map(({ text }) => text)].join("\n");
     const known = this.#numbers.get(key);
@@ -292,10 +274,6 @@ export class LeasedPeers {
     return number;
   }
 
-  /**
-   * Applies the events of a step to the state `local`. Returns the next state, the sent messages,
-   * and any win or violation.
-   */
   #computeOutcome(local: number, { events }: Cause): Outcome {
     const before = this.#locals[local]!;
     const { state, disk, sent, effects, broken } = this.#runner.run(
@@ -359,7 +337,6 @@ class EventRunner {
     this.#names = names;
   }
 
-  /** Applies `events` in order, starting from `state` and `disk`. */
   run(state: State, disk: RecordRead, events: readonly Event[]): EventRunResult {
     const ran: EventRunResult = {
       state,
@@ -406,10 +383,7 @@ class EventRunner {
     }
   }
 
-  /**
-   * Wraps an outgoing message with the indexes of its sender and receiver, in the form that
-   * `checkStep` expects.
-   */
+  /** Wraps an outgoing message in the form that `checkStep` expects. */
   #envelope({ settings }: State, { to, message }: Outgoing): Envelope {
     const from = this.#names.indexOf(settings.peerId);
     return { from, to: 1 << this.#names.indexOf(to), public: false, text: "", message };

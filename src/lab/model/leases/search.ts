@@ -9,7 +9,6 @@ import { LeasedPeers } from "./peers.ts";
 import { stepOf } from "../../../distributed/election/mod.ts";
 import type { Verify } from "../verify_options.ts";
 
-/** The bounds of a search of the lease model. */
 interface LeaseBounds {
   /** The highest epoch to explore, from 1 to 9. */
   readonly epochs: number;
@@ -34,10 +33,7 @@ const RESTART = 1;
 const WIPE = 1 << 8;
 const CHANGE = 1 << 16;
 const SLEEP = 1 << 24;
-/**
- * The number of bits that store one epoch's winner in a packed state. The bits hold the winner's
- * index plus 1, or 0 for no winner.
- */
+/** The bits for one epoch's winner in a packed state: the winner's index plus 1, or 0 for none. */
 const WINNER_BITS = 3;
 /**
  * The bit that marks a generation as started. A generation is a new election history, which begins
@@ -111,12 +107,10 @@ export class LeaseCheck implements Check {
     };
   }
 
-  /** Whether the search is complete or has found a violation. */
   get ended(): boolean {
     return this.#violation !== undefined || this.states.left === 0;
   }
 
-  /** Explores up to `count` more states. */
   advance(count: number): void {
     for (let i = 0; i < count && !this.ended; i++) {
       this.states.next(this.#current);
@@ -151,9 +145,7 @@ export class LeaseCheck implements Check {
     return { peer: peers.names[step.peer]!, does: [does], believes: peers.describe(after) };
   }
 
-  /**
-   * Finds the step that leads from the state `from` to the state `to`, by trying all steps again.
-   */
+  /** Finds the step from the state `from` to the state `to` by trying all steps again. */
   #stepBetween(from: Uint32Array, to: Uint32Array): Step {
     let found: Step | undefined;
     this.#onStep = (step) => {
@@ -165,10 +157,7 @@ export class LeaseCheck implements Check {
     return found!;
   }
 
-  /**
-   * Explores every transition from the current state: peer steps, message deliveries, faults within
-   * the budget, and a clock tick.
-   */
+  /** Explores peer steps, message deliveries, faults within the budget, and a clock tick. */
   #expand(): void {
     const now = this.#current;
     const budget = now[this.#count]!;
@@ -215,10 +204,7 @@ export class LeaseCheck implements Check {
     this.#onStep({ peer: undefined, ...(asleep !== undefined && { asleep }) }, undefined);
   }
 
-  /**
-   * Explores the transition in which `peer` crashes and restarts. With `wipe`, the peer also loses
-   * its disk.
-   */
+  /** With `wipe`, the peer also loses its disk. */
   #restart(peer: number, wipe: boolean, budget: number): void {
     this.#successor.set(this.#current);
     this.#successor[this.#count] = budget;
@@ -252,10 +238,7 @@ export class LeaseCheck implements Check {
     this.#onStep({ peer, cause }, broken);
   }
 
-  /**
-   * Records that `peer` won `epoch`. Returns a violation of I1 (one winner per epoch) if another
-   * peer of the same generation already won that epoch.
-   */
+  /** Returns a violation of I1 if another peer of the same generation already won `epoch`. */
   #recordWinner(peer: number, epoch: number): InvariantViolation | undefined {
     const winners = this.#count + 1 + this.#peers.generationOf(this.#successor[peer]!);
     const shift = (epoch - 1) * WINNER_BITS;
@@ -291,10 +274,7 @@ export class LeaseCheck implements Check {
     } else this.states.add(this.#successor);
   };
 
-  /**
-   * Returns the given violation if its invariant was selected for checking, and undefined
-   * otherwise.
-   */
+  /** Returns undefined unless the violated invariant was selected for checking. */
   #ifChecked(violation: InvariantViolation | undefined): InvariantViolation | undefined {
     const { invariants } = this.#bounds;
     const counts = violation !== undefined && (invariants?.includes(violation.invariant) ?? true);

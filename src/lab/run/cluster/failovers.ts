@@ -45,7 +45,6 @@ interface Failovers {
   readonly spurious: number;
 }
 
-/** Identifies a tracker by its peer ID and epoch. */
 interface Term {
   readonly peer: string;
   readonly epoch: number;
@@ -56,9 +55,7 @@ interface Tracker extends Term {
   readonly since: number;
 }
 
-/**
- * A failover in progress: the tracker is lost, and the peers do not yet agree on its replacement.
- */
+/** The tracker is lost, and the peers do not yet agree on its replacement. */
 interface PendingFailover {
   readonly at: number;
   readonly lost: Term;
@@ -118,10 +115,7 @@ class FailoverFinder {
   readonly #detectionWindowMs: number;
   readonly #quorum: QuorumMonitor;
 
-  /**
-   * The heartbeat interval, which is also the longest delay between a lease's expiry and the
-   * tracker's step-down.
-   */
+  /** Also the longest delay between a lease's expiry and the tracker's step-down. */
   readonly #heartbeatMs: number;
 
   constructor(cluster: ClusterPlan) {
@@ -131,9 +125,7 @@ class FailoverFinder {
     this.#quorum = new QuorumMonitor(cluster, this.#detectionWindowMs);
   }
 
-  /**
-   * Processes the next trace line in time order, and records any failover that the line completes.
-   */
+  /** Lines must arrive in time order. */
   observe(line: TraceLine): void {
     this.#quorum.observe(line);
     const { kind, peer = "", t, epoch = 0, data = {} } = line;
@@ -207,10 +199,7 @@ class FailoverFinder {
     this.#suspicions.push(t);
   }
 
-  /**
-   * Handles an election win at time `t`. The winner becomes the current tracker only if its epoch
-   * is newer.
-   */
+  /** The winner becomes the current tracker only if its epoch is newer. */
   #onWin(t: number, term: Term): void {
     this.#wins.add(term.epoch);
     const before = this.#tracker;
@@ -295,10 +284,7 @@ class FailoverFinder {
     return at;
   }
 
-  /**
-   * Completes the pending failover at time `t` if all running peers follow the same running
-   * tracker.
-   */
+  /** Completes the pending failover if all running peers follow the same running tracker. */
   #completeIfAgreed(t: number): void {
     const open = this.#pending;
     if (open?.won === undefined) return;
@@ -441,7 +427,6 @@ class QuorumMonitor {
     this.#plan = cluster;
   }
 
-  /** Updates the known faults, crashed peers and voter set from a trace line. */
   observe({ kind, peer = "", t, data = {} }: TraceLine): void {
     const id = String(data["id"]);
     switch (kind) {
@@ -470,10 +455,7 @@ class QuorumMonitor {
     }
   }
 
-  /**
-   * Returns whether a fault with a duration of `lasts` milliseconds is severe enough to cause a
-   * failover.
-   */
+  /** Returns whether a fault of `lasts` milliseconds is severe enough to cause a failover. */
   isSevere(verb: unknown, details: unknown, lasts: number): boolean {
     return SEVERITY_TESTS[verb as FaultVerb]?.((details ?? {}) as Details, this.#slack, lasts) ??
       true;

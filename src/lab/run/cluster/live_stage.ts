@@ -13,10 +13,7 @@ import {
   toClusterSettings,
 } from "./stage.ts";
 
-/**
- * Starts a cluster on worker threads and writes its initial files. Uses `options.folder`, or else a
- * temporary folder that is deleted on disposal.
- */
+/** Uses `options.folder`, or else a temporary folder that is deleted on disposal. */
 export async function openLiveStage(options: StageOptions): Promise<Stage> {
   const { plan, files, mutant } = options;
   if (plan.mutant !== undefined || mutant !== undefined) {

@@ -12,10 +12,9 @@ import {
 } from "../../results/observations.ts";
 import type { Writable } from "../faults/fired_faults.ts";
 
-/** How often `recover` checks the state of the cluster. */
 const RECOVERY_POLL_MS = 50;
 
-/** Options of `recover`. Times are in milliseconds since the start of the run. */
+/** Times are in milliseconds since the start of the run. */
 interface RecoveryOptions {
   readonly cluster: Cluster;
   /** Maximum time to wait for recovery, in milliseconds. */
@@ -37,10 +36,7 @@ interface RecoveryOptions {
   pause(ms: number): Promise<void>;
 }
 
-/**
- * Maximum interval between reads of the file index while workload actions may still change the
- * index.
- */
+/** Maximum interval between reads of the file index while workload actions may change it. */
 const BUSY_INDEX_POLL_MS = 1_000;
 /** Time limit for the final read of the file index. */
 const FINAL_INDEX_READ_TIMEOUT_MS = 1_000;
@@ -124,10 +120,7 @@ export function countPendingAsks(
 /** How often `readIndexAtDeadline` checks whether faults and workload actions have ended. */
 const IDLE_POLL_MS = 50;
 
-/**
- * Reads the shared files of every running peer, and the network's file index through one of those
- * peers.
- */
+/** Reads every running peer's shared files, and the file index through one of those peers. */
 async function readIndexSnapshot(cluster: Cluster): Promise<IndexSnapshot> {
   const shared: Record<string, readonly SharedFile[]> = {};
   const runningPeers = cluster.view().filter(({ up }) => up).map(({ id }) => id);
@@ -142,10 +135,7 @@ async function readIndexSnapshot(cluster: Cluster): Promise<IndexSnapshot> {
   }
 }
 
-/**
- * The parts of a run that {@linkcode readIndexAtDeadline} needs. Times are in milliseconds since
- * the start of the run.
- */
+/** Times are in milliseconds since the start of the run. */
 interface IndexDeadlineContext {
   readonly cluster: Cluster;
   /**

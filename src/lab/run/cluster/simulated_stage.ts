@@ -5,7 +5,6 @@ import { mutantPeer } from "../../mutants/mod.ts";
 import type { Stage, StageOptions } from "./stage.ts";
 import { spanBounds, toClusterSettings } from "./stage.ts";
 
-/** Starts a simulated cluster and puts its initial files on the simulated disks. */
 export async function openSimulatedStage(options: StageOptions): Promise<Stage> {
   const { plan, files } = options;
   const mutant = options.mutant ??

@@ -15,7 +15,6 @@ import type { Mode } from "../../results/run_result.ts";
 import type { ClusterPlan, Span } from "../../scenario/schedule.ts";
 import { sampleSpan } from "../randomness.ts";
 
-/** Options of `openStage`. */
 export interface StageOptions {
   readonly plan: ClusterPlan;
   readonly seed: string;
@@ -46,15 +45,11 @@ export interface Stage extends AsyncDisposable {
   read(peer: string, path: string): Promise<Uint8Array | undefined>;
 }
 
-/** Returns the IDs of the peers that a cluster plan creates. */
 export function planPeerIds({ peers }: ClusterPlan): string[] {
   return peerIds(peers === undefined ? {} : { peers });
 }
 
-/**
- * Converts the options of a run's cluster to the settings that live and simulated clusters have in
- * common.
- */
+/** Returns the settings that live and simulated clusters have in common. */
 export function toClusterSettings(
   { plan, seed, onEvent, messages }: StageOptions,
 ): ClusterSettings & { readonly seed: string } {

@@ -56,19 +56,14 @@ export function unavailableMs(journal: readonly TraceLine[], end: number): numbe
   return Math.max(0, end - covered);
 }
 
-/**
- * Returns whether any tracker was serving at `time`, in milliseconds since the start of the run.
- */
+/** `time` is in milliseconds since the start of the run. */
 export function isServed(journal: readonly TraceLine[], time: number): boolean {
   return findServingIntervals(journal, Infinity).some(([from, until]) =>
     from <= time && time < until
   );
 }
 
-/**
- * Returns the intervals in which a tracker was serving, sorted by start time. An interval that is
- * still open at the end of the journal ends at `end`.
- */
+/** Sorted by start time. An interval that is open at the end of the journal ends at `end`. */
 function findServingIntervals(
   journal: readonly TraceLine[],
   end: number,

@@ -41,10 +41,7 @@ export class ViolationMonitor {
     this.#origin = time;
   }
 
-  /**
-   * Stores a violation, up to `MAX_VIOLATIONS`. A repeated report with the same key only updates
-   * the message.
-   */
+  /** Keeps up to `MAX_VIOLATIONS`. A repeated report with the same key only updates the message. */
   #keep(violation: Violation): void {
     const same = this.#found.findIndex(({ key }) => key !== undefined && key === violation.key);
     if (same >= 0) this.#found[same] = { ...this.#found[same]!, message: violation.message };

@@ -37,10 +37,7 @@ export class Workload {
   readonly #options: WorkloadOptions;
   readonly #downloads: Writable<SeenDownload>[] = [];
   readonly #work = new Set<Promise<unknown>>();
-  /**
-   * Time after which failed downloads are no longer retried. Unlimited until all faults have been
-   * undone.
-   */
+  /** Failed downloads are not retried after this time. Unlimited until all faults are undone. */
   #retryDeadline = Infinity;
   #lastDone = 0;
 
@@ -98,7 +95,6 @@ export class Workload {
     }
   }
 
-  /** Records in the trace that a workload action failed on `peer`. */
   #failed({ id, work }: PlannedWork, peer: string, error: unknown): void {
     const { recorder, now } = this.#options;
     recorder.note(now(), "lab.work_failed", { id, work, peer, why: toError(error).message });
@@ -163,10 +159,7 @@ export class Workload {
     }
   }
 
-  /**
-   * Returns the names of the files that only other peers share and that `peer` has not requested
-   * yet.
-   */
+  /** Returns the files that only other peers share and that `peer` has not requested yet. */
   #downloadCandidates(peer: string): string[] {
     const asked = new Set(
       this.#downloads.filter((one) => one.peer === peer).map(({ name }) => name),
@@ -178,10 +171,7 @@ export class Workload {
       .map(({ name }) => name);
   }
 
-  /**
-   * Makes `peer` download the file `name`, verifies the content and records the outcome. Retries
-   * until the retry deadline, or until no peer shares the file.
-   */
+  /** Verifies the content. Retries until the retry deadline, or until no peer shares the file. */
   async #download(peer: string, name: string): Promise<void> {
     const { stage, files, now } = this.#options;
     const seen: Writable<SeenDownload> = { peer, name, asked: now(), attempts: 0 };
@@ -210,7 +200,6 @@ export class Workload {
     } while (this.#options.now() < this.#retryDeadline);
   }
 
-  /** Waits `RETRY_DELAY_MS` on the run's clock. */
   #pause(): Promise<void> {
     const { now, at } = this.#options;
     return new Promise((resolve) => void at(now() + RETRY_DELAY_MS, resolve));

@@ -172,8 +172,7 @@ export class FaultRunner implements HeldDown {
   }
 
   /**
-   * Undoes an active fault after its injection has finished. Returns false if there was nothing to
-   * undo or the undo failed.
+   * Waits for the injection first. Returns false if there was nothing to undo or the undo failed.
    */
   async #end(lasting: ActiveFault): Promise<boolean> {
     const { fired, ending, timer } = lasting;

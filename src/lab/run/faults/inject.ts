@@ -28,22 +28,15 @@ export interface HeldDown {
   readonly by: Map<string, object>;
 }
 
-/** A resolved fault together with the cluster that it targets. */
 interface TargetedFault extends ResolvedFault {
   readonly cluster: Cluster;
   readonly held: HeldDown;
 }
 
-/**
- * Injects one kind of fault. Returns a function that undoes the fault, or undefined if nothing
- * needs undoing.
- */
+/** Returns a function that undoes the fault, or undefined if nothing needs undoing. */
 type FaultEffect = (fault: TargetedFault) => Promise<EndFault | undefined>;
 
-/**
- * The implementation of each kind of fault. Faults of a peer's thread or disk are not listed,
- * because `cluster.faults.begin()` implements them.
- */
+/** Omits faults of a peer's thread or disk, because `cluster.faults.begin()` implements them. */
 const EFFECTS: Readonly<Record<Exclude<FaultVerb, PeerVerb>, FaultEffect>> = {
   crash,
   restart: forEachPeer((cluster, peer) => cluster.restart(peer)),
@@ -95,11 +88,7 @@ export async function injectFault(
   throw new InvalidOptionError("fault", verb, `one of ${FAULT_VERBS.join(", ")}`);
 }
 
-/**
- * Returns the injector for planned faults in `cluster`.
- *
- * @param hold whether crashed peers stay down until their fault is undone
- */
+/** @param hold whether crashed peers stay down until their fault is undone */
 export function createClusterInjector(cluster: Cluster, hold: boolean = false): FaultInjector {
   return {
     resolve(fault, event, random) {
@@ -133,12 +122,7 @@ async function injectPlannedFault(
   return await injectFault(cluster, { ...fault, peers }, held);
 }
 
-/**
- * Validates the parameter names of a fault.
- *
- * @throws InvalidOptionError if all given parameters are unknown, so that the fault would have no
- * effect
- */
+/** @throws InvalidOptionError if all parameters are unknown, so that the fault has no effect */
 function checkDetails({ verb, with: details }: ResolvedFault): void {
   if (!hasSeverity(verb)) return;
   const givenNames = Object.keys(details).filter((name) =>

@@ -18,10 +18,7 @@ export interface ResolvedFault {
   readonly for?: number;
 }
 
-/**
- * One entry in the list from which a `nemesis` fault picks a random fault to inject. The default
- * `weight` is 1.
- */
+/** One of the faults from which a `nemesis` fault picks at random. The default `weight` is 1. */
 interface MixEntry {
   readonly verb: Exclude<ScheduledVerb, "nemesis" | "undo">;
   readonly weight?: number;
@@ -38,10 +35,8 @@ interface TargetView {
   readonly epoch: number;
 }
 
-/** A planned fault without its trigger. */
 export type UntimedFault = Pick<PlannedFault, "verb" | "who" | "for" | "with">;
 
-/** The kinds of fault that target all peers by default. */
 const TARGET_ALL_VERBS = verbsWhere(({ defaultTarget }) => defaultTarget === "all");
 const UNTARGETED_VERBS = verbsWhere(({ defaultTarget }) => defaultTarget === "nobody");
 
@@ -103,10 +98,7 @@ export function resolveFault(
   return { verb, peers: chosen, with: details, ...duration };
 }
 
-/**
- * If `fault` is a `nemesis` (a source of random faults), returns a random fault from its `mix`
- * list. Otherwise returns `fault` itself.
- */
+/** Returns a random fault from the `mix` list of a `nemesis`, or else `fault` itself. */
 export function pickFromMix(fault: UntimedFault, random: Random): UntimedFault {
   if (fault.verb !== "nemesis") return fault;
   return pickWeighted((fault.with?.["mix"] ?? []) as readonly MixEntry[], random.stream("mix"));
@@ -153,10 +145,7 @@ export function resolveTargets(
   return chosen;
 }
 
-/**
- * Returns the IDs of the peers that one target word selects, such as `tracker`, `minority` or a
- * peer ID.
- */
+/** Returns the peers that one word selects, such as `tracker`, `minority` or a peer ID. */
 function resolveTargetKeyword(
   word: string,
   { peers, event }: TargetContext,
@@ -198,9 +187,7 @@ function resolveTargetKeyword(
   }
 }
 
-/**
- * Resolves a peer ID, a peer number or an `@event.<field>` reference to the IDs of existing peers.
- */
+/** Resolves a peer ID, a peer number or an `@event.<field>` reference to existing peer IDs. */
 function resolveNamedTarget(
   word: string,
   peers: readonly TargetView[],

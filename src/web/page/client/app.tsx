@@ -67,10 +67,7 @@ export function App(
   );
 }
 
-/**
- * Installs the global keyboard, click and fullscreen listeners. Returns a function that removes
- * them.
- */
+/** Returns a function that removes the listeners. */
 function installListeners(stage: PageState): () => void {
   const stop = new AbortController();
   const options = { signal: stop.signal };
@@ -106,7 +103,6 @@ function installListeners(stage: PageState): () => void {
   return () => stop.abort();
 }
 
-/** Renders the navigation bar, with the buttons that switch views and open dialogs. */
 function Header({ stage }: { readonly stage: PageState }): JSX.Element {
   const view = stage.view.value;
   const button = (name: string, press: () => void, isOn?: boolean): JSX.Element => (
@@ -135,7 +131,6 @@ function Header({ stage }: { readonly stage: PageState }): JSX.Element {
   );
 }
 
-/** Shows the name of the current scenario and the lesson that it teaches. */
 function ScenarioTitle({ stage }: { readonly stage: PageState }): JSX.Element {
   const { name, teaches } = stage.player.loaded.value?.run ?? {};
   return (

@@ -15,7 +15,6 @@ export async function copyToClipboard(text: string): Promise<boolean> {
   }
 }
 
-/** Makes the browser download `text` as a file called `name`. */
 export function saveAsFile(name: string, text: string): void {
   const link = document.createElement("a");
   link.href = URL.createObjectURL(new Blob([text], { type: "text/plain" }));

@@ -1,6 +1,5 @@
 // Reads the data that is embedded in elements of the HTML page.
 
-/** Parses the JSON that is embedded in the element with the given `id`. */
 export function readJson<T>(id: string): T {
   return JSON.parse(document.getElementById(id)!.textContent!) as T;
 }

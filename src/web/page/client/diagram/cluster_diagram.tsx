@@ -28,13 +28,10 @@ import type { PageState } from "../state/page_state.ts";
 import { formatSpan } from "../times.ts";
 
 const PHONE_MEDIA_QUERY = matchMedia("(max-width: 760px)");
-/** Whether the viewport is as narrow as a phone. */
 const isNarrow = signal(PHONE_MEDIA_QUERY.matches);
 PHONE_MEDIA_QUERY.addEventListener("change", () => isNarrow.value = PHONE_MEDIA_QUERY.matches);
 
-/**
- * The minimum drag distance, in diagram units, that creates a partition. Shorter drags are clicks.
- */
+/** The minimum drag, in diagram units, that creates a partition. Shorter drags are clicks. */
 const MIN_DRAG_DISTANCE = 90;
 
 /**
@@ -56,7 +53,6 @@ function findMentionedPeers(
   );
 }
 
-/** Renders the interactive diagram of the cluster at the playback position. */
 export function ClusterDiagram({ stage }: { readonly stage: PageState }): JSX.Element {
   const { player } = stage;
   const loaded = player.loaded.value;
@@ -191,10 +187,6 @@ function Card(
   );
 }
 
-/**
- * Renders the popover for a clicked peer: its role, and buttons that crash, pause or isolate the
- * peer.
- */
 function PeerCard(
   { stage, loaded: { history }, picture, sizes, peer }: CardProps & { readonly peer: number },
 ): JSX.Element {
@@ -242,10 +234,7 @@ const ROLE_LABELS: Readonly<Record<string, string>> = {
   learner: "Learner",
 };
 
-/**
- * Renders the popover for a clicked message: its sender and recipient and, in a simulation, buttons
- * that drop or delay the message.
- */
+/** In a simulation, the card has buttons that drop or delay the message. */
 function MessageCard(
   { stage, loaded: { history }, picture, sizes, message }: CardProps & {
     readonly message: Message;

@@ -21,9 +21,7 @@ export interface RingSizes {
   readonly timerRing: number;
   readonly tracker: number;
   readonly candidate: number;
-  /**
-   * The scale factor for line widths. It is 1 for small clusters and shrinks for large clusters.
-   */
+  /** The scale factor for line widths: 1 for small clusters, and less for large clusters. */
   readonly weight: number;
   /** Whether the cluster has too many peers to show their names and a row of vote slots. */
   readonly isCrowd: boolean;
@@ -38,11 +36,7 @@ const SMALL_SCREEN_RADII = {
   candidate: 158,
 };
 
-/**
- * Returns the dimensions of the diagram for `count` peers.
- *
- * @param isSmall whether the diagram is displayed small, so that the peers need larger discs
- */
+/** @param isSmall whether the diagram is displayed small, so that the peers need larger discs */
 export function computeRingSizes(count: number, isSmall: boolean): RingSizes {
   const base = isSmall && count < 7 ? SMALL_SCREEN_RADII : DEFAULT_RADII;
   const isCrowd = count > 8;
@@ -68,19 +62,13 @@ export function distance(a: Point, b: Point): number {
   return Math.hypot(b[0] - a[0], b[1] - a[1]);
 }
 
-/**
- * Returns the point `at`, moved sideways by the given number of units. The move is to the left, as
- * seen when looking from `a` towards `b`.
- */
+/** Moves `at` to the left by `offset` units, as seen when looking from `a` towards `b`. */
 export function offsetLeft(at: Point, a: Point, b: Point, offset: number): Point {
   const length = distance(a, b) || 1;
   return [at[0] + (b[1] - a[1]) / length * offset, at[1] - (b[0] - a[0]) / length * offset];
 }
 
-/**
- * Returns a point on the circle of `radius` around `centre`. `turns` is the clockwise angle from
- * the top, where 1 is a full turn.
- */
+/** `turns` is the clockwise angle from the top, where 1 is a full turn. */
 export function pointOnCircle(turns: number, radius: number, centre: Point = CENTER): Point {
   const angle = 2 * Math.PI * turns;
   return [centre[0] + radius * Math.sin(angle), centre[1] - radius * Math.cos(angle)];
@@ -96,19 +84,14 @@ function getPeerAngle(peer: number, count: number): number {
   return peer / count - (count === 2 ? 0.25 : 0);
 }
 
-/**
- * Returns the indexes of the smaller group of peers that the line through `a` and `b` separates.
- */
+/** Returns the indexes of the peers on the smaller side of the line through `a` and `b`. */
 export function findSeparatedPeers([a, b]: readonly [Point, Point], sizes: RingSizes): number[] {
   const all = Array.from({ length: sizes.count }, (_, peer) => peer);
   const left = all.filter((peer) => crossProduct(a, b, getPeerPosition(peer, sizes)) > 0);
   return 2 * left.length <= all.length ? left : all.filter((peer) => !left.includes(peer));
 }
 
-/**
- * Returns the cross product of the vectors from `a` to `b` and from `a` to `c`. Its sign indicates
- * on which side of the line the point `c` lies.
- */
+/** The sign indicates on which side of the line from `a` to `b` the point `c` lies. */
 function crossProduct(a: Point, b: Point, c: Point): number {
   return (b[0] - a[0]) * (c[1] - a[1]) - (b[1] - a[1]) * (c[0] - a[0]);
 }
@@ -120,22 +103,14 @@ function crossProduct(a: Point, b: Point, c: Point): number {
 export interface Wall {
   readonly line: readonly Point[];
   readonly ground?: readonly Point[];
-  /**
-   * The index of one peer behind this wall, that is, among the peers that the partition isolates.
-   */
+  /** The index of one of the peers that this wall isolates. */
   readonly behind?: number;
-  /**
-   * The endpoints of the blocked link, if this line depicts a single blocked link instead of a full
-   * partition.
-   */
+  /** The endpoints of the blocked link, if this line depicts one link instead of a partition. */
   readonly link?: readonly [from: Point, to: Point];
   readonly isOneWay?: boolean;
 }
 
-/**
- * The maximum number of blocked links that are each marked with a barrier line. More would be
- * unreadable.
- */
+/** The maximum number of blocked links that get a wall each. More would be unreadable. */
 const MAX_LINK_WALLS = 40;
 
 /**

@@ -23,10 +23,7 @@ import {
 /** The selection state and the click handlers of an interactive diagram. */
 interface RingInteraction {
   readonly chosen: readonly string[];
-  /**
-   * The message that the user holds for inspection: its details popover is open. Undefined if no
-   * message's popover is open.
-   */
+  /** The message whose details popover is open, if any. */
   readonly held: Message | undefined;
   /** Whether playback is stopped. Messages can receive keyboard focus only then. */
   readonly isStill: boolean;
@@ -35,16 +32,12 @@ interface RingInteraction {
   wall(): void;
 }
 
-/** The frame to render, and its display options. */
 interface RingProps {
   readonly picture: Frame;
   readonly sizes: RingSizes;
   /** The indexes of the peers to highlight (light up). If it is set, all other peers are dimmed. */
   readonly lit?: readonly number[] | undefined;
-  /**
-   * Whether the page is currently asking the user to guess which peer becomes the next tracker
-   * (leader).
-   */
+  /** Whether the page is asking the user to guess which peer becomes the next tracker (leader). */
   readonly isAsking?: boolean;
   /** The index of the peer that the user guesses will become the next tracker (leader). */
   readonly guess?: number | undefined;
@@ -95,17 +88,11 @@ interface PositionedPeer extends PeerFrame {
   /** The radius of the peer's disc. `rim` is the outer radius, including the timeout arc. */
   readonly radius: number;
   readonly rim: number;
-  /**
-   * The factor by which a candidate's disc shrinks so that it does not overlap nearby candidates. 1
-   * means full size.
-   */
+  /** Shrinks a candidate's disc so that it does not overlap nearby candidates. 1 is full size. */
   readonly scale: number;
 }
 
-/**
- * Computes the position and size of each peer's disc. Candidates are enlarged and moved towards the
- * center.
- */
+/** Candidates are enlarged and moved towards the center. */
 function layOutPeers({ peers }: Frame, sizes: RingSizes): PositionedPeer[] {
   const { isCrowd, weight } = sizes;
   const positions = peers.map(({ seats }, peer) =>
@@ -139,7 +126,6 @@ function layOutPeers({ peers }: Frame, sizes: RingSizes): PositionedPeer[] {
   });
 }
 
-/** Renders the cluster diagram for one frame, scaled to fill its container. */
 export function Ring(props: RingProps): JSX.Element {
   const { picture, sizes, lit, isAsking, drawn, isMute, touch, children } = props;
   const { inFlight, sides, voters, quorum } = picture;
@@ -242,10 +228,6 @@ const MIN_EPOCH_RADIUS = 24;
 
 type PeerProps = RingProps & { readonly positioned: PositionedPeer; readonly peer: number };
 
-/**
- * Draws one peer: its disc, its epoch, its timeout or lease arc, and any votes that it has
- * collected.
- */
 function Peer(props: PeerProps & { readonly isLit: boolean }): JSX.Element {
   const { positioned, peer, isLit, isMute, sizes, touch } = props;
   const { id, role, epoch, at, radius, rim, ring, filled, seats, scale, isAsleep, tag } =
@@ -432,7 +414,6 @@ function PeerLabels({ positioned, peer, sizes, guess }: PeerProps): JSX.Element 
   );
 }
 
-/** Renders a partition wall as two rows of bricks. */
 function PartitionWall(
   { wall, weight }: { readonly wall: Wall; readonly weight: number },
 ): JSX.Element {
@@ -466,7 +447,6 @@ function PartitionWall(
   );
 }
 
-/** The label of each kind of message. */
 export const MESSAGE_LABELS: Readonly<Record<MessageInFlight["kind"], string>> = {
   beat: "Heartbeat",
   answer: "Heartbeat reply",
@@ -481,7 +461,6 @@ export const MESSAGE_LABELS: Readonly<Record<MessageInFlight["kind"], string>> =
 /** The fraction of its path at which a lost message disappears, unless it hits a wall first. */
 const LOST_AT_FRACTION = 0.5;
 
-/** Draws one message in flight, at its current position between the sender and the recipient. */
 function MessageMarker(
   { flight, peers, walls, isLit, picture, sizes, touch }: RingProps & {
     readonly flight: MessageInFlight;

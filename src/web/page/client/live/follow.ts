@@ -23,7 +23,6 @@ const MAX_HISTORY_MS = 180_000;
 /** Once the history has more trace lines than this, the page discards all but the last minute. */
 const MAX_HISTORY_LINES = 50_000;
 
-/** Whether the history exceeds the limit on its duration or on its number of lines. */
 function isHistoryFull({ known, history }: LoadedRun): boolean {
   return known > MAX_HISTORY_MS || history.lines.length > MAX_HISTORY_LINES;
 }
@@ -33,14 +32,10 @@ export class Follow {
   readonly #player: Player;
   readonly #source: LiveSource;
   readonly #isFollowing: Signal<boolean> = signal(true);
-  /**
-   * The estimated value of `performance.now()` at run time 0. It converts the browser's clock to a
-   * playback position.
-   */
+  /** The estimated value of `performance.now()` at run time 0. */
   #runStartedAt = Infinity;
   /**
-   * The playback position that this class last displayed. If the player's position differs, the
-   * user has moved it manually.
+   * The position that this class last displayed. If the player's differs, the user has moved it.
    */
   #lastSetPosition: number | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
@@ -68,16 +63,12 @@ export class Follow {
     this.#scheduleFrame(0);
   }
 
-  /**
-   * Whether follow mode is on, in which the playback position keeps up with the running cluster.
-   */
+  /** Whether the playback position keeps up with the running cluster. */
   get on(): ReadonlySignal<boolean> {
     return this.#isFollowing;
   }
 
-  /**
-   * Jumps to the present, and keeps the playback position up with the running cluster from then on.
-   */
+  /** Jumps to the present, and follows the running cluster from then on. */
   now(): void {
     if (this.#player.playing.value) this.#player.toggle();
     this.#lastSetPosition = undefined;
@@ -113,10 +104,7 @@ export class Follow {
     return next === undefined ? rest : Math.min(Math.max(next - t, 0), rest);
   }
 
-  /**
-   * Schedules the next update of the playback position in `ms` milliseconds, replacing any pending
-   * update.
-   */
+  /** Replaces any pending frame. */
   #scheduleFrame(ms: number): void {
     clearTimeout(this.#timer);
     this.#nextFrameAt = performance.now() + ms;

@@ -64,16 +64,14 @@ export class LiveSource implements Source {
   }
 
   /**
-   * Reloads the last minute of history, so that a page that stays open for days has bounded memory.
+   * Reloads the last minute of history, which bounds the memory of a page that is open for days.
    */
   reload(): void {
     this.#lastEventNumber = undefined;
     this.#isSuspended = false;
   }
 
-  /**
-   * Stops delivering events until `reload()`. This limits memory use while the user views the past.
-   */
+  /** Stops delivering events until `reload()`, to limit memory while the user views the past. */
   suspend(): void {
     this.#isSuspended = true;
   }
@@ -157,10 +155,7 @@ export class LiveSource implements Source {
     return { [Symbol.dispose]: () => void (over = true) };
   }
 
-  /**
-   * Stores the run time and the wall-clock time of each event, so that `dateOf()` can convert
-   * between them.
-   */
+  /** Stores each event's run time and wall-clock time, so that `dateOf()` can convert them. */
   #recordWallTimes(events: readonly LiveEvent[], start: number): void {
     for (const { at, time } of events) {
       const date = Date.parse(time ?? "");
@@ -217,7 +212,6 @@ async function fetchEventsAfter(lastEventNumber: number | undefined): Promise<Cl
   return await answer.json() as ClusterUpdate;
 }
 
-/** Returns the state of `peers` after `events` have happened. */
 function applyEventsToPeers(
   peers: readonly PeerView[],
   events: readonly LiveEvent[],

@@ -18,7 +18,6 @@ import type { LiveSource } from "./live_source.ts";
 const PANELS = { Transfers, Files, Actors, Log } as const;
 type PanelName = keyof typeof PANELS;
 
-/** Renders the tabbed panels of a running cluster, and the button that returns to live mode. */
 export function Panels(
   { follow, ...place }: {
     readonly source: LiveSource;
@@ -63,9 +62,6 @@ export function Panels(
 /** The maximum number of files to list. The user can find further files by searching. */
 const MAX_LISTED_FILES = 200;
 
-/**
- * Lists the shared files and the peers that hold them, with a button to download to a local peer.
- */
 function Files(
   { source, player }: { readonly source: LiveSource; readonly player: Player },
 ): JSX.Element {
@@ -145,7 +141,6 @@ function Files(
   );
 }
 
-/** Lists the downloads at the playback position with their progress, speed and sources. */
 function Transfers(
   { source, player }: { readonly source: LiveSource; readonly player: Player },
 ): JSX.Element {
@@ -168,10 +163,6 @@ function Transfers(
   );
 }
 
-/**
- * Shows the error or the result of an ended download, or the speed, sources and Stop button of an
- * active download.
- */
 function DownloadStatus(
   { download, source }: { readonly download: Download; readonly source: LiveSource },
 ): JSX.Element {
@@ -209,7 +200,6 @@ function DownloadSources(
   );
 }
 
-/** Shows the actor tree as a table with mailbox sizes and restart counts. */
 function Actors({ source }: { readonly source: LiveSource }): JSX.Element {
   const info = usePolledResult<SystemInfo>(source, "inspect", {});
   const [table] = useState(() => new ActorTable());
@@ -244,10 +234,8 @@ function renderActorRow(row: ActorRow): JSX.Element {
   );
 }
 
-/** The maximum number of log lines to render. */
 const MAX_LOG_LINES = 200;
 
-/** Lists the events up to the playback position, newest first, with a text filter. */
 function Log({ player }: { readonly player: Player }): JSX.Element {
   const [wanted, setWanted] = useState("");
   const words = wanted.toLowerCase().split(/\s+/).filter((word) => word !== "");
