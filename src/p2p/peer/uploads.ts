@@ -136,9 +136,7 @@ export class SharedParts {
     }
   }
 
-  /**
-   * Announces each eighth of the file, because announcing every chunk would overload the tracker.
-   */
+  /** Announces each eighth of the file. Announcing every chunk would overload the tracker. */
   announceProgress(fileId: string): void {
     const known = this.#parts.get(fileId);
     if (known === undefined) return;

@@ -59,9 +59,7 @@ function isPlainName(name: string): boolean {
   return name.length <= MAX_PATH_SEGMENT_BYTES && PLAIN_SAFE_NAME.test(name);
 }
 
-/**
- * Returns why one segment of a relative path is unsafe or not portable, or undefined if it is safe.
- */
+/** Also rejects a segment that is not portable. Returns `undefined` for a safe segment. */
 function whyUnsafeSegment(part: string): string | undefined {
   if (part === "") return "a path segment is empty";
   if (part === "." || part === "..") return `a path segment is "${part}"`;
@@ -77,11 +75,7 @@ function whyUnsafeSegment(part: string): string | undefined {
   return undefined;
 }
 
-/**
- * Returns `name` if it is a safe relative path.
- *
- * @throws BadNameError if the name is unsafe
- */
+/** @throws BadNameError unless `name` is a safe relative path */
 export function checkSafeName(name: unknown): string {
   const why = whyUnsafe(name);
   if (why !== undefined) throw new BadNameError(name, why);
@@ -127,16 +121,12 @@ export function numberedName(name: string, n: number): string {
   return n === 1 ? name : suffixedName(name, ` (${n})`);
 }
 
-/**
- * Removes the number that {@linkcode numberedName} adds, if any: `a/b (2).txt` becomes `a/b.txt`.
- */
+/** Undoes {@linkcode numberedName}: `a/b (2).txt` becomes `a/b.txt`. */
 export function withoutNumber(name: string): string {
   return name.replace(/ \(\d+\)(?=(\.[^./]*)?$)/, "");
 }
 
-/**
- * Inserts `suffix` before the extension of `name`. Shortens the name if it would become too long.
- */
+/** Inserts `suffix` before the extension. Shortens the name if it would become too long. */
 export function suffixedName(name: string, suffix: string): string {
   const start = name.lastIndexOf("/") + 1;
   const dot = name.lastIndexOf(".");
@@ -149,10 +139,7 @@ export function suffixedName(name: string, suffix: string): string {
   return name.slice(0, start) + stem.join("") + suffix + extension;
 }
 
-/**
- * Appends `suffix` to the end of `name`, truncating the last segment to fit. Used if the extension
- * is too long to keep.
- */
+/** Used if the extension is too long to keep. */
 function appendSuffixTruncated(name: string, start: number, suffix: string): string {
   let part = [...name.slice(start)];
   while (byteLength(part.join("")) > MAX_PATH_SEGMENT_BYTES - suffix.length) {
@@ -162,8 +149,7 @@ function appendSuffixTruncated(name: string, start: number, suffix: string): str
 }
 
 function exceedsByteLength(text: string, bytes: number): boolean {
-  // A code unit needs at most three bytes in UTF-8, so most names can be checked without encoding
-  // them.
+  // A code unit needs at most three bytes in UTF-8, so most names need no encoding.
   return text.length > bytes || (text.length * 3 > bytes && byteLength(text) > bytes);
 }
 

@@ -3,7 +3,6 @@
 import { sleep } from "../../actors/clock.ts";
 import type { Clock } from "../../actors/mod.ts";
 
-/** A caller that waits for a slot. */
 interface Waiter {
   readonly priority: number;
   readonly order: number;
@@ -39,10 +38,7 @@ export class Semaphore {
     this.#wakeWaiters();
   }
 
-  /**
-   * Waits for a free slot and takes it. Dispose the result to release the slot. If `signal` is
-   * aborted first, rejects with its reason.
-   */
+  /** Dispose the result to release the slot. If `signal` aborts first, rejects with its reason. */
   async acquire(priority: number, signal?: AbortSignal): Promise<Disposable> {
     signal?.throwIfAborted();
     if (this.#taken < this.#limit) this.#taken++;
@@ -58,10 +54,7 @@ export class Semaphore {
     };
   }
 
-  /**
-   * Queues the caller by priority, and resolves when a slot has been assigned to it. Rejects if
-   * `signal` is aborted first.
-   */
+  /** Resolves when the caller has been assigned a slot. Rejects if `signal` is aborted first. */
   #wait(priority: number, signal: AbortSignal | undefined): Promise<void> {
     return new Promise((resolve, reject) => {
       const onAbort = (): void => {
@@ -121,7 +114,6 @@ export class RateMeter {
     return passed < 1 ? 0 : this.#bytes / passed * 1_000;
   }
 
-  /** Reduces the accumulated byte count exponentially for the time since the last update. */
   #decay(): void {
     const now = this.#clock.now();
     this.#bytes *= Math.exp((this.#at - now) / RATE_WINDOW_MS);
@@ -129,10 +121,7 @@ export class RateMeter {
   }
 }
 
-/**
- * Sets the burst size of a {@linkcode RateLimit}. After an idle period, this many milliseconds'
- * worth of bytes may pass without waiting.
- */
+/** After an idle period, this many milliseconds' worth of bytes may pass without waiting. */
 const BURST_MS = 250;
 
 /**
@@ -165,10 +154,7 @@ export class RateLimit {
     return this.#perMs * 1_000;
   }
 
-  /**
-   * Changes the rate. The new rate also applies to waiting callers, whose waits at the old rate
-   * could be very long.
-   */
+  /** Also applies to waiting callers, whose waits at the old rate could be very long. */
   set bytesPerSecond(rate: number) {
     this.#perMs = rate / 1_000;
     this.#credit = 0;

@@ -3,15 +3,10 @@
 
 import type { Clock } from "../../actors/mod.ts";
 
-/**
- * The number of bytes to read and hash before yielding to the event loop. This takes about 5 ms,
- * well below a heartbeat interval.
- */
+/** Reading and hashing this much takes about 5 ms, well below a heartbeat interval. */
 export const BYTES_PER_TURN: number = 4 * 2 ** 20;
 
-/**
- * The number of small steps, such as names scanned, after which a {@linkcode TimeSlicer} yields.
- */
+/** A step is a small piece of work, such as scanning one name. */
 const MAX_STEPS_PER_SLICE = 500;
 
 /**
@@ -22,10 +17,7 @@ export function nextTurn(clock: Clock): Promise<void> {
   return new Promise((resolve) => void clock.setTimeout(resolve, 0));
 }
 
-/**
- * The time after which a {@linkcode TimeSlicer} yields, which bounds how long it can delay an
- * election message.
- */
+/** Bounds how long a {@linkcode TimeSlicer} can delay an election message. */
 const TIME_SLICE_MS = 5;
 
 /**
@@ -62,10 +54,7 @@ export class TimeSlicer {
     this.#began = clock.now();
   }
 
-  /**
-   * Yields to the event loop if the time slice is used up, and otherwise returns undefined. Call
-   * this method after each step of a long loop, and await the result.
-   */
+  /** Call this method after each step of a long loop, and await the result. */
   yieldIfDue(): Promise<void> | undefined {
     return this.isDue() ? this.next() : undefined;
   }

@@ -27,10 +27,7 @@ export function validFields(
   return value as Record<string, unknown>;
 }
 
-/**
- * Returns `value` if it is an integer from `min` to `max` inclusive. Otherwise, throws
- * BadMessageError.
- */
+/** @throws BadMessageError unless `value` is an integer from `min` to `max` inclusive */
 export function validInteger(value: unknown, where: string, min: number, max: number): number {
   if (!Number.isSafeInteger(value) || (value as number) < min || (value as number) > max) {
     throw new BadMessageError(where, value, `an integer from ${min} to ${max}`);
@@ -39,20 +36,14 @@ export function validInteger(value: unknown, where: string, min: number, max: nu
   return value as number + 0;
 }
 
-/**
- * Returns `value` if it is an array of at most `max` entries. Otherwise, throws BadMessageError or
- * TooManyError.
- */
+/** @throws BadMessageError if `value` is not an array; TooManyError above `max` entries */
 export function validList(value: unknown, where: string, max: number): readonly unknown[] {
   if (!Array.isArray(value)) throw new BadMessageError(where, value, "an array");
   if (value.length > max) throw new TooManyError(`Entries in ${where}`, value.length, max);
   return value;
 }
 
-/**
- * Returns `value` if it is a file ID of 64 lowercase hexadecimal digits. Otherwise, throws
- * BadMessageError.
- */
+/** @throws BadMessageError unless `value` has 64 lowercase hexadecimal digits */
 export function validFileId(value: unknown, where = "file id"): string {
   if (typeof value !== "string" || value.length !== 2 * HASH_BYTES || !isLowerHex(value)) {
     throw new BadMessageError(where, value, "64 lowercase hexadecimal digits");
@@ -60,10 +51,7 @@ export function validFileId(value: unknown, where = "file id"): string {
   return value;
 }
 
-/**
- * Returns `value` if it is a valid peer ID: at most 128 characters that are safe as one path
- * segment. Otherwise, throws BadMessageError.
- */
+/** @throws BadMessageError unless `value` is one safe path segment of at most 128 characters */
 export function validPeerId(value: unknown, where = "peer id"): string {
   if (typeof value !== "string" || value.includes("/") || value.length > 128) {
     throw new BadMessageError(where, value, "a string of 1 to 128 characters without /");
@@ -71,10 +59,7 @@ export function validPeerId(value: unknown, where = "peer id"): string {
   return validName(value, where);
 }
 
-/**
- * Returns `value` if it is a safe relative path according to `whyUnsafe`. Otherwise, throws
- * BadMessageError.
- */
+/** @throws BadMessageError unless `value` is a safe relative path according to `whyUnsafe` */
 export function validName(value: unknown, where: string): string {
   try {
     return checkSafeName(value);

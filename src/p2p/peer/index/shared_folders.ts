@@ -34,9 +34,7 @@ interface Folder {
   offline?: Map<string, OfflineFolder>;
   /** The relative names whose missing files the next scan must treat as deleted. */
   confirmed?: string[];
-  /**
-   * Set if `path` is a single file, to its name and real path. Nothing else in `root` is shared.
-   */
+  /** The name and real path of a single shared file. Nothing else in `root` is shared. */
   readonly only?: { readonly name: string; readonly path: string };
 }
 
@@ -273,9 +271,7 @@ export class SharedFolders {
     return true;
   }
 
-  /**
-   * Returns the path as it was originally added, or `undefined` if it was not explicitly shared.
-   */
+  /** Returns the path as it was added, or `undefined` if it was not explicitly shared. */
   remove(path: string): string | undefined {
     const number = this.#numberOf(path);
     if (number === undefined) return undefined;

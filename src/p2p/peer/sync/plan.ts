@@ -42,13 +42,9 @@ export interface RemoteState {
 
 export interface LocalState {
   readonly names: Iterable<string>;
-  /**
-   * The downloaded copies, by the owner's name for the file. Names without a copy have no entry.
-   */
+  /** The downloaded copies, by the owner's file name. Names without a copy have no entry. */
   readonly copies: ReadonlyMap<string, readonly LocalCopy[]>;
-  /**
-   * The names that an unrelated local entry still occupies, so that their downloads are numbered.
-   */
+  /** The names that an unrelated local entry still occupies. Their downloads are numbered. */
   readonly occupied: ReadonlySet<string>;
   /** Returns whether this peer shares `fileId` under `name`, as its own file or as a download. */
   shares(fileId: string, name: string): boolean;
@@ -203,9 +199,7 @@ class Orphans {
     else same.push(copy);
   }
 
-  /**
-   * Replaces a download with the rename of an orphan that has the same content, if there is one.
-   */
+  /** If an orphan has the same content, replaces the download with a rename of that orphan. */
   reuseFor(action: DownloadAction): SyncAction {
     if (this.#all.size === 0) return action;
     const { version } = action;

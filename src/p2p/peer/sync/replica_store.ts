@@ -367,9 +367,7 @@ export class ReplicaStore {
     if (!isIntact) await this.#rescan(file.path);
   }
 
-  /**
-   * Records an existing entry as a download of `source`. Returns `false` if the contents differ.
-   */
+  /** Records an existing entry as a download of `source`. Returns `false` if it differs. */
   async adopt(root: string, name: string, source: Provenance): Promise<boolean> {
     const held = await this.#verify(root, name, source.fileId);
     if (held !== undefined) this.#sharedFiles.addDownload(held.file, held.manifest, source);

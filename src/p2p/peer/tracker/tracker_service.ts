@@ -130,9 +130,7 @@ export class TrackerService extends CatalogueQueries implements Disposable {
     this.#sweep();
   }
 
-  /**
-   * Purges removed peers' files in steps, so that votes and heartbeats are processed in between.
-   */
+  /** Purges removed peers' files in steps, so that votes and heartbeats are not delayed. */
   #sweep(): void {
     if (this.#sweeping || !this.#catalogue.sweep()) return;
     this.#sweeping = true;

@@ -41,9 +41,7 @@ export type Applied =
 /** The announced state of one peer during one incarnation (from a start until the next restart). */
 interface IndexedPeer {
   readonly id: string;
-  /**
-   * Contains only this peer's ID. All of the peer's records share this array, which saves memory.
-   */
+  /** Contains only this peer's ID. The peer's records share this array to save memory. */
   readonly ids: readonly string[];
   readonly incarnation: number;
   /**

@@ -107,9 +107,7 @@ export interface DownloadOptions {
   readonly askQueued?: ((holder: string, signal: AbortSignal) => Promise<unknown>) | undefined;
   /** Waits until the bandwidth limit allows the download to request another `bytes` bytes. */
   readonly throttle?: ((bytes: number, signal: AbortSignal) => Promise<void>) | undefined;
-  /**
-   * Called when no known holder has the missing chunks. If omitted, only known holders are used.
-   */
+  /** Called when no known holder has the missing chunks. Default: use only known holders. */
   readonly moreHolders?: ((signal: AbortSignal) => Promise<Iterable<string>>) | undefined;
   /** Called with the progress at most every 100 ms, and once at the end. */
   readonly onProgress?: ((progress: DownloadProgress) => void) | undefined;

@@ -262,9 +262,7 @@ export class Swarm {
     return Math.min(maxMs, Math.max(minMs, msPerChunk * factor));
   }
 
-  /**
-   * Asks whether this download's requests are in the upload queue. Returns `false` on any error.
-   */
+  /** Asks whether this download's requests are in the upload queue. An error means `false`. */
   async isQueuedAt(member: SwarmMember): Promise<boolean> {
     const { askQueued, clock } = this.#options;
     if (askQueued === undefined) return false;

@@ -47,9 +47,7 @@ export class WriteAheadLog {
   #log: OpenLog | undefined;
   /** The chain of appends, which must not overlap: any record after an incomplete one is lost. */
   #last: Promise<unknown> = Promise.resolve();
-  /**
-   * One promise for each caller that is still saving logged files. A checkpoint awaits them all.
-   */
+  /** One promise for each caller that is still saving logged files. A checkpoint awaits all. */
   readonly #holds = new Set<Promise<void>>();
 
   constructor(ports: HashingPorts) {

@@ -36,7 +36,6 @@ export interface FileVersion {
   /** The status change time in milliseconds since the Unix epoch, if the disk reports it. */
   readonly ctime?: number;
   readonly inode: string;
-  /** Whether the file has execute permission. */
   readonly executable?: boolean;
   /** The permission bits, as reported by `stat`. */
   readonly mode?: number;
@@ -57,7 +56,6 @@ export interface FileVersion {
   readonly growing?: true;
 }
 
-/** Converts the result of `stat` for the file at `path` to a {@linkcode FileVersion}. */
 export function toFileVersion(name: string, path: string, stat: FileStat): FileVersion {
   const { size, mtime, ctime, inode, executable, mode, born } = stat;
   // This code runs for every file, so build the object in one literal if possible. That needs less
@@ -87,32 +85,24 @@ export function isSameVersion(earlier: FileVersion, current: FileVersion | FileS
     (earlier.ctime ?? current.ctime) === (current.ctime ?? earlier.ctime);
 }
 
-/** The services that reading and hashing need. */
 export interface HashingPorts {
   readonly disk: Disk;
   readonly hashing: Hashing;
   readonly clock: Clock;
 }
 
-/** Options of {@linkcode buildManifest}. */
 export interface BuildManifestOptions {
   readonly signal?: AbortSignal | undefined;
   /** Called after each chunk with the bytes hashed so far and the file size. */
   readonly onProgress?: ((done: number, total: number) => void) | undefined;
-  /**
-   * Awaited whenever hashing yields to the event loop, so that the caller can let urgent work go
-   * first.
-   */
+  /** Awaited whenever hashing yields, so that the caller can let urgent work go first. */
   readonly pause?: (() => Promise<void>) | undefined;
   /** The chunk size in bytes, a power of two. Default: chosen from the file size. */
   readonly chunkSize?: number | undefined;
   readonly limits?: ManifestLimits | undefined;
 }
 
-/**
- * Compares a file's earlier metadata with its current metadata. Returns a description of the
- * change, such as "it was modified", or undefined if there is none.
- */
+/** Returns a description such as "it was modified", or undefined if there is no change. */
 export function describeChange(earlier: FileVersion, current: FileStat): string | undefined {
   if (current.kind !== "file") return `it is now a ${current.kind}`;
   const mayGrow = earlier.growing === true;
@@ -167,18 +157,13 @@ export function readFileStart(disk: Disk, path: string, into: Uint8Array): Promi
   return disk.peek?.(path, into) ?? readFileStartInSteps(disk, path, into);
 }
 
-/**
- * Reads the start of a file with separate open, read and stat calls, for disks that have no `peek`.
- */
+/** For disks that have no `peek`. */
 async function readFileStartInSteps(disk: Disk, path: string, into: Uint8Array): Promise<Peeked> {
   await using open = await disk.open(path, "read");
   return { read: into.length > 0 ? await open.read(into, 0) : 0, stat: await open.stat() };
 }
 
-/**
- * Reads a one-chunk file in a single step and returns its hash. Throws `FileChangedError` if the
- * file no longer matches `file`.
- */
+/** For a one-chunk file. @throws FileChangedError if the file no longer matches `file` */
 async function hashSmall(
   { disk, hashing }: HashingPorts,
   file: FileVersion,
@@ -193,10 +178,7 @@ async function hashSmall(
   return hashOf(hashing, bytes);
 }
 
-/**
- * Reads a file chunk by chunk and returns the concatenated chunk hashes. Throws `FileChangedError`
- * if the file changes during the read.
- */
+/** Returns the concatenated hashes. @throws FileChangedError if the file changes meanwhile */
 async function hashChunks(
   ports: HashingPorts,
   file: FileVersion,
@@ -243,7 +225,6 @@ async function checkUnchanged(file: FileVersion, open: DiskFile): Promise<void> 
   if (changed !== undefined) throw new FileChangedError(file.name, changed);
 }
 
-/** The result of verifying a file against its manifest. */
 export type FileCheckResult =
   | { readonly kind: "whole" }
   /**
@@ -251,10 +232,7 @@ export type FileCheckResult =
    * write. `chunks` lists the affected chunks, such as `3,7-9`.
    */
   | { readonly kind: "damaged"; readonly chunks: string }
-  /**
-   * The content no longer matches its hashes. The disk reports no `ctime`, so the cause may be
-   * either an edit or corruption.
-   */
+  /** The hashes differ, but the disk reports no `ctime`, so the cause may be an edit or damage. */
   | { readonly kind: "doubtful"; readonly chunks: string }
   /** The file was edited or can no longer be read. */
   | { readonly kind: "changed"; readonly why: string };

@@ -46,9 +46,7 @@ const FIELDS = [
   "executable",
 ] as const;
 
-/**
- * Validates the modification time and executable flag that another peer sent. Omits invalid values.
- */
+/** Omits the invalid values that another peer may have sent. */
 export function readAttributes(
   mtime: unknown,
   executable: unknown,
@@ -59,12 +57,10 @@ export function readAttributes(
   };
 }
 
-/** Returns the expected hash of chunk `index`. */
 export function chunkHash(manifest: Manifest, index: number): Uint8Array {
   return manifest.chunks.subarray(index * HASH_BYTES, (index + 1) * HASH_BYTES);
 }
 
-/** Returns whether the hash of `bytes` matches chunk `index` of `manifest`. */
 export function matchesChunkHash(
   hashing: Hashing,
   manifest: Manifest,
@@ -85,9 +81,7 @@ export function countZeroChunkBytes(
   manifest: Manifest,
   chunks: Iterable<number> = Array(chunkCount(manifest.size, manifest.chunkSize)).keys(),
 ): number {
-  /**
-   * The hash of an all-zero chunk, by chunk length. The last chunk may be shorter than the others.
-   */
+  /** The hash of an all-zero chunk, by length, because the last chunk may be shorter. */
   const hashes = new Map<number, Uint8Array>();
   let bytes = 0;
   for (const index of chunks) {
@@ -148,10 +142,6 @@ export function readManifest(
   };
 }
 
-/**
- * Throws `BadManifestError` unless `size` is a non-negative integer and `chunkSize` is a power of
- * two within the limits.
- */
 function checkNumbers(size: unknown, chunkSize: unknown, limits: ManifestLimits): void {
   if (!Number.isSafeInteger(size) || (size as number) < 0) {
     throw new BadManifestError(`its size is ${String(size)}`);
@@ -224,10 +214,7 @@ export function chunkLength(size: number, chunkSize: number, index: number): num
   return Math.min(chunkSize, size - index * chunkSize);
 }
 
-/**
- * Domain separation prefixes for hash inputs, so that the hashes of Merkle leaves, inner nodes and
- * file IDs cannot be confused.
- */
+/** Domain separation keeps the hashes of Merkle leaves, inner nodes and file IDs apart. */
 const [LEAF_PREFIX, NODE_PREFIX, FILE_PREFIX] = ["\0", "\x01", "troupe-file-1 sha256\0"];
 
 /**
@@ -239,10 +226,6 @@ const node = createHashInput(NODE_PREFIX, 2 * HASH_BYTES);
 const file = createHashInput(FILE_PREFIX, 16 + HASH_BYTES);
 const numbers = new DataView(file.buffer, FILE_PREFIX.length);
 
-/**
- * Returns a reusable buffer that starts with the prefix `kind`, followed by room for `bytes` bytes
- * to hash.
- */
 function createHashInput(kind: string, bytes: number): Uint8Array {
   return new TextEncoder().encode(kind.padEnd(kind.length + bytes));
 }
@@ -287,10 +270,7 @@ export function manifestOfSmall(hashing: Hashing, bytes: Uint8Array): Manifest {
   return { fileId, size, chunkSize, algorithm: "sha256", chunks };
 }
 
-/**
- * Returns the Merkle root of the concatenated 32-byte `hashes`. The root of an empty list is the
- * hash of empty input.
- */
+/** `hashes` are concatenated 32-byte hashes. The root of an empty list is the hash of no input. */
 function merkleRoot(hashing: Hashing, hashes: Uint8Array): Uint8Array {
   const level: Uint8Array[] = [];
   for (let at = 0; at < hashes.length; at += HASH_BYTES) {
@@ -304,10 +284,7 @@ function merkleRoot(hashing: Hashing, hashes: Uint8Array): Uint8Array {
   return level[0]!;
 }
 
-/**
- * Returns the parent of the Merkle nodes at `left` and `left + 1`. A node without a sibling moves
- * up unchanged.
- */
+/** Combines the nodes at `left` and `left + 1`. A node without a sibling moves up unchanged. */
 function parentHash(
   hashing: Hashing,
   level: readonly Uint8Array[],

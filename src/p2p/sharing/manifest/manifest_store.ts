@@ -32,10 +32,7 @@ const LINE_ENTRIES = 256;
 /** The number of bytes that are read from the store in one disk call. */
 const READ_BYTES = 2 ** 20;
 
-/**
- * The version of the store format that is written. Format 1 had one file per line, and no removals
- * or tombstones.
- */
+/** The format that is written. Format 1 had one file per line, and no removals or tombstones. */
 const FORMAT = 2;
 
 /** The error codes for a store that is missing, or that is too large and is discarded. */
@@ -74,15 +71,9 @@ export class ManifestStore {
   #entries = 0;
   /** The number of entries above which the store is compacted. */
   #maxEntries = SLACK_ENTRIES;
-  /**
-   * The length of the store file in bytes, up to the end of its last complete line. 0 if the file
-   * must be rewritten.
-   */
+  /** The bytes up to the end of the last complete line, or 0 if the file must be rewritten. */
   #length = 0;
-  /**
-   * The store file's inode. A change means that the file was replaced, such as by mounting another
-   * disk.
-   */
+  /** A change means that the store file was replaced, such as by mounting another disk. */
   #inode: string | undefined;
 
   /**
@@ -195,10 +186,7 @@ export class ManifestStore {
     return `troupe-manifests ${format} ${JSON.stringify(this.#owner)}`;
   }
 
-  /**
-   * Decodes the entries in one line of the store. Returns an empty array if the line's checksum is
-   * wrong.
-   */
+  /** Returns an empty array if the line's checksum is wrong. */
   #parse(line: string, format: number): StoreEntry[] {
     const payload = decodeChecksummedLine(this.#hashing, line);
     if (payload === undefined) return [];
@@ -223,10 +211,7 @@ export class ManifestStore {
     return bytes.subarray(0, length);
   }
 
-  /**
-   * Returns whether the store file is in the current format and has not been removed, replaced or
-   * truncated since it was last used.
-   */
+  /** Returns `false` if the file has an old format, or was removed, replaced or truncated. */
   async #isAppendable(): Promise<boolean> {
     const stat = this.#length === 0 ? undefined : await this.#disk.stat(this.#path);
     return stat !== undefined && stat.inode === this.#inode && stat.size >= this.#length;
@@ -244,10 +229,7 @@ export class ManifestStore {
     this.#entries += notes.length;
   }
 
-  /**
-   * Writes the given entries to `file` as checksummed lines, starting at `position`. Returns the
-   * position after the last line.
-   */
+  /** Returns the position after the last line. */
   async #write(file: DiskFile, entries: readonly StoreEntry[], position: number): Promise<number> {
     const slicer = new TimeSlicer(this.#clock);
     for (let i = 0; i < entries.length; i += LINE_ENTRIES) {

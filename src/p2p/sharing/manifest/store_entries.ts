@@ -23,19 +23,13 @@ export interface KnownPath {
   readonly manifest: Manifest;
   /** The chunks that are damaged on disk, such as `3,7-9`. */
   readonly damaged?: string | undefined;
-  /**
-   * The sequence number of this file version in its shared folder (`Origin.n`). Early releases did
-   * not store it.
-   */
+  /** The version's sequence number (`Origin.n`). Early releases did not store it. */
   readonly n?: number | undefined;
   /** The version that was downloaded to this path, if any. */
   readonly source?: Provenance | undefined;
 }
 
-/**
- * An entry of the index on disk: the record of a file, a tombstone, or a plain path string, which
- * removes the earlier record for that path.
- */
+/** An entry of the index on disk. A plain path removes the earlier record for that path. */
 export type StoreEntry = KnownPath | Tombstone | string;
 
 /** Optional fields that few entries have. They share one trailing column to keep rows short. */
@@ -58,14 +52,11 @@ type KnownColumns = readonly [
   rare?: RareFields | null | undefined,
 ];
 
-/**
- * A store entry as JSON: a removed path, the row of a tombstone, or the columns of a known path.
- */
+/** A store entry as JSON: a removed path, the row of a tombstone, or a known path's columns. */
 export type EncodedStoreEntry = string | readonly [Row] | KnownColumns;
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** Converts a store entry to its JSON form. */
 export function encodeStoreEntry(storeEntry: StoreEntry): EncodedStoreEntry {
   if (typeof storeEntry === "string") return storeEntry;
   if ("deletedAt" in storeEntry) return [tombstoneToRow(storeEntry)];
@@ -96,9 +87,7 @@ export function encodeStoreEntry(storeEntry: StoreEntry): EncodedStoreEntry {
   ];
 }
 
-/**
- * Converts the JSON form back to a store entry. The caller must have verified the line's checksum.
- */
+/** The caller must have verified the line's checksum. */
 export function decodeStoreEntry(stored: EncodedStoreEntry): StoreEntry {
   if (typeof stored === "string") return stored;
   if (stored.length === 1) return tombstoneFromRow(stored[0]);
@@ -141,7 +130,7 @@ interface Format1Line extends FileVersion, Pick<KnownPath, "damaged" | "n"> {
   readonly chunks: string;
 }
 
-/** Parses a line of the old store format 1. The caller must have verified the line's checksum. */
+/** The caller must have verified the line's checksum. */
 export function decodeFormat1(payload: string): KnownPath {
   const { chunkSize, fileId, chunks, damaged, n, came: provenance, ...file } = JSON.parse(
     payload,

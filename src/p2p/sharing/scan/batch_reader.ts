@@ -5,10 +5,7 @@ import { ignoreDiskError } from "../../../actors/disk.ts";
 import { type FileVersion, isSameVersion, toFileVersion } from "../manifest/build_manifest.ts";
 import type { TimeSlicer } from "../time_slicer.ts";
 
-/**
- * The size of the largest file that is read and hashed during the scan. Larger files are queued and
- * hashed later, smallest first.
- */
+/** Larger files are not hashed during the scan, but queued and hashed later, smallest first. */
 const MAX_READ_BYTES = 32 * 2 ** 10;
 
 /** The maximum number of files that a scan reads with one disk call. */
@@ -73,10 +70,7 @@ export class BatchReader {
     return failed;
   }
 
-  /**
-   * Reads the metadata of files that were hashed before, and appends the unchanged files to `found`.
-   * Returns the names of the other files.
-   */
+  /** Appends the files whose metadata is unchanged to `found`, and returns the others' names. */
   async checkKnown(batch: readonly KnownFile[], found: FileVersion[]): Promise<string[]> {
     const changed: string[] = [];
     for (let next = 0; next < batch.length;) {

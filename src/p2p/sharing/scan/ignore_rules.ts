@@ -54,9 +54,7 @@ const MAX_RULES_FILE_BYTES = 2 ** 20;
  */
 export class UnreadableRulesError extends Error {}
 
-/**
- * Returns whether the relative path `name` is excluded. The path of a folder must end in a slash.
- */
+/** `name` is a relative path, which must end in a slash for a folder. */
 export type IsIgnored = (name: string) => boolean;
 
 /**
@@ -86,10 +84,7 @@ interface Rules {
    * temporarily apply in addition to the new patterns, because the file may be only partly saved.
    */
   readonly held: readonly string[] | undefined;
-  /**
-   * A cache of the compiled patterns. The key is `true` for case-insensitive matching. Filled on
-   * first use.
-   */
+  /** Filled on first use. The key is `true` for case-insensitive matching. */
   readonly compiled: Map<boolean, IsIgnored>;
 }
 
@@ -99,10 +94,7 @@ interface Rules {
  * rules ignore case if the disk does.
  */
 export class IgnoreRules {
-  /**
-   * The paths of `.troupeignore` files that changed recently, each with the milliseconds until it
-   * must be read again.
-   */
+  /** The milliseconds until each recently changed `.troupeignore` must be read again, by path. */
   readonly unsettled: Map<string, number> = new Map();
   readonly #history: RuleHistory | undefined;
   readonly #disk: Disk;
@@ -146,10 +138,7 @@ export class IgnoreRules {
     return compileRules(rules, await this.#ignoresCase(root, folder));
   }
 
-  /**
-   * Returns whether file names in `folder` are case-insensitive. If the folder is unreadable, uses
-   * the result for its parent.
-   */
+  /** If the folder is unreadable, uses the result for its parent. */
   async #ignoresCase(root: string, folder: string): Promise<boolean> {
     if (this.#disk.ignoresCase === undefined) return false;
     const path = folder === "" ? root : joinName(root, folder);
@@ -160,10 +149,7 @@ export class IgnoreRules {
     return ignoresCase;
   }
 
-  /**
-   * Returns the cached rules for `folder`, or builds them from its parent's rules and its own
-   * `.troupeignore` file.
-   */
+  /** Builds and caches the rules from the parent's rules and the folder's `.troupeignore` file. */
   async #loadRules(root: string, folder: string, mayHaveFile: boolean): Promise<Rules> {
     const path = folder === "" ? root : joinName(root, folder);
     const known = this.#known.get(path);
@@ -186,10 +172,7 @@ export class IgnoreRules {
   }
 }
 
-/**
- * Compiles ignore rules. A name is ignored if the current `patterns` exclude it, or if the previous
- * patterns in `held` do.
- */
+/** A name is ignored if the current `patterns` or the previous ones in `held` exclude it. */
 function compileRules({ patterns, held, compiled }: Rules, ignoresCase: boolean): IsIgnored {
   let isIgnored = compiled.get(ignoresCase);
   if (isIgnored !== undefined) return isIgnored;
@@ -205,7 +188,6 @@ function parentOf(folder: string): string {
   return folder.slice(0, Math.max(0, folder.lastIndexOf("/")));
 }
 
-/** Compiles the default ignore patterns followed by `patterns` into one predicate. */
 function withDefaults(patterns: readonly string[], ignoresCase: boolean): IsIgnored {
   const all = compileIgnorePatterns([...IGNORED_BY_DEFAULT, ...patterns], ignoresCase);
   const own = patterns.length === 0 ? undefined : compileIgnorePatterns(patterns, ignoresCase);
@@ -225,9 +207,7 @@ function rebasePattern(folder: string, line: string): string {
   return `${not}/${top}/${isAnchored ? pattern.replace(/^\//, "") : `**/${pattern}`}`;
 }
 
-/**
- * Reads the patterns in the rules file at `path`. Returns an empty list if the file does not exist.
- */
+/** Returns an empty list if the rules file does not exist. */
 async function readPatterns(disk: Disk, path: string): Promise<string[]> {
   let bytes: Uint8Array;
   try {

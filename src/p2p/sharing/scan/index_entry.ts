@@ -52,26 +52,18 @@ export interface HashedContent {
    * known without hashing, and NaN if the file must be hashed again.
    */
   readonly readAt: number;
-  /**
-   * The chunks that no longer match their hashes although the file was not edited, such as `3,7-9`.
-   */
+  /** The chunks that no longer match their hashes without an edit, such as `3,7-9`. */
   readonly damaged?: string | undefined;
 }
 
 /** The state of a file at the time when the peer began to wait for it to stop changing. */
 interface QuietWait {
-  /**
-   * When the wait began, in milliseconds since the Unix epoch. `size` is the file size at that
-   * time.
-   */
+  /** When the wait began, in milliseconds since the Unix epoch. */
   readonly since: number;
   readonly size: number;
 }
 
-/**
- * The state of one path in a peer's index. In the state `looking`, the file is waiting to be
- * hashed.
- */
+/** The state of one path in the index. In the state `looking`, the file is waiting to be hashed. */
 export interface IndexEntry {
   readonly state: "known" | "looking" | "gone" | "refused";
   /** The path's metadata from the latest scan. */
@@ -82,9 +74,7 @@ export interface IndexEntry {
   readonly source: Provenance | undefined;
   /** Why the file cannot be shared, if the state is `refused`. */
   readonly why: string | undefined;
-  /**
-   * The quiet period: how long the file must stay unmodified before it is hashed, in milliseconds.
-   */
+  /** How long the file must stay unmodified before it is hashed, in milliseconds. */
   readonly quiet: number;
   readonly waiting: QuietWait | undefined;
   /** Whether the file was hashed only after a wait for its writes to stop. */
@@ -95,15 +85,9 @@ export interface IndexEntry {
 interface SeenFile {
   readonly kind: "seen";
   readonly file: FileVersion;
-  /**
-   * The hashes last recorded for this file's inode, possibly under another name. If
-   * the file was only renamed, they are reused and the file is not hashed again.
-   */
+  /** The inode's last hashes, possibly under another name, which a renamed file can reuse. */
   readonly sameInode?: HashedContent | undefined;
-  /**
-   * Whether to delay hashing if the file was modified very recently, because a program may still be
-   * writing to it.
-   */
+  /** Whether to delay hashing a very recently modified file, which may still be being written. */
   readonly postponeRecent: boolean;
   /** Whether a process has the file open for writing. */
   readonly open: boolean;
@@ -129,10 +113,7 @@ export type EntryEvent =
   | { readonly kind: "missing" }
   | { readonly kind: "refused"; readonly file: FileVersion; readonly why: string }
   | { readonly kind: "damaged"; readonly chunks: string }
-  /**
-   * The content no longer matches its hashes, so the file must be hashed again whatever its
-   * timestamps say.
-   */
+  /** The hashes no longer match, so the file must be hashed again despite its timestamps. */
   | { readonly kind: "doubted" };
 
 /**
@@ -159,9 +140,6 @@ export function knownEntry(content: HashedContent, provenance: Provenance | unde
   return idleEntry("known", content.file, content, provenance);
 }
 
-/**
- * Creates an index entry in the given `state`, with no pending wait for the file to stop changing.
- */
 function idleEntry(
   state: IndexEntry["state"],
   file: FileVersion,
@@ -232,10 +210,7 @@ export function stepEntry(
   }
 }
 
-/**
- * Returns the next state of a path after a scan has found a file there. An unchanged or renamed
- * file keeps its hashes. Any other file is hashed once it stops changing.
- */
+/** An unchanged or renamed file keeps its hashes. Any other is hashed once it stops changing. */
 function onSeen(entry: IndexEntry, seen: SeenFile, now: number, next: () => number): EntryStep {
   const { file, sameInode } = seen;
   const { content } = entry;
@@ -260,10 +235,7 @@ function onSeen(entry: IndexEntry, seen: SeenFile, now: number, next: () => numb
   return hashWhenQuiet({ ...entry, state, file, why: undefined, quiet }, seen, now);
 }
 
-/**
- * Decides whether to hash a file now or to wait until it stops changing. A log that never stops
- * changing is hashed at its current length.
- */
+/** A log that never stops changing is hashed at its current length. */
 function hashWhenQuiet(
   entry: IndexEntry,
   { file, postponeRecent, open }: SeenFile,
@@ -296,10 +268,7 @@ function hashWhenQuiet(
   };
 }
 
-/**
- * Returns the entry for a file that is hashed and ready to share (state `known`). Assigns a new
- * sequence number if the content, modification time or permissions have changed.
- */
+/** Assigns a new sequence number if the content, modification time or permissions changed. */
 function markKnown(
   entry: IndexEntry,
   file: FileVersion,
@@ -336,19 +305,13 @@ function nextQuietPeriod(last: IndexEntry, { inode, size, mtime }: FileVersion):
   return grew && mtime - file.mtime < 4 * quiet ? Math.min(2 * quiet, MAX_QUIET_MS) : MIN_QUIET_MS;
 }
 
-/**
- * Returns whether a file was modified or replaced between two snapshots of its metadata, judging by
- * size, modification time and inode.
- */
+/** A file that was replaced also counts as modified. */
 export function wasModified(earlier: FileVersion, current: FileVersion): boolean {
   return earlier.size !== current.size || earlier.mtime !== current.mtime ||
     earlier.inode !== current.inode;
 }
 
-/**
- * Returns whether the earlier snapshot is of a file that is being appended to, and the current
- * snapshot has the same inode and at least the same size.
- */
+/** Returns whether a file that was being appended to has the same inode and has not shrunk. */
 export function hasGrown(earlier: FileVersion, current: FileVersion): boolean {
   return earlier.growing === true && earlier.inode === current.inode &&
     earlier.size <= current.size;

@@ -63,10 +63,7 @@ export class NameCaseChecker {
   }
 }
 
-/**
- * Returns the form in which a case-insensitive disk compares names. macOS also ignores Unicode
- * normalization.
- */
+/** The form in which a case-insensitive disk compares names. macOS also ignores normalization. */
 function fold(name: string): string {
   return name.normalize("NFC").toLowerCase();
 }

@@ -5,30 +5,18 @@ import { ignoreDiskError } from "../../../actors/disk.ts";
 import type { Clock, Disk } from "../../../actors/mod.ts";
 import { MAX_QUIET_MS, MIN_QUIET_MS } from "./index_entry.ts";
 
-/**
- * A margin that is added to the delay before a rules file is read again. Otherwise, a timer that
- * fires slightly early would cause a second wait.
- */
+/** Without this margin, a timer that fires slightly early would cause a second wait. */
 const TIMER_MARGIN_MS = 20;
 
-/**
- * The state of one `.troupeignore` file: its last stable patterns, and any newer change that may
- * not be completely saved yet.
- */
+/** The state of one `.troupeignore` file. */
 interface RulesState {
   /** The patterns from the last time that the file counted as completely saved. */
   readonly accepted: readonly string[];
-  /**
-   * A change to the file that may not be completely saved yet: a fingerprint of the changed file,
-   * and the time when it was first seen.
-   */
+  /** A change that may not be completely saved yet, with the time when it was first seen. */
   pending?: { readonly fingerprint: string; readonly since: number };
 }
 
-/**
- * The previous patterns of a changed rules file, which temporarily apply in addition to the new
- * patterns.
- */
+/** The previous patterns of a changed rules file, which temporarily apply with the new ones. */
 interface HeldRules {
   readonly patterns: readonly string[];
   /** The delay before the `.troupeignore` file must be read again, in milliseconds. */
@@ -41,10 +29,7 @@ interface HeldRules {
  * also apply until the file has stayed unchanged for {@linkcode MIN_QUIET_MS}.
  */
 export class RuleHistory {
-  /**
-   * Whether the first scan has finished. From then on, this history knows every `.troupeignore`
-   * file that has patterns.
-   */
+  /** Set after the first scan, when this history knows every rules file that has patterns. */
   isPrimed = false;
   readonly #disk: Disk;
   readonly #clock: Clock;
@@ -86,10 +71,7 @@ export class RuleHistory {
     return undefined;
   }
 
-  /**
-   * Returns how many more milliseconds the previous patterns of a changed rules file must stay in
-   * force. A result of 0 or less means that the change can be accepted.
-   */
+  /** Returns how long the previous patterns still apply, in ms. 0 or less accepts the change. */
   async #remainingWait(
     path: string,
     state: RulesState,
@@ -110,10 +92,7 @@ export class RuleHistory {
   }
 }
 
-/**
- * Returns whether the pattern list `after` only appends exclusions to `before`. A pattern that
- * starts with `!` is not an exclusion.
- */
+/** A pattern that starts with `!` is not an exclusion. */
 function onlyAddsExclusions(before: readonly string[], after: readonly string[]): boolean {
   return before.every((pattern, i) => pattern === after[i]) &&
     after.slice(before.length).every((pattern) => !pattern.startsWith("!"));

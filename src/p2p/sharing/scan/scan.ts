@@ -34,19 +34,12 @@ export interface RefusedEntry {
 
 /** A scanned entry other than a shareable file: a folder, a symlink or a rejected entry. */
 export interface NonFileEntry {
-  /**
-   * The entry's metadata. For a rejected entry, the name may be unsafe and the other fields may be
-   * placeholders.
-   */
+  /** For a rejected entry, the name may be unsafe and the other fields may be placeholders. */
   readonly file: FileVersion;
-  /**
-   * Why the entry is rejected. Undefined for a folder, and for a symlink that stays inside the
-   * share.
-   */
+  /** Why the entry is rejected. Undefined for a folder or a symlink that stays inside the share. */
   readonly why?: string;
 }
 
-/** The result of a folder scan: the files that can be shared, and the entries that cannot. */
 export interface ScanResult {
   /** The absolute path of the scanned folder, without symlinks. */
   readonly root: string;
@@ -55,20 +48,14 @@ export interface ScanResult {
    * Without that callback, they are ordered by folder, and then by name in code-unit order.
    */
   readonly files: readonly FileVersion[];
-  /**
-   * The number of small files that were handed to the `takeContents` callback and indexed by it
-   * during the scan. They are not in `files`.
-   */
+  /** The number of small files that `takeContents` has indexed. They are not in `files`. */
   readonly taken: number;
   readonly refused: readonly RefusedEntry[];
   /** The folders, symlinks and rejected entries. */
   readonly others: readonly NonFileEntry[];
   /** Whether files were omitted because the scan reached `maxFiles`. */
   readonly truncated: boolean;
-  /**
-   * The absolute paths of previously indexed files that this scan left out because it reached
-   * `maxFiles`.
-   */
+  /** The absolute paths of previously indexed files that were left out because of `maxFiles`. */
   readonly omitted: readonly string[];
   /**
    * The entry that {@linkcode scanBelow} was asked to scan, if a read error left it unknown whether
@@ -76,19 +63,13 @@ export interface ScanResult {
    * in `others` or `refused`.
    */
   readonly unreadable?: NonFileEntry;
-  /**
-   * The absolute paths of the `.troupe` folders that the scan found. They hold partial downloads.
-   */
+  /** The absolute paths of the `.troupe` folders, which hold partial downloads. */
   readonly privateFolders: readonly string[];
 }
 
-/** Options of {@linkcode scanFolder}. */
 export interface ScanOptions {
   readonly signal?: AbortSignal | undefined;
-  /**
-   * The maximum number of files to include. Further files are reported as one rejected entry.
-   * Default: 100,000.
-   */
+  /** Further files are reported as one rejected entry. Default: 100,000. */
   readonly maxFiles?: number | undefined;
   /** The rules for entries to skip without reporting them. Default: no entry is ignored. */
   readonly rules?: IgnoreRules | undefined;
@@ -96,10 +77,7 @@ export interface ScanOptions {
   readonly excludes?: ((path: string) => boolean) | undefined;
   /** Like `excludes`, but called with the subfolder's metadata just before it is listed. */
   readonly skips?: ((folder: FileVersion) => Promise<boolean>) | undefined;
-  /**
-   * Returns the version that an earlier scan found at `path`, so that an unchanged file is not
-   * opened again.
-   */
+  /** Returns the version from an earlier scan, so that an unchanged file is not opened again. */
   readonly known?: ((path: string) => FileVersion | undefined) | undefined;
   /**
    * A cache of folder listings for checking the letter case of names. Pass one instance to several
@@ -208,7 +186,6 @@ async function findEntryKind(
   return kind;
 }
 
-/** Returns the initial state for a scan of the folder `root`. */
 function newWalk(
   { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
   root: string,
@@ -227,10 +204,7 @@ function countFiles({ files, reader }: ScanState): number {
   return files.length + (reader?.taken ?? 0);
 }
 
-/**
- * Converts the state of a finished scan to its result. Files beyond the limit are reported as one
- * rejected entry.
- */
+/** Files beyond the limit are reported as one rejected entry. */
 function resultOf(
   { root, files, reader, others, privateFolders, omitted, excess, maxFiles }: ScanState,
 ): ScanResult {
@@ -253,10 +227,7 @@ export async function checkFolder(disk: Disk, folder: string): Promise<string> {
   return (await openRoot(disk, folder)).root;
 }
 
-/**
- * Resolves the real path of a shared folder and lists its entries. Throws `MissingFolderError` if
- * that fails.
- */
+/** @throws MissingFolderError if the folder cannot be resolved or listed */
 async function openRoot(
   disk: Disk,
   folder: string,
@@ -380,10 +351,7 @@ export function splitPath(path: string): { readonly folder: string; readonly nam
   return { folder: path.slice(0, isRoot ? end + 1 : end), name: path.slice(end + 1) };
 }
 
-/**
- * Adds one directory entry to the scan, recursing into a folder. Returns why the entry is rejected,
- * or undefined.
- */
+/** Recurses into a folder. Returns why the entry is rejected, or undefined. */
 async function scanEntry(
   walk: ScanState,
   name: string,
@@ -434,14 +402,10 @@ export async function describeNonFile(
   return why === undefined ? { file: { ...file, kind: "link", target } } : { file, why };
 }
 
-/**
- * Scans a subfolder recursively and then records the folder itself. Returns why the folder is
- * rejected, or undefined.
- */
+/** Records the folder after its contents. Returns why the folder is rejected, or undefined. */
 async function scanSubfolder(walk: ScanState, folder: NonFileEntry): Promise<string | undefined> {
   const { name, path } = folder.file;
-  // Check the path again, because the folder may have been replaced by a symlink since it was
-  // listed.
+  // The folder may have been replaced by a symlink since it was listed.
   if (await walk.disk.realPath(path) !== path) return "it points outside the shared folder";
   if (await walk.skips?.(folder.file)) return undefined;
   await visitEntries(walk, name, await walk.disk.list(path), true);
@@ -449,10 +413,7 @@ async function scanSubfolder(walk: ScanState, folder: NonFileEntry): Promise<str
   return undefined;
 }
 
-/**
- * Adds a regular file's metadata to the scan, or only counts the file if the limit is reached.
- * Returns why the file is rejected, or undefined.
- */
+/** Only counts a file beyond the limit. Returns why the file is rejected, or undefined. */
 async function addFile(walk: ScanState, name: string): Promise<string | undefined> {
   const path = joinName(walk.root, name);
   const known = walk.known(path);
