@@ -19,14 +19,10 @@ export interface EmbeddedRun {
   readonly leftOut: number;
   /** The scenario and seed that reproduce the run in simulation. */
   readonly spec: RunSpec;
-  /**
-   * Whether simulating the run's scenario and seed repeats the run exactly. False for a run on real
-   * threads.
-   */
+  /** Whether simulating `spec` repeats the run exactly. False for a run on real threads. */
   readonly repeats: boolean;
 }
 
-/** A saved run together with its trace. */
 export interface RunWithLines extends EmbeddedRun {
   readonly lines: readonly TraceLine[];
 }

@@ -32,7 +32,6 @@ export const FAULT_OFFERS = Object.fromEntries(
   ) => [verb, FAULT_ROWS[verb].buttons.map((button) => createOffer(verb, button))]),
 ) as Record<FaultVerb, FaultOffer[]>;
 
-/** Builds a fault button of the web UI from its definition in `FAULT_ROWS`. */
 function createOffer(
   verb: FaultVerb,
   { who: defaultTarget, with: details, ...shown }: FaultButton,

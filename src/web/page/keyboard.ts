@@ -9,9 +9,7 @@ export interface KeyPress {
   readonly shiftKey: boolean;
 }
 
-/**
- * Returns the key of `PageState.keys` for `press`, or undefined if the browser should handle it.
- */
+/** Returns the key of `PageState.keys`, or undefined if the browser should handle the press. */
 export function resolveShortcut(press: KeyPress): string | undefined {
   const { key, altKey, ctrlKey, metaKey, shiftKey } = press;
   // Many layouts type brackets with Option or AltGr, which Windows reports as Ctrl+Alt. Alt with a

@@ -33,10 +33,6 @@ export function describeRun({ name, teaches, notes, cluster, faults, until }: Sc
   };
 }
 
-/**
- * Derives the election timers and voting rules that the web UI needs from a scenario's cluster
- * settings.
- */
 function resolveElectionRules(plan: ClusterPlan): ElectionRules {
   const { profile = "default", timers = {}, protocol, mutant, quorum, successor = true } = plan;
   const { heartbeat, timeoutMin, timeoutMax, lease } =

@@ -17,10 +17,7 @@ const ROOT = new URL("../../../", import.meta.url);
 const ASSETS_URL = FROM_SOURCES
   ? new URL("dist/lib/page/", ROOT)
   : moduleUrl("../../../lib/page/", import.meta.url);
-/**
- * The file that the bundler creates last. Its modification time is used as the build time of the
- * whole bundle.
- */
+/** The bundler creates this file last, so its modification time is the bundle's build time. */
 const LAST_WRITTEN_ASSET = "stories.json";
 /** The time limit for bundling the assets, including the download of the bundler. */
 const BUILD_TIMEOUT_MS = 180_000;

@@ -17,16 +17,12 @@ export interface Source {
    * the fault immediately. Rejects with a user-facing message if the fault cannot be injected.
    */
   inject(fault: ManualFault, at: number): Promise<void>;
-  /**
-   * Converts a run time in milliseconds to the wall-clock time that logs show. Simulations omit
-   * this method.
-   */
+  /** Converts a run time in milliseconds to the wall-clock time of logs. Simulations omit this. */
   dateOf?(t: number): Date;
   /** The controls for changing the scenario. Only a simulation has them. */
   readonly scenarios?: ScenarioControls;
 }
 
-/** The operations that a source supports. */
 export interface SourceCapabilities {
   /** Whether the source can go back in time: inject a fault in the past and rerun from there. */
   readonly back: boolean;
@@ -34,17 +30,12 @@ export interface SourceCapabilities {
   refusal(verb: FaultVerb): string | undefined;
 }
 
-/**
- * A fault that the user injects from the web UI. It has the fields of a scheduled fault, without an
- * ID or a trigger.
- */
+/** A fault that the user injects from the web UI. */
 export type ManualFault = Pick<PlannedFault, "verb" | "who" | "for" | "with">;
 
 /** Receives the trace of a run from a `Source`. */
 export interface RunListener {
-  /**
-   * Starts a new run and discards the previous run. The initial peer roles follow as trace lines.
-   */
+  /** Discards the previous run. The initial peer roles follow as trace lines. */
   begin(run: RunInfo): void;
   /**
    * Receives trace lines in the format of events.ndjson (docs/events.md). The lines are in time
@@ -70,9 +61,7 @@ export interface RunInfo {
   readonly notes?: readonly PlannedNote[];
   /** The run time, in milliseconds, at which the scenario ends. Undefined for a running cluster. */
   readonly until?: number;
-  /**
-   * The run time, in milliseconds, at which the user first altered the run by injecting a fault.
-   */
+  /** The run time, in milliseconds, of the first fault that the user injected. */
   readonly touched?: number;
   /** The election settings. Undefined if they are unknown, as for a running cluster. */
   readonly rules?: ElectionRules;
@@ -93,9 +82,7 @@ export interface ElectionRules {
   readonly heartbeat: number;
   /** The longest time that a follower waits for a heartbeat before it starts an election. */
   readonly electionTimeoutMs: number;
-  /**
-   * How long a tracker may serve after an acknowledged heartbeat. Undefined if leases never expire.
-   */
+  /** How long a tracker may serve after an acknowledged heartbeat. Undefined means forever. */
   readonly lease?: number;
   /** The initial number of voters. */
   readonly voters: number;
@@ -113,7 +100,6 @@ export interface ElectionRules {
   readonly isSafe?: boolean;
 }
 
-/** The metadata and the trace lines of a complete or partial run. */
 export interface Trace {
   readonly run: RunInfo;
   readonly lines: readonly TraceLine[];
@@ -122,7 +108,6 @@ export interface Trace {
 /** The ID prefix of faults that the user injected in the web UI. A number follows the prefix. */
 export const MANUAL_FAULT_PREFIX = "hand-";
 
-/** The outcome of a run. */
 export interface RunOutcome {
   readonly verdict: Verdict;
   readonly checks: readonly CheckResult[];
@@ -133,10 +118,7 @@ export interface RunSpec {
   /** The YAML source of the scenario. */
   readonly text: string;
   readonly seed: string;
-  /**
-   * Whether to run the scenario with one election rule disabled, as its `without` section
-   * specifies.
-   */
+  /** Whether to disable one election rule, as the scenario's `without` section specifies. */
   readonly without?: boolean;
 }
 
@@ -168,10 +150,7 @@ export interface ScenarioControls {
   simulateInBackground(spec: RunSpec, ms: number, leftOut?: string): Promise<Trace>;
   /** Runs `spec` to its end, without playing it, and returns the outcome. */
   evaluate(spec: RunSpec): Promise<SeedResult>;
-  /**
-   * Runs the current scenario with each of `seeds`, and passes each result to the callback as soon
-   * as it is ready. Stops when `signal` is aborted.
-   */
+  /** Runs the current scenario with each seed, and reports each result at once, until aborted. */
   runSeeds(
     seeds: readonly string[],
     onResult: (result: SeedResult) => void,
@@ -179,7 +158,6 @@ export interface ScenarioControls {
   ): Promise<void>;
 }
 
-/** The outcome of a scenario with one seed. */
 export interface SeedResult {
   readonly seed: string;
   readonly verdict: Verdict;
@@ -187,6 +165,5 @@ export interface SeedResult {
   readonly failovers: readonly number[];
   /** The message of each check that did not pass. */
   readonly broken: readonly string[];
-  /** The names of the checks that failed. */
   readonly failedChecks: readonly string[];
 }

@@ -5,7 +5,6 @@ import { readPageAssets } from "./page_parts.ts";
 
 /** The data that is embedded in the live page. The page fetches all other data from its server. */
 export interface LiveStart {
-  /** The name of the cluster. */
   readonly name: string;
 }
 

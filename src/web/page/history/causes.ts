@@ -3,7 +3,6 @@
 import type { TraceLine } from "../../../lab/run/mod.ts";
 import type { RunHistory } from "./history.ts";
 
-/** One entry in the causal chain of an event, with its description. */
 interface Cause {
   readonly seq: number;
   readonly t: number;
@@ -34,9 +33,7 @@ function findDirectCause(history: RunHistory, line: TraceLine): TraceLine | unde
   return kind.startsWith("election.") ? findDisruptionBefore(history, line) : undefined;
 }
 
-/**
- * Matches the event kinds that can silence a peer: crashes and faults, but not restarts or undos.
- */
+/** The event kinds that can silence a peer: crashes and faults, but not restarts or undos. */
 const DISRUPTION_KINDS: RegExp = /^(peer\.down|lab\.fault|fault\.(?!undone|restart))/;
 
 /**
@@ -59,7 +56,6 @@ const MESSAGE_NAMES: Readonly<Record<string, string>> = {
   announce: "an announcement",
 };
 
-/** Returns a message type as an English noun phrase, such as `a vote request`. */
 function nameMessage(kind: string): string {
   return MESSAGE_NAMES[kind] ?? `a ${kind.replaceAll("_", " ")}`;
 }
@@ -76,7 +72,6 @@ export function describeCauses(history: RunHistory, seq: number): readonly Cause
 
 /** The event on which a report initially focuses, and the time range to show around that event. */
 interface KeyEvent {
-  /** The sequence number of the event. */
   readonly seq: number;
   readonly t: number;
   /** How many milliseconds to show around the event, on each side. */

@@ -4,9 +4,7 @@ import { verbsWhere } from "../../../p2p/cluster/faults/fault_table.ts";
 import { pairsBetween, partitionedPairs } from "../../../actors/runtime/core/faults/links.ts";
 import type { TraceLine } from "../../../lab/run/mod.ts";
 
-/**
- * A fault and its active period in milliseconds. For an instantaneous fault, `to` equals `from`.
- */
+/** A fault's active period in milliseconds. For an instantaneous fault, `to` equals `from`. */
 export interface FaultPeriod {
   readonly id: string;
   readonly verb: string;
@@ -16,7 +14,7 @@ export interface FaultPeriod {
   readonly peers: readonly number[];
 }
 
-/** The directed links (`ways`, as pairs of peer indexes) that a fault blocks during a period. */
+/** The directed links, as pairs of peer indexes, that a fault blocks during a period. */
 interface BlockedLinks {
   readonly id: string;
   readonly from: number;
@@ -44,7 +42,6 @@ export class FaultIndex {
     this.#peerIndexes = peerIndexes;
   }
 
-  /** Returns the faults that are active at time `t`. */
   at(t: number): FaultPeriod[] {
     return this.all.filter(({ from, to }) => from <= t && t < to);
   }
@@ -80,10 +77,7 @@ export class FaultIndex {
     if (!this.#isLab) this.#recordStart(verb, t, data);
   }
 
-  /**
-   * Records a fault that begins at `t`. A lasting fault stays open until it is undone, and any
-   * other fault has zero duration.
-   */
+  /** A lasting fault stays open until it is undone. Any other fault has zero duration. */
   #recordStart(verb: string, t: number, data: Readonly<Record<string, unknown>>): void {
     const isHeld = (data["with"] as { hold?: unknown } | undefined)?.hold === true;
     const isOngoing = LASTING_VERBS.has(verb) || data["for"] !== undefined || isHeld;
@@ -96,7 +90,6 @@ export class FaultIndex {
     });
   }
 
-  /** Records that the fault `id` ended at `t`. */
   #recordEnd(t: number, id: string): void {
     const ended = this.all.findLast((fault) => fault.id === id);
     if (ended !== undefined) ended.to = t;

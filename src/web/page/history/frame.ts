@@ -7,7 +7,6 @@ import type { RunHistory } from "./history.ts";
 import type { Message } from "./messages.ts";
 import type { Pace, Span } from "./pace.ts";
 
-/** The metadata of a run and its indexed trace. */
 export interface IndexedRun {
   readonly run: RunInfo;
   readonly history: RunHistory;
@@ -47,10 +46,7 @@ export interface PeerFrame {
    * not worth showing.
    */
   readonly ring: number | undefined;
-  /**
-   * The time at which the follower's election timeout was last reset, which refills the timeout arc
-   * around the peer.
-   */
+  /** When the follower's election timeout was last reset, which refills its arc. */
   readonly filled: number | undefined;
   /**
    * The indexes of the peers that voted for this peer. Each fills one seat (vote slot) in the
@@ -69,7 +65,6 @@ export interface PeerFrame {
   readonly rejectionText: string | undefined;
 }
 
-/** A message that is in flight in a frame. */
 export interface MessageInFlight {
   readonly message: Message;
   readonly kind:
@@ -117,9 +112,7 @@ const HEARTBEAT_FLIGHT_MS = 850;
 const WINNER_DISPLAY_MS = 700;
 /** The maximum displayed flight time of a heartbeat, as a fraction of the heartbeat interval. */
 const MAX_FLIGHT_FRACTION = 0.36;
-/**
- * Heartbeats with a shorter playback time than this are hidden, because they would only flicker.
- */
+/** Heartbeats with a shorter playback time are hidden, because they would only flicker. */
 const MIN_VISIBLE_FLIGHT_MS = 60;
 /**
  * The longest link fault that is assumed to target a single message. The diagram does not draw such
@@ -129,7 +122,6 @@ const SINGLE_MESSAGE_FAULT_MS = 2;
 /** How many candidates are drawn enlarged, for up to eight peers (`few`) and for more (`many`). */
 const MAX_ENLARGED_CANDIDATES = { few: 4, many: 1 };
 
-/** Returns the speech bubble text for the `why` value of an `election.deny` event. */
 export function describeRejection(why: string): string {
   return REJECTION_TEXTS[why] ?? "No.";
 }
@@ -144,7 +136,6 @@ export function getDisplayKind(
     : "no";
 }
 
-/** Whether a `pause` fault has suspended `peer` at time `t`. */
 export function isPausedAt({ faults }: RunHistory, peer: number, t: number): boolean {
   return faults.at(t).some(({ verb, peers }) => verb === "pause" && peers.includes(peer));
 }
@@ -254,10 +245,6 @@ class FrameBuilder {
     this.#flickers = this.#maxFlightMs / pace.at(t) < MIN_VISIBLE_FLIGHT_MS;
   }
 
-  /**
-   * Builds the frame: the state of every peer, the messages in flight, the trackers and any
-   * partition.
-   */
   picture(): Frame {
     const [history, t] = [this.#history, this.#t];
     const cut = partitionAt(history, t);
@@ -372,10 +359,7 @@ class FrameBuilder {
     return this.#history.sent(answer.answers)?.t ?? answer.sent;
   }
 
-  /**
-   * Returns the remaining fraction of a follower's election timeout, and the time of its last
-   * reset.
-   */
+  /** Returns the remaining fraction of a follower's election timeout, and its last reset time. */
   #getRemainingTimeout(peer: number, epoch: number): { left: number; since: number } | undefined {
     const [history, t] = [this.#history, this.#t];
     const electionTimeoutMs = this.#run.run.rules?.electionTimeoutMs;
@@ -448,9 +432,7 @@ class FrameBuilder {
     return this.#flickers && left > 0.5 ? 1 : leftBy(seen) || left;
   }
 
-  /**
-   * Returns the messages to draw. Heartbeat replies are included only while the lease is displayed.
-   */
+  /** Heartbeat replies are included only while the lease is displayed. */
   #listMessagesInFlight(leases: readonly (number | undefined)[]): MessageInFlight[] {
     const [history, t] = [this.#history, this.#t];
     const inFlight: MessageInFlight[] = [];

@@ -27,7 +27,6 @@ interface DescribedEvent extends Pick<Narration, "text" | "tone"> {
   readonly t: number;
 }
 
-/** A vote that a candidate has counted. */
 interface CountedVote {
   readonly t: number;
   readonly epoch: number;
@@ -77,16 +76,12 @@ export class RunHistory {
   /** The scenario notes that are scheduled or have been triggered, sorted by time. */
   readonly notes: TimedNote[] = [];
   readonly violations: Violation[] = [];
-  /**
-   * A change marker for the list of shared files: the sequence number of the last event that may
-   * have changed that list.
-   */
+  /** The sequence number of the last event that may have changed the list of shared files. */
   files = 0;
   readonly #notes: { readonly note: PlannedNote; seen: number }[];
   readonly #counts: readonly CountedVote[][];
   readonly #peerIndexes: ReadonlyMap<string, number>;
   readonly #describer = new TraceNarrator();
-  /** The winners of each epoch. */
   readonly #winners = new Map<number, Violation["winners"]>();
   readonly #bySeq = new Map<number, TraceLine>();
   readonly #eventsBySeq = new Map<number, DescribedEvent>();
@@ -134,10 +129,6 @@ export class RunHistory {
     this.#known = Math.max(this.#known, known);
   }
 
-  /**
-   * Adds one trace line to the indexes that apply to its kind, such as roles, messages, faults and
-   * votes.
-   */
   #indexLine(line: TraceLine): void {
     const { kind, t, data = {} } = line;
     if (FILE_LIST_KINDS.test(kind)) this.files = line.seq;
@@ -178,10 +169,7 @@ export class RunHistory {
     }
   }
 
-  /**
-   * Records the winner of `epoch`, and records a safety violation if another peer has also won that
-   * epoch.
-   */
+  /** Also records a safety violation if another peer has won the same epoch. */
   #recordWin(winner: Violation["winners"][number], epoch: number): void {
     const before = this.#winners.get(epoch) ?? [];
     if (before.some(({ peer }) => peer === winner.peer)) return;
@@ -190,10 +178,7 @@ export class RunHistory {
     if (before.length > 0) this.violations.push({ epoch, winners });
   }
 
-  /**
-   * Some captions in a scenario wait for an event instead of a fixed time. Schedules the captions
-   * that wait for the event `trigger`.
-   */
+  /** Schedules the captions that wait for the event `trigger` instead of a fixed time. */
   #triggerNotes(trigger: TraceLine): void {
     const { kind, t, peer, epoch, role, data } = trigger;
     for (const each of this.#notes) {
@@ -210,10 +195,7 @@ export class RunHistory {
     insertByTime(this.notes, note, ({ t }) => t);
   }
 
-  /**
-   * Ends the peer's current role period at `t` and starts a new period, unless the role and epoch
-   * are unchanged.
-   */
+  /** Starts a new role period at `t`, unless the role and epoch are unchanged. */
   #recordRole(peer: number, t: number, role: string, epoch: number): void {
     const lane = this.lanes[peer]!;
     const last = lane.at(-1);
@@ -226,7 +208,6 @@ export class RunHistory {
 
   // ------------------------------------------------------------ queries
 
-  /** Returns the trace line with the sequence number `seq`. */
   line(seq: number): TraceLine | undefined {
     return this.#bySeq.get(seq);
   }
@@ -236,24 +217,18 @@ export class RunHistory {
     return this.#bySeq.get(this.messages.findSendSeq(mid) ?? -1);
   }
 
-  /**
-   * Returns the description of the trace line `seq`, or undefined if the line has no description.
-   */
+  /** Returns undefined if the trace line `seq` has no description. */
   event(seq: number): DescribedEvent | undefined {
     return this.#eventsBySeq.get(seq);
   }
 
-  /**
-   * Returns the role period of a peer at time `t`, or undefined if the peer has not started yet.
-   */
+  /** Returns undefined if the peer has not started by time `t`. */
   at(peer: number, t: number): RolePeriod | undefined {
     const lane = this.lanes[peer] ?? [];
     return lane[indexAfter(lane, t, ({ from }) => from) - 1];
   }
 
-  /**
-   * Whether a period was already open at the start of the trace, so that its real start is unknown.
-   */
+  /** Whether a period was already open when the trace began, so that its real start is unknown. */
   predatesTrace({ from }: Pick<RolePeriod, "from">): boolean {
     return from <= this.start;
   }
@@ -267,17 +242,12 @@ export class RunHistory {
     return highestIn("tracker", all);
   }
 
-  /**
-   * Returns all votes that the candidate `peer` counts in `epoch` during the whole run, in order.
-   */
+  /** Returns all votes that `peer` counts in `epoch` during the whole run, in order. */
   votesOf(peer: number, epoch: number): CountedVote[] {
     return this.#counts[peer]?.filter((count) => count.epoch === epoch) ?? [];
   }
 
-  /**
-   * Returns the number of voters at time `t`, or undefined before the first `election.config`
-   * event.
-   */
+  /** Returns the number of voters, or undefined before the first `election.config` event. */
   votersAt(t: number): number | undefined {
     return this.#electorates[indexAfter(this.#electorates, t, (one) => one.t) - 1]?.voters;
   }
@@ -293,10 +263,7 @@ export class RunHistory {
     return this.events.slice(Math.max(0, end - count), end).reverse();
   }
 
-  /**
-   * Returns the first event after `t` if `direction` is 1, or the last event before `t` if it is
-   * -1.
-   */
+  /** Returns the first event after `t` for direction 1, or the last event before `t` for -1. */
   next(t: number, direction: 1 | -1): DescribedEvent | undefined {
     const { events } = this;
     return direction === 1

@@ -26,9 +26,7 @@ const ELECTION_MESSAGE_KINDS = /^(prevote|vote|resign)/;
 /** The number of messages that are sampled to estimate the typical latency. */
 const LATENCY_SAMPLE_SIZE = 200;
 
-/**
- * Collects the messages between peers and their outcomes. Times are in milliseconds of run time.
- */
+/** Collects the messages between peers. Times are in milliseconds of run time. */
 export class MessageIndex {
   /** All messages, sorted by send time. */
   readonly all: Message[] = [];
@@ -48,7 +46,6 @@ export class MessageIndex {
   readonly #earlyOutcomes = new Map<unknown, TraceLine>();
   /** The sequence number of each `message.sent` line, by message ID. */
   readonly #sendSeqs = new Map<unknown, number>();
-  /** The highest message latency seen so far. */
   #maxLatencyMs = 0;
   /** The sorted latencies of the first messages, in milliseconds. */
   readonly #latencies: number[] = [];
@@ -70,9 +67,7 @@ export class MessageIndex {
     return this.#sendSeqs.get(mid);
   }
 
-  /**
-   * Returns the reason if the message rejects a vote or pre-vote request, and undefined otherwise.
-   */
+  /** Returns undefined unless the message rejects a vote or pre-vote request. */
   getRejectionReason({ kind, answers }: Message): string | undefined {
     return kind.endsWith("vote_reply") ? this.#rejectionReasons.get(answers) : undefined;
   }

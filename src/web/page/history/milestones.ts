@@ -16,10 +16,7 @@ import {
 import { describeQuorum } from "./state_caption.ts";
 import type { Step } from "./steps.ts";
 
-/**
- * Returns the captions for lost quorums, supervisor restarts and split brain within `range`, in no
- * particular order.
- */
+/** Returns the captions within `range`, in no particular order. */
 export function findMilestones(run: IndexedRun, range: Span): Step[] {
   const isInRange = ({ t }: { readonly t: number }): boolean => t >= range.from && t < range.to;
   const outages = findQuorumOutages(run);
@@ -37,10 +34,6 @@ export function findMilestones(run: IndexedRun, range: Span): Step[] {
   ];
 }
 
-/**
- * Returns a caption at which playback pauses at time `t`, with the headline `headline` and the smaller
- * text `below`.
- */
 function createStep(t: number, headline: string, below: string): Step {
   return { from: t, t, headline, below, waits: true };
 }
@@ -67,10 +60,7 @@ function findQuorumOutages(run: IndexedRun): Span[] {
   return outages.filter(({ from, to }) => to - from > noticeDelay(run) + TICK_MS);
 }
 
-/**
- * Returns two captions for a period without a quorum: one that reports the loss, and one that
- * explains why the quorum has returned.
- */
+/** Returns two captions: one reports the loss of the quorum, and one explains its return. */
 function describeOutage(run: IndexedRun, { from, to }: Span): Step[] {
   const { history } = run;
   const noticed = from + noticeDelay(run);
@@ -108,7 +98,6 @@ function isSupervisorRestart({ majorEvents }: RunHistory, line: TraceLine): bool
   return cause?.kind === "supervisor.restart";
 }
 
-/** Returns the caption that explains a supervisor's restart of a peer. */
 function describeRestart({ t, peer }: TraceLine): Step {
   return createStep(
     t,

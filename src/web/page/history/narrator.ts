@@ -33,16 +33,10 @@ const REJECTION_RULES: Readonly<Record<string, string>> = {
   voted: "A peer votes only once in each epoch.",
 };
 
-/**
- * If a fault is followed by at least this many election wins, an extra caption reports their
- * number.
- */
+/** After this many election wins since a fault, an extra caption reports their number. */
 const FLAPPING_WINS = 3;
 
-/**
- * Generates the captions for the faults and elections in `run` from the time `since` on, in time
- * order.
- */
+/** Returns the captions for the faults and elections from the time `since` on, in time order. */
 export function narrateRun(run: IndexedRun, since: number): Step[] {
   if (since === Infinity) return [];
   // Stop just before the end of the run, where all faults are undone. That cleanup needs no
@@ -67,10 +61,7 @@ class Narrator {
   readonly #history: RunHistory;
   readonly #steps: Step[] = [];
   readonly #explained = new Set<string>();
-  /**
-   * The earliest time at which a caption may appear for the fault that is currently being
-   * described.
-   */
+  /** The earliest time at which a caption may appear for the current fault. */
   #captionsFrom = -Infinity;
   /** The time of the next fault, at which the captions for the current fault stop. */
   #nextFaultAt = Infinity;
@@ -80,10 +71,7 @@ class Narrator {
     this.#history = run.history;
   }
 
-  /**
-   * Returns the captions for each fault injected from `since` on and for its consequences. `until`
-   * is the end of the run.
-   */
+  /** Describes the faults from `since` on and their consequences. `until` is the end of the run. */
   narrate(since: number, until: number): Step[] {
     const { majorEvents, faults } = this.#history;
     const causes = majorEvents.filter(({ kind, t, data = {} }) =>
@@ -143,10 +131,6 @@ class Narrator {
     );
   }
 
-  /**
-   * Adds the captions for `fault` and for the `events` that follow it, such as an expired lease, a
-   * rejected vote request or an election.
-   */
   #describeConsequences(fault: FaultPeriod, events: readonly TraceLine[], isManual: boolean): void {
     const findAll = (kind: string): TraceLine[] =>
       events.filter((line) => line.kind === `election.${kind}`);
@@ -188,11 +172,7 @@ class Narrator {
     }
   }
 
-  /**
-   * Adds the caption that announces `fault`.
-   *
-   * @param latest the latest run time that the caption may have
-   */
+  /** @param latest the latest run time that the caption may have */
   #describeFault(
     fault: FaultPeriod,
     events: readonly TraceLine[],
@@ -248,10 +228,6 @@ class Narrator {
     this.#add(timeAt(0.3), caption, undefined, !isManual);
   }
 
-  /**
-   * Adds a caption that quotes a peer's rejection of a vote or pre-vote request, and explains the
-   * rule behind it.
-   */
   #describeRejection({ t, peer, data = {} }: TraceLine): void {
     const why = String(data["why"]);
     this.#add(
@@ -261,10 +237,6 @@ class Narrator {
     );
   }
 
-  /**
-   * Adds the captions that walk through the election that ended with `win`: the candidacy, the vote
-   * requests, any rejection, and the result.
-   */
   #describeElection(win: TraceLine, events: readonly TraceLine[]): void {
     const earlier = events.filter(({ t }) => t <= win.t);
     const round = earlier.filter(({ epoch }) => epoch === win.epoch);

@@ -10,11 +10,7 @@ import {
 } from "./frame.ts";
 import type { CaptionText } from "./steps.ts";
 
-/**
- * Returns the caption for the moment `t`.
- *
- * @param guess the index of the peer that the reader predicted as the next tracker
- */
+/** @param guess the index of the peer that the reader predicted as the next tracker */
 export function describeState(run: IndexedRun, t: number, guess?: number): CaptionText {
   const { history, run: { rules } } = run;
   const [leader, rival] = leadersAt(history, t);

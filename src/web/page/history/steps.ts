@@ -9,7 +9,7 @@ import { narrateRun } from "./narrator.ts";
 import { fillNote } from "./notes.ts";
 import type { IndexedRun } from "./frame.ts";
 
-/** A caption: a headline (`say`) and optional smaller text (`below`). */
+/** A caption: a headline and optional smaller text below it. */
 export interface CaptionText {
   /** The headline. Line breaks are preserved. */
   readonly headline: string;
@@ -24,10 +24,7 @@ export interface Step extends CaptionText {
   readonly waits: boolean;
   /** Whether the caption comes from a scenario note, as opposed to being generated. */
   readonly isNote?: boolean;
-  /**
-   * Whether this is the opening caption that says how the scenario differs from the real incident
-   * on which it is based.
-   */
+  /** Whether this is the opening caption on how the scenario differs from the real incident. */
   readonly isCaveat?: boolean;
 }
 

@@ -2,7 +2,6 @@
 
 import type { TraceLine } from "../../../lab/run/mod.ts";
 
-/** The state of a download at one point in time. */
 export interface Download {
   readonly peer: string;
   readonly id: string;

@@ -3,10 +3,7 @@
 import { toFile } from "../../../lab/scenario/to_file.ts";
 import type { ManualFault } from "../source.ts";
 
-/**
- * Returns the fault as a scenario file entry without an ID or a time. A running cluster injects
- * such an entry immediately.
- */
+/** The entry has no ID or time, so a running cluster injects it immediately. */
 export function toScenarioEntry(fault: ManualFault): Readonly<Record<string, unknown>> {
   const [written] = toFile({
     v: 1,

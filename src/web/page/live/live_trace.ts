@@ -33,14 +33,11 @@ export class LiveTraceBuilder {
     }
   }
 
-  /** The current state of all peers. Remote peers can join and leave over time. */
   get peers(): readonly PeerView[] {
     return [...this.#view.values()];
   }
 
-  /**
-   * Converts `events` to trace lines. The first call also returns the initial role of each peer.
-   */
+  /** The first call also returns the initial role of each peer. */
   convert(events: readonly LiveEvent[]): readonly TraceLine[] {
     for (const event of events) {
       this.#record(event);
@@ -78,9 +75,7 @@ export class LiveTraceBuilder {
     }
   }
 
-  /**
-   * Converts one cluster event to a trace line, which the current or next `convert()` call returns.
-   */
+  /** The current or next `convert()` call returns the resulting trace line. */
   #record({ kind, at, node, name, data }: LiveEvent): void {
     this.#recorder.see({ kind, at, node: node as never, actor: undefined, name, data });
   }

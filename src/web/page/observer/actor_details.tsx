@@ -58,7 +58,6 @@ export function ActorDetails(
   );
 }
 
-/** Shows an actor's thread, activity and origin, its charts and its counters. */
 function Facts(
   { actor, times, folder }: {
     readonly actor: TrackedActor;
@@ -136,7 +135,6 @@ function Facts(
   );
 }
 
-/** Returns the counters of an actor or group as pairs of a term and a value. */
 function listFacts({ row, series }: TrackedActor): string[][] {
   const { kind, group, singleton, capacity, restarts, slowestMs } = row;
   const limit = capacity === undefined ? "" : ` of ${formatCount(capacity)}`;
@@ -177,9 +175,6 @@ function listFacts({ row, series }: TrackedActor): string[][] {
   ];
 }
 
-/**
- * Renders the button that crashes an actor, or a hint if the system does not allow fault injection.
- */
 function CrashButton(
   { store, row: { id, label } }: { readonly store: ObserverStore; readonly row: ActorRow },
 ): JSX.Element {

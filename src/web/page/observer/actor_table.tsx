@@ -43,7 +43,6 @@ const ORDERS: readonly (readonly [TableView["order"], string])[] = [
   ["problems", "Most problems"],
 ];
 
-/** The table of actors, with its search field and its choice of order. */
 export function ActorTable(
   { store, snapshot }: { readonly store: ObserverStore; readonly snapshot: Snapshot },
 ): JSX.Element {
@@ -119,7 +118,6 @@ export function ActorTable(
   );
 }
 
-/** Renders one actor's table row. A click on the row selects or deselects the actor. */
 function Row({ store, line, index }: {
   readonly store: ObserverStore;
   readonly line: VisibleActor;
@@ -229,7 +227,6 @@ function Problems({ row }: { readonly row: ActorRow }): JSX.Element {
   );
 }
 
-/** Renders a table cell with a sparkline and the latest value of a measurement. */
 function Measure(
   { format, ...line }: Parameters<typeof Sparkline>[0] & { format(value: number): string },
 ): JSX.Element {

@@ -27,7 +27,6 @@ const STATUS_LABELS: Readonly<Record<Status, string>> = {
   disconnected: "disconnected",
 };
 
-/** The whole page. */
 export function App({ store }: { readonly store: ObserverStore }): JSX.Element {
   const { name, pid, runtime } = store.program;
   const access = describeAccess(store.program, "faults enabled");
@@ -66,7 +65,6 @@ export function App({ store }: { readonly store: ObserverStore }): JSX.Element {
   );
 }
 
-/** Explains that the observed program is not responding, or that the connection to it is lost. */
 function Notice({ name, status, snapshot }: {
   readonly name: string;
   readonly status: Status;
@@ -92,9 +90,6 @@ function Notice({ name, status, snapshot }: {
   );
 }
 
-/**
- * Shows the totals for the whole system: actors, threads, uptime, heap, problems and charts.
- */
 function Summary(
   { store: { history }, snapshot }: { readonly store: ObserverStore; readonly snapshot: Snapshot },
 ): JSX.Element {

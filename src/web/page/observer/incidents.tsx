@@ -11,9 +11,7 @@ import { shortenPaths } from "./format.ts";
 /** The stack traces of this many of the latest incidents are expanded. */
 const MAX_EXPANDED_STACKS = 3;
 
-/**
- * The sentence for each kind of incident, as the text before and the text after the actor's name.
- */
+/** The text before and after the actor's name, for each kind of incident. */
 const SENTENCES: Readonly<Record<Incident["kind"], readonly [string, string]>> = {
   crash: ["", " crashed"],
   injected: ["A crash is injected into ", ""],
@@ -51,7 +49,6 @@ export function Incidents(
   );
 }
 
-/** Renders one crash or restart with its count, its latest time and its details. */
 function Entry(
   { incident, folder, isExpanded }: {
     readonly folder: string;

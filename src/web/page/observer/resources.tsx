@@ -15,7 +15,6 @@ export function ThreadBadge({ id }: { readonly id: string }): JSX.Element {
   return <span class="badge" style={{ "--c": threadColor(id) }}>{id}</span>;
 }
 
-/** Lists the worker pools, if there are any. */
 export function Pools({ snapshot }: { readonly snapshot: Snapshot }): JSX.Element | null {
   const pools = snapshot.actors.filter(({ pool }) => pool !== undefined);
   if (pools.length === 0) return null;
@@ -29,7 +28,6 @@ export function Pools({ snapshot }: { readonly snapshot: Snapshot }): JSX.Elemen
   );
 }
 
-/** Shows one worker pool's state, its ready and busy threads, and its number of waiting tasks. */
 function Pool({ label, pool }: { readonly label: string; readonly pool: PoolInfo }): JSX.Element {
   const { state, size, ready, running, waiting } = pool;
   const marks = Array.from(
@@ -52,7 +50,6 @@ function Pool({ label, pool }: { readonly label: string; readonly pool: PoolInfo
   );
 }
 
-/** Lists the threads with their heap sizes. */
 export function Threads({ snapshot }: { readonly snapshot: Snapshot }): JSX.Element {
   return (
     <section class="card threads" aria-label="Threads">

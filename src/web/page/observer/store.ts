@@ -13,7 +13,6 @@ const MAX_SEARCH_LENGTH = 500;
 /** `disconnected` means that the page's own server, `troupe watch`, cannot be reached. */
 export type Status = "connecting" | "live" | "unresponsive" | "disconnected";
 
-/** The row that the user has selected. */
 interface Selection {
   readonly key: string;
   readonly label: string;
@@ -24,10 +23,7 @@ interface Selection {
 /** Holds the latest snapshot, the history and the user's choices. */
 export class ObserverStore {
   readonly program: ProgramInfo;
-  /**
-   * The recent measurements of all actors. This field is not a signal, but it changes only when the
-   * `snapshot` signal does.
-   */
+  /** Not a signal, but it changes only when the `snapshot` signal does. */
   readonly history: ObservedHistory = new ObservedHistory();
   readonly snapshot: Signal<Snapshot | undefined> = signal();
   readonly status: Signal<Status> = signal<Status>("connecting");
@@ -43,19 +39,13 @@ export class ObserverStore {
     this.program = program;
   }
 
-  /**
-   * Polls the server for snapshots until the page closes. A failed request sets the status to
-   * `disconnected`.
-   */
+  /** Polls until the page closes. A failed request sets the status to `disconnected`. */
   startPolling(): void {
     void this.#poll()
       .catch(() => this.status.value = "disconnected")
       .finally(() => setTimeout(() => this.startPolling(), POLL_INTERVAL_MS));
   }
 
-  /**
-   * Fetches the next snapshot, if there is one, and updates the history and the connection status.
-   */
   async #poll(): Promise<void> {
     const query = new URLSearchParams({ after: String(this.#sequence) });
     // A group lists only some of its members, so the system must know which ones the user wants.
@@ -72,7 +62,6 @@ export class ObserverStore {
     this.status.value = !responding ? "unresponsive" : sequence === 0 ? "connecting" : "live";
   }
 
-  /** Updates the actor table's sort order, search text or expanded rows. */
   changeView(change: Partial<TableView>): void {
     this.view.value = { ...this.view.value, ...change };
   }

@@ -12,7 +12,6 @@ import { reportPage } from "./report_page.ts";
 /** The number of runs whose full traces are embedded. Each trace makes the report larger. */
 const MAX_EMBEDDED_TRACES = 2;
 
-/** The file name of the report inside a run's folder. */
 export const REPORT = "report.html";
 
 /** Report details that are not stored in the run's folder. */
@@ -47,10 +46,6 @@ export async function writeReport(
   return path;
 }
 
-/**
- * Reads the scenario, results, verdict and saved traces from a run's folder, as input for the
- * report.
- */
 async function loadReportInput(
   folder: RunFolder,
   { title, called = "troupe", facts }: ReportFacts,

@@ -106,9 +106,7 @@ function mergeTimelines(events: readonly DatedEvent[]): LiveEvent[] {
   });
 }
 
-/**
- * Parses one log line, or returns undefined if it is invalid. See docs/events.md for the format.
- */
+/** Returns undefined if the line is invalid. See docs/events.md for the format. */
 function parseLogLine(line: string): DatedEvent | undefined {
   try {
     const { v: _v, time: timestamp, atMs: at, kind, ...data } = JSON.parse(line);

@@ -26,10 +26,6 @@ export async function reportPage(input: ReportInput): Promise<string> {
   return await simulationPage(spec, runs, { title, before: verdict, after: figures });
 }
 
-/**
- * Converts a saved run to the form that a report embeds: its metadata, a size-limited trace, and
- * the scenario that reproduces the run.
- */
 async function prepareEmbeddedRun(
   schedule: Schedule,
   { why, result, lines }: TracedRun,
@@ -54,10 +50,7 @@ async function prepareEmbeddedRun(
  */
 const MAX_EMBEDDED_LINES = 200_000;
 
-/**
- * Reduces a trace to the given maximum number of lines. Delivered heartbeats are removed first, and
- * then the trace is truncated at the end.
- */
+/** Removes delivered heartbeats first, and then truncates the trace at the end. */
 export function limitTraceLines(
   lines: readonly TraceLine[],
   maxLines: number = MAX_EMBEDDED_LINES,

@@ -3,7 +3,6 @@
 import { html, htmlPage } from "../../../lab/report/html.ts";
 import type { ReportText } from "../../../lab/report/mod.ts";
 
-/** Returns the report as a self-contained HTML page. */
 export function renderSystemPage({ title, verdict, figures }: ReportText): string {
   return htmlPage({ title, style: STYLE, script: SCRIPT }, html`<main>${verdict}${figures}</main>`);
 }

@@ -59,10 +59,7 @@ export function asyncMarks(): undefined {
   return undefined;
 }
 
-/**
- * Installs no filter for uncaught errors and returns a no-op, because an uncaught error does not
- * terminate a page.
- */
+/** Does nothing, because an uncaught error does not terminate a page. */
 export function filterStrays(): () => void {
   return () => {};
 }
@@ -76,37 +73,26 @@ export function temporaryFolder(): string {
   return "/tmp";
 }
 
-/** Returns the stack trace of `error` if it has one, and otherwise its message or string form. */
 export function errorText(error: unknown): string {
   return error instanceof Error ? error.stack ?? error.message : String(error);
 }
 
-/**
- * Returns a diagnostics channel that never has subscribers, because browsers lack
- * `node:diagnostics_channel`.
- */
+/** The channel never has subscribers, because browsers lack `node:diagnostics_channel`. */
 export function observersOf(): { readonly hasSubscribers: false; publish(): void } {
   return { hasSubscribers: false, publish() {} };
 }
 
-/**
- * Always returns false, because a browser has no `DEBUG` environment variable to enable debug
- * output.
- */
+/** A browser has no `DEBUG` environment variable to enable debug output. */
 export function tracesWanted(): boolean {
   return false;
 }
 
-/**
- * Reports no syntax errors without checking anything, because a browser cannot run `node --check`.
- */
+/** Checks nothing, because a browser cannot run `node --check`. */
 export function checkSyntax(): Promise<{ readonly text: string; readonly stderr: string }> {
   return Promise.resolve({ text: "", stderr: "" });
 }
 
-/**
- * Uses a synchronous SHA-256. SubtleCrypto is asynchronous and would change the order of events.
- */
+/** The hash is synchronous, because SubtleCrypto would change the order of events. */
 export function platformHashing(): Hashing {
   return { sha256: () => sha256.create() };
 }

@@ -34,7 +34,6 @@ export interface PageLocation {
   readonly drawn?: readonly [Point, Point] | undefined;
 }
 
-/** The options of the `PageState` constructor. */
 interface PageStateOptions {
   /** The page's home (default) run, which plays if the URL does not specify a run. */
   readonly home?: RunSpec;
@@ -45,7 +44,6 @@ interface PageStateOptions {
   readonly first?: Omit<PageLocation, "spec"> | undefined;
 }
 
-/** Whether `a` and `b` produce the same run. */
 export function isSameRun(a: RunSpec, b: RunSpec): boolean {
   return a.text === b.text && a.seed === b.seed && !a.without === !b.without;
 }
@@ -87,10 +85,7 @@ export class PageState {
   readonly drawn: Signal<PageLocation["drawn"]> = signal(undefined);
   /** The zoom factor of the timeline chart: 1 shows the whole run, and 2 shows half of the run. */
   readonly zoom: Signal<number> = signal(1);
-  /**
-   * The sequence number of the event that the user has picked. The page displays the causes of that
-   * event.
-   */
+  /** The sequence number of the event whose causes the page displays. */
   readonly picked: Signal<number | undefined> = signal(undefined);
   /** The selected event and its chain of causes, newest first. */
   readonly chain: ReadonlySignal<readonly TraceLine[]> = computed(() => {
@@ -193,9 +188,7 @@ export class PageState {
     else if (document.fullscreenElement) document.exitFullscreen().catch(() => {});
   }
 
-  /**
-   * Pauses playback, and remembers whether playback was running, so that it can be resumed later.
-   */
+  /** Remembers whether playback was running, so that it can be resumed later. */
   #pause(): void {
     this.#wasPlaying = this.player.playing.value;
     if (this.#wasPlaying) this.player.setPlaying(false);
@@ -228,23 +221,18 @@ export class PageState {
     else this.openCard(peer);
   }
 
-  /**
-   * Handles a click on the diagram's background: closes the open details popover, or continues
-   * playback from the current caption.
-   */
+  /** Closes the open details popover, or else continues playback from the current caption. */
   clickBackground(): void {
     const step = this.player.step.value;
     if (this.card.value !== undefined) this.#closeCard();
     else if (step !== undefined && !isGuess(step)) this.nextStep();
   }
 
-  /** Closes the open details popover and continues playback to the next caption. */
   nextStep(): void {
     this.#closeCard();
     this.player.nextStep();
   }
 
-  /** Closes the open details popover and toggles between playing and paused. */
   toggle(): void {
     this.card.value = undefined;
     this.player.toggle();
@@ -301,10 +289,7 @@ export class PageState {
 
   // ------------------------------------------------------------ fault injection
 
-  /**
-   * Injects the fault that the button `offer` stands for. `who` lists the target peers, and
-   * defaults to the peers that the user has selected.
-   */
+  /** `who` lists the target peers, and defaults to the peers that the user has selected. */
   injectOffer(offer: FaultOffer, who: readonly string[] = this.selectedPeers.value): void {
     if (this.view.value !== "desk") return this.#inject(offer.createFault(who));
     this.#inject(createTimedFault(offer, who, Number(this.faultDuration.value) || Infinity));
@@ -321,7 +306,6 @@ export class PageState {
     );
   }
 
-  /** Ends all active partitions and link faults. */
   healNetwork(): void {
     this.#endFaults(({ verb }) => verb === "partition" || verb === "link");
   }
@@ -331,9 +315,7 @@ export class PageState {
     this.#endFaults(({ verb, peers }) => verb === "pause" && peers.includes(peer));
   }
 
-  /**
-   * Ends the active faults for which `matches` returns true. In a live cluster, ends all faults.
-   */
+  /** Ends the active faults that `matches` accepts. In a live cluster, ends all faults. */
   #endFaults(matches: (fault: FaultPeriod) => boolean): void {
     const lasting = this.player.loaded.value?.history.faults.at(this.player.t.value) ?? [];
     // A simulation can undo faults by ID. A running cluster cannot, because the fault IDs in its
@@ -356,10 +338,7 @@ export class PageState {
     });
   }
 
-  /**
-   * Injects a fault at the playback position, then positions playback so that the effect is
-   * visible.
-   */
+  /** Injects a fault at the playback position, then positions playback to show the effect. */
   #inject(fault: ManualFault): void {
     const { player, source } = this;
     if (this.view.value === "stories" || this.view.value === "pair") return;
@@ -397,10 +376,7 @@ export class PageState {
     this.onNavigate(before);
   }
 
-  /**
-   * Runs `change` after all earlier changes to the scenario. Does nothing for a live cluster, which
-   * has no scenario.
-   */
+  /** Runs `change` after all earlier changes to the scenario. Does nothing for a live cluster. */
   #enqueue(change: () => void): void {
     if (this.source.scenarios !== undefined) this.#queue = this.#queue.then(change);
   }
@@ -425,10 +401,7 @@ export class PageState {
     });
   }
 
-  /**
-   * Returns the next built-in scenario (story) in the gallery's order, or undefined if there is
-   * none.
-   */
+  /** Returns the next story in the gallery's order, or undefined if there is none. */
   nextStory(): Story | undefined {
     const at = this.stories.indexOf(this.story.peek()!);
     return at < 0 ? undefined : this.stories[at + 1];
@@ -445,10 +418,7 @@ export class PageState {
       history!.notes.length >= run!.notes!.length && step.t === this.player.steps.peek().at(-1)?.t;
   }
 
-  /**
-   * Returns the label and the action of the main button that appears when a built-in scenario (a
-   * story) ends, such as "Next story".
-   */
+  /** Returns the main button that appears when a story ends, such as "Next story". */
   findSequel(): readonly [label: string, action: () => void] {
     if (this.player.loaded.peek()?.run.lesson?.isLacking) {
       return ["Replay with the rule", () => this.play({ ...this.spec.peek()!, without: false })];
@@ -488,20 +458,15 @@ export class PageState {
     });
   }
 
-  /** Undoes the last change to the scenario or seed. */
   undo(): void {
     this.#restoreFrom(this.#undoStack, this.#redoStack);
   }
 
-  /** Reapplies the last undone change. */
   redo(): void {
     this.#restoreFrom(this.#redoStack, this.#undoStack);
   }
 
-  /**
-   * Performs an undo or redo: restores the last state on the stack `from`, and pushes the current
-   * state onto the stack `to`.
-   */
+  /** Restores the last state on the stack `from`, and pushes the current state onto `to`. */
   #restoreFrom(from: PageLocation[], to: PageLocation[]): void {
     this.#enqueue(() => {
       const [now, next] = [this.location, from.pop()];

@@ -41,7 +41,6 @@ export interface LoadedRun extends IndexedRun {
   readonly before?: { readonly history: RunHistory; readonly from: number };
 }
 
-/** Builds the indexed history of a trace that was simulated in the background. */
 export function indexTrace({ run, lines }: Trace): IndexedRun {
   const history = new RunHistory(run.peers, run.notes);
   history.add(lines, lines.at(-1)?.t ?? 0);
@@ -77,10 +76,7 @@ export class Player implements RunListener {
         (isGuided ? MESSAGE_PLAYBACK_MS.guided : MESSAGE_PLAYBACK_MS.advanced),
     );
   });
-  /**
-   * The captions of the run, with their times. Empty for a live cluster and outside the guided
-   * view.
-   */
+  /** The captions of the run. Empty for a live cluster and outside the guided view. */
   readonly steps: ReadonlySignal<readonly Step[]> = computed(() => {
     const loaded = this.#loaded.value;
     return loaded === undefined || !this.source.can.back || !this.guided.value
@@ -217,10 +213,7 @@ export class Player implements RunListener {
     this.#ending.value = undefined;
   }
 
-  /**
-   * Adds trace lines to the run being received, and displays that run once enough of it has
-   * arrived.
-   */
+  /** Displays the run that is being received once enough of it has arrived. */
   addLines(lines: readonly TraceLine[], known: number): void {
     const next = this.#incomingRun;
     if (next === undefined) return;
@@ -282,12 +275,9 @@ export class Player implements RunListener {
     this.setPlaying(!this.#playing.value);
   }
 
-  /**
-   * Whether the user started playback explicitly, which overrides the reduced-motion preference.
-   */
+  /** An explicit start of playback overrides the reduced-motion preference. */
   #isStartedByUser = false;
 
-  /** Starts or pauses playback. */
   setPlaying(isRunning: boolean): void {
     this.#playing.value = isRunning;
     this.#requestFrame();
@@ -323,9 +313,7 @@ export class Player implements RunListener {
     if (t !== undefined) this.setPlaying(true);
   }
 
-  /**
-   * Moves the playback position to `t`. `Infinity` means the end, even if it is not simulated yet.
-   */
+  /** `Infinity` means the end of the run, even if it is not simulated yet. */
   seek(t: number): void {
     const loaded = this.#loaded.value;
     const isLater = (t === Infinity && this.#ending.value === undefined) ||
@@ -349,21 +337,17 @@ export class Player implements RunListener {
     this.#speed.value = SPEEDS[at] ?? this.#speed.value;
   }
 
-  /** Turns slow motion during elections on or off. */
   toggleSlowing(): void {
     this.#slowing.value = !this.#slowing.value;
   }
 
-  /**
-   * Sets the position and the play state for the next run. An undefined `at` means the beginning.
-   */
+  /** Sets the position and play state for the next run. An undefined `at` means the beginning. */
   restart(at: number | undefined, isRunning: boolean): void {
     this.#seekTarget = at ?? "beginning";
     this.#isStartedByUser = false;
     this.#playing.value = isRunning;
   }
 
-  /** Requests an animation frame if playback is running and no frame is pending. */
   #requestFrame(): void {
     if (this.isMoving.peek()) this.#frame ||= requestAnimationFrame(this.#onFrame);
   }
@@ -472,10 +456,7 @@ export class Player implements RunListener {
   }
 }
 
-/**
- * Returns the run time at which playback starts: 0, or the start of the trace if a scenario note
- * describes the cluster's startup.
- */
+/** Returns 0, or the start of the trace if a scenario note describes the cluster's startup. */
 function getPlaybackStart(history: RunHistory): number {
   return (history.notes[0]?.t ?? 0) < 0 ? history.start : 0;
 }

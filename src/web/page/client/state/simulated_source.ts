@@ -100,16 +100,13 @@ export class SimulatedSource implements Source, ScenarioControls {
     this.perform(spec, listener).catch((error: Error) => listener.reportProblems([error.message]));
   }
 
-  /** Simulates `spec` and streams the trace to `listener`. */
   protected async perform(spec: RunSpec, listener: WorkerListener): Promise<void> {
     const { simulator } = await this.#start();
     // Skip this simulation if the user requested another one while the worker was starting.
     if (this.#workerListener === listener) await simulator.play(spec, comlink.proxy(listener));
   }
 
-  /**
-   * Starts the simulator's Web Worker on the first call, and returns the same worker afterwards.
-   */
+  /** Starts the simulator's worker on the first call, and returns the same worker afterwards. */
   #start(): Promise<SimulatorWorker> {
     return this.#started ??= this.#script().then((script) => {
       const url = URL.createObjectURL(script);

@@ -118,10 +118,7 @@ export async function parseFragment(
   }
 }
 
-/**
- * Builds a page state for the run `spec` from the playback time and the other fields of a URL.
- * Invalid values fall back to defaults.
- */
+/** Invalid values fall back to defaults. */
 function readLocationFields(
   spec: RunSpec,
   playbackTime: string | null,
@@ -219,7 +216,6 @@ async function decompressText(text: string): Promise<string> {
   );
 }
 
-/** Passes `bytes` through a compression or decompression stream, and returns the whole output. */
 async function transformBytes(
   stream: CompressionStream | DecompressionStream,
   bytes: Uint8Array<ArrayBuffer>,

@@ -15,7 +15,6 @@ import { SavedRunSource } from "../state/simulated_source.ts";
 import type { FaultDuration, PageState } from "../state/page_state.ts";
 import { copyToClipboard, saveAsFile } from "../export_data.ts";
 
-/** Renders a button for every fault, with the target, duration, heal, undo and redo controls. */
 export function FaultBar({ stage }: { readonly stage: PageState }): JSX.Element {
   const { can, scenarios } = stage.source;
   // Subscribe to the loaded run, because the available faults depend on that run.
@@ -88,7 +87,6 @@ function serializeTrace({ player }: PageState): string {
   return lines.map((line) => `${JSON.stringify(line)}\n`).join("");
 }
 
-/** Renders the editor for the scenario's YAML and seed, with copy and save buttons. */
 export function ScenarioEditor(
   { stage, scenarios }: { readonly stage: PageState; readonly scenarios: ScenarioControls },
 ): JSX.Element {
@@ -178,7 +176,6 @@ export function ScenarioEditor(
   );
 }
 
-/** Renders buttons that switch between the saved runs of a report and a new simulation. */
 function SavedRunPicker(
   { stage, source }: { readonly stage: PageState; readonly source: SavedRunSource },
 ): JSX.Element {

@@ -17,10 +17,7 @@ import type { PageState } from "../state/page_state.ts";
 /** A caption with more characters than this uses a smaller font. */
 const LONG_CAPTION_LENGTH = 70;
 
-/**
- * Renders the caption for the playback position. It re-renders only when the caption changes,
- * rather than on every frame.
- */
+/** Re-renders only when the caption changes, rather than on every frame. */
 export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
   const { player } = stage;
   const key = useComputed(() => {
@@ -83,9 +80,7 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
   );
 }
 
-/**
- * Capitalizes each sentence, and escapes control and bidirectional characters except line breaks.
- */
+/** Also escapes control and bidirectional characters, except line breaks. */
 function capitalizeSentences(text: string): string {
   return text.split("\n").map(printable).join("\n")
     .replace(/(?<=^|[.!?]\s+)\p{Ll}/gu, (letter) => letter.toUpperCase());
@@ -124,10 +119,7 @@ function StoryProgress({ stage, loaded: { run }, step }: StepProps): JSX.Element
   );
 }
 
-/**
- * Links to the report of the real incident on which a scenario is based, and says how the scenario
- * differs from that incident.
- */
+/** Links to the real incident behind a scenario, and says how the scenario differs from it. */
 export function SourceCitation(
   { after, isBrief = false }: {
     readonly after: NonNullable<RunInfo["after"]>;

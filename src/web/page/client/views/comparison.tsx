@@ -23,9 +23,7 @@ import { formatSpan } from "../times.ts";
 /** The faults whose names are also nouns. */
 const FAULT_NOUNS: readonly FaultVerb[] = ["crash", "pause", "partition"];
 
-/**
- * Two runs to compare over one time range, and the caption (`say`) that summarizes the difference.
- */
+/** Two runs to compare over one time range, with a headline that summarizes the difference. */
 interface Comparison extends Span {
   readonly headline: string;
   readonly sides:
@@ -105,7 +103,6 @@ async function buildComparison(
   };
 }
 
-/** Renders the comparison view. It simulates the second run once the current run has ended. */
 export function ComparisonView(
   { stage, scenarios }: { readonly stage: PageState; readonly scenarios: ScenarioControls },
 ): JSX.Element {

@@ -38,9 +38,7 @@ export function Dialog(
   );
 }
 
-/**
- * The longest link that every browser opens intact. Some chat apps truncate at 4,096 characters.
- */
+/** The longest link that every browser opens intact. Some chat apps cut at 4,096 characters. */
 const MAX_LINK_LENGTH = 8_000;
 
 /** Returns a URL at which other people can open this page, or undefined if the page is private. */
@@ -145,7 +143,6 @@ const SHORTCUT_LEGEND: readonly (readonly [key: string, what: string])[] = [
   ["Esc", "clear the selection"],
 ];
 
-/** The help dialog, which explains the symbols and the keyboard shortcuts. */
 export function HelpDialog({ stage }: { readonly stage: PageState }): JSX.Element {
   const offers = [...Object.values(FAULT_OFFERS).flat(), HEAL].filter(({ key }) =>
     key !== undefined

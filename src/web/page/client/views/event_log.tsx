@@ -11,12 +11,9 @@ import { Phrase } from "../phrase.tsx";
 import type { PageState } from "../state/page_state.ts";
 import { formatRunTime } from "../times.ts";
 
-/** The maximum number of events to render. */
 const MAX_LOG_ROWS = 60;
 
-/**
- * Lists the events up to the playback position, newest first. The selected event shows its causes.
- */
+/** Lists the events up to the playback position, newest first. */
 export function EventLog({ stage }: { readonly stage: PageState }): JSX.Element {
   const { player, picked } = stage;
   // Re-render only when the visible events change, rather than on every frame.
@@ -60,7 +57,6 @@ export function EventLog({ stage }: { readonly stage: PageState }): JSX.Element 
   );
 }
 
-/** Lists the events and messages that caused the trace line `seq`. */
 function Causes({ stage, seq }: { readonly stage: PageState; readonly seq: number }): JSX.Element {
   const causes = describeCauses(stage.player.loaded.value!.history, seq);
   return (
@@ -113,7 +109,6 @@ export function FailedChecks({ stage }: { readonly stage: PageState }): JSX.Elem
   );
 }
 
-/** Returns a failed check for each epoch that more than one peer has won. */
 function describeViolations(
   { violations }: RunHistory,
 ): readonly Pick<CheckResult, "check" | "message" | "evidence">[] {

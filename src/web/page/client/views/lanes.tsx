@@ -21,9 +21,7 @@ const LANE_HEIGHT_PX = 19;
 const MAX_LANES_HEIGHT_PX = 170;
 /** The maximum number of messages to draw. More lines would merge into a gray area. */
 const MAX_DRAWN_MESSAGES = 1_500;
-/**
- * The height of the bar that shows a peer's role, as a fraction of the height of the peer's lane.
- */
+/** The height of a peer's role bar, as a fraction of the height of its lane. */
 const ROLE_BAR_FRACTION = 0.72;
 /** The fraction of a lane's height for the thin bar that shows the run without the user's fault. */
 const PREVIOUS_BAR_FRACTION = 0.14;
@@ -79,9 +77,7 @@ function Playhead({ stage }: { readonly stage: PageState }): JSX.Element | null 
   );
 }
 
-/**
- * Returns the visible time range. When zoomed in, the range is centered on the playback position.
- */
+/** When zoomed in, the range is centered on the playback position. */
 function getVisibleRange(
   { player, zoom }: PageState,
 ): { readonly from: number; readonly to: number } {
@@ -101,10 +97,6 @@ interface ChartLayout {
   readonly to: number;
 }
 
-/**
- * Draws the whole timeline chart: faults, roles, election messages, the selected event's causes,
- * peer names and the time axis.
- */
 function drawLanes(brush: DrawingSurface, stage: PageState): void {
   const loaded = stage.player.loaded.value;
   if (loaded === undefined) return;
@@ -142,16 +134,11 @@ function drawLanes(brush: DrawingSurface, stage: PageState): void {
   drawAxis(brush, plan, stage.player.source);
 }
 
-/** Returns whether a period overlaps the chart's visible time range. */
 function inView({ from, to }: Pick<RolePeriod, "from" | "to">, plan: ChartLayout): boolean {
   return to >= plan.from && from <= plan.to;
 }
 
-/**
- * Draws each peer's roles as bars in its lane, with markers for crashes and restarts.
- *
- * @param completeUntil the run time up to which the trace is complete. The bars end there.
- */
+/** @param completeUntil the run time up to which the trace is complete. The bars end there. */
 function drawPeers(
   { context, colours }: DrawingSurface,
   { lanes }: RunHistory,
@@ -269,9 +256,7 @@ function drawElections(
   context.globalAlpha = 1;
 }
 
-/**
- * Draws the causal chain of the selected event: a line per message and a circle per other event.
- */
+/** Draws a line for each message in the chain, and a circle for each other event. */
 function drawCausalChain(
   { context, colours }: DrawingSurface,
   { peers }: RunHistory,
@@ -323,10 +308,7 @@ function drawPreviousRun(
   context.globalAlpha = 1;
 }
 
-/**
- * Draws the time labels below the lanes: wall-clock times for a live cluster, and run times
- * otherwise.
- */
+/** Labels the axis with wall-clock times for a live cluster, and with run times otherwise. */
 function drawAxis(
   { context, width, height, colours }: DrawingSurface,
   { x, from, to }: ChartLayout,

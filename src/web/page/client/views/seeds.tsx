@@ -9,7 +9,6 @@ import type { PageState } from "../state/page_state.ts";
 import { formatSpan } from "../times.ts";
 
 const SEED_COUNT = 200;
-/** The dimensions of the dot plot. */
 const PLOT_WIDTH_PX = 640;
 const PLOT_HEIGHT_PX = 170;
 const AXIS_WIDTH_PX = 60;
@@ -24,7 +23,6 @@ function compareWorstFirst(a: SeedResult, b: SeedResult): number {
     Number(a.seed) - Number(b.seed);
 }
 
-/** Runs the current scenario with many seeds, and shows the verdicts and the failover times. */
 export function SeedsDialog(
   { stage, scenarios }: { readonly stage: PageState; readonly scenarios: ScenarioControls },
 ): JSX.Element {

@@ -45,9 +45,6 @@ const GALLERY_SECTIONS = [
   ["outage", "Inspired by outages and Jepsen tests"],
 ] as const;
 
-/**
- * Renders a tile for each story, and a tile that opens the default run for free experimentation.
- */
 export function StoryGallery(
   { stage, scenarios }: { readonly stage: PageState; readonly scenarios: ScenarioControls },
 ): JSX.Element {

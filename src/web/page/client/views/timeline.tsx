@@ -70,7 +70,6 @@ function IconButton(
   );
 }
 
-/** Renders the playback controls: play and pause, the position slider, the clock and the speed. */
 export function Timeline({ stage }: { readonly stage: PageState }): JSX.Element {
   const { player } = stage;
   const isAdvanced = stage.view.value === "desk";
@@ -139,10 +138,7 @@ export function Timeline({ stage }: { readonly stage: PageState }): JSX.Element 
   );
 }
 
-/**
- * Renders the slider that sets the playback position. `hasStrip` adds a strip that shows the
- * tracker's epoch over time.
- */
+/** `hasStrip` adds a strip that shows the tracker's epoch over time. */
 function Slider(
   { stage: { player }, hasStrip }: { readonly stage: PageState; readonly hasStrip: boolean },
 ): JSX.Element | null {
@@ -169,7 +165,6 @@ function Slider(
   );
 }
 
-/** Shows the playback position as a time. */
 function Clock({ stage: { player } }: { readonly stage: PageState }): JSX.Element {
   const t = player.t.value;
   const isSeconds = t >= 0 && player.source.dateOf === undefined;
