@@ -46,26 +46,16 @@ export function sleep(
   });
 }
 
-/** The timeout and abort signal that limit a wait. */
 interface WaitLimits {
   /** The timeout in milliseconds. Default: no limit. */
   readonly ms?: number;
-  /** Creates the error to reject with when the timeout expires. */
   readonly timeoutError?: () => unknown;
   readonly signal?: Abortable | undefined;
   /** Creates the error to reject with when the signal is aborted. Default: the signal's reason. */
   readonly abortError?: (reason: unknown) => unknown;
 }
 
-/**
- * Returns the result of `work`, or rejects if the timeout expires or the signal is aborted first.
- * `work` itself is not cancelled.
- *
- * @example
- * ```ts
- * await withTimeout(clock, answer, { ms: 500, timeoutError: () => new Error("no answer within 500 ms"), signal });
- * ```
- */
+/** Settles like `work`, unless the timeout or the signal fires first. Does not cancel `work`. */
 export function withTimeout<T>(
   clock: Pick<Clock, "setTimeout">,
   work: Promise<T>,
@@ -92,10 +82,7 @@ export function withTimeout<T>(
 /** A clock whose timers never fire, for a wait that has no timeout. */
 const NO_TIMERS: Pick<Clock, "setTimeout"> = { setTimeout: () => ({ [Symbol.dispose]() {} }) };
 
-/**
- * Settles like `work`, but rejects with the reason of `signal` as soon as the signal is aborted.
- * Use it for operations that accept no signal.
- */
+/** Settles like `work`, or rejects with the abort reason. For operations that take no signal. */
 export function unlessAborted<T>(work: Promise<T>, signal: Abortable | undefined): Promise<T> {
   return withTimeout(NO_TIMERS, work, { signal });
 }

@@ -132,19 +132,14 @@ export class NoProcError extends ActorError {
   }
 }
 
-/**
- * Describes why an actor cannot reply, as the end of an error message, such as "is not running".
- */
+/** Says why an actor cannot reply, as the end of a message, such as "is not running". */
 function describeAbsence(reason: ExitReason): string {
   if (reason.kind === "noproc") return "is not running";
   if (reason.kind === "noconnection") return "is on an unreachable machine (noconnection)";
   return `exited (${describeReason(reason)})`;
 }
 
-/**
- * Returns error options whose `cause` is the error inside `reason`, or undefined if `reason`
- * contains no error.
- */
+/** Returns options whose `cause` is the error inside `reason`, if there is one. */
 function causeOf(reason: ExitReason): ErrorOptions | undefined {
   const cause = reason.kind === "error"
     ? reason.error

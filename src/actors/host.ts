@@ -62,10 +62,7 @@ export interface RemoteSpawn {
   readonly args: unknown;
   readonly options: SpawnOptions;
   readonly parentLinks: ParentLinks;
-  /**
-   * The sender that requested the spawn. Any actor refs in `args` must belong to the same actor
-   * system as this sender.
-   */
+  /** Any refs in `args` must belong to the same actor system as this sender. */
   readonly sender: Sender;
 }
 
@@ -85,10 +82,7 @@ export interface Host {
   disk(id: ActorId, name: string | undefined): Disk;
   /** Returns direct access to a store's file on the disk of an actor. Absent outside a simulation. */
   storeFile?(name: string | undefined, path: string): SimulatedStoreFile;
-  /**
-   * Sends `envelope` to another node. Order is preserved for each pair of nodes. The envelope is
-   * lost if the target node exits.
-   */
+  /** Order is preserved for each pair of nodes. The envelope is lost if the target node exits. */
   send(to: NodeId, envelope: Envelope, transfer: readonly ArrayBuffer[]): void;
   /**
    * Copies and posts `envelope` synchronously, after all earlier envelopes. Returns false, and
@@ -117,16 +111,11 @@ export interface Host {
    * host sends each envelope immediately.
    */
   flush?(): void;
-  /**
-   * Opens the connection to `node` ahead of the first message. Absent if all nodes are always
-   * connected.
-   */
+  /** Connects ahead of the first message. Absent if all nodes are always connected. */
   connectTo?(node: NodeId): void;
   /** Returns the exit reason of `node`, or undefined if the node is not known to have exited. */
   down(node: NodeId): ExitReason | undefined;
-  /**
-   * Calls `fn` after yielding to the event loop, so that timers and incoming messages run first.
-   */
+  /** Calls `fn` after the event loop has run timers and delivered incoming messages. */
   yield(fn: () => void): void;
   /**
    * Calls `fn` after the messages that have arrived, but wait for the event loop to turn, have been
@@ -177,10 +166,7 @@ export interface Host {
    * finished, or it is an `interleaving` method that now awaits a promise.
    */
   onWorkFinished?(): void;
-  /**
-   * Called after an actor on this node has exited, its names are released and its monitors are
-   * notified.
-   */
+  /** Called after a local actor has exited, its names are released and its monitors notified. */
   ended(id: ActorId, reason: ExitReason): void;
 }
 
@@ -194,13 +180,8 @@ export interface WaitOptions {
   readonly sequence?: number;
 }
 
-/** The registry operations that a node needs. */
 export interface NameService {
-  /**
-   * Registers `name` for the actor `id`.
-   *
-   * @throws AlreadyRegisteredError if another actor owns the name
-   */
+  /** @throws AlreadyRegisteredError if another actor owns the name */
   claim(name: string, id: ActorId, meta: Meta): Promise<void>;
   /**
    * Releases the names and group memberships of `id`, an exited actor of this node. Resolves when
@@ -215,10 +196,7 @@ export interface NameService {
    * actors.
    */
   threadLost(): void;
-  /**
-   * Returns the cached owner of `name`. Returns undefined if the name is not cached, or if an
-   * earlier message to the name is still waiting for a lookup.
-   */
+  /** Returns the cached owner, or undefined if an earlier message still waits for a lookup. */
   known(name: string): ActorId | undefined;
   /** Returns whether `name` was resolved to the router of a `keyed()` child. */
   isKeyed(name: string): boolean;

@@ -15,10 +15,7 @@ export type ActorId = string & { readonly __actor: unique symbol };
  */
 export const NOWHERE: NodeId = "nowhere" as NodeId;
 
-/**
- * The actor number that every node reserves for its kernel, the internal actor that manages the
- * node.
- */
+/** Reserved on every node for its kernel, the internal actor that manages the node. */
 const KERNEL_NUMBER = 0;
 
 /** Builds an actor ID from a node ID and the actor's number on that node. */

@@ -76,10 +76,7 @@ class KeyedRandom implements Random {
 /** The offset basis of the 32-bit FNV-1a hash. */
 export const FNV_BASIS = 0x811c9dc5;
 
-/**
- * Returns a 32-bit hash of `text`: FNV-1a over UTF-16 code units, starting from `basis`, followed
- * by {@linkcode mix}.
- */
+/** A 32-bit FNV-1a hash over UTF-16 code units, followed by {@linkcode mix}. */
 export function hash(text: string, basis: number): number {
   let h = basis;
   for (let i = 0; i < text.length; i++) h = Math.imul(h ^ text.charCodeAt(i), 0x01000193);

@@ -45,7 +45,6 @@ export interface Store<T> {
   delete(): Promise<void>;
 }
 
-/** The parts of an actor that its stores use. */
 interface StoreOwner {
   readonly cell: ActorCell;
   readonly node: ActorNode;
@@ -76,7 +75,6 @@ export class Stores {
     this.#owner = owner;
   }
 
-  /** Loads the store at `path`. */
   async open<T>(path: string, initial: T): Promise<Store<T>> {
     const file = new StoreFile(this.#owner.disk, path);
     const initialText = toJson(initial, "initial");
@@ -228,10 +226,7 @@ class StoreFile {
     return normalize(`${directory}/${this.path.slice(this.#directory.length)}`);
   }
 
-  /**
-   * Replaces the file's content atomically and durably. Creates the directory first if the file is
-   * new.
-   */
+  /** Replaces the content atomically and durably. Creates the directory if the file is new. */
   async replace(text: string): Promise<void> {
     const disk = this.#disk;
     if (!this.#exists) await makeDurableDirectoryFor(disk, this.path);

@@ -14,7 +14,6 @@ export function checkId(id: unknown): void {
   if (!isId(id)) throw new InvalidOptionError("id", id, 'an actor ID, such as "t1/2"');
 }
 
-/** Returns whether `value` has the form of an actor ID. */
 export function isId(value: unknown): boolean {
   return typeof value === "string" && value.includes("/");
 }
@@ -39,17 +38,11 @@ export interface NumberRange {
   readonly orInfinity?: boolean;
 }
 
-/** The range of a count: an integer of at least 1. */
 export const COUNT: NumberRange = { whole: true, from: 1 };
-/** The range of a duration in milliseconds, including 0 and Infinity. */
 export const DURATION: NumberRange = { unit: "milliseconds", from: 0, orInfinity: true };
-/** The range of a timeout in milliseconds: greater than 0, or Infinity. */
 export const TIMEOUT: NumberRange = { unit: "milliseconds", above: 0, orInfinity: true };
 
-/**
- * Returns whether `value` is a number in `range`. Numeric strings are rejected, because `+` would
- * concatenate them.
- */
+/** Numeric strings are rejected, because `+` would concatenate them. */
 function isInRange(value: unknown, range: NumberRange): value is number {
   if (value === Infinity) return range.orInfinity === true;
   if (!(range.whole ? Number.isSafeInteger(value) : Number.isFinite(value))) return false;
@@ -142,10 +135,7 @@ function adviceForUnknown(key: string, known: readonly string[]): string {
     : `Did you mean "${suggestion}"?`;
 }
 
-/**
- * Describes the expected value for an error message: the `known` word that `word` probably
- * misspells, or else all known words.
- */
+/** Returns, for an error, the word that `word` probably misspells, or else all `known` words. */
 export function describeChoices(known: readonly string[], word: string): string {
   const suggestion = findIntendedWord(word, known);
   return suggestion === undefined ? `one of ${known.join(", ")}` : `"${suggestion}"`;
@@ -160,9 +150,7 @@ function findIntendedWord(word: string, known: readonly string[]): string | unde
   return near !== undefined && near.length <= word.length + 2 ? near : undefined;
 }
 
-/**
- * The warnings and unknown option names that have been seen, so that each is reported only once.
- */
+/** The warnings and unknown option names so far, so that each is reported only once. */
 const seenWarnings = new Set<string>();
 /**
  * The maximum number of distinct warnings and unknown option names to remember. Beyond this limit,
@@ -291,11 +279,7 @@ export function checkReason(reason: unknown): asserts reason is ExitReason | und
   }
 }
 
-/**
- * Validates the options for stopping an actor.
- *
- * @throws InvalidOptionError naming the invalid option
- */
+/** @throws InvalidOptionError naming the invalid option */
 export function checkStop(
   options: { readonly reason?: unknown; readonly timeout?: unknown; readonly drain?: unknown },
 ): void {

@@ -89,10 +89,7 @@ export class ActorSender implements Sender {
     return this.#sending !== undefined && this.#sending.size > 0;
   }
 
-  /**
-   * Resolves when this actor's messages that are waiting for a name lookup have all been sent, or
-   * after `LOOKUP_GRACE_MS`.
-   */
+  /** Resolves when no message waits for a name lookup, or after `LOOKUP_GRACE_MS`. */
   sent(): Promise<unknown> {
     return settledWithin(this.clock, Promise.all(this.#sending ?? []), LOOKUP_GRACE_MS);
   }

@@ -24,10 +24,7 @@ export class ActorTimers {
     return this.#sleeping.size > 0;
   }
 
-  /**
-   * Queues `fn` in the actor's mailbox after `ms` milliseconds. Dispose of the result to cancel the
-   * callback, even if it is already queued.
-   */
+  /** Queues `fn` after `ms`. Disposing of the result cancels it, even if it is already queued. */
   after(ms: number, fn: Callback): Disposable {
     let on = true;
     const timer = this.#clock.setTimeout(() => {
@@ -45,10 +42,7 @@ export class ActorTimers {
     return handle;
   }
 
-  /**
-   * Resolves after `ms` milliseconds, or rejects if the actor exits. The wake-up bypasses the
-   * mailbox, which the sleeping method may be blocking.
-   */
+  /** Rejects if the actor exits. The wake-up bypasses the mailbox, which the caller may block. */
   sleep(ms: number): Promise<void> {
     return new Promise((resolve, reject) => {
       const wake = (): void => {

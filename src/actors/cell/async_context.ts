@@ -7,12 +7,8 @@ export interface AsyncContext {
   runInAsyncScope<T>(fn: () => T): T;
 }
 
-/**
- * Creates async context snapshots for a node. Snapshots are independent: a value entered in one
- * snapshot is not visible in another.
- */
+/** Snapshots are independent: a value entered in one snapshot is not visible in another. */
 export interface AsyncContexts {
-  /** Captures the async context of the running code. */
   current(): AsyncContext;
   /** Returns a context that belongs to no request. */
   empty(): AsyncContext;
@@ -35,14 +31,9 @@ export function leaveScope<T>(scopes: Scopes, fn: () => T): T {
 
 /** Stores a marker in the async context, so that code can be identified after an `await`. */
 export interface AsyncMarks<M> {
-  /**
-   * Calls `fn` with `mark` as the current marker. Call {@linkcode AsyncMarks.release} when the marker is
-   * no longer needed.
-   */
+  /** Call {@linkcode AsyncMarks.release} when `mark` is no longer needed. */
   run<T>(mark: M, fn: () => T): T;
-  /** Signals that one marker from `run()` is no longer needed. */
   release(): void;
-  /** Returns the marker of the running code, if any. */
   current(): M | undefined;
 }
 

@@ -17,7 +17,6 @@ import type { LoadShedding } from "./load_shedding.ts";
 import type { Request } from "./request.ts";
 import type { BlockingWork } from "./request_runner.ts";
 
-/** The outcome of a method call: an encoded result or an error. */
 export type Outcome =
   | { readonly encoded: Encoded }
   | {
@@ -30,13 +29,9 @@ export type Outcome =
     readonly begun?: true;
   };
 
-/**
- * The actor that sends a `tell` message. If the message is sent later, this is a snapshot of the
- * actor taken when `tell` was called.
- */
+/** The sender of a tell. For a delayed tell, a snapshot from when `tell` was called. */
 export type TellOrigin = Pick<ActorCell, "id" | "state" | "current">;
 
-/** The services of a node that one running actor (`ActorCell`) uses. */
 export interface CellHost {
   readonly host: Pick<
     Host,
@@ -95,15 +90,11 @@ export interface CellHost {
     ): Promise<void>;
     cancelAsk(to: ActorId, ask: number): void;
     reply(request: Request, outcome: Outcome): void;
-    /**
-     * Tries to send `value` as the reply without an intermediate copy. Returns whether the reply
-     * was sent.
-     */
+    /** Tries to reply without an intermediate copy, and returns whether the reply was sent. */
     replyUncopied(request: Request, value: unknown, buffers: readonly ArrayBuffer[]): boolean;
     /** Encodes the reply now, and returns a function that sends it. */
     replying(request: Request, outcome: Outcome): () => void;
   };
-  /** The scheduler that runs actors with queued messages. */
   readonly scheduler: {
     ready(cell: ActorCell): void;
     settled(startedAt: number): void;

@@ -6,10 +6,7 @@ import type { ActorId } from "../ids.ts";
 import { DEFAULT_ASK_TIMEOUT } from "../options.ts";
 import type { Request } from "./request.ts";
 
-/**
- * A reply may be delayed for at most this fraction of the time that remains until the caller's
- * timeout.
- */
+/** The longest delay of a reply, as a fraction of the time until the caller's timeout. */
 const MAX_DELAY_FRACTION = 0.9;
 
 interface DelayedReply {
@@ -37,10 +34,7 @@ export class ExitReplies {
     this.#cell = cell;
   }
 
-  /**
-   * Sends the reply to `request`, either immediately or after the exiting actor's names are
-   * released. Does nothing if the request expects no reply.
-   */
+  /** Replies now, or after the actor's names are released. Does nothing for a tell. */
   reply(request: Request, outcome: Outcome): void {
     if (request.replyTo === undefined) return;
     const { out, names, termination, host: { clock } } = this.#node;
@@ -68,10 +62,7 @@ export class ExitReplies {
     }
   }
 
-  /**
-   * Sends the delayed replies, in order, once the actor's names are released. Called when the actor
-   * has died.
-   */
+  /** Called when the actor has died. Sends the replies in order once its names are released. */
   flush(): void {
     for (const { send, timer } of this.#delayed) {
       timer[Symbol.dispose]();
@@ -85,17 +76,13 @@ export class ExitReplies {
     for (const delayed of this.#delayed) this.#sendEarly(delayed);
   }
 
-  /** Sends a delayed reply now, without waiting for the actor's names to be released. */
   #sendEarly(delayed: DelayedReply): void {
     this.#delayed.delete(delayed);
     delayed.timer[Symbol.dispose]();
     delayed.send();
   }
 
-  /**
-   * Returns whether delaying the reply to `request` could deadlock, because the exiting actor may
-   * itself be waiting for one of the request's callers.
-   */
+  /** Whether the exiting actor may wait for a caller of `request`, so a delay could deadlock. */
   #mayBlockExit(request: Request): boolean {
     const { id, kind, children } = this.#cell;
     if (request.from === undefined) return false;

@@ -5,20 +5,12 @@ import type { Disk, DiskFile } from "../disk.ts";
 import type { Registry } from "../naming.ts";
 import { NO_PROPERTIES } from "../refs/make_ref.ts";
 
-/** An async method that is bound to its object. */
 type Method = (...args: unknown[]) => Promise<unknown>;
 
-/**
- * A function that returns a wrapped version of `method`. The second argument is the method's row in
- * a lookup table, and holds data such as the name to use in errors.
- */
+/** `row` is the method's entry in a table, with data such as the name to use in errors. */
 type Wrap<Row> = (method: Method, row: Row) => Method;
 
-/**
- * Returns an object that has a wrapped version of each method of `object`. `rows` maps each method
- * name to the data that `wrap` receives for that method. If the data is undefined, the method is
- * included without a wrapper.
- */
+/** `wrap` receives each method's row. A method whose row is undefined is kept unwrapped. */
 function wrapMethods<T extends object, Row>(
   object: T,
   rows: Readonly<Record<Extract<keyof T, string>, Row | undefined>>,
@@ -33,10 +25,7 @@ function wrapMethods<T extends object, Row>(
   return made as T;
 }
 
-/**
- * Lists every method of `Registry` and selects the methods to wrap. An async method maps to its own
- * name and is wrapped. Any other method maps to undefined and is not wrapped.
- */
+/** An async method maps to its name, and is wrapped. Other methods map to undefined. */
 const REGISTRY_METHODS: { readonly [Name in keyof Registry]: Name | undefined } = {
   register: "register",
   unregister: "unregister",
@@ -54,10 +43,7 @@ const REGISTRY_METHODS: { readonly [Name in keyof Registry]: Name | undefined } 
   via: undefined,
 };
 
-/**
- * Wraps the async methods of `registry`. The `wait` callback receives each call's promise and
- * method name, and returns the promise that the caller gets instead.
- */
+/** For each async call, the caller receives the promise that `wait` returns. */
 export function interceptRegistry(
   registry: Registry,
   wait: (answer: Promise<unknown>, method: string) => Promise<unknown>,
@@ -69,20 +55,13 @@ export function interceptRegistry(
   );
 }
 
-/**
- * How an operation uses the disk: `looks` only reads, `changes` modifies data, and `grows` needs
- * free space.
- */
+/** `looks` only reads, `changes` modifies data, and `grows` needs free space. */
 export type DiskAccess = "looks" | "changes" | "grows";
 
-/** Describes one method of a disk or of an open file. */
 interface DiskOperation {
   /** The name of the operation in a `DiskError` message. */
   readonly verb: string;
-  /**
-   * Whether the operation reads data, changes data or needs free space. Undefined for operations
-   * that do not access the disk, such as `watch`.
-   */
+  /** Undefined for operations that do not access the disk, such as `watch`. */
   readonly access?: DiskAccess;
   /** Extracts the affected path from the arguments. Default: the first argument. */
   readonly pathOf?: (args: readonly unknown[]) => string;
@@ -172,10 +151,7 @@ export function fencedDisk(disk: Disk, fence: () => void): Disk {
 
 type AnyMethod = (...args: unknown[]) => unknown;
 
-/**
- * Returns the methods of `object` by name, including methods inherited from its class and base
- * classes.
- */
+/** Includes the methods that `object` inherits from its class and base classes. */
 export function methodsOf(object: object): Record<string, AnyMethod> {
   // Unlike maps, objects with the same method names share their table of names.
   const methods: Record<string, AnyMethod> = Object.create(NO_PROPERTIES);

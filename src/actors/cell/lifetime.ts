@@ -33,15 +33,11 @@ export class Lifetime {
     return this.#owner.signal?.aborted === true;
   }
 
-  /** The abort reason of the owner's signal. */
   get reason(): unknown {
     return this.#owner.signal?.reason;
   }
 
-  /**
-   * Registers a callback that runs when the owner's signal is aborted. {@linkcode Lifetime.delete}
-   * unregisters the callback.
-   */
+  /** Registers a callback that runs when the owner's signal is aborted. */
   add(end: () => void): void {
     const { signal } = this.#owner;
     if (this.#abortCallbacks.size === 0) {
@@ -62,11 +58,7 @@ export class Lifetime {
 
 const lifetimes = new WeakMap<AbortSignal, Lifetime>();
 
-/**
- * Registers a callback that runs when `signal` is aborted. {@linkcode offAbort} unregisters the
- * callback. All callbacks share one event listener, because Node warns if a signal has more than
- * ten listeners.
- */
+/** All callbacks share one listener, because Node warns if a signal has more than ten. */
 export function onAbort(signal: Abortable | undefined, callback: () => void): void {
   if (signal === undefined) return;
   if (signal instanceof LazyAbortSignal) return signal.add(callback);
@@ -75,7 +67,6 @@ export function onAbort(signal: Abortable | undefined, callback: () => void): vo
   lifetime.add(callback);
 }
 
-/** Unregisters a callback that {@linkcode onAbort} registered on `signal`. */
 export function offAbort(signal: Abortable | undefined, callback: () => void): void {
   if (signal instanceof LazyAbortSignal) signal.delete(callback);
   else if (signal !== undefined) lifetimes.get(signal)?.delete(callback);
@@ -154,37 +145,25 @@ const errorsAfterExit = new WeakSet<object>();
 
 let onMarked: (() => void) | undefined;
 
-/**
- * Sets the callback that runs whenever {@linkcode markAfterExit} marks an error in this thread.
- * Replaces any earlier callback.
- */
+/** Sets this thread's only callback for errors that {@linkcode markAfterExit} marks. */
 export function onErrorAfterExit(fn: () => void): void {
   onMarked = fn;
 }
 
-/**
- * Marks `error` as caused by an actor's exit, so that it is not treated as a crash. Returns
- * `error`.
- */
+/** Marks `error` as caused by an actor's exit, so that it is not treated as a crash. */
 export function markAfterExit<E extends Error | StopSignal>(error: E): E {
   errorsAfterExit.add(error);
   onMarked?.();
   return error;
 }
 
-/**
- * Returns whether `error` or its cause was marked by {@linkcode markAfterExit}. Such an error comes
- * from code that outlived its actor, and is not a crash.
- */
+/** Whether `error` or its cause comes from code that outlived its actor, so is not a crash. */
 export function isAfterExit(error: unknown): boolean {
   const { cause } = Object(error) as { readonly cause?: unknown };
   return errorsAfterExit.has(Object(error)) || errorsAfterExit.has(Object(cause));
 }
 
-/**
- * Marks a rejection of the given promise as handled, and returns the same promise. An exited actor
- * may never await the promise, and the rejection must not crash the thread or process.
- */
+/** An exited actor may never await `promise`, and its rejection must not crash the thread. */
 export function suppressUnhandled<T>(promise: Promise<T>): Promise<T> {
   promise.catch((error) => {
     if (isError(error)) markAfterExit(error);

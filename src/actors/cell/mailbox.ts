@@ -12,7 +12,6 @@ import { Request } from "./request.ts";
 /** Queued work that is not a method call, such as a timer, a monitor callback or `ctx.post()`. */
 export type Callback = () => void | Promise<void>;
 
-/** An item in an actor's mailbox. */
 export type Message = Request | Callback | StopRequest;
 
 /**
@@ -32,8 +31,7 @@ export class Inbox {
   readonly #mailbox: Mailbox<Message>;
   readonly #receiveCredits: ReceiveCredits;
   /**
-   * An index of the queued asks. Built on the first cancellation and dropped when the mailbox is
-   * empty, because most mailboxes never need it.
+   * Built on the first cancellation and dropped when the mailbox is empty, as it is rarely used.
    */
   #asks: WaitingAsks | undefined;
 
@@ -68,10 +66,7 @@ export class Inbox {
     return { size, capacity, peak, dropped };
   }
 
-  /**
-   * Tries to queue `request`. A full mailbox always rejects an ask. The overflow policy applies
-   * only to tells.
-   */
+  /** A full mailbox always rejects an ask. The overflow policy applies only to tells. */
   offer(request: Request): OfferResult<Message> {
     if (request.replyTo !== undefined && this.#mailbox.full) {
       this.#mailbox.countDropped();
@@ -143,7 +138,6 @@ export class Inbox {
     this.#onDequeued(entry.item);
   }
 
-  /** Builds an index of the asks that are currently queued. */
   #indexAsks(): WaitingAsks {
     const asks = new WaitingAsks();
     for (const entry of this.#mailbox.entries) {
@@ -152,10 +146,6 @@ export class Inbox {
     return asks;
   }
 
-  /**
-   * Updates the index of queued asks and frees the sender's credits after `message` has left the
-   * mailbox.
-   */
   #onDequeued(message: Message): void {
     if (!isRequest(message)) return;
     if (this.#mailbox.size === 0) this.#asks = undefined;
@@ -175,7 +165,6 @@ export class Inbox {
     this.#receiveCredits.poll(node, envelope);
   }
 
-  /** Discards the flow control state for `node`, which has exited. */
   forget(node: NodeId): void {
     this.#receiveCredits.forget(node);
   }
@@ -190,10 +179,7 @@ function isRequest(message: Message): message is Request {
   return message instanceof Request;
 }
 
-/**
- * Returns whether `message` is exempt from the mailbox's capacity limit, as callbacks, stop
- * requests and posted requests are.
- */
+/** Callbacks, stop requests and posted requests are exempt from the capacity limit. */
 function isExempt(message: Message): boolean {
   return !isRequest(message) || message.source === undefined;
 }
@@ -211,7 +197,6 @@ class WaitingAsks {
     if (replyTo !== undefined) this.#entries.set(keyOf(replyTo, ask), entry);
   }
 
-  /** Returns the queue entry of the ask that `node` sent with the ID `ask`, if it is queued. */
   find(node: NodeId, ask: number): QueueEntry<Message> | undefined {
     return this.#entries.get(keyOf(node, ask));
   }
@@ -225,10 +210,7 @@ function keyOf(node: NodeId, ask: number): string {
   return `${node}:${ask}`;
 }
 
-/**
- * The result of offering a message to a mailbox. `dropped` means that an older message was evicted,
- * and `stop` means that the overflow must crash the actor.
- */
+/** `dropped`: an older message was evicted. `stop`: the overflow must crash the actor. */
 type OfferResult<T> =
   | { readonly kind: "taken" }
   | { readonly kind: "refused" }
@@ -294,20 +276,12 @@ class Mailbox<T> {
     return !this.waits && this.#user.size - this.#exempt >= this.capacity;
   }
 
-  /**
-   * Whether the overflow policy is `wait`. Such a mailbox never drops a message. Instead, flow
-   * control makes senders in other threads wait until there is space.
-   */
+  /** Such a mailbox drops nothing. Flow control makes senders in other threads wait instead. */
   get waits(): boolean {
     return this.#overflow === "wait";
   }
 
-  /**
-   * Tries to queue a user message. If the mailbox is full, the overflow policy determines the
-   * result.
-   *
-   * @param droppable returns whether the `drop_oldest` policy may evict a queued message
-   */
+  /** @param droppable returns whether the `drop_oldest` policy may evict a queued message */
   offer(message: T, droppable: (waiting: T) => boolean): OfferResult<T> {
     if (!this.full) {
       this.#push(message);
@@ -336,15 +310,14 @@ class Mailbox<T> {
     this.#push(message);
   }
 
-  /** Queues `message` in the system lane, ahead of all user messages. */
   pushSystem(message: T): void {
     (this.#system ??= new LinkedQueue()).push(message);
   }
 
   /**
-   * Removes and returns the next message. System messages come before user messages.
+   * System messages come first.
    *
-   * @param isExempt returns true for a message that was queued without counting toward the capacity
+   * @param isExempt returns true for a message that does not count toward the capacity
    */
   take(isExempt: (message: T) => boolean): T | undefined {
     const message = this.#system?.shift();
@@ -369,7 +342,6 @@ class Mailbox<T> {
     return this.#user.last;
   }
 
-  /** Removes a queued user message. */
   remove(entry: QueueEntry<T>, isExempt: boolean): void {
     if (isExempt) this.#exempt--;
     this.#user.remove(entry);

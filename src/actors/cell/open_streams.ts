@@ -12,7 +12,6 @@ import { Subscription } from "./channel.ts";
 import type { Request } from "./request.ts";
 import { closeSource, discardResult, isPrematureClose, openSource } from "./stream_source.ts";
 
-/** The producer's state for an open stream. */
 interface OpenStream {
   /** The request that opened the stream. */
   readonly request: Request;
@@ -31,10 +30,7 @@ interface OpenStream {
   hold: Disposable | undefined;
 }
 
-/**
- * How long an actor that is stopping with `drain` waits for callers to start reading the streams
- * that it has returned.
- */
+/** How long a draining actor waits for callers to start reading its streams. */
 const UNREAD_STREAM_GRACE_MS = 1_000;
 
 /** The open streams that one actor's methods have returned. */
@@ -59,10 +55,7 @@ export class OpenStreams {
     this.#cell = cell;
   }
 
-  /**
-   * Registers `source` as the stream that answers `request`. The stream is closed when the calling
-   * actor exits or, if the caller is not an actor, when the caller's node exits.
-   */
+  /** The stream is closed when the calling actor exits or, without one, the caller's node. */
   add(request: Request, source: AsyncIterable<unknown>): void {
     const { replyTo, ask, from } = request;
     const unread = request.cancelledAt !== undefined || this.#cell.state === "dead";
@@ -87,7 +80,6 @@ export class OpenStreams {
     return this.#open.size;
   }
 
-  /** Returns the stream that was opened by the ask that `node` sent with the ID `ask`. */
   get(node: NodeId, ask: number): OpenStream | undefined {
     return this.#open.get(keyOf(node, ask));
   }
@@ -121,10 +113,7 @@ export class OpenStreams {
     work.notifyIfIdle();
   }
 
-  /**
-   * Handles a request for the next item of a stream. The actor can handle other messages while the
-   * item is produced.
-   */
+  /** The actor can handle other messages while the item is produced. */
   serveItem(itemRequest: Request): void {
     const { work } = this.#cell;
     const { out, scheduler } = this.#node;
@@ -191,7 +180,6 @@ export class OpenStreams {
     });
   }
 
-  /** Removes a stream that has ended, and stops monitoring its reader. */
   delete({ request, reader, hold }: OpenStream): void {
     this.#open.delete(keyOf(request.replyTo as NodeId, request.ask));
     reader[Symbol.dispose]();
@@ -222,9 +210,7 @@ export class OpenStreams {
     else this.#graceTimer = this.#node.host.clock.setTimeout(notify, UNREAD_STREAM_GRACE_MS);
   }
 
-  /**
-   * Closes a stream before its end, and cancels the request that opened it with the reason `why`.
-   */
+  /** Closes a stream before its end, and cancels the request that opened it. */
   cancelStream(node: NodeId, ask: number, why: unknown): void {
     const stream = this.get(node, ask);
     if (stream === undefined) return;
@@ -244,10 +230,7 @@ export class OpenStreams {
   }
 }
 
-/**
- * Wraps a stream item in a one-element array, which is the format of the reply. Buffers that were
- * marked with `transfer()` on the item are marked on the array too.
- */
+/** Wraps an item in an array, the format of the reply, and keeps its `transfer()` marks. */
 function wrapItem(item: unknown): unknown[] {
   const buffers = transfersOf(item);
   return buffers.length === 0 ? [item] : transfer([item], buffers);

@@ -17,9 +17,7 @@ export class SharedGetters<Inside, Fields> {
   readonly #inside = Symbol.for("troupe.inside");
   readonly #getters: { readonly name: string; readonly descriptor: PropertyDescriptor }[] = [];
 
-  /**
-   * @param read for each getter, a function that computes the value from the object's private state
-   */
+  /** @param read for each getter, computes the value from the object's private state */
   constructor(read: { readonly [Name in keyof Fields]: (inside: Inside) => Fields[Name] }) {
     const inside = this.#inside;
     for (const [name, get] of Object.entries<(inside: Inside) => unknown>(read)) {
@@ -34,9 +32,7 @@ export class SharedGetters<Inside, Fields> {
     }
   }
 
-  /**
-   * Adds the getters to `object`. The second argument is the private state that the getters read.
-   */
+  /** @param state the private state that the getters read */
   addTo<T extends object>(object: T, state: Inside): T & Fields {
     Object.defineProperty(object, this.#inside, { value: state });
     // This loop is twice as fast as `Object.defineProperties()`.
@@ -46,7 +42,6 @@ export class SharedGetters<Inside, Fields> {
     return object as T & Fields;
   }
 
-  /** Returns the private state that `addTo()` attached to `object`. */
   stateOf(object: object): Inside {
     return (object as { readonly [inside: symbol]: Inside })[this.#inside] as Inside;
   }

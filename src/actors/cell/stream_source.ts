@@ -2,10 +2,7 @@
 
 import { isError } from "../util/is_error.ts";
 
-/**
- * The methods of a Node.js `Readable` that are needed in addition to its async iterator, to handle
- * errors and to close the stream.
- */
+/** The methods of a Node.js `Readable` that are needed to handle errors and to close it. */
 interface NodeStream {
   on(event: "error", listener: () => void): unknown;
   destroy(): unknown;
@@ -46,10 +43,7 @@ export async function closeSource(
   }
 }
 
-/**
- * Returns whether `thrown` is Node's "premature close" error. A pending read fails with this error
- * when its stream is destroyed.
- */
+/** A pending read of a Node.js stream fails with this error when the stream is destroyed. */
 export function isPrematureClose(thrown: unknown): boolean {
   return isError(thrown) && "code" in thrown &&
     thrown.code === "ERR_STREAM_PREMATURE_CLOSE";

@@ -1,9 +1,6 @@
 // Transfers array buffers, detects detached buffers, and recreates views on a new buffer.
 
-/**
- * Transfers the content of `buffer` to a new buffer, and detaches `buffer`. Returns undefined if
- * the runtime cannot transfer the buffer.
- */
+/** Moves the content to a new buffer. Returns undefined if the runtime cannot transfer it. */
 export function transferBuffer(buffer: ArrayBuffer): ArrayBuffer | undefined {
   const isEmpty = buffer.byteLength === 0;
   try {
@@ -17,7 +14,6 @@ export function transferBuffer(buffer: ArrayBuffer): ArrayBuffer | undefined {
   }
 }
 
-/** Returns whether `buffer` has been detached by a transfer. */
 export function isDetached(buffer: ArrayBufferLike): boolean {
   if (buffer.byteLength > 0) return false;
   try {
@@ -51,15 +47,11 @@ export interface ViewRange {
   readonly length: number;
 }
 
-/** Returns the number of elements in `view`. */
 export function lengthOf(view: ArrayBufferView): number {
   return view instanceof DataView ? view.byteLength : (view as Uint8Array).length;
 }
 
-/**
- * Creates a view on `buffer` with the same built-in type as `view`. A subclass such as `Buffer`
- * becomes its base type.
- */
+/** Creates a view of the same built-in type. A subclass such as `Buffer` becomes its base type. */
 export function viewOf(
   view: ArrayBufferView,
   buffer: ArrayBuffer,

@@ -20,10 +20,7 @@ export function decode(
   return encoded.coded ? restore(encoded.value, sender, new Map()) : encoded.value;
 }
 
-/**
- * Recursively replaces the tagged placeholders in `value` with refs, errors and streams. The map
- * argument holds the result for each visited object, so that cycles are preserved.
- */
+/** Replaces tagged placeholders. `visited` holds each object's result, to preserve cycles. */
 function restore(value: unknown, sender: Sender, visited: Map<object, unknown>): unknown {
   if (!isObject(value)) return value;
   if (visited.has(value)) return visited.get(value);
@@ -64,10 +61,7 @@ interface Tagged {
   readonly [field: string]: unknown;
 }
 
-/**
- * Rebuilds the ref, stream, Buffer, definition, error or escaped object that a tagged placeholder
- * represents.
- */
+/** Rebuilds the value that a tagged placeholder represents. */
 function restoreTagged(
   tagged: Tagged,
   sender: Sender,

@@ -10,10 +10,7 @@ import { isNameRef } from "../refs/name_refs.ts";
 import { isDetached, isNodeBuffer, lengthOf, viewOf, type ViewRange } from "./buffers.ts";
 import { isError } from "../util/is_error.ts";
 
-/**
- * The property that marks an object as a placeholder for a value that structured clone does not
- * support, such as a ref.
- */
+/** Marks a placeholder for a value that structured clone does not support, such as a ref. */
 export const TAG = "$troupe";
 
 const DATA_PROPERTY = { configurable: true, enumerable: true, writable: true } as const;
@@ -50,17 +47,13 @@ export function sizeOfPrimitives(list: readonly unknown[]): number | undefined {
   return bytes;
 }
 
-/**
- * Returns whether `list` has no holes and no extra properties. For example, the result of
- * `text.match()` has extra properties.
- */
+/** Whether `list` has no holes or extra properties. A result of `text.match()` has the latter. */
 export function isDense(list: readonly unknown[]): boolean {
   const keys = Object.keys(list);
   const { length } = list;
   return keys.length === length && (length === 0 || keys[length - 1] === String(length - 1));
 }
 
-/** Returns whether `value` is a non-null object. */
 export function isObject(value: unknown): value is object {
   return typeof value === "object" && value !== null;
 }
@@ -75,7 +68,6 @@ export function isSet(value: object): value is Set<unknown> {
   return value instanceof Object ? value instanceof Set : kindOf(value) === "Set";
 }
 
-/** Throws a `NotCloneableError` if `value` is a function or a symbol. */
 export function checkPrimitive(value: unknown, where: string): void {
   if (typeof value === "function") {
     throw new NotCloneableError(where, "a function", {
@@ -119,7 +111,6 @@ export class Encoder {
     this.#viewRanges = viewRanges;
   }
 
-  /** Returns an encoded deep copy of `value`. */
   copy(value: unknown): unknown {
     if (!isObject(value)) {
       if (typeof value === "string") this.bytes += value.length;
@@ -146,10 +137,7 @@ export class Encoder {
     return `${this.#where}${steps.join("")}`;
   }
 
-  /**
-   * Copies a nested `value`. `step` is the value's index or property in its parent, and is appended
-   * to the path that error messages show. Throws if the nesting is too deep.
-   */
+  /** `step` is the index or property of `value`, for errors. Throws if the nesting is too deep. */
   #copyNested(value: unknown, step: string | number): unknown {
     if (typeof value === "number" || typeof value === "string") {
       if (typeof value === "string") this.bytes += value.length;
@@ -163,10 +151,7 @@ export class Encoder {
     return copy;
   }
 
-  /**
-   * Records `copy` as the copy of `value`, so that repeated references and cycles reuse it. Returns
-   * `copy`.
-   */
+  /** Records `copy`, so that repeated references and cycles reuse it. */
   #keep<T>(value: object, copy: T): T {
     if (this.#firstCopies.length < 2 * MAX_SEARCHED_OBJECTS) this.#firstCopies.push(value, copy);
     else (this.#laterCopies ??= new Map()).set(value, copy);
@@ -195,7 +180,6 @@ export class Encoder {
     return copy;
   }
 
-  /** Copies a Map's keys and values. */
   #map(value: ReadonlyMap<unknown, unknown>): Map<unknown, unknown> {
     const copy = this.#keep(value, new Map<unknown, unknown>());
     for (const [key, part] of value) {
@@ -204,17 +188,13 @@ export class Encoder {
     return copy;
   }
 
-  /** Copies a Set's items. */
   #set(value: ReadonlySet<unknown>): Set<unknown> {
     const copy = this.#keep(value, new Set<unknown>());
     for (const part of value) copy.add(this.#copyNested(part, "item"));
     return copy;
   }
 
-  /**
-   * Copies an object's own enumerable fields into a plain object. An actor definition becomes a
-   * placeholder instead.
-   */
+  /** Copies the own enumerable fields. An actor definition becomes a placeholder instead. */
   #plain(value: object): unknown {
     if (isDefinition(value)) return this.#definition(value);
     const copy: Record<string, unknown> = {};
@@ -230,10 +210,6 @@ export class Encoder {
     return whole;
   }
 
-  /**
-   * Creates the placeholder that represents `value` in the message, with the type `tag` and the
-   * given `fields`.
-   */
   #tag(value: object, tag: string, fields: object): object {
     this.coded = true;
     return this.#keep(value, { [TAG]: tag, ...fields });
@@ -269,16 +245,12 @@ export class Encoder {
     );
   }
 
-  /** Throws a `ForeignRefError` if `ref` belongs to a different actor system than the sender. */
   #checkNotForeign(ref: { readonly id?: ActorId; readonly name: string | undefined }): void {
     if (this.#sender === undefined || !isForeign(ref, this.#sender)) return;
     throw new ForeignRefError(this.#currentPath, String(ref.name ?? ref.id));
   }
 
-  /**
-   * Copies one field of an error. Returns undefined if the field cannot be cloned, so that the rest
-   * of the error is still delivered.
-   */
+  /** Returns undefined if the field cannot be cloned, so that the rest is still delivered. */
   #copyErrorField(read: () => unknown, step: string): { readonly value: unknown } | undefined {
     const depth = this.#path.length;
     const { acceptsInline } = this;
@@ -328,10 +300,6 @@ export class Encoder {
     return undefined;
   }
 
-  /**
-   * Copies `value` with `structuredClone`. If that fails, throws a `NotCloneableError` that
-   * includes the given type name.
-   */
   #cloneOrThrow(value: object, what: string): object {
     try {
       return structuredClone(value);
@@ -388,16 +356,12 @@ export function kindOf(value: object): string {
   return Object.prototype.toString.call(value).slice("[object ".length, -1);
 }
 
-/**
- * Creates the error for a message that contains an already transferred buffer at the path `where`.
- */
 export function detachedBuffer(where: string): NotCloneableError {
   return new NotCloneableError(where, "a detached buffer", {
     hint: "A buffer cannot be used after it has been transferred.",
   });
 }
 
-/** Creates the error for an inline actor definition at the path `where` of a message. */
 export function inlineDefinition(where: string): NotCloneableError {
   return new NotCloneableError(where, "an inline actor definition", {
     hint: "Export the definition from a module and send the result of fromModule().",

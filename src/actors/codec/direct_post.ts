@@ -9,10 +9,7 @@ import { isObject } from "./deep_copy.ts";
  */
 const [MIN_BULK_OBJECTS, MAX_BULK_OBJECTS] = [1_000, 20_000_000];
 
-/**
- * The maximum nesting depth of a value that {@linkcode isBulk} accepts. The limit also excludes
- * cycles.
- */
+/** The maximum nesting depth, which also excludes cycles. */
 const MAX_BULK_DEPTH = 64;
 
 /**

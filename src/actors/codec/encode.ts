@@ -102,10 +102,7 @@ export function encodeArgs(
   return { value: args, coded: false, transfer: NO_BUFFERS, bytes: plain };
 }
 
-/**
- * Encodes `value` and transfers buffers. A trial pass runs first, so that no buffer is detached if
- * part of the value cannot be cloned.
- */
+/** A trial pass runs first, so that no buffer is detached if the value cannot be cloned. */
 function encodeWithTransfer(
   value: unknown,
   where: string,
@@ -180,9 +177,7 @@ function encodeSingleTransfer(value: unknown, buffer: ArrayBuffer): Encoded | un
   return { value: copy, coded: false, transfer: [moved], bytes };
 }
 
-/**
- * Encodes a reply that is a stream. The producing actor and the ID of the ask identify the stream.
- */
+/** The producing actor and the ID of the ask identify the stream. */
 export function encodeStream(actor: ActorId, ask: number): Encoded {
   return {
     value: { [TAG]: "stream", actor, ask },

@@ -99,17 +99,13 @@ interface SurvivorsEnvelope {
   readonly survivors: readonly ActorId[];
 }
 
-/** Creates or removes a link between the actors `by` and `to`. */
 interface LinkEnvelope {
   readonly kind: "link" | "unlink";
   readonly to: ActorId;
   readonly by: ActorId;
 }
 
-/**
- * Notifies the actor `to` that the actor `by`, which is linked to it, has exited. `reason` is the
- * encoded exit reason.
- */
+/** Notifies the actor `to` that the linked actor `by` has exited. `reason` is encoded. */
 interface ExitEnvelope {
   readonly kind: "exit";
   readonly to: ActorId;
@@ -124,10 +120,7 @@ interface ExitEnvelope {
  */
 export type DrainMode = "all" | "tells" | "running";
 
-/**
- * Terminates the actor `to`. With `stop`, the actor finishes its current message and runs its
- * cleanup. With `kill`, it exits at once.
- */
+/** With `stop`, the actor finishes its message and cleans up. With `kill`, it exits at once. */
 interface StopEnvelope {
   readonly kind: "stop" | "kill";
   readonly to: ActorId;
@@ -169,42 +162,23 @@ export interface PollEnvelope {
   readonly to: ActorId;
   /** The receiver delays its answer until it can grant this many flow control credits. */
   readonly least: number;
-  /**
-   * The total flow control credits that the requesting node has spent on messages to this actor so
-   * far.
-   */
+  /** The total credits that the requesting node has spent on messages to this actor. */
   readonly sent: number;
 }
 
-/**
- * Grants a sending node flow control credits for more messages to the actor `of`. Sent in response
- * to a `poll` message.
- */
+/** Answers a `poll` with flow control credits for more messages to the actor `of`. */
 export interface CreditEnvelope {
   readonly kind: "credit";
   readonly of: ActorId;
-  /**
-   * The flow control credits that the requesting node's messages currently occupy in the actor's
-   * mailbox.
-   */
+  /** The credits that the requesting node's messages occupy in the actor's mailbox. */
   readonly waiting: number;
-  /**
-   * A copy of the `sent` field of the credit request: the total credits that the sender had spent
-   * at that time. The sender uses this value to compute how many credits it has spent since the
-   * request.
-   */
+  /** A copy of the poll's `sent`, from which the sender computes what it has spent since. */
   readonly sent: number;
-  /**
-   * The maximum number of flow control credits that the sender may use for messages in transit and
-   * in the mailbox.
-   */
+  /** The most credits that the sender may use for messages in transit and in the mailbox. */
   readonly window: number;
 }
 
-/**
- * The answer to a request for flow control credits if the receiving actor, `of`, has exited.
- * `reason` is the encoded exit reason.
- */
+/** Answers a `poll` if the actor `of` has exited. `reason` is encoded. */
 interface GoneEnvelope {
   readonly kind: "gone";
   readonly of: ActorId;
@@ -219,7 +193,6 @@ interface ExitNoticeEnvelope {
   readonly coded?: true;
 }
 
-/** Any message between two nodes. */
 export type Envelope =
   | AskEnvelope
   | TellEnvelope
@@ -240,10 +213,7 @@ export type Envelope =
   | GoneEnvelope
   | ExitNoticeEnvelope;
 
-/**
- * Returns whether `envelope` is a control signal that must always be delivered. Fault injection may
- * delay such an envelope between threads, but must not drop it.
- */
+/** Whether fault injection may only delay `envelope` between threads, and must not drop it. */
 export function isReliable(envelope: Envelope): boolean {
   // The messages of durable keys have no timeout, and a repeated save would undo a later save.
   if (envelope.kind === "ask") return isStateMethod(envelope.method);
@@ -253,22 +223,17 @@ export function isReliable(envelope: Envelope): boolean {
 /** The envelopes that are subject to flow control. All other envelopes are sent immediately. */
 export type RequestEnvelope = AskEnvelope | TellEnvelope;
 
-/** Sets the `indirect` field of a new envelope, and returns the envelope. */
 export function markIndirect(envelope: RequestEnvelope): RequestEnvelope {
   (envelope as { indirect?: true }).indirect = true;
   return envelope;
 }
 
-/** An exit reason, encoded for an envelope. */
 export interface EncodedReason {
   readonly reason: unknown;
   readonly coded?: true;
 }
 
-/**
- * Encodes an exit reason. If its content cannot be cloned, only its kind and the clone error's
- * message are kept.
- */
+/** If the reason cannot be cloned, only its kind and the clone error's message are kept. */
 export function encodeReason(reason: ExitReason, sender: Sender): EncodedReason {
   try {
     return encodeReasonOrThrow(reason, sender);
@@ -279,7 +244,7 @@ export function encodeReason(reason: ExitReason, sender: Sender): EncodedReason 
 }
 
 /**
- * Encodes an exit reason that a caller supplied, so that the caller receives any encoding error.
+ * For a reason that a caller supplied.
  *
  * @throws NotCloneableError if the reason cannot be cloned
  */

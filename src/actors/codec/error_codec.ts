@@ -11,7 +11,6 @@ type ErrorClass =
   // deno-lint-ignore no-explicit-any
   & (abstract new (...args: any[]) => Error);
 
-/** Error classes by name. */
 export type ErrorClasses = Map<string, ErrorClass>;
 
 let threadClasses: () => ErrorClasses | undefined = () => undefined;
@@ -111,10 +110,7 @@ export function encodeError(error: Error, encodeField: EncodeField): Record<stri
   };
 }
 
-/**
- * Sets the `delivered` field of an encoded `ActorError` to `"yes"`, which means that the called
- * method had started. `encoded` is a result of {@linkcode encodeError}.
- */
+/** Marks a result of {@linkcode encodeError} as coming from a method that had started. */
 export function markDelivered(encoded: unknown): void {
   const { fields } = encoded as { readonly fields: Record<string, unknown> };
   fields["delivered"] = "yes";
@@ -132,7 +128,6 @@ function readString(read: () => unknown): string {
   }
 }
 
-/** Restores an error from the output of {@linkcode encodeError}. */
 export function decodeError(
   tagged: { readonly [field: string]: unknown },
   keep: <T>(result: T) => T,
@@ -161,10 +156,7 @@ export function errorWithoutStack(message: string): Error {
   return withStackLimit(0, () => new Error(message));
 }
 
-/**
- * Defines an own property on `error`, even if its class has a getter with that name. Pass
- * `enumerable: false` for built-in fields such as `stack`.
- */
+/** Defines an own property on `error`, even if its class has a getter with that name. */
 function defineField(error: Error, key: string, value: unknown, enumerable: boolean): void {
   Object.defineProperty(error, key, { value, writable: true, configurable: true, enumerable });
 }

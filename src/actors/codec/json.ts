@@ -80,7 +80,6 @@ function describeNonJson(value: unknown): string | undefined {
   return isPlain || Array.isArray(value) ? undefined : `an instance of ${value.constructor.name}`;
 }
 
-/** Parses JSON and deeply freezes the result. */
 export function parseFrozen<T>(text: string): T {
   const root = JSON.parse(text);
   // A reviver would overflow the stack on deeply nested values that `toJson()` accepts.

@@ -55,22 +55,17 @@ export function transfer<T extends object>(
   return value;
 }
 
-/** Returns the underlying buffer, in an array, if `value` is an ArrayBuffer or a view. */
 function ownBuffer(value: unknown): readonly ArrayBuffer[] | undefined {
   if (ArrayBuffer.isView(value)) return [value.buffer as ArrayBuffer];
   return value instanceof ArrayBuffer ? [value] : undefined;
 }
 
-/** Returns the buffers that `transfer()` marked on `value`, or an empty array. */
 export function transfersOf(value: unknown): readonly ArrayBuffer[] {
   if (typeof value !== "object" || value === null) return NO_BUFFERS;
   return marked.buffers?.get(value) ?? NO_BUFFERS;
 }
 
-/**
- * Returns the buffers to transfer with a call: the buffers in the call's `transfer` option, plus
- * the buffers that `transfer()` marked on its arguments.
- */
+/** Returns the buffers of the `transfer` option, and those that `transfer()` marked on `args`. */
 export function transfersOfCall(
   args: readonly unknown[],
   fromOptions: readonly ArrayBuffer[] = NO_BUFFERS,
@@ -102,10 +97,7 @@ export function checkBuffers(
   });
 }
 
-/**
- * Returns whether `value` is a MessagePort. The constructor's name is checked because Node's ports
- * have no `Symbol.toStringTag`.
- */
+/** Checks the constructor's name, because Node's ports have no `Symbol.toStringTag`. */
 export function isPort(value: unknown): boolean {
   return typeof value === "object" && value?.constructor?.name === "MessagePort";
 }

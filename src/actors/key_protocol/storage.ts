@@ -102,7 +102,6 @@ const KEEPER_METHODS = new Set([
   WARN_METHOD,
 ]);
 
-/** Returns whether the keeper serves `method`. */
 export function isKeeperMethod(method: string): boolean {
   return KEEPER_METHODS.has(method);
 }

@@ -8,15 +8,12 @@ import { type ActorId, labelOf, type NodeId, nodeOf } from "../ids.ts";
 import type { NamedCallOptions, Sender } from "../refs/make_ref.ts";
 import { TransientMap } from "../util/transient_map.ts";
 
-/**
- * Call options for an ask that acquires a resource, which must be released if the caller gives up.
- */
+/** Options for an ask that acquires a resource, which must be released if the caller gives up. */
 export interface UndoableCallOptions extends NamedCallOptions {
   /** Called with the result if the reply arrives after the caller has given up. */
   readonly undo?: (value: unknown) => void;
 }
 
-/** An ask that waits for its reply. */
 export interface PendingAsk {
   readonly to: ActorId;
   /** The target's name, for error messages. */
@@ -86,7 +83,6 @@ export class PendingAsks {
     return this.#all().size;
   }
 
-  /** All asks that are waiting for a reply. */
   get waiting(): Iterable<PendingAsk> {
     return this.#all().values();
   }
@@ -101,11 +97,7 @@ export class PendingAsks {
     return [...this.#byCaller.listOwnedBy(by)].flatMap((id) => this.#find(id) ?? []);
   }
 
-  /**
-   * Registers `ask` and returns its ID.
-   *
-   * @param remainingMs the remaining timeout in milliseconds
-   */
+  /** Returns the ID of the ask. */
   open(ask: PendingAsk, remainingMs: number): number {
     this.#storeNewest();
     const id = ++this.#last;
@@ -126,10 +118,7 @@ export class PendingAsks {
     return ask;
   }
 
-  /**
-   * Looks up the ask `id`, which has timed out or was aborted. Returns the ask and how many
-   * milliseconds late its reply is, or undefined if the ask is no longer remembered.
-   */
+  /** Returns a remembered ask that timed out or was aborted, and its delay in milliseconds. */
   late(id: number): { readonly ask: PendingAsk; readonly lateBy: number } | undefined {
     const gone = this.#abandoned.get(id);
     if (gone === undefined) return undefined;
@@ -205,10 +194,7 @@ export class PendingAsks {
     );
   }
 
-  /**
-   * Notifies the target actor that the pending ask `id` is cancelled, and rejects the ask. The
-   * callback creates the error to reject with.
-   */
+  /** Rejects the pending ask `id`, and notifies its target. */
   #cancelAtTarget(id: number, error: (ask: PendingAsk, delivered: Delivered) => Error): void {
     const ask = this.close(id);
     if (ask === undefined) return;
@@ -216,10 +202,7 @@ export class PendingAsks {
     ask.reject(error(ask, this.#cancel(id, ask)));
   }
 
-  /**
-   * Records an abandoned ask so that a late reply can be recognized. Keeps only the latest 1,024
-   * asks.
-   */
+  /** Records an abandoned ask to recognize a late reply. Keeps only the latest 1,024 asks. */
   #remember(id: number, ask: PendingAsk): void {
     this.#abandoned.set(id, { ask, at: this.#clock.now() });
     if (this.#abandoned.size <= 1024) return;
@@ -230,10 +213,7 @@ export class PendingAsks {
   }
 }
 
-/**
- * Timeouts of settled asks are removed in bulk. This is the minimum length of a timeout queue, and
- * the minimum number of queues, that triggers such a cleanup.
- */
+/** The minimum queue length, or number of queues, that triggers removal of settled timeouts. */
 const COMPACTION_THRESHOLD = 1_024;
 
 interface DeadlineEntry {
@@ -251,10 +231,7 @@ export class Deadlines {
   readonly #isOpen: (id: number) => boolean;
   readonly #expire: (id: number) => void;
   readonly #queues = new Map<number, DeadlineQueue>();
-  /**
-   * When the number of timeout queues reaches this value, the queues without pending entries are
-   * removed.
-   */
+  /** At this number of queues, those without pending entries are removed. */
   #compactAtQueues = COMPACTION_THRESHOLD;
 
   /**
@@ -267,7 +244,6 @@ export class Deadlines {
     this.#expire = expire;
   }
 
-  /** Starts a timeout of `ms` milliseconds for the wait `id`. */
   add(id: number, ms: number): void {
     let queue = this.#queues.get(ms);
     if (queue === undefined) {
@@ -287,18 +263,12 @@ export class Deadlines {
     this.#queues.clear();
   }
 
-  /**
-   * Sets the timer of `queue` to fire in `ms` milliseconds. `length` is the timeout duration that
-   * the queue's entries share.
-   */
+  /** The timer fires in `ms`. `length` is the timeout duration that the queue's entries share. */
   #arm(queue: DeadlineQueue, length: number, ms: number): void {
     queue.timer = this.#clock.setTimeout(() => this.#fire(queue, length), ms);
   }
 
-  /**
-   * Expires the overdue entries of `queue`. Then sets the timer for the next entry, or removes the
-   * empty queue.
-   */
+  /** Expires the overdue entries, and then sets the next timer or removes the empty queue. */
   #fire(queue: DeadlineQueue, length: number): void {
     queue.timer = undefined;
     const now = this.#clock.now();
@@ -315,10 +285,7 @@ export class Deadlines {
     }
   }
 
-  /**
-   * Removes the timeouts of already settled waits from `queue`. Otherwise, one slow wait at the
-   * front would keep all settled entries after it in memory.
-   */
+  /** Without this, one slow wait at the front would keep all later settled entries in memory. */
   #compact(queue: DeadlineQueue): void {
     queue.waiting = queue.waiting.slice(queue.head).filter(({ id }) => this.#isOpen(id));
     queue.head = 0;
@@ -336,7 +303,6 @@ export class Deadlines {
     this.#compactAtQueues = Math.max(COMPACTION_THRESHOLD, 2 * this.#queues.size);
   }
 
-  /** Drops the entries at the front of `queue` whose waits have already settled. */
   #skipSettled(queue: DeadlineQueue): void {
     for (;;) {
       const first = queue.waiting[queue.head];
@@ -356,9 +322,7 @@ const MAX_SKIPPED_ENTRIES = 256;
 interface DeadlineQueue {
   waiting: DeadlineEntry[];
   head: number;
-  /**
-   * When the queue reaches this length, the entries of waits that have already settled are removed.
-   */
+  /** At this length, the entries of settled waits are removed. */
   compactAt: number;
   timer: Disposable | undefined;
 }

@@ -7,48 +7,29 @@ import { type ActorId, kernelId, type NodeId, nodeOf } from "../ids.ts";
 import { LinkedQueue, type QueueEntry } from "../util/linked_queue.ts";
 import { OwnerIndex } from "../cell/lifetime.ts";
 
-/**
- * The flow control credits that a node may initially spend on messages to one actor. This limit
- * applies until the actor reports its real limit.
- */
+/** The credits that a node may spend on one actor until the actor reports its real limit. */
 const INITIAL_WINDOW_CREDITS = 256;
 
-/**
- * The maximum number of flow control credits that an actor grants to each sending node. The credits
- * limit that node's messages in transit plus its messages in the mailbox.
- */
+/** The most credits that an actor grants to a node, for messages in transit and in the mailbox. */
 const MAX_WINDOW_CREDITS = 4_096;
 
-/**
- * The limit, in flow control credits, on the unsent `tell` messages that a node buffers for one
- * actor. Further messages are dropped and reported as dead letters.
- */
+/** The limit on the unsent tells that a node holds for one actor. More become dead letters. */
 const MAX_HELD_CREDITS = 131_072;
 
 /** The number of message bytes that one credit pays for. */
 const CREDIT_BYTES = 2_048;
 
-/**
- * Returns the cost of a message in flow control credits: one, plus one for each 2 KiB. A sender's
- * maximum of 4,096 credits therefore covers 4,096 small messages or 8 MiB.
- */
+/** One credit, plus one for each 2 KiB. The largest window covers 4,096 small messages or 8 MiB. */
 export function costOf(bytes: number): number {
   return 1 + Math.floor(bytes / CREDIT_BYTES);
 }
 
-/**
- * Returns whether a receiver should now answer a sender's request for flow control credits. It
- * should once `least` credits are free, or three quarters of the sender's credit limit, `window`.
- * `waiting` is the number of credits that the sender's queued messages occupy.
- */
+/** Whether to answer a poll now. `waiting` is the credits that the sender's queued messages use. */
 function shouldGrant(waiting: number, window: number, least: number): boolean {
   return window - waiting >= Math.min(least, 0.75 * window);
 }
 
-/**
- * Returns whether a sender should request more flow control credits. It does so once half of its
- * credits are used, which is early enough that it never has to wait for a fast receiver.
- */
+/** Half of the window is early enough that a sender never has to wait for a fast receiver. */
 function shouldPoll(used: number, window: number): boolean {
   return used >= window / 2;
 }
@@ -59,18 +40,11 @@ function shouldPoll(used: number, window: number): boolean {
  * credits.
  */
 const POLL_RETRY_MS = 1_000;
-/**
- * The number of flow control accounts (one per receiving actor) at which a sender starts to evict
- * idle accounts.
- */
+/** At this number of accounts (one per receiving actor), a sender starts to evict idle ones. */
 const MAX_IDLE_ACCOUNTS = 4_096;
 
-/**
- * A message that is waiting for credits. An entry without an envelope represents a pending
- * `ref.ready()` call.
- */
+/** A message that waits for credits or, without an envelope, a pending `ref.ready()` call. */
 export interface HeldMessage {
-  /** The receiving actor. */
   readonly to: ActorId;
   readonly envelope: RequestEnvelope | undefined;
   readonly transfer: readonly ArrayBuffer[];
@@ -86,15 +60,9 @@ export interface HeldMessage {
 interface Account {
   readonly to: ActorId;
   readonly node: NodeId;
-  /**
-   * The limit that the receiver has set on the flow control credits that this sender may have in
-   * use at once.
-   */
+  /** The receiver's limit on the credits that this sender may have in use at once. */
   window: number;
-  /**
-   * The estimated flow control credits that this sender's messages use while they are in transit or
-   * in the receiver's mailbox.
-   */
+  /** The estimated credits of this sender's messages in transit or in the receiver's mailbox. */
   used: number;
   /** The total cost, in flow control credits, of all messages sent so far. */
   sent: number;
@@ -103,27 +71,17 @@ interface Account {
   readonly held: LinkedQueue<HeldMessage>;
   /** The total cost, in flow control credits, of the `tell` messages that are waiting in `held`. */
   heldTells: number;
-  /**
-   * The number of tells that were dropped because too many tells were already waiting for credits.
-   * `overrunMethod` is the method of the latest dropped tell.
-   */
+  /** The number of tells dropped because too many were held, and the method of the latest. */
   overrun: number;
   overrunMethod: string;
   timer: Disposable | undefined;
 }
 
-/** The parts of a node that {@linkcode SendCredits} uses. */
 interface SendCreditEvents {
   post(to: NodeId, envelope: Envelope, transfer: readonly ArrayBuffer[], by?: ActorId): void;
-  /**
-   * Called when a pending `ref.ready()` call can resolve, because its target actor can accept
-   * messages again. `ask` is the ID of that call.
-   */
+  /** Called when the `ref.ready()` call with the ID `ask` can resolve. */
   ready(ask: number): void;
-  /**
-   * Called when `count` messages to the actor `to` were dropped, because too many `tell` messages
-   * were already waiting for flow control credits.
-   */
+  /** Called when `count` tells were dropped because too many were already waiting for credits. */
   overrun(to: ActorId, method: string, count: number): void;
 }
 
@@ -140,14 +98,9 @@ export class SendCredits {
   readonly #accounts = new Map<ActorId, Account>();
   /** The flow control accounts that currently have messages waiting for credits. */
   readonly #blocked = new Set<Account>();
-  /**
-   * The queue entries of the asks and `ref.ready()` calls that are waiting for flow control
-   * credits, by call ID.
-   */
+  /** The held asks and `ref.ready()` calls, by call ID. */
   readonly #asks = new Map<number, QueueEntry<HeldMessage>>();
-  /**
-   * The queue entries of the messages that are waiting for flow control credits, by sending actor.
-   */
+  /** The held messages, by sending actor. */
   readonly #bySender = new OwnerIndex<QueueEntry<HeldMessage>>();
 
   constructor(clock: Clock, events: SendCreditEvents) {
@@ -162,10 +115,7 @@ export class SendCredits {
     return size;
   }
 
-  /**
-   * Sends a request now if credits are available. Otherwise, queues it after the other held
-   * messages for the same actor.
-   */
+  /** Without credits, queues the request after the other held messages for the same actor. */
   send(
     envelope: RequestEnvelope,
     transfer: readonly ArrayBuffer[],
@@ -204,10 +154,7 @@ export class SendCredits {
     this.#hold(account, { to, envelope: undefined, transfer: [], ask, by, due: Infinity });
   }
 
-  /**
-   * Removes the ask with the ID `ask` if it is still waiting for flow control credits. Returns true
-   * if it was removed, which means that it was never sent.
-   */
+  /** Removes an ask that still waits for credits. True means that the ask was never sent. */
   withdraw(to: ActorId, ask: number): boolean {
     const account = this.#accounts.get(to);
     const entry = this.#asks.get(ask);
@@ -217,10 +164,7 @@ export class SendCredits {
     return true;
   }
 
-  /**
-   * Applies the flow control credits that a receiver has granted, and sends as many buffered
-   * messages as the credits allow.
-   */
+  /** Applies a grant, and sends as many held messages as the credits allow. */
   credit({ of, waiting, sent, window }: CreditEnvelope): void {
     const account = this.#accounts.get(of);
     if (account === undefined) return;
@@ -235,8 +179,7 @@ export class SendCredits {
   }
 
   /**
-   * Sends all buffered messages of the exited actor `by`, even without flow control credits. The
-   * messages must arrive before the notification of that actor's exit.
+   * Sends the held messages of the exited actor `by` without credits, to precede its exit notice.
    */
   flushFrom(by: ActorId): void {
     for (const entry of this.#bySender.take(by)) {
@@ -246,10 +189,7 @@ export class SendCredits {
     }
   }
 
-  /**
-   * Sends all buffered messages, even without flow control credits. Called just before this node
-   * exits.
-   */
+  /** Sends all held messages, even without credits. Called just before this node exits. */
   flushAll(): void {
     for (const account of this.#blocked) {
       for (const held of this.#takeAll(account)) this.#release(account, held);
@@ -257,10 +197,7 @@ export class SendCredits {
     }
   }
 
-  /**
-   * Discards the flow control state for the exited actor `to`, and returns the messages that were
-   * still waiting to be sent to it.
-   */
+  /** Discards the account of the exited actor `to`, and returns its unsent messages. */
   close(to: ActorId): HeldMessage[] {
     const account = this.#accounts.get(to);
     if (account === undefined) return [];
@@ -271,8 +208,7 @@ export class SendCredits {
   }
 
   /**
-   * Discards the flow control state for all actors on the exited `node`, and returns the messages
-   * that were still waiting to be sent to them.
+   * Discards the accounts of the actors on the exited `node`, and returns their unsent messages.
    */
   closeNode(node: NodeId): HeldMessage[] {
     const gone = [...this.#accounts.values()].filter((account) => account.node === node);
@@ -289,7 +225,6 @@ export class SendCredits {
     this.#accounts.clear();
   }
 
-  /** Creates the flow control account for the receiving actor `to`. */
   #open(to: ActorId): Account {
     if (this.#accounts.size >= MAX_IDLE_ACCOUNTS) this.#evictIdleAccount();
     const node = nodeOf(to);
@@ -327,7 +262,6 @@ export class SendCredits {
     }
   }
 
-  /** Sends `envelope` and charges its cost to `account`. */
   #post(
     account: Account,
     envelope: RequestEnvelope,
@@ -340,7 +274,6 @@ export class SendCredits {
     this.#pollIfLow(account);
   }
 
-  /** Requests more credits if half of the window is used and no request is outstanding. */
   #pollIfLow(account: Account): void {
     if (!account.asked && shouldPoll(account.used, account.window)) this.#requestCredits(account);
   }
@@ -364,7 +297,6 @@ export class SendCredits {
     );
   }
 
-  /** Queues a message until `account` has credits, and polls the receiver for credits. */
   #hold(account: Account, held: HeldMessage): void {
     const entry = account.held.push(held);
     if (held.ask !== undefined) this.#asks.set(held.ask, entry);
@@ -375,10 +307,6 @@ export class SendCredits {
     this.#requestCredits(account);
   }
 
-  /**
-   * Removes an unsent message from the account's queue and from the indexes by ask ID and by
-   * sender. Returns the message.
-   */
   #take(account: Account, entry: QueueEntry<HeldMessage>): HeldMessage {
     const { item } = entry;
     account.held.remove(entry);
@@ -401,10 +329,7 @@ export class SendCredits {
     }, POLL_RETRY_MS);
   }
 
-  /**
-   * Sends a message that was waiting for credits, or resolves the `ready()` call that the entry
-   * represents.
-   */
+  /** Sends a held message, or resolves the `ready()` call that the entry represents. */
   #release(account: Account, held: HeldMessage): void {
     const { envelope, transfer, ask, by, due } = held;
     if (envelope === undefined) return this.#events.ready(ask as number);
@@ -416,10 +341,7 @@ export class SendCredits {
     this.#post(account, { ...envelope, left }, transfer, by);
   }
 
-  /**
-   * Marks `account` as no longer waiting for credits, and reports any dropped tells that were not
-   * reported yet.
-   */
+  /** Also reports the dropped tells that were not reported yet. */
   #unblock(account: Account): void {
     this.#blocked.delete(account);
     account.timer?.[Symbol.dispose]();
@@ -441,10 +363,7 @@ export class SendCredits {
   }
 }
 
-/**
- * Returns whether a new message can be sent at once: credits are available and no earlier message
- * is waiting.
- */
+/** Whether a new message can be sent at once. */
 function hasCapacity(account: Account): boolean {
   return account.used < account.window && account.held.size === 0;
 }
@@ -487,17 +406,13 @@ export class ReceiveCredits {
     this.#grant = grant;
   }
 
-  /**
-   * The credits that each sending node may use. A bounded mailbox is divided equally among the
-   * nodes.
-   */
+  /** The credits that each sending node may use. The nodes share a bounded mailbox equally. */
   get window(): number {
     if (this.#capacity === Infinity) return MAX_WINDOW_CREDITS;
     const share = Math.floor(this.#capacity / this.#sources.length);
     return Math.max(1, Math.min(MAX_WINDOW_CREDITS, share));
   }
 
-  /** Returns the state for the sending `node`, and creates it if necessary. */
   sourceFor(node: NodeId): CreditSource {
     for (const known of this.#sources) if (known.node === node) return known;
     const source: CreditSource = { node, waiting: 0, wanted: false, least: Infinity, sent: 0 };
@@ -520,9 +435,6 @@ export class ReceiveCredits {
     this.#grantIfFree(source);
   }
 
-  /**
-   * Answers the pending credit request of the sending node `source`, if enough credits are free.
-   */
   #grantIfFree(source: CreditSource): void {
     const { window } = this;
     if (!shouldGrant(source.waiting, window, source.least)) return;
@@ -530,10 +442,7 @@ export class ReceiveCredits {
     this.#grant(source, window);
   }
 
-  /**
-   * Drops all unanswered requests for credits, because the receiving actor has exited. Returns the
-   * nodes that sent the requests.
-   */
+  /** Drops the unanswered polls of an actor that has exited, and returns the polling nodes. */
   close(): NodeId[] {
     const waiting = this.#sources.filter(({ wanted }) => wanted);
     for (const source of waiting) source.wanted = false;

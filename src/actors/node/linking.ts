@@ -17,9 +17,7 @@ export class Linking {
     this.#base = base;
   }
 
-  /**
-   * Links `cell` to the actor `to`. If `to` has already exited, `cell` gets a `noproc` exit signal.
-   */
+  /** If `to` has already exited, `cell` gets a `noproc` exit signal. */
   link(cell: ActorCell, to: ActorId): void {
     (cell.links ??= new Map()).set(to, this.#base.host.clock.now());
     if (this.#base.endOf(to) !== undefined) return this.exit(cell.id, to, NOPROC);
@@ -32,10 +30,7 @@ export class Linking {
     this.#base.post(nodeOf(to), { kind: "unlink", to, by: cell.id });
   }
 
-  /**
-   * Handles a link request from the actor `by` to the local actor `to`. If either actor is gone,
-   * the other gets a `noproc` exit signal.
-   */
+  /** If either actor is gone, the other gets a `noproc` exit signal. */
   receiveLink(to: ActorId, by: ActorId): void {
     const cell = this.#base.cells.get(to);
     if (cell === undefined) this.#sendExit(by, to, NOPROC);
@@ -51,10 +46,7 @@ export class Linking {
     cell?.children?.delete(by);
   }
 
-  /**
-   * Notifies the actor `to` that its linked actor `by` has exited. As in Erlang/OTP, this makes
-   * `to` exit too. `to` keeps running if it traps exits, or if the reason is `normal`.
-   */
+  /** As in Erlang/OTP, `to` exits with `by`, unless it traps exits or the reason is `normal`. */
   exit(to: ActorId, by: ActorId, reason: ExitReason): void {
     const cell = this.#base.cells.get(to);
     cell?.children?.delete(by);
@@ -76,7 +68,6 @@ export class Linking {
     }
   }
 
-  /** Sends an exit signal to every actor that is linked to the exited `cell`. */
   notifyLinked(cell: ActorCell, reason: ExitReason): void {
     for (const linked of cell.links?.keys() ?? []) this.#sendExit(linked, cell.id, reason);
   }

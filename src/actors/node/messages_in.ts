@@ -105,10 +105,7 @@ export class MessagesIn {
     }
   }
 
-  /**
-   * Delivers an incoming ask or tell to its target's mailbox. If the target does not exist, an ask
-   * is rejected and a tell becomes a dead letter.
-   */
+  /** If the target does not exist, an ask is rejected and a tell becomes a dead letter. */
   #request(envelope: RequestEnvelope, from: NodeId): void {
     const cell = this.#base.cells.get(envelope.to);
     // Delivery within a node is synchronous, so the current async context is still the sender's.
@@ -130,10 +127,7 @@ export class MessagesIn {
     this.#out.reply(request, { error });
   }
 
-  /**
-   * Settles the pending ask that `envelope` answers. If the caller has already given up, emits
-   * `ask.late_reply` instead.
-   */
+  /** Settles the pending ask, or emits `ask.late_reply` if the caller has given up. */
   #reply(envelope: ReplyEnvelope): void {
     const { asks } = this.#out;
     const ask = asks.close(envelope.id);
@@ -150,7 +144,6 @@ export class MessagesIn {
     else ask.resolve(value);
   }
 
-  /** Handles a monitor's exit notification: caches the exit reason and fires the monitor. */
   #down(envelope: DownEnvelope): void {
     const reason = this.#reasonOf(envelope);
     const target = this.#monitoring.targetOf(envelope);
@@ -158,10 +151,7 @@ export class MessagesIn {
     this.#monitoring.receiveDown(envelope, reason);
   }
 
-  /**
-   * Passes a request for flow control credits to the target's mailbox, or answers that the target
-   * has exited.
-   */
+  /** Passes a poll for credits to the target's mailbox, or answers that the target has exited. */
   #poll(envelope: PollEnvelope, from: NodeId): void {
     const { to } = envelope;
     const cell = this.#base.cells.get(to);

@@ -71,11 +71,7 @@ export class MessagesOut {
     });
   }
 
-  /**
-   * Sends a request and returns a promise for the reply.
-   *
-   * @param spent the milliseconds of the timeout that have already elapsed
-   */
+  /** @param spent the milliseconds of the timeout that have already elapsed */
   ask(
     by: ActorCell | undefined,
     to: ActorId,
@@ -125,10 +121,7 @@ export class MessagesOut {
     return answer;
   }
 
-  /**
-   * Sends a fire-and-forget message. It becomes a dead letter if the sender or the target is known
-   * to have exited.
-   */
+  /** The message becomes a dead letter if the sender or the target is known to have exited. */
   tell(
     by: TellOrigin | undefined,
     to: ActorId,
@@ -156,8 +149,7 @@ export class MessagesOut {
   }
 
   /**
-   * Encodes `args` for the actor `to`, unless they are already encoded. Detaches the buffers that
-   * are marked for transfer.
+   * Detaches the buffers that are marked for transfer.
    *
    * @throws NotCloneableError or ForeignRefError if an argument cannot be sent
    */
@@ -172,7 +164,6 @@ export class MessagesOut {
     return encoded;
   }
 
-  /** Notifies the actor `to` that the caller has cancelled the ask or stream `id`. */
   cancelAsk(to: ActorId, id: number): void {
     this.#base.post(nodeOf(to), { kind: "cancel", to, id });
   }
@@ -209,10 +200,7 @@ export class MessagesOut {
     return answer;
   }
 
-  /**
-   * Checks an ask before it is sent. Returns an error if the ask is certain to fail, and undefined
-   * otherwise.
-   */
+  /** Returns an error if the ask is certain to fail. */
   #precheck(
     by: ActorCell | undefined,
     to: ActorId,
@@ -239,10 +227,7 @@ export class MessagesOut {
     return down && new NoProcError(labelOf(to, name), method, down, "no");
   }
 
-  /**
-   * Builds the record for a pending ask. The fields are listed explicitly for speed: an object
-   * spread would take longer than all other work for the ask.
-   */
+  /** Lists the fields, because an object spread would take longer than the rest of the ask. */
   #createPendingAsk(
     by: ActorCell | undefined,
     to: ActorId,
@@ -267,12 +252,7 @@ export class MessagesOut {
     };
   }
 
-  /**
-   * Registers `ask` as pending, starts its timeout, and connects its abort signal. Returns the
-   * ask's ID.
-   *
-   * @param left the remaining timeout in milliseconds
-   */
+  /** Returns the ID of the ask. `left` is the remaining timeout in milliseconds. */
   #open(ask: PendingAsk, { signal }: CallOptions, left: number): number {
     const id = this.asks.open(ask, left);
     if (signal === undefined) return id;
@@ -323,10 +303,7 @@ export class MessagesOut {
     );
   }
 
-  /**
-   * Encodes the reply now, and returns a function that sends it even if `request` is cancelled
-   * meanwhile.
-   */
+  /** Encodes the reply now. The result sends it, even if `request` is cancelled meanwhile. */
   replying(request: Request, outcome: Outcome): () => void {
     const encoded = this.#encodeOutcome(request, outcome);
     return () => {
@@ -360,10 +337,7 @@ export class MessagesOut {
     );
   }
 
-  /**
-   * Handles an envelope that the host failed to clone: an ask is rejected, and a tell becomes a
-   * dead letter.
-   */
+  /** Handles an envelope that the host failed to clone. */
   undeliverable(envelope: Envelope, cause: Error): void {
     const error = new NotCloneableError("A value in a message", cause.message, { cause });
     if (envelope.kind === "ask") return this.asks.close(envelope.id)?.reject(error);
@@ -372,9 +346,7 @@ export class MessagesOut {
     }
   }
 
-  /**
-   * Sends a `NotCloneableError` to the node `to` in place of a reply that the host failed to clone.
-   */
+  /** Sends a `NotCloneableError` in place of a reply that the host failed to clone. */
   undeliverableReply(to: NodeId, ask: number, cause: Error): void {
     const error = new NotCloneableError("A value in the reply", cause.message, { cause });
     this.#base.post(to, replyEnvelope(ask, encodeMethodError(error, this.#base.outside), true));
@@ -400,8 +372,7 @@ function detectDeadlock(
 }
 
 /**
- * Encodes an error that a method threw. If the error is an `ActorError`, its `delivered` field is
- * set to `"yes"`, so that the caller knows that the method had started.
+ * An `ActorError` gets `delivered: "yes"`, so that the caller knows that the method had started.
  */
 function encodeMethodError(error: Error, sender: Sender): Encoded {
   const encoded = encode(error, "error", sender);
@@ -413,10 +384,7 @@ function replyEnvelope(id: number, { value, coded }: Encoded, failed: boolean): 
   return { kind: "reply", id, value, coded, failed };
 }
 
-/**
- * Returns the metadata for an outgoing call. The call inherits the `meta` of the request that the
- * actor is handling, and the call's own `meta` overrides inherited keys.
- */
+/** A call inherits the `meta` of the current request, and its own `meta` overrides those keys. */
 export function metaOf(
   by: TellOrigin | undefined,
   { meta, background }: CallOptions,

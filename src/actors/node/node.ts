@@ -130,9 +130,7 @@ export class ActorNode {
 
   // ------------------------------------------------------------ calls from the host
 
-  /**
-   * Dispatches a batch of envelopes from the node `from`, and runs the actors that received them.
-   */
+  /** Dispatches a batch of envelopes, and runs the actors that received them. */
   receiveAll(envelopes: readonly Envelope[], from: NodeId): void {
     for (const envelope of envelopes) this.#in.receive(envelope, from);
     this.scheduler.drain();

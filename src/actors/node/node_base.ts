@@ -27,10 +27,7 @@ export class NodeBase {
   /** The sender for code that runs outside any actor. */
   readonly outside: Sender;
   readonly contexts: AsyncContexts;
-  /**
-   * Identifies the message or callback that the running code belongs to. Undefined if the node does
-   * not track this.
-   */
+  /** Identifies the running message or callback. Undefined if the node does not track this. */
   readonly marks: AsyncMarks<BlockingWork> | undefined;
   /** The actors on this node, including actors whose exit is still in progress. */
   readonly cells: Map<ActorId, ActorCell> = new Map();
@@ -71,11 +68,7 @@ export class NodeBase {
     this.shedder = features.createShedder(this);
   }
 
-  /**
-   * Sends `envelope` to the node `to` immediately, without flow control.
-   *
-   * @param by the actor that sent the request
-   */
+  /** Sends at once, without flow control. `by` is the actor that sent the request. */
   post(
     to: NodeId,
     envelope: Envelope,
@@ -90,10 +83,7 @@ export class NodeBase {
     else this.host.send(to, envelope, transfer);
   }
 
-  /**
-   * Returns the exit reason of the actor `id`, or undefined if the actor is not known to have
-   * exited.
-   */
+  /** Returns the actor's exit reason, or undefined if it is not known to have exited. */
   endOf(id: ActorId): ExitReason | undefined {
     if (isOn(id, this.id)) return this.cells.has(id) ? undefined : NOPROC;
     const node = nodeOf(id);
@@ -112,11 +102,7 @@ export class NodeBase {
       ));
   }
 
-  /**
-   * Emits a `deadletter` event for a dropped message.
-   *
-   * @param count the number of dropped messages, if one event covers several
-   */
+  /** @param count the number of dropped messages, if one event covers several */
   deadLetter(to: ActorId, method: string, why: string, count?: number): void {
     this.host.meter?.onLost(to, "dropped", count ?? 1);
     const data = { to, method, why, ...(count !== undefined && { count }) };

@@ -29,10 +29,7 @@ export class RecentExits<Id extends string> {
   }
 }
 
-/**
- * Returns `reason` without stack traces and detail objects, for long-term storage. Those parts use
- * ten times as much memory as the rest.
- */
+/** Drops stack traces and detail objects, which use ten times as much memory as the rest. */
 export function exitSummary(reason: ExitReason): ExitReason {
   switch (reason.kind) {
     case "error":

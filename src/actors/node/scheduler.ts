@@ -13,7 +13,6 @@ const MESSAGES_PER_NODE_TURN = 2_048;
 /** Schedules microtasks. `queueMicrotask` is slower on Node, and fake timers can replace it. */
 const RESOLVED = Promise.resolve();
 
-/** The parts of a host that {@linkcode CellScheduler} uses. */
 interface SchedulerHost {
   readonly clock: Clock;
   readonly meter?: Meter;
@@ -42,15 +41,9 @@ export class CellScheduler {
   /** The milliseconds of work since the scheduler last yielded. */
   #spentMs = 0;
   #pausing = false;
-  /**
-   * Whether a callback is scheduled that resets the scheduler's time budget in the next event loop
-   * turn.
-   */
+  /** Whether the time budget will be reset in the next event loop turn. */
   #resetScheduled = false;
-  /**
-   * Callbacks that wait until the scheduler has resumed after yielding to the event loop, so that
-   * they do not overtake queued messages.
-   */
+  /** Callbacks that wait for the scheduler to resume, so that they overtake no queued message. */
   #afterPause: (() => void)[] = [];
 
   readonly #workNow = (): void => this.#work();
@@ -95,10 +88,7 @@ export class CellScheduler {
     this.#pause();
   }
 
-  /**
-   * Notes that the caller is about to call {@linkcode drain}, so that {@linkcode ready} does not
-   * schedule a separate run.
-   */
+  /** Announces a call of {@linkcode drain}, so that {@linkcode ready} schedules no separate run. */
   willDrain(): void {
     this.#scheduled = true;
   }
@@ -109,16 +99,12 @@ export class CellScheduler {
     this.#work();
   }
 
-  /** Resets the time budget and resumes work after yielding to the event loop. */
   #resume(): void {
     this.#spentMs = 0;
     this.drain();
   }
 
-  /**
-   * Runs the ready actors in round-robin order until all are idle, or until the message or time
-   * budget is used up.
-   */
+  /** Runs the ready actors in turn until all are idle, or the message or time budget is used up. */
   #work(): void {
     if (this.#scopes.getStore() !== undefined) return this.#scopes.run(undefined, this.#workNow);
     this.#scheduled = false;
@@ -154,7 +140,6 @@ export class CellScheduler {
     this.#host.yield(() => this.#resume());
   }
 
-  /** Schedules a callback that resets the scheduler's time budget in the next event loop turn. */
   #scheduleReset(): void {
     if (this.#resetScheduled) return;
     this.#resetScheduled = true;

@@ -54,10 +54,7 @@ export class Termination {
     });
   }
 
-  /**
-   * Sends the actor `id` a message that makes it stop, and returns its exit reason. Kills the actor
-   * if it is still running after `timeout` milliseconds.
-   */
+  /** Sends `order`, and returns the exit reason. Kills the actor after `timeout` milliseconds. */
   #stopWithin(timeout: number, id: ActorId, order: Envelope): Promise<ExitReason> {
     const ended = this.#monitoring.down(id);
     this.#base.post(nodeOf(id), order);
@@ -104,10 +101,7 @@ export class Termination {
     else void freed.then(callback);
   }
 
-  /**
-   * Starts releasing the names of `cell`. Returns a promise for the release, or undefined if the
-   * actor had no names.
-   */
+  /** Returns a promise for the release, or undefined if the actor had no names. */
   #releaseNames(cell: ActorCell): Promise<void> | undefined {
     const { names } = this.#base;
     if (names.holds(cell.id)) cell.namesReleased = names.release(cell.id);
@@ -190,10 +184,7 @@ export class Termination {
     }
   }
 
-  /**
-   * Stops all remaining actors because this thread is about to exit. All of them share one stop
-   * timeout.
-   */
+  /** Called when this thread is about to exit. All actors share one stop timeout. */
   async #stopRemainingActors(): Promise<void> {
     const { id: node, cells, host: { clock } } = this.#base;
     const end = clock.now() + DEFAULT_ASK_TIMEOUT;
@@ -208,10 +199,7 @@ export class Termination {
     }
   }
 
-  /**
-   * Sends the exit reason of the actor `id` to the sending `nodes` that were waiting for flow
-   * control credits from that actor.
-   */
+  /** Sends the exit reason of the actor `id` to the `nodes` that were waiting for its credits. */
   rejectSenders(id: ActorId, nodes: readonly NodeId[], reason: ExitReason): void {
     for (const node of nodes) {
       this.#base.post(node, { kind: "gone", of: id, ...encodeReason(reason, this.#base.outside) });
@@ -220,10 +208,7 @@ export class Termination {
 
   // ------------------------------------------------------------ remote exits
 
-  /**
-   * Records the exit of the actor `id`, and fails the messages that were waiting for flow control
-   * credits from it.
-   */
+  /** Also fails the messages that were waiting for flow control credits from the actor. */
   recordExit(id: ActorId, reason: ExitReason): void {
     if (!isOn(id, this.#base.id)) this.#base.recentExits.set(id, reason);
     this.#failHeldMessages(this.#out.sendCredits.close(id), reason);
@@ -256,10 +241,7 @@ export class Termination {
     this.#linking.nodeDown(node, end, goneSince);
   }
 
-  /**
-   * Fails the messages that were waiting for flow control credits from an actor that has now
-   * exited. Asks are rejected as undelivered, and tells become dead letters.
-   */
+  /** Fails the messages that were waiting for credits from an actor that has exited. */
   #failHeldMessages(held: readonly HeldMessage[], reason: ExitReason): void {
     for (const { ask, envelope } of held) {
       if (ask !== undefined) this.#out.asks.fail(ask, reason, "no");

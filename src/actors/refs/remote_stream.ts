@@ -116,9 +116,7 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
     );
   }
 
-  /**
-   * Rejects with the pending abort error and clears it, so that the reader receives it only once.
-   */
+  /** Clears the abort error, so that the reader receives it only once. */
   #rejectWithFailure(): Promise<never> {
     const failure = this.#failure;
     this.#failure = undefined;
@@ -132,10 +130,7 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
     return next;
   }
 
-  /**
-   * Requests the next item from the producing actor. An empty reply means that the stream has
-   * ended.
-   */
+  /** An empty reply means that the stream has ended. */
   async #askNext(): Promise<unknown[]> {
     const options = { timeout: Infinity, background: true, signal: this.#closed.signal };
     const request = ++this.#requests;
@@ -157,7 +152,6 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
     }
   }
 
-  /** Marks the stream as finished, removes its abort listener, and calls its `onEnd` callback. */
   #end(request: number): void {
     this.#lastRequest = Math.min(this.#lastRequest, request);
     offAbort(this.#signal, this.#abort);

@@ -9,10 +9,7 @@ import type { Sender } from "../refs/make_ref.ts";
 import { REGISTRY_NAME } from "./validate.ts";
 import type { RegistryProtocol } from "./wire.ts";
 
-/**
- * Creates the timeout error for a registry call. Unlike the timeout of an ask, the caller cannot
- * raise this limit.
- */
+/** Unlike the timeout of an ask, the caller cannot raise this limit. */
 export function registryTimeout(method: string): AskTimeoutError {
   const message =
     `Call to "${method}" on the registry timed out after ${DEFAULT_ASK_TIMEOUT} ms. ` +
@@ -20,7 +17,6 @@ export function registryTimeout(method: string): AskTimeoutError {
   return new AskTimeoutError(REGISTRY_NAME, method, DEFAULT_ASK_TIMEOUT, "maybe", message);
 }
 
-/** The sender that a node uses for its own calls to the registry. */
 export interface RegistrySender extends Pick<Sender, "ask" | "tell"> {
   /** Aborted when the node is closed. */
   readonly signal?: Abortable | undefined;
@@ -30,7 +26,6 @@ type Method = keyof RegistryProtocol & string;
 type Args<M extends Method> = Parameters<RegistryProtocol[M]>;
 type Answer<M extends Method> = Awaited<ReturnType<RegistryProtocol[M]>>;
 
-/** Optional hooks for one registry call. */
 interface CallHandlers<M extends Method> {
   /**
    * Called synchronously when the registry's reply arrives. Use it to record a new name or group
@@ -86,17 +81,13 @@ export class RegistryCalls {
     return result;
   }
 
-  /**
-   * Requests a registry start if none is running. The result rejects if the start fails, but
-   * callers may ignore it safely.
-   */
+  /** The result rejects if the start fails, but callers may ignore it safely. */
   ensureStarted(): Promise<void> | undefined {
     const started = this.#registry === undefined ? this.#startRegistry() : undefined;
     started?.catch(() => {});
     return started;
   }
 
-  /** Forgets the current registry if it ran on `node`, which has exited. */
   forgetNode(node: NodeId): void {
     if (this.#registry !== undefined && nodeOf(this.#registry) === node) this.#registry = undefined;
   }
@@ -106,11 +97,7 @@ export class RegistryCalls {
     return this.#sender().signal;
   }
 
-  /**
-   * Fails if the node is closed, because a closed node would wait for a registry forever.
-   *
-   * @throws SystemClosedError if the node is closed
-   */
+  /** @throws SystemClosedError if the node is closed, as it would wait for a registry forever */
   checkOpen(): void {
     const signal = this.closing;
     if (signal?.aborted) throw signal.reason;
@@ -170,11 +157,7 @@ export class RegistryCalls {
     }
   }
 
-  /**
-   * Resolves with the registry's ID once a registry is running. Rejects if the node closes first.
-   *
-   * @param left the timeout in milliseconds, after which the promise rejects
-   */
+  /** Rejects after `left` milliseconds, or if the node closes first. */
   #waitForRegistry(method: string, left: number): Promise<ActorId> {
     const signal = this.closing;
     return new Promise((resolve, reject) => {

@@ -18,16 +18,13 @@ import { nearest } from "../util/text.ts";
 import type { Watches } from "./watches.ts";
 import type { NameRecord, RegistryChange } from "./wire.ts";
 
-/** Receives the events of a name watch. */
 interface WatchSink {
   /**
-   * Called for each event. The second argument is true for a change, and false for an entry of the
-   * initial snapshot. Only changes count toward the watch's limit on unhandled events.
+   * `counts` is false for the initial snapshot, which is exempt from the limit on unhandled events.
    */
   event(event: RegistryEvent, counts: boolean): void;
   /**
-   * Called when the watch ends because its signal was aborted or its actor exited. Not called if
-   * the watch is disposed of.
+   * Called when the signal is aborted or the actor exits, but not when the watch is disposed of.
    */
   over?(): void;
 }
@@ -40,10 +37,7 @@ export interface WatchOwner {
   readonly signal: AbortSignal | undefined;
 }
 
-/**
- * Sends events for the names that match `query` to `sink`, until the watch is disposed of, its
- * signal is aborted, or its actor exits.
- */
+/** The watch runs until it is disposed of, its signal is aborted, or its actor exits. */
 export function watchNames(watcher: WatchOwner, query: NameQuery, sink: WatchSink): Disposable {
   const { watches, sender, lifetime, signal } = watcher;
   let live = true;
@@ -83,7 +77,6 @@ export function toEntry(record: NameRecord, sender: Sender): Entry {
   };
 }
 
-/** Converts an internal table change to a public registry event. */
 function toEvent(change: RegistryChange<NameRecord>, sender: Sender): RegistryEvent {
   const entry = toEntry(change.item, sender);
   return change.type === "added"
@@ -91,13 +84,9 @@ function toEvent(change: RegistryChange<NameRecord>, sender: Sender): RegistryEv
     : { type: "unregistered", entry, reason: change.reason };
 }
 
-/**
- * When this fraction of the `registry.waitFor()` timeout has passed, similar names are fetched from
- * the registry. The timeout error can then suggest the correct spelling.
- */
+/** After this fraction of the timeout, similar names are fetched for the error's suggestion. */
 const SUGGESTION_TIMEOUT_FRACTION = 0.8;
 
-/** The node services that `waitFor` uses. */
 interface WaitForServices {
   readonly clock: Clock;
   isAlive(id: ActorId): boolean;
@@ -211,7 +200,6 @@ class ChangeIterator implements AsyncIterator<RegistryEvent, undefined> {
     return Promise.resolve(DONE);
   }
 
-  /** Opens the registry watch, unless it is already open or the iteration has ended. */
   #begin(): void {
     if (this.#watch !== undefined || this.#over) return;
     this.#watch = watchNames(this.#watcher, this.#query, {
@@ -220,10 +208,7 @@ class ChangeIterator implements AsyncIterator<RegistryEvent, undefined> {
     });
   }
 
-  /**
-   * Passes `event` to a waiting `next()` call, or buffers it. Ends the iteration with an error if
-   * the buffer limit is exceeded.
-   */
+  /** Delivers or buffers `event`. Ends the iteration with an error if the buffer is full. */
   #event(event: RegistryEvent, counts: boolean): void {
     if (this.#over) return;
     const settle = this.#waiting.shift();
@@ -234,10 +219,7 @@ class ChangeIterator implements AsyncIterator<RegistryEvent, undefined> {
     this.#queue.push({ event, counts });
   }
 
-  /**
-   * Closes the watch and discards buffered events. If `error` is set, the following `next()` call
-   * rejects with it.
-   */
+  /** Discards buffered events. If `error` is set, the following `next()` call rejects with it. */
   #end(error: Error | undefined): void {
     if (this.#over) return;
     this.#over = true;
@@ -263,7 +245,6 @@ class Backlog {
     return ++this.#size <= this.limit;
   }
 
-  /** Records that one change was delivered. */
   taken(): void {
     this.#size--;
   }
@@ -271,10 +252,7 @@ class Backlog {
 
 type Listener = (event: RegistryEvent) => void;
 
-/**
- * Creates a sink that calls a listener outside actors synchronously. An error that the listener
- * throws becomes an unhandled rejection.
- */
+/** Calls a listener outside actors synchronously. Its errors become unhandled rejections. */
 export function directSink(on: Listener): WatchSink {
   return {
     event(event) {

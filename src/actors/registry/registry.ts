@@ -53,10 +53,7 @@ export const registry: ActorDefinition<void, RegistryProtocol> = actor(
     const dead = new DeadOwners();
     const gate = new Gate();
     const nodes = new Set<NodeId>();
-    /**
-     * For each name, the nodes that have cached the name's owner. At the name's next change, these
-     * nodes are notified and the entry is removed.
-     */
+    /** The nodes that have cached each name's owner. They are notified once, at the next change. */
     const cachingNodes = new Map<string, Set<NodeId>>();
     /** The routers of `keyed()` children by name, including routers that have exited. */
     const routers = new Map<string, NameRecord>();
@@ -257,12 +254,7 @@ export const registry: ActorDefinition<void, RegistryProtocol> = actor(
   },
 );
 
-/**
- * Runs the validation function `validate`.
- *
- * @throws BadRegistryRequestError if validation fails. This error is a refusal, so the registry
- * does not crash.
- */
+/** @throws BadRegistryRequestError if validation fails. As a refusal, it causes no crash. */
 function checkRequest(validate: () => void): void {
   try {
     validate();
@@ -294,7 +286,6 @@ class Gate {
     });
   }
 
-  /** Opens the gate and runs the queued work in order. */
   open(): void {
     const waiting = this.#waiting ?? [];
     this.#waiting = undefined;
@@ -378,7 +369,6 @@ export class ChangeFeed {
     this.#send = send;
   }
 
-  /** The number of open watches. */
   get size(): number {
     return this.#all.size;
   }
@@ -401,10 +391,7 @@ export class ChangeFeed {
     }
   }
 
-  /**
-   * Opens a watch: sends the snapshot `items`, and then every later change. Replaces an existing
-   * watch with the same ID.
-   */
+  /** Sends the snapshot `items`, and then every change. Replaces a watch with the same ID. */
   follow(node: NodeId, watch: number, topic: WatchTopic, items: readonly Item[]): void {
     this.leave(node, watch);
     const follower: FeedSubscriber = { node, watch, topic, order: ++this.#opened, last: this.#seq };
@@ -414,7 +401,6 @@ export class ChangeFeed {
     this.#send(node, { watch, registry: this.#registry, seq: this.#seq, type: "snapshot", items });
   }
 
-  /** Closes the watch with the ID `watch` that `node` opened. */
   leave(node: NodeId, watch: number): void {
     const follower = this.#all.get(keyOf(node, watch));
     if (follower === undefined) return;
@@ -425,7 +411,6 @@ export class ChangeFeed {
     if (followers?.size === 0) this.#bySubject.delete(subject);
   }
 
-  /** Closes all watches of the exited `node`. */
   leaveNode(node: NodeId): void {
     for (const follower of this.#all.values()) {
       if (follower.node === node) this.leave(node, follower.watch);

@@ -16,10 +16,7 @@ import type { JoinRecord, NameRecord } from "./wire.ts";
  */
 const MAX_STASHED_MESSAGES = 1_000;
 
-/**
- * Returns the name of the internal group that tracks which actors have called `registry.expect()`
- * for `name`.
- */
+/** The internal group of the actors that have called `registry.expect()` for `name`. */
 export function expectingGroup(name: string): string {
   return `troupe.expecting/${name}`;
 }

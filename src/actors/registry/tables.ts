@@ -37,10 +37,7 @@ export class NameTable {
     return this.#records.get(name);
   }
 
-  /**
-   * Returns the highest-ranked registration that `name` has ever had (see `registry.raise()`). The
-   * registered actor may have exited since.
-   */
+  /** The highest-ranked registration that `name` has ever had. Its actor may have exited since. */
   highest(name: string): NameRecord | undefined {
     return this.#highest.get(name);
   }
@@ -108,13 +105,11 @@ export class NameTable {
     return [this.#remove(record, "explicit")];
   }
 
-  /** Removes all names of the exited actor `id`. */
   release(id: ActorId, reason: ExitReason): NameChange[] {
     const names = [...this.#byOwner.get(id) ?? []];
     return names.map((name) => this.#remove(this.#records.get(name) as NameRecord, reason));
   }
 
-  /** Removes the names of all actors on the exited `node`. */
   releaseNode(node: NodeId, reason: ExitReason): NameChange[] {
     const owners = [...this.#byOwner.keys()].filter((id) => nodeOf(id) === node);
     return owners.flatMap((id) => this.release(id, reason));
@@ -137,7 +132,6 @@ export class NameTable {
   }
 }
 
-/** Returns whether the name and metadata of `record` match `query`. */
 export function matchesQuery(
   query: NameQuery,
   record: { readonly name: string; readonly meta: Meta },
@@ -166,9 +160,7 @@ export class GroupTable {
     return this.#groups.size;
   }
 
-  /**
-   * Returns the stored version of the membership `record`, or undefined if it is not in its group.
-   */
+  /** Returns the stored version of `record`, or undefined if it is not in its group. */
   get(record: JoinRecord): JoinRecord | undefined {
     return this.#groups.get(record.group)?.get(claimKey(record));
   }
@@ -194,13 +186,11 @@ export class GroupTable {
     return present === undefined ? [] : [this.#remove(present, "explicit")];
   }
 
-  /** Removes all group memberships of the exited actor `id`. */
   release(id: ActorId, reason: ExitReason): JoinChange[] {
     const joins = [...this.#byOwner.get(id)?.values() ?? []];
     return joins.map((record) => this.#remove(record, reason));
   }
 
-  /** Removes the group memberships of all actors on the exited `node`. */
   releaseNode(node: NodeId, reason: ExitReason): JoinChange[] {
     const owners = [...this.#byOwner.keys()].filter((id) => nodeOf(id) === node);
     return owners.flatMap((id) => this.release(id, reason));
@@ -222,7 +212,6 @@ export class GroupTable {
   }
 }
 
-/** Returns `records` sorted by join order. */
 export function sortByJoinOrder(records: Iterable<JoinRecord>): JoinRecord[] {
   return [...records].sort((a, b) => a.order - b.order || (claimKey(a) < claimKey(b) ? -1 : 1));
 }

@@ -7,10 +7,7 @@ import { keyOf, prefixOf } from "../key_protocol/routing.ts";
 import { checkNumber } from "../validate.ts";
 import type { JoinRecord, NameRecord, NodeClaims, WatchTopic } from "./wire.ts";
 
-/**
- * The reserved name of the registry actor. The registry cannot look itself up, so the runtime
- * resolves this name.
- */
+/** The registry cannot look itself up, so the runtime resolves this reserved name. */
 export const REGISTRY_NAME = "troupe.registry";
 
 /** The maximum length of a name, group name or key, in characters. */
@@ -127,10 +124,7 @@ export function checkJoin(record: unknown): asserts record is JoinRecord {
   checkNonNegativeInteger(record["order"], "join.order");
 }
 
-/**
- * Throws an `InvalidOptionError` unless the argument contains well-formed lists of a node's names,
- * group memberships and ranks.
- */
+/** @throws InvalidOptionError unless the lists of names, memberships and ranks are well-formed */
 export function checkNodeClaims(claims: unknown): asserts claims is NodeClaims {
   if (!isPlain(claims)) throw new InvalidOptionError("holding", claims, "an object");
   for (const field of ["names", "joins", "ranks"]) {
@@ -158,10 +152,7 @@ export function checkNonNegativeInteger(number: unknown, field: string): void {
   checkNumber(number, field, { whole: true, from: 0 });
 }
 
-/**
- * Validates the fields that name records and membership records share: the actor `id` and the
- * serial number `mark`.
- */
+/** Validates the fields that name records and membership records share. */
 function checkClaim(value: unknown, what: string): asserts value is Record<string, unknown> {
   if (!isPlain(value)) throw new InvalidOptionError(what, value, "an object");
   checkAddress(value["id"], `${what}.id`);

@@ -49,10 +49,7 @@ import { Lifetime } from "../cell/lifetime.ts";
 import { expectingGroup } from "./stash.ts";
 import type { JoinRecord, NameRecord, RegistryListener } from "./wire.ts";
 
-/**
- * Creates the public registry API, with refs and watches bound to `sender`. Arguments are validated
- * before anything changes.
- */
+/** Binds refs and watches to `sender`. Arguments are validated before anything changes. */
 export function registryView(client: RegistryClient, sender: Sender): Registry {
   const { calls } = client;
   const lifetime = new Lifetime(sender);

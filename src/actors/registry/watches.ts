@@ -24,7 +24,6 @@ import {
 /** The delay before a request for a snapshot is repeated after it has timed out. */
 const SNAPSHOT_RETRY_MS = 100;
 
-/** Receives the changes of one watch. */
 interface WatchListener<T extends Claim> {
   /** Called with each batch of changes. `first` is true for the initial snapshot. */
   changed(changes: readonly RegistryChange<T>[], first: boolean): void;
@@ -57,15 +56,11 @@ export class Watches {
     this.#calls = calls;
   }
 
-  /** The number of open watches. */
   get size(): number {
     return this.#open.size;
   }
 
-  /**
-   * Starts watching `topic`. The listener receives a snapshot and then every change. Dispose of the
-   * result to stop watching.
-   */
+  /** The listener receives a snapshot and then every change, until the result is disposed of. */
   open<T extends Claim>(topic: WatchTopic, follower: WatchListener<T>): Disposable {
     const watch: Watch = {
       number: ++this.#last,
@@ -91,10 +86,7 @@ export class Watches {
     for (const watch of this.#open.values()) this.#subscribe(watch);
   }
 
-  /**
-   * Applies a registry notification to its watch and calls the watch's listener. Resubscribes if an
-   * earlier notification was lost.
-   */
+  /** Resubscribes if an earlier notification was lost. */
   handleNotification(notification: WatchNotification<Claim>): void {
     const watch = this.#open.get(notification.watch);
     if (watch === undefined) return this.#calls.tell("unwatch", [this.#node, notification.watch]);
@@ -109,10 +101,7 @@ export class Watches {
     if (!wasSynced) follower.synced();
   }
 
-  /**
-   * Asks the registry for a new snapshot and later changes for `watch`. Retries if the snapshot
-   * does not arrive.
-   */
+  /** Asks for a new snapshot and later changes. Retries if the snapshot does not arrive. */
   #subscribe(watch: Watch): void {
     const { registry } = this.#calls;
     // If no registry is running, `resubscribe()` opens this watch when one starts.
@@ -166,7 +155,6 @@ export class WatchSubscription<T extends Claim> {
   #synced = false;
   #awaiting = true;
 
-  /** The items in the local replica. */
   get items(): Iterable<T> {
     return this.#view.values();
   }
@@ -181,19 +169,12 @@ export class WatchSubscription<T extends Claim> {
     return this.#awaiting;
   }
 
-  /**
-   * Starts waiting for a snapshot from `registry`. Notifications from other registry instances are
-   * ignored from now on.
-   */
+  /** Starts waiting for a snapshot. Notifications from other registries are ignored from now on. */
   expect(registry: ActorId): void {
     this.#registry = registry;
     this.#awaiting = true;
   }
 
-  /**
-   * Applies one notification to the replica. Returns the resulting changes, or reports that the
-   * notification was stale or that an earlier notification was lost.
-   */
   apply(notification: WatchNotification<T>): ApplyResult<T> {
     if (notification.registry !== this.#registry) return IGNORED;
     if (notification.type === "snapshot") {
@@ -234,10 +215,7 @@ export class WatchSubscription<T extends Claim> {
   }
 }
 
-/**
- * The maximum number of groups whose members a node caches. The least recently used group is
- * evicted first.
- */
+/** Beyond this number of groups, the least recently used group is evicted. */
 const MAX_CACHED_GROUPS = 1_024;
 
 /**
@@ -258,10 +236,7 @@ export class GroupLists {
     this.#watches = watches;
   }
 
-  /**
-   * Returns the members of `group` in join order, or undefined if they are not cached.
-   * {@linkcode GroupLists.ready} loads them.
-   */
+  /** The members in join order, or undefined until {@linkcode GroupLists.ready} has loaded them. */
   members(group: string): readonly ActorId[] | undefined {
     const list = this.#use(group);
     return list?.synced ? list.members : undefined;
@@ -327,7 +302,6 @@ class GroupList implements Disposable {
     return this.#members ??= sortByJoinOrder(this.#joins.values()).map((join) => join.id);
   }
 
-  /** Applies joins and leaves to the cached members. */
   #apply(changes: readonly RegistryChange<JoinRecord>[]): void {
     this.#members = undefined;
     for (const { type, item } of changes) {

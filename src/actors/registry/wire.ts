@@ -28,7 +28,6 @@ export interface NameRecord extends Claim {
   readonly afterRank?: number;
 }
 
-/** Returns whether `record` belongs to the router of a `keyed()` child. */
 export function isRouter(record: NameRecord): boolean {
   return record.meta[ROUTER_META] === true;
 }
@@ -52,7 +51,6 @@ export type RegistryChange<T extends Claim> =
     readonly reason: ExitReason | "explicit";
   };
 
-/** The subject of a watch. */
 export type WatchTopic =
   | { readonly kind: "names"; readonly query: NameQuery }
   | { readonly kind: "group"; readonly group: string };
@@ -69,21 +67,14 @@ export type WatchNotification<T extends Claim> =
     | RegistryChange<T> & { readonly after: number }
   );
 
-/**
- * The names and memberships of one node's live actors, which the node sends to a restarted
- * registry.
- */
+/** The claims of one node's live actors, which the node sends to a restarted registry. */
 export interface NodeClaims {
   readonly names: readonly NameRecord[];
   readonly joins: readonly JoinRecord[];
-  /**
-   * For each name that was registered with `registry.raise()`, the highest-ranked registration that
-   * this node has seen.
-   */
+  /** The highest-ranked registration that this node has seen for each raised name. */
   readonly ranks: readonly NameRecord[];
 }
 
-/** The methods of the registry actor. */
 export type RegistryProtocol = {
   /**
    * Registers the name if it is free. Returns the name's current record, or undefined if the
@@ -95,10 +86,7 @@ export type RegistryProtocol = {
    * or undefined if the claiming actor has exited.
    */
   raise(record: NameRecord): NameRecord | undefined | Promise<NameRecord | undefined>;
-  /**
-   * Removes `name`, and returns whether it was removed. If `id` is given, only that actor's entry
-   * is removed.
-   */
+  /** Returns whether `name` was removed. If `id` is given, only that actor's entry is removed. */
   unregister(name: string, id: ActorId | undefined): boolean | Promise<boolean>;
   /**
    * Returns the record for `name`. If the name exists, the node `asker` is notified once of its
@@ -109,10 +97,7 @@ export type RegistryProtocol = {
     asker: NodeId | undefined,
   ): NameRecord | undefined | Promise<NameRecord | undefined>;
   list(query: NameQuery): NameRecord[] | Promise<NameRecord[]>;
-  /**
-   * Adds a membership and returns it with its `order` set. Returns undefined if the actor has
-   * exited.
-   */
+  /** Returns the membership with its `order` set, or undefined if the actor has exited. */
   join(record: JoinRecord): JoinRecord | undefined | Promise<JoinRecord | undefined>;
   leave(record: JoinRecord): boolean | Promise<boolean>;
   /** Returns the memberships of `group` in join order. */
@@ -128,10 +113,7 @@ export type RegistryProtocol = {
    * names that other actors have taken in the meantime.
    */
   reclaim(node: NodeId, holding: NodeClaims): NameRecord[];
-  /**
-   * Starts answering the queued requests. Called after every node has re-registered its names and
-   * group memberships.
-   */
+  /** Starts answering the queued requests, after every node has re-registered its claims. */
   open(): void;
 };
 
@@ -141,18 +123,12 @@ export type RegistryProtocol = {
  * the internal actor that manages the node.
  */
 export type RegistryListener = {
-  /**
-   * Announces that the registry runs as the actor `id`. Resolves when this node has re-registered
-   * its names and group memberships.
-   */
+  /** Announces the registry `id`. Resolves when this node has re-registered its claims. */
   registryIs(id: ActorId): Promise<void>;
   registryNews(notification: WatchNotification<Claim>): void;
   /** Invalidates this node's cached owner of `name`. */
   registryChanged(name: string): void;
-  /**
-   * Informs this node that `record` is now the highest-ranked registration of its name (see
-   * `registry.raise()`).
-   */
+  /** Announces that `record` is now the highest-ranked registration of its name. */
   registryRank(record: NameRecord): void;
   registryClaim(name: string, id: ActorId, meta: Meta): Promise<void>;
   registryRaise(
@@ -171,10 +147,7 @@ export function claimKey(item: Claim): string {
   return `${item.id}#${item.mark}`;
 }
 
-/**
- * Returns whether `a` and `b` describe the same name registration or group membership. Two separate
- * registrations by the same actor are not the same.
- */
+/** Two separate registrations by the same actor are not the same claim. */
 export function isSameClaim(a: Claim, b: Claim): boolean {
   return a.mark === b.mark && a.id === b.id;
 }
