@@ -290,7 +290,7 @@ for (const place of ["local", "remote"]) {
     });
 
     checkKey("fails only the call whose method name cannot be sent", async ({ ask }) => {
-      await assert.rejects(ask["\ud800"](), { code: "not_cloneable" });
+      await assert.rejects(ask["\ud800"](), { code: "no_such_method" });
       await assert.rejects(ask["x".repeat(2 ** 23)](), { code: "too_large", delivered: "no" });
       assert.equal(await ask.add(), 1);
     });
