@@ -11,7 +11,10 @@ import type {
 } from "./records.ts";
 import type { SentMessage } from "../key_protocol/messages.ts";
 
-/** The changes to one collection. A value of null deletes its entry. */
+/**
+ * The unsaved changes to one collection, which reads lay over its stored entries. A value of null
+ * deletes its entry.
+ */
 export interface Overlay {
   /** Whether all earlier entries are removed. */
   isCleared: boolean;

@@ -24,7 +24,10 @@ export type StoredEntry = readonly [id: StoredId, value: StoredValue];
 /** A value of null deletes the entry. A collection's name has up to 64 printable characters. */
 export type EntryChange = readonly [collection: string, id: StoredId, value: StoredValue | null];
 
-/** Sets or removes the marker of an unfinished clear. See `clears.ts`. */
+/**
+ * Sets or removes a marker: the record that a clear's old entries are still being removed.
+ * `entries` holds the new entries that were saved with the clear. See `clears.ts`.
+ */
 export type ClearMarker = readonly [scope: string, entries: string | null];
 
 /** A read ends early with the entry that takes the size of its values above this limit. */
@@ -62,7 +65,11 @@ export interface StoredOutcome {
   readonly expires: number;
 }
 
-/** The attempts of a key's alarm or message during which the process may have ended. */
+/**
+ * The record that a key's work may have ended its process. It is saved before an attempt and
+ * removed afterward, so it remains only if the process ended or lost its lease in between.
+ * `attempts` counts those attempts, and the next one waits until `retryAt`.
+ */
 export interface Suspicion {
   readonly attempts: number;
   readonly retryAt: number;

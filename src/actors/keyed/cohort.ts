@@ -2,7 +2,10 @@
 
 import type { Lease } from "../lease.ts";
 
-/** Counts the keys of a group, and cancels their starts. */
+/**
+ * A cohort is the keys that leave a router together: a `KeyGroup`, such as a shard that moves to
+ * another replica, or all keys without a group. It counts its keys, and cancels their starts.
+ */
 export class Cohort<Key> {
   readonly lease: Lease | undefined;
   /** Undefined for the keys without a group, which are listed only once, at shutdown. */

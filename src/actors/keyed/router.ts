@@ -48,7 +48,6 @@ export interface KeyGroup {
   readonly lease: Lease;
 }
 
-/** The `init` function of a router. */
 export async function startRouter(ctx: ActorContext, settings: KeyedSettings): Promise<Forward> {
   const router = await openRouter(ctx, settings);
   return (request, args) => router.route(request, args);

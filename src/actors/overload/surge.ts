@@ -3,7 +3,7 @@
 
 import { RECOVERY_MS } from "./congestion.ts";
 
-/** The number of open messages at which a surge begins. */
+/** A surge is a period in which a child's open messages pile up. It begins at this number. */
 export const SURGE_MESSAGES = 2_048;
 const MAX_TIMEOUT_MS = 10_000;
 /** Shorter surges are bursts. */

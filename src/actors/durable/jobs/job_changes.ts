@@ -97,7 +97,6 @@ export class JobChanges implements Participant {
     });
   }
 
-  /** Removes a job that has begun. */
   end(name: string, job: BegunJob): void {
     void this.#enqueue(() => this.#removeBegun(name, job));
   }

@@ -4,7 +4,7 @@ import type { MessageBody, SentMessage } from "../../key_protocol/messages.ts";
 import type { DurableStatus } from "../status.ts";
 import type { StateTable } from "../table.ts";
 
-/** Says that a message may have been stored. */
+/** Says that a message may have been stored, so that its delivery need not wait for a poll. */
 export type Hint = Omit<SentMessage, "body">;
 
 export interface KeeperHost {

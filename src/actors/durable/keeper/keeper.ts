@@ -36,7 +36,10 @@ import { Upkeep } from "./upkeep.ts";
 
 type SaveArgs = [...LoadArgs, commit: Commit, isAlarmNew: boolean];
 
-/** Orders the operations on each key, and reports new work to the schedulers. */
+/**
+ * The keeper is an actor beside the router, through which the actors of all its keys use the table.
+ * It orders the operations on each key, and reports new work to the schedulers.
+ */
 export class StateKeeper {
   /** The settings for the router of the keys. */
   readonly settings: KeyedSettings;

@@ -74,7 +74,10 @@ export class Slots {
 export class Limits {
   readonly #firstAttempts: Slots;
   readonly #retries: Slots;
-  /** Even a hanging key keeps its place, so that half of `maxActive` remains for calls. */
+  /**
+   * A key holds a place until its attempts end, even if it hangs and loses its slot, so that half
+   * of `maxActive` remains for calls.
+   */
   readonly #places: Slots;
   /** Jobs can run for minutes, so they get only half of those places. */
   readonly #jobPlaces: Slots | undefined;

@@ -33,7 +33,9 @@ export interface Work {
   isHurried?: boolean;
 }
 
-/** What follows an attempt: nothing, a further turn, a retry after `ms`, or a scan from `position`. */
+/**
+ * What follows an attempt: nothing, another attempt, a retry after `ms`, or a scan from `position`.
+ */
 export type Next = "done" | "again" | { readonly ms: number } | { readonly position: number };
 
 export interface WorkSource {
@@ -58,7 +60,7 @@ export interface WorkSource {
   report(failure: { key?: string; error: Error; failures: number; delay: number }): void;
 }
 
-/** Work that is running, or waits for a retry. */
+/** Work that is running, or waits for a retry. It is unrelated to the jobs of `ctx.job()`. */
 interface Job {
   readonly work: Work;
   isRunning: boolean;

@@ -21,11 +21,14 @@ const RECORD_LIFETIME_MS = 24 * 3_600_000;
 /** The time to collect keys for a warning, and then for the warning to reach the log. */
 const ANNOUNCE_MS = 50;
 
+/** A key whose `Suspicion` was found in the table. Its overdue work is delayed, and runs alone. */
 interface Suspect {
+  /** The number of processes that ended or lost their lease during the key's attempts. */
   readonly deaths: number;
   readonly retryAt: number;
   /** Work that is due later cannot have been interrupted. */
   readonly foundAt: number;
+  /** Lets the key's attempts run one at a time. */
   readonly turn: Slots;
   isReported: boolean;
   survived: number;
