@@ -45,21 +45,24 @@ export class Changes {
 
   /** Removes the value, the alarm and all entries. */
   clear(): void {
-    this.value = this.alarm = null;
+    this.value = null;
+    this.alarm = null;
     this.#clearsAll = true;
     this.#collections = undefined;
   }
 
   clearCollection(name: string): void {
-    (this.#collections ??= new Map()).set(name, { isCleared: true, entries: new Map() });
+    this.#collections ??= new Map();
+    this.#collections.set(name, { isCleared: true, entries: new Map() });
     this.count++;
   }
 
   setEntry(name: string, id: StoredId, value: StoredValue | null): void {
-    const collections = this.#collections ??= new Map<string, Overlay>();
-    let overlay = collections.get(name);
+    this.#collections ??= new Map();
+    let overlay = this.#collections.get(name);
     if (overlay === undefined) {
-      collections.set(name, overlay = { isCleared: false, entries: new Map() });
+      overlay = { isCleared: false, entries: new Map() };
+      this.#collections.set(name, overlay);
     }
     const old = overlay.entries.get(id);
     overlay.entries.set(id, value);
@@ -68,7 +71,8 @@ export class Changes {
   }
 
   send(message: SentMessage): void {
-    (this.#sent ??= []).push(message);
+    this.#sent ??= [];
+    this.#sent.push(message);
     this.grow(message.body.length);
   }
 
@@ -79,12 +83,14 @@ export class Changes {
   }
 
   removeMessage(id: number): void {
-    (this.#handled ??= []).push(id);
+    this.#handled ??= [];
+    this.#handled.push(id);
     this.count++;
   }
 
   setOutcome(outcome: StoredOutcome): void {
-    (this.#outcomes ??= new Map()).set(outcome.id, outcome);
+    this.#outcomes ??= new Map();
+    this.#outcomes.set(outcome.id, outcome);
     this.grow(outcome.outcome.length);
   }
 
@@ -106,7 +112,8 @@ export class Changes {
     later.#handled?.forEach((id) => this.removeMessage(id));
     later.#outcomes?.forEach((outcome) => this.setOutcome(outcome));
     if (later.jobs === undefined) return;
-    (this.jobs ??= new Changes()).append(later.jobs);
+    this.jobs ??= new Changes();
+    this.jobs.append(later.jobs);
     this.count += later.jobs.count;
     this.size += later.jobs.size;
   }

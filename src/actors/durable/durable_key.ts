@@ -205,7 +205,8 @@ export class DurableKey implements Durability {
   }
 
   trackClosingStream(closed: Promise<void>): void {
-    (this.#closingStreams ??= new ClosingStreams(this.#saved)).add(closed);
+    this.#closingStreams ??= new ClosingStreams(this.#saved);
+    this.#closingStreams.add(closed);
   }
 
   async cleanUp(): Promise<void> {

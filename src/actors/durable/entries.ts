@@ -24,7 +24,8 @@ export class Collection<T, Id extends string | number> implements Entries<T, Id>
   }
 
   async get(id: Id): Promise<T | undefined> {
-    const [collection, from] = [this.#name, encodeId(id)];
+    const collection = this.#name;
+    const from = encodeId(id);
     for (const changes of this.#transactions.listVisibleChanges()) {
       const value = changes.findEntry(collection, from);
       if (value !== undefined) return value === null ? undefined : decodeValue(value);
@@ -35,7 +36,8 @@ export class Collection<T, Id extends string | number> implements Entries<T, Id>
   }
 
   set(id: Id, value: T): void {
-    const [storedId, stored] = [encodeId(id), encodeValue(value)];
+    const storedId = encodeId(id);
+    const stored = encodeValue(value);
     this.#transactions.change("entries.set()", stored.length)
       .setEntry(this.#name, storedId, stored);
   }

@@ -4,7 +4,8 @@
 import { InvalidOptionError } from "../errors.ts";
 import type { StoredId } from "./records.ts";
 
-const [NUMBER_TAG, STRING_TAG] = ["01", "02"];
+const NUMBER_TAG = "01";
+const STRING_TAG = "02";
 const NUMBER_OFFSET = 2n ** 63n;
 const MAX_ID_BYTES = 1_024;
 /** The marks of the first byte of a UTF-8 sequence, by the number of further bytes. */
@@ -25,8 +26,14 @@ export function encodeId(id: unknown, field: string = "id"): StoredId {
   throw new InvalidOptionError(field, id, "a safe integer, or a string of at most 1,024 bytes");
 }
 
+function countFurtherBytes(point: number): number {
+  if (point < 0x80) return 0;
+  if (point < 0x800) return 1;
+  return point < 0x10000 ? 2 : 3;
+}
+
 function encodePoint(point: number): string {
-  let more = point < 0x80 ? 0 : point < 0x800 ? 1 : point < 0x10000 ? 2 : 3;
+  let more = countFurtherBytes(point);
   let hex = (LEAD_BITS[more]! | point >> 6 * more).toString(16).padStart(2, "0");
   while (more-- > 0) hex += (0x80 | point >> 6 * more & 0x3f).toString(16);
   return hex;

@@ -63,7 +63,8 @@ export class ExactlyOnce {
       }
       if (call !== undefined) this.#record(transaction, id, encodeResult(call, result));
       if (message === undefined) return result;
-      (transaction.changes ??= new Changes()).removeMessage(message);
+      transaction.changes ??= new Changes();
+      transaction.changes.removeMessage(message);
       if (after !== undefined) this.#lastQueuedId = message;
       return true;
     };
@@ -89,7 +90,8 @@ export class ExactlyOnce {
     const { home, node } = transaction.saved;
     const expires = Math.ceil(node.host.clock.wall() + home.keeper.idempotencyTtl);
     const outcome = { id, outcome: text, expires: Math.min(expires, MAX_TIME) };
-    (transaction.changes ??= new Changes()).setOutcome(outcome);
+    transaction.changes ??= new Changes();
+    transaction.changes.setOutcome(outcome);
     this.#outcomes.add(outcome, transaction);
   }
 }

@@ -30,7 +30,8 @@ export class KeyState {
   async open<T>(initialValue: T): Promise<State<T>> {
     const { saved } = this.#transactions;
     const initial = toValue(initialValue, "initial");
-    if ((saved.initial ??= initial).text !== initial.text) {
+    saved.initial ??= initial;
+    if (saved.initial.text !== initial.text) {
       saved.warn(
         "second state",
         "calls ctx.state() with two initial values, but a key has only one value. " +
@@ -46,7 +47,9 @@ export class KeyState {
     const { saved } = this.#transactions;
     if (saved.hasInvisibleWrite && !this.#hasReadStaleValue) {
       this.#hasReadStaleValue = true;
-      void Promise.resolve().then(() => this.#hasReadStaleValue = false);
+      void Promise.resolve().then(() => {
+        this.#hasReadStaleValue = false;
+      });
     }
     for (const { value } of this.#transactions.listVisibleChanges()) {
       if (value !== undefined) return value === null ? undefined : parseValue(value);
@@ -128,7 +131,9 @@ export class KeyState {
       refuse("The actor has no alarm handler. Call ctx.onAlarm() in init.");
     try {
       await this.#transactions.run(handler, (transaction) => {
-        if (this.#directAlarm === undefined) (transaction.changes ??= new Changes()).alarm ??= null;
+        if (this.#directAlarm !== undefined) return;
+        transaction.changes ??= new Changes();
+        transaction.changes.alarm ??= null;
       });
     } catch (thrown) {
       // The scheduler must not mistake the exit of an actor that the handler called for a move.

@@ -32,7 +32,10 @@ export class MemoryIndex<T> {
     let [at, index] = this.#find([...prefix, ...from]);
     for (index += Math.min(step, 0);; index += step) {
       if (index < 0) index = (pages[--at]?.length ?? 0) - 1;
-      else if (index === pages[at]!.length) [at, index] = [at + 1, 0];
+      else if (index === pages[at]!.length) {
+        at++;
+        index = 0;
+      }
       const item = pages[at]?.[index];
       if (item === undefined || compare(item[0], prefix) !== 0) return;
       yield item[1];
@@ -50,13 +53,15 @@ export class MemoryIndex<T> {
 function compare(path: Path, prefix: Path): number {
   const i = prefix.findIndex((part, i) => part !== path[i]);
   if (i < 0) return 0;
-  const [a, b] = [path[i]!, prefix[i]!];
+  const a = path[i]!;
+  const b = prefix[i]!;
   if (typeof a === "string" && typeof b === "string") return compareKeys(a, b);
   return a < b ? -1 : 1;
 }
 
 function bisect(length: number, isBefore: (index: number) => boolean): number {
-  let [low, high] = [0, length];
+  let low = 0;
+  let high = length;
   while (low < high) {
     const middle = (low + high) >> 1;
     if (isBefore(middle)) low = middle + 1;

@@ -75,7 +75,8 @@ export class MemoryRows {
       for (const { outcome } of [...this.#outcomes.scan([key])]) this.#setOutcome(key, outcome.id);
     }
     if (row !== undefined) {
-      const [old, alarm] = [this.load(key)?.alarm ?? null, row?.alarm ?? null];
+      const old = this.load(key)?.alarm ?? null;
+      const alarm = row?.alarm ?? null;
       if (old !== null) this.#alarms.set([old, key], undefined);
       if (alarm !== null) this.#alarms.set([alarm, key], { key, alarm });
       this.#rows.set([key], row ? { key, row } : undefined);
@@ -220,7 +221,11 @@ function* scanKeys<T extends Keyed<unknown>>(
 ): Generator<T> {
   // A stored key contains no NUL, so `\x01` gives the next possible key.
   if (after !== undefined && compareKeys(after, from) >= 0) from = `${after}\x01`;
-  for (let item; (item = index.get(prefix, [from])); from = `${item.key}\x01`) yield item;
+  let item = index.get(prefix, [from]);
+  while (item) {
+    yield item;
+    item = index.get(prefix, [`${item.key}\x01`]);
+  }
 }
 
 function* thin(heads: Iterable<MessageHead>, keys: readonly string[]): Generator<MessageHead> {

@@ -73,11 +73,15 @@ export class OutcomeLookups {
   }
 
   async #listIds(): Promise<void> {
-    const usedIds = this.#usedIds = new IdFilter();
+    const usedIds = new IdFilter();
+    this.#usedIds = usedIds;
     for (const id of this.#unsaved.keys()) usedIds.add(id);
     const stored = await this.#saved.read<string[]>(OUTCOME_IDS_METHOD, MAX_LISTED_IDS)
       .catch(() => undefined);
-    if (stored === undefined || stored.length >= MAX_LISTED_IDS) return this.#usedIds = undefined;
+    if (stored === undefined || stored.length >= MAX_LISTED_IDS) {
+      this.#usedIds = undefined;
+      return;
+    }
     for (const id of stored) usedIds.add(id);
     this.#knowsAllIds = true;
   }

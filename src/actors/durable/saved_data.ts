@@ -70,13 +70,15 @@ export class SavedData {
   }
 
   #load(): Promise<void> {
-    return this.#loading ??= this.#ask(LOAD_METHOD).then((row) => {
+    this.#loading ??= this.#ask(LOAD_METHOD).then((row) => {
       if (row !== undefined) this.value = parseFrozen((row as StateRow).value);
-      this.loadedAlarm = this.alarm = (row as StateRow | undefined)?.alarm ?? null;
+      this.alarm = (row as StateRow | undefined)?.alarm ?? null;
+      this.loadedAlarm = this.alarm;
     }).catch((error) => {
       if (this.#queued === undefined) this.#loading = undefined;
       throw this.#toFailure("load", error);
     });
+    return this.#loading;
   }
 
   async read<T>(method: string, argument: unknown): Promise<T> {
@@ -92,7 +94,8 @@ export class SavedData {
   /** Reports a mistake once for all keys of the `keyed()` child. `problem` follows the key's name. */
   warn(topic: string, problem: string): void {
     if (this.#warnedTopics?.has(topic)) return;
-    (this.#warnedTopics ??= new Set()).add(topic);
+    this.#warnedTopics ??= new Set();
+    this.#warnedTopics.add(topic);
     this.#ask(WARN_METHOD, topic, `${this.cell.name} ${problem}`).catch(() => {});
   }
 
@@ -163,8 +166,9 @@ export class SavedData {
 
   #commit(): void {
     if (this.#failure !== undefined) return this.#fail(this.#failure);
-    const batch = this.#saving = this.#queued as Batch;
+    const batch = this.#queued as Batch;
     const { changes } = batch;
+    this.#saving = batch;
     this.#queued = undefined;
     this.node.scheduler.ready(this.cell);
     try {

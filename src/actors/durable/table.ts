@@ -143,7 +143,8 @@ export function unescapeKey(stored: string): string {
 
 /** Compares keys in the order of both databases: by the code points of their stored forms. */
 export function compareKeys(first: string, second: string): number {
-  const [a, b] = [escapeKey(first), escapeKey(second)];
+  const a = escapeKey(first);
+  const b = escapeKey(second);
   let index = 0;
   while (index < a.length && a[index] === b[index]) index++;
   return (a.codePointAt(index) ?? -1) - (b.codePointAt(index) ?? -1);

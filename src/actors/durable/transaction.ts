@@ -57,7 +57,8 @@ export class Transaction implements OpenTransaction {
       );
     }
     this.saved.hasUsedTransactions = true;
-    const changes = this.changes ??= new Changes();
+    this.changes ??= new Changes();
+    const { changes } = this;
     if (size !== undefined && (changes.count >= MAX_CHANGES || changes.size + size > MAX_SIZE)) {
       throw new TransactionError(
         `${operation} exceeds the limit of one transaction: 25,000 entries and messages, or 16 MiB. ` +
@@ -68,7 +69,8 @@ export class Transaction implements OpenTransaction {
   }
 
   join<T>(part: Promise<T>): Promise<T> {
-    (this.parts ??= []).push(part);
+    this.parts ??= [];
+    this.parts.push(part);
     part.catch(() => {});
     return part;
   }
@@ -97,7 +99,8 @@ export class Transaction implements OpenTransaction {
           if (!isValid) throw wrongTarget(name);
         }),
       );
-    (this.#checkedTargets ??= new Map()).set(name, checked);
+    this.#checkedTargets ??= new Map();
+    this.#checkedTargets.set(name, checked);
     return checked;
   }
 
@@ -164,7 +167,8 @@ export class Transaction implements OpenTransaction {
   }
 
   whenSaved(listener: SaveListener): void {
-    (this.#listeners ??= []).push(listener);
+    this.#listeners ??= [];
+    this.#listeners.push(listener);
   }
 
   commit(): void {
@@ -183,12 +187,11 @@ export class Transaction implements OpenTransaction {
   #close(status: "finished" | "undone"): SaveListener[] | undefined {
     const listeners = this.#listeners;
     this.status = status;
-    this.changes =
-      this.parts =
-      this.participant =
-      this.#listeners =
-      this.#checkedTargets =
-        undefined;
+    this.changes = undefined;
+    this.parts = undefined;
+    this.participant = undefined;
+    this.#listeners = undefined;
+    this.#checkedTargets = undefined;
     return listeners;
   }
 }

@@ -44,7 +44,8 @@ export class Transactions {
   /** Implements `Durability.checkOwner()`. */
   checkOwner(found: Transaction, kind: "tell" | "send"): void {
     if (found.saved === this.saved) return;
-    const [own, other] = [this.saved.cell.name, found.saved.cell.name];
+    const own = this.saved.cell.name;
+    const other = found.saved.cell.name;
     const fix =
       "If keys share a queue, wrap each task in AsyncResource.bind(). Do not share refs between keys";
     if (kind === "send") {
@@ -79,7 +80,8 @@ export class Transactions {
 
   /** Calls `fn` as a transaction, which ends when `fn` settles. Does not wait for the save. */
   run(fn: () => unknown, complete?: Completion): unknown {
-    const transaction = this.#latest = new Transaction(this.saved);
+    const transaction = new Transaction(this.saved);
+    this.#latest = transaction;
     let result: unknown;
     try {
       result = this.saved.node.base.contexts.scopes.run(transaction, fn);
@@ -146,7 +148,8 @@ export class Transactions {
         });
       };
       const waiting = { run, reject };
-      (this.#waiting ??= new Set()).add(waiting);
+      this.#waiting ??= new Set();
+      this.#waiting.add(waiting);
       saved.cell.post(run);
     });
   }

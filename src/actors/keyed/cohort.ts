@@ -37,10 +37,11 @@ export class Cohort<Key> {
   }
 
   leave(): Promise<void> {
-    return this.left = new Promise((resolve) => {
+    this.left = new Promise((resolve) => {
       this.#onEmpty = resolve;
       if (this.#size === 0) resolve();
     });
+    return this.left;
   }
 
   abortStarts(): void {

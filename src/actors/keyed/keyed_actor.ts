@@ -496,7 +496,9 @@ export class KeyedActor {
     this.#owner.changed(this);
     this.#owner.exited(this);
     if (this.#unanswered > 0) {
-      const answered = new Promise<void>((resolve) => (this.#onAnswered = resolve));
+      const answered = new Promise<void>((resolve) => {
+        this.#onAnswered = resolve;
+      });
       // A link fault can lose a reply.
       await settledWithin(this.#owner.inside.node.host.clock, answered, DEFAULT_ASK_TIMEOUT);
       this.#failUnanswered(reason);
@@ -508,7 +510,8 @@ export class KeyedActor {
         : new Error(`it exited before its first message (${describeReason(reason)})`);
       this.#failStart(this.#unsent, cause);
     }
-    this.#actor = this.#onAnswered = undefined;
+    this.#actor = undefined;
+    this.#onAnswered = undefined;
     this.#unanswered = 0;
     this.#unsent = this.#messages.first;
     if (this.#hold !== "held") return this.#vacate();
@@ -654,7 +657,11 @@ function isUnstarted(error: Error | undefined): boolean {
 /** Returns undefined instead of an empty object, which would slow down a batch to a thread. */
 export function withoutKey(meta: Request["meta"]): Request["meta"] | undefined {
   let rest: Record<string, string> | undefined;
-  for (const field in meta) if (field !== KEY_META) (rest ??= {})[field] = meta[field] as string;
+  for (const field in meta) {
+    if (field === KEY_META) continue;
+    rest ??= {};
+    rest[field] = meta[field] as string;
+  }
   return rest;
 }
 

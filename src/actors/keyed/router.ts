@@ -92,7 +92,8 @@ export class KeyRouter implements KeyOwner, KeyListener {
   constructor(ctx: ActorContext, settings: KeyedSettings) {
     this.ctx = ctx;
     this.settings = settings;
-    const { cell, node } = this.inside = internalsOf(ctx);
+    this.inside = internalsOf(ctx);
+    const { cell, node } = this.inside;
     const { name, shutdown } = settings;
     this.#clock = node.host.clock;
     this.#entrance = new Entrance(this.inside, {
@@ -186,7 +187,10 @@ export class KeyRouter implements KeyOwner, KeyListener {
   #cohortOf(group: KeyGroup | undefined): Cohort<KeyedActor> {
     if (group === undefined) return this.#ungrouped;
     let cohort = this.#groups.get(group);
-    if (cohort === undefined) this.#groups.set(group, cohort = new Cohort(group.lease));
+    if (cohort === undefined) {
+      cohort = new Cohort(group.lease);
+      this.#groups.set(group, cohort);
+    }
     return cohort;
   }
 

@@ -57,7 +57,8 @@ export class StopWindow<T> {
     const stop = this.#stops.get(item);
     if (stop === undefined) return;
     this.cancel(item);
-    const now = this.#finishedAt = this.#clock.now();
+    const now = this.#clock.now();
+    this.#finishedAt = now;
     for (const late of this.#overdue) {
       if (stop.beganAt < late.beganAt + this.#timeout) late.progressAt = now;
     }

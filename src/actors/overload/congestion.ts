@@ -49,7 +49,8 @@ export class Congestion {
     const [size, served] = this.#read();
     const waitMs = size * (now - this.#servedAt) / Math.max(1, served - this.#served);
     if (this.#hasShed || this.#hasTimeout && waitMs >= this.#minWaitMs) this.#lostAt = now;
-    this.#hasShed = this.#hasTimeout = false;
+    this.#hasShed = false;
+    this.#hasTimeout = false;
     if (served > this.#served) {
       // The time until the first progress may be a stall.
       if (this.#samples > 0) {
@@ -58,7 +59,10 @@ export class Congestion {
       }
       if (this.#lostAt > this.#servedAt) this.#samples++;
     }
-    if (served > this.#served || size === 0) [this.#served, this.#servedAt] = [served, now];
+    if (served > this.#served || size === 0) {
+      this.#served = served;
+      this.#servedAt = now;
+    }
     return now - this.#lostAt < RECOVERY_MS && (size > 0 || this.#msPerItem > 0);
   }
 
@@ -69,6 +73,7 @@ export class Congestion {
       ? waitMs / WAIT_FRACTION
       : Math.min(waitMs, RESERVE_MS + this.#msPerItem);
     if (waitMs === 0 || leftMs >= neededMs) return false;
-    return this.#hasShed = true;
+    this.#hasShed = true;
+    return true;
   }
 }

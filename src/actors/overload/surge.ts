@@ -64,8 +64,10 @@ export class Surge {
 
   /** Returns false if the surge is over. */
   sample(now: number, unrouted: number): boolean {
-    const [before, excess] = [this.#sampled, this.#countOpen() - this.#allowed];
-    const [served, growth] = [this.#served, excess - before.excess];
+    const before = this.#sampled;
+    const excess = this.#countOpen() - this.#allowed;
+    const served = this.#served;
+    const growth = excess - before.excess;
     this.#sampled = { at: now, excess };
     this.#served = 0;
     if (this.#isOverload) return now - this.#shedAt < RECOVERY_MS;

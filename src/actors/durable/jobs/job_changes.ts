@@ -67,11 +67,12 @@ export class JobChanges implements Participant {
     this.#jobs = jobs;
     this.#saved = jobs.transactions.saved;
     this.#changes = changes;
-    this.#last = this.#loaded = jobs.load().then((schedule) => {
+    this.#loaded = jobs.load().then((schedule) => {
       this.#before = schedule;
       this.#started = schedule.started;
       for (const queue of schedule.queues) this.#queues.set(queue.name, queue);
     });
+    this.#last = this.#loaded;
   }
 
   /** Adds a waiting job, in place of the waiting job with the same ID. */

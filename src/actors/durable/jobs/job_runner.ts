@@ -35,11 +35,12 @@ export class JobRunner {
     const finish = (): void => void this.finish();
     this.#isFinishing ||= lifetime.aborted;
     lifetime.add(finish);
-    return this.#turn ??= this.#run(suspicion).finally(() => {
+    this.#turn ??= this.#run(suspicion).finally(() => {
       this.#turn = undefined;
       this.#graceTimer?.[Symbol.dispose]();
       lifetime.delete(finish);
     });
+    return this.#turn;
   }
 
   /** Begins no further attempts. Resolves when the others have ended, or have been interrupted. */
@@ -116,8 +117,12 @@ export class JobRunner {
     const attempt = new Attempt(this.#jobs, name, job);
     this.#attempts.set(key, attempt);
     void attempt.perform(this.#records.get(key), suspicion).then(
-      (isRecorded) => this.#isFinishing ||= !isRecorded,
-      (error) => this.#failure ??= { error },
+      (isRecorded) => {
+        if (!isRecorded) this.#isFinishing = true;
+      },
+      (error) => {
+        this.#failure ??= { error };
+      },
     ).then(() => {
       this.#attempts.delete(key);
       this.#onChange?.();

@@ -114,9 +114,13 @@ export class KeyJobs {
   /** Resolves with `latest`. */
   async load(): Promise<Schedule> {
     if (this.latest !== undefined) return this.latest;
-    await (this.#loading ??= readJobEntries(this.transactions.saved, SCHEDULE_ENTRY)
-      .then((entries) => void (this.latest = this.saved = parseSchedule(entries)))
-      .finally(() => this.#loading = undefined));
+    this.#loading ??= readJobEntries(this.transactions.saved, SCHEDULE_ENTRY).then((entries) => {
+      this.saved = parseSchedule(entries);
+      this.latest = this.saved;
+    }).finally(() => {
+      this.#loading = undefined;
+    });
+    await this.#loading;
     return this.load();
   }
 

@@ -31,8 +31,12 @@ export class AlarmSource implements WorkSource {
     const { host, health, suspicions } = this.#keeper;
     let markCalled!: () => void;
     let markAwaited!: () => void;
-    const called = new Promise<void>((resolve) => markCalled = resolve);
-    const awaited = new Promise<void>((resolve) => markAwaited = resolve);
+    const called = new Promise<void>((resolve) => {
+      markCalled = resolve;
+    });
+    const awaited = new Promise<void>((resolve) => {
+      markAwaited = resolve;
+    });
     this.#attempts.set(work.key, { called, markAwaited });
     try {
       return await suspicions.guard(work, async () => {

@@ -35,7 +35,9 @@ export async function startDurableRouter(
     return (request, args) => keeper.serve(request, args);
   });
   const ref = await ctx.spawn(definition, undefined, { link: true });
-  ctx.onTerminate(() => void (keeper.timing.isStopped = true));
+  ctx.onTerminate(() => {
+    keeper.timing.isStopped = true;
+  });
   router = await openRouter(ctx, keeper.settings);
   ctx.onTerminate(async () => {
     await keeper.flush();

@@ -95,7 +95,10 @@ export class JobTurns implements WorkSource {
         return "done";
       } catch (error) {
         // A busy key can stay in its turns for days, and its rare crashes must not add up.
-        if (timing.ctx.clock.wall() - began > MAX_RETRY_MS) [work.failures, work.error] = [0, null];
+        if (timing.ctx.clock.wall() - began > MAX_RETRY_MS) {
+          work.failures = 0;
+          work.error = null;
+        }
         return this.#recover(work, error);
       } finally {
         this.#running.delete(key);

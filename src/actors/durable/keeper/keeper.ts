@@ -68,7 +68,8 @@ export class StateKeeper {
   /** @param ctx the actor that receives the requests. Its exit stops the keeper. */
   constructor(ctx: ActorContext, settings: KeyedSettings, host: KeeperHost) {
     const { idempotencyTtl, maxActive, maxAttempts, graceMs } = settings;
-    const timing = this.timing = new Timing(ctx);
+    const timing = new Timing(ctx);
+    this.timing = timing;
     this.#requests = internalsOf(ctx).cell.work;
     this.host = host;
     this.table = host.table;
@@ -94,10 +95,10 @@ export class StateKeeper {
     this.health = new Health(this);
     this.upkeep = new Upkeep(this);
     const limits = new Limits(timing, maxActive);
-    const messages = this.#messages = new Messages(this);
+    this.#messages = new Messages(this);
     this.alarms = new WorkScheduler(timing, limits, this.#alarmSource);
-    this.queues = new WorkScheduler(timing, limits, messages.queues);
-    this.delayed = new WorkScheduler(timing, limits, messages.delayed);
+    this.queues = new WorkScheduler(timing, limits, this.#messages.queues);
+    this.delayed = new WorkScheduler(timing, limits, this.#messages.delayed);
     this.turns = new JobTurns(this);
     this.jobs = new WorkScheduler(timing, new Limits(timing, maxActive, limits), this.turns);
     RECOVERY_CHECKS.set(internalsOf(ctx).cell, () => this.queues.isIdle);

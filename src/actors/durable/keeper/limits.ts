@@ -63,8 +63,11 @@ export class Slots {
 
   #releaseSlow(): void {
     const now = this.#timing!.ctx.clock.now();
-    let oldest;
-    while ((oldest = this.#holders.first?.item) && oldest.slowAt <= now) oldest.release();
+    let oldest = this.#holders.first?.item;
+    while (oldest && oldest.slowAt <= now) {
+      oldest.release();
+      oldest = this.#holders.first?.item;
+    }
     this.#timer?.[Symbol.dispose]();
     this.#timer = oldest &&
       this.#timing!.after(Math.ceil(oldest.slowAt - now), () => this.#releaseSlow());

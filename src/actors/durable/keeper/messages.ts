@@ -89,9 +89,11 @@ export class Messages {
     if (head.id > (this.#aloneThrough.get(work) ?? Infinity)) this.#aloneThrough.delete(work);
     work.due = head.due;
     // A queued message does not wait for the clock of its sender.
-    const ms = (head.attempts === 0 ? isQueue : isHurried) ? 0 : head.due - clock.wall();
+    const runsAtOnce = head.attempts === 0 ? isQueue : isHurried;
+    const ms = runsAtOnce ? 0 : head.due - clock.wall();
     if (ms > 0) {
-      [work.failures, work.error] = [head.attempts, head.error];
+      work.failures = head.attempts;
+      work.error = head.error;
       return { ms };
     }
     this.#keeper.health.checkDelay("a message", work);
@@ -102,8 +104,10 @@ export class Messages {
       return deaths > 0 ? this.#retryFatal(work, head, deaths) : this.#deliver(work, messages);
     });
     if (typeof next === "object") return next;
-    [work.failures, work.error] = [0, null];
-    return !isQueue ? "done" : mayHaveMore ? "again" : next;
+    work.failures = 0;
+    work.error = null;
+    if (!isQueue) return "done";
+    return mayHaveMore ? "again" : next;
   }
 
   async #reread(
@@ -204,7 +208,9 @@ export class Messages {
     await this.#update(message, { status, due, attempts: failures, error: summarizeError(error) });
     const { method } = parseBody(body);
     this.#keeper.emit("message.failed", { key, id, method, error, failures, delay });
-    [work.due, work.failures, work.error] = [due, failures, summarizeError(error)];
+    work.due = due;
+    work.failures = failures;
+    work.error = summarizeError(error);
     if (delay !== undefined) return { ms: delay };
     upkeep.recountFailed();
     return "again";

@@ -151,7 +151,10 @@ export class WorkScheduler {
   /** Records that the work `id` has moved or is gone, which ends its backoff. */
   replace(id: Work["id"], position: number): void {
     const job = this.#jobs.get(id);
-    if (job?.isRunning) return void (job.next = Math.min(job.next, position));
+    if (job?.isRunning) {
+      job.next = Math.min(job.next, position);
+      return;
+    }
     job?.retryTimer?.[Symbol.dispose]();
     this.#jobs.delete(id);
     this.expect(position);
@@ -172,7 +175,10 @@ export class WorkScheduler {
   /** Runs `work` without a scan, unless it is waiting for a retry. */
   push(work: Work): void {
     const job = this.#jobs.get(work.id);
-    if (job !== undefined) return void (job.pushed ??= work);
+    if (job !== undefined) {
+      job.pushed ??= work;
+      return;
+    }
     if (this.#pushed.has(work.id)) return;
     if (this.#pushed.size >= MAX_TRACKED_JOBS) return this.expect(work.position);
     this.#pushed.set(work.id, work);
@@ -332,7 +338,9 @@ export class WorkScheduler {
 
   #recordFailure(work: Work, thrown: unknown): Next {
     if (isMove(thrown)) return { position: work.position };
-    const [error, failures] = [toError(thrown), ++work.failures];
+    const error = toError(thrown);
+    work.failures++;
+    const { failures } = work;
     const delay = this.#jobs.size > MAX_TRACKED_JOBS ? MAX_RETRY_MS : retryDelay(failures);
     work.error = summarizeError(error);
     this.#source.report({ key: work.key, error, failures, delay });

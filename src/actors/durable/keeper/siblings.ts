@@ -26,7 +26,8 @@ export class Siblings {
 
   constructor(timing: Timing, { name, siblings }: KeyedSettings, host: KeeperHost) {
     const { cell, node } = internalsOf(timing.ctx);
-    const running = this.#running = RUNNING.get(node) ?? new Map();
+    const running = RUNNING.get(node) ?? new Map();
+    this.#running = running;
     this.#declared = siblings;
     this.#timing = timing;
     this.#table = host.table;

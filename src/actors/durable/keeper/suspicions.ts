@@ -57,15 +57,15 @@ export class Suspicions {
 
   /** Reads the records of the keys that this process has gained. No work starts until then. */
   adopt(wasInterrupted: boolean, isGained: (key: string) => boolean): void {
-    if (wasInterrupted) [this.#interruptedAt, this.#attemptsLeft] = [this.#now, RECORDED_ATTEMPTS];
+    if (wasInterrupted) {
+      this.#interruptedAt = this.#now;
+      this.#attemptsLeft = RECORDED_ATTEMPTS;
+    }
     for (const key of this.#suspects.keys()) if (isGained(key)) this.#suspects.delete(key);
-    const loaded: Promise<unknown> = this.#loaded = Promise.all([
-      this.#loaded,
-      this.#load(isGained),
-    ])
-      .then(() => {
-        if (this.#loaded === loaded) this.#loaded = undefined;
-      });
+    const loaded: Promise<unknown> = Promise.all([this.#loaded, this.#load(isGained)]).then(() => {
+      if (this.#loaded === loaded) this.#loaded = undefined;
+    });
+    this.#loaded = loaded;
   }
 
   async #load(isGained: (key: string) => boolean): Promise<void> {
@@ -112,7 +112,8 @@ export class Suspicions {
     run: (deaths: number) => Promise<Next>,
     alarm: Alarm | undefined,
   ): Promise<Next> {
-    const [{ key }, { deaths, retryAt, turn }] = [work, suspect];
+    const { key } = work;
+    const { deaths, retryAt, turn } = suspect;
     if (!this.#keeper.host.owns(key)) return "done";
     const ms = Math.max(0, retryAt - this.#now);
     if (!suspect.isReported && deaths >= MIN_REPORTED_DEATHS) {
@@ -124,7 +125,8 @@ export class Suspicions {
       );
     }
     if (ms > 0) {
-      [work.failures, work.error] = [deaths, PROCESS_ENDED];
+      work.failures = deaths;
+      work.error = PROCESS_ENDED;
       return { ms };
     }
     // The key's start waits for its due alarm, so the alarm must get its turn first.

@@ -14,7 +14,9 @@ export class Timing {
     const { cell, node } = internalsOf(ctx);
     this.ctx = ctx;
     this.isSimulated = node.host.real !== undefined;
-    cell.lifetime.add(() => void (this.isStopped = true));
+    cell.lifetime.add(() => {
+      this.isStopped = true;
+    });
   }
 
   /** Calls `fn` outside the current request's async context. */

@@ -94,17 +94,24 @@ export function countChanges(handle: Handle): number {
   return Number((handle.prepare("SELECT changes() AS n").get() as { n: number | bigint }).n);
 }
 
-function planSteps(name: string, commits: readonly KeyCommit[]): { [S in Step]?: SqlValue[][] } {
-  const plan: { [S in Step]?: SqlValue[][] } = {};
+type Plan = { [S in Step]?: SqlValue[][] };
+
+function addRow(plan: Plan, step: Step, row: SqlValue[]): void {
+  plan[step] ??= [];
+  plan[step].push(row);
+}
+
+function planSteps(name: string, commits: readonly KeyCommit[]): Plan {
+  const plan: Plan = {};
   const addCommit = (name: string, key: string, commit: Commit): void => {
-    const add = (step: Step, ...values: SqlValue[]): unknown =>
-      (plan[step] ??= []).push([name, key, ...values]);
+    const add = (step: Step, ...values: SqlValue[]): void =>
+      addRow(plan, step, [name, key, ...values]);
     const { row, cleared = [], suspicion } = commit;
     if (commit.erases) {
       for (const status of STATUSES) add("eraseMessages", status);
       add("eraseOutcomes");
     }
-    if (row) (plan.setRow ??= []).push([name, key, row.value, row.alarm]);
+    if (row) addRow(plan, "setRow", [name, key, row.value, row.alarm]);
     else if (row === null) add("deleteRow");
     if (cleared === "all") add("clearAll");
     else for (const collection of cleared) add("clear", escapeKey(collection));
@@ -114,15 +121,16 @@ function planSteps(name: string, commits: readonly KeyCommit[]): { [S in Step]?:
     }
     for (const [scope, value] of commit.markers ?? []) {
       const address = [markerName(name), key, escapeKey(scope), ""];
-      if (value === null) (plan.deleteEntry ??= []).push(address);
-      else (plan.setEntry ??= []).push([...address, value.length, value]);
+      if (value === null) addRow(plan, "deleteEntry", address);
+      else addRow(plan, "setEntry", [...address, value.length, value]);
     }
     for (const id of commit.handled ?? []) add("handle", id);
     for (const { id, status, due, attempts, error } of commit.progress ?? []) {
       add("progress", id, status, due, attempts, error && escapeKey(error));
     }
     for (const { name, key, status, due, body } of commit.sent ?? []) {
-      (plan.send ??= []).push([escapeKey(name), escapeKey(key), status, due, body.length, body]);
+      const values = [escapeKey(name), escapeKey(key), status, due, body.length, body];
+      addRow(plan, "send", values);
     }
     for (const { id, expires, outcome } of commit.outcomes ?? []) {
       add("setOutcome", escapeKey(id), expires, outcome);

@@ -22,7 +22,8 @@ export function decodeColumns<T>(
   raw: unknown,
   unescape: (text: string) => string = unescapeKey,
 ): T {
-  const [columns, row] = [raw as Record<string, unknown>, {} as Record<string, unknown>];
+  const columns = raw as Record<string, unknown>;
+  const row: Record<string, unknown> = {};
   for (const name in columns) {
     const value = columns[name];
     if (name[0] === "_") continue;

@@ -144,7 +144,8 @@ export class Database {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    const [{ handle }, name] = [this, this.#claim?.[0]];
+    const { handle } = this;
+    const name = this.#claim?.[0];
     // After a failure, the next start is only more cautious than necessary.
     attempt(() => {
       if (name === undefined) return;

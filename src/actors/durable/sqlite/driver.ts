@@ -128,11 +128,15 @@ export function isRejection(error: unknown): boolean {
 
 /** Repeats `work` for up to `ms` while the database is busy. SQLite's own wait blocks the thread. */
 export async function retryIfBusy<T>(clock: Clock, ms: number, work: () => T): Promise<T> {
-  for (let deadline;;) {
+  let deadline: number | undefined;
+  while (true) {
     try {
       return work();
     } catch (error) {
-      if (!isBusy(error) || clock.now() >= (deadline ??= clock.now() + ms)) throw error;
+      if (!isBusy(error)) throw error;
+      const now = clock.now();
+      deadline ??= now + ms;
+      if (now >= deadline) throw error;
     }
     await new Promise<void>((resolve) => clock.setTimeout(resolve, BUSY_POLL_MS));
   }

@@ -63,7 +63,10 @@ export class Handle {
 
   prepare(sql: string): SqliteStatement {
     let statement = this.#statements.get(sql);
-    if (!statement) this.#statements.set(sql, statement = this.attachment.connection.prepare(sql));
+    if (!statement) {
+      statement = this.attachment.connection.prepare(sql);
+      this.#statements.set(sql, statement);
+    }
     return statement;
   }
 

@@ -60,8 +60,12 @@ export async function* readSqlitePages(storage: KeyedStorage): AsyncGenerator<St
 function* readTable({ handle }: Database, table: StoredPage["table"]): Generator<StoredPage> {
   const next = handle.prepare(`SELECT rowid AS _position, name, key, ${COLUMNS[table]}
     FROM troupe_${table} WHERE rowid > ? ORDER BY rowid LIMIT 1`);
-  let [rows, bytes, position] = [[] as never[], 0, -Infinity];
-  for (let raw; (raw = next.get(position) as Record<string, unknown>);) {
+  let rows: never[] = [];
+  let bytes = 0;
+  let position = -Infinity;
+  while (true) {
+    const raw = next.get(position) as Record<string, unknown> | undefined;
+    if (!raw) break;
     position = Number(raw["_position"]);
     try {
       rows.push(decodeColumns(raw, (escaped) => escaped));
@@ -71,7 +75,8 @@ function* readTable({ handle }: Database, table: StoredPage["table"]): Generator
     bytes += ((raw["value"] ?? raw["outcome"] ?? raw["body"]) as Uint8Array).byteLength;
     if (rows.length < MAX_PAGE_ROWS && bytes < MAX_PAGE_BYTES) continue;
     yield { table, rows };
-    [rows, bytes] = [[], 0];
+    rows = [];
+    bytes = 0;
   }
   if (rows.length > 0) yield { table, rows };
 }

@@ -247,7 +247,8 @@ export class SqliteTable implements StateTable {
     const sql = `SELECT ${selectText(column)}, ${source} AND id = ?`;
     return rows.filter((row) => {
       if (room < 0) return false;
-      room -= (row[column] ??= this.#get<Row>(sql, ...address, row.id)![column]).length;
+      row[column] ??= this.#get<Row>(sql, ...address, row.id)![column];
+      room -= row[column].length;
       return true;
     });
   }

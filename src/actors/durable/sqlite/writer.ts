@@ -43,10 +43,14 @@ export class Writer {
 
   /** A failed batch is halved, so that one key cannot fail the others. */
   async #flush(): Promise<void> {
-    const [writes, database, { clock }] = [this.#writes, this.#database, this.#host];
+    const writes = this.#writes;
+    const database = this.#database;
+    const { clock } = this.#host;
     for (let limit = Infinity; writes.length > 0;) {
       await new Promise<void>((resolve) => this.#host.yield(resolve));
-      let [count, records, bytes] = [0, 0, 0];
+      let count = 0;
+      let records = 0;
+      let bytes = 0;
       for (const { commit } of writes) {
         records += countRecords(commit);
         bytes += measureCommit(commit);
