@@ -69,12 +69,14 @@ function spells(path: string, word: string): boolean {
 }
 
 test("each symbol in the architecture page is in the file that the page names", () => {
-  const wrong = rowsOf("docs/architecture.md", "Where to find it").flatMap(([what, where = ""]) => {
-    const places = [...where.matchAll(/`([\w#]+)` in `([\w/.]+)`/g)];
-    assert.ok(places.length > 0, what);
-    return places.filter(([, name = "", path]) => !spells(`src/${path}`, name)).map(([all]) => all);
-  });
-  assert.deepEqual(wrong, []);
+  const place = /`([\w#.]+)`\s+in\s+`(\w[\w/]*\.tsx?)`/g;
+  for (const [what, where = ""] of rowsOf("docs/architecture.md", "Where to find it")) {
+    assert.ok(where.match(place), what);
+  }
+  const wrong = [...read("docs/architecture.md").matchAll(place)].filter(([, symbol = "", path]) =>
+    !symbol.split(".").every((name) => spells(`src/${path}`, name))
+  );
+  assert.deepEqual(wrong.map(([all]) => all), []);
 });
 
 test("the extension table in CONTRIBUTING.md lists every file that contains its example", () => {
