@@ -90,6 +90,7 @@ export function isZero(bytes: Uint8Array): boolean {
   return true;
 }
 
+/** The number of hexadecimal digits in a line's checksum. */
 const CHECKSUM_DIGITS = 8;
 
 /** The checksum reveals damage. `payload` must not contain a newline. */

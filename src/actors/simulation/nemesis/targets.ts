@@ -116,6 +116,7 @@ export class Targets {
     return owner?.isMember ? owner.name : loop.threadName;
   }
 
+  /** Records that the thread `loop` is about to handle an event. */
   markThreadActive(loop: ThreadLoop): void {
     const owner = this.#threadOwners.get(loop);
     if (owner !== undefined) this.markActive(owner.cell, loop);
