@@ -3,9 +3,6 @@
 
 import { FNV_BASIS, hash } from "../../src/actors/random.ts";
 import {
-  decideAdvance,
-  decideClaim,
-  decideRelease,
   type ElectionOptions,
   firstRecord,
   leaseUntil,
@@ -15,7 +12,6 @@ import {
   type Settings,
   step,
   type StepFunction,
-  type TrackerEntry,
 } from "../../src/distributed/election/mod.ts";
 import { Draws } from "../../src/actors/simulation/draws.ts";
 import { EventHeap } from "../../src/actors/simulation/heap.ts";
@@ -359,6 +355,16 @@ export class ElectionWorld implements VoterEnvironment {
   }
 }
 
+interface TrackerEntry {
+  readonly uri: string;
+  readonly peerId: PeerId;
+  readonly epoch: number;
+}
+
+function isSameEntry(a: TrackerEntry | undefined, b: TrackerEntry): boolean {
+  return a?.epoch === b.epoch && a.peerId === b.peerId && a.uri === b.uri;
+}
+
 /** Returns the registry entry that names a voter as the tracker of `epoch`. */
 function entryOf({ settings }: Voter, epoch: number): TrackerEntry {
   return { uri: settings.uri, peerId: settings.peerId, epoch };
@@ -487,13 +493,11 @@ class RegistryModel {
    * registry's current tracker, unless a later epoch is already registered.
    */
   register(entry: TrackerEntry): Registration {
-    const claim = decideClaim(this.#epochs.get(entry.epoch), entry);
-    if (claim.kind === "violation") return claim;
+    const owner = this.#epochs.get(entry.epoch);
+    if (owner !== undefined && !isSameEntry(owner, entry)) return { kind: "violation", owner };
     this.#epochs.set(entry.epoch, entry);
-    const advance = decideAdvance(this.#current, entry);
-    if (advance.kind === "violation") return advance;
-    if (advance.kind === "set") this.#current = entry;
-    return { kind: "registered", highest: this.#current?.epoch ?? entry.epoch };
+    if (this.#current === undefined || this.#current.epoch < entry.epoch) this.#current = entry;
+    return { kind: "registered", highest: this.#current.epoch };
   }
 
   /**
@@ -501,10 +505,8 @@ class RegistryModel {
    * tracker. A registration that another entry has since replaced is kept.
    */
   unregister(entry: TrackerEntry): void {
-    if (decideRelease(this.#epochs.get(entry.epoch), entry).kind === "delete") {
-      this.#epochs.delete(entry.epoch);
-    }
-    if (decideRelease(this.#current, entry).kind === "delete") this.#current = undefined;
+    if (isSameEntry(this.#epochs.get(entry.epoch), entry)) this.#epochs.delete(entry.epoch);
+    if (isSameEntry(this.#current, entry)) this.#current = undefined;
   }
 }
 

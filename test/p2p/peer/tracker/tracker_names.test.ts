@@ -171,3 +171,15 @@ test("45: the tracker with the higher epoch becomes current in any order of regi
     assert.equal(world.records.get(CURRENT_NAME)?.owner, "winner of 7");
   }
 });
+
+test("45: a tracker that withdraws leaves the names of its successor registered", async () => {
+  const world = new World();
+  const names = world.names("a");
+  names.claim(3);
+  await world.rest();
+  world.names("b").claim(4);
+  await world.rest();
+  names.withdraw(3);
+  await world.rest();
+  assert.deepEqual(world.owners(), { [epochName(4)]: "b", [CURRENT_NAME]: "b" });
+});
