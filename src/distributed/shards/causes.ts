@@ -45,8 +45,14 @@ function explainNoServer(
   return isCutOff ? peers.explainUnreached(servers[0]) : undefined;
 }
 
+function explainNotAdmitted(membership: ReplicaMembership): string | undefined {
+  const { options, peers, isAdmitted, unreached: [lost] } = membership;
+  if (isAdmitted || options.callsOnly) return undefined;
+  return lost ? peers.explainUnreached(lost) : "this replica is waiting for the others to rejoin";
+}
+
 export function readStatus(membership: ReplicaMembership, name: string): KeyedStatus {
-  const { options, table, peers, isAdmitted, unreached: [lost] } = membership;
+  const { table } = membership;
   const shards = table?.shards.get(name) ?? [];
   const members = (table?.members ?? [])
     .filter(({ names, leftMs }) => leftMs > 0 && names.includes(name))
@@ -57,10 +63,6 @@ export function readStatus(membership: ReplicaMembership, name: string): KeyedSt
     })).sort((a, b) => a.machine < b.machine ? -1 : 1);
   const cause = explainAbsence(membership, name) ??
     explainNoServer(membership, name) ??
-    (isAdmitted || options.callsOnly
-      ? undefined
-      : lost
-      ? peers.explainUnreached(lost)
-      : "this replica is waiting for the others to rejoin");
+    explainNotAdmitted(membership);
   return cause === undefined ? { ready: true, members } : { ready: false, cause, members };
 }

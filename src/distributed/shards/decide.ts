@@ -106,7 +106,8 @@ function planShards(
   live: readonly Member[],
   isAdmitted: boolean,
 ): Pick<Decision, "close" | "moves"> {
-  const [close, moves]: [ShardEpoch[], Move[]] = [[], []];
+  const close: ShardEpoch[] = [];
+  const moves: Move[] = [];
   let closingKeys = children.flatMap(({ held }) => [...held.values()])
     .reduce((sum, { phase, activeKeys }) => phase === "open" ? sum : sum + activeKeys, 0);
   for (const { name, intent, held } of children) {
@@ -120,7 +121,8 @@ function planShards(
     const keepsAll = stays && assignments.some(([owner]) => unreached.has(owner ?? ""));
     for (const [shard, [owner, epoch]] of assignments.entries()) {
       if (owner !== null && owner !== id) continue;
-      const [state, to] = [held.get(shard), keepsAll && owner === id ? id : place(shard)];
+      const state = held.get(shard);
+      const to = keepsAll && owner === id ? id : place(shard);
       if (owner === null ? to === id : state === undefined || state.phase === "closed") {
         moves.push({ name, shard, epoch, to });
       } else if (state?.phase === "open" && to !== id && closingKeys < MAX_CLOSING_KEYS) {

@@ -78,7 +78,10 @@ export class HeldShard implements KeyGroup {
   ): Promise<unknown> {
     this.#running++;
     const reply = this.#router.call(key, method, args, this, meta);
-    const finish = (): void => (this.#running--, onSettled());
+    const finish = (): void => {
+      this.#running--;
+      onSettled();
+    };
     reply.then(finish, finish);
     return reply;
   }
@@ -86,9 +89,13 @@ export class HeldShard implements KeyGroup {
   save(key: string, commit: Commit, onSaved: () => void): Promise<void> {
     const { name } = this.#router.settings;
     const saved = this.term.data.save(name, key, this.#shard, commit);
-    const count = (): void => void this.#saves--;
     this.#saves++;
-    saved.then(() => (count(), onSaved()), count);
+    saved.then(() => {
+      this.#saves--;
+      onSaved();
+    }, () => {
+      this.#saves--;
+    });
     return saved;
   }
 
@@ -129,7 +136,8 @@ export class HeldShard implements KeyGroup {
 
   /** Stops the actors. Resolves when none of their writes can take effect under this lease. */
   stop(graceMs?: number): Promise<void> {
-    return this.#stopped ??= this.#stop(graceMs);
+    this.#stopped ??= this.#stop(graceMs);
+    return this.#stopped;
   }
 
   async #stop(graceMs: number | undefined): Promise<void> {

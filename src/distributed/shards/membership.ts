@@ -159,12 +159,14 @@ export class ReplicaMembership {
   }
 
   async #run(): Promise<void> {
-    const [{ clock }, { signal }] = [this.#ctx, this.#stopped];
+    const { clock } = this.#ctx;
+    const { signal } = this.#stopped;
     while (!signal.aborted) {
       const waiters = this.#waiters.splice(0);
       try {
         await this.#round();
-        [this.failure, this.failingSince] = [undefined, Infinity];
+        this.failure = undefined;
+        this.failingSince = Infinity;
       } catch (error) {
         this.#recordFailure(error);
       }
@@ -201,19 +203,23 @@ export class ReplicaMembership {
     if (this.peers.connection?.movesKeys === false) this.warn("order", CONNECTED_TOO_EARLY);
     const announcement = this.#announcement();
     const text = JSON.stringify([term.id, announcement]);
-    const [isNews, now] = [text !== this.#announced, this.#ctx.clock.now()];
+    const isNews = text !== this.#announced;
+    const now = this.#ctx.clock.now();
     if (isNews || now >= this.#renewalDue - MIN_INTERVAL_MS) {
       // A renewal that fails may still replace the announcement.
       this.#announced = "";
       await term.renew(announcement);
-      [this.#announced, this.#renewalDue] = [text, now + ttl / RENEWALS_PER_TTL];
+      this.#announced = text;
+      this.#renewalDue = now + ttl / RENEWALS_PER_TTL;
     }
     const askedAt = this.#ctx.clock.wall();
     const table = await database.read([...this.#tenants.keys()]);
     if (!term.check()) return;
     if (!table.members.some(({ id }) => id === term.id)) throw new DatabaseChanged(LEASE_MISSING);
     this.#compareClocks(askedAt, table.time);
-    [this.term, this.#previousTable, this.table] = [term, this.table, table];
+    this.term = term;
+    this.#previousTable = this.table;
+    this.table = table;
     this.#setTroubled(!!this.#dataProblem || table.members.some(({ problem }) => problem));
     this.peers.update(term.id, table.members);
     for (const [name, list] of table.shards) {
@@ -224,7 +230,8 @@ export class ReplicaMembership {
   }
 
   #compareClocks(askedAt: number, databaseTime: number): void {
-    const [ahead, behind] = [askedAt - databaseTime, databaseTime - this.#ctx.clock.wall()];
+    const ahead = askedAt - databaseTime;
+    const behind = databaseTime - this.#ctx.clock.wall();
     const ms = Math.max(ahead, behind);
     if (ms <= MAX_CLOCK_DIFFERENCE_MS) return;
     const difference = `${Math.round(ms / 1_000)} s ${ahead > 0 ? "ahead of" : "behind"}`;
@@ -242,12 +249,9 @@ export class ReplicaMembership {
     this.#stopped.signal.throwIfAborted();
     const { host } = internalsOf(this.#ctx).node;
     const warn = (error: unknown): void => this.warnOfFailure(error);
-    const term = this.#latest = new Term(`${replica}.${++this.#terms}`, {
-      database,
-      ttl,
-      host,
-      warn,
-    });
+    this.#terms++;
+    const term = new Term(`${replica}.${this.#terms}`, { database, ttl, host, warn });
+    this.#latest = term;
     term.signal.addEventListener("abort", () => this.#endTerm());
     await database.join(term.id).catch((error) => {
       term.end();
@@ -377,7 +381,8 @@ export class ReplicaMembership {
 
   /** Emits one warning for as long as a problem of this kind keeps occurring. */
   warn(kind: string, problem: string): void {
-    const [now, last = -Infinity] = [this.#ctx.clock.now(), this.#warnedAt.get(kind)];
+    const now = this.#ctx.clock.now();
+    const last = this.#warnedAt.get(kind) ?? -Infinity;
     this.#warnedAt.set(kind, now);
     if (this.isStopped || now - last < Math.max(WARNING_RESET_MS, this.options.ttl)) return;
     this.#ctx.emit("storage.warning", { message: `postgresStorage(): ${problem}` });

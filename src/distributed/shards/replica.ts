@@ -97,7 +97,10 @@ export class Replica {
     const { peers } = this.membership;
     const pending = new Set(peers.reached);
     for (const peer of pending) {
-      const done = (): void => void (peer.outgoing.delete(n), pending.delete(peer));
+      const done = (): void => {
+        peer.outgoing.delete(n);
+        pending.delete(peer);
+      };
       const n = peer.open({ receive: done, lose: done });
       peer.send({ k: "changed", n });
     }
@@ -126,10 +129,14 @@ export class SharedReplica {
 
   /** The use ends with `release()`, or else when the actor of `ctx` exits. */
   async use(ctx: ActorContext): Promise<{ replica: Replica; release(): Promise<void> }> {
-    const current = this.#current ??= { started: this.#start(ctx), users: 0 };
-    const forget = (): void => void (this.#current === current && (this.#current = undefined));
+    this.#current ??= { started: this.#start(ctx), users: 0 };
+    const current = this.#current;
+    const forget = (): void => {
+      if (this.#current === current) this.#current = undefined;
+    };
     const leave = async (): Promise<void> => {
-      if (--current.users > 0) return;
+      current.users--;
+      if (current.users > 0) return;
       forget();
       await current.started.then((replica) => replica.stop(), () => {});
     };

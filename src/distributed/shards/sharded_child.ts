@@ -99,13 +99,14 @@ export class ShardedChild implements ReplicaChild {
     this.#host = host;
     this.route = routeDurably(host.keeper, (request, args) => this.#route(request, args));
     const { trouble, settings: { start: { interleaving } } } = host.router;
-    const { done } = this.#entrance = new Entrance(inside, {
+    this.#entrance = new Entrance(inside, {
       name,
       trouble,
       interleaving,
       isLocal: false,
       isOpen: () => this.intent !== "release" || membership.hasSuccessor(name),
     });
+    const { done } = this.#entrance;
     this.#dispatcher = new CallDispatcher({ inside, name, shards, membership, bodies, done });
     REPLICA_READERS.set(
       inside.cell,
@@ -188,7 +189,8 @@ export class ShardedChild implements ReplicaChild {
 
   /** Delivers the accepted messages, and gives up the shards. */
   async stop(): Promise<void> {
-    const [{ clock }, { router }] = [this.#inside.node.host, this.#host];
+    const { clock } = this.#inside.node.host;
+    const { router } = this.#host;
     const deadline = router.drainDeadline();
     await this.#entrance.drain(deadline);
     this.intent = "release";

@@ -85,7 +85,8 @@ export class Channel {
     if (this.#isClosed) return;
     if (this.#filling === undefined) this.#ports.host.yield(() => this.#transmit());
     if (this.#filling === undefined || this.#filling.bytes >= FRAME_BYTES) {
-      this.#frames.push(this.#filling = { texts: [], bodies: [], bytes: 0 });
+      this.#filling = { texts: [], bodies: [], bytes: 0 };
+      this.#frames.push(this.#filling);
     }
     const frame = this.#filling;
     const bytes = "body" in message && isBytes(message.body) ? message.body : undefined;
@@ -120,7 +121,8 @@ export class Channel {
     const target = this.#ports.target();
     while (target && this.#sent < this.#frames.length && this.#sentBytes < WINDOW_BYTES) {
       const { texts, bodies, bytes } = this.#frames[this.#sent]!;
-      const index = this.#confirmed + this.#sent++;
+      const index = this.#confirmed + this.#sent;
+      this.#sent++;
       this.#sentBytes += bytes;
       target.tell.frame(
         this.#from,
@@ -156,7 +158,10 @@ export class Channel {
     if (this.#isClosed) return;
     if (received !== undefined) {
       this.#acknowledge(Math.max(received, this.#confirmed));
-      if (this.#confirmed < expected) this.#sent = this.#sentBytes = 0;
+      if (this.#confirmed < expected) {
+        this.#sent = 0;
+        this.#sentBytes = 0;
+      }
     }
     this.#transmit();
   }

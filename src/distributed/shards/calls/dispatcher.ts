@@ -77,7 +77,8 @@ export class CallDispatcher {
   constructor(options: DispatcherOptions) {
     this.#options = options;
     this.#lanes = Array.from({ length: options.shards }, (_, shard) => {
-      const [waiting, open] = [new Set<Call>(), new Set<Call>()];
+      const waiting = new Set<Call>();
+      const open = new Set<Call>();
       return { shard, waiting, open, peer: undefined, epoch: 0, refusedAt: undefined };
     });
   }
@@ -217,7 +218,7 @@ export class CallDispatcher {
   #send(call: Call): void {
     const { name, membership, inside: { node: { host: { clock } } } } = this.#options;
     const { lane, key, body, request } = call;
-    const { method, cost, deadline, replyTo, from } = request;
+    const { method, cost, deadline } = request;
     const peer = lane.peer as Peer;
     if (peer.protocol < 2 && isIdempotent(call)) {
       const error = new NoSuchMethodError(this.#label(call), method, []);
@@ -237,7 +238,7 @@ export class CallDispatcher {
       method,
       body,
       cost,
-      mode: replyTo === undefined ? "tell" : from === undefined ? "ask" : "nested",
+      mode: modeOf(call),
       left: deadline === Infinity ? undefined : Math.max(1, Math.ceil(deadline - clock.now())),
       meta: withoutKey(request.meta),
       chain: membership.peers.exportChain(request.chain),
@@ -266,9 +267,11 @@ export class CallDispatcher {
   #fail(call: Call, error: unknown): void {
     // An error that the method threw has `delivered: "yes"`.
     const isLost = error instanceof OwnerLostError && error.delivered === "maybe";
-    if (!isLost || !isIdempotent(call) || this.#isClosed || ++call.losses === MAX_LOSSES) {
+    if (!isLost || !isIdempotent(call) || this.#isClosed) {
       return this.#settle(call, undefined, error);
     }
+    call.losses++;
+    if (call.losses === MAX_LOSSES) return this.#settle(call, undefined, error);
     this.#repeat(call);
   }
 
@@ -325,6 +328,11 @@ export class CallDispatcher {
   #label({ key }: Call): string {
     return keyLabel(this.#options.name, key);
   }
+}
+
+function modeOf({ request }: Call): "tell" | "ask" | "nested" {
+  if (request.replyTo === undefined) return "tell";
+  return request.from === undefined ? "ask" : "nested";
 }
 
 function isIdempotent({ request }: Call): boolean {

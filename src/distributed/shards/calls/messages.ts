@@ -103,7 +103,9 @@ export class Bodies {
   packArguments(args: readonly unknown[], method: string): Body {
     if (!args.includes(undefined)) return this.pack(args, "arguments", method, "no");
     const sparse: Record<string, unknown> = { length: args.length };
-    args.forEach((arg, index) => arg === undefined || (sparse[index] = arg));
+    for (const [index, arg] of args.entries()) {
+      if (arg !== undefined) sparse[index] = arg;
+    }
     return this.pack(sparse, "arguments", method, "no");
   }
 

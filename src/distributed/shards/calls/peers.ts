@@ -71,7 +71,8 @@ export class Peer {
 
   /** Registers the receiver of replies, and returns its number. */
   open(outgoing: Outgoing): number {
-    this.outgoing.set(++this.#lastNumber, outgoing);
+    this.#lastNumber++;
+    this.outgoing.set(this.#lastNumber, outgoing);
     return this.#lastNumber;
   }
 
@@ -183,8 +184,12 @@ export class Peers {
     for (const { id } of members) {
       const peer = this.byId.get(id)!;
       if (this.responds(peer, UNREACHED_AFTER_MS)) {
-        peer.unreachedSince = peer.dialFailure = undefined;
-      } else unreached.set(id, now - (peer.unreachedSince ??= now));
+        peer.unreachedSince = undefined;
+        peer.dialFailure = undefined;
+      } else {
+        peer.unreachedSince ??= now;
+        unreached.set(id, now - peer.unreachedSince);
+      }
     }
     return unreached;
   }
@@ -199,12 +204,15 @@ export class Peers {
     const subject = `the replica ${machine}`;
     const isSimulated = internalsOf(this.#ctx).node.host.real !== undefined;
     if (isSimulated || this.#refs.has(replicaOf(id))) return `${subject} does not respond`;
-    const cause = this.connection === undefined
-      ? "Unless it has crashed, this process must call connectMachines()"
-      : addresses === ""
-      ? "Unless it has crashed, it must call connectMachines()"
-      : explainDial(addresses, this.connection.addresses, this.byId.get(id)?.dialFailure);
-    return `${subject} is unreachable. ${cause}`;
+    return `${subject} is unreachable. ${this.#explainNoConnection(id, addresses)}`;
+  }
+
+  #explainNoConnection(id: string, addresses: string): string {
+    if (this.connection === undefined) {
+      return "Unless it has crashed, this process must call connectMachines()";
+    }
+    if (addresses === "") return "Unless it has crashed, it must call connectMachines()";
+    return explainDial(addresses, this.connection.addresses, this.byId.get(id)?.dialFailure);
   }
 
   /** Marks the IDs of this machine's actors, which other machines use for other actors. */

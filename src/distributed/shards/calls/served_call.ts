@@ -73,7 +73,9 @@ export class ServedCall implements Incoming {
 
   /** @param shard says whether an actor's exit means that its key is leaving */
   finish(shard: { readonly isLeaving: boolean }, value: unknown, error: unknown): void {
-    const [peer, { bodies, done }, { n, mode, method }] = [this.#peer, this.#server, this.message];
+    const peer = this.#peer;
+    const { bodies, done } = this.#server;
+    const { n, mode, method } = this.message;
     if (error instanceof NoProcError && error.delivered === "no" && shard.isLeaving) {
       return this.refuse();
     }

@@ -128,7 +128,9 @@ export class StreamWriter implements Incoming {
           continues,
           body: bodies.pack(item.value, "item", method, "yes"),
         });
-        if (!continues && --this.#requested === 0) return;
+        if (continues) continue;
+        this.#requested--;
+        if (this.#requested === 0) return;
       }
       peer.send({ k: "end", n });
     } catch (error) {

@@ -43,7 +43,9 @@ export class MemoryDatabase {
   #removeMember(id: string): void {
     this.#members.delete(id);
     for (const { shards } of this.#names.values()) {
-      shards.forEach(([owner, epoch], shard) => owner === id && (shards[shard] = [null, epoch]));
+      for (const [shard, [owner, epoch]] of shards.entries()) {
+        if (owner === id) shards[shard] = [null, epoch];
+      }
     }
   }
 

@@ -44,16 +44,22 @@ function escapeToAscii(text: string): string {
 /** Returns the argument `changes`, or undefined if `troupe_save` is sufficient. */
 export function encodeChanges(writes: readonly Write[]): string | undefined {
   let changes: Record<string, object[]> | undefined;
-  const add = (field: string, row: object): void => void ((changes ??= {})[field] ??= []).push(row);
+  const add = (field: string, row: object): void => {
+    changes ??= {};
+    changes[field] ??= [];
+    changes[field].push(row);
+  };
   const addWrite = ({ name, key, shard: s, commit }: Write): void => {
-    const [n, k] = [escapeKey(name), escapeKey(key)];
+    const n = escapeKey(name);
+    const k = escapeKey(key);
     const { cleared = [], suspicion, outcomes } = commit;
     if (commit.row === undefined && s !== null) add("fenced", { n, s });
     if (commit.erases) add("removed", { n, k, kind: "calls" });
     if (cleared === "all") add("removed", { n, k, kind: "entries" });
     else for (const c of cleared) add("removed", { n, k, kind: "collection", c: escapeKey(c) });
     for (const [collection, id, v] of commit.entries ?? []) {
-      const [c, i] = [escapeKey(collection), `\\x${id}`];
+      const c = escapeKey(collection);
+      const i = `\\x${id}`;
       if (v === null) add("removed", { n, k, kind: "entry", c, i });
       else if (typeof v === "string") add("entries", { n, k, c, i, z: v.length, v });
       else add("entries", { n, k, c, i, z: v.length, b: encodeBytes(v) });

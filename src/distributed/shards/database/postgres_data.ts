@@ -284,8 +284,9 @@ function toHead({ key, id, status, due, attempts, error }: Row): MessageHead {
 function groupRanges<T>(rows: readonly Row[], convert: (row: Row) => T): T[][] {
   const ranges: T[][] = [];
   for (const row of rows) {
-    const range = ranges[Number(row["position"]) - 1] ??= [];
-    if (row["rank"] !== null) range[Number(row["rank"]) - 1] = convert(row);
+    const index = Number(row["position"]) - 1;
+    ranges[index] ??= [];
+    if (row["rank"] !== null) ranges[index][Number(row["rank"]) - 1] = convert(row);
   }
   return ranges;
 }

@@ -67,7 +67,8 @@ export class Primary {
    * former primary for as long as it runs.
    */
   probe(now: number, intervalMs: number): void {
-    if (now - (this.#probedAt ??= now) < intervalMs || !isLendingPool(this.#pool)) return;
+    this.#probedAt ??= now;
+    if (now - this.#probedAt < intervalMs || !isLendingPool(this.#pool)) return;
     this.#probedAt = now;
     const known = this.#identity;
     const identify = async (client: PostgresPool) =>
