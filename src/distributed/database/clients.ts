@@ -2,7 +2,6 @@
 
 import type { Clock } from "../../actors/mod.ts";
 
-/** The part of a clock that time limits need. */
 export type Timers = Pick<Clock, "setTimeout">;
 
 /** The part of an `EventEmitter` through which a database client reports a lost connection. */

@@ -20,7 +20,6 @@ interface Client extends PostgresPool {
   end(): Promise<void>;
 }
 
-/** A connection that has been taken from a pool. */
 export interface PooledConnection extends Client {
   release(shouldClose?: boolean): void;
 }
@@ -51,7 +50,7 @@ export function acceptPool(pool: PostgresPool): void {
   ignoreErrorEvents(pool);
 }
 
-/** Returns whether `pool` is a `Pool`, as opposed to a `Client` or an object with only `query`. */
+/** As opposed to a `Client`, or an object with only `query`. */
 export function isLendingPool(pool: PostgresPool): pool is LendingPool {
   return "connect" in pool && "totalCount" in pool && "options" in pool;
 }

@@ -3,7 +3,6 @@
 
 type Scalar = string | number | boolean | null;
 
-/** A value for a placeholder. */
 export type SqlValue = Scalar | readonly Scalar[];
 
 /**
@@ -20,7 +19,6 @@ export function inlineValues(sql: string, values: readonly SqlValue[]): string {
   });
 }
 
-/** Quotes the name of a schema or table. */
 export function quoteIdentifier(name: string): string {
   return `"${name.replaceAll('"', '""')}"`;
 }

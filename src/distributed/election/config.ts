@@ -41,11 +41,7 @@ export interface Config extends ConfigId {
   readonly generation?: string;
 }
 
-/**
- * Compares the `generation` fields of two voter sets. Returns a negative number if `a` is older
- * than `b`, 0 if they are the same, and a positive number if `a` is newer. An absent generation is
- * older than all others.
- */
+/** Negative if `a` is older than `b`. An absent generation is older than all others. */
 export function compareGenerations(a: string = "", b: string = ""): number {
   return a === b ? 0 : a < b ? -1 : 1;
 }
@@ -57,15 +53,11 @@ export function newestConfig(configs: readonly Config[]): Config | undefined {
   )[0];
 }
 
-/** Returns the initial voter set, which has epoch 0 and version 1. */
 export function firstConfig(voters: readonly PeerId[]): Config {
   return { epoch: 0, version: 1, voters };
 }
 
-/**
- * Returns a negative number if the voter set version (`epoch`, `version`) is older than `other`, 0
- * if they are the same, and a positive number if it is newer.
- */
+/** Negative if the version (`epoch`, `version`) is older than `other`, positive if it is newer. */
 export function compareConfig(epoch: number, version: number, other: ConfigId): number {
   return epoch - other.epoch || version - other.version;
 }
@@ -73,19 +65,17 @@ export function compareConfig(epoch: number, version: number, other: ConfigId): 
 /** A change that adds one voter to the voter set or removes one. */
 export type VoterSetChange = { readonly add: PeerId } | { readonly remove: PeerId };
 
-/** Returns a copy of `voters` with `change` applied. */
 export function changeVoters(voters: readonly PeerId[], change: VoterSetChange): readonly PeerId[] {
   return "add" in change
     ? [...voters, change.add]
     : voters.filter((voter) => voter !== change.remove);
 }
 
-/** Whether `peer` may vote under `config`. */
 export function isVoter(config: Config, peer: PeerId): boolean {
   return config.voters.includes(peer);
 }
 
-/** Returns the size of a majority of `voters` peers. Any two majorities share at least one peer. */
+/** Any two majorities share at least one peer. */
 export function majority(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
@@ -108,9 +98,8 @@ export function quorumOf(
 }
 
 /**
- * Adds `peer` to `tally`, the list of voters that have granted their vote, and returns the new
- * list. Returns the same array if `peer` is not a voter or was already counted (see rules R1 and R6
- * in docs/election.md).
+ * Returns the same array if `peer` is not a voter or was already counted (see rules R1 and R6 in
+ * docs/election.md).
  */
 export function addGrant(
   tally: readonly PeerId[],
@@ -120,17 +109,13 @@ export function addGrant(
   return !isVoter(config, peer) || tally.includes(peer) ? tally : [...tally, peer];
 }
 
-/** The fields of the election state that {@linkcode hasQuorum} reads. */
 interface Tally {
   readonly settings: Settings;
   readonly config: Config;
   readonly tally: readonly PeerId[];
 }
 
-/**
- * Returns whether the peer has collected enough votes to win, including its own. A candidate cannot
- * win until its own vote is on disk and counted (see row 7 in docs/election.md).
- */
+/** A candidate cannot win until its own vote is on disk (see row 7 in docs/election.md). */
 export function hasQuorum({ settings, config, tally }: Tally): boolean {
   return tally.length >= quorumOf(settings, config) && tally.includes(settings.peerId);
 }

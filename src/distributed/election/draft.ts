@@ -64,10 +64,7 @@ function copyState(state: State): DraftState {
   };
 }
 
-/**
- * The working data while the election state machine handles one event: the new state `s`, the
- * inputs such as the current time, and the effects collected so far.
- */
+/** The new state `s`, the inputs and the effects so far, while one event is being handled. */
 export interface Draft {
   readonly s: DraftState;
   readonly now: number;
@@ -75,7 +72,6 @@ export interface Draft {
   readonly effects: Effect[];
 }
 
-/** Adds an effect that emits the trace event `event`. */
 export function emit(draft: Draft, event: TraceEvent): void {
   draft.effects.push({ kind: "emit", event });
 }
@@ -88,22 +84,17 @@ export function send(draft: Draft, to: PeerId, message: Message): void {
   draft.effects.push({ kind: "send", to, message });
 }
 
-/** Sends `message` to every other voter. */
 export function broadcast(draft: Draft, message: Message): void {
   const { settings, config } = draft.s;
   for (const voter of config.voters) if (voter !== settings.peerId) send(draft, voter, message);
 }
 
-/** Sends `message` to every other voter and every known learner. */
 export function broadcastToAll(draft: Draft, message: Message): void {
   broadcast(draft, message);
   for (const learner of draft.s.learners) send(draft, learner, message);
 }
 
-/**
- * Sends a round of heartbeats from the tracker, and schedules the next round (see row 23 in
- * docs/election.md).
- */
+/** Also schedules the next round (see row 23 in docs/election.md). */
 export function sendHeartbeatRound(draft: Draft): void {
   const { s, now } = draft;
   s.seq++;
@@ -150,7 +141,7 @@ export function armTimerBy(draft: Draft, at: number): void {
   if (at < draft.s.armed) armTimer(draft, at);
 }
 
-/** Sets the peer's election timer to fire at `at`, replacing the previous timer. */
+/** Replaces the previous timer. */
 export function armTimer(draft: Draft, at: number): void {
   const { s } = draft;
   s.armed = at;
@@ -177,10 +168,7 @@ export type StepFunction = (state: State, event: Event, now: number, rnd: Rnd) =
 
 const NO_EFFECTS: readonly Effect[] = Object.freeze([]);
 
-/**
- * Runs one step: applies the protocol's event handler `handle` to a copy of `state`. Returns
- * `state` unchanged if the event must be ignored.
- */
+/** Applies `handle` to a copy of `state`. Returns `state` itself if the event is ignored. */
 export function runStep(
   handle: (draft: Draft, event: Event) => void,
   state: State,
@@ -194,11 +182,7 @@ export function runStep(
   return { state: draft.s, effects: draft.effects };
 }
 
-/**
- * Returns whether the protocol should handle `event`. Two kinds of stale events would corrupt the
- * state and are ignored: timers that have been replaced, and results of disk writes from before a
- * restart.
- */
+/** Replaced timers, and results of disk writes from before a restart, would corrupt the state. */
 function shouldHandle(state: State, event: Event): boolean {
   if (event.kind === "boot") return state.phase === "new";
   if (state.phase !== "up") return false;
@@ -215,7 +199,7 @@ function shouldHandle(state: State, event: Event): boolean {
   }
 }
 
-/** Stops the peer, which then ignores all further events. */
+/** The peer ignores all further events. */
 export function halt(draft: Draft): void {
   const { s } = draft;
   s.phase = "stopped";
@@ -225,7 +209,6 @@ export function halt(draft: Draft): void {
   emit(draft, { kind: "stop" });
 }
 
-/** Replaces the list of learners with `peers`, excluding voters and the peer itself. */
 export function setLearners({ s }: Draft, peers: readonly PeerId[]): void {
   const { config, settings } = s;
   s.learners = peers.filter((peer) => peer !== settings.peerId && !config.voters.includes(peer));

@@ -7,10 +7,7 @@ import type { Settings } from "./options.ts";
 import type { State } from "./state.ts";
 import { FOREVER, lagAllowance, NEVER } from "./timers.ts";
 
-/**
- * The maximum number of heartbeat rounds whose send times are kept. A reply to an older round is
- * ignored, which is safe.
- */
+/** A reply to an older round is ignored, which is safe. */
 const MAX_HEARTBEAT_ROUNDS = 1_024;
 
 /**
@@ -65,7 +62,7 @@ export function inLease(state: State, now: number): boolean {
 /** The tracker's record of sent heartbeats and their acknowledgements. */
 type Acks = Pick<State, "sent" | "acks" | "ackBase">;
 
-/** Returns the acknowledgement state of a tracker that has received no heartbeat replies. */
+/** The state of a tracker that has received no heartbeat replies. */
 export function noAcks(settings: Settings, config: Config): Acks {
   const others = quorumOf(settings, config) - 1;
   return {
@@ -75,10 +72,7 @@ export function noAcks(settings: Settings, config: Config): Acks {
   };
 }
 
-/**
- * Returns the acknowledgement state for the new voter set `config`. Voters that remain in the set
- * keep their acknowledgements.
- */
+/** Voters that remain in the new voter set `config` keep their acknowledgements. */
 export function acksFor(state: State, config: Config): Pick<State, "acks" | "ackBase"> {
   const { settings } = state;
   const acks = config.voters.map((voter) =>
@@ -90,10 +84,7 @@ export function acksFor(state: State, config: Config): Pick<State, "acks" | "ack
   return { acks, ackBase: newestFirst[others - 1] ?? NEVER };
 }
 
-/**
- * Appends `now` to `sent`, the send times of recent heartbeat rounds, and returns the new list.
- * Drops rounds that are too old to extend the lease.
- */
+/** Appends the send time `now`, and drops the rounds that are too old to extend the lease. */
 export function addRound(
   sent: readonly number[],
   settings: Settings,

@@ -24,7 +24,6 @@ function withGeneration<M extends Message>({ config: { generation } }: DraftStat
   return generation === undefined ? message : { ...message, generation };
 }
 
-/** Returns a request for a pre-vote in `epoch`. */
 export function preVote(s: DraftState, epoch: number): PreVote {
   return withGeneration(s, {
     kind: "PREVOTE",
@@ -36,7 +35,6 @@ export function preVote(s: DraftState, epoch: number): PreVote {
   });
 }
 
-/** Returns the reply to a pre-vote request for `epoch`. */
 export function preVoteReply(s: DraftState, epoch: number, granted: boolean): PreVoteReply {
   return withGeneration(s, {
     kind: "PREVOTE_R",
@@ -50,7 +48,6 @@ export function preVoteReply(s: DraftState, epoch: number, granted: boolean): Pr
   });
 }
 
-/** Returns a request for a vote in the candidate's epoch. */
 export function vote(s: DraftState): Vote {
   return withGeneration(s, {
     kind: "VOTE",
@@ -62,9 +59,7 @@ export function vote(s: DraftState): Vote {
   });
 }
 
-/**
- * Returns the reply to a vote request for `epoch`: a denial if `why` is given, otherwise a grant.
- */
+/** The reply is a denial if `why` is given, and otherwise a grant. */
 export function voteReply(s: DraftState, epoch: number, why?: DenyReason): VoteReply {
   return withGeneration(s, {
     kind: "VOTE_R",
@@ -79,7 +74,6 @@ export function voteReply(s: DraftState, epoch: number, why?: DenyReason): VoteR
   });
 }
 
-/** Returns the tracker's heartbeat message for the current round. */
 export function heartbeat(s: DraftState): Heartbeat {
   return withGeneration(s, {
     kind: "HB",
@@ -92,7 +86,6 @@ export function heartbeat(s: DraftState): Heartbeat {
   });
 }
 
-/** Returns the reply to heartbeat `seq` of `epoch`. */
 export function heartbeatReply(s: DraftState, epoch: number, seq: number): HeartbeatReply {
   return withGeneration(s, {
     kind: "HB_R",
@@ -106,7 +99,6 @@ export function heartbeatReply(s: DraftState, epoch: number, seq: number): Heart
   });
 }
 
-/** Returns the message that announces this peer's resignation as the tracker of `epoch`. */
 export function resignation(s: DraftState, epoch: number): Resign {
   return withGeneration(s, {
     kind: "RESIGN",
@@ -118,7 +110,6 @@ export function resignation(s: DraftState, epoch: number): Resign {
   });
 }
 
-/** Returns the message that announces this peer's current voter set. */
 export function configMessage(s: DraftState): ConfigNews {
   return withGeneration(s, {
     kind: "CONFIG",

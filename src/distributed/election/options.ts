@@ -120,14 +120,13 @@ export interface Settings extends Timers {
   readonly successor: boolean;
 }
 
-/** The result of {@linkcode resolveOptions}: validated settings and warnings about risky values. */
 interface ResolvedElectionOptions {
   readonly settings: Settings;
   /** Warnings to log. Of the built-in profiles, only `sparse` causes a warning. */
   readonly warnings: readonly string[];
 }
 
-/** The default `drift`: the maximum fraction by which a clock's speed may differ from true time. */
+/** The maximum fraction by which a clock's speed may differ from true time. */
 export const DEFAULT_CLOCK_DRIFT = 0.02;
 const DEFAULT_LEASE_FRACTION = 0.9;
 
@@ -135,17 +134,6 @@ const DEFAULT_LEASE_FRACTION = 0.9;
  * Validates `options` and applies the defaults.
  *
  * @throws ElectionOptionError if an option is invalid
- *
- * @example
- * ```ts
- * const { settings, warnings } = resolveOptions({
- *   peerId: "p1",
- *   uri: "peer://1",
- *   electorate: ["p1", "p2", "p3"],
- *   profile: "fast",
- * });
- * settings.heartbeat; // 10
- * ```
  */
 export function resolveOptions(options: ElectionOptions): ResolvedElectionOptions {
   const { peerId, uri, protocol = "troupe", quorum, unsafe = false } = options;
@@ -205,7 +193,6 @@ export function timersOf(
   return { heartbeat, timeoutMin, timeoutMax };
 }
 
-/** Returns the profile's timers with the overrides in `options`, and throws if they are invalid. */
 function resolveTimers(options: ElectionOptions): Timers {
   const { heartbeat, timeoutMin, timeoutMax } = timersOf(options);
   requireMs("timers.heartbeat", heartbeat);
@@ -267,7 +254,6 @@ function requireElectorate(electorate: unknown): void {
   });
 }
 
-/** Throws if the `quorum` option is out of range, or is below a majority without `unsafe`. */
 function requireQuorum(quorum: unknown, voters: number, unsafe: boolean): void {
   if (quorum === undefined) return;
   if (!Number.isInteger(quorum) || (quorum as number) < 1 || (quorum as number) > voters) {
@@ -282,9 +268,7 @@ function requireQuorum(quorum: unknown, voters: number, unsafe: boolean): void {
   }
 }
 
-/**
- * Returns a warning for each setting that is allowed but risks needless elections or two trackers.
- */
+/** Warns of settings that are allowed, but risk needless elections or two trackers. */
 function collectWarnings(settings: Settings): string[] {
   const { heartbeat, timeoutMin, timeoutMax, quorum, electorate, lease, drift } = settings;
   const warnings: string[] = [];
@@ -331,10 +315,9 @@ function collectWarnings(settings: Settings): string[] {
  */
 export type Protocol = "troupe" | "unsafe-voting" | "seed-literal";
 
-/** Every {@linkcode Protocol}. */
 export const PROTOCOLS: readonly Protocol[] = ["troupe", "unsafe-voting", "seed-literal"];
 
-/** Returns true if `protocol` is `unsafe-voting` or its deprecated alias `seed-literal`. */
+/** `seed-literal` is a deprecated alias of `unsafe-voting`. */
 export function isUnsafeVoting(protocol: Protocol | undefined): boolean {
   return protocol === "unsafe-voting" || protocol === "seed-literal";
 }
@@ -355,7 +338,6 @@ export class ElectionOptionError extends TypeError {
   readonly code = "invalid_option";
   /** The name of the option, such as `timers.heartbeat`. */
   readonly field: string;
-  /** The invalid value. */
   readonly value: unknown;
   /** A description of the valid values. */
   readonly expected: string;
@@ -458,11 +440,7 @@ export const ELECTION_OPTIONS: Readonly<Record<keyof ElectionChoices, OptionRow>
   },
 };
 
-/**
- * Validates each defined value in `options` against its entry in `rows`.
- *
- * @throws ElectionOptionError if a value is invalid
- */
+/** @throws ElectionOptionError if a defined value does not match its entry in `rows` */
 export function checkOptionRows(rows: Readonly<Record<string, OptionRow>>, options: object): void {
   for (const name in rows) {
     const value = (options as Readonly<Record<string, unknown>>)[name];

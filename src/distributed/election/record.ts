@@ -18,14 +18,8 @@ export interface DurableRecord {
 }
 
 /**
- * Returns the vote record of a new peer. The record must be written before the peer first starts,
- * because a peer that starts without a record treats it as lost and cannot vote (see row 2 in
- * docs/election.md).
- *
- * @example
- * ```ts
- * const bytes = encodeRecord(firstRecord(["p1", "p2", "p3"]), "p1");
- * ```
+ * The record must be written before a new peer first starts, because a peer that starts without a
+ * record treats it as lost and cannot vote (see row 2 in docs/election.md).
  */
 export function firstRecord(electorate: readonly PeerId[]): DurableRecord {
   return { epoch: 0, votedFor: undefined, config: firstConfig([...electorate]), incarnation: 0 };
@@ -34,7 +28,6 @@ export function firstRecord(electorate: readonly PeerId[]): DurableRecord {
 /** The result of reading the vote record from disk. A peer can vote only if the result is `ok`. */
 export type RecordRead =
   | { readonly kind: "ok"; readonly record: DurableRecord }
-  /** There is no record. */
   | { readonly kind: "missing" }
   /** The record is incomplete, corrupted or not a record at all. */
   | { readonly kind: "torn"; readonly why: string }
@@ -43,22 +36,13 @@ export type RecordRead =
   /** The record is intact but was written by a newer version of troupe. */
   | { readonly kind: "newer"; readonly version: number };
 
-/** Version of the format that {@linkcode encodeRecord} writes. */
 const RECORD_VERSION = 1;
 
 // Matches the version, checksum and body of a record. Future versions must keep this framing, so
 // that an older program can distinguish a newer record from a damaged one.
 const RECORD_PATTERN = /^troupe-election ([1-9]\d{0,8}) ([0-9a-f]{8}) (.*)\n$/s;
 
-/**
- * Encodes the vote record of `owner` as one line of text with a format version and a checksum.
- *
- * @example
- * ```ts
- * decodeRecord(encodeRecord(record, "p1"), "p1"); // { kind: "ok", record }
- * decodeRecord(encodeRecord(record, "p1"), "p2"); // { kind: "foreign", owner: "p1" }
- * ```
- */
+/** Encodes the vote record of `owner` as one line of text with a format version and a checksum. */
 export function encodeRecord(record: DurableRecord, owner: PeerId): Uint8Array {
   const { epoch, votedFor, config, incarnation } = record;
   const { epoch: configEpoch, version, voters, generation } = config;
@@ -72,10 +56,7 @@ export function encodeRecord(record: DurableRecord, owner: PeerId): Uint8Array {
   return new TextEncoder().encode(frame(RECORD_VERSION, body));
 }
 
-/**
- * Decodes the vote record of `owner`. Pass undefined if the file does not exist. Never throws:
- * invalid data is reported in the result.
- */
+/** `bytes` is undefined if the file does not exist. Invalid data is reported, never thrown. */
 export function decodeRecord(bytes: Uint8Array | undefined, owner: PeerId): RecordRead {
   if (bytes === undefined) return { kind: "missing" };
   const parts = RECORD_PATTERN.exec(decodeText(bytes) ?? "");
@@ -86,7 +67,6 @@ export function decodeRecord(bytes: Uint8Array | undefined, owner: PeerId): Reco
   return readBody(body, owner);
 }
 
-/** Parses and validates the JSON part of a vote record, and checks that it belongs to `owner`. */
 function readBody(body: string, owner: PeerId): RecordRead {
   const value = parse(body);
   if (!isObject(value)) return torn("the record is not a JSON object");
@@ -101,10 +81,6 @@ function readBody(body: string, owner: PeerId): RecordRead {
   return { kind: "ok", record };
 }
 
-/**
- * Returns the line that is stored on disk: a fixed prefix, the format version, a checksum and
- * `body`.
- */
 function frame(version: number, body: string): string {
   return `troupe-election ${version} ${checksum(String(version), body)} ${body}\n`;
 }
@@ -121,7 +97,7 @@ function decodeText(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** Parses JSON, and returns undefined if `text` is invalid. */
+/** Returns undefined if `text` is not valid JSON. */
 function parse(text: string): unknown {
   try {
     return JSON.parse(text);
@@ -130,7 +106,6 @@ function parse(text: string): unknown {
   }
 }
 
-/** Returns the read result for a damaged vote record. */
 function torn(why: string): RecordRead {
   return { kind: "torn", why };
 }
@@ -143,7 +118,6 @@ function isText(value: unknown): value is string {
   return typeof value === "string" && value !== "";
 }
 
-/** Returns whether `value` is a non-negative safe integer. */
 function isCount(value: unknown): value is number {
   return Number.isSafeInteger(value) && (value as number) >= 0;
 }
@@ -162,9 +136,7 @@ const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, byte) => {
   return value;
 });
 
-/**
- * Returns the CRC-32 of `bytes`, as used in zip and PNG. It detects corruption, but not tampering.
- */
+/** The CRC-32 of zip and PNG. It detects corruption, but not tampering. */
 export function crc32(bytes: Uint8Array): number {
   let value = 0xffffffff;
   for (const byte of bytes) value = CRC_TABLE[(value ^ byte) & 0xff]! ^ (value >>> 8);

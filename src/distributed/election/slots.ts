@@ -8,34 +8,27 @@
 
 import { crc32 } from "./record.ts";
 
-/** The size of a disk sector, the unit that a disk writes atomically. */
+/** The unit that a disk writes atomically. */
 const SECTOR_BYTES = 512;
-/**
- * The size of a sector's header: the write's sequence number (8 bytes) and a checksum (4 bytes).
- */
+/** A sector's header holds the write's sequence number (8 bytes) and a checksum (4 bytes). */
 const HEADER_BYTES = 12;
 const BODY_BYTES = SECTOR_BYTES - HEADER_BYTES;
-/** The size of the record length, which is stored at the start of a slot's first sector body. */
+/** The record's length is stored at the start of a slot's first sector body. */
 const LENGTH_PREFIX_BYTES = 4;
-/** The number of sectors in a slot, which is enough for a record with the largest voter set. */
+/** Enough for a record with the largest voter set. */
 const SECTORS_PER_SLOT = 64;
 const SLOT_BYTES = SECTORS_PER_SLOT * SECTOR_BYTES;
 
-/** The size of the file with both slots, in bytes. */
 export const SLOT_FILE_BYTES: number = 2 * SLOT_BYTES;
 
 /** The maximum size of a record, in bytes. */
 export const MAX_SLOT_RECORD_BYTES: number = SECTORS_PER_SLOT * BODY_BYTES - LENGTH_PREFIX_BYTES;
 
-/** The bytes to write to a slot file, and their offset in the file. */
 interface SlotWrite {
   readonly bytes: Uint8Array;
   readonly position: number;
 }
 
-/**
- * The result of reading a slot file: the latest complete record, or a description of the damage.
- */
 type SlotsRead =
   | {
     readonly kind: "ok";
@@ -116,10 +109,7 @@ export function readSlots(file: Uint8Array): SlotsRead {
 type Slot =
   | { readonly kind: "empty" }
   | { readonly kind: "whole"; readonly write: number; readonly record: Uint8Array }
-  /**
-   * An interrupted write: valid sectors from different writes. `newest` is the highest write
-   * number.
-   */
+  /** An interrupted write: valid sectors from different writes. `newest` is the highest. */
   | { readonly kind: "cut"; readonly newest: number }
   | { readonly kind: "bad"; readonly why: string };
 
@@ -128,10 +118,6 @@ function completeWriteNumber(slot: Slot): number {
   return slot.kind === "whole" ? slot.write : 0;
 }
 
-/**
- * Verifies the sectors of one slot, and classifies the slot as empty, complete, partly written or
- * damaged.
- */
 function readSlot(bytes: Uint8Array): Slot {
   const writes: number[] = [];
   for (let at = 0; at < SLOT_BYTES; at += SECTOR_BYTES) {
@@ -153,7 +139,6 @@ function readSlot(bytes: Uint8Array): Slot {
   return { kind: "whole", write: first, record: joinSectorBodies(bytes, length, sectors) };
 }
 
-/** Reassembles a record of `length` bytes from a slot's sectors, without their headers. */
 function joinSectorBodies(bytes: Uint8Array, length: number, sectors: number): Uint8Array {
   const content = new Uint8Array(sectors * BODY_BYTES);
   for (let i = 0; i < sectors; i++) {

@@ -157,16 +157,7 @@ export interface State {
   readonly learners: readonly PeerId[];
 }
 
-/**
- * Returns the state of a peer before its `boot` event.
- *
- * @example
- * ```ts
- * const { settings } = resolveOptions({ peerId: "p1", uri: "peer://1", electorate: ["p1", "p2", "p3"] });
- * const disk = decodeRecord(bytes, "p1");
- * const { state, effects } = step(initialState(settings), { kind: "boot", disk }, clock.now(), random.next);
- * ```
- */
+/** Returns the state of a peer before its `boot` event. */
 export function initialState(settings: Settings): State {
   return {
     settings,
@@ -216,14 +207,10 @@ export interface Candidacy {
   /** The epoch that the peer is trying to win. */
   readonly epoch: number;
   readonly votes: number;
-  /** The number of votes needed to win. */
   readonly needed: number;
 }
 
-/**
- * Returns the peer's progress towards a quorum, or undefined if it is not a candidate or
- * pre-candidate.
- */
+/** Returns undefined unless the peer is a candidate or pre-candidate. */
 export function candidacyOf(
   { role, epoch, tally, settings, config }: State,
 ): Candidacy | undefined {
@@ -235,7 +222,6 @@ export function candidacyOf(
   };
 }
 
-/** Returns whether a write of the vote record is in progress. */
 export function isWriting(state: State): boolean {
   return state.writes > state.durable && state.writes > state.failed;
 }

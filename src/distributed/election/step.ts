@@ -110,10 +110,6 @@ function handle(draft: Draft, event: Event): void {
   }
 }
 
-/**
- * Dispatches an election message to its handler. First handles any difference between the sender's
- * voter set and this peer's, and any higher epoch in a reply.
- */
 function onMessage(draft: Draft, from: PeerId, message: Message): void {
   if (message.generation !== draft.s.config.generation) {
     return onOtherGeneration(draft, from, message);
@@ -152,10 +148,7 @@ function onHigherEpoch(draft: Draft, epoch: number): void {
   persist(draft);
 }
 
-/**
- * Handles the peer's timer. The timer may fire before anything is due, because the deadline can be
- * postponed without resetting the timer.
- */
+/** The timer may fire early, because the deadline can be postponed without resetting the timer. */
 function onTimer(draft: Draft): void {
   const { s, now } = draft;
   s.armed = FOREVER;
@@ -197,7 +190,7 @@ function onPersisted(draft: Draft, write: number): void {
   sendDeferredAck(draft);
 }
 
-/** Stops the peer gracefully. A tracker resigns first (see row 25 in docs/election.md). */
+/** A tracker resigns first (see row 25 in docs/election.md). */
 function onStop(draft: Draft): void {
   resign(draft);
   halt(draft);
@@ -209,14 +202,7 @@ const STEPS: Readonly<Record<Protocol, StepFunction>> = {
   "seed-literal": unsafeVotingStep,
 };
 
-/**
- * Returns the step function that implements `protocol`.
- *
- * @example
- * ```ts
- * const { state: next, effects } = stepOf(settings.protocol)(state, event, clock.now(), random.next);
- * ```
- */
+/** Returns the step function that implements `protocol`. */
 export function stepOf(protocol: Protocol): StepFunction {
   return STEPS[protocol];
 }
@@ -225,11 +211,6 @@ export function stepOf(protocol: Protocol): StepFunction {
  * Returns whether the sender's votes and acknowledgements count towards a quorum. A peer that has
  * lost its vote record sends incarnation 0, and does not count until it is admitted under a new
  * voter ID. The epochs and voter sets that it reports are still used.
- *
- * @example
- * ```ts
- * countsForVoter({ ...reply, incarnation: 0 }); // false
- * ```
  */
 export function countsForVoter({ incarnation }: Pick<Common, "incarnation">): boolean {
   return incarnation > 0;

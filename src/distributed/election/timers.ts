@@ -17,10 +17,7 @@ export type Rnd = () => number;
 const MAX_LAG_FACTOR = 4;
 const BACKOFF_FACTOR = 1.5;
 const MAX_BACKOFF_FACTOR = 4;
-/**
- * A voter set with more voters than this counts as large. In a large set, the maximum backoff
- * between election rounds grows with the number of voters, because each round causes more work.
- */
+/** Above this size, the maximum backoff grows with the voter set, because rounds cost more. */
 const LARGE_VOTER_SET_SIZE = 20;
 /**
  * How long a newly started cluster with many voters delays its first election. A peer waits this
@@ -33,15 +30,9 @@ const LARGE_SET_STARTUP_WAIT_MS = 2_000;
  * `timeoutMin`. The remaining voters wait for a normal election timeout.
  */
 const SUCCESSOR_TURNS = 8;
-/**
- * Sets the jitter for retrying an election that the operator requested. The retry is delayed by a
- * random time of up to `timeoutMin` divided by this number.
- */
+/** The retry of a requested election is delayed by up to `timeoutMin` divided by this number. */
 const CAMPAIGN_JITTER_DIVISOR = 150;
-/**
- * The approximate CPU time of one vote request and its reply. Used to spread out the first
- * candidates of a large voter set.
- */
+/** The approximate cost of one request and its reply. It spreads out the first candidates. */
 const VOTE_REQUEST_CPU_MS = 0.3;
 
 /**
@@ -133,10 +124,7 @@ export function successionDelay(
   return Math.max(position, 0.5) / SUCCESSOR_TURNS * settings.timeoutMin;
 }
 
-/**
- * Returns the random delay, in milliseconds, before the peer retries an election that the operator
- * requested.
- */
+/** The random delay in milliseconds before the retry of an election that the operator requested. */
 export function campaignDelay({ timeoutMin }: Settings, rnd: Rnd): number {
   return jitter(timeoutMin, rnd);
 }
@@ -145,10 +133,7 @@ function jitter(timeoutMin: number, rnd: Rnd): number {
   return uniform(0, timeoutMin / CAMPAIGN_JITTER_DIVISOR, rnd);
 }
 
-/**
- * Returns the milliseconds to add to a timeout if the event loop lags by `lag` milliseconds. The
- * result is capped at a multiple of `timeoutMax`.
- */
+/** Returns the milliseconds to add to a timeout if the event loop lags by `lag` milliseconds. */
 export function lagAllowance({ timeoutMax }: Settings, lag: number): number {
   return Math.min(Math.max(lag, 0), MAX_LAG_FACTOR * timeoutMax);
 }

@@ -206,9 +206,6 @@ export type TraceEvent =
     readonly epoch: number;
     readonly peers: readonly PeerId[];
   }
-  /**
-   * The host's event loop lag changed to `ms` milliseconds. `deadline` is the peer's resulting
-   * timeout.
-   */
+  /** The event loop's lag changed to `ms` milliseconds. `deadline` is the resulting timeout. */
   | { readonly kind: "lag"; readonly ms: number; readonly deadline: number }
   | { readonly kind: "stop" };

@@ -104,10 +104,6 @@ function onBoot(draft: Draft, disk: RecordRead): void {
   if (s.role === "follower") setDeadline(draft, now + bootstrapDelay(s.settings, s.config, rnd));
 }
 
-/**
- * Handles the timer: a tracker sends heartbeats, a learner forgets its tracker, and any other peer
- * starts an election.
- */
 function onTimer(draft: Draft): void {
   const { s, now } = draft;
   s.armed = FOREVER;
@@ -132,9 +128,7 @@ function onMessage(draft: Draft, from: PeerId, message: Message): void {
   }
 }
 
-/**
- * Starts the next epoch without a pre-vote: the peer votes for itself and requests all other votes.
- */
+/** Starts the next epoch without a pre-vote. */
 function startElection(draft: Draft, why: ForgetReason): void {
   const { s, now, rnd } = draft;
   forgetTracker(draft, why);
@@ -148,9 +142,7 @@ function startElection(draft: Draft, why: ForgetReason): void {
   countVote(draft, s.settings.peerId);
 }
 
-/**
- * Decides a vote request under the unsafe rules. `message.epoch` must be at least `state.epoch`.
- */
+/** `message.epoch` must be at least `state.epoch`. */
 function decideUnsafeVote(
   state: State,
   from: PeerId,
@@ -183,10 +175,6 @@ function onVote(draft: Draft, from: PeerId, message: Vote): void {
   send(draft, from, voteReply(s, s.epoch));
 }
 
-/**
- * Returns why a vote request must be denied regardless of earlier votes, or undefined if there is
- * no such reason.
- */
 function findEarlyDenial(state: State, from: PeerId, message: Vote): DenyReason | undefined {
   if (state.role === "learner") return "learner";
   if (!isVoter(state.config, from)) return "not_a_voter";
@@ -200,12 +188,10 @@ function onVoteReply(draft: Draft, from: PeerId, message: VoteReply): void {
   }
 }
 
-/** Counts the vote of `from`, and becomes the tracker if that vote completes the quorum. */
 function countVote(draft: Draft, from: PeerId): void {
   if (countGrant(draft, from) && hasQuorum(draft.s)) win(draft);
 }
 
-/** Makes the candidate the tracker: sends the first heartbeats and registers the tracker's name. */
 function win(draft: Draft): void {
   const { s } = draft;
   emit(draft, {
@@ -234,9 +220,7 @@ function sendHeartbeats(draft: Draft): void {
   broadcastToAll(draft, heartbeat(s));
 }
 
-/**
- * Follows the sender unless its epoch is older. Of two trackers in one epoch, the smaller URI wins.
- */
+/** Of two trackers in one epoch, the smaller URI wins. */
 function onHeartbeat(draft: Draft, from: PeerId, message: Heartbeat): void {
   const { s } = draft;
   if (!isVoter(s.config, from) || message.epoch < s.epoch) return;

@@ -167,10 +167,7 @@ export interface Outgoing {
  */
 const COUNTER_LIMIT = 2 ** 48;
 
-/**
- * The maximum number of voters in a message. The limit exceeds the number of peers that one process
- * can run, and keeps linear searches fast.
- */
+/** Exceeds the number of peers that one process can run, and keeps linear searches fast. */
 const MAX_VOTERS = 1_024;
 
 const isCount = (value: unknown): boolean =>
@@ -178,20 +175,13 @@ const isCount = (value: unknown): boolean =>
 const isFlag = (value: unknown): boolean => typeof value === "boolean";
 const isText = (value: unknown): boolean => typeof value === "string" && value.length <= 1_024;
 
-/**
- * Returns whether `value` is a valid voter list: not empty, within the size limit, and without
- * duplicates.
- */
 const isVoters = (value: unknown): boolean =>
   Array.isArray(value) && value.length > 0 && value.length <= MAX_VOTERS &&
   value.every((voter) => isText(voter) && voter !== "") && new Set(value).size === value.length;
 
 type UncheckedMessage = Readonly<Record<string, unknown>>;
 
-/**
- * Validates the fields that all messages share. The checks are inlined because every heartbeat
- * passes through this function.
- */
+/** The checks are inlined, because every heartbeat passes through this function. */
 function hasCommonFields(message: UncheckedMessage): boolean {
   const { epoch, uri, incarnation, configEpoch, configVersion, generation } = message;
   return isCount(epoch) && isText(uri) && isCount(incarnation) && isCount(configEpoch) &&
@@ -211,15 +201,7 @@ const FIELD_CHECKS_BY_KIND: Readonly<
   CONFIG: ({ voters }) => isVoters(voters),
 };
 
-/**
- * Validates data received from another peer. Returns the message, or undefined if it is malformed.
- *
- * @example
- * ```ts
- * const message = readMessage(received);
- * if (message === undefined) return; // not an election message
- * ```
- */
+/** Validates data from another peer, and returns undefined if it is malformed. */
 export function readMessage(value: unknown): Message | undefined {
   if (typeof value !== "object" || value === null) return undefined;
   const message = value as UncheckedMessage;

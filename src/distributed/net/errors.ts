@@ -8,7 +8,6 @@ import {
   reviveError,
 } from "../../actors/mod.ts";
 
-/** The cause of a {@linkcode NetworkError}. */
 export type NetworkProblem =
   | "address"
   | "unreachable"
@@ -30,7 +29,6 @@ export type NetworkProblem =
  */
 export class NetworkError extends Refusal {
   readonly code = "network";
-  /** The cause of the failure. */
   readonly problem: NetworkProblem;
 
   constructor(problem: NetworkProblem, message: string, options?: ErrorOptions) {
@@ -42,10 +40,7 @@ export class NetworkError extends Refusal {
 /** The problems that may resolve without any action. */
 const TRANSIENT_PROBLEMS: readonly NetworkProblem[] = ["address", "unreachable", "silent"];
 
-/**
- * Returns whether `error` is a permanent rejection by another machine, such as for a wrong
- * passphrase. Retrying does not help until a user fixes the cause.
- */
+/** A permanent rejection by another machine. Retrying fails until a user fixes the cause. */
 export function isRefusal(error: unknown): error is NetworkError {
   return error instanceof NetworkError && !TRANSIENT_PROBLEMS.includes(error.problem);
 }
@@ -66,7 +61,6 @@ export function isRefusal(error: unknown): error is NetworkError {
  *   size. Wait for some replies before you send more calls.
  */
 export class FarError extends Refusal {
-  /** The reason why the call was rejected. */
   readonly code: string;
   /** Whether the target actor may have started to process the call. */
   readonly delivered: Delivered;
@@ -78,7 +72,6 @@ export class FarError extends Refusal {
   }
 }
 
-/** Returns the error for a call to a method that is not shared between machines. */
 export function notSharedError(method: string): Error {
   const error = new NoSuchMethodError("", method, []);
   error.message = `The remote machine does not allow calls to the method ${method}. ` +
@@ -86,11 +79,7 @@ export function notSharedError(method: string): Error {
   return error;
 }
 
-/**
- * Returns the error for a value that could not be serialized for another machine.
- *
- * @param what the part of the message, such as `The result of list`
- */
+/** `what` is the part of the message, such as `The result of list`. */
 export function notSendableError(what: string, cause: Error, delivered: Delivered): Error {
   const error = cause instanceof FarError ? cause : new NotCloneableError(what, "unsupported");
   if (error !== cause) {

@@ -13,18 +13,11 @@ import { ExportedActors } from "./remote/exported_actors.ts";
 import { handOverSingletons } from "./singleton_names.ts";
 import type { MessageCodec } from "./messages.ts";
 
-/**
- * If the gateway actor cannot listen or join a network, it waits this long and then crashes, so
- * that its supervisor restarts it.
- */
+/** A gateway that cannot listen or join crashes after this time, so that it is restarted. */
 const CRASH_AFTER_FAILED_OPEN_MS = 20_000;
 
-/** The platform-specific dependencies of a gateway. */
 interface GatewayPorts {
-  /**
-   * The local actors that other machines may call by default. The `share` option replaces this
-   * policy.
-   */
+  /** The local actors that other machines may call, unless the `share` option is set. */
   readonly offer: ExportPolicy;
   /**
    * Loads and starts the transport and the codec.
@@ -38,10 +31,7 @@ interface GatewayPorts {
   prove(secret: Uint8Array): Prove;
 }
 
-/**
- * Returns the definition of a gateway that uses `ports`. The gateway runs a local proxy for each
- * remote actor, so that remote actors can be called like local actors.
- */
+/** The gateway runs a local proxy for each remote actor, which is called like a local actor. */
 export function gatewayWith(ports: GatewayPorts): ActorDefinition<GatewayArgs, GatewayProtocol> {
   return actor((ctx: ActorContext, args: GatewayArgs): GatewayProtocol => {
     const offer = args.share === undefined ? ports.offer : exportPolicyOf(args.share);

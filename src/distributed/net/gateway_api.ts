@@ -5,12 +5,9 @@ import type { LinkRule } from "../../actors/runtime/mod.ts";
 import type { Shared } from "./remote/export_policy.ts";
 import type { MemberList, MemberRecord } from "./membership/roster.ts";
 
-/**
- * The startup time limit of the gateway. Loading the transport is slow on a small or busy computer.
- */
+/** Loading the transport is slow on a small or busy computer. */
 export const GATEWAY_START_TIMEOUT_MS = 60_000;
 
-/** The arguments of a gateway. */
 export interface GatewayArgs {
   /** The machine's name: lowercase letters, digits and hyphens. */
   readonly machine: string;
@@ -61,10 +58,7 @@ export interface GatewayArgs {
   readonly share?: Shared;
   /** The secret derived from the passphrase. It is never sent to another machine. */
   readonly secret: Uint8Array;
-  /**
-   * The secret of the previous passphrase, accepted until the time `until` in milliseconds since
-   * 1970.
-   */
+  /** The previous passphrase's secret, accepted until `until`, in milliseconds since 1970. */
   readonly old?: { readonly secret: Uint8Array; readonly until: number };
   /**
    * The addresses to listen on, as `host:port`. Port 0 selects a free port. Default: the local
@@ -77,10 +71,7 @@ export interface GatewayArgs {
   readonly net?: string;
   /** The addresses of other machines, as `host:port`. Only one of them needs to respond. */
   readonly join: readonly string[];
-  /**
-   * The machine's Ed25519 private key (32 bytes), which identifies it. Default: a new key at each
-   * start.
-   */
+  /** The Ed25519 private key (32 bytes) that identifies the machine. Default: a new key. */
   readonly key?: Uint8Array;
   /**
    * A string that is unique to each start of the machine. Other machines use it to tell a restart
@@ -96,10 +87,8 @@ export interface GatewayArgs {
   readonly unconfirmed?: "changed" | "unknown" | undefined;
 }
 
-/** The definition of a gateway actor. */
 export type GatewayDefinition = ActorDefinition<GatewayArgs, GatewayProtocol>;
 
-/** The methods of a gateway. */
 export type GatewayProtocol = {
   /**
    * Resolves when this machine is listening and has joined or created a network.
@@ -119,7 +108,6 @@ export type GatewayProtocol = {
   absent(): readonly AbsentMachine[];
   /** Replaces the ban list on all machines with `machines`, and disconnects the banned machines. */
   refuse(machines: readonly RefusedMachine[]): void;
-  /** Returns the current member list. */
   roster(): MemberList;
   /** Adds a saved member list of the same network to the current list. */
   merge(known: MemberList): void;
@@ -128,27 +116,20 @@ export type GatewayProtocol = {
    * `undefined` leaves the choice to the tracker again.
    */
   pin(peer: string, votes: boolean | undefined): void;
-  /**
-   * Notifies the other machines that this machine is leaving, and closes all connections without
-   * waiting for replies.
-   */
+  /** Notifies the other machines, and closes all connections without waiting for replies. */
   leave(): Promise<void>;
   /**
    * Forwards an event to all connected machines. `about` is the name of the local actor that the
    * event concerns. The latest `peer.*` events are also sent to machines that connect later.
    */
   news(about: string, kind: string, data: Readonly<Record<string, unknown>>): void;
-  /**
-   * Sets the injected fault, such as loss or delay, for messages from the local actor named `from`
-   * to the remote actor named `to`.
-   */
+  /** Sets the injected fault for messages from the local actor `from` to the remote actor `to`. */
   link(from: string, to: string, rule: LinkRule): void;
 };
 
 /** The name prefix of fault agents, the actors that handle fault requests from other machines. */
 export const FAULT_AGENT_PREFIX = "p2p.steward.";
 
-/** Returns the registered name of the fault agent of `machine`. */
 export function faultAgentName(machine: string): string {
   return `${FAULT_AGENT_PREFIX}${machine}`;
 }
@@ -214,7 +195,6 @@ export interface RefusedMachine {
   readonly key?: string | undefined;
 }
 
-/** Why a connection attempt has failed. */
 export interface DialFailure {
   readonly message: string;
   /** Whether the other machine has responded with a rejection, such as for a wrong passphrase. */

@@ -16,7 +16,6 @@ export interface ExportedActor {
   readonly name: string;
 }
 
-/** An event of an actor on the other machine. */
 export interface ForwardedEvent {
   readonly kind: string;
   readonly data: Readonly<Record<string, unknown>>;
@@ -35,21 +34,14 @@ export interface Introduction {
   readonly addresses: readonly string[];
   /** Whether another machine has admitted this machine since it started. */
   readonly settled: boolean;
-  /**
-   * Whether the receiver should reject the sender if a disconnected member of the network already
-   * has the sender's name.
-   */
+  /** Whether the receiver should reject the sender if a disconnected member has the same name. */
   readonly requireUnusedName?: boolean | undefined;
   /** The sender's exported actors. If there are many, the rest follows in `here` messages. */
   readonly offers: readonly ExportedActor[];
-  /**
-   * The most recent `peer.*` events of the sender's actors, from which the receiver learns their
-   * current state.
-   */
+  /** The latest `peer.*` events, which show the current state of the sender's actors. */
   readonly news: readonly ForwardedEvent[];
 }
 
-/** A call to a method of a remote actor. */
 export interface Call {
   readonly k: "tell" | "ask";
   /** The request number that the reply refers to, or 0 for a `tell`. */
@@ -80,10 +72,7 @@ export type Message =
    * unregistered its name.
    */
   | { readonly k: "gone"; readonly id: string; readonly reason?: ExitReason | undefined }
-  /**
-   * The actor that had this name will not be restarted, so calls by that name must stop waiting for
-   * it.
-   */
+  /** The actor with this name will not be restarted, so calls by that name must stop waiting. */
   | { readonly k: "released"; readonly name: string }
   /**
    * Backpressure messages. With `crowded`, the sender asks to be notified when the mailbox of the
@@ -114,7 +103,6 @@ export type Message =
   /** The sender is disconnecting. `done` is true for a graceful shutdown. */
   | { readonly k: "bye"; readonly done: boolean };
 
-/** The maximum length of a name or ID in a message. */
 export const MAX_NAME_LENGTH = 512;
 
 const text = z.string().min(1).max(MAX_NAME_LENGTH);
@@ -142,9 +130,6 @@ const FORWARDED_EVENT_SCHEMAS = {
     generation: text.optional(),
   }),
 };
-/**
- * Returns the schema of an event that is forwarded between machines, extended by the given fields.
- */
 const forwardedEventSchema = <M extends z.ZodRawShape>(extraFields: M) =>
   z.discriminatedUnion("kind", [
     z.strictObject({
@@ -270,18 +255,14 @@ function isValidCallOrReply(value: unknown): value is Message {
     Array.isArray(args);
 }
 
-/**
- * Validates a decoded value as a message.
- *
- * @throws NetworkError if `value` is not a valid message
- */
+/** @throws NetworkError if `value` is not a valid message */
 export function readMessage(value: unknown): Message {
   if (isValidCallOrReply(value)) return value;
   return readBySchema(value);
 }
 
 /**
- * Validates a message of any kind against the schema, without the fast path.
+ * Validates without the fast path.
  *
  * @throws NetworkError if `value` is not a valid message
  */
@@ -293,10 +274,7 @@ export function readBySchema(value: unknown): Message {
   throw new NetworkError("protocol", `Received an invalid message: ${where}: ${issue?.message}`);
 }
 
-/**
- * The part of the CBOR (RFC 8949) library that the codec uses. The library is loaded only for
- * networks.
- */
+/** The CBOR (RFC 8949) library is loaded only for networks. */
 export type Cbor = Pick<typeof import("cborg"), "encode" | "decode" | "Token" | "Type">;
 
 /** The CBOR library's encoders and decoders for regular expressions, maps and sets. */
@@ -312,12 +290,9 @@ const [SET_TAG, MAP_TAG, REGEXP_TAG] = [258, 259, 21_066];
 const [ERROR_TAG, BIGINT_TAG, DATE_TAG, BUFFER_TAG] = [7_411, 7_412, 7_413, 7_414];
 const NODE_BUFFER_TAG = 7_415;
 
-/**
- * The maximum number of digits in a bigint. Parsing time grows quadratically with the number of
- * digits.
- */
+/** Parsing time grows quadratically with the number of digits. */
 const MAX_BIGINT_DIGITS = 10_000;
-/** The maximum nesting depth of a value, so that decoding cannot overflow the receiver's stack. */
+/** Limited so that decoding cannot overflow the receiver's stack. */
 const MAX_NESTING_DEPTH = 200;
 /** Matches a lone UTF-16 surrogate, which UTF-8 cannot encode. */
 const LONE_SURROGATE = /\p{Surrogate}/u;
@@ -379,7 +354,6 @@ export class MessageCodec {
   readonly #cbor: Cbor;
   readonly #encodings: Parameters<Cbor["encode"]>[1];
   readonly #decodings: Parameters<Cbor["decode"]>[1];
-  /** The argument of the running {@linkcode pack} call. */
   #keepsNodeBuffers = false;
   /** The errors of the running {@linkcode pack} call. An unfinished error maps to null. */
   #errors: WeakMap<Error, Uint8Array | null> | undefined;
@@ -449,18 +423,12 @@ export class MessageCodec {
     return this.#cbor.encode(message, this.#encodings);
   }
 
-  /**
-   * Decodes and validates a message.
-   *
-   * @throws NetworkError if `bytes` is not a valid message
-   */
+  /** @throws NetworkError if `bytes` is not a valid message */
   unpack(bytes: Uint8Array): Message {
     return readMessage(this.#decode(bytes));
   }
 
-  /**
-   * Decodes CBOR without validating the result. Throws a `NetworkError` if the bytes are malformed.
-   */
+  /** Does not validate the result. Throws a `NetworkError` if the bytes are malformed. */
   #decode(bytes: Uint8Array): unknown {
     try {
       return this.#cbor.decode(bytes, this.#decodings);
@@ -469,9 +437,7 @@ export class MessageCodec {
     }
   }
 
-  /**
-   * Encodes an error without its stack, which reveals local paths, and without unsupported fields.
-   */
+  /** Omits unsupported fields, and the stack, which reveals local paths. */
   #error(error: Error): Uint8Array {
     const errors = this.#errors ??= new WeakMap<Error, Uint8Array | null>();
     const known = errors.get(error);

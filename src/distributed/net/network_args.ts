@@ -10,7 +10,6 @@ import { secretOf } from "./membership/secret.ts";
 /** Matches a valid machine name or network name. */
 export const MACHINE_NAME_PATTERN: RegExp = /^[a-z0-9][a-z0-9-]{0,62}$/;
 
-/** Converts a host name to a valid machine name. */
 export function machineNameOf(host: string): string {
   const [label = ""] = host.toLowerCase().split(".");
   return label.replace(/[^a-z0-9]+/g, "-").replace(/^-+|-+$/g, "").slice(0, 63) || "machine";
@@ -32,11 +31,7 @@ function mayCreateNetwork(
   return join.length === 0 && (net === undefined || listen.length > 0);
 }
 
-/**
- * Validates network options and returns the arguments for a gateway.
- *
- * @throws InvalidOptionError
- */
+/** @throws InvalidOptionError */
 export function networkArgs(named: {
   readonly machine: string;
   readonly passphrase: string;

@@ -7,10 +7,7 @@ import type { ExportPolicy } from "./remote/export_policy.ts";
 import { proverOf } from "./membership/secret.ts";
 import { loadMessageCodec } from "./transport/load_codec.ts";
 
-/**
- * Returns the definition of a gateway that uses TCP. Other machines may call the actors in `offer`,
- * unless the `share` argument replaces it.
- */
+/** Other machines may call the actors in `offer`, unless the `share` argument replaces it. */
 export function tcpGateway(offer: ExportPolicy): GatewayDefinition {
   return gatewayWith({
     offer,

@@ -43,7 +43,7 @@ export interface MembershipOptions {
   readonly ttl: number;
 }
 
-/** A `keyed()` child, as the membership drives it. */
+/** A `keyed()` child that uses this replica's membership, as the membership drives it. */
 export interface Tenant extends ChildView {
   readonly isBlocked: boolean;
   observe(term: Term, assignments: readonly Assignment[]): void;
@@ -151,7 +151,6 @@ export class ReplicaMembership {
     this.#latest?.end();
   }
 
-  /** Removes the member from the table. */
   async leave(): Promise<void> {
     this.halt();
     await Promise.all([this.#running, this.#reset]);

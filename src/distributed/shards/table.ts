@@ -38,7 +38,7 @@ export interface Member extends Announcement {
   readonly leftMs: number;
 }
 
-/** A shard's owner, and a number that grows with each assignment of the shard. */
+/** The owner of a shard (a group of keys), and its epoch, which grows with each assignment. */
 export type Assignment = readonly [owner: string | null, epoch: number];
 
 /**

@@ -28,6 +28,11 @@ export function notOwnerError(): Error {
   return new NoProcError("the owner of the key", "ctx.state", SHUTDOWN, "no");
 }
 
+/**
+ * A term is the period in which a replica holds one lease, under one member ID. It ends for good
+ * when the lease expires or is revoked, and the replica then stops its keys. To run keys again, the
+ * replica joins in a new term. This is unrelated to the terms (epochs) of the election.
+ */
 export class Term {
   /** The ID of the member. */
   readonly id: string;

@@ -12,15 +12,9 @@
 import type { VoterSetChange } from "../election/mod.ts";
 import { peerOf } from "../voter/voter_id.ts";
 
-/**
- * The stored state of a voter, which it sends to the other voters. A voter sends this state only
- * after writing it durably to disk.
- */
+/** The state that a voter sends to the other voters, but only after it is durably on disk. */
 export interface VoterStatus {
-  /**
-   * The voter's ID: the machine's name plus a unique suffix. The suffix changes if the machine
-   * loses its stored votes.
-   */
+  /** The machine's name plus a unique suffix, which changes if its stored votes are lost. */
   readonly id: string;
   /**
    * The voter set on this voter's disk. It contains only this voter's own ID until the voter has
@@ -31,14 +25,10 @@ export interface VoterStatus {
   readonly started: boolean;
 }
 
-/** What a voter must do next before it can take part in elections. */
 type AdmissionStep =
   | { readonly kind: "wait" }
   | { readonly kind: "start" }
-  /**
-   * Store `voters` as the initial voter set. The election starts once every voter has stored the
-   * same set.
-   */
+  /** Store `voters` as the initial set. The election starts once all voters have the same set. */
   | { readonly kind: "accept"; readonly voters: readonly string[] }
   /** Store the voter set of the running voter `from`, and then start as a learner. */
   | { readonly kind: "join"; readonly from: VoterStatus };

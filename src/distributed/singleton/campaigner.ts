@@ -42,7 +42,7 @@ const SPLIT_CHECK_RENEWALS = 100;
 /** How long a stopping campaigner waits for the store to free the lease. */
 const RELEASE_TIMEOUT_MS = 1_000;
 
-/** The settings and collaborators of a campaigner. All of them are on the campaigner's thread. */
+/** The settings and collaborators of a campaigner, all of which are on its thread. */
 interface CampaignerOptions extends InstanceLimits {
   readonly name: string;
   /** This machine's name while it is not connected. */
@@ -60,7 +60,6 @@ interface CampaignerOptions extends InstanceLimits {
   newId(): string;
 }
 
-/** Defines the actor that acquires and renews a singleton's lease in a store. */
 export function defineCampaigner(
   options: CampaignerOptions,
 ): ActorDefinition<void, CandidateProtocol> {

@@ -25,7 +25,6 @@ export interface Setting {
   readonly view: StoreView;
 }
 
-/** Returns the name of the actor that stores the lease of a local singleton. */
 export function memoryStoreName({ name }: CompleteSingleton): string {
   return `${name}/store`;
 }

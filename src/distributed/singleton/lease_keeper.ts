@@ -11,7 +11,7 @@ import {
 import type { Clock } from "../../actors/mod.ts";
 import { leaseUntil, type State } from "../election/mod.ts";
 
-/** The callbacks of a {@linkcode LeaseKeeper}. They run in the middle of an election step. */
+/** These callbacks run in the middle of an election step. */
 interface LeaseListener {
   granted(lease: Lease): void;
   ended(lease: Lease): void;
@@ -71,7 +71,6 @@ export class LeaseKeeper {
     setDeadline(current, deadline, deadline + wallOffset);
   }
 
-  /** Revokes the current lease, if there is one. */
   end(): void {
     const lease = this.#current;
     if (lease === undefined) return;

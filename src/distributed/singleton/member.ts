@@ -20,10 +20,7 @@ import { emitWarning } from "./warnings.ts";
 export type MemberProtocol = {
   /** Starts an instance that holds `lease`. `machine` is this machine's current name. */
   begin(lease: Lease, machine: string): void;
-  /**
-   * Stops the instance, whose lease has been revoked. `hang` describes how the instance
-   * hangs, if that is the cause.
-   */
+  /** Stops the instance, whose lease has been revoked. `hang` describes a hang that caused this. */
   end(hang: string | undefined): void;
   /** Stops the instance gracefully and starts no other. A voter keeps voting. */
   retire(): Promise<void>;

@@ -6,14 +6,12 @@ import type { ActorContext, ActorRef } from "../../actors/mod.ts";
 import type { GatewayProtocol } from "../net/gateway_api.ts";
 import { MACHINE_NAME } from "../net/singleton_names.ts";
 
-/** A machine's name, and the addresses at which other machines can connect to it. */
 export interface MachineInfo {
   readonly machine: string;
   /** The addresses, separated by spaces. Empty if the machine does not listen. */
   readonly addresses: string;
 }
 
-/** This machine's connection to the network. */
 export interface Connection extends MachineInfo {
   readonly gateway: ActorRef<GatewayProtocol>;
   /** Whether the keys of `postgresStorage()` move to other replicas before the gateway stops. */

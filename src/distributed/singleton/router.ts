@@ -24,10 +24,7 @@ import { checkHealth, type Leaders } from "./leaders.ts";
  */
 const MAX_WAITING_COST = 32_768;
 const RETRY_DELAY_MS = 50;
-/**
- * A waiting call is rejected this long before the caller's timeout expires, so that the caller
- * receives a specific error instead of a generic timeout.
- */
+/** A waiting call is rejected this long before its timeout, so that its error can be specific. */
 const DEADLINE_MARGIN_MS = 25;
 /** How long a stopping router waits for the replies to forwarded calls. */
 const DRAIN_TIMEOUT_MS = 1_000;
@@ -105,10 +102,7 @@ export class SingletonRouter {
     await this.#ctx.sleep(0);
   }
 
-  /**
-   * Queues `call` until an instance is reachable, and starts its timeout. Rejects the call if the
-   * router is closed or the call was aborted.
-   */
+  /** Rejects `call` instead if the router is closed or the call was aborted. */
   #enqueue(call: RoutedCall): void {
     if (this.#isClosed) return this.#rejectClosed(call);
     const { clock } = this.#ctx;
@@ -124,9 +118,7 @@ export class SingletonRouter {
     this.#checkAndForward();
   }
 
-  /**
-   * Removes `call` from the queue and cancels its timer. Returns false if `call` was not queued.
-   */
+  /** Returns false if `call` was not queued. */
   #remove(call: RoutedCall): boolean {
     if (!this.#waiting.delete(call)) return false;
     this.#waitingCost -= call.request.cost;
@@ -134,7 +126,6 @@ export class SingletonRouter {
     return true;
   }
 
-  /** Rejects `call` with a timeout error because no instance became reachable in time. */
   #expire(call: RoutedCall, waitedMs: number): void {
     const { method } = call.request;
     const message = `No instance of the singleton "${this.#name}" was reachable within ` +
@@ -148,10 +139,7 @@ export class SingletonRouter {
     reject(new NoProcError(this.#name, request.method, SHUTDOWN, "no"));
   }
 
-  /**
-   * Sends a health check to the current instance and, if it replies, forwards the calls that were
-   * waiting. A failed check is retried after a short delay.
-   */
+  /** Forwards the waiting calls once the instance passes a health check. Retries a failed check. */
   #checkAndForward(): void {
     const instance = this.#leaders.instance;
     if (instance === undefined || instance === this.#checking || this.#waiting.size === 0) return;
@@ -171,10 +159,7 @@ export class SingletonRouter {
     });
   }
 
-  /**
-   * Sends `call` to `instance` and passes the reply to the caller. If a request fails and was
-   * certainly not delivered, it is queued for another attempt.
-   */
+  /** A request that fails and was certainly not delivered is queued for another attempt. */
   #forward(call: RoutedCall, instance: AnyRef): void {
     const { request, args, resolve, reject } = call;
     const { method, meta, deadline } = request;

@@ -51,10 +51,6 @@ export function singleton<A, P extends Methods<P>>(
   });
 }
 
-/**
- * Initializes the singleton's supervised actor: starts the call router and this system's members.
- * Returns the function that forwards calls to the current instance.
- */
 async function startRouter(ctx: ActorContext, spec: CompleteSingleton): Promise<Forward> {
   const isSimulated = internalsOf(ctx).node.host.real !== undefined;
   if (!isSimulated) checkPlacement(spec);
@@ -74,10 +70,7 @@ async function startRouter(ctx: ActorContext, spec: CompleteSingleton): Promise<
     request.method === LEADER_QUERY ? leaders.status() : router.route(request, args);
 }
 
-/**
- * Throws if the actor cannot run in the requested thread. Checking at startup avoids a failure much
- * later, when this machine first becomes the leader.
- */
+/** Checking at startup avoids a failure much later, when this machine first becomes the leader. */
 function checkPlacement({ instance: { start, options } }: CompleteSingleton): void {
   const { placement = "local" } = options;
   if (placement === "local" || start.source !== undefined) return;

@@ -151,11 +151,7 @@ const MAX_VOTERS = 9;
 const TTL_RANGE = { unit: "milliseconds", whole: true, from: 100, to: 86_400_000 } as const;
 const DEFAULT_BACKOFF: Backoff = { min: 1_000, max: 30_000 };
 
-/**
- * Validates `spec` and returns it with its defaults applied.
- *
- * @throws InvalidOptionError if an option is unknown or invalid
- */
+/** @throws InvalidOptionError if an option is unknown or invalid */
 export function checkSingleton<A, P extends Methods<P>>(
   spec: SingletonSpec<A, P>,
 ): CompleteSingleton {

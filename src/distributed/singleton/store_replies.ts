@@ -9,7 +9,6 @@ export interface HolderInfo extends MachineInfo {
   readonly renewal?: number;
 }
 
-/** The holder of a lease. */
 export interface Holder extends HolderInfo {
   readonly epoch: number;
 }

@@ -37,7 +37,6 @@ const RESIGN_TIMEOUT_MS = 250;
 const LEADER_POLL_INTERVAL_MS = 250;
 const LEADER_POLL_TIMEOUT_MS = 1_000;
 
-/** The arguments of {@linkcode singletonVoter}. */
 interface VoterArgs extends InstanceLimits {
   readonly name: string;
   /** The names of the voting machines, sorted. */
@@ -103,10 +102,7 @@ export const singletonVoter: ActorDefinition<VoterArgs, VoterProtocol> = actor(
   { interleaving: ["outlastLeader"] },
 );
 
-/**
- * Locks `folder` against other processes. Two processes that shared a vote record could vote twice
- * in one epoch.
- */
+/** Two processes that shared a vote record could vote twice in one epoch. */
 async function lockFolder({ disk }: ActorContext, folder: string): Promise<Disposable> {
   const { lockRun } = await import("../../actors/runtime/threads/disk/folder_lock.ts");
   await disk.makeDirectory(folder);
@@ -126,15 +122,10 @@ class SingletonVoter {
   readonly #leaderless = new LeaderlessTimer();
   /** The other voters that are reachable, by machine. */
   readonly #others = new Map<string, ActorRef<VoterProtocol>>();
-  /**
-   * The latest status from each other machine. Collected only until this voter starts its election.
-   */
+  /** The latest status from each other machine, until this voter starts its election. */
   readonly #statuses = new Map<string, StatusMessage>();
   #record: OpenRecord;
-  /**
-   * The election state machine. Undefined until this voter has agreed on a voter set with the other
-   * machines.
-   */
+  /** Undefined until this voter has agreed on a voter set with the other machines. */
   #election: Voter | undefined;
   #instance: AnyRef | undefined;
   #isReplacing = false;
@@ -156,10 +147,6 @@ class SingletonVoter {
     });
   }
 
-  /**
-   * Watches for the other voters, joins the election if possible, registers this voter's name and
-   * starts the periodic checks.
-   */
   async start(): Promise<void> {
     const { registry, self } = this.#ctx;
     const { name, machine, folder } = this.#args;
@@ -175,11 +162,7 @@ class SingletonVoter {
     this.#ctx.after(CHECK_INTERVAL_MS, () => this.#tick());
   }
 
-  /**
-   * Revokes the lease and stops the election.
-   *
-   * @param isGraceful whether a leader notifies the other voters that it resigns
-   */
+  /** Revokes the lease and stops. If `isGraceful`, a leader announces its resignation. */
   async stop(isGraceful: boolean): Promise<void> {
     const wasLeader = this.#election?.view.role === "tracker";
     this.#leases.end();
@@ -192,10 +175,7 @@ class SingletonVoter {
     );
   }
 
-  /**
-   * Passes an election message to the election, or drops the message if this voter has not joined
-   * the election yet.
-   */
+  /** Drops the message if this voter has not joined the election yet. */
   receive(from: string, message: unknown): void {
     if (!this.#isStanding && kindOf(message) === "PREVOTE_R") return;
     this.#election?.receive(from, message);
@@ -220,9 +200,6 @@ class SingletonVoter {
     else sender.tell.status(this.#status);
   }
 
-  /**
-   * Handles a registry change: updates the reachable voters and the ref of this machine's instance.
-   */
   #nameChanged(event: RegistryEvent): void {
     if (event.type === "synced") return;
     const { name, ref } = event.entry;
@@ -256,20 +233,13 @@ class SingletonVoter {
     return { id, config: election.report.config, started: true };
   }
 
-  /**
-   * Sends this voter's status to all other voters. Does nothing once this voter takes part in
-   * elections and is in the voter set.
-   */
+  /** Does nothing once this voter takes part in elections and is in the voter set. */
   #sendStatus(): void {
     const status = this.#status;
     if (status.started && status.config.voters.includes(status.id)) return;
     for (const other of this.#others.values()) other.tell.status(status);
   }
 
-  /**
-   * Takes the next step towards joining the election: waits, stores a voter set, or starts the
-   * election.
-   */
   async #admit(): Promise<void> {
     const received = [...this.#statuses.values()];
     const step = nextAdmissionStep(
@@ -298,10 +268,6 @@ class SingletonVoter {
     }
   }
 
-  /**
-   * Starts taking part in elections with the stored vote record, and notifies the voters that are
-   * waiting to start.
-   */
   async #startElection(): Promise<void> {
     const { machine, profile } = this.#args;
     const { store, record } = this.#record;
@@ -370,10 +336,7 @@ class SingletonVoter {
     }
   }
 
-  /**
-   * Handles the end of the leader's lease by stopping the singleton's actor and resigning. Resigning
-   * is necessary because only a new election can grant another lease.
-   */
+  /** Stops the instance and resigns, because only a new election can grant another lease. */
   #leaseEnded({ epoch }: Lease): void {
     this.abstain();
     this.#args.member.tell.end(this.#hang);
@@ -383,10 +346,6 @@ class SingletonVoter {
     });
   }
 
-  /**
-   * Runs the periodic work: resends this voter's status if needed, and checks for a hung instance
-   * and a missing leader.
-   */
   #tick(): void {
     this.#ctx.after(CHECK_INTERVAL_MS, () => this.#tick());
     this.#sendStatus();

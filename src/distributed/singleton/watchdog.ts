@@ -7,10 +7,7 @@ import type { InstanceLimits } from "./spec.ts";
 /** The interval at which {@linkcode InstanceWatchdog.check} must be called. */
 export const CHECK_INTERVAL_MS = 250;
 
-/**
- * The protocol of an actor that answers health checks. The reply is how long the actor's current
- * handler has been running, in milliseconds.
- */
+/** The reply is how long the actor's current handler has been running, in milliseconds. */
 export type HealthProtocol = { [HEALTH_CHECK](): number };
 
 /**
@@ -46,7 +43,6 @@ export class InstanceWatchdog {
     }
   }
 
-  /** Sends one health check to `target`, and records the reply in `watched`. */
   #ask(target: AnyRef, watched: { silentMs: number; busyMs: number }): void {
     const options = { timeout: CHECK_INTERVAL_MS * 4, background: true };
     target.as<HealthProtocol>().with(options).ask[HEALTH_CHECK]().then((busyMs) => {

@@ -35,10 +35,7 @@ export class PendingVoterChanges {
     });
   }
 
-  /**
-   * Resolves each pending request whose change is reflected in the voter set `config`. Call this
-   * method when a quorum has stored `config`.
-   */
+  /** Call this method when a quorum has stored `config`. Resolves the changes that it reflects. */
   agreed(config: Config): void {
     this.#settle(
       ({ change }) => "add" in change === config.voters.includes(changedVoter(change)),
@@ -46,7 +43,6 @@ export class PendingVoterChanges {
     );
   }
 
-  /** Rejects the pending call for a `change` that the election has rejected. */
   refused(peer: string, { change, why, missing = [] }: Refused): void {
     const error = new ElectorateError(peer, change, REFUSAL_MESSAGES[why], {
       refusal: why,
@@ -55,10 +51,7 @@ export class PendingVoterChanges {
     this.#settle((waiting) => waiting.change === change, ({ reject }) => reject(error));
   }
 
-  /**
-   * Rejects all pending calls because the tracker has stepped down. The next tracker may still
-   * complete a change that was already started.
-   */
+  /** The tracker has stepped down. Its successor may still complete a change that has started. */
   rejectAll(peer: string): void {
     this.#settle(
       () => true,
@@ -67,9 +60,6 @@ export class PendingVoterChanges {
     );
   }
 
-  /**
-   * Removes the pending changes for which `matches` returns true, and calls `settle` with each of them.
-   */
   #settle(
     matches: (waiting: PendingVoterChange) => boolean,
     settle: (waiting: PendingVoterChange) => void,

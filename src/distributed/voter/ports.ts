@@ -2,13 +2,11 @@
 
 import type { ElectionChoices, Message, State } from "../election/mod.ts";
 
-/** The identity and settings of a voter. */
 export interface VoterOptions {
   /** The stable ID under which the other voters reach this voter. */
   readonly id: string;
   /** The initial voter set. */
   readonly electorate: readonly string[];
-  /** The election's timers and rules. */
   readonly election: ElectionChoices;
   /** Whether events name the message or timer that caused them. Default: `false`. */
   readonly traceMessages?: boolean;
@@ -22,7 +20,6 @@ export interface LeaderNames {
   withdraw(epoch: number): void;
 }
 
-/** The services that a voter needs from the actor that runs it. */
 export interface VoterPorts {
   /**
    * Sends `message` from the voter `from` to the peer `to`. If messages are traced, `cause`

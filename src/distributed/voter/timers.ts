@@ -20,7 +20,6 @@ import {
  */
 const LAG_RECHECK_INTERVAL_MS = 500;
 
-/** The callbacks of an {@linkcode ElectionTimer}. */
 interface ElectionTimerEvents {
   /** Called with the event loop lag, in milliseconds, whenever the estimate changes. */
   lag(ms: number): void;
@@ -39,10 +38,7 @@ export class ElectionTimer {
     this.#events = events;
   }
 
-  /**
-   * Sets the timer, replacing the previous timer. While the event loop lags, the timer may fire
-   * early: see {@linkcode LAG_RECHECK_INTERVAL_MS}.
-   */
+  /** Replaces the previous timer. It may fire early: see {@linkcode LAG_RECHECK_INTERVAL_MS}. */
   set({ at, generation }: Effect & { kind: "timer" }, { role, settings }: State): void {
     this.cancel();
     const now = this.#ctx.clock.now();
@@ -112,9 +108,7 @@ export function nextLag(previousLagMs: number, lateByMs: number, timeoutMin: num
 export class LeaseEndTracker {
   /** Whether the tracker held its lease after the previous step. */
   #hadLease = false;
-  /**
-   * When the lease ended, in milliseconds on the peer's clock. Cleared once the end is reported.
-   */
+  /** In milliseconds on the peer's clock. Cleared once the end is reported. */
   #leaseEndedAt: number | undefined;
 
   /**
@@ -170,9 +164,7 @@ export class SleepDetector {
     this.#clock = clock;
   }
 
-  /**
-   * The time of the last check before the detected sleep, in milliseconds on the monotonic clock.
-   */
+  /** The last check before the detected sleep, in milliseconds on the monotonic clock. */
   get awake(): number {
     return this.#awake;
   }
@@ -200,7 +192,6 @@ export class SleepDetector {
   }
 }
 
-/** The election event for an incoming message. */
 export type MessageEvent = Extract<Event, { kind: "message" }>;
 
 /** A buffered pre-vote request or reply. `mid` is its message ID if messages are traced. */
@@ -232,10 +223,7 @@ export class EarlyPreVotes {
     this.#latest.set(event.from, { event, mid, at: this.#clock.now() });
   }
 
-  /**
-   * Empties the buffer. Returns the messages from the last `ms` milliseconds whose epoch is greater
-   * than `epoch`.
-   */
+  /** Empties the buffer. Returns the messages of the last `ms` milliseconds above `epoch`. */
   take(epoch: number, ms: number): EarlyPreVote[] {
     const early = [...this.#latest.values()];
     this.#latest.clear();

@@ -56,7 +56,6 @@ export interface ElectionView {
   readonly candidacy: Candidacy | undefined;
 }
 
-/** Returns a summary of `state` and the peer's recent `votes`, such as for status output. */
 export function toElectionView(state: State, votes: readonly RememberedVote[]): ElectionView {
   const { role, epoch, tracker, config, settings, missing, lost } = state;
   return {
@@ -73,10 +72,8 @@ export function toElectionView(state: State, votes: readonly RememberedVote[]): 
   };
 }
 
-/** The number of recent votes that {@linkcode VoteHistory} keeps. */
 const MAX_REMEMBERED_VOTES = 8;
 
-/** A vote that this peer cast, kept for status output. */
 interface RememberedVote {
   readonly epoch: number;
   readonly candidate: string;

@@ -17,15 +17,13 @@ import {
 import { peerOf } from "./voter_id.ts";
 import { replaceFile } from "../../actors/replace_file.ts";
 
-/** The file name of the vote record in a peer's state folder. */
 const RECORD_FILE_NAME = "election";
 
-/** Returns the path of the vote record in the state folder `folder`. */
 export function voteRecordPath(folder: string): string {
   return `${folder}/${RECORD_FILE_NAME}`;
 }
 
-/** Returns the contents of the vote record file, or undefined if the file does not exist. */
+/** Returns undefined if the file does not exist. */
 async function readRecord(disk: Disk, folder: string): Promise<Uint8Array | undefined> {
   try {
     return await disk.readFile(voteRecordPath(folder));
@@ -49,10 +47,7 @@ export class VoteStore {
   readonly #disk: Disk;
   readonly #folder: string;
   #file: DiskFile | undefined;
-  /**
-   * Which of the file's two slots holds the latest vote record. Undefined until a record has been
-   * read or created.
-   */
+  /** The slot of the latest vote record. Undefined until a record has been read or created. */
   #latest: { readonly slot: number } | undefined;
   /** The sequence number of the last attempted write. */
   #writes = 0;
@@ -66,9 +61,7 @@ export class VoteStore {
     return voteRecordPath(this.#folder);
   }
 
-  /**
-   * Reads the latest vote record of `peer`. A missing or damaged record is reported in the result.
-   */
+  /** A missing or damaged record is reported in the result. */
   async read(peer: string): Promise<StoredVoteRecord> {
     const file = await readRecord(this.#disk, this.#folder);
     if (file === undefined) return { voter: peer, disk: { kind: "missing" } };
@@ -83,10 +76,7 @@ export class VoteStore {
     return { voter: disk.owner, disk: decodeRecord(slots.record, disk.owner) };
   }
 
-  /**
-   * Writes `record` and resolves when it would survive a machine crash. If the write fails, the
-   * previous record remains.
-   */
+  /** Resolves when `record` would survive a machine crash. A failure keeps the previous record. */
   async write(record: DurableRecord, voter: string): Promise<void> {
     const bytes = encodeRecord(record, voter);
     if (this.#latest === undefined) return await this.create(record, voter);
@@ -134,16 +124,13 @@ export class VoteStore {
 export class VoteWriteQueue {
   readonly #file: VoteStore;
   #last: Promise<void> = Promise.resolve();
-  /** The number of writes that are queued or in progress. */
   #pendingWrites = 0;
 
   constructor(file: VoteStore) {
     this.#file = file;
   }
 
-  /**
-   * Queues a write. Calls `done` when the record is durable, or with the error if the write fails.
-   */
+  /** Calls `done` when the record is durable, or with the error if the write fails. */
   add(record: DurableRecord, voter: string, done: (error: Error | undefined) => void): void {
     const write = (): Promise<void> => this.#file.write(record, voter);
     // Start at once if the queue is empty, so that the disk works while the election sends its
@@ -165,7 +152,6 @@ export class VoteWriteQueue {
   }
 }
 
-/** A peer for which {@linkcode provisionVoteRecords} creates a vote record if necessary. */
 interface ProvisionedPeer {
   readonly id: string;
   /** The initial voter set. */

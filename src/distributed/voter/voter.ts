@@ -67,11 +67,7 @@ export class Voter {
   readonly #earlyPreVotes: EarlyPreVotes;
   readonly #peers: ReachablePeers;
   readonly #timer: ElectionTimer;
-  /**
-   * The configured value of the `successor` setting, which lets the leader designate its
-   * replacement. {@linkcode timing} turns the setting off temporarily, and this value is used to
-   * restore it.
-   */
+  /** The configured setting, which is restored after {@linkcode timing} has turned it off. */
   readonly #successor: boolean;
   #changed: (view: ElectionView) => void = () => {};
   /**
@@ -143,10 +139,6 @@ export class Voter {
     this.#names = ports.names?.((epoch) => this.#handle({ kind: "registry_epoch", epoch }));
   }
 
-  /**
-   * Validates the election options, and returns the settings for the voter ID `voter` with any
-   * warnings.
-   */
   #settings(voter: string): { settings: Settings; warnings: readonly string[] } {
     const { electorate, election } = this.#options;
     return resolveOptions({ peerId: voter, uri: this.uri, electorate, ...election });
@@ -156,18 +148,13 @@ export class Voter {
     return toElectionView(this.#state, this.#votes.list);
   }
 
-  /**
-   * The current tracker, which may be this peer, and its epoch. Undefined if no tracker is known.
-   */
+  /** The current tracker, which may be this peer, and its epoch. Undefined if none is known. */
   get following(): Following | undefined {
     const { tracker, epoch } = this.#state;
     return tracker === undefined ? undefined : { tracker: peerOf(tracker), epoch };
   }
 
-  /**
-   * The voting peers in the order in which they become candidates if the tracker fails. Empty if no
-   * tracker is known.
-   */
+  /** The order in which voters become candidates if the tracker fails. Empty without a tracker. */
   get successors(): readonly string[] {
     return this.#state.tracker === undefined ? [] : successorsOf(this.#state).map(peerOf);
   }
@@ -188,10 +175,7 @@ export class Voter {
     return this.#disk;
   }
 
-  /**
-   * The minimum election timeout, in milliseconds. A live tracker sends a heartbeat within this
-   * time.
-   */
+  /** The minimum election timeout. A live tracker sends a heartbeat within this time. */
   get timeoutMinMs(): number {
     return this.#state.settings.timeoutMin;
   }
@@ -202,10 +186,6 @@ export class Voter {
     this.#begin();
   }
 
-  /**
-   * Boots the election from the vote record, and then reports the initial view and the reachable
-   * peers.
-   */
   #begin(): void {
     this.#handle({ kind: "boot", disk: this.#boot });
     // Call the change listener explicitly. Booting does not trigger it for a non-voting peer,
@@ -214,19 +194,12 @@ export class Voter {
     this.#reportReachablePeers();
   }
 
-  /**
-   * What triggered the current election step: the ID of a message, or `timer`. Set only if message
-   * tracing is on.
-   */
+  /** The message ID or `timer` that triggered the current step. Set only if messages are traced. */
   get cause(): string | undefined {
     return this.#cause;
   }
 
-  /**
-   * Handles an election message from the voter `from`. Drops and reports a malformed message.
-   *
-   * @param mid the message ID, if messages are traced
-   */
+  /** Drops and reports a malformed message. `mid` is the message ID, if messages are traced. */
   receive(from: string, message: unknown, mid?: string): void {
     const read = readMessage(message);
     if (read === undefined) {
@@ -291,9 +264,7 @@ export class Voter {
     this.#handle({ kind: "reach", voters });
   }
 
-  /**
-   * Call when the actor of `peer` has exited. If `peer` is the tracker, failover may start at once.
-   */
+  /** Call when the actor of `peer` has exited. If it is the tracker, failover may start at once. */
   peerDown(peer: string): void {
     const { tracker } = this.#state;
     if (tracker === undefined || peerOf(tracker) !== peer) return;
@@ -335,10 +306,6 @@ export class Voter {
     return this.#renewal ??= this.#renew().finally(() => this.#renewal = undefined);
   }
 
-  /**
-   * Writes a fresh vote record under a new voter ID, restarts the election state from that record,
-   * and returns the ID.
-   */
   async #renew(): Promise<string> {
     const { id } = this.#options;
     if (!this.#state.lost) throw new NotLostError(id);
@@ -352,10 +319,6 @@ export class Voter {
     return voter;
   }
 
-  /**
-   * The peer's voter ID, epoch and voter set, such as for planning a forced change of the voter
-   * set.
-   */
   get report(): VoterReport {
     const { lost, epoch, config, settings } = this.#state;
     return { voter: settings.peerId, lost, epoch, config };
@@ -380,10 +343,7 @@ export class Voter {
     });
   }
 
-  /**
-   * Stops the voter, and resolves when all writes have finished. If `isGraceful` is true, a tracker
-   * first notifies its followers that it resigns.
-   */
+  /** Resolves when all writes are done. If `isGraceful`, a tracker announces that it resigns. */
   async stop(isGraceful: boolean): Promise<void> {
     if (isGraceful) this.#handle({ kind: "stop" });
     this.#timer.cancel();
@@ -397,10 +357,7 @@ export class Voter {
     if (ms > 0) this.#advance({ kind: "slept", ms });
   }
 
-  /**
-   * Passes `event` to the election, after reporting any system sleep. `cause` identifies the
-   * message or timer behind the event, for tracing.
-   */
+  /** Reports any system sleep first. `cause` is the message ID or `timer`, for tracing. */
   #handle(event: Event, cause?: string): void {
     this.#handleSleep();
     this.#cause = cause;
@@ -408,10 +365,6 @@ export class Voter {
     this.#cause = undefined;
   }
 
-  /**
-   * Runs one election step for `event` and performs its effects. Reports an ended lease, and any
-   * change of role, epoch or tracker.
-   */
   #advance(event: Event): void {
     const now = this.#ctx.clock.now();
     const before = this.#state;
@@ -462,10 +415,6 @@ export class Voter {
     this.#ports.send(peerOf(to), this.#state.settings.peerId, message, this.#cause);
   }
 
-  /**
-   * Passes a timer event to the election. First records a disk problem if the last vote is taking
-   * too long to write.
-   */
   #onTimer(generation: number): void {
     const cause = this.#options.traceMessages === true ? "timer" : undefined;
     if (awaitsDisk(this.#state, this.#ctx.clock.now())) {
@@ -474,10 +423,7 @@ export class Voter {
     this.#handle({ kind: "timer", generation }, cause);
   }
 
-  /**
-   * Detects a slow disk while a vote is being written. Returns the milliseconds since the vote was
-   * cast if they exceed the minimum election timeout, and otherwise undefined.
-   */
+  /** Returns the time since the vote was cast, if it exceeds the minimum election timeout. */
   #slowVote(): VoteDisk | undefined {
     const ms = Math.round(this.#ctx.clock.now() - this.#state.votedAt);
     return ms > this.timeoutMinMs ? { ms } : undefined;
@@ -494,10 +440,7 @@ export class Voter {
     if (kindOf(disk) !== kindOf(before)) this.#emit("election.disk", { ...disk });
   }
 
-  /**
-   * Queues a write of the vote record. If the write succeeds, sends the messages that waited for
-   * it. Reports the outcome to the election.
-   */
+  /** Sends the messages that waited for the write only if it succeeds. */
   #persist({ write, record, then }: Effect & { kind: "persist" }): void {
     const { incarnation } = record;
     const cause = this.#cause;
@@ -539,10 +482,6 @@ export class Voter {
     });
   }
 
-  /**
-   * Emits `event` as an `election.*` event. Depending on its kind, also updates the vote history or
-   * the reachable peers, or settles pending `reconfigure()` calls.
-   */
   #trace(event: TraceEvent): void {
     const { kind, ...data } = event;
     this.#emit(`election.${kind}`, data);

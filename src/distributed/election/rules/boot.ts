@@ -62,7 +62,6 @@ function scheduleFirstElection(draft: Draft, isFirstStart: boolean): void {
   );
 }
 
-/** Makes a starting peer a non-voting learner with no election timeout, and traces the reason. */
 function becomeLearner(draft: Draft, why: LearnerReason, detail: string): void {
   draft.s.role = "learner";
   draft.s.deadline = FOREVER;

@@ -27,9 +27,7 @@ export function startCandidacy(draft: Draft): void {
   broadcast(draft, vote(s));
 }
 
-/**
- * Counts the candidate's vote for itself once that vote is on disk (see row 8 in docs/election.md).
- */
+/** The vote counts only once it is on disk (see row 8 in docs/election.md). */
 export function countOwnVote(draft: Draft): void {
   const { s } = draft;
   if (s.role === "candidate" && s.durable >= s.voteWrite) countVote(draft, s.settings.peerId);
@@ -50,18 +48,12 @@ export function onVoteReply(draft: Draft, from: PeerId, message: VoteReply): voi
   if (recordLateVote(draft)) setDeadline(draft, draft.now);
 }
 
-/**
- * Counts a vote. If the vote completes the quorum, becomes the tracker in the same step (see rule
- * R7 in docs/election.md).
- */
+/** The deciding vote makes the peer the tracker in the same step (rule R7 in docs/election.md). */
 function countVote(draft: Draft, from: PeerId): void {
   if (countGrant(draft, from) && hasQuorum(draft.s)) becomeTracker(draft);
 }
 
-/**
- * Adds the vote of `from` to the tally. Returns false if the vote is a duplicate or from a
- * non-voter.
- */
+/** Returns false if the vote is a duplicate or from a non-voter. */
 export function countGrant(draft: Draft, from: PeerId): boolean {
   const { s } = draft;
   const tally = addGrant(s.tally, s.config, from);

@@ -27,10 +27,7 @@ import {
 } from "../draft.ts";
 import type { Heartbeat, Resign } from "../wire.ts";
 
-/**
- * Returns whether `from` can be a legitimate tracker: it is in this peer's voter set, or it uses a
- * newer voter set.
- */
+/** A legitimate tracker is in this peer's voter set, or uses a newer voter set. */
 function mayLead(state: State, from: PeerId, message: Heartbeat): boolean {
   return isVoter(state.config, from) ||
     compareConfig(message.configEpoch, message.configVersion, state.config) > 0;
@@ -71,10 +68,7 @@ export function resolveRivalTracker(draft: Draft, from: PeerId, message: Heartbe
   return false;
 }
 
-/**
- * Follows `from` as the tracker and resets the election timeout. The peer's vote is kept (see row
- * 18 in docs/election.md).
- */
+/** Resets the election timeout, but keeps the peer's vote (see row 18 in docs/election.md). */
 export function follow(draft: Draft, from: PeerId, message: Heartbeat): void {
   const { s, now } = draft;
   stepDown(draft, "tracker_found");
@@ -116,19 +110,13 @@ export function sendDeferredAck(draft: Draft): void {
   }
 }
 
-/**
- * Starts failover at once if the current tracker announces its resignation (see row 26 in
- * docs/election.md).
- */
+/** Starts failover at once (see row 26 in docs/election.md). */
 export function onResign(draft: Draft, from: PeerId, message: Resign): void {
   const { s } = draft;
   if (from === s.tracker && message.epoch === s.epoch) onTrackerGone(draft, "resigned");
 }
 
-/**
- * Starts failover at once if the tracker has exited and `downDetector` is enabled (see row 27 in
- * docs/election.md).
- */
+/** Starts failover at once if the tracker has exited (see row 27 in docs/election.md). */
 export function onPeerDown(draft: Draft, peer: PeerId): void {
   if (draft.s.settings.downDetector && peer === draft.s.tracker) onTrackerGone(draft, "down");
 }
@@ -150,15 +138,11 @@ export function onElectionTimeout(draft: Draft): void {
   else postponeElection(draft);
 }
 
-/** Returns whether this peer can currently reach enough voters to form a quorum. */
 function canReachQuorum(state: State): boolean {
   return state.reach + 1 >= quorumOf(state.settings, state.config);
 }
 
-/**
- * Waits one more round instead of starting an election, because too few voters are reachable. The
- * peer becomes a follower without a tracker.
- */
+/** Waits one more round as a follower without a tracker, because too few voters are reachable. */
 function postponeElection(draft: Draft): void {
   const { s, now, rnd } = draft;
   stepDown(draft, "timeout");
@@ -184,7 +168,7 @@ export function onReach(draft: Draft, voters: number): void {
   setDeadline(draft, waits ? at : Math.min(s.deadline, at));
 }
 
-/** Handles a learner's timeout: the learner forgets its silent tracker, but starts no election. */
+/** A learner forgets its silent tracker, but starts no election. */
 export function onLearnerTimeout(draft: Draft): void {
   forgetTracker(draft, "timeout");
 }

@@ -42,9 +42,6 @@ export function awaitPreVotes(draft: Draft, grants: readonly PeerId[] = []): voi
   campaignIfPreVoteWon(draft);
 }
 
-/**
- * Switches to the pre-candidate role, and counts the peer's own pre-vote together with `grants`.
- */
 function becomePreCandidate(draft: Draft, grants: readonly PeerId[] = []): void {
   const { s } = draft;
   s.role = "precandidate";
@@ -52,10 +49,7 @@ function becomePreCandidate(draft: Draft, grants: readonly PeerId[] = []): void 
   emit(draft, { kind: "prevote", epoch: s.epoch + 1, fails: s.fails });
 }
 
-/**
- * Returns why a pre-vote is denied, or undefined if it is granted (see rows 4, 6 in
- * docs/election.md). Unlike a vote, a pre-vote can be granted to several peers.
- */
+/** Unlike a vote, a pre-vote can be granted to several peers (rows 4, 6 in docs/election.md). */
 function findPreVoteDenial(
   state: State,
   from: PeerId,
@@ -80,10 +74,7 @@ function mustYield(state: State, from: PeerId, message: PreVote): boolean {
     message.epoch > state.epoch && precedes(message.uri, from, uri, peerId);
 }
 
-/**
- * Grants or denies a pre-vote request. After a grant, the peer may postpone or abandon its own
- * round (see rows 4 to 6 in docs/election.md).
- */
+/** A grant may postpone or end the peer's own round (see rows 4 to 6 in docs/election.md). */
 export function onPreVote(draft: Draft, from: PeerId, message: PreVote): void {
   const { s, now, rnd } = draft;
   const { epoch } = message;

@@ -6,7 +6,6 @@ import { followerDelay, lagAllowance } from "../timers.ts";
 import type { AdoptReason, ForgetReason, StepDownReason } from "../trace.ts";
 import { type Draft, emit, setDeadline } from "../draft.ts";
 
-/** Returns a randomized time at which a follower's election timeout expires if it starts now. */
 export function followerDeadline({ s, now, rnd }: Draft): number {
   return now + followerDelay(s.settings, s.config, rnd) + lagAllowance(s.settings, s.lag);
 }

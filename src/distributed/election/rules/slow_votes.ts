@@ -9,10 +9,7 @@ import type { State } from "../state.ts";
  * half the duration of the shortest election round.
  */
 const SLOW_VOTE_FRACTION = 0.25;
-/**
- * The cap on a vote's measured duration. Without it, a peer that was paused for an hour would
- * extend its rounds by hours.
- */
+/** Without this cap, a peer that was paused for an hour would extend its rounds by hours. */
 const MAX_VOTE_DURATION_MS = 10_000;
 
 /** Returns the milliseconds since the peer's last vote if that counts as slow, otherwise 0. */
@@ -42,7 +39,7 @@ export function awaitsVotes(state: State, now: number): boolean {
   return awaitsDisk(state, now) || (isOpen && now < votedAt + 2 * slowest);
 }
 
-/** Records how long the peer's own vote took to write, because other voters may be equally slow. */
+/** Other voters may be as slow to write their votes as this peer. */
 export function recordOwnVoteDuration({ s, now }: Draft): void {
   if (s.tracker === undefined) s.slowest = Math.max(s.slowest, slowVoteDuration(s, now));
 }

@@ -53,7 +53,6 @@ export function successorsOf(
   return [...voters.slice(position + 1), ...voters.slice(0, Math.max(position, 0))];
 }
 
-/** Grants `successor` a pre-vote for the next epoch without waiting for its request. */
 function sendUnsolicitedPreVote(draft: Draft, successor: PeerId): void {
   const { s } = draft;
   const epoch = s.epoch + 1;

@@ -52,10 +52,7 @@ function mayRemainTracker(state: State, now: number): boolean {
   return isServing(state, now) || now < state.graceUntil;
 }
 
-/**
- * Sends the next round of heartbeats (see row 23 in docs/election.md), or steps down if the lease
- * and the grace period have both expired (row 24).
- */
+/** Steps down once the lease and the grace period expire (rows 23, 24 in docs/election.md). */
 export function onHeartbeatTick(draft: Draft): void {
   const { s, now } = draft;
   if (mayRemainTracker(s, now)) {
@@ -108,10 +105,7 @@ export function onSlept(draft: Draft, ms: number): void {
   sendHeartbeatRound(draft);
 }
 
-/**
- * Makes a tracker step down. The lease ends before the resignation is sent to other peers (see row
- * 25 in docs/election.md).
- */
+/** The lease ends before the resignation is sent (see row 25 in docs/election.md). */
 export function resign(draft: Draft): void {
   const { s } = draft;
   if (s.role !== "tracker") return;

@@ -8,16 +8,10 @@ import type { State } from "../state.ts";
 import { type Draft, emit, persist, send, sendDurable, setDeadline } from "../draft.ts";
 import type { DenyReason, PreVote, Vote } from "../wire.ts";
 
-/**
- * The decision on a vote request in the current epoch. `regrant` repeats an earlier vote, and
- * `cede` transfers a candidate's own vote to the requester.
- */
+/** `regrant` repeats an earlier vote. `cede` transfers a candidate's own vote to the requester. */
 type VoteDecision = "regrant" | "grant" | "cede" | DenyReason;
 
-/**
- * Returns why a vote or pre-vote must be denied whatever its epoch, such as a candidate that is not
- * in the voter set. Returns undefined if there is no such reason.
- */
+/** Returns why a vote or pre-vote must be denied whatever its epoch. */
 export function findEligibilityDenial(
   state: State,
   from: PeerId,
@@ -28,10 +22,7 @@ export function findEligibilityDenial(
   return compareConfig(configEpoch, configVersion, state.config) < 0 ? "old_config" : undefined;
 }
 
-/**
- * Runs the checks that come before the peer adopts the epoch of a vote request. Returns the reason
- * to deny the request, or undefined if the checks pass.
- */
+/** The checks that come before the peer adopts the epoch of a vote request. */
 function findEarlyDenial(
   state: State,
   from: PeerId,
@@ -81,10 +72,7 @@ function mayCede(state: State, from: PeerId, message: Vote): boolean {
     !hasQuorum(state) && precedes(message.uri, from, settings.uri, settings.peerId);
 }
 
-/**
- * Handles a vote request: grants the vote, repeats an earlier grant, or denies the request (rows 9
- * to 15 in docs/election.md).
- */
+/** See rows 9 to 15 in docs/election.md. */
 export function onVote(draft: Draft, from: PeerId, message: Vote): void {
   const { s, now } = draft;
   const refused = findEarlyDenial(s, from, message, now);
@@ -134,7 +122,6 @@ function regrant(draft: Draft, from: PeerId): void {
   emit(draft, { kind: "grant", epoch: s.epoch, candidate: from, write: s.writes, again: true });
 }
 
-/** Sends `from` a reply that denies its vote request, and traces the reason. */
 function deny(draft: Draft, from: PeerId, message: Vote, why: DenyReason): void {
   const { epoch } = message;
   emit(draft, { kind: "deny", request: "vote", epoch, candidate: from, why });

@@ -45,14 +45,10 @@ interface MachineConnection {
   /** Whether the machine has announced a graceful shutdown. */
   left: boolean;
   addresses: readonly string[];
-  /**
-   * The names of the machines that the remote machine sees, meaning that it reports a direct
-   * connection to them.
-   */
+  /** The machines to which the remote machine reports a direct connection. */
   sees: readonly string[];
 }
 
-/** Callbacks for the membership messages of another machine. */
 interface Gossip {
   known(known: MemberList): void;
   /** Called when the machine reports its direct connections. */
@@ -66,15 +62,9 @@ export class Connections {
   readonly #policy: ExportPolicy;
   readonly #exported: ExportedActors;
   readonly #byName = new Map<string, MachineConnection>();
-  /**
-   * For each disconnected machine, a promise that resolves when the local proxies of that machine's
-   * actors have stopped.
-   */
+  /** For each disconnected machine, resolves when the local proxies of its actors have stopped. */
   readonly #proxiesStopped = new Map<string, Promise<void>>();
-  /**
-   * The sessions that receive updates about local actors, including sessions that are still in the
-   * handshake.
-   */
+  /** The sessions that receive updates about local actors, even during their handshake. */
   readonly #subscribers = new Set<MachineSession>();
 
   constructor(
@@ -94,7 +84,6 @@ export class Connections {
     return [...this.#byName.values()];
   }
 
-  /** The names of {@linkcode all} machines. */
   get names(): string[] {
     return [...this.#byName.keys()];
   }
@@ -125,23 +114,16 @@ export class Connections {
     ]);
   }
 
-  /**
-   * Returns `{ through }` with the name of the link's relay machine, or an empty object for a
-   * direct link.
-   */
   #relayOf({ through }: Link): { readonly through?: string } {
     return through === undefined ? {} : { through: this.withKey(through)?.remote.name ?? through };
   }
 
-  /** Returns the connection to the machine with the public key `key`, if there is one. */
+  /** `key` is the machine's public key. */
   withKey(key: string | undefined): MachineConnection | undefined {
     return this.all.find(({ session }) => session.link.other === key);
   }
 
-  /**
-   * Sends an update about a local actor, such as its exit, to every machine that has already
-   * received the initial list of local actors.
-   */
+  /** Sends an update to every machine that has received the initial list of local actors. */
   broadcast(message: Message): void {
     for (const session of this.#subscribers) session.send(message);
   }
@@ -231,16 +213,12 @@ export class Connections {
     } else return duplicateMachineError(incoming.name);
   }
 
-  /** Sends a rejection to a connected machine and closes the connection. */
   dismiss({ session }: MachineConnection, refusal: NetworkError, because: string): void {
     session.send({ k: "refused", problem: refusal.problem, why: refusal.message });
     session.end(new Error(because));
   }
 
-  /**
-   * Activates a connection after both machines have accepted each other. Resolves when each actor
-   * of the other machine has a local proxy.
-   */
+  /** Called once both machines accept each other. Resolves when each remote actor has a proxy. */
   async welcome(
     connection: MachineConnection,
     handshake: Handshake,
@@ -261,9 +239,7 @@ export class Connections {
     void this.#checkRoundTrip(connection);
   }
 
-  /**
-   * Emits `machine.slow` if the fastest of several round trips is too slow for the election timers.
-   */
+  /** Emits `machine.slow` if even the fastest round trip is too slow for the election timers. */
   async #checkRoundTrip(connection: MachineConnection): Promise<void> {
     const { patience } = this.#args;
     if (patience === undefined) return;
@@ -282,10 +258,7 @@ export class Connections {
     }
   }
 
-  /**
-   * Passes a message from an admitted machine to the handler for its kind. Throws if that kind is
-   * not allowed after the handshake.
-   */
+  /** Throws if the message's kind is not allowed after the handshake. */
   #dispatch(connection: MachineConnection, message: Message, gossip: Gossip): void {
     const { remote, session } = connection;
     const failed = (error: unknown): void => session.end(toError(error));
@@ -331,9 +304,7 @@ export class Connections {
     }
   }
 
-  /**
-   * Emits an event of a remote peer locally, after checking that the sending machine owns the peer.
-   */
+  /** Throws unless the sending machine owns the peer that the event concerns. */
   #emitRemoteEvent({ remote }: MachineConnection, { kind, data }: ForwardedEvent): void {
     const peer = data["peer"];
     const { peers } = this.#policy;
@@ -354,10 +325,7 @@ export class Connections {
     await Promise.all(this.#proxiesStopped.values());
   }
 
-  /**
-   * Cleans up after the session with another machine has ended. Returns the state of that
-   * connection, or undefined if its handshake never completed.
-   */
+  /** Returns the session's connection, or undefined if its handshake never completed. */
   sessionEnded(
     session: MachineSession,
     why: Error | undefined,
@@ -390,7 +358,6 @@ export class Connections {
   }
 }
 
-/** Returns the error for a redundant second connection to a machine. */
 function alreadyConnectedError(name: string): NetworkError {
   return new NetworkError("unreachable", `Already connected to ${name}`);
 }

@@ -11,25 +11,16 @@ import type { MemberRecord, Roster } from "./roster.ts";
 const RETRY_DELAY_MS = { min: 100, max: 5_000 };
 /** How much earlier the first `join` address is tried than the other addresses. */
 const FIRST_ADDRESS_LEAD_MS = 250;
-/**
- * How long to wait before dialing a machine that has just joined the network. That machine usually
- * dials first.
- */
+/** The delay before dialing a machine that has just joined, which usually dials first. */
 const NEWCOMER_GRACE_MS = 1_000;
-/**
- * A machine that has been unreachable for `after` milliseconds is retried only every `retry`
- * milliseconds.
- */
+/** After `after` milliseconds of absence, a machine is retried every `retry` milliseconds. */
 const LONG_ABSENCE_MS = { after: 3_600_000, retry: 300_000 };
 /**
  * How long to wait for a direct connection before using a relay. Of the two machines, the one whose
  * name sorts later waits twice as long, so that they do not both dial at once.
  */
 const RELAY_DELAY_MS = 3_000;
-/**
- * The maximum number of discovered addresses that are dialed at once. A limit is needed because any
- * host on the LAN can announce any number of addresses.
- */
+/** Limits concurrent dials, because any host on the LAN can announce any number of addresses. */
 const MAX_DISCOVERED_DIALS = 32;
 /** The number of discovered addresses whose latest error is kept. */
 const MAX_DIAL_ERRORS = 256;
@@ -39,7 +30,6 @@ const SILENT_DIAL_MS = 3_000;
 /** The interval at which the host names in `join` are resolved again. */
 const RESOLVE_INTERVAL_MS = 10_000;
 
-/** The connection operations that discovery needs. */
 interface ConnectionAccess {
   /**
    * Opens a link with `connect` and performs the handshake. Resolves when both machines are
@@ -48,25 +38,16 @@ interface ConnectionAccess {
    * @throws NetworkError
    */
   call(connect: () => Promise<Link>): Promise<void>;
-  /** Returns the link to the machine with `key`, if it is connected. */
   linkTo(key: string | undefined): Link | undefined;
   /** Returns the direct links to the machines that can relay to the machine `name`. */
   relaysTo(name: string): readonly Link[];
 }
 
-/**
- * A machine to connect to, with the state of its retries. The machine comes from the `join` option
- * or from the member list.
- */
+/** A machine from the `join` option or the member list, with the state of its retries. */
 interface DialTarget {
-  /**
-   * Returns the target's current key and addresses, or undefined if it should no longer be dialed.
-   */
+  /** Returns undefined if the target should no longer be dialed. */
   locate(): { readonly key: string | undefined; readonly addresses: readonly string[] } | undefined;
-  /**
-   * Returns whether to keep the short retry interval, even if the machine has been unreachable for
-   * a long time.
-   */
+  /** Whether to keep the short retry interval, even after a long absence. */
   isExpected(): boolean;
   /** The delay before the next attempt, in milliseconds. */
   wait: number;
@@ -99,11 +80,7 @@ export class Discovery {
   #discoveredRejection: NetworkError | undefined;
   readonly #stopped = new AbortController();
 
-  /**
-   * Creates the component without dialing yet.
-   *
-   * @param onAttempt is called after each connection attempt
-   */
+  /** `onAttempt` is called after each connection attempt. */
   constructor(
     ctx: ActorContext,
     self: string,
@@ -119,7 +96,6 @@ export class Discovery {
     this.#onAttempt = onAttempt;
   }
 
-  /** Starts dialing the addresses in `join` and the machines in the member list. */
   start(join: readonly string[]): void {
     for (const address of new Set(join)) {
       if (this.#transport.addresses.includes(address)) continue;
@@ -179,28 +155,18 @@ export class Discovery {
     this.#stopped.abort();
   }
 
-  /**
-   * The result of the latest connection attempt for each `join` address and for each machine in the
-   * member list.
-   */
+  /** The latest attempt's result for each `join` address and each machine in the member list. */
   get results(): Pick<StartupSearch, "named" | "remembered" | "discovered"> {
     const errors = (all: Iterable<DialTarget>) => [...all].map(({ error: why }) => why);
     const remembered = errors(this.#memberTargets.values());
     return { named: errors(this.#joinTargets), remembered, discovered: this.#discoveredRejection };
   }
 
-  /** Returns the error of the latest attempt to reach the machine `name`. */
   lastErrorFor(name: string): NetworkError | undefined {
     return this.#memberTargets.get(name)?.error;
   }
 
-  /**
-   * Starts connecting to the machines in `records`, which are new or changed entries of the member
-   * list.
-   *
-   * @param hasJustJoined whether this machine has just joined the network, and should therefore
-   * connect without delay
-   */
+  /** Dials new or changed members. If this machine `hasJustJoined`, it connects without delay. */
   membersChanged(records: readonly MemberRecord[], hasJustJoined: boolean): void {
     for (const { name } of records) {
       this.#startDialing(name, hasJustJoined ? RETRY_DELAY_MS.min : NEWCOMER_GRACE_MS);
@@ -245,10 +211,7 @@ export class Discovery {
     if (errors.size > MAX_DIAL_ERRORS) errors.delete(errors.keys().next().value!);
   }
 
-  /**
-   * Tries to connect to the machine `name` through a relay, until it is connected or no relay is
-   * left.
-   */
+  /** Keeps trying until the machine `name` is connected or no relay is left. */
   async connectViaRelay(name: string): Promise<void> {
     if (this.#relayAttempts.has(name) || this.#relaysFor(name).length === 0) return;
     this.#relayAttempts.add(name);
@@ -264,20 +227,14 @@ export class Discovery {
     this.#relayAttempts.delete(name);
   }
 
-  /**
-   * Returns the links to possible relays for `name`. Empty if `name` is connected, banned or
-   * unknown.
-   */
+  /** Empty if `name` is connected, banned or unknown. */
   #relaysFor(name: string): readonly Link[] {
     const record = this.#other(name);
     if (record === undefined || this.#connections.linkTo(record.key) !== undefined) return [];
     return this.#connections.relaysTo(name);
   }
 
-  /**
-   * Returns the member record of the machine `name`, or undefined if that machine is unknown,
-   * banned or this machine.
-   */
+  /** Returns undefined if the machine `name` is unknown, banned or this machine. */
   #other(name: string): MemberRecord | undefined {
     const record = name === this.#self ? undefined : this.#roster.record(name);
     return record === undefined || this.#roster.isBanned(record) ? undefined : record;
@@ -293,19 +250,13 @@ export class Discovery {
     return keys.find((key) => this.#direct(key) !== undefined) ?? keys[0];
   }
 
-  /**
-   * Returns the link to the machine with `key`, or undefined if there is no link or the link is
-   * relayed.
-   */
+  /** Returns undefined if there is no link or the link is relayed. */
   #direct(key: string | undefined): Link | undefined {
     const link = this.#connections.linkTo(key);
     return link?.through === undefined ? link : undefined;
   }
 
-  /**
-   * Creates the retry state for a machine or address that is first dialed after `wait`
-   * milliseconds.
-   */
+  /** The target is first dialed after `wait` milliseconds. */
   #createTarget(
     where: DialTarget["locate"],
     isExpected: DialTarget["isExpected"],
@@ -314,10 +265,7 @@ export class Discovery {
     return { locate: where, isExpected, wait, since: this.#ctx.clock.now(), sleepers: new Set() };
   }
 
-  /**
-   * Starts or reschedules the attempts to reach the machine `name`, beginning in `wait`
-   * milliseconds.
-   */
+  /** Starts or reschedules the attempts to reach `name`, beginning in `wait` milliseconds. */
   #startDialing(name: string, wait: number): void {
     const known = this.#memberTargets.get(name);
     if (known !== undefined) {
@@ -332,11 +280,7 @@ export class Discovery {
     void this.connectViaRelay(name);
   }
 
-  /**
-   * Maintains a direct connection to a target, and retries with backoff.
-   *
-   * @param onKey is called with the key of the machine that responds
-   */
+  /** Keeps a direct connection, with backoff. `onKey` gets the key of the machine that responds. */
   async #maintainConnection(target: DialTarget, onKey: (key: string) => void): Promise<void> {
     const { clock, random } = this.#ctx;
     const { signal } = this.#stopped;
@@ -361,9 +305,7 @@ export class Discovery {
     }
   }
 
-  /**
-   * Dials all addresses of a target at once, and records the most relevant error in `target.error`.
-   */
+  /** Dials all addresses at once, and records the most relevant error in `target.error`. */
   async #dialTarget(target: DialTarget, onKey: (key: string) => void): Promise<void> {
     const { key, addresses = [] } = target.locate() ?? {};
     const errors = await Promise.all(addresses.map(async (address) => {
@@ -387,7 +329,7 @@ export class Discovery {
     this.#onAttempt();
   }
 
-  /** Connects to `address`. Returns the error if that fails, and undefined otherwise. */
+  /** Returns the error, or undefined on success. */
   #dial(address: string, onKey: (key: string) => void): Promise<NetworkError | undefined> {
     return this.#call(async () => {
       const link = await this.#transport.connect(address, this.#stopped.signal);
@@ -396,10 +338,7 @@ export class Discovery {
     });
   }
 
-  /**
-   * Opens a link with `connect` and performs the handshake, unless discovery has stopped. Returns
-   * the error if that fails, and undefined otherwise.
-   */
+  /** Connects and performs the handshake, unless discovery has stopped. Returns any error. */
   async #call(connect: () => Promise<Link>): Promise<NetworkError | undefined> {
     try {
       if (!this.#stopped.signal.aborted) await this.#connections.call(connect);
@@ -416,10 +355,7 @@ function unreachableError(why: string): NetworkError {
 // Side-effect-free functions that decide whether a starting machine waits, fails or starts alone
 // while it has no connection yet.
 
-/**
- * How long a new machine waits for other machines to reply at startup. After this time, it proceeds
- * without the missing replies.
- */
+/** How long a new machine waits for replies at startup, before it proceeds without them. */
 const NEWCOMER_SEARCH_MS = 10_000;
 /**
  * How long a machine that is already a member tries to reach the other machines at startup before
@@ -436,7 +372,6 @@ const LAN_SEARCH_MS = { least: 3_000, most: 15_000 };
 /** The error of the latest connection attempt, or undefined while the first attempt is pending. */
 type AttemptResult = NetworkError | undefined;
 
-/** The progress of a starting machine's search for other machines. */
 interface StartupSearch {
   /** The milliseconds since the search began. */
   readonly elapsed: number;
@@ -445,10 +380,7 @@ interface StartupSearch {
    * waiting (`wait`), or fail the startup (`fail`).
    */
   readonly otherwise: "go on" | "found" | "wait" | "fail";
-  /**
-   * The result of the latest connection attempt for each address that the user named in the `join`
-   * option.
-   */
+  /** The result for each address in the `join` option. */
   readonly named: readonly AttemptResult[];
   /** The result for each machine in the saved member list. */
   readonly remembered: readonly AttemptResult[];
@@ -484,12 +416,7 @@ export function nextStartupStep(search: StartupSearch): "go on" | "found" | "wai
   throw explainNoConnection(search);
 }
 
-/**
- * Checks the results of the connection attempts for a report that another process runs with this
- * machine's key.
- *
- * @throws NetworkError if any machine has reported that
- */
+/** @throws NetworkError if a machine reports that another process runs with this machine's key */
 export function checkNoCopy(
   { named, remembered, discovered }: Pick<StartupSearch, "named" | "remembered" | "discovered">,
 ): void {
@@ -497,10 +424,7 @@ export function checkNoCopy(
   if (copy !== undefined) throw copy;
 }
 
-/**
- * Returns the most informative reason why no machine is connected. An error from a machine that
- * responded takes precedence over an unreachable address.
- */
+/** An error from a machine that responded takes precedence over an unreachable address. */
 export function explainNoConnection(
   { named, net }: Pick<StartupSearch, "named" | "net">,
 ): NetworkError {

@@ -8,13 +8,9 @@ import type { Introduction, Message, MessageCodec } from "../messages.ts";
 import type { RefusedMachine } from "../gateway_api.ts";
 import type { MemberRecord } from "./roster.ts";
 
-/** The time limit for the whole handshake. */
 const HANDSHAKE_TIMEOUT_MS = 30_000;
 
-/**
- * The maximum number of bytes that a machine may send before it is admitted. They include the names
- * of all its exported actors.
- */
+/** The limit before a machine is admitted. It includes the names of all its exported actors. */
 const MAX_HANDSHAKE_BYTES = 8 * MAX_HEAD_BYTES;
 
 /** Starts a session and buffers its messages until both machines have admitted each other. */
@@ -27,11 +23,7 @@ export class Handshake {
   #failure: Error | undefined;
   #wake = (): void => {};
 
-  /**
-   * Starts a session on `link`, and the timer that limits the handshake.
-   *
-   * @param ended is called when the session ends, even after the handshake is complete
-   */
+  /** `ended` is called when the session ends, even after the handshake is complete. */
   constructor(
     link: Link,
     clock: Clock,
@@ -108,11 +100,7 @@ export class Handshake {
     }
   }
 
-  /**
-   * Does nothing while the session is open.
-   *
-   * @throws the reason why the session ended, if it has ended
-   */
+  /** @throws the reason why the session ended, if it has ended */
   check(): void {
     if (this.#failure === undefined) return;
     const refusal = this.#waiting.find((message) => message.k === "refused");
@@ -134,9 +122,7 @@ export class Handshake {
     return why;
   }
 
-  /**
-   * Completes the handshake, and passes the buffered messages and all later messages to `listener`.
-   */
+  /** Passes the buffered messages and all later messages to `listener`. */
   complete(listener: Pick<SessionListener, "allocateBody" | "handleMessage">): void {
     this.#timer[Symbol.dispose]();
     this.#listener = listener;
@@ -157,7 +143,6 @@ export function isByOtherMachine(refusal: Error): boolean {
   return BY_OTHER_MACHINE.has(refusal);
 }
 
-/** Converts a `refused` message from another machine to an error. */
 export function toRejectionError(
   { problem, why }: Extract<Message, { k: "refused" }>,
 ): NetworkError {
@@ -199,7 +184,6 @@ export function objectionTo(
   return undefined;
 }
 
-/** Creates the error with which the machine `by` rejects the banned machine `name`. */
 export function bannedError(by: string, name: string): NetworkError {
   const way = `To lift the ban, run "troupe net admit ${name}" on ${by}`;
   return new NetworkError("refused", `${by} has banned the machine ${name}. ${way}`);

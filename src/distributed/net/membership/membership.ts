@@ -27,19 +27,12 @@ import { EMPTY_MEMBER_LIST, Roster } from "./roster.ts";
 const BROADCAST_DELAY_MS = 100;
 /** The interval at which this machine's member record and addresses are checked. */
 const SELF_CHECK_INTERVAL_MS = 2_500;
-/**
- * The interval (one hour) at which the `absentHours` counter of each disconnected machine is
- * incremented.
- */
 const ABSENCE_COUNT_INTERVAL_MS = 3_600_000;
 /** The interval at which startup reevaluates its progress if no event wakes it earlier. */
 const STARTUP_POLL_MS = 500;
 /** How long startup waits for pending handshakes after the first handshake has completed. */
 const PENDING_HANDSHAKE_WAIT_MS = 3_000;
-/**
- * The maximum number of machines for which a rejected connection is logged, so that unknown hosts
- * cannot flood the log.
- */
+/** Unknown hosts must not be able to flood the log. */
 const MAX_REPORTED_REJECTIONS = 100;
 
 /**
@@ -65,19 +58,14 @@ export class NetworkMembership {
   #isUnconfirmed: boolean;
   /** The IDs of the networks whose merge has been reported. */
   readonly #mergedNetworks = new Set<string>();
-  /** Whether startup has finished. */
   #hasStarted = false;
   /** Whether this machine has stopped making and accepting connections. */
   #closed = false;
   #selfCheckTimer: Disposable | undefined;
-  /** Callbacks that wake the startup loop. */
   readonly #startupWakers = new Set<() => void>();
   /** The keys of the machines with which an outgoing handshake is in progress. */
   readonly #dialing = new Set<string>();
-  /**
-   * The reason for the last logged rejection of each machine, by public key. It prevents repeated
-   * reports.
-   */
+  /** The last logged rejection of each machine, by public key. It prevents repeated reports. */
   readonly #reportedProblems = new Map<string, string>();
   #broadcastTimer: Disposable | undefined;
   /** The list of directly connected machines that was last broadcast. */
@@ -86,10 +74,7 @@ export class NetworkMembership {
   #connectivityChanged = false;
   /** The addresses at which this machine was last reachable. */
   #addresses: readonly string[] = [];
-  /**
-   * When the `absentHours` counters of disconnected machines were last updated, on the monotonic
-   * clock.
-   */
+  /** When `absentHours` was last counted, on the monotonic clock. */
   #absenceCountedAt = -Infinity;
 
   constructor(
@@ -236,26 +221,17 @@ export class NetworkMembership {
     return { message, isRejection: isRefusal(error) };
   }
 
-  /** Wakes the startup loop, so that it reevaluates the connection attempts at once. */
   #wake(): void {
     for (const wake of this.#startupWakers) wake();
   }
 
-  /**
-   * Closes all connections and the transport.
-   *
-   * @param isGraceful whether this machine is shutting down gracefully. If so, the other machines need
-   * not wait for it to return.
-   */
+  /** After a graceful close, the other machines need not wait for this machine to return. */
   async close(isGraceful: boolean): Promise<void> {
     this.#end(isGraceful);
     await this.#parts?.transport.close();
   }
 
-  /**
-   * Sends the farewell message `bye` to all machines, closes their sessions, and stops making
-   * connections. The message says whether this is a graceful shutdown.
-   */
+  /** Sends `bye` to all machines, closes their sessions, and stops making connections. */
   #end(isGraceful: boolean): void {
     this.#broadcast();
     this.#closed = true;
@@ -267,10 +243,7 @@ export class NetworkMembership {
     }
   }
 
-  /**
-   * Stops accepting the old passphrase and closes the sessions that use it. Machines that know the
-   * new passphrase reconnect.
-   */
+  /** Closes the sessions that use the old passphrase. Machines that know the new one reconnect. */
   #expireOldPassphrase(): void {
     const [present] = this.#provers;
     this.#provers = [present!];
@@ -301,10 +274,7 @@ export class NetworkMembership {
     }
   }
 
-  /**
-   * Performs the handshake on a link that this machine dialed. Closes the link instead if it is
-   * redundant or the other machine is banned.
-   */
+  /** Closes the link instead if it is redundant or the other machine is banned. */
   async #handshakeOutgoing(link: Link, proves: readonly Prove[]): Promise<void> {
     const { other, through } = link;
     const existing = this.#connections.withKey(other)?.session.link;
@@ -350,10 +320,7 @@ export class NetworkMembership {
     this.#wake();
   }
 
-  /**
-   * Runs the steps of the handshake: verifies the passphrase, exchanges introductions and member
-   * lists, and activates the connection. Throws if either machine rejects the other.
-   */
+  /** Runs the steps of the handshake. Throws if either machine rejects the other. */
   async #admit(handshake: Handshake): Promise<void> {
     const { session } = handshake;
     const { link } = session;
@@ -449,10 +416,6 @@ export class NetworkMembership {
     throw handshake.refuse(new NetworkError("other_network", why));
   }
 
-  /**
-   * Builds the message in which this machine describes itself, without its exported actors and
-   * their events.
-   */
   #introduction(): Omit<Introduction, "offers" | "news"> {
     const { machine: name, terms, life, requireUnusedName } = this.#args;
     return {
@@ -493,10 +456,6 @@ export class NetworkMembership {
     if (why.problem === "copy" && isByOtherMachine(why)) this.#end(false);
   }
 
-  /**
-   * Handles a closed connection: records whether the machine `name` left gracefully, tries to reach
-   * it through a relay, and schedules a broadcast.
-   */
   #lost(name: string, left: boolean): void {
     if (left) this.#roster.left(name);
     void this.#parts?.discovery.connectViaRelay(name);
@@ -521,10 +480,7 @@ export class NetworkMembership {
     );
   }
 
-  /**
-   * Records that `peer` must be a voter (`true`) or a learner (`false`), or clears that setting,
-   * and sends the change to all machines.
-   */
+  /** Makes `peer` a voter (`true`) or a learner (`false`) on all machines, or clears the pin. */
   pin(peer: string, votes: boolean | undefined): void {
     this.#roster.pin(peer, votes);
     this.#broadcast();
@@ -544,23 +500,14 @@ export class NetworkMembership {
       });
   }
 
-  /**
-   * Replaces the ban list with `machines`, disconnects those machines, and sends the change to all
-   * other machines.
-   */
+  /** Replaces the ban list on all machines with `machines`, and disconnects the banned machines. */
   refuse(machines: readonly RefusedMachine[]): void {
     this.#roster.setBans(machines);
     this.#mergeRoster(EMPTY_MEMBER_LIST, false);
     this.#broadcast();
   }
 
-  /**
-   * Merges the member list `received` into this machine's member list, connects to new members, and
-   * disconnects banned machines.
-   *
-   * @param isFromHandshake whether the list is the full list that another machine sent during the
-   * handshake. If so, new members are dialed without delay.
-   */
+  /** Also dials new members, at once if `isFromHandshake`, and disconnects banned machines. */
   #mergeRoster(received: MemberList, isFromHandshake: boolean): void {
     const roster = this.#roster;
     if (received.network !== undefined) this.#reportMerge(received.network);
@@ -615,7 +562,6 @@ export class NetworkMembership {
     );
   }
 
-  /** Once per hour, increments the `absentHours` counter of each member that is not connected. */
   #countAbsence(): void {
     const now = this.#ctx.clock.now();
     if (now < this.#absenceCountedAt + ABSENCE_COUNT_INTERVAL_MS) return;
@@ -624,7 +570,6 @@ export class NetworkMembership {
     this.#scheduleBroadcast();
   }
 
-  /** Emits `network.unreachable` when this machine has lost all of its listening addresses. */
   #checkAddresses(): void {
     const lost = this.#addresses;
     this.#addresses = this.#parts!.transport.addresses;
@@ -633,10 +578,6 @@ export class NetworkMembership {
     }
   }
 
-  /**
-   * Updates this machine's own entry in the member list, and schedules a broadcast if the entry
-   * changed.
-   */
   #publishOwnRecord(): void {
     const { key, addresses } = this.#parts!.transport;
     if (this.#roster.publish({ key, addresses, ...this.#args.candidacy })) {
@@ -651,10 +592,7 @@ export class NetworkMembership {
     );
   }
 
-  /**
-   * Sends changes of the member list and of the connections to all machines and to the local
-   * cluster.
-   */
+  /** Sends changes of the member list and connections to all machines and to the local cluster. */
   #broadcast(): void {
     this.#broadcastTimer?.[Symbol.dispose]();
     this.#broadcastTimer = undefined;

@@ -1,6 +1,5 @@
 // Limits how often rejected passphrases are logged, so that strangers cannot fill the log.
 
-/** The length of the time window for rate-limiting log messages about wrong passphrases. */
 const PERIOD_MS = 60_000;
 /** The maximum number of machines that are logged in one period. */
 const MAX_PER_PERIOD = 10;

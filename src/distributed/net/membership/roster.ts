@@ -3,10 +3,7 @@
 
 import type { RefusedMachine } from "../gateway_api.ts";
 
-/**
- * The size limit of a member list. It applies separately to machine entries, bans and voter
- * overrides (pins).
- */
+/** Applies separately to machine entries, bans and voter overrides (pins). */
 export const MAX_MACHINES = 1_000;
 
 /**
@@ -39,10 +36,7 @@ export interface MemberRecord {
   readonly startedAt?: number | undefined;
   /** Increases with each change. Only the machine itself increases the version. */
   readonly version: number;
-  /**
-   * Whether the machine has left the network gracefully. Set by any machine that received its `bye`
-   * message.
-   */
+  /** Whether the machine has left gracefully. Set by any machine that received its `bye`. */
   readonly left: boolean;
   /**
    * How many hours this machine has been disconnected, as counted by the other members. The count
@@ -51,12 +45,8 @@ export interface MemberRecord {
   readonly absentHours?: number | undefined;
 }
 
-/** The ban on a machine. */
 interface Ban extends RefusedMachine {
-  /**
-   * A counter that increases by 1 with each ban and with each lifting of the ban. An odd value
-   * means that the machine is banned.
-   */
+  /** Increases by 1 with each ban and each lifting. While it is odd, the machine is banned. */
   readonly version: number;
 }
 
@@ -69,7 +59,6 @@ interface Pin {
   readonly version: number;
 }
 
-/** A member list, or the changes to one. */
 export interface MemberList {
   /** The network's ID. If two networks merge, the smaller ID remains. */
   readonly network?: string | undefined;
@@ -94,7 +83,7 @@ function isNewer<T extends Entry>(a: T, b: T | undefined): boolean {
   return content === other ? absentHoursOf(a) > absentHoursOf(b) : content > other;
 }
 
-/** Returns whether `a` and `b` are equal apart from the count of absent hours. */
+/** Ignores the count of absent hours. */
 function isSameRecord(a: MemberRecord, b: MemberRecord | undefined): boolean {
   return a.version === b?.version && contentOf(a) === contentOf(b);
 }
@@ -107,7 +96,7 @@ function isExpired(record: MemberRecord): boolean {
   return absentHoursOf(record) >= MAX_ABSENT_HOURS;
 }
 
-/** Serializes an entry's content, to break the tie between two entries with the same version. */
+/** Breaks the tie between two entries with the same version. */
 function contentOf(entry: Entry): string {
   const { left, key, addresses, voters = 0, startedAt = 0, votes } = entry as Partial<
     MemberRecord & Pin
@@ -115,7 +104,6 @@ function contentOf(entry: Entry): string {
   return `${left} ${key} ${addresses} ${voters} ${startedAt} ${votes}`;
 }
 
-/** Returns the machines whose ban in `bans` is currently active. */
 export function bannedMachines(bans: readonly Ban[]): RefusedMachine[] {
   return bans.filter(({ version }) => version % 2 === 1)
     .map(({ name, key }) => key === undefined ? { name } : { name, key });
@@ -141,15 +129,10 @@ class Entries<T extends Entry> {
     return this.#all.get(name);
   }
 
-  /**
-   * Returns whether an entry for `name` can be stored: it replaces an existing entry, or the list
-   * is not full.
-   */
   hasRoomFor(name: string): boolean {
     return this.#all.has(name) || this.#all.size < MAX_MACHINES;
   }
 
-  /** Stores `entry` and marks it as a change to send to other machines. */
   set(entry: T): void {
     this.#all.set(entry.name, entry);
     this.#changed.set(entry.name, entry);
@@ -194,12 +177,7 @@ export class Roster {
   /** Since when each transient member has been disconnected, by name. */
   #absentSince = new Map<string, number>();
 
-  /**
-   * Creates the member list of the machine `self`.
-   *
-   * @param isTransient whether the members are processes that have a new key at each start, so that
-   * a member that has exited never returns
-   */
+  /** Transient members have a new key at each start, and so never return after an exit. */
   constructor(
     self: string,
     { network, cards: records, bans, pins }: MemberList,
@@ -232,10 +210,7 @@ export class Roster {
     return { ...all, cards: all.cards.filter(({ name }) => names.has(name)) };
   }
 
-  /**
-   * Deletes the transient members that have not been `connected` for {@linkcode FORGET_TRANSIENT_MS}.
-   * Call this method every few seconds.
-   */
+  /** Deletes the transient members that have been absent too long. Call it every few seconds. */
   forgetAbsent(connected: readonly string[], now: number): void {
     if (!this.#isTransient) return;
     const present = new Set([this.#self, ...connected]);
@@ -253,10 +228,6 @@ export class Roster {
     return isExpired(record) || (this.#isTransient && record.left);
   }
 
-  /**
-   * Returns the given member list with the network's ID added. Returns the list unchanged if this
-   * machine has no network ID yet.
-   */
   #withNetwork(list: MemberList): MemberList {
     return this.#network === undefined ? list : { network: this.#network, ...list };
   }
@@ -287,7 +258,6 @@ export class Roster {
     return this.refused.some((each) => each.name === name || each.key === key);
   }
 
-  /** Forgets the network and all its entries. */
   clear(): void {
     this.#network = undefined;
     for (const table of [this.#records, this.#bans, this.#pins]) {
@@ -302,10 +272,7 @@ export class Roster {
     this.#networkChanged = true;
   }
 
-  /**
-   * Merges another machine's member list into this list. Returns the records that changed, ignoring
-   * changes that affect only `absentHours`.
-   */
+  /** Returns the records that changed, ignoring changes that affect only `absentHours`. */
   merge({ network, cards: records, bans, pins }: MemberList): MemberRecord[] {
     if (network !== undefined) this.adoptNetworkId(network);
     this.#bans.merge(bans);
@@ -336,10 +303,7 @@ export class Roster {
     this.#lastAbsent = new Map(absent().map((record) => [record.name, record]));
   }
 
-  /**
-   * Returns the record that has the same key but a different name. Such a record exists if the
-   * machine was renamed.
-   */
+  /** A record with the same key but a different name exists if the machine was renamed. */
   #underOtherName({ name, key }: Pick<MemberRecord, "name" | "key">): MemberRecord | undefined {
     return this.#records.all.find((record) => record.key === key && record.name !== name);
   }
@@ -358,7 +322,6 @@ export class Roster {
     return this.#put({ ...record, version: Math.min(version, MAX_VERSION) });
   }
 
-  /** Records that the machine `name` has left the network gracefully. */
   left(name: string): void {
     const record = this.#records.get(name);
     if (record?.left === false) this.#put({ ...record, left: true });

@@ -4,7 +4,7 @@ import { createHmac, scryptSync } from "node:crypto";
 import { InvalidOptionError } from "../../../actors/mod.ts";
 import type { Prove } from "./session.ts";
 
-/** The minimum length of a passphrase. Shorter passphrases are easy to brute-force. */
+/** Shorter passphrases are easy to brute-force. */
 export const MIN_PASSPHRASE_LENGTH = 8;
 
 /**
@@ -29,9 +29,7 @@ export function secretOf(passphrase: string): Uint8Array {
   return new Uint8Array(secret);
 }
 
-/**
- * Returns a function that proves knowledge of `secret` without revealing it, using HMAC-SHA-256.
- */
+/** The proof shows knowledge of `secret` without revealing it. */
 export function proverOf(secret: Uint8Array): Prove {
   return (text) => new Uint8Array(createHmac("sha256", secret).update(text).digest());
 }

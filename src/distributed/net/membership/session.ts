@@ -18,27 +18,17 @@ import type { Message, MessageCodec } from "../messages.ts";
 const GREETING_TIMEOUT_MS = 20_000;
 /** The interval at which the connection is checked for silence. */
 const LIVENESS_CHECK_INTERVAL_MS = 1_000;
-/**
- * The idle time after which a keep-alive is sent. It is long because keep-alives dominate the load
- * of an idle machine in a large network.
- */
+/** Long, because keep-alives dominate the load of an idle machine in a large network. */
 const KEEPALIVE_IDLE_MS = 2_500;
-/**
- * The connection is closed if nothing is received for this long. This timeout is the only way to
- * detect a broken network link.
- */
+/** Closing a silent connection is the only way to detect a broken network link. */
 const SILENCE_TIMEOUT_MS = 10_000;
-/**
- * Replies above this size are sent on the link's second stream, `chunks`, so that they do not delay
- * small messages.
- */
+/** Larger replies use the link's second stream, `chunks`, so that they do not delay messages. */
 const LARGE_REPLY_BYTES = 2 ** 14;
 /** The longest expected pause between two large replies that were queued behind each other. */
 const REPLY_GAP_MS = 2_500;
 
 const NO_BYTES = new Uint8Array(0);
 
-/** The callbacks of a {@linkcode MachineSession}. */
 export interface SessionListener {
   /** Called when both ends have proved the passphrase. No message is decoded before this call. */
   started(): void;
@@ -48,11 +38,7 @@ export interface SessionListener {
    * @throws NetworkError if no body is expected
    */
   allocateBody(message: Message, bytes: number): Uint8Array;
-  /**
-   * Called for each received message.
-   *
-   * @throws NetworkError if the message violates the protocol
-   */
+  /** @throws NetworkError if the message violates the protocol */
   handleMessage(message: Message): void;
   /** Called once when the session ends. `why` is undefined if the connection closed cleanly. */
   ended(why: Error | undefined): void;
@@ -61,12 +47,8 @@ export interface SessionListener {
 /** Exchanges messages with one other machine over a link, after a passphrase handshake. */
 export class MachineSession {
   readonly link: Link;
-  /**
-   * The proof function of the passphrase that authenticated this session. It shows whether the
-   * session uses the current or the old passphrase. Undefined until the passphrase is verified.
-   */
+  /** Shows whether the session uses the current or the old passphrase. Undefined until verified. */
   proved: Prove | undefined;
-  /** The number of bytes received so far. */
   bytesReceived = 0;
   readonly #clock: Clock;
   readonly #codec: MessageCodec;
@@ -81,7 +63,6 @@ export class MachineSession {
   #lastReceivedAt: number;
   #lastChunkAt = -Infinity;
   #lastSentAt: number;
-  /** The callbacks of pending pings. */
   readonly #pendingPings = new Set<(alive: boolean) => void>();
 
   /**
@@ -117,10 +98,7 @@ export class MachineSession {
     if (link.dialed) link.send("messages", [greeting(this.#proofs("dialer")[0]!)]);
   }
 
-  /**
-   * Computes the proof that the end with `role` must send on this link, once for each accepted
-   * passphrase.
-   */
+  /** The proofs that the end with `role` must send on this link, one per accepted passphrase. */
   #proofs(role: "dialer" | "listener"): Uint8Array[] {
     const { self, other, dialed } = this.link;
     const claim = claimOf(role, dialed ? self : other, dialed ? other : self);
@@ -208,10 +186,6 @@ export class MachineSession {
     );
   }
 
-  /**
-   * Processes received bytes: first the greeting with the passphrase proof, then message frames.
-   * Any error ends the session.
-   */
   #receive(lane: Lane, bytes: Uint8Array): void {
     if (this.#ended) return;
     this.#lastReceivedAt = this.#clock.now();
@@ -253,10 +227,6 @@ export class MachineSession {
     return bytes.subarray(missing);
   }
 
-  /**
-   * Starts the periodic check that sends a keep-alive when this end is idle, and ends the session
-   * when the other end has been silent for too long.
-   */
   #scheduleLivenessCheck(): void {
     this.#timer = this.#clock.setTimeout(() => {
       const silent = this.#clock.now() - this.#lastReceivedAt;
@@ -279,7 +249,6 @@ export class MachineSession {
     return { body, done: () => this.#handleMessage(message) };
   }
 
-  /** Handles keep-alives, pings and pongs, and passes all other messages to the listener. */
   #handleMessage(message: Message): void {
     if (this.#ended || message.k === "alive") return;
     if (message.k === "ping") return this.send({ k: "pong" });
@@ -319,18 +288,12 @@ export function greeting(proof: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/**
- * Builds the reply to a wrong proof. It has an all-zero proof, so it reveals nothing about the
- * passphrase.
- */
+/** The reply to a wrong proof. Its all-zero proof reveals nothing about the passphrase. */
 export function rejectionGreeting(): Uint8Array {
   return greeting(new Uint8Array(PROOF_BYTES));
 }
 
-/**
- * Returns the text that one end of a connection hashes to prove that it knows the passphrase. The
- * text contains that end's role and the keys of both machines.
- */
+/** The text that one end of a connection hashes to prove that it knows the passphrase. */
 function claimOf(role: "dialer" | "listener", dialer: string, listener: string): string {
   return `troupe ${PROTOCOL_VERSION} ${role} ${dialer} ${listener}`;
 }

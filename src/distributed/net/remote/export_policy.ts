@@ -16,7 +16,6 @@ interface SchemaIssue {
   readonly message: string;
 }
 
-/** The rules for calling one method from another machine. */
 export interface RemoteMethod {
   /**
    * The schema of the arguments as they are sent over the network. Two kinds of arguments are
@@ -26,20 +25,14 @@ export interface RemoteMethod {
   readonly args: Schema<unknown[]>;
   /** The schema of the reply, excluding its raw body. Default: any value. */
   readonly answer?: Schema;
-  /**
-   * `true` if the method must be called with `tell`, or `either` if `ask` is also allowed. Default:
-   * only `ask`.
-   */
+  /** `true` requires `tell`, and `either` also allows `ask`. Default: only `ask`. */
   readonly tell?: true | "either";
   /**
    * Returns the name of the actor on whose behalf the call is made. Only that actor's machine may
    * send the call.
    */
   readonly actingFor?: (args: readonly unknown[]) => string;
-  /**
-   * The index of the argument that is a ref to the caller. The receiver gets a ref to the caller's
-   * proxy.
-   */
+  /** The index of the argument that is the caller's ref. The receiver gets the caller's proxy. */
   readonly callerIndex?: number;
   /**
    * The index of the argument in which the caller lends an empty buffer for the called actor to
@@ -47,25 +40,18 @@ export interface RemoteMethod {
    * transmitted.
    */
   readonly lent?: number;
-  /**
-   * For a method that fills a buffer of the caller (see `lent`), returns the number of filled
-   * bytes, given the method's reply.
-   */
+  /** Returns the number of bytes of the `lent` buffer that the method has filled. */
   readonly filled?: (answer: unknown) => number;
   /** Whether the caller gets the reply `true` while large replies arrive from the other machine. */
   readonly isTrueWhileReceiving?: true;
 }
 
-/** Specifies the actors, by name prefix, and the methods that machines may call on each other. */
 export interface ExportPolicy {
   readonly prefix: string;
   /** Returns whether `machine` may export an actor with this name. */
   owns(machine: string, name: string): boolean;
   readonly methods: Readonly<Record<string, RemoteMethod>>;
-  /**
-   * The name prefix of cluster peers, if there are any. Their events are forwarded between
-   * machines.
-   */
+  /** The name prefix of cluster peers, if any. Their events are forwarded between machines. */
   readonly peers?: string;
   /**
    * Whether remote actors behave exactly like local actors. True for `connectMachines()`, and false
@@ -80,11 +66,7 @@ export interface ExportPolicy {
 /** The rule for a program's own methods, whose arguments have no schema. */
 const ANY_CALL: RemoteMethod = { args: z.array(z.unknown()), tell: "either" };
 
-/**
- * Returns the rule for calling `method` on the actor named `target`.
- *
- * @throws NoSuchMethodError if other machines may not call the method
- */
+/** @throws NoSuchMethodError if other machines may not call `method` on the actor `target` */
 export function methodOf(
   policy: ExportPolicy,
   method: string,
@@ -99,7 +81,6 @@ export function methodOf(
   return rule;
 }
 
-/** Returns the export policy for a program's own actors and singletons. */
 export function exportPolicyOf({ prefix, methods }: Shared): ExportPolicy {
   return {
     prefix,

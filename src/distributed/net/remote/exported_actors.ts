@@ -16,10 +16,7 @@ import {
 import type { ExportPolicy } from "./export_policy.ts";
 import { SINGLETON_PREFIX } from "../singleton_names.ts";
 
-/**
- * The prefix of the events that describe an actor's current state. These are replayed to new
- * connections.
- */
+/** The events that describe an actor's current state. They are replayed to new connections. */
 const STATE_EVENT_PREFIX = "peer.";
 
 /** Tracks the exported actors of this machine, and announces their changes to other machines. */
@@ -36,18 +33,10 @@ export class ExportedActors {
   readonly #monitors = new Map<string, Disposable>();
   /** The ID of the actor that was last announced under each name, while it is exported. */
   readonly #announced = new Map<string, string>();
-  /**
-   * For each actor, its latest `peer.*` event of each kind. These events are replayed to machines
-   * that connect later.
-   */
+  /** Each actor's latest `peer.*` event of each kind, for machines that connect later. */
   readonly #stateEventsByActor = new Map<string, Map<string, ForwardedEvent["data"]>>();
 
-  /**
-   * Starts watching the registry for actors that `policy` exports.
-   *
-   * @param machine the name of this machine
-   * @param tell sends a message to all other machines
-   */
+  /** `machine` is this machine's name. `tell` sends a message to all other machines. */
   constructor(
     ctx: ActorContext,
     machine: string,
@@ -69,17 +58,14 @@ export class ExportedActors {
     else [own, SINGLETON_PREFIX].forEach(watch);
   }
 
-  /** Returns the exported actor with this ID. */
   get(id: string): AnyRef | undefined {
     return this.#refs.get(id);
   }
 
-  /** Returns the name under which the actor with this ID is exported. */
   nameOf(id: string | undefined): string | undefined {
     return id === undefined ? undefined : this.#names.get(id)?.[0];
   }
 
-  /** All exported actors. */
   get offers(): readonly ExportedActor[] {
     return [...this.#names].map(([id, [name]]) => ({ id, name }));
   }
@@ -104,10 +90,7 @@ export class ExportedActors {
     this.#broadcast({ k: "news", kind, data });
   }
 
-  /**
-   * Updates the exported actors when a local name is registered or released, and announces the
-   * change to the other machines.
-   */
+  /** Announces the registration or release of a local name to the other machines. */
   #onRegistryEvent(event: RegistryEvent): void {
     if (event.type === "synced") return;
     const { name, ref } = event.entry;
@@ -166,10 +149,7 @@ export class ExportedActors {
     this.#monitors.delete(id);
   }
 
-  /**
-   * Announces the exit of an exported actor to the other machines. An exit reason that cannot be
-   * serialized is replaced by a generic one.
-   */
+  /** An exit reason that cannot be serialized is replaced by a generic one. */
   #exited({ ref: { id }, reason }: Down): void {
     const name = this.nameOf(id) as string;
     this.#forget(id);
@@ -258,10 +238,7 @@ export class FaultyRoutes {
     else way.send(this.#host.clock.now(), session.prepareSend(message, body));
   }
 
-  /**
-   * Queues `post` to run at the time `at`. Runs it at once if it is due and no other message is
-   * queued.
-   */
+  /** Runs `post` at the time `at`, or at once if it is due and no other message is queued. */
   #schedule(at: number, post: Post): void {
     const coming = this.#delayed;
     if (coming.length === 0 && at <= this.#host.clock.now()) return post();
@@ -271,7 +248,6 @@ export class FaultyRoutes {
     if (index === 0) this.#wait();
   }
 
-  /** Sets the timer that sends the delayed messages when the earliest one is due. */
   #wait(): void {
     const { clock } = this.#host;
     this.#timer?.[Symbol.dispose]();

@@ -35,17 +35,13 @@ const buffers = {
   },
 };
 
-/** The operations on exported actors that incoming calls need. */
 export type Callable = Pick<ExportedActors, "get" | "nameOf" | "routes">;
 
 /** The local proxy of a remote actor that calls an actor on this machine. */
 export interface CallerProxy {
   readonly ref: AnyRef;
   readonly ctx: ActorContext;
-  /**
-   * Cached refs to local actors, by actor ID. A message sent through such a ref has this proxy as
-   * its sender.
-   */
+  /** Cached refs to local actors, by ID. Their messages have this proxy as the sender. */
   readonly refs: Map<string, ActorRef<Protocol>>;
 }
 
@@ -56,25 +52,13 @@ export class IncomingCalls {
   readonly #exported: Callable;
   readonly #session: MachineSession;
   readonly #findCaller: (name: string | undefined) => Promise<CallerProxy | undefined>;
-  /**
-   * The abort controllers of the requests that are being served for the other machine, by request
-   * number.
-   */
+  /** The requests that are being served, by request number. */
   readonly #serving = new Map<number, AbortController>();
-  /**
-   * The total size in bytes of the pending asks, including the reply buffers that were allocated
-   * for them.
-   */
+  /** The total size of the pending asks, including their reply buffers. */
   #openBytes = 0;
-  /**
-   * Unaborted controllers for reuse. Creating a controller costs as much as handling several
-   * messages.
-   */
+  /** Unaborted controllers. Creating a controller costs as much as handling several messages. */
   readonly #spareControllers: AbortController[] = [];
-  /**
-   * The IDs of the local actors with a pending backpressure request. For each, the other machine is
-   * waiting to be notified when the actor's mailbox has room.
-   */
+  /** The IDs of the local actors for whose mailbox capacity the other machine is waiting. */
   readonly #pendingCapacityProbes = new Set<string>();
   readonly #onTellDropped: (method: string, error: Error) => void;
 
@@ -136,9 +120,6 @@ export class IncomingCalls {
     ref.ready().then(answer, () => this.#pendingCapacityProbes.delete(id));
   }
 
-  /**
-   * Executes a call from the other machine. An invalid call fails without closing the connection.
-   */
   handleCall(call: Call): void {
     try {
       this.#begin(call);
@@ -150,9 +131,8 @@ export class IncomingCalls {
   }
 
   /**
-   * Validates a call and starts it.
-   *
    * @throws FarError if the call is invalid or exceeds a limit
+   *
    * @throws NoSuchMethodError if the method is not shared
    */
   #begin(call: Call): void {
@@ -213,15 +193,12 @@ export class IncomingCalls {
     return this.#policy.transparent ? call.meta : undefined;
   }
 
-  /** Aborts the pending ask with the request number `n`, because its caller has cancelled it. */
+  /** The caller has cancelled the request with the number `n`. */
   cancelled(n: number): void {
     this.#serving.get(n)?.abort(new Error("the caller cancelled the request"));
   }
 
-  /**
-   * Forwards a validated ask to the local actor, and sends the result or the error to the calling
-   * machine. Sends nothing if `signal` is aborted.
-   */
+  /** Forwards a validated ask, and replies with the result or error unless `signal` is aborted. */
   async #serve(
     call: Call,
     { callerIndex: caller, lent, filled }: RemoteMethod,

@@ -1,6 +1,5 @@
 // Limits the number of registry operations that one connection has in progress.
 
-/** The number of tasks that run at once. */
 const TASKS_PER_BATCH = 256;
 
 /**
@@ -15,16 +14,13 @@ export class Pacer {
   #turn: Promise<unknown> | undefined;
 
   /**
-   * Creates a pacer whose first batch runs at once.
-   *
-   * @param pause is awaited between batches. It must let timers and sockets run, because an endless
+   * `pause` is awaited between batches. It must let timers and sockets run, because an endless
    * exchange with another thread would starve the connection's keep-alives.
    */
   constructor(pause: () => Promise<unknown>) {
     this.#pause = pause;
   }
 
-  /** Runs `task` with its batch, and returns its result. */
   run<T>(task: () => Promise<T>): Promise<T> {
     if (this.#batch.length === TASKS_PER_BATCH) {
       this.#turn = Promise.all(this.#batch).then(this.#pause);

@@ -33,10 +33,7 @@ const NO_CONNECTION: ExitReason = { kind: "noconnection" };
  * therefore cannot fill the connection and delay messages to other actors for long.
  */
 const CREDITS_PER_PROBE = 512;
-/**
- * The size limit for the binary data of a late reply, which arrives after its request timed out or
- * was cancelled.
- */
+/** Limits the binary data of a reply that arrives after its request timed out or was cancelled. */
 const MAX_LATE_REPLY_BYTES = 2 ** 24;
 
 /** An actor on the other machine, and its local proxy. */
@@ -49,15 +46,11 @@ interface RemoteActor {
   exit: ExitReason | undefined;
   /** The requests that were forwarded to the remote actor and still await a reply. */
   readonly open: Set<PendingAsk>;
-  /** Called whenever a forwarded request in `open` succeeds or fails. */
   onSettled: (() => void) | undefined;
 }
 
 interface ActorProxy extends CallerProxy {
-  /**
-   * The credits used since the proxy last asked whether the remote actor's mailbox has room. Each
-   * forwarded message costs one credit, plus one per 2 KiB. See `CREDITS_PER_PROBE`.
-   */
+  /** The credits used since the last probe. See `CREDITS_PER_PROBE`. */
   sent: number;
   /** The unanswered request, if any, that asks whether the remote actor's mailbox has room. */
   probe: CapacityProbe | undefined;
@@ -68,14 +61,10 @@ interface CapacityProbe {
   /** Resolves when the remote actor has capacity. */
   readonly answer: Promise<void>;
   answered(): void;
-  /**
-   * Whether the local proxy holds back further messages until the remote actor reports that its
-   * mailbox has room.
-   */
+  /** Whether the proxy holds back further messages until the probe is answered. */
   holds: boolean;
 }
 
-/** A forwarded ask that awaits its reply. */
 interface PendingAsk {
   readonly target: RemoteActor;
   readonly method: string;
@@ -90,7 +79,6 @@ interface PendingAsk {
  */
 export class RemoteMachine {
   readonly name: string;
-  /** Handles the calls from the remote machine to local actors. */
   readonly calls: IncomingCalls;
   readonly #ctx: ActorContext;
   readonly #policy: ExportPolicy;
@@ -111,12 +99,7 @@ export class RemoteMachine {
   readonly #pacer: Pacer;
   #lastAskId = 0;
 
-  /**
-   * Creates the local representation of the machine `name`. Proxies for its actors are added later.
-   *
-   * @param free resolves when the proxies from an earlier connection to that machine have
-   * unregistered their names
-   */
+  /** `free` resolves when the proxies of an earlier connection have unregistered their names. */
   constructor(
     name: string,
     ctx: ActorContext,
@@ -142,7 +125,6 @@ export class RemoteMachine {
     );
   }
 
-  /** The names of the remote machine's actors. */
   get names(): string[] {
     return [...this.#named.keys()];
   }
@@ -217,10 +199,7 @@ export class RemoteMachine {
     return expected;
   }
 
-  /**
-   * Handles the other machine's notice that the actor `name` will not be restarted. Calls that are
-   * waiting for that name stop waiting.
-   */
+  /** The actor `name` will not be restarted, so the calls that wait for that name stop waiting. */
   released(name: string): void {
     void this.#expected.get(name)?.then((membership) =>
       membership && this.#paced(name, () => membership.leave())
@@ -228,10 +207,7 @@ export class RemoteMachine {
     this.#expected.delete(name);
   }
 
-  /**
-   * Spawns the local proxy that forwards calls to a remote actor. If that fails, emits
-   * `machine.refused` and returns undefined.
-   */
+  /** If the proxy cannot be spawned, emits `machine.refused` and returns undefined. */
   async #start(actor: RemoteActor): Promise<ActorProxy | undefined> {
     const { id, name } = actor;
     if (this.#policy.transparent && actor.exit !== undefined) return undefined;
@@ -391,10 +367,6 @@ export class RemoteMachine {
     });
   }
 
-  /**
-   * Returns the request's `meta` and its remaining timeout, as fields for the call to the other
-   * machine.
-   */
   #contextOf({ meta, deadline }: Request): Pick<Call, "meta" | "timeout"> {
     // Round the remaining time up, so that the call times out on the caller's machine before it
     // times out on the remote machine.
@@ -402,10 +374,7 @@ export class RemoteMachine {
     return { ...(meta !== NO_META && { meta }), ...(timeout !== Infinity && { timeout }) };
   }
 
-  /**
-   * Removes the pending request with the number `n` and returns it. Returns undefined if that
-   * request is no longer pending.
-   */
+  /** Removes and returns the request `n`, or returns undefined if it is no longer pending. */
   #close(n: number): PendingAsk | undefined {
     const open = this.#pendingAsks.get(n);
     if (open === undefined) return undefined;
@@ -448,10 +417,7 @@ export class RemoteMachine {
     return new Uint8Array(lent, 0, bytes);
   }
 
-  /**
-   * Resolves the pending ask `n` with the reply `value`, or rejects the ask if the reply does not
-   * match the method's schema.
-   */
+  /** Rejects the ask instead if the reply does not match the method's schema. */
   resolveAsk(n: number, value: unknown): void {
     const open = this.#close(n);
     if (open === undefined) return;
@@ -468,7 +434,6 @@ export class RemoteMachine {
     open.resolve(transfer({ ...value as object, buffer: lent }, [lent]));
   }
 
-  /** Rejects the pending ask `n` with the error that the other machine sent. */
   rejectAsk(n: number, error: Error): void {
     // Cluster peers handle only `Refusal` and `ActorError`. Any other error would crash the calling
     // peer, so it is converted to a `FarError`.

@@ -5,7 +5,6 @@ import { createServer, isIP } from "node:net";
 import { InvalidOptionError } from "../../../actors/mod.ts";
 import { NetworkError } from "../errors.ts";
 
-/** A parsed host and port. */
 export interface Address {
   readonly host: string;
   readonly port: number;
@@ -30,7 +29,6 @@ export function addressText({ host, port }: Address): string {
   return host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Returns whether `host` is the IPv4 or IPv6 wildcard address. */
 export function isWildcard(host: string): boolean {
   return host === "0.0.0.0" || host === "::";
 }
@@ -83,10 +81,7 @@ export async function checkCanListen(address: Address): Promise<void> {
   }
 }
 
-/**
- * Replaces port 0 in `address` with `port` if that port is free. Otherwise returns `address`
- * unchanged.
- */
+/** Replaces port 0 in `address` with `port` if that port is free. */
 export async function withPreferredPort(
   address: Address,
   port: number | undefined,
@@ -96,7 +91,6 @@ export async function withPreferredPort(
   return await checkCanListen(wanted).then(() => wanted, () => address);
 }
 
-/** Returns an error that explains why a connection to `address` failed. */
 export function unreachableError(address: Address, cause: unknown): NetworkError {
   const { code } = cause as { readonly code?: string };
   const why = code === "ECONNREFUSED"

@@ -75,7 +75,6 @@ export function useAdaptiveWindow(stream: Stream, ping: () => Promise<unknown>):
 
 /** The target for how long a small message waits behind data in flight. */
 const TARGET_QUEUE_DELAY_MS = 75;
-/** The bounds of the window size, in bytes. */
 const WINDOW_LIMITS_BYTES = { least: 2 ** 14, most: 2 ** 24 };
 /**
  * If at most this many bytes arrive during a round-trip measurement, the connection counts as idle,
@@ -93,11 +92,7 @@ export class AdaptiveWindow {
   /** The round-trip time of the idle connection, in milliseconds. */
   #idleRoundTripMs = Infinity;
 
-  /**
-   * Creates a window that has no measurements yet.
-   *
-   * @param first the initial window size in bytes
-   */
+  /** `first` is the initial window size in bytes. */
   constructor(first: number) {
     this.bytes = first;
   }

@@ -9,13 +9,9 @@ import { whenWritten } from "./tls.ts";
 
 /** The fixed receive window of the stream that carries messages, as opposed to file chunks. */
 const MESSAGE_WINDOW = { bytes: 2 ** 23 };
-/**
- * Pieces of data below this size are concatenated before they are sent, because each write has a
- * fixed cost.
- */
+/** Smaller pieces are concatenated before they are sent, because each write has a fixed cost. */
 const COALESCE_BELOW_BYTES = 2 ** 14;
 
-/** The internal part of a libp2p connection that sends a ping. */
 interface PingableConnection {
   readonly muxer: { ping(): Promise<number> };
 }
@@ -29,10 +25,7 @@ export class Libp2pLink implements Link {
   readonly closed: Promise<void>;
   readonly connection: Connection;
   readonly #streams: Readonly<Record<Lane, Stream>>;
-  /**
-   * The outgoing data for each of the link's two streams, buffered until the next microtask sends
-   * it.
-   */
+  /** The outgoing data of each stream, buffered until the next microtask sends it. */
   readonly #waiting: Readonly<Record<Lane, Uint8Array[]>> = { messages: [], chunks: [] };
 
   constructor(self: string, connection: Connection, streams: Readonly<Record<Lane, Stream>>) {
@@ -71,7 +64,7 @@ export class Libp2pLink implements Link {
     whenWritten(part, free);
   }
 
-  /** Writes the queued data of `lane` to its stream. Discards the data if the stream is closed. */
+  /** Discards the data if the stream is closed. */
   #flush(lane: Lane): void {
     const stream = this.#streams[lane];
     const waiting = this.#waiting[lane].splice(0);

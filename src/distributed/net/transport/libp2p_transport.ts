@@ -25,7 +25,6 @@ const STREAMS: Readonly<Record<Lane, string>> = {
   messages: "/troupe/messages",
   chunks: "/troupe/chunks",
 };
-/** The time limit for establishing a connection. */
 const CONNECT_TIMEOUT_MS = 20_000;
 /** The maximum number of open connections, and also of pending incoming connections. */
 const MAX_CONNECTIONS = 1_000;
@@ -37,9 +36,7 @@ const MAX_CONNECTS_PER_SECOND = 40;
 /** Passed to `server.listen()`. Without `exclusive`, the workers of `node:cluster` share a port. */
 const LISTEN_OPTIONS: object = { exclusive: true };
 
-/**
- * Adds `Promise.withResolvers` if it is missing. Node 20 lacks it, and the libp2p packages need it.
- */
+/** Node 20 lacks `Promise.withResolvers`, and the libp2p packages need it. */
 export function polyfillWithResolvers(): void {
   const promise = Promise as unknown as { withResolvers?: () => unknown };
   promise.withResolvers ??= () => {
@@ -55,7 +52,6 @@ function polyfillChannelUnref(): void {
   channel.unref ??= threads.BroadcastChannel.prototype.unref;
 }
 
-/** The options that identify this machine to other machines. */
 interface IdentityOptions {
   /** The network name for discovery by multicast DNS. If undefined, discovery is off. */
   readonly net?: string | undefined;
@@ -149,7 +145,6 @@ function toMultiaddrText({ host, port }: Address): string {
   return `/${host.includes(":") ? "ip6" : "ip4"}/${host}/tcp/${port}`;
 }
 
-/** The helpers that the transport uses in addition to the libp2p node. */
 interface TransportHelpers {
   readonly listeners: ListenSockets;
   readonly relay: Relay;
@@ -161,10 +156,7 @@ class Libp2pTransport implements Transport {
   readonly key: string;
   readonly #node: Libp2p;
   readonly #parts: TransportHelpers;
-  /**
-   * Incoming connections that have opened only one of their two required streams so far. Maps the
-   * connection ID to that stream.
-   */
+  /** Incoming connections that have opened only one of their two streams so far, by ID. */
   readonly #halfOpen = new Map<string, Partial<Record<Lane, Stream>>>();
   /** Connections that have both of their streams. */
   readonly #linked = new WeakSet<Connection>();
@@ -211,10 +203,7 @@ class Libp2pTransport implements Transport {
     this.#parts.relay.serve((key) => (direct?.(key) as Libp2pLink | undefined)?.connection);
   }
 
-  /**
-   * Records a stream that another machine has opened. Once both streams of the connection are open,
-   * passes the new link to the `accept` callback.
-   */
+  /** Passes the link to the `accept` callback once both of its streams are open. */
   #accepted(lane: Lane, stream: Stream, connection: Connection): void {
     const streams = { ...this.#halfOpen.get(connection.id), [lane]: stream };
     const { messages, chunks } = streams;
@@ -261,10 +250,7 @@ class Libp2pTransport implements Transport {
     });
   }
 
-  /**
-   * Opens the `messages` and `chunks` streams on an outgoing connection, and returns the connection
-   * as a link. Aborts the connection if that fails.
-   */
+  /** Opens both streams on an outgoing connection. Aborts the connection if that fails. */
   async #link(connection: Connection, signal: AbortSignal, where: string): Promise<Link> {
     try {
       const messages = await connection.newStream(STREAMS.messages, { signal });
@@ -285,7 +271,6 @@ class Libp2pTransport implements Transport {
   }
 }
 
-/** Runs `work` with a signal that aborts when `signal` aborts or the connection timeout expires. */
 async function withConnectTimeout<T>(
   signal: AbortSignal,
   work: (limit: AbortSignal) => Promise<T>,

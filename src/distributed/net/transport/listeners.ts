@@ -14,7 +14,6 @@ import {
   withPreferredPort,
 } from "./address.ts";
 
-/** The maximum number of addresses that a machine advertises. */
 const MAX_ADVERTISED_ADDRESSES = 16;
 
 /** Options for listening, with addresses in the form `host:port`. By default, nothing listens. */
@@ -24,10 +23,7 @@ export interface ListenOptions {
    * addresses. A host name means those of its addresses that are local.
    */
   readonly listen?: readonly string[] | undefined;
-  /**
-   * Whether listening follows outgoing connections: whenever this machine connects to another
-   * machine, it also starts listening on the local IP address of that connection.
-   */
+  /** Whether this machine also listens on the local IP address of each outgoing connection. */
   readonly follows?: boolean;
   /**
    * The addresses that this machine listened on in its previous run. The machine listens again on
@@ -40,13 +36,9 @@ export interface ListenOptions {
   readonly announce?: readonly string[] | undefined;
 }
 
-/** The transport's listening sockets. */
 interface Sockets {
   listen(address: Address): Promise<void>;
-  /**
-   * Returns the listening addresses, with each wildcard expanded to the machine's current
-   * addresses.
-   */
+  /** Expands each wildcard to the machine's current addresses. */
   addresses(): readonly Address[];
 }
 
@@ -54,10 +46,7 @@ interface Sockets {
 export class ListenSockets {
   readonly #options: ListenOptions;
   readonly #sockets: Sockets;
-  /**
-   * For each local IP address that an outgoing connection has used, the promise of the attempt to
-   * listen on that address.
-   */
+  /** The attempt to listen on each local IP address that an outgoing connection has used. */
   readonly #listenAttempts = new Map<string, Promise<void>>();
   #port: number | undefined;
 
@@ -67,11 +56,7 @@ export class ListenSockets {
     this.#port = wanted.port;
   }
 
-  /**
-   * Starts listening.
-   *
-   * @throws NetworkError if an address in `listen` is unavailable
-   */
+  /** @throws NetworkError if an address in `listen` is unavailable */
   async open(): Promise<void> {
     const { listen = [], before = [] } = this.#options;
     for (const text of listen) {
@@ -92,10 +77,7 @@ export class ListenSockets {
     return own.length > 0 ? own : all;
   }
 
-  /**
-   * Listens on `wanted`. If its port is 0, prefers the port that this machine already uses or used
-   * in its previous run.
-   */
+  /** For port 0, prefers the port that this machine already uses or used in its previous run. */
   async #listen(wanted: Address): Promise<void> {
     const address = await withPreferredPort(wanted, this.#port);
     await checkCanListen(address);
@@ -115,10 +97,7 @@ export class ListenSockets {
     await this.#listenAttempts.get(host);
   }
 
-  /**
-   * The listening addresses that this machine still has. Loopback addresses are included only if
-   * there are no others.
-   */
+  /** The listening addresses that this machine still has. Loopback only if there are no others. */
   get own(): readonly Address[] {
     const all = this.#sockets.addresses();
     const assigned = all.filter(({ host }) => isOwn(host));
@@ -130,7 +109,6 @@ export class ListenSockets {
     return outer.length > 0 ? outer : now;
   }
 
-  /** The addresses to advertise to other machines. */
   get addresses(): readonly string[] {
     const all = [...this.#options.announce ?? [], ...this.own.map(addressText)];
     return [...new Set(all)].slice(0, MAX_ADVERTISED_ADDRESSES);
@@ -147,10 +125,7 @@ function isLoopback(host: string): boolean {
   return host.startsWith("127.") || host === "::1";
 }
 
-/**
- * Returns whether the IP address `host` is a loopback address or is assigned to an interface of
- * this machine.
- */
+/** Whether `host` is a loopback address or is assigned to an interface of this machine. */
 function isOwn(host: string): boolean {
   if (host.startsWith("127.")) return true;
   return Object.values(networkInterfaces()).flat().some((each) => each?.address === host);
@@ -165,7 +140,6 @@ function isOwn(host: string): boolean {
  */
 const MDNS_INTERVAL_MS = { question: 2_000, slowest: 64_000, answer: 1_000 };
 
-/** The fields of a DNS record that discovery uses. */
 interface DnsRecord {
   readonly name: string;
   readonly type: string;
@@ -183,7 +157,6 @@ interface MdnsSocket {
   destroy(): void;
 }
 
-/** The part of the multicast-dns package that discovery uses. */
 export interface Multicast {
   default(options: Readonly<Record<string, string>>): MdnsSocket;
 }
@@ -218,7 +191,6 @@ function familyOf(host: string): "ipv4" | "ipv6" {
   return host.includes(":") ? "ipv6" : "ipv4";
 }
 
-/** The maximum length of a DNS label, in bytes. */
 const MAX_LABEL_BYTES = 63;
 
 /** Returns the DNS service name of a network. A hash replaces the end of a name that is too long. */
@@ -238,16 +210,11 @@ export class MdnsDiscovery {
   readonly #service: string;
   readonly #key: string;
   readonly #listeners: { readonly own: readonly Address[] };
-  /**
-   * The multicast socket of each interface, by the name that multicast-dns uses for the interface.
-   */
+  /** By the name that multicast-dns uses for the interface. */
   readonly #sockets = new Map<string, MdnsSocket>();
   /** The interfaces on which multicast has failed. */
   readonly #failing = new Set<string>();
-  /**
-   * The callback for the first multicast failure. It is cleared after the call, so that only one
-   * failure is reported.
-   */
+  /** Cleared after the call, so that only the first multicast failure is reported. */
   #onError: ((error: Error) => void) | undefined;
   #timer: ReturnType<typeof setInterval> | undefined;
 
@@ -307,12 +274,7 @@ export class MdnsDiscovery {
     ask();
   }
 
-  /**
-   * Opens a multicast DNS socket on the network interface `name`.
-   *
-   * @param onAddress is called with each address that the socket discovers
-   * @param shouldReply returns whether the socket should currently reply to queries for this network
-   */
+  /** `name` identifies the network interface. See {@linkcode start} for the callbacks. */
   #openSocket(
     name: string,
     onAddress: (address: string) => void,
@@ -362,7 +324,6 @@ export class MdnsDiscovery {
     this.#onError = undefined;
   }
 
-  /** Returns the DNS records that advertise this machine's key and addresses. */
   #records(): DnsRecord[] {
     const name = `${this.#key}.${this.#service}`;
     const addresses = this.#listeners.own.map(({ host, port }) => ({

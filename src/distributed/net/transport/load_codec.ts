@@ -2,7 +2,6 @@
 
 import { MessageCodec } from "../messages.ts";
 
-/** Returns the codec for messages between machines. */
 export async function loadMessageCodec(): Promise<MessageCodec> {
   return new MessageCodec(await import("cborg"), await import("cborg/taglib"));
 }

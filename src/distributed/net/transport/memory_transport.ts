@@ -4,10 +4,8 @@ import type { ActorContext } from "../../../actors/mod.ts";
 import { concat, type Lane, type Link, type Transport } from "./transport.ts";
 import { NetworkError } from "../errors.ts";
 
-/** The parts of a gateway's context that the transport uses. */
 type Host = Pick<ActorContext, "clock" | "random">;
 
-/** The interval between two rounds of simulated local discovery. */
 const DISCOVERY_INTERVAL_MS = 2_000;
 
 /**
@@ -41,10 +39,7 @@ export class MemoryNetwork {
     return transport;
   }
 
-  /**
-   * Simulates a gateway crash: the operating system closes the connections of the machine `name`,
-   * which is unreachable until it has a new transport.
-   */
+  /** Closes the connections, as after a gateway crash. `name` then needs a new transport. */
   crash(name: string): void {
     this.#transports.get(name)?.die();
   }
@@ -61,10 +56,7 @@ export class MemoryNetwork {
     return `${this.#hosts.get(name) ?? name}:1`;
   }
 
-  /**
-   * Changes the address of the machine `name` to `host:1`. Its connections go silent without
-   * closing.
-   */
+  /** Changes the machine's address to `host:1`. Its connections go silent without closing. */
   move(name: string, host: string): void {
     this.#hosts.set(name, host);
     for (const link of this.#links) {
@@ -96,33 +88,23 @@ export class MemoryNetwork {
     if (transport !== undefined) transport.off = true;
   }
 
-  /**
-   * Resets the connections between two machines. Data in flight may be truncated within a message.
-   */
+  /** Data in flight between the two machines may be truncated within a message. */
   reset(a: string, b: string): void {
     for (const link of this.#between(a, b)) link.break();
   }
 
-  /** Returns the ends of all links between the machines `a` and `b`. */
   #between(a: string, b: string): MemoryLink[] {
     return [...this.#links].filter(({ from, to }) =>
       from.name === a && to.name === b || from.name === b && to.name === a
     );
   }
 
-  /**
-   * Returns whether traffic from `from` to `to` is interrupted, by a partition or because either
-   * machine has lost power.
-   */
+  /** Traffic is interrupted by a partition, or because either machine has lost power. */
   isCut(from: MemoryTransport, to: MemoryTransport): boolean {
     return from.off || to.off || this.#cut.has(`${from.name}>${to.name}`);
   }
 
-  /**
-   * Opens a direct link to `address`.
-   *
-   * @throws NetworkError if the address is unreachable
-   */
+  /** @throws NetworkError if the address is unreachable */
   connect(from: MemoryTransport, address: string): Link {
     const to = [...this.#transports.values()].find(({ name }) => this.addressOf(name) === address);
     const open = to !== undefined && to.alive && !this.#shielded.has(to.name);
@@ -148,11 +130,7 @@ export class MemoryNetwork {
     return this.#link(linkToRelay.from, remote.from, [linkToRelay, remote]);
   }
 
-  /**
-   * Creates both ends of a link, and returns the dialing end.
-   *
-   * @param relayLinks the links of both machines to the relay, for a relayed link
-   */
+  /** Creates both ends of a link, and returns the dialing end. */
   #link(from: MemoryTransport, to: MemoryTransport, relayLinks?: RelayLinks): Link {
     const [here, remote] = [
       new MemoryLink(this, from, to, true, relayLinks),
@@ -219,7 +197,6 @@ class MemoryTransport implements Transport {
     return this.#network.relay(between as MemoryLink, key);
   }
 
-  /** Waits for a random time of up to the network's latency. */
   #latency(): Promise<void> {
     const { clock, random } = this.host;
     return new Promise((resolve) =>
@@ -294,10 +271,7 @@ class MemoryLink implements Link {
   #on: ((lane: Lane, bytes: Uint8Array) => void) | undefined;
   #end!: () => void;
   #over = false;
-  /**
-   * Whether the other end has closed the link. This end closes after the remaining data has
-   * arrived.
-   */
+  /** Whether the other end has closed. This end closes after the remaining data has arrived. */
   #closing = false;
 
   constructor(
@@ -334,7 +308,6 @@ class MemoryLink implements Link {
       !this.#network.isCut(this.to, this.from);
   }
 
-  /** Sets the other end of the connection. */
   join(partner: MemoryLink): void {
     this.partner = partner;
   }
@@ -378,10 +351,7 @@ class MemoryLink implements Link {
     this.from.host.clock.setTimeout(() => this.deliverDue(), 0);
   }
 
-  /**
-   * Resets the connection: both ends close abruptly after a random latency, and data in flight is
-   * lost or truncated.
-   */
+  /** Both ends close abruptly after a random latency, and data in flight is lost or truncated. */
   break(): void {
     // The link was already closed gracefully, so all data that was sent still arrives.
     if (this.#over) return;
@@ -391,12 +361,7 @@ class MemoryLink implements Link {
     }
   }
 
-  /**
-   * Closes this end of the link abruptly. Only the beginning of the next piece of data in flight is
-   * delivered.
-   *
-   * @param fraction the fraction of that piece to deliver, from 0 to 1
-   */
+  /** Closes this end abruptly, after delivering `fraction` (0 to 1) of the next piece in flight. */
   #breakOff(fraction: number): void {
     if (this.#over) return;
     if (!this.isPassable) {

@@ -3,10 +3,7 @@
 import type { NoiseComponents } from "@chainsafe/libp2p-noise";
 import type { ConnectionEncrypter } from "@libp2p/interface";
 
-/**
- * Returns a Noise encrypter that loads its package at the first handshake. Most machines never need
- * Noise, because direct connections use TLS.
- */
+/** Loads Noise at the first handshake. Direct connections use TLS, so most machines never do. */
 export function lazyNoiseEncrypter(components: NoiseComponents): ConnectionEncrypter {
   let encrypter: Promise<ConnectionEncrypter> | undefined;
   const load = (): Promise<ConnectionEncrypter> =>

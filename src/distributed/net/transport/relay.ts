@@ -13,27 +13,17 @@ import { batchWindowUpdates } from "./flow_control.ts";
  */
 const STREAMS = { toward: "/troupe/pass", onward: "/troupe/passed" };
 const LIMITS = { maxInboundStreams: 1_000, maxOutboundStreams: 1_000 };
-/**
- * The receive window of each stream to or from a relay. It is large because the end-to-end
- * connection inside the stream does its own flow control.
- */
+/** Large, because the end-to-end connection inside the stream does its own flow control. */
 const WINDOW = { bytes: 2 ** 23 };
-/**
- * The maximum number of bytes that a relay buffers for a slow receiver. It is larger than the
- * receive windows of the relayed connection, so a well-behaved sender never reaches it.
- */
+/** Exceeds the relayed connection's receive windows, so a well-behaved sender never reaches it. */
 const MAX_RELAY_BUFFER_BYTES = 2 ** 25;
 
-/** The libp2p packages that the relay uses, which are loaded lazily. */
 interface Packages {
   readonly utils: typeof import("@libp2p/utils");
   readonly multiaddr: typeof import("@multiformats/multiaddr")["multiaddr"];
 }
 
-/**
- * Returns the relay's key if `address` is the multiaddr of a relayed connection, and undefined
- * otherwise.
- */
+/** Returns undefined unless `address` is the multiaddr of a relayed connection. */
 export function relayKeyOf(address: string): string | undefined {
   return /^\/p2p\/(\w+)\/p2p-circuit/.exec(address)?.[1];
 }
@@ -45,11 +35,7 @@ export class Relay {
   readonly #packages: Packages;
   readonly #timeoutMs: number;
 
-  /**
-   * Creates the relay support for `node`.
-   *
-   * @param timeoutMs the time limit for establishing a relayed connection, in milliseconds
-   */
+  /** `timeoutMs` is the time limit for establishing a relayed connection. */
   constructor(node: Libp2p, upgrader: Upgrader, packages: Packages, timeoutMs: number) {
     this.#node = node;
     this.#upgrader = upgrader;
@@ -117,10 +103,7 @@ export class Relay {
     );
   }
 
-  /**
-   * Opens a stream with the libp2p protocol `name` on the given connection. Sends `key` as the
-   * stream's first data, to identify the machine at the far end of the relayed connection.
-   */
+  /** Sends `key` first, to identify the machine at the far end of the relayed connection. */
   async #openStream(
     connection: Connection,
     name: string,
@@ -135,28 +118,18 @@ export class Relay {
     return stream;
   }
 
-  /**
-   * Wraps `stream` as a raw libp2p connection. The connection's address includes `key`, which makes
-   * js-libp2p verify that the remote machine has that public key.
-   */
+  /** The address includes `key`, which makes js-libp2p verify the remote machine's public key. */
   #wrapAsConnection(stream: Stream, relayConnection: Connection, key: string): MultiaddrConnection {
     const { utils, multiaddr } = this.#packages;
     const inside = new class extends utils.AbstractMultiaddrConnection {
-      /** Writes data of the relayed connection to the stream that leads to the relay. */
       sendData(data: Parameters<Stream["send"]>[0]) {
         return { sentBytes: data.byteLength, canSendMore: stream.send(data) };
       }
       sendClose = stream.close.bind(stream);
       sendReset = stream.abort.bind(stream);
-      /**
-       * Does nothing. libp2p calls this method to pause incoming data, but the relayed connection's
-       * own flow control already limits that data.
-       */
+      /** Does nothing, because the relayed connection's own flow control limits incoming data. */
       sendPause(): void {}
-      /**
-       * Does nothing. libp2p calls this method to resume incoming data, but `sendPause` never
-       * pauses it.
-       */
+      /** Does nothing, because `sendPause` never pauses. */
       sendResume(): void {}
     }({
       remoteAddr: multiaddr(`/p2p/${relayConnection.remotePeer}/p2p-circuit/p2p/${key}`),
@@ -174,7 +147,6 @@ export class Relay {
   }
 }
 
-/** Forwards all data from `from` to `to`, and closes or aborts `to` when `from` ends. */
 function pipe(from: Stream, to: Stream): void {
   to.maxWriteBufferLength = MAX_RELAY_BUFFER_BYTES;
   if (from.status !== "open") return to.abort(new Error("the other side of the relay is closed"));

@@ -14,13 +14,9 @@ import type {
   SecureConnectionOptions,
 } from "@libp2p/interface";
 
-/**
- * The maximum size of a TLS record. Small pieces of outgoing data that together fit into one record
- * are passed to the socket in a single write.
- */
+/** Small pieces that together fit into one record are passed to the socket in a single write. */
 const TLS_RECORD_BYTES = 2 ** 14;
 
-/** The dependencies of the TLS encrypter. */
 interface TlsDependencies {
   readonly utils: typeof import("@libp2p/utils");
   /** The 32 bytes of the machine's private key. */
@@ -47,10 +43,7 @@ export function whenWritten(part: Uint8Array, free: () => void): void {
   unsentBuffers.set(part.buffer, { left: part.length, free });
 }
 
-/**
- * Records that a TLS socket has sent `pieces`. For each buffer that is now completely sent, calls
- * the callback that was registered with {@linkcode whenWritten}.
- */
+/** Calls the {@linkcode whenWritten} callback of each buffer that is now completely sent. */
 function markWritten(pieces: Iterable<Uint8Array>): void {
   for (const { buffer, length } of pieces) {
     const wait = unsentBuffers.get(buffer);
@@ -115,16 +108,12 @@ export function tlsEncrypter(
   });
 }
 
-/**
- * Returns a connection's TCP socket from a private field of @libp2p/tcp. A test fails if an update
- * removes the field.
- */
+/** Reads a private field of @libp2p/tcp. A test fails if an update removes the field. */
 function socketOf(connection: MessageStream): Socket | undefined {
   const { socket } = connection as { readonly socket?: unknown };
   return socket instanceof Socket ? socket : undefined;
 }
 
-/** Wraps a TLS socket as a js-libp2p message stream. */
 function streamOf(
   tls: TLSSocket,
   tcp: Socket,
@@ -133,9 +122,7 @@ function streamOf(
 ): MessageStream {
   type Data = Parameters<InstanceType<typeof utils.AbstractMessageStream>["sendData"]>[0];
   const stream = new class extends utils.AbstractMessageStream {
-    /**
-     * Writes `data` to the TLS socket, and releases its buffers for reuse once they are written.
-     */
+    /** Releases the buffers of `data` for reuse once they are written. */
     sendData(data: Data) {
       const pieces = [...data];
       const parts = data.byteLength <= TLS_RECORD_BYTES ? [data.subarray()] : [...pieces];
@@ -217,7 +204,6 @@ export function credentialsOf(seed: Uint8Array): { readonly key: string; readonl
   return { key: pem("PRIVATE KEY", pkcs8), cert: pem("CERTIFICATE", result) };
 }
 
-/** Encodes `bytes` as a PEM block with the given label. */
 function pem(label: string, bytes: Buffer): string {
   const lines = bytes.toString("base64").replace(/.{1,64}/g, "$&\n");
   return `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n`;

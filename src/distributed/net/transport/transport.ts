@@ -30,14 +30,9 @@ export interface Link {
    * not guaranteed.
    */
   whenSent?(part: Uint8Array, free: () => void): void;
-  /**
-   * The number of bytes that were passed to `send()` but are still queued in this machine's memory.
-   */
+  /** The bytes that were passed to `send()` but are still queued in this machine's memory. */
   readonly queuedBytes?: number;
-  /**
-   * Sets the callback for received bytes, including bytes that have already arrived. Call it only
-   * once.
-   */
+  /** Call it only once. The callback also gets the bytes that have already arrived. */
   receive(on: (lane: Lane, bytes: Uint8Array) => void): void;
   /** Resolves when the link has closed for any reason. Never rejects. */
   readonly closed: Promise<void>;
@@ -47,11 +42,9 @@ export interface Link {
 
 /** Creates links between machines. The implementations use js-libp2p or an in-memory network. */
 export interface Transport {
-  /** This machine's public key, as text. */
   readonly key: string;
   /** The current addresses of this machine as `host:port`. Empty if it does not listen. */
   readonly addresses: readonly string[];
-  /** The port on which the transport listens. */
   readonly port?: number | undefined;
   /**
    * Opens a direct link to `address`.
@@ -133,7 +126,6 @@ export interface FrameBodySink {
   done(): void;
 }
 
-/** Concatenates `parts` into a new array. */
 export function concat(parts: readonly Uint8Array[]): Uint8Array {
   const result = new Uint8Array(parts.reduce((sum, { length }) => sum + length, 0));
   let at = 0;
@@ -156,10 +148,7 @@ function readLength(from: Uint8Array, at: number): number {
   return length;
 }
 
-/**
- * Builds a frame: the two lengths, the head and the body. The head is an encoded message, and the
- * body is optional raw data.
- */
+/** Builds a frame: the two lengths, the head (an encoded message) and the raw body, if any. */
 export function frame(head: Uint8Array, body?: Uint8Array): Uint8Array[] {
   const prefix = new Uint8Array(PREFIX_BYTES);
   writeLength(prefix, 0, head.length);
@@ -179,10 +168,8 @@ export class FrameReader {
   #taken: FrameBodySink | undefined;
 
   /**
-   * Creates a reader that expects the start of a frame.
-   *
-   * @param take is called with each complete head, and returns the buffer for the body. The reader
-   * never allocates a body itself. `take` may throw to reject the frame.
+   * `take` is called with each complete head, and returns the buffer for the body, which the reader
+   * never allocates itself. `take` may throw to reject the frame.
    */
   constructor(take: (head: Uint8Array, bodyLength: number) => FrameBodySink) {
     this.#take = take;
@@ -193,11 +180,7 @@ export class FrameReader {
     return this.#part === "prefix" && this.#filled === 0;
   }
 
-  /**
-   * Processes received bytes.
-   *
-   * @throws NetworkError if a head exceeds the size limit, or any error that `take` throws
-   */
+  /** @throws NetworkError if a head exceeds the size limit, or any error that `take` throws */
   push(bytes: Uint8Array): void {
     for (let at = 0; at < bytes.length;) {
       const room = this.#target.length - this.#filled;
@@ -210,10 +193,6 @@ export class FrameReader {
     }
   }
 
-  /**
-   * Processes the part of the frame that has just been completed (prefix, head or body), and
-   * prepares to read the next part.
-   */
   #next(): void {
     if (this.#part === "prefix") {
       const head = readLength(this.#target, 0);
@@ -236,7 +215,6 @@ export class FrameReader {
     taken?.done();
   }
 
-  /** Starts reading the frame part `part` into `target`. */
   #fill(part: "prefix" | "head" | "body", target: Uint8Array): void {
     this.#part = part;
     this.#target = target;

@@ -28,7 +28,6 @@ export function checkHeaderSize(method: string, meta: Readonly<Record<string, st
 /** A user's value: the value itself if JSON preserves it, and otherwise a `Uint8Array` of CBOR. */
 export type Body = unknown;
 
-/** A call to a key. */
 export interface Call {
   readonly name: string;
   readonly key: string;

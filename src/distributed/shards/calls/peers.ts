@@ -126,7 +126,6 @@ export class Peers {
     });
   }
 
-  /** The methods that other replicas call. */
   readonly methods: ChannelProtocol = {
     frame: (from, to, index, received, json, ...bodies) => {
       const channel = this.#channel(from, to);

@@ -14,7 +14,6 @@ import { type Bodies, type CallMessage, isBytes } from "./messages.ts";
 import type { Incoming, Peer, Peers } from "./peers.ts";
 import { StreamWriter } from "./streams.ts";
 
-/** The parts of one `keyed()` child that its served calls need. */
 export interface Server {
   readonly inside: ContextInternals;
   readonly peers: Peers;

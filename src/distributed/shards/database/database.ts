@@ -42,7 +42,6 @@ export class DatabaseChanged extends Error {}
  */
 export type FailureKind = "unavailable" | "busy" | "rejected" | "denied";
 
-/** Classifies an error by its SQLSTATE. */
 export function classifyFailure(error: unknown): FailureKind {
   if (error instanceof LargeClearError) return "rejected";
   const code = String(Object(error).code);

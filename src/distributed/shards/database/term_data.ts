@@ -29,6 +29,7 @@ export class TermData {
   readonly #messages: Batcher<MessageRead, readonly Records.StoredMessage[]>;
   readonly #saves: Batcher<Write, void>;
   readonly #sends: Batcher<SentMessage, unknown>;
+  /** Grows after a save without a reply. The database then rejects saves of earlier generations. */
   #generation = 0;
   #batches = 0;
   /** The writes whose outcome was unknown when the term ended. */

@@ -45,7 +45,6 @@ export interface CheckedLeaseStore extends LeaseStore {
   findSplitLease?(name: string, ttl: number): Promise<string | undefined>;
 }
 
-/** The default of the option `ttl`. */
 export const DEFAULT_TTL_MS = 10_000;
 
 const REQUEST_TIMEOUT_MS = { min: 200, max: 10_000 };

@@ -37,9 +37,7 @@ interface Duplicate {
   readonly idleTimer: ReturnType<typeof setTimeout>;
 }
 
-/** Matches the errors for a rejected user name or password. */
 export const LOGIN_ERROR: RegExp = /NOAUTH|WRONGPASS/;
-/** Matches the errors for a missing permission. */
 export const PERMISSION_ERROR: RegExp = /NOPERM|ACL failure|The user executing the script/;
 
 /** A duplicate closes after this time without a request. */
