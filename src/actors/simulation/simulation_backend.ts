@@ -190,7 +190,7 @@ class LivenessScheduler implements Disposable {
   readonly #ms: number;
   readonly #check: () => void;
   readonly #isNeeded: () => boolean;
-  #livenessScheduler = false;
+  #isScheduled = false;
   #closed = false;
 
   constructor(main: ThreadLoop, ms: number, check: () => void, isNeeded: () => boolean) {
@@ -202,8 +202,8 @@ class LivenessScheduler implements Disposable {
 
   /** Checks now, and for as long as necessary. Has no effect if checks are already scheduled. */
   start(): void {
-    if (this.#livenessScheduler || this.#closed) return;
-    this.#livenessScheduler = true;
+    if (this.#isScheduled || this.#closed) return;
+    this.#isScheduled = true;
     this.#check();
     this.#next();
   }
@@ -213,9 +213,9 @@ class LivenessScheduler implements Disposable {
     world.at(
       world.now + this.#ms,
       new CallbackEvent(this.#main, "look", () => {
-        this.#livenessScheduler = !this.#closed && this.#isNeeded();
+        this.#isScheduled = !this.#closed && this.#isNeeded();
         if (!this.#closed) this.#check();
-        if (this.#livenessScheduler) this.#next();
+        if (this.#isScheduled) this.#next();
       }),
     );
   }

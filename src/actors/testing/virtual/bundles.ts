@@ -93,7 +93,7 @@ async function buildBundle(path: string): Promise<Evaluate> {
     plugins: [sharedModulesPlugin(shared, importMetas)],
   });
   const payload = JSON.parse(map!.text) as module.SourceMapPayload;
-  const sources = payload.sources.map((source) => resolve(folder, source));
+  const sources = payload.sources.map((source) => resolve(folder, source ?? ""));
   const number = maps.push(new module.SourceMap({ ...payload, sources })) - 1;
   const body = `"use strict";\n${code!.text}\n//# sourceURL=troupe-bundle-${number}`;
   const evaluate = new AsyncFunction(SHARED, EXPORT, IMPORT_METAS, "require", body);
