@@ -45,7 +45,8 @@ async function compareRate(): Promise<Row[]> {
   await using service = await Service.create("PostgreSQL");
   await using system = await service.start();
   const connect = (): pg.Pool =>
-    new pg.Pool({ host: "127.0.0.1", port: service.server!.port, user: "postgres" });
+    new pg.Pool({ host: "127.0.0.1", port: service.server!.port, user: "postgres" })
+      .on("error", console.error);
   const [workers, callers] = [connect(), connect()];
   const logger = new Logger(() => () => {});
   const runner = await run({

@@ -76,7 +76,7 @@ const VARIABLES: Readonly<Record<string, string>> = {
   "--rounds": "BENCH_ROUNDS", // for `actors`, `start` and failovers; 1 for a quick check
   "--minutes": "BENCH_MINUTES", // for `service`, `overload` and `sent-messages`
   "--entries": "BENCH_ENTRIES", // for `rooms`
-  "--messages": "BENCH_MESSAGES", // for `sent-messages`
+  "--messages": "BENCH_MESSAGES", // for `sent-messages` and `jobs`
   "--warm": "BENCH_WARM", // for `tasks`
   "--part": "BENCH_PART", // for the sections that have parts, such as `replica-faults`
 };
