@@ -12,6 +12,18 @@ const BUNDLED_PACKAGES = [
   "yaml",
   "zod",
 ];
+
+/**
+ * Returns whether the actor runtime imports eventemitter3, which is then bundled too. To import an
+ * installed CommonJS package, Node parses it, and every program would start about a tenth slower.
+ *
+ * @param {string} path
+ * @param {string} importer
+ */
+function isOnStartupPath(path, importer) {
+  return path === "eventemitter3" && /src[\\/]actors[\\/]/.test(importer);
+}
+
 /** ES module builds to use for packages whose Node build is CommonJS. */
 export const ALIAS = { yaml: "./node_modules/yaml/browser/index.js" };
 
@@ -33,15 +45,6 @@ export const globalProcess = {
 };
 
 /**
- * A module that loads eventemitter3 with `require`. To import a CommonJS package, Node parses it for
- * export names, which makes startup about a tenth slower. The `import()` never runs. It makes file
- * tracers, such as that of Next.js, include the package.
- */
-const REQUIRE_EVENT_EMITTER = `import { createRequire } from "node:module";
-export const { EventEmitter } = createRequire(import.meta.url)("eventemitter3");
-if (globalThis.troupeTracerHint) import("eventemitter3");`;
-
-/**
  * An esbuild plugin that bundles the internal packages and marks all other packages as external.
  *
  * @type {import("esbuild").Plugin}
@@ -51,17 +54,9 @@ export const packages = {
   setup(build) {
     globalProcess.setup(build);
     build.onResolve(
-      { filter: /^eventemitter3$/, namespace: "file" },
-      ({ path }) => ({ path, namespace: "required" }),
-    );
-    build.onLoad(
-      { filter: /./, namespace: "required" },
-      () => ({ contents: REQUIRE_EVENT_EMITTER }),
-    );
-    build.onResolve(
       { filter: /^[^./]/ },
-      ({ path, kind }) =>
-        kind === "entry-point" || BUNDLED_PACKAGES.includes(path)
+      ({ path, kind, importer }) =>
+        kind === "entry-point" || BUNDLED_PACKAGES.includes(path) || isOnStartupPath(path, importer)
           ? undefined
           : { path, external: true },
     );
