@@ -161,9 +161,10 @@ async function compareWaiting(kind: StorageKind): Promise<Row[]> {
   ];
 }
 
+/** Only the first thousand jobs have IDs, because each ID costs a read. */
 async function fill(service: Service, count: number): Promise<void> {
   await using system = await service.start();
   for (let from = 0; from < count; from += JOBS_PER_FILL) {
-    await accountOf(system, 0).startJobs(JOBS_PER_FILL, YEAR_MS, from);
+    await accountOf(system, 0).startJobs(JOBS_PER_FILL, YEAR_MS, from === 0 ? 0 : undefined);
   }
 }
