@@ -36,7 +36,7 @@ export class Attempt {
   #record!: JobRecord;
   /** The record as it is stored. The user's code can change the input in `#record`. */
   #json!: string;
-  /** Gives the user's code its `meta` and its signal, and appears as `ctx.request`. */
+  /** Holds the job's `meta` and signal, and appears as `ctx.request`. */
   #request: Request | undefined;
   /** Set while `run` is pending. */
   #abort: ((reason: Error, outcome: Outcome) => void) | undefined;
@@ -83,7 +83,7 @@ export class Attempt {
     return this.#jobs.transactions.saved.node;
   }
 
-  /** Resolves with undefined if the job has been cancelled meanwhile. */
+  /** Resolves with undefined if the job was cancelled before the read. */
   async #readRecord(): Promise<string | undefined> {
     const range = selectEntry(jobsIn(this.#name), this.#job.position);
     const [entry] = await readJobEntries(this.#jobs.transactions.saved, range);
