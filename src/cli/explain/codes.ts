@@ -54,7 +54,7 @@ export const CODES: Readonly<Record<string, string>> = {
   no_cluster: "No cluster with the given name is running for this user on this machine. List the running clusters with troupe ps, or start a cluster with troupe up.",
   no_holder: "A download could not start because no peer provided the file's manifest. Make sure that a running peer has the file, then download the file again.",
   no_peers: "This machine connected to the network, but could not get the list of voters from any peer on the other machines. Check that peers are running on those machines.",
-  no_quorum: "No tracker can be elected, because too many voters have lost their vote records or are on machines that do not respond. Recover with cluster.forceVoters() or troupe voters force --unsafe.",
+  no_quorum: "No tracker can be elected, because too many voters have lost their vote records or are on machines that do not respond. If the message names a rejected connection, fix that cause. Otherwise, recover with cluster.forceVoters() or troupe voters force --unsafe.",
   no_seeds: "The tests given to troupe test passed, but none of them calls everySeed, so there are no seeds to search. Wrap a test in everySeed from troupe/testing.",
   no_space: "A download did not start because the disk has too little free space for it and the other active downloads. Free some disk space, then download the file again.",
   no_such_method: "The actor has no method with the requested name. The error message lists the available methods.",

@@ -5,6 +5,8 @@ import type { AbsentMachine } from "../../distributed/net/gateway_api.ts";
 import type { Cluster, PeerStatus, PeerView } from "../../p2p/cluster/api.ts";
 import {
   describeRecordProblem,
+  describeRejections,
+  findRejections,
   hasPlaceholderVoters,
   missingText,
   type MissingVoter,
@@ -65,10 +67,8 @@ export async function assessVoters(
 }
 
 function listRejections(machines: readonly AbsentMachine[]): Pick<VoterOutlook, "rejections"> {
-  const reasons = machines.flatMap(({ name, why, isRejection }) =>
-    isRejection && why !== undefined ? [[name, why] as const] : []
-  );
-  return reasons.length === 0 ? {} : { rejections: Object.fromEntries(reasons) };
+  const rejections = findRejections(machines);
+  return Object.keys(rejections).length === 0 ? {} : { rejections };
 }
 
 /** Returns the result of a status request, or `undefined` if the request fails or times out. */
@@ -147,13 +147,10 @@ export function formatVoterWarnings(outlook: VoterOutlook | undefined): string[]
 function formatMissingVoters(
   { missing: all, spare, needed, voters, unknown, forceable, rejections }: VoterOutlook,
 ): string[] {
-  // A machine that rejects this one is running, so forcing the voter set could elect two trackers.
   if (rejections !== undefined) {
     return [
       "WARNING  no tracker can be elected: this machine cannot join the voters",
-      ...Object.entries(rejections).map(([machine, why]) =>
-        `  ${machine} is running, but the connection was rejected: ${why}`
-      ),
+      ...describeRejections(rejections).map((line) => `  ${line}`),
     ];
   }
   if (unknown) {

@@ -8,6 +8,7 @@ import {
 } from "../../../src/cli/faults/voters.ts";
 import { parsePeerGroups } from "../../../src/cli/faults/arguments.ts";
 import type { Cluster, PeerView } from "../../../src/p2p/cluster/api.ts";
+import { narrate } from "../../../src/p2p/cluster/events/narrate.ts";
 import type { MissingVoter } from "../../../src/p2p/cluster/voters/voter_outlook.ts";
 import { SimulatedMachines } from "../../../src/lab/machines/mod.ts";
 
@@ -85,7 +86,7 @@ test("following the advice for a remote machine's voters repairs the voter set",
   await assert.rejects(eve.removeVoter("carl-1"), { message: /expected one of eve-1, / });
 });
 
-test("if the only voter rejects the passphrase, the warning says so and does not advise force", async () => {
+test("if the only voter rejects the passphrase, every warning says so, and none advises force", async () => {
   using machines = new SimulatedMachines(3);
   await machines.start("ada");
   await machines.start("bob", { join: ["ada"], learner: true });
@@ -94,7 +95,12 @@ test("if the only voter rejects the passphrase, the warning says so and does not
   const options = { join: ["ada"], learner: true, passphrase: "a mistyped one" };
   const bob = await machines.start("bob", options, folder);
   await machines.advance(15_000);
-  const text = formatVoters(await runVotersCommand(bob, [], {}));
-  assert.match(text, /ada is running, but the connection was rejected: Wrong passphrase/);
-  assert.doesNotMatch(text, /is down|force/);
+  const status = formatVoters(await runVotersCommand(bob, [], {}));
+  const logged = machines.events.filter(({ kind }) => kind === "network.no_quorum");
+  assert.equal(logged.length, 1);
+  const error = await bob.tracker({ timeout: 1_000 }).then(() => "elected", String);
+  for (const text of [status, narrate(logged[0]!)!.text, error]) {
+    assert.match(text, /ada is running, but the connection was rejected: Wrong passphrase/);
+    assert.doesNotMatch(text, /is down|force/);
+  }
 });

@@ -3,7 +3,7 @@
 import type { SystemEvent } from "../../../actors/mod.ts";
 import type { ClusterContext } from "../context.ts";
 import { applyEvent, currentTracker } from "../events/view.ts";
-import { votersMissingForQuorum } from "../voters/lost_quorum.ts";
+import { listVoterRejections, votersMissingForQuorum } from "../voters/lost_quorum.ts";
 
 /** How long the network may be without a tracker before the voters are checked. */
 const CHECK_DELAY_MS = 10_000;
@@ -58,8 +58,11 @@ export class QuorumWatch implements Disposable {
     const timer = this.#timer;
     const missing = await votersMissingForQuorum(this.#cluster);
     if (this.#timer !== timer) return;
-    if (missing === undefined) this.#schedule();
-    else this.#cluster.announce("network.no_quorum", { missing });
+    if (missing === undefined) return this.#schedule();
+    const rejections = await listVoterRejections(this.#cluster, missing);
+    if (this.#timer !== timer) return;
+    const data = rejections.length === 0 ? { missing } : { missing, rejections };
+    this.#cluster.announce("network.no_quorum", data);
   }
 
   [Symbol.dispose](): void {

@@ -8,7 +8,13 @@ import { peerOf } from "../../peer/args.ts";
 import type { ClusterContext } from "../context.ts";
 import type { ClusterNetwork } from "../network.ts";
 import { MAX_VOTERS } from "../network/voter_plan.ts";
-import { missingText, REPAIR_COMMAND } from "./voter_outlook.ts";
+import { machineNameOf } from "../targets.ts";
+import {
+  describeRejections,
+  findRejections,
+  missingText,
+  REPAIR_COMMAND,
+} from "./voter_outlook.ts";
 
 /** The time limit for a peer to report its voter state. */
 const SURVEY_TIMEOUT_MS = 2_000;
@@ -140,7 +146,7 @@ export async function lackOfQuorum(cluster: ClusterContext): Promise<Refusal | u
   const { needed, members, intact, silent, newest } = await surveyVoters(cluster);
   const inNetwork = cluster.network !== undefined;
   if (inNetwork && newest !== undefined && newest.generation === undefined) {
-    return new VotersUnknownError();
+    return new VotersUnknownError(await listVoterRejections(cluster, []));
   }
   // On a single machine, assume that unresponsive voters will come back, and count them toward the
   // quorum. In a network, do not count them, because their machines may never return.
@@ -149,7 +155,8 @@ export async function lackOfQuorum(cluster: ClusterContext): Promise<Refusal | u
     peer: member.peer,
     why: silent.includes(member) ? "silent" as const : "lost" as const,
   }));
-  return new NoQuorumError(needed, members.length, missingText(missing));
+  const rejections = await listVoterRejections(cluster, missing.map(({ peer }) => peer));
+  return new NoQuorumError(needed, members.length, missingText(missing), rejections);
 }
 
 /**
@@ -163,6 +170,21 @@ export async function votersMissingForQuorum(
   if (intact.length >= needed) return undefined;
   if (newest !== undefined && newest.generation === undefined) return [];
   return members.filter((member) => !intact.includes(member)).map(({ peer }) => peer);
+}
+
+/**
+ * Describes the machines of the `missing` voters that are running but reject the connection. If
+ * `missing` is empty, the voter set is unknown, and any member may have a voter.
+ */
+export async function listVoterRejections(
+  cluster: ClusterContext,
+  missing: readonly string[],
+): Promise<string[]> {
+  // The gateway may be restarting. It then knows of no rejection.
+  const absent = await cluster.network?.absent().catch(() => undefined) ?? [];
+  const machines = missing.map(machineNameOf);
+  const needed = absent.filter(({ name }) => missing.length === 0 || machines.includes(name));
+  return describeRejections(findRejections(needed));
 }
 
 /** Asks all reachable peers for their voter state. */
@@ -201,15 +223,18 @@ function requestVoterReport(peer: NameRef<PeerProtocol>): Promise<VoterReport | 
 
 /**
  * No tracker can be elected, because too many voters have lost their vote records or are on machines
- * that do not respond. Recover with `cluster.forceVoters()` or `troupe voters force --unsafe`.
+ * that do not respond. If the message names a rejected connection, fix that cause. Otherwise,
+ * recover with `cluster.forceVoters()` or `troupe voters force --unsafe`.
  */
 class NoQuorumError extends Refusal {
   readonly code = "no_quorum";
 
-  constructor(needed: number, voters: number, missing: string) {
+  constructor(needed: number, voters: number, missing: string, rejections: readonly string[]) {
+    const advice = rejections.length > 0
+      ? rejections.join(". ")
+      : `Use forceVoters or run "${REPAIR_COMMAND}" to make the remaining peers the only voters`;
     super(
-      `No tracker can be elected: ${needed} of ${voters} voters are needed, but ` +
-        `${missing}. Use forceVoters or run "${REPAIR_COMMAND}" to make the remaining peers the only voters`,
+      `No tracker can be elected: ${needed} of ${voters} voters are needed, but ${missing}. ${advice}`,
     );
   }
 }
@@ -247,10 +272,13 @@ class QuorumLeftError extends Refusal {
 class VotersUnknownError extends Refusal {
   readonly code = "voters_unknown";
 
-  constructor() {
+  constructor(rejections: readonly string[]) {
+    const advice = rejections.length > 0
+      ? rejections.join(". ")
+      : `If no member will return, run "${REPAIR_COMMAND}"`;
     super(
       "This machine does not know the voter set and is waiting for another member of its " +
-        `network. If no member will return, run "${REPAIR_COMMAND}"`,
+        `network. ${advice}`,
     );
   }
 }

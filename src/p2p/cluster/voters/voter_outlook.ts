@@ -2,6 +2,7 @@
 
 import type { SystemEvent } from "../../../actors/mod.ts";
 import { majority } from "../../../distributed/election/mod.ts";
+import type { AbsentMachine } from "../../../distributed/net/gateway_api.ts";
 import type { VoteDisk } from "../../peer/reports.ts";
 import { peerOf } from "../../peer/args.ts";
 import type { PeerStatus, PeerView } from "../api.ts";
@@ -107,8 +108,25 @@ export function hasPlaceholderVoters(
   return epoch === 0 && voter !== peerOf(voter) && voters.every((id) => id === peerOf(id));
 }
 
-/** The command that repairs a lost majority. Every message about a missing quorum names it. */
+/**
+ * The command that repairs a lost majority. Do not advise it if a missing voter's machine rejects
+ * the connection. That machine is running, so the repair could elect a second tracker.
+ */
 export const REPAIR_COMMAND = "troupe voters force --unsafe";
+
+/** Returns the reason, by machine name, for each machine that rejects the connection. */
+export function findRejections(machines: readonly AbsentMachine[]): Record<string, string> {
+  const reasons = machines.flatMap(({ name, why, isRejection }) =>
+    isRejection && why !== undefined ? [[name, why] as const] : []
+  );
+  return Object.fromEntries(reasons);
+}
+
+export function describeRejections(rejections: Readonly<Record<string, string>>): string[] {
+  return Object.entries(rejections).map(([machine, why]) =>
+    `${machine} is running, but the connection was rejected: ${why}`
+  );
+}
 
 /**
  * Returns the local voters that the other connected machines need for a quorum. The list is empty

@@ -88,15 +88,16 @@ export const MACHINES: Rows = {
     tone: "bad",
   },
   "network.no_quorum": {
-    fields: { missing: "list" },
+    fields: { missing: "list", rejections: "list" },
     when:
-      "The network has had no tracker for ten seconds, and cannot elect one without the voters in `missing`, which is empty if no connected machine knows the voter set. Emitted once until there is a tracker again.",
-    message: ({ list }) =>
-      `no tracker can be elected without the missing voters (${
-        list("missing").join(", ") || "not known yet"
-      }). ` +
-      "Connected machines can still share files. If these voters will not return, run " +
-      `${REPAIR_COMMAND} on one machine`,
+      "The network has had no tracker for ten seconds, and cannot elect one without the voters in `missing`, which is empty if no connected machine knows the voter set. If their machines are running but reject the connection, `rejections` lists the reasons. Emitted once until there is a tracker again.",
+    message: ({ list }) => {
+      const missing = list("missing").join(", ") || "not known yet";
+      const advice = list("rejections").join(". ") ||
+        `If these voters will not return, run ${REPAIR_COMMAND} on one machine`;
+      return `no tracker can be elected without the missing voters (${missing}). ` +
+        `Connected machines can still share files. ${advice}`;
+    },
     level: "headline",
     tone: "bad",
   },
