@@ -328,6 +328,9 @@ export async function makeDemoFiles(
   return { versions: countVersions(small) };
 }
 
+/**
+ * Returns the number of distinct contents for each demo file name, including the two large files.
+ */
 function countVersions(small: readonly (readonly [number, string, string])[]): Map<string, number> {
   const contents = new Map([ALBUM, FILM].map((name) => [name, new Set([""])]));
   for (const [, name, content] of small) {

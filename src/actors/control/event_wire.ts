@@ -66,6 +66,7 @@ const EVENT_BUFFER_SIZE = 5_000;
 export class EventFeed {
   readonly #buffer: WireEvent[] = [];
   readonly #subscribers = new Set<(event: WireEvent) => void>();
+  /** The index of the oldest event once the ring buffer is full. */
   #oldest = 0;
 
   /** Returns the `limit` most recent events that match `filter`, oldest first. */

@@ -101,6 +101,7 @@ export interface ThreadRow extends Pick<ThreadInfo, "state" | "pool" | "heapUsed
 
 /** A crash or the response of a supervisor, with its repetitions. */
 export interface Incident {
+  /** Identifies the incident. */
   readonly number: number;
   /** The number of occurrences. The other fields describe the latest occurrence. */
   readonly count: number;

@@ -171,6 +171,7 @@ export function simulate(options: SimulationOptions = {}): Promise<TestWorld> {
   return createTestWorld(options);
 }
 
+/** Implements {@linkcode simulate}. If `watchdog` is set, a start that stalls is rejected. */
 export async function createTestWorld(
   options: SimulationOptions,
   watchdog?: StallWatchdog,

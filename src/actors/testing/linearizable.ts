@@ -505,6 +505,9 @@ class Interner<T> {
     return this.#number(this.#ofObjects, text, value);
   }
 
+  /**
+   * Returns the ID that `numbers` holds for `key`. For a new key, stores `value` under the next ID.
+   */
   #number<K>(numbers: Map<K, number>, key: K, value: T): number {
     let number = numbers.get(key);
     if (number === undefined) {

@@ -354,6 +354,7 @@ export class MessageCodec {
   readonly #cbor: Cbor;
   readonly #encodings: Parameters<Cbor["encode"]>[1];
   readonly #decodings: Parameters<Cbor["decode"]>[1];
+  /** The argument of the running {@linkcode pack} call. */
   #keepsNodeBuffers = false;
   /** The errors of the running {@linkcode pack} call. An unfinished error maps to null. */
   #errors: WeakMap<Error, Uint8Array | null> | undefined;

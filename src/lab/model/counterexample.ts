@@ -118,6 +118,7 @@ export interface VerifyReport {
   readonly depth: number;
   /** For each peer, the number of states before and after merging equivalent states. */
   readonly locals: readonly (readonly [all: number, classes: number])[];
+  /** The number of distinct messages. */
   readonly messages: number;
   /** The kinds of events that occurred in any run. */
   readonly seen: readonly string[];

@@ -109,6 +109,10 @@ function kernelMethods(node: ActorNode, host: MainHost, names: RegistryClient): 
   };
 }
 
+/**
+ * Returns the abort signal of the request that this thread's built-in kernel actor is currently
+ * handling. The signal aborts if the sender cancels that request.
+ */
 export function callerSignal(node: ActorNode): LazyAbortSignal | undefined {
   return node.cell(kernelId(node.id))?.current?.life;
 }

@@ -261,6 +261,7 @@ function isDirect(message: unknown): message is PackedBatch {
   return Array.isArray(message) && typeof message[0] === "number";
 }
 
+/** Returns whether `message` is a comlink return value with an empty batch. */
 function isReceipt(message: unknown): boolean {
   return resultOf(message)?.length === 0;
 }

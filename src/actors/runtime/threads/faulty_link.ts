@@ -163,6 +163,7 @@ export class FaultyLink {
     return probability > 0 && this.#random.next() < probability;
   }
 
+  /** Returns the injected delay for one message in milliseconds, including random jitter. */
   #travelTime({ delay, jitter }: LinkRule): number {
     return jitter > 0 ? delay + jitter * this.#random.next() : delay;
   }

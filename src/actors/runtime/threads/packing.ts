@@ -150,6 +150,10 @@ class Unpacker {
     return this.#packed[this.#at++];
   }
 
+  /**
+   * Reads a `TARGET` entry, which sets the receiver, method, metadata and callers of the following
+   * requests.
+   */
   #aim(): void {
     const [to, method] = [this.#next(), this.#next()];
     const meta = this.#next() ?? undefined;

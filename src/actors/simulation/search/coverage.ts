@@ -56,6 +56,7 @@ export class HistoryObserver {
   readonly #required = new Set<string>();
   #histories = 0;
 
+  /** Counts a linearizability check. */
   checked(): void {
     this.#histories++;
   }

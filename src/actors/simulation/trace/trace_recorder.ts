@@ -114,6 +114,10 @@ export class TraceRecorder {
     return [...this.#orderHashes.values()].reduce((sum, one) => sum + one >>> 0, 0);
   }
 
+  /**
+   * Adds a received message or timer to the receiving actor's running hash. Comparing these hashes
+   * shows whether two runs delivered messages in the same order.
+   */
   #hashReceipt(receiver: string, received: string): void {
     this.#orderHashes.set(
       receiver,

@@ -120,6 +120,9 @@ export class IncomingCalls {
     ref.ready().then(answer, () => this.#pendingCapacityProbes.delete(id));
   }
 
+  /**
+   * Executes a call from the other machine. An invalid call fails without closing the connection.
+   */
   handleCall(call: Call): void {
     try {
       this.#begin(call);

@@ -1,5 +1,6 @@
 // Limits the number of registry operations that one connection has in progress.
 
+/** The number of tasks that run at once. */
 const TASKS_PER_BATCH = 256;
 
 /**

@@ -46,6 +46,7 @@ interface RemoteActor {
   exit: ExitReason | undefined;
   /** The requests that were forwarded to the remote actor and still await a reply. */
   readonly open: Set<PendingAsk>;
+  /** Called whenever a forwarded request in `open` succeeds or fails. */
   onSettled: (() => void) | undefined;
 }
 

@@ -50,6 +50,7 @@ export function legacyGeneration(network: string): string {
 interface PeerDisk {
   readonly id: string;
   readonly disk: Disk;
+  /** The folder of the peer's vote record. */
   readonly state: string;
 }
 

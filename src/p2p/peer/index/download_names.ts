@@ -13,6 +13,7 @@ export class DownloadNames {
   /** The names of all folders that contain, or have contained, a download at any depth. */
   readonly #parents = new Set<string>();
 
+  /** Returns the paths of the numbered copies, such as `a (2).txt`, of the original name `name`. */
   numberedPaths(name: string): ReadonlySet<string> {
     return this.#numbered.get(name) ?? NO_PATHS;
   }

@@ -113,6 +113,7 @@ export class SharedFolders {
     );
   }
 
+  /** Updates the folder's real path. */
   setRoot(number: number, root: string): void {
     this.#all[number]!.root = root;
   }
@@ -139,6 +140,10 @@ export class SharedFolders {
     this.#all[number]!.identity = identity;
   }
 
+  /**
+   * Records the directory identity that a scan found, and whether the scan indexed the entire
+   * folder.
+   */
   recordScan(number: number, availableIdentity: string | undefined, isComplete: boolean): void {
     Object.assign(this.#all[number]!, { availableIdentity, isComplete });
   }

@@ -453,6 +453,7 @@ class ChunkRarity {
     lacks.clear();
   }
 
+  /** Adds `by` to the number of holders that lack chunk `index`. */
   #count(index: number, by: number): void {
     if (this.#lacking === undefined) return;
     this.#lacking[index]! += by;

@@ -226,6 +226,10 @@ const node = createHashInput(NODE_PREFIX, 2 * HASH_BYTES);
 const file = createHashInput(FILE_PREFIX, 16 + HASH_BYTES);
 const numbers = new DataView(file.buffer, FILE_PREFIX.length);
 
+/**
+ * Returns a reusable buffer that starts with the prefix `kind`, followed by room for `bytes` bytes
+ * to hash.
+ */
 function createHashInput(kind: string, bytes: number): Uint8Array {
   return new TextEncoder().encode(kind.padEnd(kind.length + bytes));
 }

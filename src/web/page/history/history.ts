@@ -82,6 +82,7 @@ export class RunHistory {
   readonly #counts: readonly CountedVote[][];
   readonly #peerIndexes: ReadonlyMap<string, number>;
   readonly #describer = new TraceNarrator();
+  /** The winners of each epoch. */
   readonly #winners = new Map<number, Violation["winners"]>();
   readonly #bySeq = new Map<number, TraceLine>();
   readonly #eventsBySeq = new Map<number, DescribedEvent>();

@@ -237,6 +237,10 @@ class FaultMemory {
     this.#eventDelaysMs[slot] = ms;
   }
 
+  /**
+   * Returns the milliseconds for which the thread with the index `slot` must block before each
+   * event.
+   */
   slow(slot: number): number {
     return this.#eventDelaysMs[slot] as number;
   }

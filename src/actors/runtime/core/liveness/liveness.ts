@@ -31,6 +31,7 @@ export interface Suspicion {
   readonly current: CurrentWork | undefined;
 }
 
+/** Callbacks that {@linkcode Liveness} calls once each time a thread's state changes. */
 interface LivenessEvents {
   unresponsive(node: NodeId, suspicion: Suspicion): void;
   /** Called when a suspected thread becomes active again after `silentMs` milliseconds. */

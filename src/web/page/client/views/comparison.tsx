@@ -103,6 +103,7 @@ async function buildComparison(
   };
 }
 
+/** Renders the comparison view. It simulates the second run once the current run has ended. */
 export function ComparisonView(
   { stage, scenarios }: { readonly stage: PageState; readonly scenarios: ScenarioControls },
 ): JSX.Element {
