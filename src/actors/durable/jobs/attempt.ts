@@ -1,5 +1,6 @@
 // One attempt at a job: its call of `run`, and the transaction that records the outcome.
 
+import type { Scopes } from "../../cell/async_context.ts";
 import type { CellHost } from "../../cell/cell_host.ts";
 import { isAfterExit, markAfterExit, StopSignal } from "../../cell/lifetime.ts";
 import { Request } from "../../cell/request.ts";
@@ -25,6 +26,9 @@ const MAX_FATAL_HANDLERS = 2;
 const LAZY_SIGNAL = new SharedGetters<Request, Pick<JobAttempt, "signal">>({
   signal: (request) => request.signal,
 });
+
+/** The requests of attempts. Each is the scope of its `run`, as a generator's request is. */
+const RUN_SCOPES = new WeakSet<object>();
 
 type Outcome = { readonly result: unknown } | { readonly error: Error } | "abandoned";
 
@@ -134,7 +138,8 @@ export class Attempt {
       const call = async (): Promise<unknown> => await run(this.#record.input, attempt);
       const { current } = cell.work;
       cell.work.current = request;
-      base.contexts.empty().runInAsyncScope(call).then(
+      RUN_SCOPES.add(request);
+      base.contexts.empty().runInAsyncScope(() => base.contexts.scopes.run(request, call)).then(
         (result) => settle({ result }),
         (thrown) => settle(this.#toOutcome(thrown)),
       );
@@ -143,14 +148,8 @@ export class Attempt {
   }
 
   #toOutcome(thrown: unknown): Outcome {
-    if (thrown instanceof StopSignal) {
-      if (!isAfterExit(thrown)) {
-        return {
-          error: new Error("A job cannot call ctx.stop() in run. Call it in done or failed."),
-        };
-      }
-      void this.#jobs.runner.finish();
-    }
+    thrown = replaceStop(thrown);
+    if (thrown instanceof StopSignal) void this.#jobs.runner.finish();
     // The stop may have caused the error, such as through `ctx.signal`.
     const isInterrupted = this.#jobs.runner.isFinishing && !(thrown instanceof Refusal);
     return isInterrupted ? "abandoned" : { error: toError(thrown) };
@@ -245,6 +244,25 @@ export class Attempt {
     const data = { keyed: cell.keyed, key, job: this.#name, error, failures, ...detail };
     this.#node.base.event("job.failed", cell, data);
   }
+}
+
+/** Returns the callback of a `ctx.transaction()`, in which `ctx.stop()` fails if `run` is the caller. */
+export function forbidStopInRun(scopes: Scopes, fn: () => unknown): () => unknown {
+  const scope = scopes.getStore();
+  if (scope === undefined || !RUN_SCOPES.has(scope)) return fn;
+  return async () => {
+    try {
+      return await fn();
+    } catch (thrown) {
+      throw replaceStop(thrown);
+    }
+  };
+}
+
+/** A stop would interrupt the attempt, so the job would run again and never end. */
+function replaceStop(thrown: unknown): unknown {
+  if (!(thrown instanceof StopSignal) || isAfterExit(thrown)) return thrown;
+  return new Error("A job cannot call ctx.stop() in run. Call it in done or failed.");
 }
 
 /** Adds the cause, because `fetch()` reports every network error as "fetch failed". */

@@ -5,7 +5,7 @@ import type { JobSuspicion } from "../../key_protocol/storage.ts";
 import { Attempt } from "./attempt.ts";
 import type { LoadedJob } from "./job_changes.ts";
 import type { KeyJobs } from "./key_jobs.ts";
-import { type BegunJob, findBeginTime, type Schedule } from "./schedule.ts";
+import { type BegunJob, findBeginTime, listBegun, type Schedule } from "./schedule.ts";
 
 /** After this time, a turn ends as soon as no job runs, so that other keys get their turns. */
 const TURN_MS = 1_000;
@@ -107,9 +107,16 @@ export class JobRunner {
       // Every change to the jobs also begins those that are due.
       if (next <= now) await jobs.transactions.request(() => void jobs.change("job"));
       else if (this.#attempts.size > 0) await this.#waitForChange(next - now);
-      else return schedule.wake;
+      else return await this.#endTurn(schedule, now);
     }
     throw this.#failure.error;
+  }
+
+  async #endTurn({ wake }: Schedule, now: number): Promise<number | null> {
+    const { cell } = this.#jobs.transactions.saved;
+    // A reply would restart the key at once. The exit fails the turn, so the keeper can back off.
+    if (cell.isStopped && wake !== null && wake <= now) await cell.ended;
+    return wake;
   }
 
   #launch(name: string, job: BegunJob, suspicion: JobSuspicion | undefined): void {
@@ -143,8 +150,4 @@ export class JobRunner {
       this.#onChange = onChange;
     });
   }
-}
-
-function listBegun({ queues }: Schedule): (readonly [name: string, job: BegunJob])[] {
-  return queues.flatMap(({ name, begun }) => begun.map((job) => [name, job] as const));
 }

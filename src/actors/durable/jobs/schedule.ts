@@ -106,6 +106,10 @@ export function findWakeTime(queue: Queue, concurrency: number): number {
   return Math.min(findBeginTime(queue, concurrency), ...queue.begun.map(({ at }) => at));
 }
 
+export function listBegun({ queues }: Schedule): (readonly [name: string, job: BegunJob])[] {
+  return queues.flatMap(({ name, begun }) => begun.map((job) => [name, job] as const));
+}
+
 export function findBegun(
   { queues }: Schedule,
   name: string,

@@ -1,8 +1,8 @@
 // The keys with due jobs, as work for a scheduler. The actor of a key decides which jobs run.
 
 import { NoProcError, StoreError } from "../../errors.ts";
-import { describeReason } from "../../exit_reason.ts";
-import { dueOf, type Schedule } from "../jobs/schedule.ts";
+import { describeReason, isAbnormal } from "../../exit_reason.ts";
+import { dueOf, listBegun, NO_JOBS, type Schedule } from "../jobs/schedule.ts";
 import { findNewSchedule, parseSchedule, SCHEDULE_ENTRY } from "../jobs/stored_jobs.ts";
 import { type JobSuspicion, RUN_JOBS_METHOD } from "../../key_protocol/storage.ts";
 import type { Commit, EntryRange, StoredEntry } from "../records.ts";
@@ -21,6 +21,8 @@ interface Wake extends Work {
   readonly message?: number;
   /** The consecutive turns that ended in a crash which a job may have caused. */
   suspicion?: JobSuspicion | undefined;
+  /** The idempotency keys of the jobs that had begun when the key last stopped during a turn. */
+  stoppedJobs?: string;
 }
 
 export class JobTurns implements WorkSource {
@@ -108,6 +110,7 @@ export class JobTurns implements WorkSource {
 
   /** The scheduler reports a thrown error, and retries with a growing delay. */
   #recover(work: Wake, error: unknown): Next {
+    if (isStopDuringTurn(error)) return this.#recoverFromStop(work, error);
     const kind = classifyFailure(error, this.#keeper.table);
     if (kind === "busy") return { ms: FIRST_RETRY_MS };
     if (kind === "outage" || !(error instanceof NoProcError) || !error.reason) throw error;
@@ -116,12 +119,24 @@ export class JobTurns implements WorkSource {
     if (reason.kind !== "error" || reason.error instanceof StoreError) {
       const crashes = (work.suspicion?.crashes ?? 0) + 1;
       work.suspicion = { crashes, error: `the key crashed (${describeReason(reason)})` };
-    } else {
-      // The crash is never an attempt, but it recurs if the job calls a method that throws.
-      if (work.failures >= MAX_FATAL_ATTEMPTS) throw error;
-      work.failures++;
+      return { ms: FIRST_RETRY_MS };
     }
-    return { ms: FIRST_RETRY_MS };
+    return retryAfterExit(work, error);
+  }
+
+  /** A key may stop after each job, so a stop counts only if it interrupts the same jobs again. */
+  #recoverFromStop(work: Wake, cause: unknown): Next {
+    const begun = listBegun(this.#schedules.get(work.key) ?? NO_JOBS);
+    const stoppedJobs = begun.map(([, job]) => job.idempotencyKey).join();
+    if (stoppedJobs === work.stoppedJobs) {
+      const message = "The key keeps stopping before its jobs can end. " +
+        "Do not call ctx.stop() while a job runs, except in done or failed.";
+      return retryAfterExit(work, new Error(message, { cause }));
+    }
+    work.stoppedJobs = stoppedJobs;
+    work.failures = 0;
+    work.error = null;
+    return { ms: 0 };
   }
 
   readStatus(): JobStatus {
@@ -158,6 +173,18 @@ export class JobTurns implements WorkSource {
       failingJobs: { count: failing.length, examples: failing.slice(0, MAX_EXAMPLES) },
     };
   }
+}
+
+/** The router reports its own stops as undelivered calls. */
+function isStopDuringTurn(error: unknown): boolean {
+  return error instanceof NoProcError && error.delivered !== "no" && !isAbnormal(error.reason);
+}
+
+/** An exit is never an attempt, but it recurs if the job calls a method that throws or stops. */
+function retryAfterExit(work: Wake, error: Error): Next {
+  if (work.failures >= MAX_FATAL_ATTEMPTS) throw error;
+  work.failures++;
+  return { ms: FIRST_RETRY_MS };
 }
 
 function createWake(key: string, due: number): Wake {

@@ -21,6 +21,7 @@ function open(define, storage = sqliteStorage(":memory:")) {
       start: (...inputs) => inputs.forEach((input) => job.start(input)),
       startJson: (json) => job.start(JSON.parse(json)),
       log: () => log.value,
+      stop: () => ctx.stop(),
       crash() {
         throw new Error("bug");
       },
@@ -144,3 +145,69 @@ test("the status names a hanging job after a restart", async () => {
   const { runningJobs, lateJobs } = await readStatus(office);
   assert.deepEqual([runningJobs.count, lateJobs.count], [1, 0]);
 });
+
+test("ctx.stop() in a transaction of run fails the attempt, and discards the transaction", async () => {
+  let runs = 0;
+  await using office = await open((ctx) => ({
+    maxAttempts: 2,
+    async run() {
+      runs++;
+      await ctx.sleep(10);
+      await ctx.transaction(() => {
+        ctx.entries("cards").set("first", 1);
+        ctx.stop();
+      });
+    },
+  }));
+  await office.ask.start("x");
+  assert.deepEqual([await office.logAfter(30_000), runs], [["failed x"], 2]);
+  assert.match(office.failures[0].error.message, /cannot call ctx\.stop\(\) in run/);
+  assert.deepEqual((await office.stored.get("a")).collections, []);
+});
+
+test("a job that keeps stopping its key through a call is reported, and backs off", async () => {
+  let runs = 0;
+  await using office = await open((ctx) => ({
+    run() {
+      runs++;
+      return ctx.registry.via("office/a").ask.stop();
+    },
+  }));
+  await office.ask.start("x");
+  await office.world.advance(60_000);
+  assert.ok(runs < 12, `${runs} runs`);
+  assert.match(office.failures[0].error.message, /keeps stopping/);
+  assert.equal((await readStatus(office)).failingJobs.count, 1);
+});
+
+test("ctx.stop() in done causes no backoff for the jobs that it interrupts", async () => {
+  await using office = await open((ctx) => ({
+    concurrency: 2,
+    run: (input) => ctx.sleep(input === "long" ? 5_000 : 100),
+    done: () => ctx.stop(),
+  }));
+  await office.ask.start("long", ...Array(12).keys());
+  await office.world.advance(25_000);
+  assert.deepEqual([await office.stored.get("a"), office.failures], [undefined, []]);
+});
+
+for (const method of ["stop", "crash"]) {
+  test(`a job that causes a slow ${method} of its key backs off`, async () => {
+    let runs = 0;
+    await using office = await open((ctx) => {
+      ctx.onTerminate(() => ctx.sleep(50));
+      return {
+        async run() {
+          runs++;
+          ctx.registry.via("office/a").tell[method]();
+          await ctx.sleep(10);
+          throw new Error("The key has closed its connection");
+        },
+      };
+    });
+    await office.ask.start("x");
+    await office.world.advance(60_000);
+    assert.ok(runs < 12, `${runs} runs`);
+    assert.equal((await readStatus(office)).failingJobs.count, 1);
+  });
+}
