@@ -25,12 +25,17 @@ interface Wake extends Work {
   stoppedJobs?: string;
 }
 
+interface Turn {
+  readonly began: number;
+  /** Whether a save of the key's jobs has already scheduled the next turn. */
+  hasSaved: boolean;
+}
+
 export class JobTurns implements WorkSource {
   readonly #keeper: StateKeeper;
   /** The latest schedules of the keys that have jobs in progress. */
   readonly #schedules = new Map<string, Schedule>();
-  /** When each running turn began, by key. */
-  readonly #running = new Map<string, number>();
+  readonly #running = new Map<string, Turn>();
 
   constructor(keeper: StateKeeper) {
     this.#keeper = keeper;
@@ -66,6 +71,8 @@ export class JobTurns implements WorkSource {
   expect(key: string, jobs: Commit): void {
     const schedule = findNewSchedule(jobs);
     if (schedule === undefined) return;
+    const turn = this.#running.get(key);
+    if (turn !== undefined) turn.hasSaved = true;
     this.#remember(key, schedule);
     this.#wakeAt(key, schedule.wake);
   }
@@ -83,21 +90,24 @@ export class JobTurns implements WorkSource {
   }
 
   async run(work: Wake): Promise<Next> {
-    const { host, suspicions, timing } = this.#keeper;
+    const { host, jobs, suspicions, timing } = this.#keeper;
     if (!host.owns(work.key) || timing.isStopped) return "done";
     return await suspicions.guard(work, async (deaths) => {
       const { key } = work;
       const suspicion = deaths > 0 ? { crashes: deaths, error: PROCESS_ENDED } : work.suspicion;
       const isSuspect = deaths > 0 || (suspicion?.crashes ?? 0) >= MIN_SUSPICIOUS_CRASHES;
       const args = isSuspect ? [suspicion] : [];
-      const began = timing.ctx.clock.wall();
-      this.#running.set(key, began);
+      const turn: Turn = { began: timing.ctx.clock.wall(), hasSaved: false };
+      this.#running.set(key, turn);
       try {
-        this.#wakeAt(key, await host.call(key, RUN_JOBS_METHOD, args) as number | null);
+        const next = await host.call(key, RUN_JOBS_METHOD, args) as number | null;
+        // If the key's clock lags, the key does nothing about a job that is due for the keeper.
+        if (next !== null && next <= turn.began && !turn.hasSaved) jobs.postpone(next);
+        else this.#wakeAt(key, next);
         return "done";
       } catch (error) {
         // A busy key can stay in its turns for days, and its rare crashes must not add up.
-        if (timing.ctx.clock.wall() - began > MAX_RETRY_MS) {
+        if (timing.ctx.clock.wall() - turn.began > MAX_RETRY_MS) {
           work.failures = 0;
           work.error = null;
         }
@@ -151,7 +161,7 @@ export class JobTurns implements WorkSource {
       }
     }
     for (const [key, { queues }] of this.#schedules) {
-      const since = this.#running.get(key);
+      const since = this.#running.get(key)?.began;
       if (since === undefined && !host.owns(key)) {
         this.#schedules.delete(key);
         continue;

@@ -255,7 +255,7 @@ export class WorkScheduler {
     await this.#startBacklog(key);
     this.#backlogged.delete(key);
     // Meanwhile, the scans have passed the key's other work.
-    this.#postpone(0);
+    this.postpone(0);
   }
 
   /** Starts the due work of `key` as fast as the key has room for it. */
@@ -331,7 +331,7 @@ export class WorkScheduler {
     if (typeof next === "object" && "ms" in next) return this.#retryLater(job, next.ms);
     this.#jobs.delete(work.id);
     this.expect(job.next);
-    if (typeof next === "object") this.#postpone(next.position);
+    if (typeof next === "object") this.postpone(next.position);
     else if (next === "again") this.push(work);
     else if (job.pushed !== undefined) this.push(job.pushed);
   }
@@ -348,7 +348,7 @@ export class WorkScheduler {
   }
 
   /** Like `expect()`, but pauses first if `position` has passed, to prevent a busy loop. */
-  #postpone(position: number): void {
+  postpone(position: number): void {
     if (position > this.#wall()) return this.expect(position);
     if (this.#postponed === Infinity) {
       this.#timing.after(FIRST_RETRY_MS, () => {

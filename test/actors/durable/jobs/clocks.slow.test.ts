@@ -1,0 +1,38 @@
+// Jobs of a key whose wall clock differs from its keeper's, or is set back.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { openOffice, SETTINGS } from "./open_office.ts";
+
+function listActors(tree) {
+  return tree.flatMap((actor) => [actor, ...listActors(actor.children)]);
+}
+
+test("a key whose clock lags is not called in a loop for a job that is not yet due", async () => {
+  await using office = await openOffice(SETTINGS["on threads"], {}, { idleTimeout: Infinity });
+  const { world, ask, names, logAfter } = office;
+  await ask.log();
+  world.faults.clock("office/a", { skew: -5_000 });
+  await ask.start({ name: "later" }, { delay: 10_000 });
+  assert.deepEqual(await logAfter(7_500), []);
+
+  await ask.start({ name: "at once" });
+  assert.deepEqual(await logAfter(100), ["done at once"]);
+  assert.deepEqual(await logAfter(2_000), ["done at once"]);
+  assert.deepEqual(await logAfter(1_500), ["done at once", "done later"]);
+  const { tree } = await world.system.inspect();
+  const { handled } = listActors(tree).find(({ name }) => name === "office/a");
+  assert.ok(handled < 40, `the key handled ${handled} messages`);
+  assert.deepEqual(names("run"), ["at once", "later"]);
+});
+
+test("after the clock is set back, a waiting job runs at its due time, behind newer jobs", async () => {
+  await using office = await openOffice(SETTINGS["on threads"], {}, { idleTimeout: Infinity });
+  const { world, ask, logAfter } = office;
+  await ask.startAll([[{ name: "running", ms: 1_000 }], [{ name: "waiting" }]]);
+  await world.advance(100);
+  world.faults.clock("office/a", { skew: -30_000 });
+  await ask.start({ name: "newer" });
+  assert.deepEqual(await logAfter(25_000), ["done running", "done newer"]);
+  assert.deepEqual(await logAfter(7_000), ["done running", "done newer", "done waiting"]);
+});
