@@ -54,7 +54,11 @@ function listProblems(keyed: string, status: DurableStatus, time: number): KeyPr
     if (slow.length > 0) add("jobs are slow or hang", slow);
     if (late.length > 0) add("jobs are late", late);
   }
-  addFailures(status.failedMessages, "message is kept as failed", "messages are kept as failed");
+  addFailures(
+    status.failedMessages,
+    "message or job is kept as failed",
+    "messages or jobs are kept as failed",
+  );
   if (largeValues.length > 0) {
     const sizes = largeValues.map(({ key, bytes }) => ({ key, text: formatBytes(bytes) }));
     add("large values slow down commits", sizes);

@@ -15,7 +15,7 @@ test("tree names the problems of durable keys, and nothing exposes their data by
       /1 key fails to start\n {2}order\/old: .*old format/,
       /1 alarm is failing\n {2}order\/reminder: .*no mail server \(\d+ attempts?, next in/,
       /failing message\n {2}order\/parcel: .*address\\x1b/,
-      /1 message is kept as failed\n {2}order\/ada: .*card declined/,
+      /1 message or job is kept as failed\n {2}order\/ada: .*card declined/,
       /order\/bulk: 3\.0 MiB/,
       /order\/hot .*hot: \d+% of messages/,
       /storage .* [1-9]\d* commits; 3\.0 MiB, .* ms per commit$/m,

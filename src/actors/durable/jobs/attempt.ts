@@ -9,6 +9,7 @@ import type { RequestEnvelope } from "../../codec/envelope.ts";
 import { AskTimeoutError, Refusal, StoreError } from "../../errors.ts";
 import { toError } from "../../exit_reason.ts";
 import { nodeOf } from "../../ids.ts";
+import { formatCauseSuffix } from "../../util/is_error.ts";
 import { DELAY_RANGE } from "../../validate.ts";
 import { MAX_FATAL_ATTEMPTS, retryDelay, summarizeError } from "../retries.ts";
 import { FAILED_JOB_METHOD, type JobSuspicion } from "../../key_protocol/storage.ts";
@@ -265,14 +266,8 @@ function replaceStop(thrown: unknown): unknown {
   return new Error("A job cannot call ctx.stop() in run. Call it in done or failed.");
 }
 
-/** Adds the cause, because `fetch()` reports every network error as "fetch failed". */
 function summarizeWithCause(error: Error): string {
-  const { cause } = error;
-  // The `AggregateError` of a connection to several addresses has only a code.
-  const reason: unknown = cause instanceof Error && (cause.message || Object(cause).code);
-  const summary = summarizeError(error);
-  if (typeof reason !== "string" || summary.includes(reason)) return summary;
-  return summarizeError({ name: error.name, message: `${error.message}: ${reason}` });
+  return summarizeError({ name: error.name, message: error.message + formatCauseSuffix(error) });
 }
 
 function readRetryAfter(error: Error): number | undefined {

@@ -7,7 +7,7 @@ import type { HostedActor } from "../thread_management/owned_thread.ts";
 import { errorText } from "../platform.ts";
 import { foldOwnFrames, isUserLocation, listLocations } from "../stack_frames.ts";
 import { pluralize, printable } from "../../../util/text.ts";
-import { isError } from "../../../util/is_error.ts";
+import { formatCauseSuffix, isError } from "../../../util/is_error.ts";
 
 /** The child ID of the user's `root` actor under the built-in top supervisor. */
 export const ROOT_CHILD = "root";
@@ -231,7 +231,8 @@ export class CrashReports {
     let outcome = "is kept as failed until it is retried or discarded with troupe keys";
     if (!isFinal) outcome = `failed and is retried${formatDelay(delay)}`;
     else if (kept === false) outcome = "has failed and is not retried";
-    this.#write(`${what} ${outcome}: ${escapeControls(String(error))}`);
+    const why = String(error) + formatCauseSuffix(error as Error);
+    this.#write(`${what} ${outcome}: ${escapeControls(why)}`);
   }
 
   /** Reports only the first dropped tell, because a sender that is too fast would flood the log. */

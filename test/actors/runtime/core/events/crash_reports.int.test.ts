@@ -377,6 +377,18 @@ test("a repeated error prints one stack, even if the frames below the user's dif
   assert.deepEqual(told.map(hasStack), [true, false, false]);
 });
 
+test("the report of a failed job names the cause of its error", () => {
+  const lines: string[] = [];
+  const reports = new CrashReports((line) => lines.push(line));
+  const error = new TypeError("fetch failed", { cause: new Error("connect ECONNREFUSED\x9b") });
+  const data = { keyed: "a", key: "b", job: "pay", error, delay: 100 };
+  reports.handleEvent({ kind: "job.failed", at: 0, data } as never);
+  assert.match(
+    lines[0]!,
+    /"pay" of "a\/b" .*: TypeError: fetch failed: connect ECONNREFUSED\\x9b$/,
+  );
+});
+
 test("a failing message is reported once, and again when it is kept as failed", () => {
   const lines: string[] = [];
   const reports = new CrashReports((line) => lines.push(line));
