@@ -94,9 +94,9 @@ export class Limits {
     const limit = Math.max(1, Math.min(most, Math.floor(maxActive / 4)));
     this.#firstAttempts = new Slots(limit, timing, slowMs);
     this.#retries = new Slots(limit, timing, slowMs);
-    this.#places = ofMessages
-      ? ofMessages.#places
-      : new Slots(Math.max(1, Math.floor(maxActive / 2)));
+    const places = Math.max(1, Math.floor(maxActive / 2));
+    // A job must not take the only place of the alarms and messages.
+    this.#places = ofMessages && places > 1 ? ofMessages.#places : new Slots(places);
     this.#jobPlaces = ofMessages && new Slots(Math.max(1, Math.floor(maxActive / 4)));
   }
 

@@ -67,6 +67,19 @@ test("long jobs leave room within maxActive for sent messages", async () => {
   assert.equal(office.steps("done").length, 5);
 });
 
+for (const [maxActive, key] of [[1, "a"], [2, "b"], [3, "b"]]) {
+  test(`a long job blocks no sent message with a maxActive of ${maxActive}`, async () => {
+    await using office = await openOffice(SETTINGS["on SQLite"], {}, { maxActive });
+    const { world, ask, names } = office;
+    await ask.start({ name: "x", ms: 60_000 });
+    await world.advance(5_000);
+    const receiver = world.registry.via(`office/${key}`);
+    await receiver.send.note("sent");
+    await world.advance(1_000);
+    assert.deepEqual([await receiver.ask.log(), names("run")], [["sent"], ["x"]]);
+  });
+}
+
 test("a job that the code no longer defines is retried, and then kept as failed", async () => {
   let isDefined = true;
   const changing = actor((ctx) => {
@@ -115,6 +128,16 @@ test("the status names a failing job, a hanging job and a late backlog", async (
   assert.match(lines[0], /^1 job is failing: b work: Error: down \(5 attempts, next in/);
   assert.match(lines[1], /^jobs are slow or hang: a work has been running for 20/);
   assert.match(lines[2], /^jobs are late: a work is 20.* late, with 2 waiting/);
+});
+
+test("the status does not call a job that is kept as failed a message", async () => {
+  await using office = await openOffice(SETTINGS["on SQLite"]);
+  await office.ask.startOther({ refuses: true });
+  await office.world.advance(2_000);
+  const { durable } = await keyedStatus(office.world.registry, "office");
+  const [{ text, examples }] = listKeyProblems([{ durable: { keyed: "office", ...durable } }], 0);
+  assert.equal(text, "1 message or job is kept as failed");
+  assert.match(examples[0].text, /^job "other": .*declined/);
 });
 
 test("a stored key shows how long its job hangs, and why its job fails", async () => {
