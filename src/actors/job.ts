@@ -59,8 +59,8 @@ export interface Job<Input = unknown> {
    * Adds a job as part of the transaction. Jobs begin in order of their due time, and then of their
    * start.
    *
-   * @throws InvalidOptionError if `input` is not JSON of at most 4 MiB, or an option is invalid
-   * @throws NotCloneableError if `input` is nested more deeply than a message can be
+   * @throws InvalidOptionError if `input` is not JSON of at most 4 MiB, is nested more deeply than a
+   * message can be, or an option is invalid
    * @throws TransactionError outside a transaction
    */
   start(

@@ -20,7 +20,7 @@ const DATA_PROPERTY = { configurable: true, enumerable: true, writable: true } a
  * receiving thread, which may be smaller than the sender's. That message would be lost, along with
  * all messages that were posted together with it.
  */
-const MAX_NESTING_DEPTH = 1_000;
+export const MAX_NESTING_DEPTH = 1_000;
 
 /** The number of objects in a message that are kept in an array instead of a map. */
 const MAX_SEARCHED_OBJECTS = 16;

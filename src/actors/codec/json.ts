@@ -10,12 +10,18 @@ type Path = (string | number)[];
  *
  * @param field the name of `value` in error messages
  * @param maxMiB the limit for the JSON in UTF-8
- * @throws InvalidOptionError if the value is too large, or with the path of the first part that
- * would not survive a round trip
+ * @param maxDepth the limit for the nesting, in which `value` itself has level 1
+ * @throws InvalidOptionError if the value is too large or too deep, or with the path of the first
+ * part that would not survive a round trip
  */
-export function toJson(value: unknown, field: string, maxMiB: number = Infinity): string {
+export function toJson(
+  value: unknown,
+  field: string,
+  maxMiB: number = Infinity,
+  maxDepth: number = Infinity,
+): string {
   const maxBytes = maxMiB * 2 ** 20;
-  if (checkJson(value, [field], undefined, maxBytes) >= 0) {
+  if (checkJson(value, [field], undefined, maxBytes, maxDepth) >= 0) {
     const text = JSON.stringify(value);
     // A UTF-16 code unit takes one to three bytes in UTF-8.
     if (3 * text.length <= maxBytes || new TextEncoder().encode(text).length <= maxBytes) {
@@ -38,7 +44,9 @@ function checkJson(
   path: Path,
   parents: Set<unknown> | undefined,
   budget: number,
+  maxDepth: number,
 ): number {
+  if (path.length > maxDepth) throw tooDeepError(path[0] as string, maxDepth);
   if (typeof value === "string") return budget - value.length - 2;
   const isObject = typeof value === "object" && value !== null;
   const problem = isObject && parents?.has(value) ? "a circular reference" : describeNonJson(value);
@@ -60,11 +68,24 @@ function checkJson(
     if (key !== undefined && item === undefined) continue;
     if (typeof item === "object") parents ??= new Set([value]);
     path.push(key ?? index);
-    budget = checkJson(item, path, parents, budget - (key === undefined ? 1 : key.length + 4));
+    budget = checkJson(
+      item,
+      path,
+      parents,
+      budget - (key === undefined ? 1 : key.length + 4),
+      maxDepth,
+    );
     path.pop();
   }
   parents?.delete(value);
   return budget - 1;
+}
+
+function tooDeepError(field: string, maxDepth: number): Error {
+  return new InvalidOptionError(field, undefined, `at most ${maxDepth} levels`, {
+    message: `${field} is nested more than ${maxDepth} levels deep`,
+    hint: "Flatten the data.",
+  });
 }
 
 /** Describes `value` if JSON has no such type. Does not look inside arrays and objects. */

@@ -4,10 +4,11 @@ import type { Entries } from "../entries.ts";
 import { parseFrozen, toJson } from "../codec/json.ts";
 import { InvalidOptionError } from "../errors.ts";
 import { checkKeys, checkNumber } from "../validate.ts";
-import { applyOverlay, countEntriesToRead, type Overlay } from "./changes.ts";
+import { applyOverlay, type Overlay } from "./changes.ts";
 import { decodeId, encodeId, idAfter, toBounds } from "./entry_ids.ts";
+import { mayBeTruncated, readUnchanged } from "./entry_pages.ts";
 import { ENTRIES_METHOD } from "../key_protocol/storage.ts";
-import { type EntryRange, MAX_READ_BYTES, type StoredEntry, type StoredValue } from "./records.ts";
+import type { EntryRange, StoredEntry, StoredValue } from "./records.ts";
 import { MAX_VALUE_MIB } from "../key_protocol/messages.ts";
 import type { Transactions } from "./transactions.ts";
 
@@ -65,7 +66,8 @@ export class Collection<T, Id extends string | number> implements Entries<T, Id>
     for (const changes of this.#transactions.listVisibleChanges().reverse()) {
       changes.addTo(overlay, range);
     }
-    const entries = applyOverlay(await this.#readUnchanged(range, overlay), overlay, range);
+    const stored = await readUnchanged((rest) => this.#read(rest), range, overlay, mayBeTruncated);
+    const entries = applyOverlay(stored, overlay, range);
     if (entries.length > MAX_LISTED_ENTRIES || mayBeTruncated(entries)) {
       throw new InvalidOptionError("limit", wanted, "a lower limit", {
         message: `list() of "${this.#name}" would read more than 100,000 entries or 16 MiB`,
@@ -73,20 +75,6 @@ export class Collection<T, Id extends string | number> implements Entries<T, Id>
       });
     }
     return entries.map(([id, value]) => [decodeId(id) as Id, decodeValue(value)]);
-  }
-
-  /** Reads the entries that `overlay` leaves alone, until they reach the range's or the size limit. */
-  async #readUnchanged(range: EntryRange, overlay: Overlay): Promise<StoredEntry[]> {
-    let unchanged: StoredEntry[] = [];
-    let rest = { ...range, limit: countEntriesToRead(overlay, range.limit) };
-    while (true) {
-      const page = await this.#read(rest);
-      unchanged = unchanged.concat(page.filter(([id]) => !overlay.entries.has(id)));
-      const isComplete = unchanged.length >= range.limit || !mayBeTruncated(page);
-      if (isComplete || mayBeTruncated(unchanged)) return unchanged;
-      const [last] = page.at(-1) as StoredEntry;
-      rest = range.reverse ? { ...rest, to: last } : { ...rest, from: idAfter(last) };
-    }
   }
 
   #read(range: EntryRange): Promise<readonly StoredEntry[]> | [] {
@@ -114,14 +102,4 @@ function encodeValue(value: unknown): StoredValue {
 
 function decodeValue<T>(value: StoredValue): T {
   return typeof value === "string" ? parseFrozen(value) : new Uint8Array(value) as T;
-}
-
-export function mayBeTruncated(entries: readonly StoredEntry[]): boolean {
-  const exceeds = (measure: (text: string) => number): boolean =>
-    entries.reduce(
-      (sum, [, value]) => sum + (typeof value === "string" ? measure(value) : value.length),
-      0,
-    ) > MAX_READ_BYTES;
-  return exceeds((text) => 3 * text.length) &&
-    exceeds((text) => new TextEncoder().encode(text).length);
 }

@@ -1,9 +1,9 @@
 // The changes that one transaction makes to the jobs of its key.
 
 import { TransactionError } from "../../errors.ts";
-import { applyOverlay, type Changes, countEntriesToRead, type Overlay } from "../changes.ts";
-import { mayBeTruncated } from "../entries.ts";
-import { encodeId, idAfter } from "../entry_ids.ts";
+import { applyOverlay, type Changes, type Overlay } from "../changes.ts";
+import { encodeId } from "../entry_ids.ts";
+import { readUnchanged } from "../entry_pages.ts";
 import { JOB_ENTRIES_METHOD } from "../../key_protocol/storage.ts";
 import type { EntryRange, StoredEntry } from "../records.ts";
 import type { SavedData } from "../saved_data.ts";
@@ -229,7 +229,7 @@ export class JobChanges implements Participant {
     const unsaved = [...overlay.entries.values()].filter((value) => value !== null);
     const stored = unsaved.length === waiting + skipped.size
       ? []
-      : await this.#readFully({ ...range, limit: countEntriesToRead(overlay, limit) });
+      : await readUnchanged((rest) => readJobEntries(this.#saved, rest), range, overlay);
     const entries = applyOverlay(stored, overlay, range).filter(([id]) => !skipped.has(id));
     if (entries.length < count) {
       throw new Error(`Jobs named "${name}" are missing from the storage`);
@@ -238,13 +238,6 @@ export class JobChanges implements Participant {
       const { idempotencyKey, id }: JobRecord = JSON.parse(json as string);
       return { position, idempotencyKey, id, record: json as string };
     });
-  }
-
-  async #readFully(range: EntryRange): Promise<readonly StoredEntry[]> {
-    const page = await readJobEntries(this.#saved, range);
-    if (page.length === range.limit || !mayBeTruncated(page)) return page;
-    const rest = { ...range, from: idAfter(page.at(-1)![0]), limit: range.limit - page.length };
-    return [...page, ...await this.#readFully(rest)];
   }
 
   /** Returns the changes of finished transactions to the jobs, latest first. */

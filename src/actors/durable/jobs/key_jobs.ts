@@ -1,6 +1,6 @@
 // Implements `ctx.job()`: the job definitions and the schedule of one key, inside its actor.
 
-import { encodeArgs } from "../../codec/encode.ts";
+import { MAX_NESTING_DEPTH } from "../../codec/deep_copy.ts";
 import { toJson } from "../../codec/json.ts";
 import { NO_META } from "../../cell/request.ts";
 import { InvalidOptionError } from "../../errors.ts";
@@ -75,11 +75,9 @@ export class KeyJobs {
     const inherited = this.transactions.current?.meta;
     const meta = inherited === NO_META ? undefined : inherited;
     const record: JobRecord = { idempotencyKey: this.#createIdempotencyKey(), id, meta, input };
-    const json = toJson(record, "job", MAX_VALUE_MIB);
-    const { sender } = this.transactions.saved.cell;
     // A failed job is retried as a message, which allows less nesting than JSON does.
-    encodeArgs([record], sender);
-    const now = sender.clock.wall();
+    const json = toJson(record, "job", MAX_VALUE_MIB, MAX_NESTING_DEPTH);
+    const now = this.transactions.saved.cell.sender.clock.wall();
     const due = delay === 0 ? Math.floor(now) : Math.ceil(now + delay);
     this.change("job.start()", json.length).add(name, id, json, due);
   }

@@ -100,9 +100,38 @@ test("a failed job keeps the input of its start, even if run changes it", async 
 });
 
 test("start() rejects an input that is too deep to be retried after a failure", async () => {
-  await using office = await open(() => ({ run() {} }));
-  const json = "[".repeat(1_001) + "]".repeat(1_001);
-  await assert.rejects(office.ask.startJson(json), /nested more than 1000 levels/);
+  let runs = 0;
+  await using office = await open(() => ({
+    run: () => refuse(`run ${++runs}`),
+    failed: undefined,
+  }));
+  const nest = (levels) => "[".repeat(levels) + "]".repeat(levels);
+  await assert.rejects(office.ask.startJson(nest(1_000)), /nested more than 1000 levels/);
+  await office.ask.startJson(nest(999));
+  await office.world.advance(2_000);
+  await office.stored.retry("a");
+  await office.world.advance(2_000);
+  assert.equal(runs, 2);
+});
+
+test("jobs begin together even if their inputs exceed one read", async () => {
+  const begun = [];
+  const start = actor((ctx) => {
+    const job = ctx.job("work", {
+      concurrency: 7,
+      run({ n }) {
+        begun.push(n);
+        return ctx.sleep(60_000);
+      },
+    });
+    const text = "x".repeat(3.9 * 2 ** 20);
+    return { start: (n) => job.start({ n, text }, { delay: 5_000 }), log: () => [] };
+  });
+  await using office = await openOffice(() => ({ start, storage: sqliteStorage(":memory:") }));
+  const numbers = [...Array(7).keys()];
+  for (const n of numbers) await office.ask.start(n);
+  await office.world.advance(10_000);
+  assert.deepEqual([begun, office.failures], [numbers, []]);
 });
 
 test("a retry is not forgotten if a new release lowers the concurrency", async () => {
