@@ -76,9 +76,11 @@ describe("an idempotent call", () => {
 
   it("is never delivered to an owner of the previous release", async (t) => {
     const { update } = Peers.prototype;
-    t.mock.method(Peers.prototype, "update", function (id, members) {
+    const { mock } = t.mock.method(Peers.prototype, "update", function (id, members) {
       update.call(this, id, members.map((member) => ({ ...member, protocol: 1 })));
     });
+    // Inside `describe()`, Deno does not restore a mock before the next test.
+    using _restore = { [Symbol.dispose]: () => mock.restore() };
     await using app = await open();
     await assert.rejects(app.once(TTL).add(0), { delivered: "no", message: /Update troupe/ });
     assert.equal(app.runs(), 0);
