@@ -271,6 +271,8 @@ export class WorkScheduler {
         while (this.#limits.isCrowded(key) && !timing.isStopped) await timing.pause(ROOM_CHECK_MS);
         await this.#start(last, false);
       }
+      // SQLite replies at once, so many pages of future work would block the thread.
+      await timing.pause(0);
     }
   }
 

@@ -229,6 +229,29 @@ test("one key's backlog of delayed messages is not read again for other keys", a
   }
 });
 
+test("timers fire while a key's backlog passes its future messages", async () => {
+  const rows = new MemoryStore().rows("inbox");
+  const body = JSON.stringify({ method: "add", args: ["unlogged"] });
+  for (const n of range(10_000)) {
+    rows.send({ name: "inbox", key: "a", body, status: "delayed", due: n < 4_200 ? 1 : 8e15 });
+  }
+  let futurePages = 0;
+  let pagesBeforeTimer;
+  // Like SQLite, this table replies without a turn of the event loop.
+  const storage = storageWith((ctx) => ({
+    readMessages(...range) {
+      const page = rows.readMessages(...range);
+      if (page[0]?.due > 1 && ++futurePages === 1) {
+        ctx.clock.setTimeout(() => pagesBeforeTimer = futurePages, 0);
+      }
+      return Promise.resolve(page);
+    },
+  }), rows);
+  await using app = await openInboxes(storage, { onRun: (_item, ctx) => ctx.sleep(1) });
+  await app.world.advance(10_000);
+  assert.ok(pagesBeforeTimer < futurePages / 2, `${pagesBeforeTimer} of ${futurePages} pages`);
+});
+
 test("a delayed message that becomes due during its key's backlog runs, but not early", async () => {
   const times = [];
   const onRun = (item, ctx) => item === "unlogged" ? ctx.sleep(10) : times.push(ctx.clock.now());
