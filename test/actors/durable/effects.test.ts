@@ -43,7 +43,7 @@ async function open(
     child({
       id: "tree",
       name: "tree",
-      start: supervisor({}, [child({ id: "keys", start: keys })]),
+      start: supervisor({}, [child({ id: "keys", name: "keys", start: keys })]),
     }),
   ]);
   const world = await simulate({ seed: 1, root, onCrash: false });
@@ -177,6 +177,19 @@ for (const reader of ["waits", "has just left"]) {
     assert.deepEqual(app.warnings, []);
   });
 }
+
+test("a generator can send to a sibling that has already stopped", async () => {
+  await using app = await open((ctx) => ({
+    async *post() {
+      yield await ctx.registry.via<any>("sibling/b").send.add("sent");
+    },
+  }));
+  await app.via("keys").ask.terminateChild("sibling");
+  await (await app.via("k/a").ask.post()).next();
+  await app.via("keys").ask.restartChild("sibling");
+  await app.world.advance(1_000);
+  assert.deepEqual(await app.via("sibling/b").ask.read(), ["sent"]);
+});
 
 test("generators that never resume cause a warning, and delay a stop only once", async () => {
   await using app = await open(slowStream);
