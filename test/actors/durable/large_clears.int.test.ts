@@ -15,6 +15,11 @@ describe("large clears in SQLite", () => {
           WHEN ${change === "DELETE" ? "OLD" : "NEW"}.value = '"stuck"'
           BEGIN SELECT RAISE(ABORT, 'forbidden'); END`),
       allow: () => run("DROP TRIGGER forbid"),
+      insert: ({ name, key, collection, id, value }) =>
+        Promise.resolve(
+          database.connection.prepare("INSERT INTO troupe_entries VALUES (?, ?, ?, ?, ?, ?)")
+            .run(name, key, collection, id, value.length, value),
+        ),
       [Symbol.asyncDispose]: database[Symbol.asyncDispose],
     };
   });

@@ -6,6 +6,7 @@ import { MAX_CLEARED_WEIGHT } from "../../../src/actors/durable/clears.ts";
 import type { KeyedStorage } from "../../../src/actors/keyed/storage.ts";
 import { actor, createSystem, keyed, storedKeys, supervisor } from "../../../src/mod.ts";
 import { eventually } from "../../support/eventually.ts";
+import { SAMPLE_ENTRIES, type SampleEntry } from "./clears_sample_1.ts";
 
 export interface ClearFixture extends AsyncDisposable {
   createStorage(): KeyedStorage;
@@ -14,6 +15,7 @@ export interface ClearFixture extends AsyncDisposable {
   /** Makes the database reject this change to entries with the value `"stuck"`. */
   forbid(change: "DELETE" | "INSERT"): Promise<unknown>;
   allow(): Promise<unknown>;
+  insert(entry: SampleEntry): Promise<unknown>;
 }
 
 /** Three batches. The entry with the value `"stuck"` is the last. */
@@ -83,6 +85,7 @@ async function start(fixture: ClearFixture) {
   const ask = (key: string) => system.registry.via(`room/${key}`).with({ timeout: 120_000 }).ask;
   return {
     warnings,
+    ask,
     lobby: ask(KEY),
     other: ask("other"),
     keys: storedKeys(system.registry, "room"),
@@ -123,6 +126,28 @@ export function declareClearTests(open: () => Promise<ClearFixture>): void {
       assert.deepEqual((await service.lobby.read()).posts[1], [COUNT, "late"]);
     });
   }
+
+  it("the unfinished clears of format 1 hide their entries, and are completed", async () => {
+    await using fixture = await open();
+    {
+      await using service = await start(fixture);
+      await service.other.add();
+    }
+    for (const entry of SAMPLE_ENTRIES) await fixture.insert(entry);
+    await fixture.forbid("DELETE");
+    await using service = await start(fixture);
+    const reads = Promise.all([service.ask("posts").read(), service.ask("all").read()]);
+    assert.equal(await service.other.add(), 2);
+    assert.equal(await fixture.count(MARKERS), 2);
+    await fixture.allow();
+    const posts = [[1, "n\0é"], ["bytes", Uint8Array.of(0, 255, 92)]];
+    assert.deepEqual(await reads, [
+      { value: 0, posts, others: ["z"] },
+      { value: 0, posts, others: [] },
+    ]);
+    assert.equal(await fixture.count(MARKERS), 0);
+    assert.equal(await fixture.count(ENTRIES), 5);
+  });
 
   it("an entry that is set during a large clear survives it", async () => {
     await using fixture = await open();

@@ -17,6 +17,9 @@ describeOnServer("large clears in PostgreSQL", (open) => {
           change === "DELETE" ? "OLD" : "NEW"
         }.value = '"stuck"') EXECUTE FUNCTION forbid()`),
       allow: () => sql("DROP TRIGGER forbid ON troupe_entries"),
+      insert: ({ name, key, collection, id, value }) =>
+        sql(`INSERT INTO troupe_entries VALUES ('${name}', '${key}', sha256('${name}/${key}'),
+          '${collection}', '\\x${id}', ${value.length}, '${value}')`),
       [Symbol.asyncDispose]: service[Symbol.asyncDispose],
     };
   });
