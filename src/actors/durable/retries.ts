@@ -10,7 +10,7 @@ export function retryDelay(failures: number): number {
   return Math.min(FIRST_RETRY_MS * 2 ** (failures - 1), MAX_RETRY_MS);
 }
 
-/** Returns a short line that every database accepts. */
+/** Returns a short line without NUL characters and lone surrogates. */
 export function summarizeError(error: Error): string {
   return `${error.name}: ${error.message}`.slice(0, MAX_ERROR_CHARS)
     .replace(/\s+/g, " ").replace(/[\0\p{Cs}]/gu, "\ufffd");

@@ -9,8 +9,8 @@ import type { Timing } from "./timing.ts";
 /** A scan begins with a small page, because usually little work is due. */
 const FIRST_PAGE_ROWS = 8;
 const MAX_PAGE_ROWS = 512;
-/** Further waiting jobs are not kept in memory. A later scan finds them. */
-const MAX_TRACKED_JOBS = 10_000;
+/** Further waiting tasks are not kept in memory. A later scan finds them. */
+const MAX_TRACKED_TASKS = 10_000;
 /** How often the wall clock is read during a long wait, because it can jump. */
 const CLOCK_CHECK_MS = 10_000;
 /** How often a crowded key checks whether it has room for more of its backlog. */
@@ -60,11 +60,11 @@ export interface WorkSource {
   report(failure: { key?: string; error: Error; failures: number; delay: number }): void;
 }
 
-/** Work that is running, or waits for a retry. It is unrelated to the jobs of `ctx.job()`. */
-interface Job {
+/** Work that is running, or waits for a retry. */
+interface Task {
   readonly work: Work;
   isRunning: boolean;
-  /** The earliest other position that the work has had since the job began. */
+  /** The earliest other position that the work has had since the task began. */
   next: number;
   /** The work that was pushed with the same ID during the attempt. */
   pushed: Work | undefined;
@@ -79,7 +79,7 @@ export class WorkScheduler {
   readonly #timing: Timing;
   readonly #limits: Limits;
   readonly #source: WorkSource;
-  readonly #jobs = new Map<Work["id"], Job>();
+  readonly #tasks = new Map<Work["id"], Task>();
   /** The work that starts without a scan, in order. */
   readonly #pushed = new Map<Work["id"], Work>();
   /** The work that is next in line for a slot. */
@@ -99,7 +99,7 @@ export class WorkScheduler {
   #failedScans = 0;
   /** The earliest position that is scanned again after a short pause. */
   #postponed = Infinity;
-  /** The earliest position of failed work that did not fit into `#jobs`. */
+  /** The earliest position of failed work that did not fit into `#tasks`. */
   #untracked = Infinity;
   #isRetryingUntracked = false;
 
@@ -115,11 +115,11 @@ export class WorkScheduler {
   }
 
   get begun(): Work[] {
-    return Array.from(this.#jobs.values(), ({ work }) => work);
+    return Array.from(this.#tasks.values(), ({ work }) => work);
   }
 
   get isIdle(): boolean {
-    return this.#jobs.size === 0 && !this.#isDraining && !this.#isScanning &&
+    return this.#tasks.size === 0 && !this.#isDraining && !this.#isScanning &&
       !this.#isRescanning && this.#backlogged.size === 0 &&
       Math.min(this.#earliest, this.#postponed) > this.#wall();
   }
@@ -150,37 +150,37 @@ export class WorkScheduler {
 
   /** Records that the work `id` has moved or is gone, which ends its backoff. */
   replace(id: Work["id"], position: number): void {
-    const job = this.#jobs.get(id);
-    if (job?.isRunning) {
-      job.next = Math.min(job.next, position);
+    const task = this.#tasks.get(id);
+    if (task?.isRunning) {
+      task.next = Math.min(task.next, position);
       return;
     }
-    job?.retryTimer?.[Symbol.dispose]();
-    this.#jobs.delete(id);
+    task?.retryTimer?.[Symbol.dispose]();
+    this.#tasks.delete(id);
     this.expect(position);
   }
 
   /** Ends the backoff of all work of `key`, and voids what the scans have read about it. */
   hurry(key: string): void {
     for (const keys of this.#repaired) keys.add(key);
-    for (const job of this.#jobs.values()) {
-      if (job.work.key !== key) continue;
-      job.work.isHurried = true;
-      if (job.retryTimer === undefined) continue;
-      job.retryTimer[Symbol.dispose]();
-      void this.#retry(job);
+    for (const task of this.#tasks.values()) {
+      if (task.work.key !== key) continue;
+      task.work.isHurried = true;
+      if (task.retryTimer === undefined) continue;
+      task.retryTimer[Symbol.dispose]();
+      void this.#retry(task);
     }
   }
 
   /** Runs `work` without a scan, unless it is waiting for a retry. */
   push(work: Work): void {
-    const job = this.#jobs.get(work.id);
-    if (job !== undefined) {
-      job.pushed ??= work;
+    const task = this.#tasks.get(work.id);
+    if (task !== undefined) {
+      task.pushed ??= work;
       return;
     }
     if (this.#pushed.has(work.id)) return;
-    if (this.#pushed.size >= MAX_TRACKED_JOBS) return this.expect(work.position);
+    if (this.#pushed.size >= MAX_TRACKED_TASKS) return this.expect(work.position);
     this.#pushed.set(work.id, work);
     if (!this.#isDraining) void this.#timing.detach(() => this.#drain());
   }
@@ -295,11 +295,11 @@ export class WorkScheduler {
     return [];
   }
 
-  /** Leaves `work` to its job, and returns whether it has one. */
+  /** Leaves `work` to its task, and returns whether it has one. */
   #join({ id, position }: Work): boolean {
-    const job = this.#jobs.get(id);
-    if (job && position !== job.work.position) job.next = Math.min(job.next, position);
-    return job !== undefined;
+    const task = this.#tasks.get(id);
+    if (task && position !== task.work.position) task.next = Math.min(task.next, position);
+    return task !== undefined;
   }
 
   /** Resolves when the attempt has begun. */
@@ -317,25 +317,31 @@ export class WorkScheduler {
   #begin(work: Work, release: () => void): void {
     this.#pushed.delete(work.id);
     if (this.#join(work)) return release();
-    const job = { work, isRunning: true, next: Infinity, pushed: undefined, retryTimer: undefined };
-    this.#jobs.set(work.id, job);
-    void this.#attempt(job, release);
+    const task = {
+      work,
+      isRunning: true,
+      next: Infinity,
+      pushed: undefined,
+      retryTimer: undefined,
+    };
+    this.#tasks.set(work.id, task);
+    void this.#attempt(task, release);
   }
 
   /** Never rejects. */
-  async #attempt(job: Job, release: () => void): Promise<void> {
+  async #attempt(task: Task, release: () => void): Promise<void> {
     if (this.#timing.isStopped) return release();
-    const { work } = job;
-    job.isRunning = true;
+    const { work } = task;
+    task.isRunning = true;
     const next = await this.#source.run(work).catch((error) => this.#recordFailure(work, error));
-    job.isRunning = false;
+    task.isRunning = false;
     release();
-    if (typeof next === "object" && "ms" in next) return this.#retryLater(job, next.ms);
-    this.#jobs.delete(work.id);
-    this.expect(job.next);
+    if (typeof next === "object" && "ms" in next) return this.#retryLater(task, next.ms);
+    this.#tasks.delete(work.id);
+    this.expect(task.next);
     if (typeof next === "object") this.postpone(next.position);
     else if (next === "again") this.push(work);
-    else if (job.pushed !== undefined) this.push(job.pushed);
+    else if (task.pushed !== undefined) this.push(task.pushed);
   }
 
   #recordFailure(work: Work, thrown: unknown): Next {
@@ -343,7 +349,7 @@ export class WorkScheduler {
     const error = toError(thrown);
     work.failures++;
     const { failures } = work;
-    const delay = this.#jobs.size > MAX_TRACKED_JOBS ? MAX_RETRY_MS : retryDelay(failures);
+    const delay = this.#tasks.size > MAX_TRACKED_TASKS ? MAX_RETRY_MS : retryDelay(failures);
     work.error = summarizeError(error);
     this.#source.report({ key: work.key, error, failures, delay });
     return { ms: delay };
@@ -361,22 +367,22 @@ export class WorkScheduler {
     this.#postponed = Math.min(this.#postponed, position);
   }
 
-  #retryLater(job: Job, ms: number): void {
-    const { id, position } = job.work;
-    if (this.#jobs.size > MAX_TRACKED_JOBS) {
-      this.#jobs.delete(id);
-      this.#untracked = Math.min(this.#untracked, position, job.next);
+  #retryLater(task: Task, ms: number): void {
+    const { id, position } = task.work;
+    if (this.#tasks.size > MAX_TRACKED_TASKS) {
+      this.#tasks.delete(id);
+      this.#untracked = Math.min(this.#untracked, position, task.next);
       return this.#retryUntrackedLater();
     }
-    job.work.retryAt = Math.ceil(this.#wall() + ms);
+    task.work.retryAt = Math.ceil(this.#wall() + ms);
     const delay = Math.min(Math.ceil(ms), MAX_RETRY_MS);
-    job.retryTimer = this.#timing.after(delay, () => this.#retry(job));
+    task.retryTimer = this.#timing.after(delay, () => this.#retry(task));
   }
 
-  async #retry(job: Job): Promise<void> {
-    job.retryTimer = undefined;
-    const release = await this.#limits.admit(job.work.key, true);
-    if (this.#jobs.get(job.work.id) === job) void this.#attempt(job, release);
+  async #retry(task: Task): Promise<void> {
+    task.retryTimer = undefined;
+    const release = await this.#limits.admit(task.work.key, true);
+    if (this.#tasks.get(task.work.id) === task) void this.#attempt(task, release);
     else release();
   }
 
