@@ -14,7 +14,7 @@ import {
 } from "../mod.ts";
 import { MaxActiveError } from "../supervision/errors.ts";
 import { OverloadedError } from "../overload/errors.ts";
-import type { Done } from "./keyed_actor.ts";
+import type { Done } from "./key_queue.ts";
 import { KEY_META } from "../key_protocol/routing.ts";
 import { isTimeout, shedderOf, type ShedEntrance } from "../overload/shedder.ts";
 import { Surge, SURGE_MESSAGES } from "../overload/surge.ts";

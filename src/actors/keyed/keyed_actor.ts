@@ -1,19 +1,11 @@
-// One key of a `keyed()` child: its messages, and the actors that handle them one after another.
+// One key of a `keyed()` child: the state machine that passes its messages to successive actors.
 
-import type { ContextInternals } from "../cell/context_impl.ts";
 import type { Request } from "../cell/request.ts";
 import { settledWithin } from "../clock.ts";
 import { encodeArgs } from "../codec/encode.ts";
-import type { AskEnvelope } from "../codec/envelope.ts";
-import { ALARM_METHOD, isStateMethod, RUN_JOBS_METHOD } from "../key_protocol/storage.ts";
-import type { Cohort } from "./cohort.ts";
-import {
-  FORWARDED_TELL,
-  KEY_META,
-  type KeyReport,
-  PROBE_METHOD,
-  REPAIR_METHOD,
-} from "../key_protocol/routing.ts";
+import { nodeOf } from "../ids.ts";
+import type { KeyReport } from "../key_protocol/routing.ts";
+import { isStateMethod } from "../key_protocol/storage.ts";
 import {
   type ActorId,
   AskTimeoutError,
@@ -28,11 +20,12 @@ import {
   StartFailedError,
   toError,
 } from "../mod.ts";
-import { costOf } from "../node/credits.ts";
-import { nodeOf } from "../ids.ts";
-import { LinkedQueue, type QueueEntry } from "../util/linked_queue.ts";
-import type { KeyedSettings } from "./keyed.ts";
-import type { Trouble } from "./trouble.ts";
+import type { QueueEntry } from "../util/linked_queue.ts";
+import type { Cohort } from "./cohort.ts";
+import { type Call, createProbe, isUnstarted, sendAsk, toCall } from "./key_asks.ts";
+import type { KeyOwner } from "./key_owner.ts";
+import { type Done, KeyQueue, type Message } from "./key_queue.ts";
+import { keyLabel, spawnKey, startLinkOf } from "./key_spawn.ts";
 
 /**
  * The number of waiting messages that a new actor receives at a time. If the whole backlog were
@@ -44,44 +37,6 @@ const BATCH_GROWTH = 8;
 
 /** The `ask` of a repair that has begun, and can no longer be withdrawn. */
 const REPAIRING = -1;
-
-/** Receives the result of `request`, or its error if that is defined. */
-export type Done = (request: Request, value: unknown, error?: unknown) => void;
-
-/** The router, as its keys see it. */
-export interface KeyOwner {
-  readonly inside: ContextInternals;
-  readonly settings: KeyedSettings;
-  readonly isDead: boolean;
-  readonly trouble: Trouble;
-  readonly graceMs: number;
-  /** Counts a message that is turned away for lack of room, and causes no dead letter. */
-  countLoss(request: Request): void;
-  /** Called when the caller of `request` has given up. */
-  cancelled(request: Request): void;
-  /** Called when `isIdle` or `isLeaving` may have changed. */
-  changed(actor: KeyedActor): void;
-  /** Called when the key's actor has exited. */
-  exited(actor: KeyedActor): void;
-  /** Called when an idle actor has accepted or declined the request to stop. */
-  answered(actor: KeyedActor, isStopping: boolean): void;
-  /** Called when a departing key is ready for `stop()`. */
-  dismissed(actor: KeyedActor): void;
-  /** Called when the key has no actor, so that `run()` may be called if it needs one. */
-  vacated(actor: KeyedActor): void;
-}
-
-interface Message {
-  readonly request: Request;
-  /** The encoded arguments. */
-  readonly args: unknown;
-  readonly done: Done;
-  /** The ID of the ask that carries the message to the actor, or 0 while the message waits. */
-  ask: number;
-}
-
-/** The fields of an ask that its sender chooses. */
-type Call = Omit<AskEnvelope, "kind" | "to" | "id">;
 
 /**
  * Delivers the messages of one key in order. A message stays queued until an actor has handled it,
@@ -97,8 +52,6 @@ export class KeyedActor {
   idleSince = 0;
   /** Whether the idle time restarts when the actor next becomes idle. */
   wasUsed = true;
-  /** Whether the keeper's call that runs the key's jobs is open. */
-  runsJobs = false;
   readonly cohort: Cohort<KeyedActor>;
   readonly #owner: KeyOwner;
   /**
@@ -118,12 +71,7 @@ export class KeyedActor {
   /** Whether the actor has reported work other than the router's unanswered messages. */
   #isBusy = false;
   #reports = 0;
-  #tells = 0;
-  readonly #messages = new LinkedQueue<Message>();
-  /** The oldest message that has not been sent to the current actor. */
-  #unsent: QueueEntry<Message> | undefined;
-  /** The message that runs a durable key's alarm. A new actor receives it first. */
-  #alarm: QueueEntry<Message> | undefined;
+  readonly #messages: KeyQueue;
   /** The number of messages and probes that the current actor has not answered. */
   #unanswered = 0;
   #onAnswered: (() => void) | undefined;
@@ -136,6 +84,7 @@ export class KeyedActor {
     this.cohort = cohort;
     this.#owner = owner;
     this.key = key;
+    this.#messages = new KeyQueue(owner.settings);
   }
 
   /** The ID of the key's actor, unless it is starting or stopping. */
@@ -174,25 +123,25 @@ export class KeyedActor {
 
   /** The number of messages that the router holds back. The actor's mailbox has the others. */
   get backlog(): number {
-    return this.#unsent === undefined ? 0 : Math.max(1, this.#messages.size - this.#unanswered);
+    const { unsent, size } = this.#messages;
+    return unsent === undefined ? 0 : Math.max(1, size - this.#unanswered);
   }
 
   get isNeeded(): boolean {
     return this.#messages.size > 0 || this.#hold === "released";
   }
 
+  get runsJobs(): boolean {
+    return this.#messages.runsJobs;
+  }
+
   get #name(): string {
     return keyLabel(this.#owner.settings.name, this.key);
   }
 
-  /** Stands for the starting actor in a call chain, because its ID is not known yet. */
-  get #startLink(): ActorId {
-    return `the start of ${this.#name}` as ActorId;
-  }
-
   #changed(): void {
     const isFinished = this.#departure === "draining"
-      ? this.#tells === 0
+      ? this.#messages.tells === 0
       : this.#departure === "sealed" && this.#messages.size === 0 && !this.#isBusy;
     if (isFinished) this.dismiss();
     this.#owner.changed(this);
@@ -204,7 +153,7 @@ export class KeyedActor {
   accept(request: Request, decoded: unknown[], done: Done): void {
     const refusal = this.#findRefusal(request);
     if (refusal !== undefined) return done(request, undefined, refusal);
-    const isRepair = this.#isRepair(request);
+    const isRepair = this.#messages.isRepair(request);
     let args: unknown = decoded;
     try {
       // Arguments that needed no decoding are still a private copy.
@@ -214,18 +163,12 @@ export class KeyedActor {
       // An earlier release may have stored such a message. A refusal prevents useless retries.
       return done(request, undefined, new RefusedError(toError(cause).message, { cause }));
     }
-    let next = isRepair ? this.#messages.first : undefined;
-    while (next !== undefined && this.#isRepair(next.item.request)) next = next.next;
-    const entry = this.#messages.insertBefore(next, { request, args, done, ask: 0 });
-    if (this.#isAlarm(request)) this.#alarm = entry;
-    const cancel = (): void => this.#cancel(entry);
-    if (request.replyTo === undefined) this.#tells++;
-    else request.onCancel = cancel;
+    const entry = this.#messages.add(request, args, done);
+    if (request.replyTo !== undefined) this.#watchCancel(entry);
     this.wasUsed = true;
-    if (request.method === RUN_JOBS_METHOD) this.runsJobs = true;
     if (isRepair) this.#stopForRepair();
-    else if (this.#unsent === undefined) {
-      this.#unsent = entry;
+    else if (this.#messages.unsent === undefined) {
+      this.#messages.unsent = entry;
       this.#sendBatch();
     }
     this.#changed();
@@ -235,14 +178,16 @@ export class KeyedActor {
     const { method, chain } = request;
     if (request.cancelledAt !== undefined) return request.life.reason;
     if (this.#departure === "sealed") return this.#undelivered(method);
-    if (this.#state === "starting" && chain.includes(this.#startLink)) {
+    if (this.#state === "starting" && chain.includes(startLinkOf(this.#name))) {
       return new DeadlockError(this.#name, method, chain);
     }
     // Without a backlog, the actor's mailbox enforces the capacity. With one, only the last batch
     // can still be in that mailbox.
     const { capacity } = this.#owner.settings;
-    if (this.#unsent === undefined || this.#isFinal || this.#isRepair(request)) return undefined;
-    if (this.#state === "starting" && this.#isAlarm(request)) return undefined;
+    const messages = this.#messages;
+    if (messages.unsent === undefined || this.#isFinal) return undefined;
+    if (messages.isRepair(request)) return undefined;
+    if (this.#state === "starting" && messages.isAlarm(request)) return undefined;
     const waiting = this.backlog + Math.min(BATCH_SIZE, Math.max(0, this.#unanswered - 1));
     if (waiting < capacity) return undefined;
     if (request.replyTo !== undefined) this.#owner.countLoss(request);
@@ -255,35 +200,30 @@ export class KeyedActor {
 
   #sendBatch(size: number = BATCH_SIZE): void {
     if (this.#isFinal || this.#owner.isDead) return;
-    for (let sent = 0; this.#state === "running" && this.#unsent !== undefined; sent++) {
+    for (let sent = 0; this.#state === "running" && this.#messages.unsent !== undefined; sent++) {
       if (sent === size) {
         const growth = this.#owner.settings.capacity === Infinity ? BATCH_GROWTH : 1;
         return this.#probe(() => this.#sendBatch(size * growth));
       }
-      const entry = this.#unsent;
-      this.#unsent = entry.next;
+      const entry = this.#messages.unsent;
+      this.#messages.unsent = entry.next;
       const { context } = entry.item.request;
       if (context === undefined) this.#send(entry);
       else context.runInAsyncScope(() => this.#send(entry));
     }
   }
 
-  /** Forwards a message with the deadline, call chain and metadata of its original sender. */
   #send(entry: QueueEntry<Message>): void {
     const message = entry.item;
-    const { method, coded, cost, deadline, replyTo, meta } = message.request;
-    const chain = message.request.chain.length > 0 ? message.request.chain : undefined;
-    const from = replyTo === undefined ? FORWARDED_TELL : message.request.from;
-    const { args } = message;
-    const left = Math.max(1, Math.ceil(deadline - this.#owner.inside.node.host.clock.now()));
-    const call = { method, args, coded, cost, left, meta: withoutKey(meta), chain, from };
-    this.#ask(call as Call, message, (value, error) => {
+    const { method } = message.request;
+    const call = toCall(message, this.#owner.inside.node.host.clock.now());
+    this.#ask(call, message, (value, error) => {
       message.ask = 0;
       if (isUnstarted(error) && this.#departure !== "sealed") return;
       // The router's own stop aborts or kills a handler, which must not count as a failed attempt.
       const isInterrupted = error !== undefined && isStateMethod(method) &&
-        (this.#isDismissed || this.#needsRepair);
-      this.#settle(entry, value, isInterrupted ? this.#undelivered(method) : error);
+        (this.#isDismissed || this.#messages.needsRepair);
+      this.#messages.settle(entry, value, isInterrupted ? this.#undelivered(method) : error);
     });
   }
 
@@ -292,28 +232,17 @@ export class KeyedActor {
    * that do not interleave.
    */
   #probe(then: () => void): void {
-    const call = {
-      method: PROBE_METHOD,
-      args: [],
-      coded: false,
-      cost: costOf(0),
-      // A link fault can lose the probe, so it is repeated after a timeout.
-      left: DEFAULT_ASK_TIMEOUT,
-      meta: undefined,
-      chain: undefined,
-    };
-    this.#ask(call, undefined, (_value, error) => {
+    this.#ask(createProbe(), undefined, (_value, error) => {
       if (!(error instanceof AskTimeoutError)) then();
       else if (this.isAlive && !this.#owner.isDead) this.#probe(then);
     });
   }
 
   #ask(
-    { method, args, coded, cost, left, meta, chain, from }: Call,
+    call: Call,
     message: Message | undefined,
     onReply: (value: unknown, error: Error | undefined) => void,
   ): void {
-    const { cell, node } = this.#owner.inside;
     const to = this.#actor as ActorId;
     const settle = (value: unknown, error?: Error): void => {
       // An ask that was given up after its actor's exit must not affect the next actor.
@@ -326,41 +255,12 @@ export class KeyedActor {
       this.#changed();
     };
     this.#unanswered++;
-    // The caller normally cancels a late ask. This timeout covers a caller whose thread has exited,
-    // and is rounded so that asks share timers.
-    const timeout = (Math.ceil(left / 1_000) + 1) * 1_000;
-    const id = node.out.asks.open({
-      to,
-      name: undefined,
-      method,
-      timeout,
-      sender: cell.sender,
-      by: undefined,
-      resolve: settle,
-      reject: (error) => settle(undefined, error),
-      undo: undefined,
-      signal: undefined,
-      answer: undefined,
-      cleanUp: undefined,
-    }, timeout);
-    if (message !== undefined) message.ask = id;
-    const gone = node.base.endOf(to);
-    if (gone !== undefined) return node.out.asks.fail(id, gone, "no");
-    const envelope = {
-      kind: "ask",
-      to,
-      id,
-      method,
-      args,
-      coded,
-      cost,
-      left,
-      meta,
-      chain,
-      from,
-      indirect: true,
-    };
-    node.out.sendRequest(cell, envelope as AskEnvelope, []);
+    sendAsk(this.#owner.inside, to, call, message, settle);
+  }
+
+  #watchCancel(entry: QueueEntry<Message>): void {
+    const cancel = (): void => this.#cancel(entry);
+    entry.item.request.onCancel = cancel;
   }
 
   /** Withdraws a message whose caller has given up. */
@@ -368,61 +268,23 @@ export class KeyedActor {
     const { ask, request: { life } } = entry.item;
     this.#owner.cancelled(entry.item.request);
     if (ask !== 0) return this.#owner.inside.node.out.asks.abort(ask, life.reason);
-    this.#settle(entry, undefined, life.reason);
+    this.#messages.settle(entry, undefined, life.reason);
     if (this.#state === "vacant" && !this.isNeeded) this.#vacate();
     else this.#changed();
-  }
-
-  #settle(entry: QueueEntry<Message>, value: unknown, error: unknown): void {
-    const { request, done } = entry.item;
-    if (request.replyTo === undefined) this.#tells--;
-    if (request.method === RUN_JOBS_METHOD) this.runsJobs = false;
-    request.onCancel = undefined;
-    if (this.#unsent === entry) this.#unsent = entry.next;
-    if (this.#alarm === entry) this.#alarm = undefined;
-    this.#messages.remove(entry);
-    done(request, value, error);
-  }
-
-  /** Fails the oldest messages, up to the entry `end`. */
-  #failUntil(end: QueueEntry<Message> | undefined, errorFor: (method: string) => Error): void {
-    for (let first = this.#messages.first; first && first !== end; first = this.#messages.first) {
-      this.#settle(first, undefined, errorFor(first.item.request.method));
-    }
   }
 
   // ------------------------------------------------------------ actors
 
   /** Starts an actor, and passes messages to it until it exits. Never rejects. */
   async run(): Promise<void> {
-    const { inside: { cell, node }, settings } = this.#owner;
-    const { name, start, options, args, capacity, handlerTimeout, keeper } = settings;
-    const { key, cohort: { lease, signal } } = this;
     this.#state = "starting";
-    if (this.#needsRepair) return this.#repair(this.#messages.first!);
+    if (this.#messages.needsRepair) return this.#repair(this.#messages.first!);
     this.#hold = "none";
     this.#isBusy = false;
     this.#reports = 0;
-    // The spreads are last, because V8 is slow to add fields after a spread.
-    const all = {
-      name: this.#name,
-      keyed: name,
-      home: keeper && { keeper, key, graceMs: this.#owner.graceMs },
-      route: { key, handlerTimeout: handlerTimeout === Infinity ? undefined : handlerTimeout },
-      chain: [...this.#messages.first?.item.request.chain ?? [], this.#startLink],
-      link: "with_parent" as const,
-      signal,
-      ...options,
-      ...(capacity !== Infinity && { mailbox: { capacity } }),
-      ...(lease && { lease, isInstance: true }),
-    };
     try {
-      const { ref, ended } = await node.spawning.spawnMonitored(
-        cell,
-        start,
-        args(key) as never,
-        all,
-      );
+      const callers = this.#messages.first?.item.request.chain;
+      const { ref, ended } = await spawnKey(this.#owner, this, callers);
       this.#actor = ref.id;
       void ended.then(this.#exited.bind(this));
     } catch (thrown) {
@@ -434,30 +296,19 @@ export class KeyedActor {
       return this.#vacate();
     }
     this.#state = "running";
-    this.#owner.trouble.forget(key);
+    this.#owner.trouble.forget(this.key);
     this.#isUnproven = this.#messages.size > 0;
     this.wasUsed = true;
     if (this.#isDismissed) this.#owner.dismissed(this);
-    else if (this.#needsRepair) this.#stopForRepair();
+    else if (this.#messages.needsRepair) this.#stopForRepair();
     else this.#moveAlarmToFront();
     this.#sendBatch();
     this.#changed();
   }
 
-  #isAlarm({ method }: Request): boolean {
-    return method === ALARM_METHOD && this.#owner.settings.keeper !== undefined;
-  }
-
-  /** An earlier attempt may have been interrupted, and no call must see its work half done. */
   #moveAlarmToFront(): void {
-    const alarm = this.#alarm;
-    if (alarm === undefined) return;
-    this.#messages.remove(alarm);
-    const entry = this.#messages.unshift(alarm.item);
-    const cancel = (): void => this.#cancel(entry);
-    entry.item.request.onCancel = cancel;
-    this.#alarm = entry;
-    this.#unsent = entry;
+    const entry = this.#messages.moveAlarmToFront();
+    if (entry !== undefined) this.#watchCancel(entry);
   }
 
   /**
@@ -508,24 +359,24 @@ export class KeyedActor {
       const cause = reason.kind === "error"
         ? reason.error
         : new Error(`it exited before its first message (${describeReason(reason)})`);
-      this.#failStart(this.#unsent, cause);
+      this.#failStart(this.#messages.unsent, cause);
     }
     this.#actor = undefined;
     this.#onAnswered = undefined;
     this.#unanswered = 0;
-    this.#unsent = this.#messages.first;
+    this.#messages.unsent = this.#messages.first;
     if (this.#hold !== "held") return this.#vacate();
     this.#state = "held";
     this.#owner.changed(this);
   }
 
   #failStart(end: QueueEntry<Message> | undefined, cause: unknown): void {
-    if (this.#isFinal || this.#needsRepair) return;
+    if (this.#isFinal || this.#messages.needsRepair) return;
     const { trouble, inside: { node: { host: { clock } } } } = this.#owner;
     // An `init` may reject an unknown key on purpose.
     if (!(cause instanceof RefusedError)) trouble.recordFailedStart(this.key, cause, clock.now());
     const error = new StartFailedError(this.#name, cause);
-    this.#failUntil(end, () => error);
+    this.#messages.failUntil(end, () => error);
   }
 
   #failUnanswered(reason: ExitReason): void {
@@ -535,11 +386,11 @@ export class KeyedActor {
 
   #vacate(): void {
     this.#state = "vacant";
-    if (this.#departure === "draining" && this.#tells === 0) this.#isDismissed = true;
+    if (this.#departure === "draining" && this.#messages.tells === 0) this.#isDismissed = true;
     if (this.#isFinal) {
       this.#hold = "none";
       // A ref by name sends these calls again if the router is restarted.
-      this.#failUntil(undefined, (method) => this.#undelivered(method));
+      this.#messages.failUntil(undefined, (method) => this.#undelivered(method));
     }
     this.#owner.vacated(this);
   }
@@ -548,19 +399,11 @@ export class KeyedActor {
   turnAway(error: Error): void {
     for (const { item } of this.#messages) this.#owner.countLoss(item.request);
     this.#hold = "none";
-    this.#failUntil(undefined, () => error);
+    this.#messages.failUntil(undefined, () => error);
     this.#vacate();
   }
 
   // ------------------------------------------------------------ repairs
-
-  #isRepair(request: Request | undefined): boolean {
-    return request?.method === REPAIR_METHOD && this.#owner.settings.repair !== undefined;
-  }
-
-  get #needsRepair(): boolean {
-    return this.#isRepair(this.#messages.first?.item.request);
-  }
 
   #stopForRepair(): void {
     if (!this.isAlive || this.#isFinal) return;
@@ -581,12 +424,12 @@ export class KeyedActor {
       .then(() => this.#owner.settings.repair!(key, lease?.epoch, entry.item.args as unknown[]))
       .then((value) => [value], (thrown) => [undefined, toError(thrown)]);
     if (error === undefined) this.#owner.trouble.forget(key);
-    if (this.#messages.first === entry) this.#settle(entry, value, error);
+    if (this.#messages.first === entry) this.#messages.settle(entry, value, error);
     // The keeper must read its alarms and sent messages again, because they may have been removed.
-    for (const waiting of [...this.#messages]) {
-      const { method } = waiting.item.request;
-      if (isStateMethod(method)) this.#settle(waiting, undefined, this.#undelivered(method));
-    }
+    this.#messages.failMatching(
+      ({ request }) => isStateMethod(request.method),
+      (method) => this.#undelivered(method),
+    );
     this.#vacate();
   }
 
@@ -607,10 +450,7 @@ export class KeyedActor {
     const to = this.#actor;
     const rejectUnstarted = (): void => {
       this.#departure = "sealed";
-      for (const entry of [...this.#messages]) {
-        const { ask, request } = entry.item;
-        if (ask === 0) this.#settle(entry, undefined, this.#undelivered(request.method));
-      }
+      this.#messages.failMatching(({ ask }) => ask === 0, (method) => this.#undelivered(method));
     };
     this.#departure = "sealing";
     this.release();
@@ -647,25 +487,4 @@ export class KeyedActor {
     if (this.#hold === "held") this.#hold = "released";
     if (this.#state === "held") this.#vacate();
   }
-}
-
-/** Returns whether `error` says that the actor exited before it started the message. */
-function isUnstarted(error: Error | undefined): boolean {
-  return error instanceof NoProcError && error.delivered === "no";
-}
-
-/** Returns undefined instead of an empty object, which would slow down a batch to a thread. */
-export function withoutKey(meta: Request["meta"]): Request["meta"] | undefined {
-  let rest: Record<string, string> | undefined;
-  for (const field in meta) {
-    if (field === KEY_META) continue;
-    rest ??= {};
-    rest[field] = meta[field] as string;
-  }
-  return rest;
-}
-
-/** Returns the name of a key's actor in events and logs. Keys are often user input. */
-export function keyLabel(name: string, key: string): string {
-  return `${name}/${key.replace(/\p{Cc}/gu, encodeURIComponent)}`;
 }

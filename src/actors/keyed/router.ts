@@ -21,7 +21,10 @@ import { MaxActiveError } from "../supervision/errors.ts";
 import { LinkedQueue } from "../util/linked_queue.ts";
 import type { KeyedSettings } from "./keyed.ts";
 import { Cohort } from "./cohort.ts";
-import { type Done, KeyedActor, keyLabel, type KeyOwner } from "./keyed_actor.ts";
+import type { KeyOwner } from "./key_owner.ts";
+import type { Done } from "./key_queue.ts";
+import { keyLabel } from "./key_spawn.ts";
+import { KeyedActor } from "./keyed_actor.ts";
 import {
   FIND_KEY_METHOD,
   KEY_META,

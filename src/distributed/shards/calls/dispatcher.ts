@@ -3,7 +3,9 @@
 
 import type { ContextInternals } from "../../../actors/cell/context_impl.ts";
 import type { Request } from "../../../actors/cell/request.ts";
-import { type Done, keyLabel, withoutKey } from "../../../actors/keyed/keyed_actor.ts";
+import { withoutKey } from "../../../actors/keyed/key_asks.ts";
+import type { Done } from "../../../actors/keyed/key_queue.ts";
+import { keyLabel } from "../../../actors/keyed/key_spawn.ts";
 import { overloadedError } from "../../../actors/overload/errors.ts";
 import { isTimeout, shedderOf } from "../../../actors/overload/shedder.ts";
 import type { Loss } from "../../../actors/meter.ts";
