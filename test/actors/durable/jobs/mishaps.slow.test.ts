@@ -240,3 +240,23 @@ for (const method of ["stop", "crash"]) {
     assert.equal((await readStatus(office)).failingJobs.count, 1);
   });
 }
+
+test("a timeout closes a subscription on which run waits", async () => {
+  let isClosed = false;
+  await using office = await open((ctx) => {
+    const replies = ctx.channel();
+    return {
+      timeout: 1_000,
+      maxAttempts: 1,
+      async run() {
+        try {
+          for await (const reply of replies.subscribe()) return reply;
+        } finally {
+          isClosed = true;
+        }
+      },
+    };
+  });
+  await office.ask.start("x");
+  assert.deepEqual([await office.logAfter(2_000), isClosed], [["failed x"], true]);
+});
