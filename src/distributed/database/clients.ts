@@ -37,6 +37,7 @@ export function awaitReply<T>(
     let timer = timers.setTimeout(() => {
       timer = timers.setTimeout(() => reject(timeoutError()), 0.1 * ms);
     }, 0.9 * ms);
-    reply.then(resolve, reject).finally(() => timer[Symbol.dispose]());
+    const cancel = (): void => timer[Symbol.dispose]();
+    reply.then(resolve, reject).then(cancel);
   });
 }

@@ -79,6 +79,9 @@ const MAX_SERIALIZATION_RETRIES = 3;
 
 const TEXT_PARSERS = { getTypeParser: () => (text: string) => text };
 const READ_ONLY_COLUMN = "current_setting('transaction_read_only') AS read_only";
+const FIXED_SETTINGS = `set_config('client_min_messages', 'warning', true),
+  CASE WHEN current_setting('synchronous_commit') <> 'remote_apply'
+    THEN set_config('synchronous_commit', 'on', true) END`;
 /** The timestamps are equal only in the message that has started the transaction. */
 const IF_OWN_TRANSACTION = "WHERE transaction_timestamp() = statement_timestamp()";
 /** Matches the SQLSTATE of a rejected statement that leaves its connection usable. */
@@ -107,13 +110,19 @@ export class PostgresLane {
    * a writable server has committed durably. The server sends rows before it commits, so a request
    * that locks rows must return no more than a socket buffers.
    *
+   * @param checks expressions that are evaluated first, which is faster than another statement
    * @throws PostgresFailure
    */
-  async query(sql: string, values: readonly SqlValue[], limits: RequestLimits): Promise<Row[]> {
+  async query(
+    sql: string,
+    values: readonly SqlValue[],
+    limits: RequestLimits,
+    checks: readonly string[] = [],
+  ): Promise<Row[]> {
     const statements = inlineValues(sql, values);
     const extra = Math.floor(statements.length / 2 ** 16) * (limits.timeoutPer64KiB ?? 0);
     const timeout = roundLimit(limits.timeout + extra);
-    const text = `${selectSettings(timeout, limits.lockTimeout)}; ${statements}`;
+    const text = `${selectSettings(timeout, limits.lockTimeout, checks)}; ${statements}`;
     if (text.includes("\0")) {
       const code = SQLSTATE.invalidCharacter;
       throw new PostgresFailure("PostgreSQL cannot store the character U+0000", { code });
@@ -227,14 +236,21 @@ function roundLimit(ms: number): number {
 }
 
 /** Returns a statement that configures its transaction, or returns no row in the application's. */
-function selectSettings(timeout: number, lockTimeout: number | undefined): string {
+function selectSettings(
+  timeout: number,
+  lockTimeout: number | undefined,
+  checks: readonly string[],
+): string {
   // PostgreSQL 12 keeps a preset `statement_timeout` for the whole message, so locks need a limit.
   const limit = roundLimit(SERVER_FRACTION * timeout);
-  return `SELECT ${READ_ONLY_COLUMN}, set_config('client_min_messages', 'warning', true),
-    CASE WHEN current_setting('synchronous_commit') <> 'remote_apply'
-      THEN set_config('synchronous_commit', 'on', true) END,
-    set_config('statement_timeout', '${limit}', true),
-    set_config('lock_timeout', '${roundLimit(lockTimeout || limit)}', true) ${IF_OWN_TRANSACTION}`;
+  const effects = [
+    FIXED_SETTINGS,
+    `set_config('statement_timeout', '${limit}', true)`,
+    `set_config('lock_timeout', '${roundLimit(lockTimeout || limit)}', true)`,
+    ...checks,
+  ];
+  // `num_nulls()` evaluates arguments of any type in order, and one column is faster than several.
+  return `SELECT ${READ_ONLY_COLUMN}, num_nulls(${effects.join(", ")}) ${IF_OWN_TRANSACTION}`;
 }
 
 /** Checks the result of {@linkcode selectSettings}, and returns the rows of the last statement. */

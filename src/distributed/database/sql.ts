@@ -32,6 +32,7 @@ function quoteElement(value: Scalar): string {
 
 /** Uses dollar quoting, which has no escapes and does not depend on the server's settings. */
 function quoteString(text: string): string {
+  if (!text.includes("$")) return `$q$${text}$q$`;
   const usedTags = new Set(text.match(/\$q\d+/g));
   let index = 0;
   while (usedTags.has(`$q${index}`)) index++;

@@ -27,7 +27,18 @@ for (const kind of ["postgres", "pgbouncer"] as const) {
 
     await t.test("returns any value as text, whatever the pool's parsers", async () => {
       await using own = open({ binary: true, types: { getTypeParser: () => () => "parsed" } });
-      const texts = ["", "NULL", "it's", "a\\", '{"a":"\\""}', "$1 $&", "$q0", "$q0$q1$", "ü😀\n"];
+      const texts = [
+        "",
+        "NULL",
+        "it's",
+        "a\\",
+        '{"a":"\\""}',
+        "$1 $&",
+        "$q$",
+        "$q0",
+        "$q0$q1$",
+        "ü😀\n",
+      ];
       for (const text of [...texts, null]) {
         const rows = await own.lane.query(`SELECT $1 AS "$2", $2::int8 AS n`, [text, -200], LONG);
         assert.deepEqual(rows, [{ $2: text, n: "-200" }]);
@@ -58,6 +69,17 @@ for (const kind of ["postgres", "pgbouncer"] as const) {
       await assert.rejects(own.lane.query("TABLE counter", [], SHORT));
       const waiting = "SELECT FROM pg_locks WHERE NOT granted";
       await eventually("the limit", async () => (await locker.pool.query(waiting)).rowCount === 0);
+    });
+
+    await t.test("limits the wait of a check for a lock, and then runs no statement", async () => {
+      await using own = open();
+      await using locker = open();
+      const lock = "pg_advisory_xact_lock(1)";
+      await locker.pool.query(`BEGIN; SELECT ${lock}`);
+      const limits = { ...LONG, lockTimeout: 10 };
+      const update = own.lane.query("UPDATE counter SET n = 1", [], limits, [lock]);
+      await assert.rejects(update, { code: "55P03" });
+      assert.deepEqual(await own.lane.query("TABLE counter", [], LONG), [{ n: "0" }]);
     });
 
     await t.test("stays out of a client's transaction", async () => {

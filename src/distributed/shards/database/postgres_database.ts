@@ -10,7 +10,7 @@ import { type Announcement, type Assignment, type Move, NEWCOMER, type Table } f
 import { ConfirmedWrites } from "./confirmed_writes.ts";
 import { type Database, REQUEST_FRACTION } from "./database.ts";
 import { type DataLane, PostgresData } from "./postgres_data.ts";
-import { Primary } from "./primary.ts";
+import { NO_GUARD, Primary } from "./primary.ts";
 import { type Schema, SHARDS } from "./schema.ts";
 import type { Warn } from "./table_setup.ts";
 
@@ -181,22 +181,21 @@ export class PostgresDatabase extends PostgresData implements Database {
     lockTimeout: number = 0,
   ): Promise<Row[]> {
     const limits = { timeout: this.#timeout, timeoutPer64KiB: TIMEOUT_PER_64_KIB_MS, lockTimeout };
-    const checks: string[] = [];
-    const { guard } = this.#primary;
-    // After a failover, a member removes its former row from the new primary.
-    if (guard !== undefined && sql !== REMOVE) checks.push(guard);
     // Nothing ends a commit's wait for an absent standby. Later writes wait for this lock instead,
     // which times out. A read takes no lock, because a hung socket could block its large result.
-    if (lane !== this.#reads && sql !== READ) {
-      checks.push(`pg_advisory_xact_lock(${this.#lockId + Number(lane === this.#writes)})`);
-    }
-    const text = `SELECT ${checks.join(", ")}; ${this.#settings.schema.qualify(sql)}`;
-    return lane.query(text, values, limits).catch(this.#addAdvice);
+    const locks = lane === this.#reads || sql === READ
+      ? []
+      : [`pg_advisory_xact_lock(${this.#lockId + Number(lane === this.#writes)})`];
+    const statements = this.#settings.schema.qualify(sql);
+    const send = (guard: string): Promise<Row[]> =>
+      lane.query(statements, values, limits, [guard, ...locks]);
+    // After a failover, a member removes its former row from the new primary.
+    const rows = sql === REMOVE ? send(NO_GUARD) : this.#primary.run(lane, send);
+    return rows.catch(this.#addAdvice);
   }
 
   readonly #addAdvice = (error: PostgresFailure): never => {
     const { pool } = this.#settings;
-    this.#primary.checkFailure(error);
     if (error.code === SQLSTATE.insufficientPrivilege) {
       error.message +=
         ". Create the tables in advance, and grant SELECT, INSERT, UPDATE and DELETE";

@@ -1,7 +1,12 @@
 // Keeps the requests of a member on the primary server that it has joined, and detects a new one.
 
 import type { Timers } from "../../database/clients.ts";
-import { type PostgresFailure, PostgresLane, type RequestLimits } from "../../database/postgres.ts";
+import {
+  type PostgresFailure,
+  PostgresLane,
+  type RequestLimits,
+  type Row,
+} from "../../database/postgres.ts";
 import {
   isLendingPool,
   type PostgresPool,
@@ -22,14 +27,23 @@ const START_TIME = "extract(epoch FROM pg_postmaster_start_time())::text";
 const UNAVAILABLE_FUNCTION = /^(0A000|42...|55000|XX000)$/;
 /** Plain SQL cannot raise an error, but it can read a setting that does not exist. */
 const MISSING_SETTING = "troupe.primary_has_changed";
+const FAIL = `current_setting('${MISSING_SETTING}')`;
+export const NO_GUARD = "NULL";
+
+interface Server {
+  readonly identity: string;
+  /** In ISO 8601 format, which every session reads alike. */
+  readonly startedAt: string;
+}
 
 export class Primary {
   readonly #pool: PostgresPool;
   readonly #timers: Timers;
   readonly #limits: RequestLimits;
   #source = TIMELINE;
+  /** Undefined before `adopt()`, and once a probe has found another primary. */
   #identity: string | undefined;
-  #guard: string | undefined;
+  #guard = NO_GUARD;
   #probedAt: number | undefined;
 
   constructor(pool: PostgresPool, timers: Timers, limits: RequestLimits) {
@@ -38,28 +52,35 @@ export class Primary {
     this.#limits = limits;
   }
 
-  /** An expression that fails its transaction on another primary. Undefined before `adopt()`. */
-  get guard(): string | undefined {
-    return this.#guard;
-  }
-
   /** Accepts the server that `lane` reaches now. */
   async adopt(lane: PostgresLane): Promise<void> {
-    const { identity, startedAt } = await this.#identify(lane).catch((error) => {
+    const server = await this.#identify(lane).catch((error) => {
       if (!UNAVAILABLE_FUNCTION.test(error.code)) throw error;
       this.#source = START_TIME;
       return this.#identify(lane);
     });
-    this.#identity = identity;
-    // The identity is read from a file, and cannot change while the server keeps running.
-    this.#failIf(`${START_TIME} <> '${startedAt}' AND ${this.#expression} <> '${identity}'`);
+    this.#accept(server);
   }
 
-  /** @throws DatabaseChanged if `error` comes from the guard */
-  checkFailure(error: PostgresFailure): void {
-    if (!error.message.includes(MISSING_SETTING)) return;
-    if (isLendingPool(this.#pool)) retireConnections(this.#pool);
-    throw new DatabaseChanged("the database has a new primary server");
+  /**
+   * Calls `send` with an expression that fails its transaction on another server. It compares only
+   * the start time, because the identity is slow to read. After a restart, `send` is called again.
+   *
+   * @throws DatabaseChanged if there is a new primary
+   */
+  run(lane: PostgresLane, send: (guard: string) => Promise<Row[]>): Promise<Row[]> {
+    const known = this.#identity;
+    return send(this.#guard).catch(async (error) => {
+      if (!isGuardFailure(error)) throw error;
+      const server = await this.#identify(lane);
+      // A request of a former member must not follow `adopt()` to the new primary.
+      if (server.identity !== known || this.#identity !== known) this.#reportChange();
+      this.#accept(server);
+      return await send(this.#guard).catch((error) => {
+        if (isGuardFailure(error)) this.#reportChange();
+        throw error;
+      });
+    });
   }
 
   /**
@@ -75,24 +96,33 @@ export class Primary {
       (await this.#identify(new PostgresLane(client, this.#timers))).identity;
     withNewConnection(this.#pool, this.#limits.timeout, identify).then((found) => {
       if (found === undefined || known === undefined || known !== this.#identity) return;
-      if (found !== known && !isEarlierTimeline(found, known)) this.#failIf("true");
+      if (found === known || isEarlierTimeline(found, known)) return;
+      this.#identity = undefined;
+      this.#guard = FAIL;
     }, () => {});
   }
 
-  #failIf(condition: string): void {
-    this.#guard = `CASE WHEN ${condition} THEN current_setting('${MISSING_SETTING}') END`;
+  #reportChange(): never {
+    if (isLendingPool(this.#pool)) retireConnections(this.#pool);
+    throw new DatabaseChanged("the database has a new primary server");
+  }
+
+  #accept({ identity, startedAt }: Server): void {
+    this.#identity = identity;
+    this.#guard = `CASE WHEN pg_postmaster_start_time() <> '${startedAt}' THEN ${FAIL} END`;
   }
 
   /** On a standby, the lane reports that the server is read-only. */
-  get #expression(): string {
-    return `CASE WHEN NOT pg_is_in_recovery() THEN ${this.#source} END`;
-  }
-
-  async #identify(lane: PostgresLane): Promise<{ identity: string; startedAt: string }> {
-    const sql = `SELECT ${this.#expression} AS identity, ${START_TIME} AS started_at`;
+  async #identify(lane: PostgresLane): Promise<Server> {
+    const sql = `SELECT CASE WHEN NOT pg_is_in_recovery() THEN ${this.#source} END AS identity,
+      to_json(pg_postmaster_start_time()) #>> '{}' AS started_at`;
     const [row] = await lane.query(sql, [], this.#limits);
     return { identity: String(row?.["identity"]), startedAt: String(row?.["started_at"]) };
   }
+}
+
+function isGuardFailure(error: PostgresFailure): boolean {
+  return error.message.includes(MISSING_SETTING);
 }
 
 function isEarlierTimeline(found: string, known: string): boolean {

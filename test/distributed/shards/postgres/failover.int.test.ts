@@ -2,6 +2,10 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startDatabase } from "../../../../bench/singleton/databases.ts";
 import { startProxy } from "../../../../bench/singleton/proxy.ts";
+import { PostgresLane } from "../../../../src/distributed/database/postgres.ts";
+import { DatabaseChanged } from "../../../../src/distributed/shards/database/database.ts";
+import { Primary } from "../../../../src/distributed/shards/database/primary.ts";
+import { unrefTimeout } from "../../../../src/actors/runtime/threads/clock.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { needs } from "../../singleton/databases/requirement.ts";
 import { openService, untilShared } from "./service.ts";
@@ -100,5 +104,34 @@ test("postgresStorage() with a standby", needs("postgres"), async (t) => {
     const replica = await service.start({ pool: service.createPool({ user: "app" }) });
     await replica.addAll(1);
     assert.deepEqual(replica.warnings, []);
+  });
+
+  await t.test("repeats no request on a server that was adopted after it was sent", async () => {
+    await using other = await startDatabase("postgres");
+    await using former = await openService(primary.port, "former");
+    await using next = await openService(other.port, "next");
+    const timers = { setTimeout: unrefTimeout };
+    const limits = { timeout: 30_000 };
+    const pool = next.createPool();
+    const lane = new PostgresLane(pool, timers);
+    const server = new Primary(pool, timers, limits);
+    await server.adopt(new PostgresLane(former.createPool(), timers));
+    const request = server.run(lane, async (guard) => {
+      await server.adopt(lane);
+      return await lane.query("SELECT", [], limits, [guard]);
+    });
+    await assert.rejects(request, DatabaseChanged);
+  });
+
+  await t.test("keeps its keys after a restart, whatever the format of dates", async () => {
+    await using service = await openService(primary.port, "restarted");
+    const pool = service.createPool({ options: "-c DateStyle=SQL,DMY -c TimeZone=Asia/Kolkata" });
+    const replica = await service.start({ pool, ttl: HOUR_MS });
+    await replica.addAll(1);
+    const { members } = await replica.status();
+    await primary.restart();
+    await replica.addAll(2);
+    assert.doesNotMatch(replica.warnings.join(), /reloaded/);
+    assert.deepEqual((await replica.status()).members, members);
   });
 });

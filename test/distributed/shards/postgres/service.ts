@@ -88,7 +88,7 @@ export async function openService(port: number, schema: string) {
   }
 
   async function connect(): Promise<pg.Client> {
-    const client = new pg.Client(login);
+    const client = new pg.Client(login).on("error", () => {});
     await client.connect();
     cleanups.push(() => client.end());
     await client.query(`SET search_path = ${schema}`);
