@@ -138,7 +138,8 @@ class FileStore<T> implements Store<T> {
       const text = serialize?.();
       const ready = cell.durability?.orderStoreWrite(previous) ?? previous;
       const write = ready.then(() => this.#save(text));
-      cell.trackWrite(this.#opened.lastWrite = write);
+      this.#opened.lastWrite = write;
+      cell.trackWrite(write);
       return write;
     } catch (error) {
       return Promise.reject(error);

@@ -80,7 +80,9 @@ export class ActorSender implements Sender {
   tellAfterLookup(send: (tell: Sender["tell"]) => Promise<void>): void {
     const { id, state, current } = this.#cell;
     const sent = send((...message) => this.#node.out.tell({ id, state, current }, ...message));
-    const sending = (this.#sending ??= new Set()).add(sent);
+    this.#sending ??= new Set();
+    const sending = this.#sending;
+    sending.add(sent);
     void sent.then(() => sending.delete(sent));
   }
 

@@ -52,7 +52,8 @@ export class ActorChannel<T> implements Channel<T> {
   constructor(cell: ActorCell, scopes: Scopes) {
     this.#cell = cell;
     this.#scopes = scopes;
-    this.#allReaders = cell.work.streams.subscriptions ??= new Set();
+    cell.work.streams.subscriptions ??= new Set();
+    this.#allReaders = cell.work.streams.subscriptions;
   }
 
   publish(value: T): void {

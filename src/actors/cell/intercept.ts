@@ -161,11 +161,12 @@ export function methodsOf(object: object): Record<string, AnyMethod> {
   }
   let type = Object.getPrototypeOf(object);
   // Stop before `Object.prototype`, whose methods must not become callable.
-  for (let above; type !== null && (above = Object.getPrototypeOf(type)) !== null; type = above) {
+  while (type !== null && Object.getPrototypeOf(type) !== null) {
     for (const [name, { value }] of Object.entries(Object.getOwnPropertyDescriptors(type))) {
       if (typeof value !== "function" || name === "constructor" || name in methods) continue;
       methods[name] = value;
     }
+    type = Object.getPrototypeOf(type);
   }
   return methods;
 }

@@ -63,7 +63,10 @@ export function onAbort(signal: Abortable | undefined, callback: () => void): vo
   if (signal === undefined) return;
   if (signal instanceof LazyAbortSignal) return signal.add(callback);
   let lifetime = lifetimes.get(signal);
-  if (lifetime === undefined) lifetimes.set(signal, lifetime = new Lifetime({ signal }));
+  if (lifetime === undefined) {
+    lifetime = new Lifetime({ signal });
+    lifetimes.set(signal, lifetime);
+  }
   lifetime.add(callback);
 }
 
@@ -121,7 +124,8 @@ export class LazyAbortSignal {
    * callback.
    */
   add(end: () => void): void {
-    (this.#abortCallbacks ??= new Set()).add(end);
+    this.#abortCallbacks ??= new Set();
+    this.#abortCallbacks.add(end);
   }
 
   delete(end: () => void): void {

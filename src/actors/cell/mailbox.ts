@@ -43,7 +43,8 @@ export class Inbox {
     options: MailboxOptions | undefined,
     grant: (source: CreditSource, window: number) => void,
   ) {
-    const mailbox = this.#mailbox = new Mailbox<Message>(options);
+    const mailbox = new Mailbox<Message>(options);
+    this.#mailbox = mailbox;
     this.#receiveCredits = new ReceiveCredits(mailbox.waits ? mailbox.capacity : Infinity, grant);
   }
 
@@ -75,7 +76,8 @@ export class Inbox {
     const offer = this.#mailbox.offer(request, isDroppable);
     if (offer.kind === "dropped") this.#onDequeued(offer.message);
     if (offer.kind === "taken" || offer.kind === "dropped") {
-      const source = request.source = this.#receiveCredits.sourceFor(request.origin);
+      const source = this.#receiveCredits.sourceFor(request.origin);
+      request.source = source;
       source.waiting += request.cost;
       this.#asks?.add(request, this.#mailbox.last as QueueEntry<Message>);
     }
@@ -117,7 +119,8 @@ export class Inbox {
     onFound?: (request: Request, wasFirst: boolean) => void,
   ): boolean {
     if (this.#mailbox.size === 0) return false;
-    const entry = (this.#asks ??= this.#indexAsks()).find(node, ask);
+    this.#asks ??= this.#indexAsks();
+    const entry = this.#asks.find(node, ask);
     if (entry === undefined) return false;
     onFound?.(entry.item as Request, entry.previous === undefined);
     this.#remove(entry);
@@ -311,7 +314,8 @@ class Mailbox<T> {
   }
 
   pushSystem(message: T): void {
-    (this.#system ??= new LinkedQueue()).push(message);
+    this.#system ??= new LinkedQueue();
+    this.#system.push(message);
   }
 
   /**

@@ -158,7 +158,7 @@ export class OpenStreams {
         context.runInAsyncScope(hasChannels ? () => scopes.run(request, next) : next);
     };
     const item = stream.sent?.then(step) ?? step();
-    const sent = stream.sent = item.then(
+    const sent = item.then(
       (result) => {
         const batch = Array.isArray(result) ? result : result.done ? [] : wrapItem(result.value);
         if (batch.length === 0) this.delete(stream);
@@ -178,6 +178,7 @@ export class OpenStreams {
       work.notifyIfIdle();
       scheduler.ready(this.#cell);
     });
+    stream.sent = sent;
   }
 
   delete({ request, reader, hold }: OpenStream): void {

@@ -24,7 +24,10 @@ export function decode(
 function restore(value: unknown, sender: Sender, visited: Map<object, unknown>): unknown {
   if (!isObject(value)) return value;
   if (visited.has(value)) return visited.get(value);
-  const keep = <T>(result: T): T => (visited.set(value, result), result);
+  const keep = <T>(result: T): T => {
+    visited.set(value, result);
+    return result;
+  };
   const part = (inner: unknown): unknown => restore(inner, sender, visited);
 
   if (isMap(value)) {

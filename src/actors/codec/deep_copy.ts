@@ -154,7 +154,10 @@ export class Encoder {
   /** Records `copy`, so that repeated references and cycles reuse it. */
   #keep<T>(value: object, copy: T): T {
     if (this.#firstCopies.length < 2 * MAX_SEARCHED_OBJECTS) this.#firstCopies.push(value, copy);
-    else (this.#laterCopies ??= new Map()).set(value, copy);
+    else {
+      this.#laterCopies ??= new Map();
+      this.#laterCopies.set(value, copy);
+    }
     return copy;
   }
 

@@ -51,7 +51,8 @@ export function transfer<T extends object>(
     throw new InvalidOptionError("value", value, "an object that contains the buffers");
   }
   checkBuffers(buffers, "buffers");
-  (marked.buffers ??= new WeakMap()).set(value, buffers);
+  marked.buffers ??= new WeakMap();
+  marked.buffers.set(value, buffers);
   return value;
 }
 

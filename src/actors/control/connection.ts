@@ -165,8 +165,14 @@ export class Connection {
         signal?.removeEventListener("abort", abort);
       };
       this.#pending.set(id, {
-        resolve: (result) => (settled(), resolve(result)),
-        reject: (error) => (settled(), reject(error)),
+        resolve: (result) => {
+          settled();
+          resolve(result);
+        },
+        reject: (error) => {
+          settled();
+          reject(error);
+        },
         onProgress,
       });
       signal?.addEventListener("abort", abort, { once: true });

@@ -19,7 +19,8 @@ export class Linking {
 
   /** If `to` has already exited, `cell` gets a `noproc` exit signal. */
   link(cell: ActorCell, to: ActorId): void {
-    (cell.links ??= new Map()).set(to, this.#base.host.clock.now());
+    cell.links ??= new Map();
+    cell.links.set(to, this.#base.host.clock.now());
     if (this.#base.endOf(to) !== undefined) return this.exit(cell.id, to, NOPROC);
     this.#base.post(nodeOf(to), { kind: "link", to, by: cell.id });
   }
@@ -36,7 +37,10 @@ export class Linking {
     if (cell === undefined) this.#sendExit(by, to, NOPROC);
     // Delay the exit signal until the dead actor's names are released.
     else if (cell.state === "dead") void cell.ended.then(() => this.#sendExit(by, to, NOPROC));
-    else (cell.links ??= new Map()).set(by, this.#base.host.clock.now());
+    else {
+      cell.links ??= new Map();
+      cell.links.set(by, this.#base.host.clock.now());
+    }
     if (this.#base.host.down(nodeOf(by)) !== undefined) this.exit(to, by, NOPROC);
   }
 

@@ -100,7 +100,8 @@ export class ActorTable {
       if (this.#formerLabels.size > MAX_FORMER_LABELS) this.#formerLabels.delete(id);
     }
     this.#labels = undefined;
-    return this.#rows = [...rows.values()];
+    this.#rows = [...rows.values()];
+    return this.#rows;
   }
 }
 

@@ -173,9 +173,10 @@ export function storedKeys<T = unknown>(
     },
     async *[Symbol.asyncIterator]() {
       let page: string[] = [];
-      do yield* (page = await keys.list({ after: page.at(-1), limit: 1_000 })); while (
-        page.length > 0
-      );
+      do {
+        page = await keys.list({ after: page.at(-1), limit: 1_000 });
+        yield* page;
+      } while (page.length > 0);
     },
     async get(key) {
       const found = await read<KeyDetails | undefined>({

@@ -215,7 +215,8 @@ export class TaskDispatcher {
   ): void {
     const envelope = this.#open(thread, task, { value, coded: false, bytes: 0 });
     if (this.#postDirect(envelope, buffers)) return;
-    const { value: args, transfer } = task.args = encodeArgs(value, this.#owner, buffers);
+    task.args = encodeArgs(value, this.#owner, buffers);
+    const { value: args, transfer } = task.args;
     this.#post({ ...envelope, args }, transfer);
   }
 

@@ -76,6 +76,9 @@ export class PoolHealth {
     const { kind, ready, cause } = this.state;
     const same = next.kind === kind && next.ready === ready &&
       next.cause?.message === cause?.message;
-    if (!same && kind !== "ended") this.#changed(this.state = next);
+    if (!same && kind !== "ended") {
+      this.state = next;
+      this.#changed(next);
+    }
   }
 }

@@ -98,7 +98,8 @@ export class PoolThreads {
   async open(): Promise<void> {
     const [first, ...others] = this.#slots as [ThreadSlot, ...ThreadSlot[]];
     this.#occupy(first);
-    await (first.supervisor = this.#spawn(first, true));
+    first.supervisor = this.#spawn(first, true);
+    await first.supervisor;
     for (const slot of others.slice(0, Math.max(0, this.#settings.minSize - 1))) {
       await this.#add(slot);
     }
@@ -137,7 +138,8 @@ export class PoolThreads {
       });
       return undefined;
     });
-    return slot.supervisor = attempt;
+    slot.supervisor = attempt;
+    return attempt;
   }
 
   /** @param required whether to reject if the user's `init` throws, instead of retrying */
@@ -240,11 +242,12 @@ export class PoolThreads {
     if (supervisor === undefined) return Promise.resolve(slot.stopped);
     slot.supervisor = undefined;
     const { cell, node } = this.#inside;
-    return slot.stopped = supervisor.then(async (ref) => {
+    slot.stopped = supervisor.then(async (ref) => {
       if (ref === undefined) return;
       node.linking.unlink(cell, ref.id);
       await node.termination.stop(ref.id, { timeout: Infinity });
     });
+    return slot.stopped;
   }
 
   async stop(): Promise<void> {

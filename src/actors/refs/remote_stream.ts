@@ -83,7 +83,8 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
 
   next(): Promise<IteratorResult<unknown, void>> {
     const read = (): Promise<IteratorResult<unknown, void>> => this.#read();
-    return this.#reading = this.#reads++ === 0 ? read() : this.#reading!.then(read, read);
+    this.#reading = this.#reads++ === 0 ? read() : this.#reading!.then(read, read);
+    return this.#reading;
   }
 
   async #read(): Promise<IteratorResult<unknown, void>> {

@@ -5,7 +5,8 @@ let latestShed: Promise<never> | undefined;
 
 /** Rejects after the caller has added its handler, which skips the tracking of unhandled rejections. */
 export function rejectAsShed(error: Error): Promise<never> {
-  return latestShed = new Promise((_resolve, reject) => void RESOLVED.then(() => reject(error)));
+  latestShed = new Promise((_resolve, reject) => void RESOLVED.then(() => reject(error)));
+  return latestShed;
 }
 
 /** Returns whether `answer` belongs to an ask that has just been shed. */

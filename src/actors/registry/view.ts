@@ -288,7 +288,8 @@ function createMembership(group: string, ref: AnyRef, leave: () => Promise<boole
   let left: Promise<boolean> | undefined;
   const once = async (): Promise<boolean> => {
     if (left !== undefined) return await left.then(() => false);
-    return await (left = leave());
+    left = leave();
+    return await left;
   };
   return {
     group,

@@ -123,7 +123,8 @@ export class SimulatedHost implements MainHost {
     isOrdered: boolean = false,
   ): Promise<T> {
     const { platformHooks, realLatency, recorder, reorderedCallers } = this.#resources;
-    const draws = this.#realDraws ??= new Draws(`${this.#seed}/real`);
+    this.#realDraws ??= new Draws(`${this.#seed}/real`);
+    const draws = this.#realDraws;
     const dueAt = this.loop.world.now + realLatency(draws.at(this.#realCalls++, 0));
     const source = String(work);
     const run = () => platformHooks ? platformHooks.onBehalfOf(this.#platform!, work) : work();

@@ -89,7 +89,7 @@ export class SimulationBackend implements SystemBackend {
       start: (options, ended) => this.#start(seed, intervalMs, options, ended),
       connect: () => {},
       scheduleChecks: (ms, check) => {
-        return this.#livenessScheduler = new LivenessScheduler(
+        this.#livenessScheduler = new LivenessScheduler(
           this.#main,
           ms,
           check,
@@ -98,6 +98,7 @@ export class SimulationBackend implements SystemBackend {
               pausedSince !== undefined && manager().liveness.suspicion(node) === undefined
             ),
         );
+        return this.#livenessScheduler;
       },
     };
   }

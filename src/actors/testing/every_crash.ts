@@ -331,7 +331,8 @@ class CrashRun {
   #instrument(testWorld: TestWorld): void {
     const { system, world, spawn, step } = testWorld;
     const where = this.#where;
-    this.#isUp = this.#wasUp = world.places().includes(where);
+    this.#wasUp = world.places().includes(where);
+    this.#isUp = this.#wasUp;
     system.on("actor.started", ({ name }) => {
       if (name !== where) return;
       this.#isUp = true;

@@ -137,9 +137,13 @@ export class History {
   /** Strictly increasing, so that events at the same clock time keep their order. */
   #nextTimestamp(): number {
     const now = this.#now();
-    if (now > this.#last + MIN_TIME_STEP_MS) return this.#last = now;
+    if (now > this.#last + MIN_TIME_STEP_MS) {
+      this.#last = now;
+      return now;
+    }
     // At the magnitude of `Date.now()`, adding `MIN_TIME_STEP_MS` alone would be lost to rounding.
-    return this.#last += Math.max(MIN_TIME_STEP_MS, Math.abs(this.#last) * Number.EPSILON);
+    this.#last += Math.max(MIN_TIME_STEP_MS, Math.abs(this.#last) * Number.EPSILON);
+    return this.#last;
   }
 }
 

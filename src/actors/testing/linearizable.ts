@@ -399,7 +399,8 @@ class LinearizationSearch<State> {
    * operation with the earliest reply comes last, so that the stack explores it first.
    */
   #queueSuccessors({ at, taken, state }: PartialLinearization): void {
-    const seen = this.#seen[at] ??= new Set();
+    this.#seen[at] ??= new Set();
+    const seen = this.#seen[at];
     let triedUnansweredCalls: Set<number> | undefined;
     for (const { bit, call, answer } of this.#arrivals[at]!.open) {
       if ((taken & bit) !== 0n) continue;
@@ -410,7 +411,8 @@ class LinearizationSearch<State> {
         // not change the model's state. Also skip it if this loop has already tried an identical
         // call that got no reply.
         if (step.state === state || triedUnansweredCalls?.has(call)) continue;
-        (triedUnansweredCalls ??= new Set()).add(call);
+        triedUnansweredCalls ??= new Set();
+        triedUnansweredCalls.add(call);
       } else if (step.answer !== undefined && step.answer !== answer) continue;
       const further = { at, taken: taken | bit, state: step.state };
       const { size } = seen;
@@ -426,7 +428,8 @@ class LinearizationSearch<State> {
 
   /** `state` and `call` are interned IDs. Results are cached. */
   #step(state: number, call: number): ModelTransition {
-    const steps = this.#steps[call] ??= new Map();
+    this.#steps[call] ??= new Map();
+    const steps = this.#steps[call];
     let step = steps.get(state);
     if (step === undefined) {
       const [name, ...args] = this.#calls.at(call);

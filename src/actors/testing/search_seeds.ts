@@ -121,7 +121,8 @@ export async function searchSeeds(search: SeedSearch): Promise<SeedSearchResult>
       next < end && !stopSignal.aborted && Date.now() < until && !isEnough();
     ) {
       const first = next;
-      const after = next = Math.min(first + size, end);
+      const after = Math.min(first + size, end);
+      next = after;
       const began = performance.now();
       const seedEnv = {
         TROUPE_SEEDS: `${first}-${after - 1}`,

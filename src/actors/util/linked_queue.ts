@@ -44,9 +44,12 @@ export class LinkedQueue<T> {
   insertBefore(next: QueueEntry<T> | undefined, item: T): QueueEntry<T> {
     if (next === undefined) return this.push(item);
     const { previous } = next;
-    const entry = next.previous = { item, previous, next };
+    const entry = { item, previous, next };
+    next.previous = entry;
     this.#size++;
-    return previous === undefined ? this.#first = entry : previous.next = entry;
+    if (previous === undefined) this.#first = entry;
+    else previous.next = entry;
+    return entry;
   }
 
   shift(): T | undefined {

@@ -30,8 +30,10 @@ export function brandClassHierarchy(base: { readonly prototype: object }, key: s
       const own = (Object(value) as Record<symbol, unknown>)[family];
       if (own === undefined) return false;
       if (own === base) return Object.prototype.isPrototypeOf.call(this.prototype, value as object);
-      for (let type = value; (type = Object.getPrototypeOf(type)) !== null;) {
-        if ((type as object).constructor.name === this.name) return true;
+      let type = Object.getPrototypeOf(value);
+      while (type !== null) {
+        if (type.constructor.name === this.name) return true;
+        type = Object.getPrototypeOf(type);
       }
       return false;
     },

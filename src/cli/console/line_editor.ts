@@ -67,7 +67,7 @@ export class LineEditor implements Disposable {
     this.#input = input;
     this.#output = output;
     this.#region = region;
-    const rl = this.#rl = createInterface({
+    const rl = createInterface({
       input,
       output,
       terminal: true,
@@ -81,6 +81,7 @@ export class LineEditor implements Disposable {
         else done(null, completion);
       },
     });
+    this.#rl = rl;
     rl.on("line", (line) => {
       region.handleEnter(rl.getPrompt() + line);
       if (this.#question !== undefined) this.#resolveQuestion(line);

@@ -178,7 +178,8 @@ export class LocalFaultCommands implements FaultCommands {
   async carryOut(fault: ScenarioFault): Promise<InjectedFault> {
     const ids = this.#cluster.view().map(({ id }) => id);
     const planned = await parseScenarioFault({ ...fault, id: `f${++this.#count}` }, ids);
-    const runner = await (this.#runner ??= this.#makeRunner());
+    this.#runner ??= this.#makeRunner();
+    const runner = await this.#runner;
     if (planned.verb !== "undo") {
       const { id, peers } = runner.fire(planned, 1);
       await runner.done(id);

@@ -440,7 +440,8 @@ export class MessageCodec {
 
   /** Omits unsupported fields, and the stack, which reveals local paths. */
   #error(error: Error): Uint8Array {
-    const errors = this.#errors ??= new WeakMap<Error, Uint8Array | null>();
+    this.#errors ??= new WeakMap<Error, Uint8Array | null>();
+    const errors = this.#errors;
     const known = errors.get(error);
     if (known === null) throw new TypeError("an error is circular or cannot be encoded");
     if (known !== undefined) return known;

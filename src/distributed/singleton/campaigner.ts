@@ -144,7 +144,10 @@ class Campaigner {
     }
     const done = this.#request().then(() => {
       // The reply to a request that has been replaced is too slow to end the outage.
-      if (this.#pending?.done === done) this.#options.view.failure = this.#reported = undefined;
+      if (this.#pending?.done === done) {
+        this.#options.view.failure = undefined;
+        this.#reported = undefined;
+      }
     }, (error) => {
       // The error of a replaced request still explains an outage that continues.
       if (this.#pending?.done === done || this.#reported !== undefined) this.#report(error);
@@ -168,7 +171,8 @@ class Campaigner {
     const holder = parseHolder(await store.read(name, ttl));
     if (signal.aborted || this.#lease !== undefined) return;
     if (holder === undefined) {
-      view.holder = view.staleHolder = undefined;
+      view.holder = undefined;
+      view.staleHolder = undefined;
       if (this.#isStanding) this.#id ??= newId();
       return;
     }
@@ -217,14 +221,21 @@ class Campaigner {
     const info: HolderInfo = { machine, addresses, renewal: this.#claims++ };
     const epoch = parseClaim(await store.claim(name, { id, info: JSON.stringify(info) }, ttl));
     if (id !== this.#id) return epoch === undefined ? undefined : this.#release(id);
-    if (epoch === undefined && this.#lease === undefined) return this.#id = undefined;
+    if (epoch === undefined && this.#lease === undefined) {
+      this.#id = undefined;
+      return;
+    }
     if (epoch === undefined) return this.#endTerm();
     const lease = this.#lease ?? createLease(epoch, deadline, wallDeadline);
     const isWanted = this.#isStanding || lease === this.#lease;
     if (!isWanted || lease.epoch !== epoch || !leaseHolds(lease, clock)) return this.#endTerm();
-    if (deadline > this.#deadline) setDeadline(lease, this.#deadline = deadline, wallDeadline);
+    if (deadline > this.#deadline) {
+      this.#deadline = deadline;
+      setDeadline(lease, deadline, wallDeadline);
+    }
     view.holder = { machine, epoch, isLocal: true, holds: () => leaseHolds(lease, clock) };
-    view.lastFailure = view.staleHolder = undefined;
+    view.lastFailure = undefined;
+    view.staleHolder = undefined;
     if (lease === this.#lease) return this.#checkForSplit();
     this.#lease = lease;
     view.ownEpoch = epoch;
@@ -261,7 +272,8 @@ class Campaigner {
   /** Revokes and releases the lease, if this machine has it or may have acquired it. */
   #endTerm(hang?: string): void {
     const [lease, id] = [this.#lease, this.#id];
-    this.#lease = this.#id = undefined;
+    this.#lease = undefined;
+    this.#id = undefined;
     if (lease !== undefined) {
       revokeLease(lease);
       this.abstain();
@@ -280,7 +292,8 @@ class Campaigner {
   #report(error: unknown): void {
     if (this.#ctx.signal.aborted) return;
     const { view } = this.#options;
-    view.failure = view.lastFailure = `the lease store failed: ${describeFailure(error)}`;
+    view.lastFailure = `the lease store failed: ${describeFailure(error)}`;
+    view.failure = view.lastFailure;
     const kind = error instanceof AccessDenied ? "denial" : "outage";
     if (this.#reported === kind || this.#reported === "denial") return;
     this.#reported = kind;

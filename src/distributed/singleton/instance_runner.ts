@@ -79,8 +79,9 @@ export class InstanceRunner {
     const timeout = hang !== undefined && limit === Infinity ? HUNG_SHUTDOWN_MS : limit;
     const detail = hang === undefined ? "the lease was lost" : `the lease ended because ${hang}`;
     // Stopping fails only if the member has been killed, and the instance is then killed with it.
-    return this.#deposed = this.#stop(instance, { kind: "shutdown", detail }, timeout)
+    this.#deposed = this.#stop(instance, { kind: "shutdown", detail }, timeout)
       .catch(() => {});
+    return this.#deposed;
   }
 
   /** Stops the current instance while its lease still holds. Resolves when it has exited. */
@@ -113,7 +114,8 @@ export class InstanceRunner {
 
   /** Ends the term of the current instance, without stopping the actor. */
   #forget(instance: Instance): void {
-    this.#current = this.running = undefined;
+    this.#current = undefined;
+    this.running = undefined;
     revokeLease(instance.lease);
     this.#emit("singleton.ended", instance);
   }

@@ -133,7 +133,8 @@ export class TraceChecker {
   #routeOf(kind: ObservedEvent["kind"]): Route {
     let route = this.#routes.get(kind);
     if (route === undefined) {
-      this.#routes.set(kind, route = { handlers: [], buffered: !UNBUFFERED_KINDS.has(kind) });
+      route = { handlers: [], buffered: !UNBUFFERED_KINDS.has(kind) };
+      this.#routes.set(kind, route);
     }
     return route;
   }

@@ -54,7 +54,8 @@ export class ClaimVerifier {
     const { facts, open } = this.#source(peer);
     let known = facts.get(epoch);
     if (known === undefined) {
-      facts.set(epoch, known = []);
+      known = [];
+      facts.set(epoch, known);
       if (facts.size > MAX_REMEMBERED_EPOCHS) facts.delete(facts.keys().next().value!);
     }
     // A linear search is enough, because an epoch has only a few facts per peer.

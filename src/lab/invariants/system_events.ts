@@ -190,7 +190,10 @@ export class GenerationFeeds {
     if (isElection) this.#generations.set(peer, data["generation"]);
     const generation = this.#generations.get(peer);
     let feed = this.#feeds.get(generation);
-    if (feed === undefined) this.#feeds.set(generation, feed = this.#create());
+    if (feed === undefined) {
+      feed = this.#create();
+      this.#feeds.set(generation, feed);
+    }
     return feed;
   }
 }

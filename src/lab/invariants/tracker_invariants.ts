@@ -74,7 +74,10 @@ export const oneServer: Invariant = {
     const servers = new Map<PeerId, TenureHistory>();
     const serverOf = (peer: PeerId): TenureHistory => {
       let server = servers.get(peer);
-      if (server === undefined) servers.set(peer, server = { past: [], now: undefined });
+      if (server === undefined) {
+        server = { past: [], now: undefined };
+        servers.set(peer, server);
+      }
       return server;
     };
     const served = (peer: PeerId, tenure: Tenure): void => {

@@ -274,7 +274,10 @@ function createFactNamer(what: string): (peer: PeerId) => string {
   const facts = new Map<PeerId, string>();
   return (peer) => {
     let fact = facts.get(peer);
-    if (fact === undefined) facts.set(peer, fact = `${what} ${peer}`);
+    if (fact === undefined) {
+      fact = `${what} ${peer}`;
+      facts.set(peer, fact);
+    }
     return fact;
   };
 }

@@ -225,7 +225,8 @@ export class SimulatedMachines implements Disposable {
       },
     };
     // Load the codec before the machine starts, because simulated code must not wait for real I/O.
-    const codec = await (this.#codec ??= loadMessageCodec());
+    this.#codec ??= loadMessageCodec();
+    const codec = await this.#codec;
     const backend = new ClusterSimulationBackend(settings, this.world);
     for (const [id, files] of folder?.records ?? []) {
       for (const [path, bytes] of files) backend.disk(id).put(path, bytes);

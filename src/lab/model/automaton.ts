@@ -349,7 +349,10 @@ function assignClasses(classes: Int32Array, keys: readonly string[]): number {
   const names = new Map<string, number>();
   keys.forEach((key, id) => {
     let name = names.get(key);
-    if (name === undefined) names.set(key, name = names.size);
+    if (name === undefined) {
+      name = names.size;
+      names.set(key, name);
+    }
     classes[id] = name;
   });
   return names.size;

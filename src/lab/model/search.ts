@@ -107,7 +107,8 @@ export class Search<L> {
   /** Returns the moves that send a new message or violate an invariant. Results are cached. */
   #visible(row: Uint32Array, peer: number): readonly VisibleMove[] {
     const local = row[peer]!;
-    const memo = this.#memo[peer]![local] ??= new Map();
+    this.#memo[peer]![local] ??= new Map();
+    const memo = this.#memo[peer]![local];
     const key = this.#cacheKey(row, peer);
     let moves = memo.get(key);
     if (moves === undefined) {

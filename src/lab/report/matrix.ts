@@ -244,7 +244,10 @@ export function renderMatrixFigure(matrix: Matrix, isStandalone = false): Markup
   );
   const bottom = below + ROW_HEIGHT_PX / 2;
   let left = MARGIN_PX;
-  const take = (width: number): number => (left += width) - width;
+  const take = (width: number): number => {
+    left += width;
+    return left - width;
+  };
   const labels = shortKeys(keys).map((title, k) => {
     const values = rows.map(({ settings }) => settings[keys[k]!]!);
     const x = take(

@@ -136,7 +136,9 @@ function computeColumn(settings: readonly Runs[], column: Column): MatrixCell[] 
   // significantly. All rows in that range get the same letter, and so are shown as equal. This can
   // hide a real difference inside the range, but never shows a false one.
   const rangeEnds = ranked.map((_, i) => i);
-  pairs.forEach(([i, j], pair) => differ[pair] || (rangeEnds[i] = j));
+  for (const [pair, [i, j]] of pairs.entries()) {
+    if (!differ[pair]) rangeEnds[i] = j;
+  }
   let [covered, letter] = [-1, 0];
   for (const [from, to] of rangeEnds.entries()) {
     if (to <= covered) continue;

@@ -55,7 +55,8 @@ export class LocalCluster implements Cluster {
   #closed: Promise<void> | undefined;
 
   constructor(options: ClusterSettings, backend: ClusterBackend, network?: ClusterNetwork) {
-    const cluster = this.#cluster = new ClusterContext(options, backend, network);
+    const cluster = new ClusterContext(options, backend, network);
+    this.#cluster = cluster;
     this.peers = cluster.peers;
     this.folder = backend.root;
     this.faults = cluster.faults;

@@ -59,7 +59,8 @@ export class ClusterSimulationBackend implements ClusterBackend {
   lockFolders(): void {}
 
   async open({ root, onEvent }: SystemOpenOptions): Promise<ActorSystem> {
-    return this.#system = await this.world.createSystem({ root, onEvent });
+    this.#system = await this.world.createSystem({ root, onEvent });
+    return this.#system;
   }
 
   useNetworkFolders({ folder }: NetworkFolders): void {

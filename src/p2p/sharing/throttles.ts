@@ -97,7 +97,8 @@ export class RateMeter {
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    this.#start = this.#at = clock.now();
+    this.#at = clock.now();
+    this.#start = this.#at;
   }
 
   add(bytes: number): void {
@@ -170,10 +171,11 @@ export class RateLimit {
    */
   forOneDownload(): (bytes: number, signal: AbortSignal) => Promise<void> {
     let last = Promise.resolve();
-    return (bytes, signal) =>
-      this.#perMs === Infinity
-        ? Promise.resolve()
-        : last = last.then(() => signal.aborted ? undefined : this.take(bytes, signal));
+    return (bytes, signal) => {
+      if (this.#perMs === Infinity) return Promise.resolve();
+      last = last.then(() => signal.aborted ? undefined : this.take(bytes, signal));
+      return last;
+    };
   }
 
   /**

@@ -45,9 +45,11 @@ let onDemandBuild: Promise<unknown> | undefined;
 export async function readPageAssets<const N extends readonly string[]>(
   ...names: N
 ): Promise<{ readonly [name in keyof N]: string }> {
-  const failure = FROM_SOURCES
-    ? await (onDemandBuild ??= buildIfStale().catch((error) => error))
-    : undefined;
+  let failure: unknown;
+  if (FROM_SOURCES) {
+    onDemandBuild ??= buildIfStale().catch((error) => error);
+    failure = await onDemandBuild;
+  }
   try {
     const texts = names.map((name) => readFile(new URL(name, ASSETS_URL), "utf8"));
     return await Promise.all(texts) as { readonly [name in keyof N]: string };

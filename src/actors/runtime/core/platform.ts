@@ -145,7 +145,8 @@ export function filterStrays(filter: StrayFilter): () => void {
         kind === "rejectionHandled" && filter.handled(error) ||
         emit.call(process, kind, ...args);
     };
-    ownEmit = process.emit = emitOthers as typeof process.emit;
+    process.emit = emitOthers as typeof process.emit;
+    ownEmit = emitOthers;
   };
 }
 

@@ -191,7 +191,10 @@ export class RegistryAnnouncer {
   async freeNames(node: NodeId, reason: ExitReason): Promise<void> {
     const id = this.#id;
     if (id === undefined) return;
-    if (nodeOf(id) === node) return void (this.#id = undefined);
+    if (nodeOf(id) === node) {
+      this.#id = undefined;
+      return;
+    }
     // Send the request without a timeout, because a timeout would cancel it, and even a slow
     // registry must unregister the names. Only the wait for the reply is limited.
     const freed = this.#registry(id).with({ timeout: Infinity }).ask.nodeDown(node, reason)

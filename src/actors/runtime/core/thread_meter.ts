@@ -91,7 +91,8 @@ export class ThreadMeter implements Meter {
     const account = this.#latest?.cell === cell ? this.#latest : this.#accounts.get(cell);
     if (account === undefined) return;
     account.method = method;
-    account.startedAt = account.countedUntil = now;
+    account.startedAt = now;
+    account.countedUntil = now;
     this.#latest = account;
     this.#isRunning = true;
   }
@@ -135,7 +136,10 @@ export class ThreadMeter implements Meter {
     for (const [id, routers] of this.#node.base.routers) {
       if (name === undefined || !routers.has(name)) continue;
       const group = this.#keyGroup(name);
-      if (group.members.size === 0) group.parent = group.ancestor = id;
+      if (group.members.size === 0) {
+        group.parent = id;
+        group.ancestor = id;
+      }
       return group;
     }
     return this.#groups.get(`\n${name}/*`);

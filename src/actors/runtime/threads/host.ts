@@ -96,7 +96,8 @@ export class ThreadHost implements MainHost {
     this.random = random;
     this.#role = role;
     this.#faults = role.faults;
-    const heartbeat = this.#heartbeat = role.heartbeat;
+    const heartbeat = role.heartbeat;
+    this.#heartbeat = heartbeat;
     const disk = heartbeat === undefined ? threadDisk() : fencedDisk(threadDisk(), () => {
       if (heartbeat.condemned) {
         throw new SystemClosedError("This thread was declared dead and can no longer use the disk");
@@ -214,7 +215,8 @@ export class ThreadHost implements MainHost {
   /** Also blocks this thread if a slow or pause fault is active. */
   onWorkStarted(actor: ActorId, method: string, at: number): void {
     this.#unflushedSince = at;
-    this.#sendsPerCheck = this.#sendsUntilCheck = 1;
+    this.#sendsPerCheck = 1;
+    this.#sendsUntilCheck = 1;
     this.#heartbeat?.recordStart(actor, method, at);
     this.#faults?.blockIfFaulted(this.#condemned);
   }

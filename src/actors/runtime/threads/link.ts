@@ -190,7 +190,10 @@ export class ThreadLink {
 
   /** Finds the envelope in `batch` that cannot be cloned, and sends the others one by one. */
   #failed(batch: PackedBatch, transfer: readonly TransferListItem[], error: Error): void {
-    if (this.#isTryingToSend) return void (this.#isTryingToSend = false);
+    if (this.#isTryingToSend) {
+      this.#isTryingToSend = false;
+      return;
+    }
     const envelopes = unpack(batch);
     const [first] = envelopes;
     if (envelopes.length === 1) return this.#events.undeliverable(first as Envelope, error);

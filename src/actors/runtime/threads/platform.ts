@@ -180,7 +180,10 @@ function createSelfMessageScheduler(): (fn: () => void) => void {
     port1.unref();
     return port2;
   };
-  const post = (): void => (port ??= open()).postMessage(0);
+  const post = (): void => {
+    port ??= open();
+    port.postMessage(0);
+  };
   return (fn) => {
     // Post this thread's message to itself on the next tick. If it were posted now, it would be
     // handled in the same event loop iteration, and repeated calls would starve all other work.
@@ -212,7 +215,8 @@ function createDenoPortListener(): typeof onPortMessage {
       // Pass transferred ports through an `on` listener, which turns them into
       // `node:worker_threads` ports.
       if (ports.length > 0) {
-        (finder ??= find()).dispatchEvent(new MessageEvent("message", { data: ports }));
+        finder ??= find();
+        finder.dispatchEvent(new MessageEvent("message", { data: ports }));
       }
       fn(data);
     });
@@ -230,7 +234,8 @@ export function setAdaptiveInterval(ms: number, fn: () => number): Disposable {
     const next = fn();
     if (next === pace || timer === undefined) return;
     clearInterval(timer);
-    timer = setInterval(tick, pace = next).unref();
+    pace = next;
+    timer = setInterval(tick, pace).unref();
   };
   let timer: ReturnType<typeof setInterval> | undefined = setInterval(tick, ms).unref();
   return {
@@ -317,7 +322,8 @@ async function watchOnNode(
   let abort = (): void => {};
   try {
     return await new Promise<boolean>((resolve, reject) => {
-      signal.addEventListener("abort", abort = () => resolve(false));
+      abort = () => resolve(false);
+      signal.addEventListener("abort", abort);
       watcher.on(
         "error",
         (error) => identityOf(folder) === watched ? reject(error) : resolve(true),

@@ -39,7 +39,8 @@ export function scriptOf(entry: URL): ThreadScript {
   const file = fileURLToPath(entry).replace(/\.js$/, ".cjs");
   let found = codeCaches.get(file);
   if (found === undefined) {
-    codeCaches.set(file, found = { compiled: toSharedMemory(readCode(file)), asked: false });
+    found = { compiled: toSharedMemory(readCode(file)), asked: false };
+    codeCaches.set(file, found);
   }
   const { compiled, asked } = found;
   found.asked = true;

@@ -31,8 +31,11 @@ let registered: Promise<void> | undefined;
 
 /** Imports an actor's module in a worker thread, with tsx if the main thread uses tsx. */
 export async function importInThread(url: string): Promise<ModuleExports> {
-  // Ignore a failure to register. JavaScript still loads, and TypeScript fails with its own error.
-  if (TSX_BASE !== undefined) await (registered ??= register(TSX_BASE).catch(() => {}));
+  if (TSX_BASE !== undefined) {
+    // Ignore a failure to register. JavaScript still loads, and TypeScript fails with its own error.
+    registered ??= register(TSX_BASE).catch(() => {});
+    await registered;
+  }
   return await importModule(url);
 }
 

@@ -203,7 +203,8 @@ export class DiskModel {
     if (this.#names.has(path)) throw new DiskError("EEXIST", "make link", path);
     this.requireFolder("make link", parentOf(path));
     const inode = this.#createInode("symlink", path);
-    inode.bytes = inode.durable = new TextEncoder().encode(target);
+    inode.durable = new TextEncoder().encode(target);
+    inode.bytes = inode.durable;
     this.#changeEntry(undefined, { path, inode });
   }
 
@@ -211,14 +212,16 @@ export class DiskModel {
     const change = { at, bytes: bytes.slice() };
     inode.unsynced.push(change);
     inode.bytes = applyChange(inode.bytes, change);
-    inode.mtime = inode.ctime = this.#time();
+    inode.ctime = this.#time();
+    inode.mtime = inode.ctime;
   }
 
   truncate(inode: Inode, size: number): void {
     const change = { size };
     inode.unsynced.push(change);
     inode.bytes = applyChange(inode.bytes, change);
-    inode.mtime = inode.ctime = this.#time();
+    inode.ctime = this.#time();
+    inode.mtime = inode.ctime;
   }
 
   /** Simulates bit rot by flipping one bit of the byte at offset `at`. Timestamps do not change. */
@@ -344,7 +347,8 @@ export class DiskModel {
     for (const path of [removed, added?.path]) {
       const folder = path === undefined ? undefined : this.#names.get(parentOf(path));
       if (folder !== undefined) {
-        folder.mtime = folder.ctime = this.#now() + ++this.#entryChanges % 1_000 / 1_000;
+        folder.ctime = this.#now() + ++this.#entryChanges % 1_000 / 1_000;
+        folder.mtime = folder.ctime;
       }
     }
     if (removed !== undefined) this.#notify(removed);

@@ -39,7 +39,8 @@ export class Invariants {
       }
       if (reason === undefined) continue;
       this.#invariants.clear();
-      return this.#violation = new InvariantError(reason, now, event.describe(), cause);
+      this.#violation = new InvariantError(reason, now, event.describe(), cause);
+      return this.#violation;
     }
     return undefined;
   }

@@ -51,7 +51,8 @@ export class TimedWaits {
           return thrown || condition?.() === true;
         } catch (error) {
           reject(error);
-          return thrown = true;
+          thrown = true;
+          return true;
         }
       };
       this.#pending.add({

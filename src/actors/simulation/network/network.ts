@@ -58,7 +58,10 @@ export class Network<T> {
 
   link(from: ThreadName, to: ThreadName): SimulatedLink<T> {
     let links = this.#links.get(from);
-    if (links === undefined) this.#links.set(from, links = new Map());
+    if (links === undefined) {
+      links = new Map();
+      this.#links.set(from, links);
+    }
     let link = links.get(to);
     if (link === undefined) {
       link = new SimulatedLink(

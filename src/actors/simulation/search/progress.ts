@@ -35,7 +35,8 @@ export class SearchProgress {
   constructor(name: string, output: ProgressOutput = STDERR) {
     this.#name = name;
     this.#output = output;
-    this.#startedAt = this.#printedAt = output.now();
+    this.#printedAt = output.now();
+    this.#startedAt = this.#printedAt;
   }
 
   /** Prints the status that `describe` returns if a line is due. Call this method after each run. */

@@ -125,7 +125,10 @@ export function formatTrace(entries: readonly TraceEntry[]): string[] {
   const lines: string[] = [];
   let skipped = 0;
   rows.forEach(({ text, count }, i) => {
-    if (!isShown(i)) return void (skipped += count);
+    if (!isShown(i)) {
+      skipped += count;
+      return;
+    }
     if (skipped > 0) lines.push(`(${skipped} ${lines.length === 0 ? "earlier" : "more"})`);
     skipped = 0;
     lines.push(text);

@@ -48,7 +48,8 @@ class NoBundlerError extends TroupeError {
 export function bundle(url: string): Promise<Evaluate> {
   let pendingBundle = bundles.get(url);
   if (pendingBundle === undefined) {
-    bundles.set(url, pendingBundle = buildBundle(fileURLToPath(url)));
+    pendingBundle = buildBundle(fileURLToPath(url));
+    bundles.set(url, pendingBundle);
   }
   return pendingBundle;
 }

@@ -98,7 +98,8 @@ class VirtualTimer implements Disposable {
 
   /** Returns the timer's numeric ID, and registers the ID so that `clearTimeout` accepts it. */
   [Symbol.toPrimitive](): number {
-    timersById.set(this.#number ??= ++lastTimerId, this);
+    this.#number ??= ++lastTimerId;
+    timersById.set(this.#number, this);
     return this.#number;
   }
 

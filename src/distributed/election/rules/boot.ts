@@ -31,7 +31,8 @@ export function onBoot(draft: Draft, disk: RecordRead): void {
   if (!isSameVoterSet(config.voters, electorate)) {
     emit(draft, { kind: "config_kept", kept: config.voters, asked: electorate });
   }
-  s.epochWrite = s.configWrite = persist(draft);
+  s.configWrite = persist(draft);
+  s.epochWrite = s.configWrite;
   const isFirstStart = incarnation === 0;
   // A restarted peer may have acknowledged a heartbeat just before it stopped. That reply promised
   // not to vote for another peer for a while, and the tracker's lease may rely on the promise. To

@@ -21,7 +21,8 @@ export function startCandidacy(draft: Draft): void {
   s.votedFor = s.settings.peerId;
   s.tally = [];
   setDeadline(draft, now + roundDelay(s, rnd));
-  s.epochWrite = s.voteWrite = persist(draft);
+  s.voteWrite = persist(draft);
+  s.epochWrite = s.voteWrite;
   s.votedAt = now;
   emit(draft, { kind: "candidate", epoch: s.epoch, write: s.voteWrite });
   broadcast(draft, vote(s));

@@ -158,7 +158,9 @@ export class Connections {
   async register(handshake: Handshake, introduction: Introduction): Promise<MachineConnection> {
     const { session } = handshake;
     const { name } = introduction;
-    for (let known; (known = this.#byName.get(name)) !== undefined;) {
+    for (;;) {
+      const known = this.#byName.get(name);
+      if (known === undefined) break;
       const objection = await this.#resolveNameConflict(known, handshake, introduction);
       if (objection !== undefined) throw handshake.refuse(objection);
     }

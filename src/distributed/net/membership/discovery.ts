@@ -310,7 +310,10 @@ export class Discovery {
     const { key, addresses = [] } = target.locate() ?? {};
     const errors = await Promise.all(addresses.map(async (address) => {
       let other: string | undefined;
-      const why = await this.#dial(address, (key) => onKey(other = key));
+      const why = await this.#dial(address, (key) => {
+        other = key;
+        onKey(key);
+      });
       // Check whether a different machine than expected answered at this address. If so, its
       // rejection says nothing about the machine that was being dialed.
       const isStranger = other !== undefined && other !== key &&

@@ -85,7 +85,8 @@ export class MachineSession {
     this.#listener = listener;
     const take = (head: Uint8Array, bytes: number): FrameBodySink => this.#decodeHead(head, bytes);
     this.#readers = { messages: new FrameReader(take), chunks: new FrameReader(take) };
-    this.#lastReceivedAt = this.#lastSentAt = clock.now();
+    this.#lastSentAt = clock.now();
+    this.#lastReceivedAt = this.#lastSentAt;
     this.#timer = clock.setTimeout(
       () =>
         this.end(

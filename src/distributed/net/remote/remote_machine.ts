@@ -227,7 +227,8 @@ export class RemoteMachine {
     });
     try {
       const ref = await this.#ctx.spawn(definition, undefined, { name, link: "with_parent" });
-      return proxy = { ref, ctx, refs: new Map(), sent: 0, probe: undefined };
+      proxy = { ref, ctx, refs: new Map(), sent: 0, probe: undefined };
+      return proxy;
     } catch (error) {
       this.#ctx.emit("machine.refused", { machine: this.name, name, error: toError(error) });
       return undefined;

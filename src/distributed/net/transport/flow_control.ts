@@ -37,7 +37,8 @@ export function batchWindowUpdates(stream: Stream, window: { readonly bytes: num
   if (grant === undefined) return;
   granting.sendWindowUpdate = () => {
     if (granting.recvWindowCapacity > window.bytes / 2) return;
-    granting.recvWindow = granting.maxStreamWindowSize = window.bytes;
+    granting.recvWindow = window.bytes;
+    granting.maxStreamWindowSize = window.bytes;
     grant();
   };
   granting.sendWindowUpdate();

@@ -254,7 +254,8 @@ export class MdnsDiscovery {
       [machines, own] = [connected(), `${addresses.map(addressText)} ${present}`];
       // Double the interval after each query (RFC 6762, section 5.2), until something changes.
       if (machines === 0 || machines < before.machines || own !== before.own) interval = 0;
-      if ((waited += MDNS_INTERVAL_MS.question) < interval) return;
+      waited += MDNS_INTERVAL_MS.question;
+      if (waited < interval) return;
       interval = Math.min(2 * interval || MDNS_INTERVAL_MS.question, MDNS_INTERVAL_MS.slowest);
       waited = 0;
       for (const [name, socket] of this.#sockets) {

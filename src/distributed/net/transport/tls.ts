@@ -47,7 +47,9 @@ export function whenWritten(part: Uint8Array, free: () => void): void {
 function markWritten(pieces: Iterable<Uint8Array>): void {
   for (const { buffer, length } of pieces) {
     const wait = unsentBuffers.get(buffer);
-    if (wait !== undefined && (wait.left -= length) === 0) wait.free();
+    if (wait === undefined) continue;
+    wait.left -= length;
+    if (wait.left === 0) wait.free();
   }
 }
 

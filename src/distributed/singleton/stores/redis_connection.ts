@@ -69,7 +69,9 @@ export class RedisConnection {
 
   /** Resolves to the reply of `script`, or rejects after at most `timeout` milliseconds. */
   async run(script: string, key: string, values: string[], timeout: number): Promise<unknown> {
-    const duplicate = this.#state === "failed" ? this.#duplicate ??= this.#open() : undefined;
+    const hasFailed = this.#state === "failed";
+    if (hasFailed) this.#duplicate ??= this.#open();
+    const duplicate = hasFailed ? this.#duplicate : undefined;
     duplicate?.idleTimer.refresh();
     const rest = this.#isIoredis ? [1, key, ...values] : [{ keys: [key], arguments: values }];
     const reply = Promise.resolve(duplicate?.connected).then(() =>

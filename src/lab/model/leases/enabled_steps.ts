@@ -194,7 +194,10 @@ export class CauseTable {
   of(...events: readonly Event[]): Cause {
     const key = JSON.stringify(events);
     let cause = this.#known.get(key);
-    if (cause === undefined) this.#known.set(key, cause = { id: this.#known.size, events });
+    if (cause === undefined) {
+      cause = { id: this.#known.size, events };
+      this.#known.set(key, cause);
+    }
     return cause;
   }
 }

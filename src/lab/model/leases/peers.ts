@@ -179,11 +179,12 @@ export class LeasedPeers {
     const known = this.#later[local];
     if (known !== undefined) return known;
     const { state, disk, inbox } = this.#locals[local]!;
-    return this.#later[local] = this.#normalizeAndIntern(
+    this.#later[local] = this.#normalizeAndIntern(
       afterTick(state),
       disk,
       inboxAfterTick(inbox),
     );
+    return this.#later[local];
   }
 
   /** Returns the ID of the state that follows `local` when the peer wakes from sleep. */
@@ -197,7 +198,8 @@ export class LeasedPeers {
     const inbox = sentAt(state, CURRENT_HEARTBEAT_SEQ) === NEVER
       ? inboxAfterTick(before.inbox)
       : before.inbox;
-    return this.#woken[local] = this.#normalizeAndIntern(state, disk, inbox);
+    this.#woken[local] = this.#normalizeAndIntern(state, disk, inbox);
+    return this.#woken[local];
   }
 
   /** Returns the ID of state `local` with one more message in flight to the peer. */

@@ -233,7 +233,8 @@ class FailoverFinder {
     const quorumLoss = this.#quorumLoss;
     let suspectedAt = this.#suspicions.find((at) => at >= (this.#disabledAt ?? -Infinity));
     this.#suspicions = [];
-    this.#disabledAt = this.#quorumLoss = undefined;
+    this.#disabledAt = undefined;
+    this.#quorumLoss = undefined;
     if (previousTracker === undefined) return;
     const candidateAt = this.#candidacyStarts.get(`${term.epoch} ${term.peer}`) ?? t;
     if (this.#pending === undefined) {

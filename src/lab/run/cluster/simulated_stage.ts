@@ -11,7 +11,10 @@ export async function openSimulatedStage(options: StageOptions): Promise<Stage> 
     (plan.mutant === undefined ? undefined : mutantPeer(plan.mutant, plan.protocol));
   const shared: Record<string, Record<string, Uint8Array>> = {};
   for (const { name, bytes, holders } of files.values()) {
-    for (const holder of holders) (shared[holder] ??= {})[name] = bytes;
+    for (const holder of holders) {
+      shared[holder] ??= {};
+      shared[holder][name] = bytes;
+    }
   }
   const { latency } = plan;
   const { min, max } = spanBounds(latency ?? 0);

@@ -143,7 +143,8 @@ export class NetworkLifecycle {
       return wrote;
     } catch (error) {
       if (!this.#isUnsaved) this.#cluster.announce("network.unsaved", { error: toError(error) });
-      return this.#isUnsaved = true;
+      this.#isUnsaved = true;
+      return true;
     }
   }
 

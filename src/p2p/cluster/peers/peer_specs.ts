@@ -72,14 +72,20 @@ export class PeerSpecs {
   /** Returns the peer's current transfer limits. Changes to the object apply to later restarts. */
   limitsOf(id: string): TransferLimits {
     let limits = this.#limits.get(id);
-    if (limits === undefined) this.#limits.set(id, limits = { ...this.#options.limits });
+    if (limits === undefined) {
+      limits = { ...this.#options.limits };
+      this.#limits.set(id, limits);
+    }
     return limits;
   }
 
   /** Returns the peer's shared folders. Changes to the array apply to later restarts. */
   sharingOf(id: string): string[] {
     let sharing = this.#sharing.get(id);
-    if (sharing === undefined) this.#sharing.set(id, sharing = [this.#backend.paths(id).shared]);
+    if (sharing === undefined) {
+      sharing = [this.#backend.paths(id).shared];
+      this.#sharing.set(id, sharing);
+    }
     return sharing;
   }
 

@@ -196,7 +196,9 @@ export async function fetchBundles(
     busy.add(lane);
     try {
       let buffer: ArrayBuffer | undefined;
-      for (let batch; (batch = batches.shift()) !== undefined;) {
+      for (;;) {
+        const batch = batches.shift();
+        if (batch === undefined) break;
         const bytes = batch.files.reduce((sum, { size }) => sum + size, 0);
         if (buffer === undefined || buffer.byteLength < bytes) {
           buffer = new ArrayBuffer(batches.length > 0 ? MAX_BUNDLE_BYTES : Math.max(1, bytes));

@@ -87,7 +87,8 @@ export class FileTransfer {
       const replaces = request.replace === true && (request.name ?? found.name) === found.name &&
         replicas.findReplaceable(found) !== undefined;
       const attempt = async (): Promise<DownloadResult> => {
-        const run = this.#download = this.#start(replaces ? install : undefined);
+        const run = this.#start(replaces ? install : undefined);
+        this.#download = run;
         using _polling = this.#pollForHolders(run);
         return await run.done;
       };

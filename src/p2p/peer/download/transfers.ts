@@ -68,7 +68,7 @@ export class Transfers {
     trace: MessageTrace,
   ) {
     const downloads = args.limits?.downloads ?? DEFAULT_DOWNLOADS;
-    const context = this.#context = {
+    const context = {
       ctx,
       args,
       emit,
@@ -82,6 +82,7 @@ export class Transfers {
       reservation: new DiskReservation(args.room),
       transfers: this,
     };
+    this.#context = context;
     this.#lookup = new VersionLookup(context);
     this.repairs = new Repairs(context);
     this.growthMonitor = new GrowthMonitor(context);
@@ -193,7 +194,9 @@ export class Transfers {
     if (path !== undefined) {
       return createExistingResult({ ...found, name: name ?? found.name }, path);
     }
-    for (let running; (running = this.#findRunning(found.fileId)) !== undefined;) {
+    for (;;) {
+      const running = this.#findRunning(found.fileId);
+      if (running === undefined) break;
       const done = await this.#joinTransfer(running, requester.listener, holder, requester.signal);
       if (done !== undefined && (name ?? done.name) === done.name) return done;
     }
@@ -231,7 +234,9 @@ export class Transfers {
 
   /** Resolves when no download of `fileId` is running, whether it succeeded or failed. */
   async waitForDownload(fileId: string): Promise<void> {
-    for (let running; (running = this.#findRunning(fileId)) !== undefined;) {
+    for (;;) {
+      const running = this.#findRunning(fileId);
+      if (running === undefined) return;
       await running.result.catch(() => {});
     }
   }

@@ -147,7 +147,7 @@ export class IndexNotes implements AsyncDisposable {
   /** Resolves when the queued records are on disk, and also after a disk error. */
   save(): Promise<void> {
     this.#savedAt = this.#ctx.clock.now();
-    return this.#saving = this.#saving.then(async () => {
+    this.#saving = this.#saving.then(async () => {
       if (this.#own.isDirty) await this.#try("own", () => this.#own.flush(() => this.#all("own")));
       if (this.#downloads?.buffer.isDirty !== true) return;
       await this.#try("downloads", async () => {
@@ -157,6 +157,7 @@ export class IndexNotes implements AsyncDisposable {
         await this.#downloads!.buffer.flush(() => this.#all("downloads"));
       });
     });
+    return this.#saving;
   }
 
   async #try(store: StoreName, write: () => Promise<void>): Promise<void> {

@@ -184,7 +184,9 @@ export class SharedFolders {
       const name = number === this.#numberOf(path) ? "" : this.nameIn(number, path) ??
         nameBelow(trimTrailingSeparators(this.path(number)), path);
       if (name === undefined || !exists && !(name && this.offline(number).has(name))) continue;
-      (this.#all[number]!.confirmed ??= []).push(name);
+      const folder = this.#all[number]!;
+      folder.confirmed ??= [];
+      folder.confirmed.push(name);
       isFound = true;
     }
     return isFound;
@@ -225,10 +227,11 @@ export class SharedFolders {
       const stat = await disk.stat(folder.root).catch(ignoreDiskError);
       if (stat !== undefined && this.confirmDownloadRoot(folder.root, stat)) return folder.root;
     }
-    const root = folder.root = await disk.realPath(folder.path).catch(async () => {
+    const root = await disk.realPath(folder.path).catch(async () => {
       await disk.makeDirectory(folder.path);
       return await disk.realPath(folder.path);
     });
+    folder.root = root;
     const stat = await disk.stat(root);
     if (stat === undefined) return root;
     const isKnown = this.confirmDownloadRoot(root, stat);
@@ -395,12 +398,10 @@ async function findMountPoint(
   stat: FileStat | undefined,
 ): Promise<string> {
   const device = stat?.device;
-  for (
-    let end;
-    device !== undefined && (end = lastSeparator(path)) >= 0;
-    path = path.slice(0, end)
-  ) {
+  if (device === undefined) return "";
+  for (let end = lastSeparator(path); end >= 0; end = lastSeparator(path)) {
     if ((await disk.stat(path.slice(0, end + 1)))?.device !== device) return path;
+    path = path.slice(0, end);
   }
   return "";
 }

@@ -194,7 +194,8 @@ export class FolderSync implements AsyncDisposable {
       for (const name of names) this.#dirty.add(name);
       throw error;
     } finally {
-      this.#isPlanning = this.#isApplying = false;
+      this.#isPlanning = false;
+      this.#isApplying = false;
     }
   }
 

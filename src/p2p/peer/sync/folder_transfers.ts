@@ -195,7 +195,10 @@ export class FolderTransfers {
         const owners = await holders.ownersOf(view.prefix.slice(0, -1), candidates, stop);
         if (owners.length === 0) break;
         const waiting = `waiting for ${owners.join(", ")} to announce the folder`;
-        if (waiting !== note) report({ note: note = waiting });
+        if (waiting !== note) {
+          note = waiting;
+          report({ note });
+        }
       }
       await sleep(clock, ms, stop);
       stop.throwIfAborted();
@@ -228,7 +231,10 @@ export class FolderTransfers {
         const waiting = scanning.length === 0
           ? note
           : describeWait(scanning.map(({ version }) => version!));
-        if (waiting !== note) report({ note: note = waiting });
+        if (waiting !== note) {
+          note = waiting;
+          report({ note });
+        }
       }
       await sync.pause(POLL_INTERVAL_MS, stop);
       stop.throwIfAborted();

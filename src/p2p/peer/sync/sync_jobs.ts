@@ -304,7 +304,8 @@ export class SyncJobs {
       (stop) =>
         folders.withSync(request, stop, log, async (sync) => {
           if (first !== undefined && !await first(sync, stop)) return;
-          const follower = job.follower = new Follower(this.#context, request, sync);
+          const follower = new Follower(this.#context, request, sync);
+          job.follower = follower;
           sync.requested.clear();
           const status = (): TransferStatus => ({
             ...createInitialStatus(id, request.folder),

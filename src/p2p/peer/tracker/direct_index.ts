@@ -122,7 +122,7 @@ export class DirectIndex {
 
   #openIndex(now: number): OpenIndex {
     const runningPeers = (): string[] => [this.#self, ...this.#directory.ids];
-    const open = this.#open = {
+    const open = {
       service: new TrackerService(
         this.#ctx,
         this.#self,
@@ -135,6 +135,7 @@ export class DirectIndex {
       subscriptions: new Map<string, Subscription>(),
       closing: new AbortController(),
     };
+    this.#open = open;
     this.#ctx.emit("catalogue.direct", { peer: this.#self, asked: runningPeers() });
     this.#announceOwnFiles(open.service, open.closing.signal);
     this.#subscribeToAll(open);

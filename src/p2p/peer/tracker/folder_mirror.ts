@@ -162,7 +162,10 @@ export class FolderMirror {
       for (const holding of rows.holdings) {
         const { name } = holding.record;
         if (group[0]?.record.name === name) group.push(holding);
-        else holdings.set(name, group = [holding]);
+        else {
+          group = [holding];
+          holdings.set(name, group);
+        }
       }
       for (const tombstone of rows.tombstones) tombstones.push(tombstone);
       if (!page.more) return { reset, holdings, tombstones, last: page };

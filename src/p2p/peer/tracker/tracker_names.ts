@@ -75,7 +75,8 @@ export class TrackerNames {
   async #step(): Promise<boolean> {
     const [wanted, held] = [this.#wantedEpoch, this.#attemptedEpoch];
     if (held !== undefined && held !== wanted) {
-      this.#attemptedEpoch = this.#registeredEpoch = undefined;
+      this.#attemptedEpoch = undefined;
+      this.#registeredEpoch = undefined;
       await this.#remove(held);
       return true;
     }

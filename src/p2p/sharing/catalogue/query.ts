@@ -216,7 +216,8 @@ export function compileGlob(pattern: string): Glob {
           t++;
         } else if (star >= 0) {
           w = star + 1;
-          t = starAt += widthAt(text, starAt);
+          starAt += widthAt(text, starAt);
+          t = starAt;
         } else return false;
       }
       if (wanted[w] === "*") w++;

@@ -112,7 +112,8 @@ export class Trash {
         }
         if (await store(path) === false) return undefined;
         if (this.#bytes !== undefined) this.#bytes += size;
-        return this.#newest = path;
+        this.#newest = path;
+        return path;
       } catch (error) {
         const isTaken = error instanceof ExistsError ||
           error instanceof DiskError && ["EEXIST", "EISDIR"].includes(error.code);

@@ -95,7 +95,8 @@ export class WriteAheadLog {
 
   /** Returns `false` if the log is full or unavailable. */
   async #appendRecord(root: string, files: readonly SmallFile[]): Promise<boolean> {
-    const log = this.#log ??= await this.#createLog(root);
+    this.#log ??= await this.#createLog(root);
+    const log = this.#log;
     if (log === undefined || log.isBlocked || log.isCheckpointing || log.root !== root) {
       return false;
     }

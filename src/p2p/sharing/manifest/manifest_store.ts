@@ -121,7 +121,9 @@ export class ManifestStore {
     const tombstones: Tombstone[] = [];
     const slicer = new TimeSlicer(this.#clock);
     let [start, isDamaged] = [end + 1, false];
-    for (; (end = bytes.indexOf(LINE_END, start)) >= 0; start = end + 1) {
+    for (;; start = end + 1) {
+      end = bytes.indexOf(LINE_END, start);
+      if (end < 0) break;
       const notes = this.#parse(decoder.decode(bytes.subarray(start, end)), format);
       isDamaged ||= notes.length === 0;
       for (const note of notes) {

@@ -107,7 +107,10 @@ export async function preloadDebugLog(): Promise<void> {
 
 function channelOf(kind: string): ReturnType<typeof observersOf> {
   let found = channels.get(kind);
-  if (found === undefined) channels.set(kind, found = observersOf(`${PREFIX}:${kind}`));
+  if (found === undefined) {
+    found = observersOf(`${PREFIX}:${kind}`);
+    channels.set(kind, found);
+  }
   return found;
 }
 
@@ -116,7 +119,10 @@ function writeDebugLog(event: SystemEvent): void {
   if (newLog === undefined) return void loadDebugPackage().then(() => writeDebugLog(event));
   const [family = event.kind] = event.kind.split(".");
   let log = logs.get(family);
-  if (log === undefined) logs.set(family, log = newLog(`${PREFIX}:${family}`));
+  if (log === undefined) {
+    log = newLog(`${PREFIX}:${family}`);
+    logs.set(family, log);
+  }
   if (log.enabled) log("%s %s %O", event.name ?? event.actor ?? event.node, event.kind, event.data);
 }
 

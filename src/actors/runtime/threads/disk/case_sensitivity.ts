@@ -12,7 +12,9 @@ import process from "node:process";
 export function ignoresCase(folder: string): boolean {
   const names = fs.opendirSync(folder);
   try {
-    for (let entry; (entry = names.readSync()) !== null;) {
+    for (;;) {
+      const entry = names.readSync();
+      if (entry === null) break;
       const other = inOtherCase(entry.name);
       if (other === undefined) continue;
       const [stored, found] = [entry.name, other].map((name) =>

@@ -24,7 +24,9 @@ function listSmallFolder(path: string): DirectoryEntry[] | undefined {
   const folder = fs.opendirSync(path, { bufferSize: ENTRIES_PER_TURN });
   try {
     const entries: DirectoryEntry[] = [];
-    for (let entry; (entry = folder.readSync()) !== null;) {
+    for (;;) {
+      const entry = folder.readSync();
+      if (entry === null) break;
       if (entries.length === ENTRIES_PER_TURN) return undefined;
       entries.push(toEntry(entry));
     }
@@ -40,7 +42,9 @@ async function listLargeFolder(path: string): Promise<DirectoryEntry[]> {
   try {
     const parts: DirectoryEntry[][] = [];
     let part: DirectoryEntry[] = [];
-    for (let entry; (entry = await folder.read()) !== null;) {
+    for (;;) {
+      const entry = await folder.read();
+      if (entry === null) break;
       part.push(toEntry(entry));
       if (part.length < ENTRIES_PER_TURN) continue;
       parts.push(sorted(part));

@@ -174,7 +174,9 @@ class PerFolderWatcher {
     let turn = performance.now();
     try {
       const paths = await this.#selectPossibleFolders(changed);
-      for (let path; (path = paths.pop()) !== undefined && !this.#ended;) {
+      for (;;) {
+        const path = paths.pop();
+        if (path === undefined || this.#ended) break;
         const id = this.#folderIdAt(path);
         const watched = this.#watchers.get(path)?.id;
         if (watched !== undefined && watched !== id) this.#unwatch(path);

@@ -201,7 +201,8 @@ export class FolderWatch {
     this.#polling = undefined;
     const { disk, signal } = this.#ctx;
     if (signal.aborted) return;
-    const stop = this.#stop = new AbortController();
+    const stop = new AbortController();
+    this.#stop = stop;
     const watching = AbortSignal.any([signal, stop.signal]);
     for (const folder of new Set(this.#folders())) {
       if (this.#files.folders.isSingle(folder)) continue;

@@ -113,7 +113,10 @@ export class HashQueue {
     this.#jobs.set(file.path, job);
     if (known === undefined) this.#totalFiles++;
     const lane = LANE_MAX_BYTES.findIndex((most) => file.size <= most);
-    (this.#waiting[lane]![Math.floor(Math.log2(file.size + 1))] ??= []).push(job);
+    const buckets = this.#waiting[lane]!;
+    const bucket = Math.floor(Math.log2(file.size + 1));
+    buckets[bucket] ??= [];
+    buckets[bucket].push(job);
     if (!this.#busy[lane]) void this.#drainLane(lane);
   }
 
@@ -136,13 +139,18 @@ export class HashQueue {
     const turns = new TimeSlicer(clock);
     // Let the caller finish adding files, so that the smallest file is hashed first.
     await Promise.resolve();
-    for (let job; (job = this.#takeNextJob(lane)) !== undefined;) {
+    for (;;) {
+      const job = this.#takeNextJob(lane);
+      if (job === undefined) break;
       if (signal?.aborted) break;
       await this.#hash(job, lane);
       await turns.yieldIfDue();
     }
     this.#busy[lane] = false;
-    if (!this.#busy.includes(true)) this.#totalFiles = this.#done = 0;
+    if (!this.#busy.includes(true)) {
+      this.#totalFiles = 0;
+      this.#done = 0;
+    }
     this.#listener.idle();
     for (const wake of [...this.#sleepers]) wake();
   }
@@ -204,7 +212,9 @@ export class HashQueue {
   #takeNextJob(lane: number): Job | undefined {
     for (const jobs of this.#waiting[lane]!) {
       // The array is sparse: a size bucket that was never used is `undefined`.
-      for (let job; (job = jobs?.pop()) !== undefined;) {
+      for (;;) {
+        const job = jobs?.pop();
+        if (job === undefined) break;
         if (this.#jobs.get(job.file.path) === job) return job;
       }
     }

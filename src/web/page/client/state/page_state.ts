@@ -159,7 +159,9 @@ export class PageState {
       this.zoom.value = zoom;
       this.picked.value = picked;
       this.drawn.value = drawn;
-      this.card.value = this.guess.value = this.dialog.value = undefined;
+      this.dialog.value = undefined;
+      this.guess.value = undefined;
+      this.card.value = undefined;
     });
   }
 
@@ -349,12 +351,14 @@ export class PageState {
     const ran = this.card.value !== undefined && this.#wasPlaying;
     batch(() => {
       this.selectedPeers.value = [];
-      this.card.value = this.guess.value = this.notice.value = undefined;
+      this.notice.value = undefined;
+      this.guess.value = undefined;
+      this.card.value = undefined;
     });
     let before: PageLocation | undefined;
-    const turn = this.#queue.then(() =>
-      void (before = source.scenarios && { ...this.location, t: at })
-    );
+    const turn = this.#queue.then(() => {
+      before = source.scenarios && { ...this.location, t: at };
+    });
     this.#queue = player.injectFault(fault, at, turn).then(() => {
       if (before === undefined || isSameRun(before.spec, this.spec.value!)) return;
       const runs = isOver || ran || player.guided.value || player.playing.value;

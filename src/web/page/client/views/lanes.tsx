@@ -187,7 +187,8 @@ function drawMarker(
   y: number,
   sign: "end" | "return",
 ): void {
-  context.strokeStyle = context.fillStyle = colour;
+  context.strokeStyle = colour;
+  context.fillStyle = colour;
   context.lineWidth = 2;
   context.beginPath();
   if (sign === "end") {
@@ -400,7 +401,8 @@ class ThemeColors {
   get(name: string): string {
     let value = this.#cache.get(name);
     if (value === undefined) {
-      this.#cache.set(name, value = this.#style.getPropertyValue(`--${name}`).trim());
+      value = this.#style.getPropertyValue(`--${name}`).trim();
+      this.#cache.set(name, value);
     }
     return value;
   }
