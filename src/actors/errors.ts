@@ -141,11 +141,9 @@ function describeAbsence(reason: ExitReason): string {
 
 /** Returns options whose `cause` is the error inside `reason`, if there is one. */
 function causeOf(reason: ExitReason): ErrorOptions | undefined {
-  const cause = reason.kind === "error"
-    ? reason.error
-    : reason.kind === "nodedown"
-    ? reason.cause
-    : undefined;
+  let cause: Error | undefined;
+  if (reason.kind === "error") cause = reason.error;
+  else if (reason.kind === "nodedown") cause = reason.cause;
   return cause && { cause };
 }
 

@@ -67,11 +67,7 @@ export function checkNumber(
 
 /** Describes `range` for an error message, such as "an integer from 1 to 5". */
 function describeRange({ whole, unit, from, above, to, orInfinity }: NumberRange): string {
-  const noun = unit === undefined
-    ? (whole ? "an integer" : "a number")
-    : /^an? /.test(unit)
-    ? unit
-    : `${whole ? "an integer number" : "a number"} of ${unit}`;
+  const noun = nameNumber(whole, unit);
   const bounds = from !== undefined && to !== undefined ? [`from ${from} to ${to}`] : [
     from === undefined ? "" : `>= ${from}`,
     above === undefined ? "" : `> ${above}`,
@@ -79,6 +75,12 @@ function describeRange({ whole, unit, from, above, to, orInfinity }: NumberRange
   ];
   const limits = bounds.filter((bound) => bound !== "").join(" and ");
   return `${noun} ${limits}`.trimEnd() + (orInfinity ? ", or Infinity" : "");
+}
+
+function nameNumber(whole: boolean | undefined, unit: string | undefined): string {
+  if (unit === undefined) return whole ? "an integer" : "a number";
+  if (/^an? /.test(unit)) return unit;
+  return `${whole ? "an integer number" : "a number"} of ${unit}`;
 }
 
 /** @throws InvalidOptionError naming `field` unless `value` is a function */

@@ -147,5 +147,6 @@ export function makeStyle(enabled: boolean): Style {
 }
 
 export function colorByTone({ text, tone }: Narration, style: Style): string {
-  return tone === "bad" ? style.red(text) : tone === "good" ? style.green(text) : text;
+  if (tone === "bad") return style.red(text);
+  return tone === "good" ? style.green(text) : text;
 }

@@ -210,11 +210,7 @@ function open(target: string): Promise<boolean> {
   // Without a display, xdg-open would start a text-mode browser.
   const isHeadless = platform === "linux" && !env["DISPLAY"] && !env["WAYLAND_DISPLAY"];
   if (isHeadless || env["CI"]) return Promise.resolve(false);
-  const [program, ...before] = platform === "darwin"
-    ? ["open"]
-    : platform === "win32"
-    ? ["rundll32", "url.dll,FileProtocolHandler"]
-    : ["xdg-open"];
+  const [program, ...before] = openerOf(platform);
   const child = spawn(program!, [...before, target], { stdio: "ignore", detached: true });
   return new Promise((resolve) => {
     // The opener may keep running until the user closes the application, so do not wait for its
@@ -228,4 +224,10 @@ function open(target: string): Promise<boolean> {
     child.once("error", () => settle(false));
     child.once("exit", (code) => settle(code === 0));
   });
+}
+
+function openerOf(platform: string): string[] {
+  if (platform === "darwin") return ["open"];
+  if (platform === "win32") return ["rundll32", "url.dll,FileProtocolHandler"];
+  return ["xdg-open"];
 }

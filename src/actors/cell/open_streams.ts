@@ -160,7 +160,7 @@ export class OpenStreams {
     const item = stream.sent?.then(step) ?? step();
     const sent = item.then(
       (result) => {
-        const batch = Array.isArray(result) ? result : result.done ? [] : wrapItem(result.value);
+        const batch = toBatch(result);
         if (batch.length === 0) this.delete(stream);
         if (!over(batch.length === 0) || work.succeed(itemRequest, batch)) return;
         // The item could not be sent, so the reader has received an error. The reader then
@@ -229,6 +229,11 @@ export class OpenStreams {
     }
     this.subscriptions?.forEach((reader) => reader.close());
   }
+}
+
+function toBatch(result: unknown[] | IteratorResult<unknown>): unknown[] {
+  if (Array.isArray(result)) return result;
+  return result.done ? [] : wrapItem(result.value);
 }
 
 /** Wraps an item in an array, the format of the reply, and keeps its `transfer()` marks. */

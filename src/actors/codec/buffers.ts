@@ -8,7 +8,8 @@ export function transferBuffer(buffer: ArrayBuffer): ArrayBuffer | undefined {
     // Node 20 silently copies a buffer that it cannot transfer, so check that the original was
     // detached. A detached buffer has length 0. A buffer that was already empty needs a separate
     // check.
-    return (isEmpty ? isDetached(buffer) : buffer.byteLength === 0) ? moved : undefined;
+    const wasMoved = isEmpty ? isDetached(buffer) : buffer.byteLength === 0;
+    return wasMoved ? moved : undefined;
   } catch {
     return undefined;
   }

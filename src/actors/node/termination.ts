@@ -170,7 +170,8 @@ export class Termination {
         if (!ownsThread || !isOn(child, this.#base.id)) survivors.push(child);
         return this.#base.post(nodeOf(child), { kind: "unlink", to: child, by: id });
       }
-      const reason = linked ? end : abnormal || stopsChildren ? KILLED : SHUTDOWN;
+      const unlinkedReason = abnormal || stopsChildren ? KILLED : SHUTDOWN;
+      const reason = linked ? end : unlinkedReason;
       const exit = {
         kind: "exit" as const,
         to: child,

@@ -523,11 +523,13 @@ function taskTimeoutError(
   outage: Error | undefined,
 ): AskTimeoutError {
   const start = `Task "${method}" timed out after ${formatMs(timeout)}`;
-  const message = begun === "yes"
-    ? `${start} while running in ${label}. Set a longer limit with pool.with({ timeout }).`
-    : outage === undefined
+  if (begun === "yes") {
+    const message =
+      `${start} while running in ${label}. Set a longer limit with pool.with({ timeout }).`;
+    return new AskTimeoutError(label, method, timeout, begun, message);
+  }
+  const message = outage === undefined
     ? `${start} because no thread of ${label} was free. Increase the timeout or the pool's size.`
     : `${start} because no thread of ${label} is running: ${outage.message}`;
-  const options = begun === "yes" ? undefined : outage && { cause: outage };
-  return new AskTimeoutError(label, method, timeout, begun, message, options);
+  return new AskTimeoutError(label, method, timeout, begun, message, outage && { cause: outage });
 }

@@ -275,10 +275,8 @@ export class PoolThreads {
 }
 
 function errorOf(reason: ExitReason): Error {
-  const error = reason.kind === "error"
-    ? reason.error
-    : reason.kind === "nodedown"
-    ? reason.cause
-    : undefined;
+  let error: Error | undefined;
+  if (reason.kind === "error") error = reason.error;
+  else if (reason.kind === "nodedown") error = reason.cause;
   return error ?? new Error(`a thread exited: ${describeReason(reason)}`);
 }

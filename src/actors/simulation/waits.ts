@@ -61,11 +61,8 @@ function describeCell(cell: ActorCell, node: ActorNode): WaitLine[] {
   if (!cell.work.busy) return [{ idle: true, text: `${who} is waiting for a message` }];
   const method = cell.current?.method;
   const ms = node.host.clock.now() - cell.work.currentSince;
-  const where = method !== undefined
-    ? `"${method}"`
-    : cell.chain === undefined
-    ? "an interleaving method"
-    : "a callback";
+  const unnamed = cell.chain === undefined ? "an interleaving method" : "a callback";
+  const where = method === undefined ? unnamed : `"${method}"`;
   const why = ms < SUSPICIOUS_WAIT_MS || cell.timers.sleeping ? "" : ` (${NOT_SIMULATED})`;
   const held = queued === "" || method === undefined ? "" : ` because ${where} is not interleaving`;
   const text = `${who} has been waiting in ${where} for ${Math.round(ms)} ms${why}${queued}${held}`;

@@ -190,11 +190,9 @@ function specInfo(spec: CompleteSpec): ChildSpecInfo {
 
 function childInfo(draft: StateDraft, child: Child): ChildInfo {
   const { status, spec, restarts } = child;
-  const ref = status.kind === "running"
-    ? status.ref
-    : status.kind === "restarting"
-    ? "restarting"
-    : undefined;
+  let ref: ChildInfo["ref"];
+  if (status.kind === "running") ref = status.ref;
+  else if (status.kind === "restarting") ref = "restarting";
   return { id: isDynamic(draft) ? undefined : spec.id, ref, type: spec.type, restarts };
 }
 

@@ -57,15 +57,11 @@ export class CrashFailedError extends TroupeError {
     entries: readonly TraceEntry[] = [],
   ) {
     const shown = crashes.slice(0, MAX_LISTED_CRASHES);
-    const lines = shown.map(({ at, after, error, crash, again }) =>
-      `${at.toFixed(3).padStart(10)}  ${
-        again === undefined
-          ? ""
-          : crash === 0
-          ? "during the first start, "
-          : "again during the restart, "
-      }after ${after}: ${summarizeError(error)}`
-    );
+    const lines = shown.map(({ at, after, error, crash, again }) => {
+      const phase = crash === 0 ? "during the first start, " : "again during the restart, ";
+      const prefix = again === undefined ? "" : phase;
+      return `${at.toFixed(3).padStart(10)}  ${prefix}after ${after}: ${summarizeError(error)}`;
+    });
     const more = crashes.length - lines.length;
     super(
       [

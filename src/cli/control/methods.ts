@@ -263,11 +263,10 @@ function callMember(
     skipsValidation,
     reportsProgress,
   } = method;
-  const object = owner === "peer"
-    ? served.cluster.peer(String(params["peer"]))
-    : owner === "machines" || owner === "registry"
-    ? served.cluster[owner]
-    : served[owner];
+  let object: object;
+  if (owner === "peer") object = served.cluster.peer(String(params["peer"]));
+  else if (owner === "machines" || owner === "registry") object = served.cluster[owner];
+  else object = served[owner];
   const values = skipsValidation ? [params] : Object.keys(args).map((name) => params[name]);
   if (options !== undefined) {
     values.push({

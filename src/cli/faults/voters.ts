@@ -172,17 +172,19 @@ function formatMissingVoters(
     : `no tracker can be elected if ${
       spare === 0 ? "one more voter fails" : `${spare + 1} more voters fail`
     }`;
-  const advice = able < needed
-    ? `run ${REPAIR_COMMAND} to make the remaining peers the only voters`
-    : spare < 0
+  let advice: string;
+  if (able < needed) {
+    advice = `run ${REPAIR_COMMAND} to make the remaining peers the only voters`;
+  } else if (spare < 0) {
     // The quorum is lost, so there is no tracker. Do not suggest `troupe voters remove`, because
     // that command needs a tracker.
-    ? `${adviseRecovery(asleep[0]!)}${
-      forceable || asleep.some(({ machine }) => machine !== undefined)
-        ? `; if the missing voters will not return, run ${REPAIR_COMMAND}`
-        : ""
-    }`
-    : adviseOnMissingVoter(missing[0]!);
+    advice = adviseRecovery(asleep[0]!);
+    if (forceable || asleep.some(({ machine }) => machine !== undefined)) {
+      advice += `; if the missing voters will not return, run ${REPAIR_COMMAND}`;
+    }
+  } else {
+    advice = adviseOnMissingVoter(missing[0]!);
+  }
   return [`WARNING  ${what}: ${missingText(missing)}`, `  ${advice}`];
 }
 

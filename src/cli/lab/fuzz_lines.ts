@@ -69,11 +69,8 @@ function formatSummaryLines(
 ): string[] {
   const kinds = Object.entries(faults).sort(([, a], [, b]) => b - a)
     .map(([verb, count]) => `${verb} ${count}`);
-  const seeds = runs === 0
-    ? `starting at seed ${from}`
-    : from === to
-    ? `seed ${from}`
-    : `seeds ${from}..${to}`;
+  const range = from === to ? `seed ${from}` : `seeds ${from}..${to}`;
+  const seeds = runs === 0 ? `starting at seed ${from}` : range;
   const speed = ms > 0 ? (virtualMs / ms).toFixed(0) : "0";
   return [
     `${pluralize(runs, "run")}, ${seeds}, ${failed.length} failed`,

@@ -68,10 +68,9 @@ export async function selectWindowOpener(
   if (platform === "win32") return ({ name, peers }) => openOnWindows(io, name, peers);
   const { TMUX, SSH_CONNECTION, DISPLAY, WAYLAND_DISPLAY } = io.env;
   const hasDesktop = platform === "darwin" ? !SSH_CONNECTION : DISPLAY || WAYLAND_DISPLAY;
+  const desktopTerminals = platform === "darwin" ? MACOS_TERMINALS : TERMINALS;
   // Inside a tmux session, use tmux instead of desktop terminals.
-  const known = !tmux && !TMUX && hasDesktop
-    ? platform === "darwin" ? MACOS_TERMINALS : TERMINALS
-    : {};
+  const known = !tmux && !TMUX && hasDesktop ? desktopTerminals : {};
   for (const [program, words] of Object.entries(known)) {
     if (await isInstalled(io, program)) {
       return (cluster) => openOnDesktop(io, cluster, program, words);

@@ -32,7 +32,8 @@ type ExitListener = (epoch: number, how: "exited" | "did not start", reason: Exi
 
 /** Returns how long an instance may take to stop, in milliseconds. */
 export function shutdownLimit({ instance: { shutdown } }: CompleteSingleton): number {
-  return shutdown === "infinity" ? Infinity : shutdown === "brutal_kill" ? 0 : shutdown;
+  if (shutdown === "infinity") return Infinity;
+  return shutdown === "brutal_kill" ? 0 : shutdown;
 }
 
 /** Runs at most one instance of a singleton at a time. */

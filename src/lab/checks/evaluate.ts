@@ -463,7 +463,8 @@ export function concludeChecks(
     ...faultsFiredCheck.evaluate(schedule, fired),
   }];
   const has = (verdict: Verdict): boolean => checks.some((check) => check.verdict === verdict);
-  return { verdict: has("fail") ? "fail" : has("inconclusive") ? "inconclusive" : "pass", checks };
+  if (has("fail")) return { verdict: "fail", checks };
+  return { verdict: has("inconclusive") ? "inconclusive" : "pass", checks };
 }
 
 /** Runs one check against the observations of a run. An unknown check name is inconclusive. */

@@ -120,10 +120,7 @@ export function describeLocal({ state, disk, writing, writesStalled }: Local): s
   const held = disk.kind === "ok"
     ? `${disk.record.epoch} ${disk.record.votedFor ?? "-"}`
     : disk.kind;
-  const more = writesStalled
-    ? ", all writes stuck"
-    : writing.length === 0
-    ? ""
-    : `, ${writing.length} to write`;
+  const pending = writing.length === 0 ? "" : `, ${writing.length} to write`;
+  const more = writesStalled ? ", all writes stuck" : pending;
   return `${parts.join(", ")}; disk ${held}${more}`;
 }

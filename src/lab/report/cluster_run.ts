@@ -74,11 +74,9 @@ function votesByEpoch(lines: readonly TraceLine[]): Map<number, EpochVotes> {
     if (peer === undefined || typeof epoch !== "number") continue;
     // A vote whose disk write failed was never sent.
     if (failed.has(writeOf(line)) && /grant$|candidate$/.test(kind)) continue;
-    const candidate = kind === "election.grant"
-      ? String(data?.["candidate"])
-      : kind === "election.candidate"
-      ? peer
-      : undefined;
+    let candidate: string | undefined;
+    if (kind === "election.grant") candidate = String(data?.["candidate"]);
+    else if (kind === "election.candidate") candidate = peer;
     if (candidate !== undefined) {
       const { grants } = of(epoch);
       grants.set(candidate, (grants.get(candidate) ?? new Set()).add(peer));

@@ -106,11 +106,12 @@ export function findAllowMistakes(
 ): Mistake[] {
   return (expect.allow ?? []).flatMap((name, i) => {
     const path = ["expect", "allow", i];
-    const why = !invariants.includes(name)
-      ? suggestAlternatives(name, invariants)
-      : expect.always?.includes(name)
-      ? ', which is also in "always". Remove it from one list.'
-      : undefined;
+    let why: string | undefined;
+    if (!invariants.includes(name)) {
+      why = suggestAlternatives(name, invariants);
+    } else if (expect.always?.includes(name)) {
+      why = ', which is also in "always". Remove it from one list.';
+    }
     return why === undefined ? [] : [{ path, message: `${formatPath(path)} is "${name}"${why}` }];
   });
 }

@@ -89,11 +89,7 @@ function* validateEventTrigger(
   if (row === undefined || event.startsWith("lab.")) {
     const known = [...EVENTS.keys()].filter((kind) => !kind.startsWith("lab."))
       .flatMap((kind) => [kind, kind.replace(/^election\./, "")]);
-    const hint = event.startsWith("lab.")
-      ? ", but lab.* events cannot be used as triggers"
-      : nearest(event, known) === undefined
-      ? ", expected an event kind from docs/events.md"
-      : suggestAlternatives(event, known);
+    const hint = explainUnusableEvent(event, known);
     return yield { path: named, message: `${formatPath(named)} is "${event}"${hint}` };
   }
   if (event in EVENT_GROUPS.Machines) {
@@ -125,6 +121,12 @@ function* validateEventTrigger(
     const message = `${formatPath(late)} is ${show(after)}, which is longer than the run ("until")`;
     yield { path: late, message };
   }
+}
+
+function explainUnusableEvent(event: string, known: readonly string[]): string {
+  if (event.startsWith("lab.")) return ", but lab.* events cannot be used as triggers";
+  if (nearest(event, known) === undefined) return ", expected an event kind from docs/events.md";
+  return suggestAlternatives(event, known);
 }
 
 /** Describes the valid values. Returns undefined if `value` can match an event field of `type`. */

@@ -49,12 +49,14 @@ function checkInitialFiles({ cluster = {} }: ScenarioFile): Mistake[] {
   const copies = peers * files["per-peer"] * Math.min(files.holders ?? 1, peers);
   const { min, max } = rangeOf(files.size);
   const bytes = copies * (min + max) / 2;
-  const excess = copies > MAX_FILES
-    ? `${copies} files, expected at most ${MAX_FILES}`
-    : bytes > MAX_TOTAL_BYTES
-    ? `about ${formatBytes(bytes)}, expected at most ${formatBytes(MAX_TOTAL_BYTES)}`
-    : undefined;
-  if (excess === undefined) return [];
+  let excess: string;
+  if (copies > MAX_FILES) {
+    excess = `${copies} files, expected at most ${MAX_FILES}`;
+  } else if (bytes > MAX_TOTAL_BYTES) {
+    excess = `about ${formatBytes(bytes)}, expected at most ${formatBytes(MAX_TOTAL_BYTES)}`;
+  } else {
+    return [];
+  }
   const message = `cluster.files gives the peers ${excess}. Reduce per-peer, size or holders.`;
   return [{ path, message }];
 }
@@ -63,12 +65,14 @@ function checkInitialFiles({ cluster = {} }: ScenarioFile): Mistake[] {
 function checkSeeds({ runs = {} }: ScenarioFile): Mistake[] {
   if (runs.seeds === undefined) return [];
   const [first = 0, last = first] = String(runs.seeds).split("..").map(Number);
-  const expected = last - first >= MAX_RUNS
-    ? `at most ${MAX_RUNS} seeds`
-    : Math.max(first, last) > Number.MAX_SAFE_INTEGER
-    ? `seeds up to ${Number.MAX_SAFE_INTEGER}`
-    : undefined;
-  if (expected === undefined) return [];
+  let expected: string;
+  if (last - first >= MAX_RUNS) {
+    expected = `at most ${MAX_RUNS} seeds`;
+  } else if (Math.max(first, last) > Number.MAX_SAFE_INTEGER) {
+    expected = `seeds up to ${Number.MAX_SAFE_INTEGER}`;
+  } else {
+    return [];
+  }
   const message = `runs.seeds is "${runs.seeds}", expected ${expected}`;
   return [{ path: ["runs", "seeds"], message }];
 }

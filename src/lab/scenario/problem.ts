@@ -122,14 +122,17 @@ export function explainIssue(issue: ZodIssue, data: unknown, schema: object): Mi
   switch (issue.code) {
     case "unrecognized_keys": {
       const known = Object.keys(node?.properties ?? {});
+      const explain = (key: string): string => {
+        if (/^\/[/*]/.test(key)) return SLASH_COMMENT_MESSAGE;
+        if (isDecimalComma(value, key)) {
+          return `${where}: unexpected "${key}" after a comma. Use a decimal point, such as 1.5s.`;
+        }
+        return `${where}: unknown key "${key}"${suggestAlternatives(key, known)}`;
+      };
       return (issue.keys ?? []).map((key) => ({
         path: [...path, key],
         key: true,
-        message: /^\/[/*]/.test(key)
-          ? SLASH_COMMENT_MESSAGE
-          : isDecimalComma(value, key)
-          ? `${where}: unexpected "${key}" after a comma. Use a decimal point, such as 1.5s.`
-          : `${where}: unknown key "${key}"${suggestAlternatives(key, known)}`,
+        message: explain(key),
       }));
     }
     case "invalid_union":
@@ -217,11 +220,9 @@ function describeNumberRange(
   { type, minimum, exclusiveMinimum, maximum = Infinity }: SchemaNode,
 ): string {
   const hasMaximum = maximum < Number.MAX_SAFE_INTEGER;
-  const from = exclusiveMinimum !== undefined
-    ? ` greater than ${exclusiveMinimum}`
-    : minimum === undefined
-    ? ""
-    : `${hasMaximum ? " from" : " of at least"} ${minimum}`;
+  let from = "";
+  if (exclusiveMinimum !== undefined) from = ` greater than ${exclusiveMinimum}`;
+  else if (minimum !== undefined) from = `${hasMaximum ? " from" : " of at least"} ${minimum}`;
   const to = hasMaximum ? `${minimum === undefined ? " up to" : " to"} ${maximum}` : "";
   return `${type === "integer" ? "an integer" : "a number"}${from}${to}`;
 }

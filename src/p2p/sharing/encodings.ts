@@ -162,9 +162,10 @@ export function formatChunkList(count: number, has: (index: number) => boolean):
  */
 export function parseMissingChunks(answer: unknown, count: number): number[] {
   if (answer === ALL_CHUNKS) return [];
-  const present = typeof answer === "string" && answer.length <= MAX_CHUNK_LIST_LENGTH
-    ? answer === "" ? [] : parseRanges(answer, count)
-    : undefined;
+  let present: readonly number[] | undefined;
+  if (typeof answer === "string" && answer.length <= MAX_CHUNK_LIST_LENGTH) {
+    present = answer === "" ? [] : parseRanges(answer, count);
+  }
   if (present === undefined) {
     throw new BadMessageError("have", answer, `"all" or ranges of chunks below ${count}`);
   }

@@ -76,10 +76,11 @@ async function handleRequest(
   if (!matchesSecret(given, secret)) {
     return textReply(403, "Wrong address. Open the full URL that troupe printed at startup");
   }
+  if (request.method !== "GET" && request.method !== "POST") {
+    return textReply(405, "Expected GET or POST");
+  }
   const answer = request.method === "POST"
     ? await served.post(path, await readBody(request))
-    : request.method !== "GET"
-    ? textReply(405, "Expected GET or POST")
     : await served.get(path, url.searchParams);
   return answer ?? textReply(404, "Not found");
 }

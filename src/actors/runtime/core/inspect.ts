@@ -203,16 +203,16 @@ export class Inspector {
       heap: thread.heap,
       ageMs: now - thread.startedAt,
     });
+    const stateOf = (thread: OwnedThread): ThreadInfo["state"] => {
+      if (!thread.up) return "starting";
+      return liveness.suspicion(thread.node) === undefined ? "running" : "unresponsive";
+    };
     return [
       this.#mainThreadInfo(now),
       ...threads.map((thread): ThreadInfo => ({
         ...common(thread),
         ...liveness.state(thread.node),
-        state: !thread.up
-          ? "starting"
-          : liveness.suspicion(thread.node) === undefined
-          ? "running"
-          : "unresponsive",
+        state: stateOf(thread),
       })),
       ...zombies.map(({ thread, endedAt }): ThreadInfo => ({
         ...common(thread),

@@ -54,7 +54,7 @@ function countUntimedAsks({ out }: ActorNode): Record<string, number> {
 }
 
 function inspectCell(cell: ActorCell, node: ActorNode, now: number): ActorInfo {
-  const { current, state, work, module } = cell;
+  const { current, work, module } = cell;
   const pool = POOL_READERS.get(cell)?.();
   const replica = REPLICA_READERS.get(cell)?.();
   const role = ACTOR_ROLES.get(cell);
@@ -68,11 +68,7 @@ function inspectCell(cell: ActorCell, node: ActorNode, now: number): ActorInfo {
     parent: cell.parent,
     kind: cell.kind,
     node: node.id,
-    state: state === "running"
-      ? (work.busy ? "busy" : "idle")
-      : state === "dead"
-      ? "stopping"
-      : state,
+    state: reportedState(cell),
     mailbox: cell.inbox.state,
     handled: work.handled,
     failed: work.failed,
@@ -87,6 +83,11 @@ function inspectCell(cell: ActorCell, node: ActorNode, now: number): ActorInfo {
     ...(routers !== undefined && { keyBacklog: sumBacklogs(routers) }),
     ...(waitingFor !== undefined && { waitingFor }),
   };
+}
+
+function reportedState({ state, work }: ActorCell): ActorInfo["state"] {
+  if (state === "running") return work.busy ? "busy" : "idle";
+  return state === "dead" ? "stopping" : state;
 }
 
 function sumBacklogs(routers: ReadonlyMap<string, KeyListener>): Record<string, number> {

@@ -256,11 +256,8 @@ async function search(
   const { TROUPE_SEEDS: givenSeeds, TROUPE_SEEDS_DONE: reportFile } = process.env;
   const hashes: number[] = [];
   const isOpenEnded = !hasSeedCount && randomFaults === undefined;
-  const range = isOpenEnded
-    ? { minutes: OPEN_ENDED_LIMITS.minutes }
-    : hasSeedCount
-    ? seeds!
-    : DEFAULT_FAULT_SEEDS;
+  const fixedRange = hasSeedCount ? seeds! : DEFAULT_FAULT_SEEDS;
+  const range = isOpenEnded ? { minutes: OPEN_ENDED_LIMITS.minutes } : fixedRange;
   const isEnough = (): boolean => isOpenEnded && orders.areRare(OPEN_ENDED_LIMITS.rare);
   const requirements = (): CoverageRequirements => ({
     sometimes,

@@ -165,10 +165,12 @@ export class OrderingCounter {
 
 /** Returns text such as `36 distinct message orderings; 1 seed in 50 finds a new ordering`. */
 export function formatOrderings({ worlds, orders, unseen }: Seen): string {
-  const rest = unseen === 0
-    ? "each ordering occurred more than once"
-    : unseen > 0.5
-    ? "most seeds find a new ordering"
-    : `1 seed in ${Math.round(1 / unseen)} finds a new ordering`;
+  const rest = describeUnseen(unseen);
   return `${pluralize(orders, "distinct message ordering")}${worlds > 1 ? `; ${rest}` : ""}`;
+}
+
+function describeUnseen(unseen: number): string {
+  if (unseen === 0) return "each ordering occurred more than once";
+  if (unseen > 0.5) return "most seeds find a new ordering";
+  return `1 seed in ${Math.round(1 / unseen)} finds a new ordering`;
 }

@@ -7,11 +7,9 @@ export function describeFault(kind: string, data: Readonly<Record<string, unknow
   const { id: _id, peer: _peer, how: _how, peers, verb, groups, from, to, ...details } = data;
   const names = (actors: unknown): string => Array.isArray(actors) ? actors.join(" ") : "";
   if (kind === "fault.undone") return `undo ${verb} ${names(peers)}`;
-  const targets = Array.isArray(groups)
-    ? groups.map(names).join(" | ")
-    : from === undefined
-    ? names(peers)
-    : `${names(from)} -> ${names(to)}`;
+  let targets = names(peers);
+  if (Array.isArray(groups)) targets = groups.map(names).join(" | ");
+  else if (from !== undefined) targets = `${names(from)} -> ${names(to)}`;
   const set = Object.entries(details).filter(([, value]) => value !== false && value !== undefined);
   const suffix = set.length === 0 ? "" : ` ${formatTraceValue(Object.fromEntries(set))}`;
   return `${kind.slice("fault.".length)} ${targets}${suffix}`;

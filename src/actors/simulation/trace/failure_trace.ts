@@ -193,13 +193,10 @@ function formatTraceLine(entry: TraceEntry): string {
 export function describeEntry(
   { kind, by, to, method, text, came: deliveredAt, lost, doubled, random, outcome }: TraceEntry,
 ): string {
-  const deliveryNote = lost !== undefined
-    ? ` (message ${lost})`
-    : deliveredAt === undefined
-    ? " (not yet delivered)"
-    : doubled
-    ? " (duplicate)"
-    : "";
+  let deliveryNote = "";
+  if (lost !== undefined) deliveryNote = ` (message ${lost})`;
+  else if (deliveredAt === undefined) deliveryNote = " (not yet delivered)";
+  else if (doubled) deliveryNote = " (duplicate)";
   switch (kind) {
     case "ask":
       return `${by} asks ${to}: ${method}${text}${deliveryNote}`;

@@ -65,11 +65,9 @@ function write(value: unknown, parts: string[], budget: Budget): void {
   if (budget.depth > 4) return put("...");
   const inner = { room: budget.room - 2, depth: budget.depth + 1 };
   const list = Array.isArray(value) || value instanceof Set;
-  const items: Iterable<[unknown, unknown]> = list
-    ? Array.from(value as Iterable<unknown>, (item, i) => [i, item])
-    : value instanceof Map
-    ? value
-    : Object.entries(value);
+  let items: Iterable<[unknown, unknown]>;
+  if (list) items = Array.from(value as Iterable<unknown>, (item, i) => [i, item]);
+  else items = value instanceof Map ? value : Object.entries(value);
   parts.push(list ? "[" : "{");
   let first = true;
   for (const [key, item] of items) {
@@ -89,7 +87,8 @@ function write(value: unknown, parts: string[], budget: Budget): void {
     write(item, parts, inner);
     inner.room -= 2;
   }
-  parts.push(list ? "]" : first ? "}" : " }");
+  if (list) parts.push("]");
+  else parts.push(first ? "}" : " }");
   budget.room = inner.room;
 }
 

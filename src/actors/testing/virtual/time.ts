@@ -244,11 +244,8 @@ const PROMISES: Readonly<Record<string, VirtualImplementation>> = {
 /** The wrapper also clears virtual timers, for every caller, including the test itself. */
 function wrapClearTimer(real: Fn): Fn {
   return (timer: unknown) => {
-    const own = timer instanceof VirtualTimer
-      ? timer
-      : typeof timer === "object"
-      ? undefined
-      : timersById.get(Number(timer));
+    if (timer instanceof VirtualTimer) return void timer.close();
+    const own = typeof timer === "object" ? undefined : timersById.get(Number(timer));
     return own === undefined ? real(timer) : void own.close();
   };
 }

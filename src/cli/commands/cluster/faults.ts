@@ -163,7 +163,8 @@ export const restart: CliCommand = {
 function orderForRestart(peers: readonly string[], view: readonly PeerView[]): readonly string[] {
   const turn = (id: string): number => {
     const role = view.find((peer) => peer.id === id)?.role;
-    return role === "down" ? 0 : role === "tracker" ? 2 : 1;
+    if (role === "down") return 0;
+    return role === "tracker" ? 2 : 1;
   };
   return peers.toSorted((a, b) => turn(a) - turn(b));
 }

@@ -92,15 +92,19 @@ function formatComparison(
     ? ""
     : `   ${confidence * 100} % interval ${text(ci[0])} to ${text(ci[1])}`;
   const rare = 1 - (1 - confidence) ** (1 / pairs);
-  const doubt = alike && enough
-    ? `Both runs have the same result for every seed. At this confidence level, fewer than ${
-      (rare * 100).toPrecision(2)
-    } % of all seeds would differ.`
-    : enough
-    ? "The confidence interval includes 0, so the two runs may not differ."
-    : `Too little data to distinguish a difference from noise. The comparison needs ${needed} ${
-      paired ? "seeds common to both runs" : "samples on each side"
-    }.`;
+  let doubt = "The confidence interval includes 0, so the two runs may not differ.";
+  if (!enough) {
+    const data = paired ? "seeds common to both runs" : "samples on each side";
+    doubt =
+      `Too little data to distinguish a difference from noise. The comparison needs ${needed} ${data}.`;
+  } else if (alike) {
+    const percent = (rare * 100).toPrecision(2);
+    doubt =
+      `Both runs have the same result for every seed. At this confidence level, fewer than ${percent} % of all seeds would differ.`;
+  }
+  const warnings: string[] = [];
+  if (nameA === nameB) warnings.push(out.yellow("A and B are the same run."));
+  else if (same) warnings.push(out.yellow(doubt));
   return [
     ...formatTable(heads, [row("A", nameA, a), row("B", nameB, b)]).split("\n"),
     "",
@@ -108,11 +112,7 @@ function formatComparison(
     paired
       ? `pairs    ${pluralize(pairs, "seed")} common to both runs`
       : "pairs    none: the runs have fewer than two seeds in common, so the comparison is less precise",
-    ...(nameA === nameB
-      ? [out.yellow("A and B are the same run.")]
-      : same
-      ? [out.yellow(doubt)]
-      : []),
+    ...warnings,
     says,
   ];
 }

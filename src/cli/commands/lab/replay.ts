@@ -87,11 +87,8 @@ export const replay: CliCommand = {
       }
       io.stdout.write(`${describeReproduction(before, again)}\n`);
     }
-    return again.verdict === "fail"
-      ? EXIT.failed
-      : again.verdict === "pass"
-      ? EXIT.ok
-      : EXIT.inconclusive;
+    if (again.verdict === "fail") return EXIT.failed;
+    return again.verdict === "pass" ? EXIT.ok : EXIT.inconclusive;
   },
 };
 
@@ -139,9 +136,10 @@ function describeReproduction(before: RunResult, again: RunResult): string {
       now === then ? ", as before" : ` this time, and ${then} before`
     }`;
   }
-  return fingerprint(before) === fingerprint(again)
-    ? "identical to the original run, event for event"
-    : again.stats.system !== undefined
+  if (fingerprint(before) === fingerprint(again)) {
+    return "identical to the original run, event for event";
+  }
+  return again.stats.system !== undefined
     ? "NOT identical to the original run: the code has changed, or keeps state between runs"
     : "NOT identical to the original run: troupe or the scenario has changed";
 }

@@ -328,7 +328,9 @@ async function planCombination(
   const { schedule, without, runs, warnings, code } = loaded.kind === "file"
     ? { ...loaded, code: undefined }
     : describeCodeScenario(loaded.scenario);
-  const mode = options.live === true ? "live" : options.sim === true ? "sim" : runs.mode ?? "sim";
+  let mode = runs.mode ?? "sim";
+  if (options.live === true) mode = "live";
+  else if (options.sim === true) mode = "sim";
   const first = options.seed ?? runs.seed ?? 1;
   const count = options.runs ?? (options.seed === undefined ? runs.count : undefined) ?? 1;
   const seeds = Array.from({ length: count }, (_, i) => String(first + i));

@@ -163,14 +163,11 @@ export class NetworkMembership {
   async #start(discovery: Discovery): Promise<void> {
     const { clock, signal } = this.#ctx;
     const { net, join, network, founds, waits } = this.#args;
-    const otherwise = () =>
-      network !== undefined && this.#roster.network !== undefined
-        ? "go on"
-        : founds !== undefined
-        ? "found"
-        : waits
-        ? "wait"
-        : "fail";
+    const otherwise = () => {
+      if (network !== undefined && this.#roster.network !== undefined) return "go on";
+      if (founds !== undefined) return "found";
+      return waits ? "wait" : "fail";
+    };
     const begun = clock.now();
     let hasReportedWait = false;
     while (!this.#hasCompletedHandshake) {

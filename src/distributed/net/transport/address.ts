@@ -67,18 +67,18 @@ export async function checkCanListen(address: Address): Promise<void> {
     });
   } catch (cause) {
     const text = addressText(address);
-    const { code } = cause as { readonly code?: string };
-    const why = code === "EADDRINUSE"
-      ? "the port is already in use"
-      : code === "EADDRNOTAVAIL"
-      ? "it is not an address of this machine"
-      : code === "EACCES"
-      ? "ports below 1024 require elevated privileges"
-      : (cause as Error).message;
+    const why = explainListenFailure(cause as Error);
     throw new NetworkError("address", `Cannot listen on ${text}: ${why}`, { cause });
   } finally {
     await new Promise((resolve) => server.close(resolve));
   }
+}
+
+function explainListenFailure({ code, message }: Error & { readonly code?: string }): string {
+  if (code === "EADDRINUSE") return "the port is already in use";
+  if (code === "EADDRNOTAVAIL") return "it is not an address of this machine";
+  if (code === "EACCES") return "ports below 1024 require elevated privileges";
+  return message;
 }
 
 /** Replaces port 0 in `address` with `port` if that port is free. */
@@ -93,12 +93,16 @@ export async function withPreferredPort(
 
 export function unreachableError(address: Address, cause: unknown): NetworkError {
   const { code } = cause as { readonly code?: string };
-  const why = code === "ECONNREFUSED"
-    ? "connection refused. Check that troupe runs there with --listen"
-    : code === "ENETUNREACH"
-    ? "no route to that network"
-    : "no response. Check the address and the firewall";
+  const why = explainDialFailure(code);
   return new NetworkError("unreachable", `Cannot reach ${addressText(address)}: ${why}`, {
     cause,
   });
+}
+
+function explainDialFailure(code: string | undefined): string {
+  if (code === "ECONNREFUSED") {
+    return "connection refused. Check that troupe runs there with --listen";
+  }
+  if (code === "ENETUNREACH") return "no route to that network";
+  return "no response. Check the address and the firewall";
 }

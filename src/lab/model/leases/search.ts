@@ -137,11 +137,9 @@ export class LeaseCheck implements Check {
     const after = "cause" in step
       ? peers.outcome(local, step.cause).local
       : peers.restart(step.peer, local, step.wipe);
-    const does = "cause" in step
-      ? peers.describeStep(local, step.cause)
-      : step.wipe
-      ? "loses its disk and restarts"
-      : "crashes and restarts";
+    let does: string;
+    if ("cause" in step) does = peers.describeStep(local, step.cause);
+    else does = step.wipe ? "loses its disk and restarts" : "crashes and restarts";
     return { peer: peers.names[step.peer]!, does: [does], believes: peers.describe(after) };
   }
 

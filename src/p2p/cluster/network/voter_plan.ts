@@ -110,7 +110,8 @@ function chooseVoters(candidates: readonly Candidate[]): Candidate[] {
  * voter that an operator adds never displaces an existing voter.
  */
 function seniorityOf({ votes, pin }: Candidate): number {
-  return !votes ? 2 : pin === true ? 1 : 0;
+  if (!votes) return 2;
+  return pin === true ? 1 : 0;
 }
 
 function isStable({ votes, machine }: Candidate): boolean {

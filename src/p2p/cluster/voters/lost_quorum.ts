@@ -192,9 +192,9 @@ async function surveyVoters(cluster: ClusterContext): Promise<Survey> {
   const peers = new Map<string, VoterReport>();
   await Promise.all(
     cluster.view().map(async ({ id: peer, up, machine }) => {
-      const report = (machine === undefined ? cluster.lifecycle.staysDown(peer) : !up)
-        ? undefined
-        : await requestVoterReport(cluster.peer(peer));
+      const isDown = machine === undefined ? cluster.lifecycle.staysDown(peer) : !up;
+      if (isDown) return;
+      const report = await requestVoterReport(cluster.peer(peer));
       if (report !== undefined) peers.set(peer, report);
     }),
   );

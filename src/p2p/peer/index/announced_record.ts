@@ -33,11 +33,9 @@ export function toAnnouncedRecord(
   const isCopy = source !== undefined &&
     (folder === DOWNLOAD_FOLDER_NUMBER || name === names[DOWNLOAD_FOLDER_NUMBER] ||
       names[folder] === names[DOWNLOAD_FOLDER_NUMBER]);
-  const origin = !isCopy
-    ? origins.originOf(folder, content!.n)
-    : isUnmodified(entry)
-    ? source.origin
-    : undefined;
+  let origin: Origin | undefined;
+  if (!isCopy) origin = origins.originOf(folder, content!.n);
+  else if (isUnmodified(entry)) origin = source.origin;
 
   return toHashedRecord(name, content!, origin, isCopy);
 }

@@ -259,13 +259,14 @@ class NamePlanner {
     const version = meaning.found;
     if (meaning.is === "gone") return undefined;
     if (meaning.is === "looking") return keep(name, "waiting", version);
-    const why = meaning.is === "ambiguous"
-      ? new AmbiguousError(name, meaning.fileIds).message
-      : meaning.is === "refused"
-      ? describeUnavailable(meaning)
-      : version.kind === "link"
-      ? whyUnsafeSymlink(name.slice(this.#policy.prefix.length), version.text ?? "")
-      : undefined;
+    let why: string | undefined;
+    if (meaning.is === "ambiguous") {
+      why = new AmbiguousError(name, meaning.fileIds).message;
+    } else if (meaning.is === "refused") {
+      why = describeUnavailable(meaning);
+    } else if (version.kind === "link") {
+      why = whyUnsafeSymlink(name.slice(this.#policy.prefix.length), version.text ?? "");
+    }
     return why === undefined ? version : { ...keep(name, "unavailable", version), why };
   }
 

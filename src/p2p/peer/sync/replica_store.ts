@@ -428,15 +428,16 @@ export class ReplicaStore {
     await checkParentFolders(disk, root, name);
     const file = await this.#describe(name, path, await disk.stat(path));
     const known = index.get(path)?.entry.content;
-    const manifest = file === undefined
-      ? undefined
-      : file.kind !== undefined
-      ? index.createSyntheticManifest(file)
-      : known !== undefined && hasReliableTimestamps(known) && isSameVersion(known.file, file)
-      ? known.manifest
-      : known?.manifest.fileId === fileId && known.file.size !== file.size
-      ? undefined
-      : await this.#hash(file);
+    let manifest: HeldFile["manifest"] | undefined;
+    if (file?.kind !== undefined) {
+      manifest = index.createSyntheticManifest(file);
+    } else if (file !== undefined) {
+      const isUnchanged = known !== undefined && hasReliableTimestamps(known) &&
+        isSameVersion(known.file, file);
+      const hasWrongSize = known?.manifest.fileId === fileId && known.file.size !== file.size;
+      if (isUnchanged) manifest = known.manifest;
+      else if (!hasWrongSize) manifest = await this.#hash(file);
+    }
     if (manifest?.fileId === fileId) return { file: file!, manifest };
     if (known !== undefined) await this.#rescan(path);
     return undefined;

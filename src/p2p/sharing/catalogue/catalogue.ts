@@ -374,11 +374,9 @@ export class Catalogue implements CatalogueView {
     if (record.kind === undefined && !others.some(isFile)) this.#files++;
     // Build an array of the exact length, because `push` would reserve spare capacity. For one or
     // two elements, an array literal is faster than `concat`.
-    named.holdings = others.length === 0
-      ? [holding]
-      : others.length === 1
-      ? [others[0]!, holding]
-      : others.concat(holding);
+    if (others.length === 0) named.holdings = [holding];
+    else if (others.length === 1) named.holdings = [others[0]!, holding];
+    else named.holdings = others.concat(holding);
     this.#ids.add(record.fileId, name);
     if (isOwned(record)) this.#tombstones.revoke(name, record.origin);
     this.log.add(name);

@@ -263,7 +263,8 @@ class FrameBuilder {
       const wait = role === "tracker" || role === "down" || seats.size > 0 || isAsleep
         ? undefined
         : this.#getRemainingTimeout(peer, epoch);
-      const state = role === "down" ? is === undefined ? [] : ["crashed"] : [
+      const downState = is === undefined ? [] : ["crashed"];
+      const state = role === "down" ? downState : [
         ...role === "tracker" ? [lease === 0 ? "lease expired" : "tracker"] : [],
         ...role === "learner" ? ["learner"] : [],
         ...this.#describeDoubleWins(id),

@@ -71,11 +71,12 @@ function describeOutage(run: IndexedRun, { from, to }: Span): Step[] {
     describeQuorum(run, noticed),
   );
   const up = history.majorEvents.find(({ kind, t }) => kind === "peer.up" && t === to);
-  const cause = up === undefined
-    ? "A fault has ended"
-    : isSupervisorRestart(history, up)
-    ? `The supervisor has restarted ${up.peer}`
-    : `${up.peer} is running again`;
+  let cause = "A fault has ended";
+  if (up !== undefined) {
+    cause = isSupervisorRestart(history, up)
+      ? `The supervisor has restarted ${up.peer}`
+      : `${up.peer} is running again`;
+  }
   return [
     { ...lost, from },
     createStep(

@@ -41,14 +41,13 @@ export function describeState(run: IndexedRun, t: number, guess?: number): Capti
     return { headline, below: `${epochs}What else can go wrong?` };
   }
   const isSuccessor = ((fault.peers[0] ?? NaN) + 1) % history.peers.length === leader.peer;
-  return {
-    headline: guess === leader.peer ? `Yes, ${name}!` : `${name} won.`,
-    below: rules?.hasSuccessor !== true
-      ? "In this cluster, random timeouts decide which peer starts the election."
-      : isSuccessor
+  let below = "In this cluster, random timeouts decide which peer starts the election.";
+  if (rules?.hasSuccessor === true) {
+    below = isSuccessor
       ? "The voters prefer the peer with the next number, which avoids split votes. Does that peer always win?"
-      : "The voters prefer the peer with the next number. Why did another peer win this time?",
-  };
+      : "The voters prefer the peer with the next number. Why did another peer win this time?";
+  }
+  return { headline: guess === leader.peer ? `Yes, ${name}!` : `${name} won.`, below };
 }
 
 /** States how many votes an election needs at `t`, and whether that many are available. */

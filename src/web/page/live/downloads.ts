@@ -35,6 +35,7 @@ export function downloadsAt(lines: readonly TraceLine[], t: number): Download[] 
     if (at > t || state === undefined || found.has(key)) continue;
     const [size, from] = [Number(data["size"] ?? 0), data["from"] ?? {}];
     const isDone = state === "done";
+    const holders = Array.isArray(data["holders"]) ? data["holders"].map(String) : [];
     found.set(key, {
       peer,
       id: String(data["id"]),
@@ -42,11 +43,7 @@ export function downloadsAt(lines: readonly TraceLine[], t: number): Download[] 
       size,
       done: isDone ? size : Number(data["done"] ?? 0),
       rate: state === "under way" ? Number(data["rate"] ?? 0) : 0,
-      holders: isDone
-        ? Object.keys(from)
-        : Array.isArray(data["holders"])
-        ? data["holders"].map(String)
-        : [],
+      holders: isDone ? Object.keys(from) : holders,
       state,
       ...(state === "failed" && { why: String(data["error"]) }),
     });

@@ -92,14 +92,15 @@ async function loadTracedRuns(
     if (result === undefined) continue;
     const lines: TraceLine[] = [];
     for await (const line of folder.events(seed)) lines.push(line);
-    const why = results.length === 1
-      ? "the run"
-      : result.stats.system !== undefined && result.verdict !== "fail"
-      ? "one of the runs"
-      : seed === worst
-      ? result.verdict === "pass" ? "the run with the longest failover" : "the run to inspect first"
-      : "another run";
+    const why = results.length === 1 ? "the run" : describeChoice(result, seed === worst);
     runs.push({ why, result, lines });
   }
   return runs;
+}
+
+/** Says why one of several runs is shown. */
+function describeChoice({ stats, verdict }: RunResult, isWorst: boolean): string {
+  if (stats.system !== undefined && verdict !== "fail") return "one of the runs";
+  if (!isWorst) return "another run";
+  return verdict === "pass" ? "the run with the longest failover" : "the run to inspect first";
 }

@@ -123,7 +123,8 @@ class PerFolderWatcher {
 
   /** After a rename event, also schedules a scan for added or removed folders. */
   #onEvent(folder: string, watcher: FSWatcher, event: string, name: string | null): void {
-    const path = !name ? folder : folder.endsWith(sep) ? folder + name : folder + sep + name;
+    const separator = folder.endsWith(sep) ? "" : sep;
+    const path = name ? folder + separator + name : folder;
     if (name === PRIVATE_FOLDER) return;
     if (event === "rename") {
       this.#addChange(name ? folder : dirname(folder), path);

@@ -64,11 +64,12 @@ export function ClusterDiagram({ stage }: { readonly stage: PageState }): JSX.El
   const step = player.step.value;
   const card = stage.card.value;
   const isAsking = step !== undefined && isGuess(step);
-  const lit = card !== undefined
-    ? typeof card === "number" ? [card] : [card.from, card.to]
-    : step !== undefined && player.isHeld.value && !isAsking
-    ? findMentionedPeers(step, picture)
-    : undefined;
+  let lit: readonly number[] | undefined;
+  if (card !== undefined) {
+    lit = typeof card === "number" ? [card] : [card.from, card.to];
+  } else if (step !== undefined && player.isHeld.value && !isAsking) {
+    lit = findMentionedPeers(step, picture);
+  }
   const pointOf = (event: PointerEvent): Point => {
     const ring = (event.currentTarget as Element).querySelector(".ring")!.getBoundingClientRect();
     const k = VIEW_BOX.size / ring.width;

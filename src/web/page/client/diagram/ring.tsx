@@ -104,22 +104,15 @@ function layOutPeers({ peers }: Frame, sizes: RingSizes): PositionedPeer[] {
   );
   return peers.map((positioned, peer) => {
     const at = positions[peer]!;
-    const clearance = positioned.seats === undefined
-      ? []
-      : positions.map((other, i) =>
-        i === peer
-          ? Infinity
-          : peers[i]!.seats === undefined
-          ? distance(at, other) - sizes.follower - 20
-          : distance(at, other) / 2 - 9
-      );
+    const clearance = positioned.seats === undefined ? [] : positions.map((other, i) => {
+      if (i === peer) return Infinity;
+      if (peers[i]!.seats === undefined) return distance(at, other) - sizes.follower - 20;
+      return distance(at, other) / 2 - 9;
+    });
     const scale = Math.max(0.5, Math.min(1, Math.min(...clearance) / sizes.candidate));
     const isTracker = positioned.role === "tracker";
-    const radius = positioned.seats !== undefined
-      ? sizes.candidate * scale
-      : isTracker
-      ? sizes.tracker
-      : sizes.follower;
+    const roleRadius = isTracker ? sizes.tracker : sizes.follower;
+    const radius = positioned.seats === undefined ? roleRadius : sizes.candidate * scale;
     const arc = isTracker ? radius + 20 * weight : sizes.timerRing;
     const hasRing = positioned.ring !== undefined && positioned.seats === undefined;
     return { ...positioned, at, radius, scale, rim: hasRing ? arc + 7 * weight : radius };
@@ -241,11 +234,9 @@ function Peer(props: PeerProps & { readonly isLit: boolean }): JSX.Element {
   const showsEpoch = !isMute && role !== "down" && radius >= MIN_EPOCH_RADIUS;
   const letters = radius * (isCandidate ? 0.56 : showsEpoch ? 0.88 : 1.03) *
     Math.min(1, 2.1 / sign.length);
-  const signY = isCandidate
-    ? radius * (isCrowd ? -0.16 : -0.34)
-    : showsEpoch
-    ? -0.2 * radius
-    : 3 * weight;
+  let signY = 3 * weight;
+  if (isCandidate) signY = radius * (isCrowd ? -0.16 : -0.34);
+  else if (showsEpoch) signY = -0.2 * radius;
   const epochLabel = isCrowd ? `e${epoch}` : `epoch ${epoch}`;
   const epochSize = isCandidate ? 0.17 : isCrowd ? 0.46 : 2.55 / epochLabel.length;
   const state = [...new Set([role, ...tag.split(", ")])].filter((word) => word !== "");
@@ -483,11 +474,9 @@ function MessageMarker(
   const first = Math.min(0.45, from.radius / length);
   const isLost = message.lost !== undefined;
   const wall = isLost ? findWallCrossing(a, b, walls) : undefined;
-  const last = !isLost
-    ? 1 - (position === undefined ? Math.min(0.45, (to.rim + (isDot ? 0 : 20)) / length) : 0)
-    : wall === undefined
-    ? LOST_AT_FRACTION
-    : wall - 34 / length;
+  let last = 1;
+  if (isLost) last = wall === undefined ? LOST_AT_FRACTION : wall - 34 / length;
+  else if (position === undefined) last -= Math.min(0.45, (to.rim + (isDot ? 0 : 20)) / length);
   // Replies curve more than requests, so that their paths do not overlap.
   const bend = isDot || isLost ? 0 : kind === "ask" || kind === "prevote" ? 0.04 : 0.13;
   const pointAt = (part: number): Point => {

@@ -151,7 +151,8 @@ export class Player implements RunListener {
    */
   get targetPosition(): number | undefined {
     const wanted = this.#seekTarget;
-    return wanted === "beginning" ? undefined : Number.isFinite(wanted) ? wanted : this.#t.peek();
+    if (wanted === "beginning") return undefined;
+    return Number.isFinite(wanted) ? wanted : this.#t.peek();
   }
 
   /**

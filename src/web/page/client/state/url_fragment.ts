@@ -48,14 +48,13 @@ export async function encodeFragment(
   const isWhole = story === undefined && !isOwn;
   // Round up, so that the link includes every event that has happened by this time.
   const ms = t === undefined ? undefined : Math.ceil(t * 1_000 - 1e-6) / 1_000;
+  let rule: string | undefined;
+  if (isWhole && spec.without) rule = "off";
+  else if (!isWhole && story?.without && !spec.without) rule = "on";
   const fields = Object.entries({
     story: isOwn ? undefined : story?.name,
     rules: isWhole ? RULES_VERSION : undefined,
-    rule: isWhole
-      ? spec.without ? "off" : undefined
-      : story?.without && !spec.without
-      ? "on"
-      : undefined,
+    rule,
     t: isWhole ? undefined : ms,
     view,
     zoom: zoom === 1 ? undefined : Math.round(zoom * 100) / 100,

@@ -205,15 +205,18 @@ function SuggestedFaults(
   const sleeper = lasting.find(({ verb }) => verb === "pause")?.peers[0];
   const { sides, blocked } = partitionAt(history, t);
   const isCut = sides.length + blocked.length > 0;
-  const [name, act]: [string, () => void] = isCut
-    ? ["Heal the network", () => stage.healNetwork()]
-    : sleeper !== undefined
-    ? [`Resume ${history.peers[sleeper]}`, () => stage.resumePeer(sleeper)]
-    : tracker !== undefined
-    ? [`Crash ${tracker}`, () => stage.injectOffer(FAULT_OFFERS.crash[0]!, [tracker])]
-    : lasting.length > 0
-    ? ["Heal all faults", () => stage.injectOffer(HEAL)]
-    : ["Continue", () => stage.player.seekToEvent(1)];
+  const chooseAction = (): [name: string, act: () => void] => {
+    if (isCut) return ["Heal the network", () => stage.healNetwork()];
+    if (sleeper !== undefined) {
+      return [`Resume ${history.peers[sleeper]}`, () => stage.resumePeer(sleeper)];
+    }
+    if (tracker !== undefined) {
+      return [`Crash ${tracker}`, () => stage.injectOffer(FAULT_OFFERS.crash[0]!, [tracker])];
+    }
+    if (lasting.length > 0) return ["Heal all faults", () => stage.injectOffer(HEAL)];
+    return ["Continue", () => stage.player.seekToEvent(1)];
+  };
+  const [name, act] = chooseAction();
   const soft = (name: string, act: () => void): JSX.Element => (
     <button type="button" class="soft" onClick={act}>{name}</button>
   );
