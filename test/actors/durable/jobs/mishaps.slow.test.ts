@@ -258,5 +258,6 @@ test("a timeout closes a subscription on which run waits", async () => {
     };
   });
   await office.ask.start("x");
-  assert.deepEqual([await office.logAfter(2_000), isClosed], [["failed x"], true]);
+  // Later, the exit of the idle key would close the subscription too.
+  assert.deepEqual([await office.logAfter(1_050), isClosed], [["failed x"], true]);
 });
