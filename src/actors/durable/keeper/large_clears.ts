@@ -128,12 +128,11 @@ export class LargeClears {
     } catch (error) {
       if (!isLargeClear(error)) throw error;
     }
-    try {
-      await save(deferClears(commit, replaced));
-    } finally {
-      // A failed save may have taken effect too.
-      void this.#start(key);
-    }
+    // A removal that overlapped this save would restore the entries of a replaced marker.
+    const saved = Promise.allSettled([this.#unfinished.get(key)])
+      .then(() => save(deferClears(commit, replaced)));
+    void this.#start(key, saved);
+    await saved;
     const finished = this.finish(key).catch(() => {});
     await settledWithin(this.#keeper.timing.ctx.clock, finished, REMOVAL_WAIT_MS);
   }
@@ -160,9 +159,12 @@ export class LargeClears {
     return listing;
   }
 
-  /** A running removal may have read the markers too early, so another one follows it. */
-  #start(key: string): Promise<void> {
-    const previous = Promise.allSettled([this.#unfinished.get(key)]);
+  /**
+   * @param after a save of markers, which may take effect even if it fails. Default: the running
+   *   removal, which may have read the markers too early.
+   */
+  #start(key: string, after: Promise<void> | undefined = this.#unfinished.get(key)): Promise<void> {
+    const previous = Promise.allSettled([after]);
     const removal = this.#keeper.timing.detach(() => previous.then(() => this.#remove(key)));
     this.#unfinished.set(key, removal);
     this.#removalsStarted++;
