@@ -39,15 +39,19 @@ describeOnServer("postgresStorage() after a restore", (open) => {
     });
   }
 
-  it("does not save to a snapshot that lacks a renewal", async () => {
-    await using service = await open();
-    const replica = await service.start({ ttl: HOUR_MS });
-    const key = replica.key("a/k");
-    await key.set(5);
-    await service.sql("UPDATE troupe_state SET value = '1'; UPDATE troupe_members SET renewal = 0");
-    await assert.rejects(key.add());
-    assert.equal(await eventually("a reply", () => key.get()), 1);
-  });
+  for (const method of ["append", "add"]) {
+    it(`does not apply ${method}() to a snapshot that lacks a renewal`, async () => {
+      await using service = await open();
+      const replica = await service.start({ ttl: HOUR_MS });
+      const key = replica.key("a/k");
+      await key.set(5);
+      await service.sql(
+        "UPDATE troupe_state SET value = '1'; UPDATE troupe_members SET renewal = 0",
+      );
+      await assert.rejects(key[method]());
+      assert.equal(await eventually("a reply", () => key.get()), 1);
+    });
+  }
 
   it("creates the functions that a dump of the tables omits", async () => {
     await using service = await open();
