@@ -12,6 +12,7 @@ const CONFIRM_TIMEOUT_MS = 1_000;
 /** The size of the frames that may be on their way. Further frames wait for a confirmation. */
 const WINDOW_BYTES = 2 ** 23;
 
+/** The methods that replicas call on each other. `from` and `to` are the IDs of members. */
 export type ChannelProtocol = {
   frame(
     from: string,
