@@ -396,26 +396,26 @@ const NO_SOURCES: readonly CreditSource[] = [];
 export class ReceiveCredits {
   /** One entry for each sending thread. A short array is smaller and faster than a map. */
   #sources: readonly CreditSource[] = NO_SOURCES;
-  /** The mailbox capacity, which all sending nodes share. */
-  readonly #capacity: number;
+  /** The mailbox capacity, which all sending nodes share. V8 would allocate each `Infinity`. */
+  readonly #capacity: number | undefined;
   readonly #grant: (source: CreditSource, window: number) => void;
 
   /** @param grant sends a credit grant to a node */
   constructor(capacity: number, grant: (source: CreditSource, window: number) => void) {
-    this.#capacity = capacity;
+    this.#capacity = capacity === Infinity ? undefined : capacity;
     this.#grant = grant;
   }
 
   /** The credits that each sending node may use. The nodes share a bounded mailbox equally. */
   get window(): number {
-    if (this.#capacity === Infinity) return MAX_WINDOW_CREDITS;
+    if (this.#capacity === undefined) return MAX_WINDOW_CREDITS;
     const share = Math.floor(this.#capacity / this.#sources.length);
     return Math.max(1, Math.min(MAX_WINDOW_CREDITS, share));
   }
 
   sourceFor(node: NodeId): CreditSource {
     for (const known of this.#sources) if (known.node === node) return known;
-    const source: CreditSource = { node, waiting: 0, wanted: false, least: Infinity, sent: 0 };
+    const source: CreditSource = { node, waiting: 0, wanted: false, least: 0, sent: 0 };
     this.#sources = this.#sources.toSpliced(this.#sources.length, 0, source);
     return source;
   }
