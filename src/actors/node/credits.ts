@@ -396,7 +396,10 @@ const NO_SOURCES: readonly CreditSource[] = [];
 export class ReceiveCredits {
   /** One entry for each sending thread. A short array is smaller and faster than a map. */
   #sources: readonly CreditSource[] = NO_SOURCES;
-  /** The mailbox capacity, which all sending nodes share. V8 would allocate each `Infinity`. */
+  /**
+   * The mailbox capacity, which all sending nodes share. It is undefined if there is no limit,
+   * because `Infinity` would take 16 more bytes in each actor.
+   */
   readonly #capacity: number | undefined;
   readonly #grant: (source: CreditSource, window: number) => void;
 

@@ -271,7 +271,7 @@ export class WorkScheduler {
         while (this.#limits.isCrowded(key) && !timing.isStopped) await timing.pause(ROOM_CHECK_MS);
         await this.#start(last, false);
       }
-      // SQLite replies at once, so many pages of future work would block the thread.
+      // SQLite replies synchronously. Without a pause, a long backlog would block the thread.
       await timing.pause(0);
     }
   }

@@ -28,6 +28,7 @@ const UNAVAILABLE_FUNCTION = /^(0A000|42...|55000|XX000)$/;
 /** Plain SQL cannot raise an error, but it can read a setting that does not exist. */
 const MISSING_SETTING = "troupe.primary_has_changed";
 const FAIL = `current_setting('${MISSING_SETTING}')`;
+/** A guard that passes on every server. */
 export const NO_GUARD = "NULL";
 
 interface Server {
@@ -73,7 +74,7 @@ export class Primary {
     return send(this.#guard).catch(async (error) => {
       if (!isGuardFailure(error)) throw error;
       const server = await this.#identify(lane);
-      // A request of a former member must not follow `adopt()` to the new primary.
+      // If `adopt()` has accepted a new primary since the request began, the request is outdated.
       if (server.identity !== known || this.#identity !== known) this.#reportChange();
       this.#accept(server);
       return await send(this.#guard).catch((error) => {
