@@ -108,8 +108,42 @@ export interface Failover {
   readonly split: boolean;
 }
 
+/** The samples of one measurement in one run. */
+export interface Samples {
+  /** The unit of the samples. `part` is a fraction from 0 to 1. */
+  readonly unit: "ms" | "count" | "bytes" | "part";
+  /** The measured values. */
+  readonly values: readonly number[];
+  /**
+   * Lower bounds: the value that each unfinished sample had reached when `until` undid a fault, or
+   * when the run ended.
+   */
+  readonly unfinished: readonly number[];
+}
+
 /** The statistics of one run. */
 export interface RunStats {
+  /**
+   * The run's measurements, by name. A name is absent if the run did not measure it. Runs that an
+   * earlier release saved have no `samples`.
+   *
+   * The cluster, and a system whose actors emit `leader` events, have these measurements:
+   *
+   * - `failover` (ms): the total time of each failover. Both lists are empty if no leader was lost.
+   * - `failover.messages` (count): the messages sent during each failover, if messages were counted.
+   * - `unavailable` (ms): one value, the total time without a serving leader.
+   * - `spurious` (count): one value, the number of spurious elections.
+   *
+   * A run that counts messages (every simulated run) has these measurements:
+   *
+   * - `messages` (count): one value, the number of messages sent from time 0.
+   * - `messages.<kind>` (count): one value, the number of messages of one kind. For a system, the
+   *   kind is the method name. If `messages` is present, an absent kind was sent 0 times.
+   *
+   * A cluster with a workload has `download.time` and `search.time` (ms), with one sample for each
+   * download or search. Any other name belongs to the user's own samples.
+   */
+  readonly samples?: Readonly<Record<string, Samples>>;
   /** The timings of each completed failover. */
   readonly failovers: readonly Failover[];
   /**
@@ -135,8 +169,8 @@ export interface RunStats {
   /** Largest event loop delay, in milliseconds (live runs only). */
   readonly lag?: number;
   /**
-   * Set if the run tested the user's own actors instead of the built-in cluster. The cluster
-   * statistics are then all empty.
+   * Set if the run tested the user's own actors instead of the built-in cluster. Read the
+   * measurements of such a run from `samples`, because the other fields hold 0 if not measured.
    */
   readonly system?: SystemStats & {
     /** A hash of the run's events and operations, used to verify that a replay is identical. */
