@@ -15,7 +15,14 @@ import { checkJob, defineMissingJob, type JobDefinition } from "./definition.ts"
 import type { Job, JobSpec, JobStartOptions } from "../../job.ts";
 import { JobChanges, type LoadedJob, readJobEntries } from "./job_changes.ts";
 import { JobRunner } from "./job_runner.ts";
-import type { findWakeTime, JobId, Queue, Schedule } from "./schedule.ts";
+import {
+  type BegunJob,
+  findBegun,
+  type findWakeTime,
+  type JobId,
+  type Queue,
+  type Schedule,
+} from "./schedule.ts";
 import { type JobRecord, parseSchedule, SCHEDULE_ENTRY } from "./stored_jobs.ts";
 
 const KEY_PREFIX_BYTES = 12;
@@ -60,6 +67,11 @@ export class KeyJobs {
   definitionOf(name: string): JobDefinition {
     const { maxAttempts } = this.transactions.saved.home.keeper;
     return this.#definitions.get(name) ?? defineMissingJob(name, maxAttempts);
+  }
+
+  /** Returns a job as all finished transactions have left it, unless it has ended. */
+  findBegun(name: string, idempotencyKey: string): BegunJob | undefined {
+    return findBegun(this.latest as Schedule, name, idempotencyKey);
   }
 
   /** Returns the earliest of the times that `find` returns for `queues`. */
