@@ -15,6 +15,7 @@ export function planLines(schedule: Schedule): string[] {
     schedule.system === undefined
       ? `  cluster  ${settings.join(", ")}`
       : `  system   ${schedule.system}`,
+    ...(schedule.params === undefined ? [] : [`  params   ${JSON.stringify(schedule.params)}`]),
     ...faults.map((fault) => `  ${fault.id.padEnd(7)}  ${faultText(fault)}`),
     ...work.map((one) => `  ${one.id.padEnd(7)}  ${workText(one)}`),
     `  end      after ${formatDuration(until)}, then ${formatDuration(quiet)} to recover`,

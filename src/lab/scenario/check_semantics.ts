@@ -6,6 +6,7 @@ import { DEFAULT_PEERS } from "../../p2p/cluster/targets.ts";
 import { validateOptions } from "../../p2p/cluster/options.ts";
 import { INVARIANT_NAMES } from "../checks/elections.ts";
 import { stepWith } from "../mutants/mutants.ts";
+import { validateParams } from "./check_params.ts";
 import { checkLimits } from "./limits.ts";
 import { findAllowMistakes, findSystemMistakes } from "./check_system.ts";
 import { type DataPath, formatPath, type Mistake, suggestAlternatives } from "./problem.ts";
@@ -31,6 +32,7 @@ export function findSemanticMistakes(
   if (file.system !== undefined) {
     return [
       ...findSystemMistakes(file, moduleChecks),
+      ...validateParams(file),
       ...checkLimits(file),
       ...validateEntries(file, "faults", ids),
       ...validateUndoIds(file),
@@ -40,6 +42,7 @@ export function findSemanticMistakes(
   }
   return [
     ...findAllowMistakes(file, Object.keys(INVARIANT_NAMES)),
+    ...validateParams(file),
     ...validateCluster(file),
     ...validateChecks(file),
     ...validateEntries(file, "faults", ids),

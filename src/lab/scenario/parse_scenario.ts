@@ -13,6 +13,7 @@ import {
 } from "./problem.ts";
 import type { ScenarioFile } from "./scenario_file.ts";
 import type { Schedule } from "./schedule.ts";
+import { warnUndeclaredParams } from "./check_params.ts";
 import { findSemanticMistakes } from "./check_semantics.ts";
 import { toComparisonFile, toSchedule } from "./to_schedule.ts";
 
@@ -96,6 +97,8 @@ export async function parseScenario(
   const document = yaml.parseDocument(text, { lineCounter: lines, prettyErrors: false });
   const locator = new SourceLocator(name, text, document, lines);
   if (document.errors.length > 0) throw new ScenarioError(syntaxProblems(text, document, locator));
+  const params = document.get("params");
+  const declaredParams = yaml.isMap(params) ? params.items.map(({ key }) => String(key)) : [];
   const replaced: [path: DataPath, assignment: string][] = [];
   for (const [key, value] of Object.entries(set)) {
     const path = key.split(".").map((part) => /^\d+$/.test(part) ? Number(part) : part);
@@ -130,7 +133,12 @@ export async function parseScenario(
   const semanticMistakes = isWellFormed
     ? findSemanticMistakes(wellFormed as ScenarioFile, peers, system.checks)
     : [];
-  const faults = [...malformed, ...system.mistake ? [system.mistake] : [], ...semanticMistakes];
+  const faults = [
+    ...malformed,
+    ...system.mistake ? [system.mistake] : [],
+    ...semanticMistakes,
+    ...warnUndeclaredParams(Object.keys(set), declaredParams),
+  ];
   /**
    * Adds a source location to a mistake. The location is normally a line of the file. If the caller
    * overrode the value with the `set` option, the location is that override, such as

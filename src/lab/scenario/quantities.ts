@@ -22,13 +22,14 @@ const range = (one: string): string => String.raw`${one}(\s*(\.\.|-)\s*${one})?`
 
 /** The accepted formats, for the JSON Schema. The parse functions below are authoritative. */
 export const PATTERNS: Readonly<
-  Record<"duration" | "shift" | "span" | "every" | "sizes" | "part", string>
+  Record<"duration" | "shift" | "span" | "every" | "sizes" | "rate" | "part", string>
 > = {
   duration: `^${TIME}$`,
   shift: String.raw`^[-+]?\s*${TIME}$`,
   span: `^${range(TIME)}$`,
   every: String.raw`^every\s+${range(TIME)}$`,
   sizes: `^${range(SIZE)}$`,
+  rate: String.raw`^${SIZE}(\s*/\s*[sS])?$`,
   part: String.raw`^${NUMBER}\s*%?$`,
 };
 
@@ -68,6 +69,15 @@ export function parseBytes(text: string): number | undefined {
   const power = prefix === undefined ? 0 : "kmgtp".indexOf(prefix.toLowerCase()) + 1;
   const bytes = Math.round(Number(digits) * (binary === "" ? 1_000 : KIB) ** power);
   return Number.isSafeInteger(bytes) ? bytes : undefined;
+}
+
+/**
+ * Parses a positive rate such as `1MiB/s` or `500kB` into bytes per second. Returns undefined if
+ * `text` is invalid. A rate in bits, such as `8Mb/s`, is invalid.
+ */
+export function parseRate(text: string): number | undefined {
+  const size = text.trim().replace(/\/\s*s$/i, "").trimEnd();
+  return /[KMGT]i?b$/.test(size) ? undefined : parseBytes(size) || undefined;
 }
 
 /** Parses a fraction from 0 to 1, such as `0.1` or `10%`. Undefined if invalid or out of range. */
@@ -159,6 +169,15 @@ export function readSpan(value: string | number): Span {
  */
 export function readSizes(value: string | number): Span {
   return parseOrThrow(value, parseSizes, "a size or a range, such as 64KiB or 64KiB..1MiB");
+}
+
+/**
+ * Converts a rate such as `1MiB/s` to bytes per second.
+ *
+ * @throws InvalidOptionError if the string is invalid
+ */
+export function readRate(value: string | number): number {
+  return parseOrThrow(value, parseRate, "a rate in bytes per second, such as 1MiB/s");
 }
 
 /**

@@ -9,6 +9,7 @@ import { timersOf } from "../../distributed/election/mod.ts";
 import {
   readDuration,
   readFraction,
+  readRate,
   readShift,
   readSizes,
   readSpan,
@@ -88,6 +89,17 @@ interface FileCluster extends FileVoting {
     /** Number of peers that hold each file. Default: 1. */
     readonly holders?: number;
   };
+  /** The transfer limits of each peer. */
+  readonly limits?: {
+    /** Total upload rate, such as `1MiB/s`. A number is bytes per second. Default: unlimited. */
+    readonly up?: string | number;
+    /** Total download rate. Default: unlimited. */
+    readonly down?: string | number;
+    /** Number of peers that can download from the peer at the same time. Default: unlimited. */
+    readonly uploads?: number;
+    /** Number of concurrent downloads, from 1 to 16. Default: 3. */
+    readonly downloads?: number;
+  };
   /** Message latency or latency range in simulation. Default: 0.05 to 0.5 ms. */
   readonly latency?: string | number;
   /** Name of a mutant (a deliberate bug) to enable in the peers. Simulation only. */
@@ -108,6 +120,8 @@ export interface ScenarioFile {
    * to the scenario file.
    */
   readonly system?: string;
+  /** JSON values that the `system` module receives as `params`. Default: none. */
+  readonly params?: Readonly<Record<string, unknown>>;
   /** The cluster's settings. */
   readonly cluster?: FileCluster;
   /** The faults to inject. */
@@ -175,7 +189,7 @@ export interface ScenarioFile {
 export type Values = Readonly<Record<string, unknown>>;
 
 /** The kind of value that a key accepts, which determines its schema and its conversion. */
-export type ValueKind = ParameterType | OptionRow["is"] | "span" | "files" | "text";
+export type ValueKind = ParameterType | OptionRow["is"] | "span" | "files" | "limits" | "text";
 
 /** The fields of a fault parameter or cluster option that scenario files need. */
 type KeyDefinition = Omit<FaultDetail, "type"> & Pick<OptionRow, "most"> & {
@@ -195,6 +209,7 @@ const CLUSTER_KEY_TABLE: Readonly<Record<keyof ClusterPlan, KeyDefinition>> = {
   ...VOTING_KEYS,
   restart: { type: "flag", about: "whether crashed peers are restarted automatically" },
   files: { type: "files" },
+  limits: { type: "limits", about: "the transfer limits of each peer" },
   latency: { type: "span", about: "message latency in simulation" },
   mutant: {
     type: "text",
@@ -257,7 +272,26 @@ const CONVERTERS: Readonly<Record<ValueKind, ValueConverter>> = {
     write: ({ perPeer, size, holders }: NonNullable<ClusterPlan["files"]>) =>
       omitUndefined({ "per-peer": perPeer, size: writeSizes(size), holders }),
   },
+  limits: {
+    read: ({ up, down, ...counts }: NonNullable<FileCluster["limits"]>) =>
+      omitUndefined({
+        upBytesPerSecond: up && readRate(up),
+        downBytesPerSecond: down && readRate(down),
+        ...counts,
+      }),
+    write: (
+      { upBytesPerSecond: up, downBytesPerSecond: down, ...counts }: NonNullable<
+        ClusterPlan["limits"]
+      >,
+    ) => omitUndefined({ up: writeRate(up), down: writeRate(down), ...counts }),
+  },
 };
+
+/** Returns undefined for an unlimited rate. */
+function writeRate(bytesPerSecond: number = Infinity): string | number | undefined {
+  if (bytesPerSecond === Infinity) return undefined;
+  return Number.isInteger(bytesPerSecond) ? `${writeSizes(bytesPerSecond)}/s` : bytesPerSecond;
+}
 
 /** Returns `keys` of a validated file `entry`, with the names and units of schedules. */
 export function readKeys(keys: KeyDefinitions, entry: Values): Values {

@@ -11,7 +11,7 @@ export type Span = number | { readonly min: number; readonly max: number };
 
 /**
  * The target peers of a fault, resolved when the fault fires: `one`, `minority`, `majority`,
- * `minority-third`, `tracker`, `candidate`, `follower`, `followers`, `rest`, `all`, `crashed`,
+ * `minority-third`, `tracker`, `leader`, `candidate`, `follower`, `followers`, `rest`, `all`, `crashed`,
  * `@event.peer`, or peer IDs.
  */
 export type Who = string | readonly string[];
@@ -26,6 +26,7 @@ export const WHO_WORDS = [
   "majority",
   "minority-third",
   "tracker",
+  "leader",
   "candidate",
   "follower",
   "followers",
@@ -144,7 +145,7 @@ export interface PlannedNote {
 }
 
 /** The cluster settings of a run. */
-export interface ClusterPlan extends VotingOptions, Pick<ClusterSettings, "restart"> {
+export interface ClusterPlan extends VotingOptions, Pick<ClusterSettings, "restart" | "limits"> {
   /** Files that the peers share from the start. Default: none. */
   readonly files?: {
     /** Number of files to generate for each peer. */
@@ -178,6 +179,8 @@ export interface Schedule {
    * `SystemModule`.
    */
   readonly system?: string;
+  /** JSON values that the `system` module receives as `params`. */
+  readonly params?: Readonly<Record<string, unknown>>;
   /** The cluster's settings. */
   readonly cluster: ClusterPlan;
   /** The faults to inject. */

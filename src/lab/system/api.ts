@@ -13,6 +13,8 @@ export interface SystemSetup {
   readonly mode: Mode;
   /** The absolute path of a folder for files that actors write with `ctx.disk` in this run. */
   readonly folder: string;
+  /** A copy of the scenario's `params` for this run. Default: an empty object. */
+  readonly params: Readonly<Record<string, unknown>>;
 }
 
 /** A running system, as passed to the `work` and `checks` of a {@linkcode SystemModule}. */

@@ -38,6 +38,8 @@ export interface SystemHost extends AsyncDisposable {
   enter<T>(fn: () => T): T;
 }
 
+interface HostOptions extends ExperimentOptions, Pick<SystemSetup, "params"> {}
+
 interface HostListeners {
   onEvent(event: SystemEvent): void;
   /** Called for an uncaught error on the simulated main thread. */
@@ -51,7 +53,7 @@ interface HostListeners {
  */
 export function startHost(
   module: SystemModule,
-  options: ExperimentOptions,
+  options: HostOptions,
   listeners: HostListeners,
 ): Promise<SystemHost> {
   return (options.mode === "sim" ? startSimulated : startLive)(module, options, listeners);
@@ -63,10 +65,10 @@ function createRoot({ root }: SystemModule, setup: SystemSetup): ActorDefinition
 
 async function startSimulated(
   module: SystemModule,
-  { seed }: ExperimentOptions,
+  { seed, params }: HostOptions,
   { onEvent, onStrayError }: HostListeners,
 ): Promise<SystemHost> {
-  const setup: SystemSetup = { seed, mode: "sim", folder: SIMULATED_FOLDER };
+  const setup: SystemSetup = { seed, mode: "sim", folder: SIMULATED_FOLDER, params };
   const root = createRoot(module, setup);
   const world = await simulate({ ...module.options, seed, root, onEvent });
   const { simulated } = internalsOf(world);
@@ -93,7 +95,7 @@ async function startSimulated(
 
 async function startLive(
   module: SystemModule,
-  { seed, folder: kept }: ExperimentOptions,
+  { seed, folder: kept, params }: HostOptions,
   { onEvent }: HostListeners,
 ): Promise<SystemHost> {
   const folder = kept === undefined
@@ -103,7 +105,7 @@ async function startLive(
   const removeFolder = async (): Promise<void> => {
     if (kept === undefined) await rm(folder, { recursive: true, force: true });
   };
-  const setup: SystemSetup = { seed, mode: "live", folder };
+  const setup: SystemSetup = { seed, mode: "live", folder, params };
   const { threads = {}, liveness = {} } = module.options ?? {};
   let system: ActorSystem;
   try {

@@ -9,17 +9,31 @@ import { FaultError, pickFromMix, resolveFault } from "../run/faults/resolve_fau
 import { suggestAlternatives } from "../scenario/problem.ts";
 import { type Cuts, cutsBetween } from "../scenario/shapes.ts";
 
-/** The target keywords of a user's system, which has no election roles such as `tracker`. */
-const SELECTORS = ["one", "minority", "majority", "minority-third", "rest", "all", "crashed"];
+/** The target keywords of a user's system, whose only election role is `leader`. */
+const SELECTORS = [
+  "leader",
+  "one",
+  "minority",
+  "majority",
+  "minority-third",
+  "rest",
+  "all",
+  "crashed",
+];
+
+const NO_LEADER = "no actor is the leader at this time. The leader must call " +
+  'ctx.emit("leader", { leader }) with its own name before the fault fires.';
 
 /**
  * Resolves a planned fault against the actors of a user's system: chooses its targets, duration and
  * blocked links.
  *
+ * @param leader the name of the actor that leads at this time, if any
  * @throws FaultError if a name is unknown or no actor matches
  */
 export function resolveSystemFault(
   actors: readonly FaultTarget[],
+  leader: string | undefined,
   planned: UntimedFault,
   event: SystemEvent | undefined,
   random: Random,
@@ -35,6 +49,10 @@ export function resolveSystemFault(
       : suggestAlternatives(word, names);
     throw new FaultError(`no actor is named "${word}"${hint}`);
   }
+  if (words.includes("leader") && !names.includes("leader")) {
+    if (leader === undefined) throw new FaultError(NO_LEADER);
+    words.push(leader);
+  }
   const needsThread = verb !== "crash" && verb !== "restart";
   const isEligible = ({ name, kind, supervised, thread }: FaultTarget): boolean =>
     words.includes(name) ||
@@ -42,7 +60,7 @@ export function resolveSystemFault(
   const pool = actors.filter(isEligible).map(({ name, up }) => ({
     id: name,
     up,
-    role: "",
+    role: name === leader ? "tracker" : "",
     epoch: 0,
   }));
   const needed = verb === "partition" || verb === "link" ? 2 : 1;

@@ -25,8 +25,8 @@ export async function openWithRandomFaults(
   options: ExperimentOptions,
   open: (options: ExperimentOptions) => Promise<Run>,
 ): Promise<Run> {
-  const { system, until, randomFaults: kinds = [] } = schedule;
-  const key = JSON.stringify([system, until, kinds]);
+  const { system, params, until, randomFaults: kinds = [] } = schedule;
+  const key = JSON.stringify([system, params, until, kinds]);
   if (latest?.key !== key) {
     await using run = await open({ seed: "1", mode: "sim" });
     const triggers = watchEvents(run, [], until, () => {});

@@ -29,6 +29,7 @@ import {
   resultFromReturnValue,
   type WorkState,
 } from "./checks.ts";
+import { CurrentLeader } from "./current_leader.ts";
 import { startHost, type SystemHost } from "./host.ts";
 import { injectSystemFault, resolveSystemFault } from "./injector.ts";
 import { loadSystemModule } from "./load_module.ts";
@@ -46,24 +47,26 @@ const WORKLOAD = { each: Infinity, pause: 50 };
 const CHECK_TIMEOUT_MS = 60_000;
 
 export function openSystem(schedule: Schedule, options: ExperimentOptions): Promise<Experiment> {
-  const open = (options: ExperimentOptions) => startRun(schedule.system!, options);
+  const open = (options: ExperimentOptions) => startRun(schedule, options);
   return schedule.randomFaults ? openWithRandomFaults(schedule, options, open) : open(options);
 }
 
 async function startRun(
-  path: string,
+  { system: path, params = {} }: Schedule,
   options: ExperimentOptions,
 ): Promise<Experiment<SystemSubject>> {
   checkMode(options.mode);
   options.signal?.throwIfAborted();
-  const { module } = await loadSystemModule(path);
+  const { module } = await loadSystemModule(path!);
   const recorder = new Recorder(options.onLine);
   const strays: unknown[] = [];
-  const host = await startHost(module, options, {
+  const leader = new CurrentLeader();
+  recorder.subscribe((event) => leader.observe(event));
+  const host = await startHost(module, { ...options, params: structuredClone(params) }, {
     onEvent: nameEvents(recorder.see),
     onStrayError: (error) => strays.push(error),
   });
-  return await Experiment.begin(new SystemSubject(module, host, strays), recorder, options);
+  return await Experiment.begin(new SystemSubject(module, host, strays, leader), recorder, options);
 }
 
 /** A user's system as the subject of a run. */
@@ -74,6 +77,7 @@ export class SystemSubject implements Subject {
   readonly #module: SystemModule;
   /** Errors that the user's code left uncaught during a simulated run. */
   readonly #strays: readonly unknown[];
+  readonly #leader: CurrentLeader;
   readonly #workOver = new AbortController();
   #run!: Experiment;
   #history!: TracedHistory;
@@ -81,10 +85,16 @@ export class SystemSubject implements Subject {
   #work: WorkState = "returned";
   #isHalted = false;
 
-  constructor(module: SystemModule, host: SystemHost, strays: readonly unknown[]) {
+  constructor(
+    module: SystemModule,
+    host: SystemHost,
+    strays: readonly unknown[],
+    leader: CurrentLeader,
+  ) {
     this.#module = module;
     this.host = host;
     this.#strays = strays;
+    this.#leader = leader;
     const { system } = host;
     this.time = host.time;
     this.halted = new Promise((resolve) => {
@@ -103,7 +113,8 @@ export class SystemSubject implements Subject {
   }
 
   resolve(fault: PlannedFault, event: SystemEvent | undefined, random: Random): ResolvedFault {
-    return resolveSystemFault(this.host.system.faults.actors(), fault, event, random);
+    const actors = this.host.system.faults.actors();
+    return resolveSystemFault(actors, this.#leader.find(), fault, event, random);
   }
 
   inject(fault: ResolvedFault): Promise<EndFault | undefined> {

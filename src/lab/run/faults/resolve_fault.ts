@@ -27,7 +27,7 @@ interface MixEntry {
   readonly with?: Readonly<Record<string, unknown>>;
 }
 
-/** A peer or actor that a fault can target. An actor's role is empty. */
+/** A peer or actor that a fault can target. An actor's role is `tracker` or empty. */
 interface TargetView {
   readonly id: string;
   readonly up: boolean;
@@ -170,6 +170,7 @@ function resolveTargetKeyword(
     case "minority-third":
       return some(Math.floor((n - 1) / 3));
     case "tracker":
+    case "leader":
       return idOf(highestIn("tracker", peers));
     case "candidate":
       return idOf(highestIn("candidate", peers) ?? highestIn("precandidate", peers));

@@ -1,0 +1,47 @@
+// Finds the mistakes in the `params` of a scenario file.
+
+import { formatPath, type Mistake, suggestAlternatives } from "./problem.ts";
+import type { ScenarioFile } from "./scenario_file.ts";
+
+/** Reports `params` without a `system`, and values that a saved run would not replay unchanged. */
+export function validateParams({ params, system }: ScenarioFile): Mistake[] {
+  if (params === undefined) return [];
+  if (system === undefined) {
+    const message = '"params" needs a "system". Configure the built-in cluster in "cluster".';
+    return [{ path: ["params"], key: true, message }];
+  }
+  return Object.keys(params).filter((name) => !isJson(params[name])).map((name) => ({
+    path: ["params", name],
+    message: `${formatPath(["params", name])} is not JSON. Use strings, finite numbers, ` +
+      "booleans, null, lists and objects.",
+  }));
+}
+
+/** @param outer the lists and objects that contain `value` */
+function isJson(value: unknown, outer: readonly unknown[] = []): boolean {
+  if (typeof value === "number") return Number.isFinite(value);
+  if (typeof value !== "object" || value === null) return true;
+  const isPlain = Array.isArray(value) || Object.getPrototypeOf(value) === Object.prototype;
+  return isPlain && !outer.includes(value) &&
+    Object.values(value).every((item) => isJson(item, [...outer, value]));
+}
+
+/**
+ * Warns about overrides such as `params.nodse`, which the file does not declare. No schema knows the
+ * names of a module's parameters, so a misspelled name would silently change nothing.
+ *
+ * @param keys the paths of the overrides
+ * @param declared the names in the file's `params`, before the overrides
+ */
+export function warnUndeclaredParams(
+  keys: readonly string[],
+  declared: readonly string[],
+): Mistake[] {
+  return keys.flatMap((key) => {
+    const [section, name] = key.split(".");
+    if (section !== "params" || name === undefined || declared.includes(name)) return [];
+    const hint = declared.length === 0 ? "" : suggestAlternatives(name, declared);
+    const message = `the file's "params" has no key "${name}"${hint}`;
+    return [{ path: key.split("."), message, harmless: true }];
+  });
+}
