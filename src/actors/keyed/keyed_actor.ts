@@ -55,8 +55,18 @@ export class KeyedActor {
   readonly cohort: Cohort<KeyedActor>;
   readonly #owner: KeyOwner;
   /**
-   * `retiring` means that the actor may still decline to stop. `held` means that a crash fault
-   * postpones the next start.
+   * The states, and the transitions that leave them:
+   *
+   * - `vacant`: no actor exists. `run()` leads to `starting`.
+   * - `starting`: leads to `running`, or to `vacant` after a failed start or a repair.
+   * - `running`: leads to `retiring` if the key is idle, and to `stopping` for a dismissal or a
+   *   repair, or if the actor returns a message unstarted.
+   * - `retiring`: the actor's report leads to `stopping`, or to `running` if it declines to stop.
+   * - `stopping`: the actor's exit leads to `exited`, as it does from `running` and `retiring`.
+   * - `exited`: the actor's last replies lead to `vacant`, or to `held` during a crash fault.
+   * - `held`: `release()` and `dismiss()` lead to `vacant`.
+   *
+   * `abandon()` leads to `vacant` from any state.
    */
   #state: "vacant" | "starting" | "running" | "retiring" | "stopping" | "exited" | "held" =
     "vacant";
@@ -166,7 +176,7 @@ export class KeyedActor {
     const entry = this.#messages.add(request, args, done);
     if (request.replyTo !== undefined) this.#watchCancel(entry);
     this.wasUsed = true;
-    if (isRepair) this.#stopForRepair();
+    if (isRepair) this.stopForRepair();
     else if (this.#messages.unsent === undefined) {
       this.#messages.unsent = entry;
       this.#sendBatch();
@@ -300,7 +310,7 @@ export class KeyedActor {
     this.#isUnproven = this.#messages.size > 0;
     this.wasUsed = true;
     if (this.#isDismissed) this.#owner.dismissed(this);
-    else if (this.#messages.needsRepair) this.#stopForRepair();
+    else if (this.#messages.needsRepair) this.stopForRepair();
     else this.#moveAlarmToFront();
     this.#sendBatch();
     this.#changed();
@@ -405,7 +415,7 @@ export class KeyedActor {
 
   // ------------------------------------------------------------ repairs
 
-  #stopForRepair(): void {
+  stopForRepair(): void {
     if (!this.isAlive || this.#isFinal) return;
     const { inside: { node: { termination } }, graceMs } = this.#owner;
     // The actor aborts its jobs after `graceMs`, and then needs time to stop.

@@ -31,6 +31,7 @@ import {
   type KeyBacklog,
   type KeyListener,
   type KeyReport,
+  REPAIR_METHOD,
   type RouterBacklog,
 } from "../key_protocol/routing.ts";
 import { STATUS_METHOD } from "./status.ts";
@@ -84,6 +85,8 @@ export class KeyRouter implements KeyOwner, KeyListener {
   readonly #leaving = new Set<KeyedActor>();
   /** The keys whose actors must stop as soon as `#stops` has room. */
   readonly #dismissed = new LinkedQueue<KeyedActor>();
+  /** The repairs that wait for the running jobs of their key. */
+  readonly #delayedRepairs = new Map<KeyedActor, (() => void)[]>();
   readonly #stops: StopWindow<KeyedActor>;
   readonly #stopTimeout: number;
   #isBalancing = false;
@@ -146,12 +149,34 @@ export class KeyRouter implements KeyOwner, KeyListener {
       this.countLoss(request);
       return done(request, undefined, new MaxActiveError(name, maxActive));
     }
+    if (request.method === REPAIR_METHOD && known !== undefined && this.#delaysRepair(known)) {
+      return this.#stopAfterJobs(known, () => this.accept(key, request, args, done, group));
+    }
     if (known !== undefined) return known.accept(request, args, done);
     const added = new KeyedActor(this, key, cohort);
     this.#keys.set(key, added);
     cohort.add(added);
     added.accept(request, args, done);
     this.vacated(added);
+  }
+
+  #delaysRepair(actor: KeyedActor): boolean {
+    return this.#delayedRepairs.has(actor) || actor.runsJobs && actor.running !== undefined;
+  }
+
+  /** Lets the key serve calls until its jobs have ended. The repairs of a key keep their order. */
+  #stopAfterJobs(actor: KeyedActor, beginRepair: () => void): void {
+    const waiting = this.#delayedRepairs.get(actor);
+    if (waiting !== undefined) return void waiting.push(beginRepair);
+    const repairs = [beginRepair];
+    this.#delayedRepairs.set(actor, repairs);
+    const finished = Promise.allSettled([this.call(actor.key, FINISH_JOBS_METHOD, [])]);
+    void settledWithin(this.#clock, finished, this.graceMs).then(() => {
+      this.#delayedRepairs.delete(actor);
+      // This actor begins no more jobs, so it must stop even if the repairs have been cancelled.
+      actor.stopForRepair();
+      for (const begin of repairs) begin();
+    });
   }
 
   /** Asks the actor of `key` on the runtime's own behalf, without a timeout. */
