@@ -2,7 +2,12 @@
 
 import { storedKeys } from "../observer/stored_keys.ts";
 import { InvalidOptionError, type Registry, toError } from "../mod.ts";
-import type { KeysReply, KeysRequest, ProgramInfo } from "../observer/protocol.ts";
+import {
+  type KeysReply,
+  type KeysRequest,
+  type ProgramInfo,
+  READING_ACTIONS,
+} from "../observer/protocol.ts";
 import { ROUTER_META } from "../key_protocol/routing.ts";
 import type { Params } from "./connection.ts";
 import { UsageError } from "./errors.ts";
@@ -28,7 +33,8 @@ export async function serveKeys(
   const keys = storedKeys(registry, child);
   switch (action) {
     case "list":
-      return { keys: await keys.list({ prefix, after, limit }) };
+    case "listFailed":
+      return { keys: await keys.list({ prefix, after, limit, failed: action === "listFailed" }) };
     case "get":
       return { stored: await keys.get(key) ?? null };
     case "set":
@@ -39,12 +45,16 @@ export async function serveKeys(
     case "discard":
       return { count: await keys[action](key, id) };
     default:
-      throw new InvalidOptionError("action", action, "list, get, set, delete, retry or discard");
+      throw new InvalidOptionError(
+        "action",
+        action,
+        "list, listFailed, get, set, delete, retry or discard",
+      );
   }
 }
 
 function checkAccess(access: ProgramInfo["storedKeys"], action: string): void {
-  const needed = action === "list" || action === "get" ? "read" : "write";
+  const needed = READING_ACTIONS.includes(action) ? "read" : "write";
   if (access === needed || access === "write") return;
   throw new UsageError(`This program does not allow the observer to ${needed} stored data`, {
     hint: `Create the system with createSystem({ observe: { storedKeys: "${needed}" } }).`,

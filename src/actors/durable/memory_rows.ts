@@ -189,7 +189,12 @@ export class MemoryRows {
     return take(this.#suspicions.values(), Infinity, owns);
   }
 
-  listKeys(prefix: string, after: string | undefined, limit: number): string[] {
+  listKeys(prefix: string, after: string | undefined, limit: number, onlyFailed = false): string[] {
+    if (onlyFailed) {
+      const hasFailed = (key: string): boolean => this.#byStatus.get([key, "failed"]) !== undefined;
+      return take(scanKeys(this.#messages, [], prefix, after), limit, hasFailed)
+        .map(({ key }) => key).filter((key) => key.startsWith(prefix));
+    }
     const keys = [this.#rows, this.#entries, this.#messages, this.#outcomes]
       .flatMap((index) => take(scanKeys<Keyed<unknown>>(index, [], prefix, after), limit))
       .map(({ key }) => key).filter((key) => key.startsWith(prefix));

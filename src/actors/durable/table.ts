@@ -56,6 +56,8 @@ export interface StateTable {
   readonly clears?: ClearTable | undefined;
   /** In a simulation, reports the messages from other children, so that polling can end. */
   watch?(onSent: () => void): void;
+  /** Resolves when keys of any owner can be read, or when that is not expected soon. */
+  whenReadable?(): Promise<unknown>;
   /** Returns the same value for all tables of one database in this thread. */
   identifyDatabase(): Promise<unknown>;
   /** Returns whether a `keyed()` child with this name has ever used the database. */
@@ -115,8 +117,17 @@ export interface StateTable {
   /** Returns the number of failed messages of all keys, and the latest `limit` of them. */
   listFailed(limit: number): Promise<{ count: number; latest: readonly MessageHead[] }>;
   listSuspicions(): Promise<readonly (Suspicion & { readonly key: string })[]>;
-  /** Returns keys of any owner that have a row, entries, messages or outcomes, in a fixed order. */
-  listKeys(prefix: string, after: string | undefined, limit: number): Promise<readonly string[]>;
+  /**
+   * Returns keys of any owner that have a row, entries, messages or outcomes, in a fixed order.
+   *
+   * @param onlyFailed whether to return only the keys that have failed messages
+   */
+  listKeys(
+    prefix: string,
+    after: string | undefined,
+    limit: number,
+    onlyFailed?: boolean,
+  ): Promise<readonly string[]>;
   /** Works for a key of any owner, as does `readMessages()`. */
   describe(key: string): Promise<KeyContents>;
 }

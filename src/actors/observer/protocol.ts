@@ -28,7 +28,7 @@ export interface ProgramInfo {
 
 /** The parameters of `keys`: a method of `storedKeys()`, and its arguments. */
 export type KeysRequest = {
-  readonly action: "list" | "get" | "set" | "delete" | "retry" | "discard";
+  readonly action: "list" | "listFailed" | "get" | "set" | "delete" | "retry" | "discard";
   readonly child: string;
   readonly key?: string;
   readonly json?: string | undefined;
@@ -37,6 +37,9 @@ export type KeysRequest = {
   readonly after?: string | undefined;
   readonly limit?: number | undefined;
 };
+
+/** The actions of `keys` that change nothing. */
+export const READING_ACTIONS: readonly string[] = ["list", "listFailed", "get"];
 
 /** The reply to `keys`, which has the one field that belongs to the action. */
 export interface KeysReply {

@@ -24,6 +24,12 @@ import {
 import { dueOf } from "../durable/jobs/schedule.ts";
 import type { MessageBody } from "../key_protocol/messages.ts";
 import { platformHashing } from "../runtime/core/platform.ts";
+import {
+  type ListFailed,
+  repairAll,
+  type RepairAllOptions,
+  type RepairTotals,
+} from "./repair_all.ts";
 
 const TIMEOUT_MS = 60_000;
 const REMOVAL_TIMEOUT_MS = 3_600_000;
@@ -71,13 +77,15 @@ export interface StoredKey<T = unknown> {
 export interface StoredKeys<T = unknown> {
   /**
    * Returns up to `limit` keys (default: 100, at most 10,000) in a fixed order. For the next page,
-   * pass the last key as `after`.
+   * pass the last key as `after`. With `failed: true`, it returns only the keys that have failed
+   * messages or jobs.
    */
   list(
     options?: {
       readonly prefix?: string | undefined;
       readonly after?: string | undefined;
       readonly limit?: number | undefined;
+      readonly failed?: boolean | undefined;
     },
   ): Promise<string[]>;
   /** Iterates over all keys, one page at a time. It may miss keys that are created meanwhile. */
@@ -107,6 +115,13 @@ export interface StoredKeys<T = unknown> {
    * delayed. Returns the number of removed messages.
    */
   discard(key: string, id?: number): Promise<number>;
+  /**
+   * Calls `retry()` once for each key that has failed messages or jobs, and returns the totals. It
+   * stops at the first error. Another call then continues with the remaining keys.
+   */
+  retryAll(options?: RepairAllOptions): Promise<RepairTotals>;
+  /** Like `retryAll()`, but removes the failed messages and jobs. */
+  discardAll(options?: RepairAllOptions): Promise<RepairTotals>;
 }
 
 /**
@@ -163,13 +178,18 @@ export function storedKeys<T = unknown>(
     if ("id" in request && request.id !== undefined) checkNumber(request.id, "id", COUNT);
     return await call(`${name}/${checkString(key, "key")}`, REPAIR_METHOD, request);
   }
+  const listFailed: ListFailed = (page) => keys.list({ ...page, failed: true });
   const keys: StoredKeys<T> = {
     async list(options = {}) {
-      checkKeys(options, ["prefix", "after", "limit"]);
-      const { prefix = "", after, limit = 100 } = options;
+      checkKeys(options, ["prefix", "after", "limit", "failed"]);
+      const { prefix = "", after, limit = 100, failed = false } = options;
+      if (typeof failed !== "boolean") {
+        throw new InvalidOptionError("failed", failed, "true or false");
+      }
       checkNumber(limit, "limit", { whole: true, from: 1, to: 10_000 });
       if (after !== undefined) checkString(after, "after");
-      return await read({ kind: "list", prefix: checkString(prefix, "prefix"), after, limit });
+      checkString(prefix, "prefix");
+      return await read({ kind: "list", prefix, after, limit, failed });
     },
     async *[Symbol.asyncIterator]() {
       let page: string[] = [];
@@ -220,6 +240,8 @@ export function storedKeys<T = unknown>(
     },
     retry: (key, id) => repair(key, { kind: "retry", id }),
     discard: (key, id) => repair(key, { kind: "discard", id }),
+    retryAll: (options) => repairAll(listFailed, (key) => keys.retry(key), options),
+    discardAll: (options) => repairAll(listFailed, (key) => keys.discard(key), options),
   };
   return keys;
 }

@@ -11,6 +11,10 @@ import type { ReplicaMembership } from "./membership.ts";
 import type { SendQueue } from "./send_queue.ts";
 import { shardOf } from "./table.ts";
 import { notOwnerError } from "./term.ts";
+import { waitUntil } from "./wait_until.ts";
+
+/** How long a read of stored keys waits for this replica to join. */
+const JOIN_WAIT_MS = 30_000;
 
 export function openShardTable(
   name: string,
@@ -76,6 +80,12 @@ export function openShardTable(
     removeOutcomes: async (...args) =>
       held.size > 0 ? await database.removeOutcomes(name, ...args) : 0,
     listFailed: (limit) => membership.term ? database.listFailed(name, limit) : disown(),
+    whenReadable: () =>
+      waitUntil(
+        clock,
+        JOIN_WAIT_MS,
+        () => (membership.term ?? membership.failure) !== undefined || membership.isStopped,
+      ),
     listKeys: (...page) => database.listKeys(name, ...page),
     describe: (key) => database.describe(name, key),
     identifyDatabase: () =>

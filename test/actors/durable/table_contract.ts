@@ -195,6 +195,9 @@ export async function checkTable(open: Open, seed: number, rounds = 20): Promise
         .map(([key]) => key).filter((key) => key.startsWith(prefix));
       assert.deepEqual(listed, stored.sort(compareStored));
       await comparePage(listed, 1, (after) => table.listKeys(prefix, after, 2));
+      const withFailed = listed.filter((key) => failed.some((message) => message.key === key));
+      assert.deepEqual(await table.listKeys(prefix, undefined, 99, true), withFailed);
+      await comparePage(withFailed, 1, (after) => table.listKeys(prefix, after, 2, true));
     }
   }
 

@@ -78,3 +78,23 @@ test("keys repairs a key with write access, and invalid input changes nothing", 
     async () => !/^order:/m.test((await sandbox.troupe("tree")).stdout),
   );
 });
+
+test("keys retries and discards the failed messages of all keys only with --all", async () => {
+  await using sandbox = await createSandbox();
+  await sandbox.start(PROGRAM, ["write"]);
+  const keys = (...args: string[]) => sandbox.troupe("keys", "order", ...args);
+  const hasFailed = async () => (await keys("--failed")).stdout === "ada\n";
+  await eventually("the failure", hasFailed);
+  assert.match((await keys("--discard")).stderr, /add --all/);
+  for (const line of ["--all", "--all --delete", "--all --discard=1"]) {
+    assert.equal((await keys(...line.split(" "))).code, 2, line);
+  }
+  assert.match((await keys("--discard", "--all", "--prefix=b")).stdout, /0 failed messages/);
+  assert.equal(
+    (await keys("--retry", "--all")).stdout,
+    "queued 1 failed message of 1 key of order\n",
+  );
+  await eventually("the second failure", hasFailed);
+  assert.equal(JSON.parse((await keys("--discard", "--all", "--json")).stdout).count, 1);
+  assert.equal((await keys("--failed")).stdout, "");
+});

@@ -22,7 +22,7 @@ const MAX_SHOWN_MESSAGES = 20;
 const MESSAGES_PER_COMMIT = 256;
 
 export type StoredRead =
-  | { kind: "list"; prefix: string; after: string | undefined; limit: number }
+  | { kind: "list"; prefix: string; after: string | undefined; limit: number; failed: boolean }
   | { kind: "get" | "value"; key: string };
 
 /** The result of the read `get`. */
@@ -61,6 +61,7 @@ export function hashValue(hashing: Hashing, json: string): string {
 /** Serves {@linkcode READ_STORED_METHOD}. */
 export async function readStored(table: StateTable, args: unknown[]): Promise<unknown> {
   const read = args[0] as StoredRead;
+  await table.whenReadable?.();
   if (read.kind === "list") return await listKeys(table, read);
   const contents = await table.describe(read.key);
   if (read.kind === "value") return contents.row?.value;
@@ -78,8 +79,9 @@ export async function readStored(table: StateTable, args: unknown[]): Promise<un
 /** Merges the keys that have data with the keys that have jobs, in the order of the databases. */
 async function listKeys(
   table: StateTable,
-  { prefix, after, limit }: StoredRead & { kind: "list" },
+  { prefix, after, limit, failed }: StoredRead & { kind: "list" },
 ): Promise<readonly string[]> {
+  if (failed) return await table.listKeys(prefix, after, limit, true);
   const keys = await table.listKeys(prefix, after, limit);
   const withJobs = await table.jobs.listKeys(prefix, after, limit);
   return [...new Set([...keys, ...withJobs])].sort(compareKeys).slice(0, limit);

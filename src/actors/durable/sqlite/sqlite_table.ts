@@ -41,18 +41,27 @@ const DELAYED = `SELECT ${HEAD} FROM troupe_messages INDEXED BY troupe_delayed
   WHERE name = ? AND status = 'delayed'
   AND (id % ${THINNING_FACTOR} = 0 OR key NOT IN (SELECT value FROM json_each(?)))`;
 const FAILED = "FROM troupe_messages INDEXED BY troupe_failed WHERE name = ? AND status = 'failed'";
-const KEY_SOURCES = [
+const NEXT_KEY = selectNextKey([
   ...["state", "entries", "outcomes"].map((table) => `troupe_${table} WHERE`),
   ...STATUSES.map((status) => `troupe_messages WHERE status = '${status}' AND`),
-].map((source) => `SELECT (SELECT min(key) FROM ${source} name = n AND key >= k) AS key FROM p`);
-const NEXT_KEY = `WITH p (n, k) AS (SELECT ?, max(?, ?)) SELECT CAST(min(key) AS BLOB) AS key
-  FROM (${KEY_SOURCES.join(" UNION ALL ")})`;
+]);
+const NEXT_FAILED_KEY = selectNextKey([
+  "troupe_messages INDEXED BY troupe_queues WHERE status = 'failed' AND",
+]);
 const OVERDUE_NAMES = `WITH RECURSIVE names (n) AS (SELECT min(name) FROM troupe_messages
     UNION ALL SELECT (SELECT min(name) FROM troupe_messages WHERE name > n) FROM names WHERE n NOT NULL)
   SELECT n AS name FROM names
   WHERE (SELECT due FROM troupe_messages WHERE name = n AND status = 'queued' ORDER BY key, id LIMIT 1) < ?
     OR EXISTS (SELECT 1 FROM troupe_messages INDEXED BY troupe_delayed
       WHERE name = n AND status = 'delayed' AND due < ?)`;
+
+function selectNextKey(sources: readonly string[]): string {
+  const candidates = sources.map((source) =>
+    `SELECT (SELECT min(key) FROM ${source} name = n AND key >= k) AS key FROM p`
+  );
+  return `WITH p (n, k) AS (SELECT ?, max(?, ?)) SELECT CAST(min(key) AS BLOB) AS key
+  FROM (${candidates.join(" UNION ALL ")})`;
+}
 
 export class SqliteTable implements StateTable {
   readonly wasInterrupted: boolean;
@@ -213,10 +222,16 @@ export class SqliteTable implements StateTable {
     return this.#run(() => this.#all(sql));
   }
 
-  listKeys(prefix: string, after: string | undefined, limit: number): Promise<string[]> {
+  listKeys(
+    prefix: string,
+    after: string | undefined,
+    limit: number,
+    onlyFailed = false,
+  ): Promise<string[]> {
+    const sql = onlyFailed ? NEXT_FAILED_KEY : NEXT_KEY;
     return this.#scan(() =>
       walkKeys(after, limit, (from) => {
-        const { key } = this.#get<{ key: string | null }>(NEXT_KEY, escapeKey(prefix), from)!;
+        const { key } = this.#get<{ key: string | null }>(sql, escapeKey(prefix), from)!;
         return key?.startsWith(prefix) ? { key } : undefined;
       }).map(({ key }) => key)
     );

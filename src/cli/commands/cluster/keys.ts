@@ -5,7 +5,12 @@ import { type Command, Option } from "commander";
 import { decodeUtf8 } from "../../../actors/codec/json.ts";
 import { keyOf, prefixOf } from "../../../actors/key_protocol/routing.ts";
 import { formatValue, listStoredFacts } from "../../../actors/observer/durable_keys.ts";
-import type { KeysReply, KeysRequest } from "../../../actors/observer/protocol.ts";
+import {
+  type KeysReply,
+  type KeysRequest,
+  READING_ACTIONS,
+} from "../../../actors/observer/protocol.ts";
+import { repairAll, type RepairTotals } from "../../../actors/observer/repair_all.ts";
 import { pluralize, printable } from "../../../actors/util/text.ts";
 import { connectToProcess, formatClusterOption } from "../../control/discovery.ts";
 import { RemoteSystem } from "../../control/remote_system.ts";
@@ -13,14 +18,21 @@ import { ConsoleError, UsageError } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
 import type { Io } from "../../io.ts";
 import { integerParser } from "../../parser/parse_options.ts";
+import {
+  createProgressRegion,
+  printProgressPeriodically,
+  redrawPeriodically,
+} from "../../terminal/live_region.ts";
 import { jsonLine } from "../../text/json.ts";
-import type { CliCommand } from "../command.ts";
+import type { CliCommand, CommandContext } from "../command.ts";
 import { addClusterOption, type ClusterOption, useConnection } from "./with_cluster.ts";
 
 const CHANGES = ["set", "delete", "retry", "discard"] as const;
 const PAGE_SIZE = 100;
 
 interface KeysOptions extends ClusterOption, Pick<KeysRequest, "prefix" | "after" | "limit"> {
+  readonly failed?: true;
+  readonly all?: true;
   readonly set?: string;
   readonly delete?: true;
   readonly retry?: true | number;
@@ -33,13 +45,15 @@ export const keys: CliCommand = {
     ["troupe keys cart/ada", "show a key's value, alarm, collections and messages"],
     ["troupe keys cart/ada --set '[]'", "replace the value, and print the old value"],
     ["troupe keys cart/ada --retry", "queue the key's failed messages again"],
+    ["troupe keys cart --retry --all", "queue the failed messages and jobs of all keys again"],
   ],
   completes: [[]],
   needsNoCleanup: true,
   configure(command: Command): void {
     const parseId = integerParser(1, Number.MAX_SAFE_INTEGER);
     addClusterOption(command.argument("<name>", "keyed() child to list, or child/key"))
-      .option("--prefix <text>", "list only the keys that start with this text")
+      .option("--prefix <text>", "select only the keys that start with this text")
+      .option("--failed", "list only the keys that have failed messages or jobs")
       .option("--after <key>", "last key of the previous page")
       .option("--limit <n>", `keys per page (default: ${PAGE_SIZE})`, integerParser(1, 10_000));
     const changes = [
@@ -53,17 +67,29 @@ export const keys: CliCommand = {
     for (const option of changes) {
       command.addOption(option.conflicts(CHANGES.filter((name) => name !== option.name())));
     }
+    command.addOption(
+      new Option("--all", "apply --retry or --discard to all keys of the child")
+        .conflicts(["set", "delete", "after", "limit"]),
+    );
   },
   async run(options: KeysOptions, context) {
     const { io, json, quiet, args: [name = ""] } = context;
     const request = await toRequest(name, options, io);
     const { action, child, key, limit } = request;
     const remote = await connectToProcess(io.env, options.cluster, formatClusterOption);
-    const effect = action === "list" || action === "get" ? "looks" : "changes";
+    const effect = READING_ACTIONS.includes(action) ? "looks" : "changes";
     return await useConnection(remote, context, options.cluster, effect, async () => {
       const cluster = remote.info.name;
       if (!(remote instanceof RemoteSystem)) {
         throw new UsageError(`${cluster} is a cluster, which has no stored keys`);
+      }
+      if (options.all) {
+        const totals = await repairAllKeys(remote, request, context);
+        const line = json
+          ? jsonLine({ cluster, child, ...totals })
+          : `${describeTotals(request, totals)}\n`;
+        io.stdout.write(line);
+        return EXIT.ok;
       }
       const reply = await remote.keys(request);
       const lines = describeReply(printable(name), request, reply);
@@ -79,21 +105,62 @@ export const keys: CliCommand = {
 };
 
 async function toRequest(name: string, options: KeysOptions, io: Io): Promise<KeysRequest> {
-  const { prefix, after, limit, set, retry, discard } = options;
+  const { prefix, after, limit, failed, all, set, retry, discard } = options;
   const action = CHANGES.find((change) => options[change] !== undefined);
   const child = prefixOf(name);
   if (child === undefined) {
-    if (action !== undefined) throw new UsageError(`--${action} needs a key, such as cart/ada`);
-    return { action: "list", child: name, prefix, after, limit: limit ?? PAGE_SIZE };
+    if (all) {
+      if (action !== undefined && (retry ?? discard) === true) {
+        return { action, child: name, prefix };
+      }
+      throw new UsageError("--all needs --retry or --discard, without an ID");
+    }
+    if (action !== undefined) {
+      const advice = (retry ?? discard) === true ? { hint: "To change all keys, add --all." } : {};
+      throw new UsageError(`--${action} needs a key, such as cart/ada`, advice);
+    }
+    const page = { prefix, after, limit: limit ?? PAGE_SIZE };
+    return { action: failed ? "listFailed" : "list", child: name, ...page };
   }
-  if ((prefix ?? after ?? limit) !== undefined) {
-    throw new UsageError("--prefix, --after and --limit need the name of a child, without a key");
+  if ((prefix ?? after ?? limit ?? failed ?? all) !== undefined) {
+    throw new UsageError(
+      "--prefix, --after, --limit, --failed and --all need the name of a child, without a key",
+    );
   }
   const json = set !== "-" ? set : await buffer(io.stdin).then(decodeUtf8).catch((error) => {
     throw new UsageError(`Cannot read the value: ${error.message}`);
   });
   const id = [retry, discard].find((value) => typeof value === "number");
   return { action: action ?? "get", child, key: keyOf(name), json, id };
+}
+
+/** Each key is a request of its own, so that the work ends when this process does. */
+async function repairAllKeys(
+  remote: RemoteSystem,
+  request: KeysRequest,
+  context: CommandContext,
+): Promise<RepairTotals> {
+  const { action, child, prefix } = request;
+  let totals: RepairTotals = { keys: 0, count: 0 };
+  const describe = (): string => `${describeTotals(request, totals)} so far`;
+  using _bar = redrawPeriodically(createProgressRegion(context), "keys", describe);
+  using _lines = printProgressPeriodically(context, describe);
+  try {
+    return await repairAll(
+      async (page) => (await remote.keys({ action: "listFailed", child, ...page })).keys!,
+      async (key) => (await remote.keys({ action, child, key })).count!,
+      { prefix, onProgress: (latest) => totals = latest },
+    );
+  } catch (error) {
+    if (totals.keys > 0 && !context.json) context.io.stderr.write(`${describe()}\n`);
+    throw error;
+  }
+}
+
+function describeTotals({ action, child }: KeysRequest, { keys, count }: RepairTotals): string {
+  const verb = action === "retry" ? "queued" : "discarded";
+  const messages = pluralize(count, "failed message");
+  return `${verb} ${messages} of ${pluralize(keys, "key")} of ${printable(child)}`;
 }
 
 /** @throws ConsoleError if the key or the message does not exist */

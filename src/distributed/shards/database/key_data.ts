@@ -26,7 +26,13 @@ export interface MessageRead extends RowAddress {
 
 type Table = Omit<
   StateTable,
-  "wasInterrupted" | "clears" | "jobs" | "watch" | "listOverdueNames" | "isRejection"
+  | "wasInterrupted"
+  | "clears"
+  | "jobs"
+  | "watch"
+  | "whenReadable"
+  | "listOverdueNames"
+  | "isRejection"
 >;
 type OfName<M extends keyof Table> = (
   name: string,

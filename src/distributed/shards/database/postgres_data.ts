@@ -240,10 +240,12 @@ export abstract class PostgresData implements KeyData {
     return { count: Number(rows[0]?.["count"] ?? 0), latest };
   };
 
-  readonly listKeys: KeyData["listKeys"] = async (name, prefix, after, limit) => {
+  readonly listKeys: KeyData["listKeys"] = async (name, prefix, after, limit, onlyFailed) => {
     const values = [escapeKey(name), escapeKey(prefix), keyAfter(after), toInteger(limit)];
-    const rows = await this.#queryRecords(SQL.LIST_KEYS, values) ??
-      await this.#read(SQL.LIST_STATE_KEYS, values);
+    const rows = onlyFailed
+      ? await this.#queryRecords(SQL.LIST_FAILED_KEYS, values) ?? []
+      : await this.#queryRecords(SQL.LIST_KEYS, values) ??
+        await this.#read(SQL.LIST_STATE_KEYS, values);
     return rows.map(({ key }) => unescapeKey(key!));
   };
 

@@ -198,6 +198,7 @@ export const LIST_KEYS: string = listKeysOf([
   ...["state", "entries", "outcomes"].map((table) => `troupe_${table} WHERE`),
   ...["queued", "delayed", "failed"].map((q) => `troupe_messages WHERE status = '${q}' AND`),
 ]);
+export const LIST_FAILED_KEYS: string = listKeysOf(["troupe_messages WHERE status = 'failed' AND"]);
 
 export const DESCRIBE: string = `SELECT collection, NULL AS status, count(*) FROM troupe_entries
   WHERE digest = ${digest("$1 || '/' || $2")} GROUP BY collection

@@ -1,9 +1,23 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
-import { storedKeys } from "../../../../src/mod.ts";
-import { describeOnServer, KEYS, untilShared } from "./service.ts";
+import {
+  createSystem,
+  keyed,
+  postgresStorage,
+  storedKeys,
+  supervisor,
+} from "../../../../src/mod.ts";
+import { counter, describeOnServer, KEYS, untilShared } from "./service.ts";
 
 describeOnServer("storedKeys() on three replicas", (open) => {
+  it("waits for a replica that has just started", async () => {
+    await using service = await open();
+    const storage = postgresStorage(service.createPool(), { schema: service.schema });
+    const root = supervisor({}, [keyed({ name: "a", start: counter, storage })]);
+    await using system = await createSystem({ root });
+    assert.deepEqual(await storedKeys(system.registry, "a").list(), []);
+  });
+
   it("repairs and migrates keys under load, and no call fails", async () => {
     await using service = await open();
     const replicas = await Promise.all([1, 2, 3].map(() => service.start({ connect: {} })));
