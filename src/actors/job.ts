@@ -9,6 +9,8 @@ export interface JobAttempt {
   readonly idempotencyKey: string;
   /** Counts from 1. An attempt that a crash, a stop or a move interrupts keeps its number. */
   readonly attempt: number;
+  /** The `meta` of the message that started the job, such as a trace ID. */
+  readonly meta: Readonly<Record<string, string>>;
   /** Aborted after `timeout`, after `cancel(id, { abort: true })`, and when the key's actor stops. */
   readonly signal: AbortSignal;
 }
@@ -19,8 +21,8 @@ export interface JobSpec<Input, Result> {
    * Does the work, at least once, after the job's start is saved. Like an interleaving method, it
    * runs beside other messages, reads saved data, and needs `ctx.transaction()` for a change.
    *
-   * If it throws, it is retried after a delay that doubles from 1 to 60 seconds, or after the
-   * error's `retryAfter` in milliseconds. `refuse()` ends the job without a retry.
+   * If it throws, it is retried after the delay that `backoff` describes. `refuse()` ends the job
+   * without a retry. After an abort, a timeout or an error, the attempt's transactions are rejected.
    */
   readonly run: (input: Input, attempt: JobAttempt) => Result;
   /** Records the result, in the transaction that removes the job. If it throws, `run` is retried. */
@@ -31,6 +33,14 @@ export interface JobSpec<Input, Result> {
    * failed until `storedKeys()` retries or discards it.
    */
   readonly failed?: ((error: Error, input: Input) => void) | undefined;
+  /**
+   * Returns the milliseconds to wait after attempt number `attempt` has failed with `error`. If it
+   * returns undefined or throws, the default applies.
+   *
+   * Default: the error's `retryAfter` in milliseconds, or else a delay that doubles from 1 to 60
+   * seconds and varies randomly by up to a quarter.
+   */
+  readonly backoff?: ((attempt: number, error: Error) => number | undefined) | undefined;
   /** The number of attempts, or `Infinity`. Default: the `maxAttempts` of `keyed()`. */
   readonly maxAttempts?: number | undefined;
   /**
@@ -38,7 +48,10 @@ export interface JobSpec<Input, Result> {
    * waits for a retry keeps its place. Default: 1.
    */
   readonly concurrency?: number | undefined;
-  /** Milliseconds after which an attempt has failed, or `Infinity`. Default: five minutes. */
+  /**
+   * Milliseconds after which a pending `run` has failed, or `Infinity`. The limit does not cover
+   * `done`, and cannot interrupt synchronous code. Default: five minutes.
+   */
   readonly timeout?: number | undefined;
 }
 

@@ -12,7 +12,7 @@ import { Collection } from "./entries.ts";
 import type { Entries } from "../entries.ts";
 import { ExactlyOnce, refuseOnce } from "./exactly_once.ts";
 import type { Job, JobSpec } from "../job.ts";
-import { forbidStopInRun } from "./jobs/attempt.ts";
+import { Attempt } from "./jobs/attempt.ts";
 import { KeyJobs } from "./jobs/key_jobs.ts";
 import type { JobRecord } from "./jobs/stored_jobs.ts";
 import { KeyState } from "./key_state.ts";
@@ -150,8 +150,7 @@ export class DurableKey implements Durability {
   }
 
   transaction<T>(fn: () => T): Promise<Awaited<T>> {
-    const { scopes } = this.#saved.node.base.contexts;
-    return this.#transactions.request(forbidStopInRun(scopes, fn)) as Promise<Awaited<T>>;
+    return Attempt.requestTransaction(this.#transactions, fn) as Promise<Awaited<T>>;
   }
 
   findMethod(name: string): ((...args: never[]) => unknown) | undefined {

@@ -25,6 +25,8 @@ export interface Participant {
 export class Transaction implements OpenTransaction {
   status: "open" | "finished" | "undone" = "open";
   changes: Changes | undefined;
+  /** Whether this is the transaction of `done` or `failed`, which has changed nothing itself. */
+  hasOnlyRemovedJob = false;
   /** Whether the transaction has called `state.set()` or `state.delete()`. */
   hasSavedDirectly = false;
   /** Whether the transaction handles a sent or idempotent call. */
@@ -57,6 +59,7 @@ export class Transaction implements OpenTransaction {
       );
     }
     this.saved.hasUsedTransactions = true;
+    this.hasOnlyRemovedJob = false;
     this.changes ??= new Changes();
     const { changes } = this;
     if (size !== undefined && (changes.count >= MAX_CHANGES || changes.size + size > MAX_SIZE)) {
@@ -106,8 +109,8 @@ export class Transaction implements OpenTransaction {
 
   delays(kind: "ask" | "tell"): boolean {
     if (this.status !== "open") return kind === "tell" && this.#hasLostChanges;
-    if (this.changes !== undefined) {
-      if (kind === "tell") return true;
+    if (this.changes !== undefined && kind === "tell") return true;
+    if (this.changes !== undefined && !this.hasOnlyRemovedJob) {
       this.saved.warn(
         "ask after a change",
         "asks another actor after a change, which is not saved until the method returns. " +

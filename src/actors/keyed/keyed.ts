@@ -1,5 +1,6 @@
 // `keyed()`: the specification of a child that runs an actor for each key.
 
+import { DEFAULT_MAX_ATTEMPTS } from "../durable/retries.ts";
 import type { KeeperLink } from "../key_protocol/storage.ts";
 import { ROUTER_META } from "../key_protocol/routing.ts";
 import {
@@ -159,7 +160,7 @@ function checkKeyed<A, P extends Methods<P>>(spec: KeyedSpec<A, P>): KeyedSettin
     handlerTimeout = Infinity,
     mailbox = {},
     storage,
-    maxAttempts = 70,
+    maxAttempts = DEFAULT_MAX_ATTEMPTS,
     idempotencyTtl = 24 * 3_600_000,
     ...actorOptions
   } = spec;

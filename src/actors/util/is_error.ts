@@ -28,10 +28,16 @@ export function errorClassNames(error: Error): string[] {
  * Returns the suffix that adds the cause to the message of `error`, or an empty string if that adds
  * nothing. For example, `fetch()` reports every network error as "fetch failed".
  */
-export function formatCauseSuffix({ message, cause }: Error): string {
-  // The `AggregateError` of a connection to several addresses has only a code.
-  const reason: unknown = isError(cause) && (cause.message || Object(cause).code);
-  return typeof reason !== "string" || String(message).includes(reason) ? "" : `: ${reason}`;
+export function formatCauseSuffix(error: Error): string {
+  try {
+    const { message, cause } = error;
+    // The `AggregateError` of a connection to several addresses has only a code.
+    const reason: unknown = isError(cause) && (cause.message || Object(cause).code);
+    return typeof reason !== "string" || String(message).includes(reason) ? "" : `: ${reason}`;
+  } catch {
+    // A getter has thrown.
+    return "";
+  }
 }
 
 /** Returns the message of an error, or any other thrown value as a string. */

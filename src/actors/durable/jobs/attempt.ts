@@ -1,24 +1,25 @@
 // One attempt at a job: its call of `run`, and the transaction that records the outcome.
 
-import type { Scopes } from "../../cell/async_context.ts";
 import type { CellHost } from "../../cell/cell_host.ts";
 import { isAfterExit, markAfterExit, StopSignal } from "../../cell/lifetime.ts";
 import { Request } from "../../cell/request.ts";
 import { SharedGetters } from "../../cell/shared_getters.ts";
 import type { RequestEnvelope } from "../../codec/envelope.ts";
-import { AskTimeoutError, Refusal, StoreError } from "../../errors.ts";
+import { AskTimeoutError, Refusal, StoreError, TransactionError } from "../../errors.ts";
 import { toError } from "../../exit_reason.ts";
 import { nodeOf } from "../../ids.ts";
-import { formatCauseSuffix } from "../../util/is_error.ts";
-import { DELAY_RANGE } from "../../validate.ts";
-import { MAX_FATAL_ATTEMPTS, retryDelay, summarizeError } from "../retries.ts";
+import { MAX_FATAL_ATTEMPTS } from "../retries.ts";
+import type { Transaction } from "../transaction.ts";
+import type { Transactions } from "../transactions.ts";
 import { FAILED_JOB_METHOD, type JobSuspicion } from "../../key_protocol/storage.ts";
 import type { MessageBody } from "../../key_protocol/messages.ts";
 import type { JobDefinition } from "./definition.ts";
 import type { JobAttempt } from "../../job.ts";
 import { readJobEntries } from "./job_changes.ts";
+import { summarizeWithCause, toErrorOrStop } from "./job_errors.ts";
 import type { KeyJobs } from "./key_jobs.ts";
-import { type BegunJob, findBegun, type Schedule } from "./schedule.ts";
+import { decideRetry } from "./retry_decision.ts";
+import type { BegunJob } from "./schedule.ts";
 import { type JobRecord, jobsIn, selectEntry } from "./stored_jobs.ts";
 
 /** If this many further crashes follow a job's last attempt, `failed` is taken to be their cause. */
@@ -28,8 +29,8 @@ const LAZY_SIGNAL = new SharedGetters<Request, Pick<JobAttempt, "signal">>({
   signal: (request) => request.signal,
 });
 
-/** The requests of attempts. Each is the scope of its `run`, as a generator's request is. */
-const RUN_SCOPES = new WeakSet<object>();
+/** The attempts by their requests. A request is the scope of `run`, as it is of a generator. */
+const RUN_SCOPES = new WeakMap<object, Attempt>();
 
 type Outcome = { readonly result: unknown } | { readonly error: Error } | "abandoned";
 
@@ -46,6 +47,24 @@ export class Attempt {
   /** Set while `run` is pending. */
   #abort: ((reason: Error, outcome: Outcome) => void) | undefined;
   #isAbandoned = false;
+  #hasSucceeded = false;
+
+  /** Implements `ctx.transaction()`, which has further rules if `run` is the caller. */
+  static requestTransaction(transactions: Transactions, fn: () => unknown): Promise<unknown> {
+    const scope = transactions.saved.node.base.contexts.scopes.getStore();
+    const attempt = scope && RUN_SCOPES.get(scope);
+    if (attempt === undefined || attempt.#jobs.transactions !== transactions) {
+      return transactions.request(fn);
+    }
+    return transactions.request(async () => {
+      attempt.#checkMaySave(scope as Request);
+      try {
+        return await fn();
+      } catch (thrown) {
+        throw replaceStop(thrown);
+      }
+    }, scope as Request);
+  }
 
   constructor(jobs: KeyJobs, name: string, job: BegunJob) {
     this.#jobs = jobs;
@@ -71,9 +90,7 @@ export class Attempt {
       if (json === undefined) return true;
       this.#json = json;
       this.#record = JSON.parse(json);
-      const envelope = { kind: "tell", method: this.#name, meta: this.#record.meta, cost: 0 };
-      const origin = nodeOf(this.#jobs.transactions.saved.cell.id);
-      this.#request = new Request(envelope as RequestEnvelope, origin, Infinity);
+      this.#request = this.#createRequest();
       if (suspicion === undefined || await this.#isolate(suspicion)) {
         await this.#recordOutcome(await this.#run());
       }
@@ -86,6 +103,17 @@ export class Attempt {
 
   get #node(): CellHost {
     return this.#jobs.transactions.saved.node;
+  }
+
+  /** The job after all finished transactions, or undefined if one of them has removed it. */
+  get #latest(): BegunJob | undefined {
+    return this.#jobs.findBegun(this.#name, this.#job.idempotencyKey);
+  }
+
+  #createRequest(): Request {
+    const envelope = { kind: "tell", method: this.#name, meta: this.#record.meta, cost: 0 };
+    const origin = nodeOf(this.#jobs.transactions.saved.cell.id);
+    return new Request(envelope as RequestEnvelope, origin, Infinity);
   }
 
   /** Resolves with undefined if the job was cancelled before the read. */
@@ -118,7 +146,8 @@ export class Attempt {
     const { run, timeout } = this.#definition;
     const request = this.#request as Request;
     const { idempotencyKey, attempts } = this.#job;
-    const attempt = LAZY_SIGNAL.addTo({ idempotencyKey, attempt: attempts + 1 }, request);
+    const { meta } = request;
+    const attempt = LAZY_SIGNAL.addTo({ idempotencyKey, attempt: attempts + 1, meta }, request);
     return new Promise((resolve) => {
       const settle = (outcome: Outcome): void => {
         timer?.[Symbol.dispose]();
@@ -127,6 +156,8 @@ export class Attempt {
       };
       const abort = (reason: Error, outcome: Outcome): void => {
         settle(outcome);
+        // `failed` must not inherit the aborted signal.
+        this.#request = this.#createRequest();
         request.cancel(markAfterExit(reason), clock.now());
       };
       this.#abort = abort;
@@ -139,7 +170,7 @@ export class Attempt {
       const call = async (): Promise<unknown> => await run(this.#record.input, attempt);
       const { current } = cell.work;
       cell.work.current = request;
-      RUN_SCOPES.add(request);
+      RUN_SCOPES.set(request, this);
       base.contexts.empty().runInAsyncScope(() => base.contexts.scopes.run(request, call)).then(
         (result) => settle({ result }),
         (thrown) => settle(this.#toOutcome(thrown)),
@@ -148,8 +179,17 @@ export class Attempt {
     });
   }
 
+  /** Keeps a stale attempt from overwriting what a cancellation or a later attempt has saved. */
+  #checkMaySave(request: Request): void {
+    if (request.cancelledAt !== undefined) throw request.signal.reason;
+    if (this.#hasSucceeded || this.#latest?.attempts === this.#job.attempts) return;
+    const message = `An attempt at the job "${this.#name}" cannot save after it has failed, ` +
+      "or after the job was cancelled.";
+    throw markAfterExit(new TransactionError(message));
+  }
+
   #toOutcome(thrown: unknown): Outcome {
-    thrown = replaceStop(thrown);
+    thrown = replaceStop(toErrorOrStop(thrown));
     if (thrown instanceof StopSignal) void this.#jobs.runner.finish();
     // The stop may have caused the error, such as through `ctx.signal`.
     const isInterrupted = this.#jobs.runner.isFinishing && !(thrown instanceof Refusal);
@@ -158,26 +198,40 @@ export class Attempt {
 
   async #recordOutcome(outcome: Outcome): Promise<void> {
     if (outcome === "abandoned") return;
-    const { done, maxAttempts } = this.#definition;
-    const error = "error" in outcome
-      ? outcome.error
-      : await this.#end(() => done?.(outcome.result, this.#record.input));
+    const error = "error" in outcome ? outcome.error : await this.#succeed(outcome.result);
     if (error === undefined) return;
     if (this.#isOutage(error)) throw error;
-    const attempts = this.#job.attempts + 1;
-    if (error instanceof Refusal || attempts >= maxAttempts) return await this.#fail(error);
-    const delay = readRetryAfter(error) ?? retryDelay(attempts);
-    const at = Math.ceil(this.#node.host.clock.wall() + delay);
+    const { clock, random } = this.#node.host;
+    const { idempotencyKey, attempts } = this.#job;
+    const jitter = random.stream(`retry ${idempotencyKey} ${attempts}`).next();
+    const retry = decideRetry(this.#definition, this.#job, error, jitter);
+    if (retry === undefined) return await this.#fail(error);
+    const { delay, progress, warning } = retry;
+    if (warning !== undefined) {
+      const problem = `has a job "${this.#name}" that ${warning}`;
+      this.#jobs.transactions.saved.warn(problem, problem);
+    }
     const job = {
       ...this.#job,
-      at,
-      attempts,
+      ...progress,
+      at: Math.ceil(clock.wall() + delay),
       error: summarizeWithCause(error),
       isIsolated: undefined,
     };
     if (await this.#transact(() => this.#jobs.change("job").update(this.#name, job))) {
       this.#report(error, { delay });
     }
+  }
+
+  /** Returns the error of `done`, which makes the attempt fail after all. */
+  async #succeed(result: unknown): Promise<Error | undefined> {
+    const { done } = this.#definition;
+    const error = await this.#end(() => {
+      this.#hasSucceeded = true;
+      return done?.(result, this.#record.input);
+    });
+    if (error !== undefined) this.#hasSucceeded = false;
+    return error;
   }
 
   async #fail(error: Error): Promise<void> {
@@ -214,9 +268,14 @@ export class Attempt {
   /** Removes the job in one transaction with `handler`, and returns the handler's error. */
   async #end(handler: () => unknown): Promise<Error | undefined> {
     try {
-      await this.#transact(() => {
+      await this.#transact(async () => {
         this.#jobs.change("job").end(this.#name, this.#job);
-        return handler();
+        (this.#jobs.transactions.current as Transaction).hasOnlyRemovedJob = true;
+        try {
+          await handler();
+        } catch (thrown) {
+          throw toErrorOrStop(thrown);
+        }
       });
     } catch (thrown) {
       if (thrown instanceof StopSignal || this.#isOutage(thrown)) throw thrown;
@@ -231,9 +290,8 @@ export class Attempt {
 
   /** Calls `fn` in a transaction unless the job has been removed, and returns whether it did. */
   #transact(fn: () => unknown): Promise<boolean> {
-    const jobs = this.#jobs;
-    return jobs.transactions.request(async () => {
-      if (!findBegun(jobs.latest as Schedule, this.#name, this.#job.idempotencyKey)) return false;
+    return this.#jobs.transactions.request(async () => {
+      if (this.#latest === undefined) return false;
       await fn();
       return true;
     }, this.#request) as Promise<boolean>;
@@ -242,36 +300,14 @@ export class Attempt {
   #report(error: Error, detail: { delay: number } | { kept: boolean }): void {
     const { cell, home: { key } } = this.#jobs.transactions.saved;
     const failures = this.#job.attempts + 1;
-    const data = { keyed: cell.keyed, key, job: this.#name, error, failures, ...detail };
+    const { meta } = this.#request as Request;
+    const data = { keyed: cell.keyed, key, job: this.#name, meta, error, failures, ...detail };
     this.#node.base.event("job.failed", cell, data);
   }
-}
-
-/** Returns the callback of a `ctx.transaction()`, in which `ctx.stop()` fails if `run` is the caller. */
-export function forbidStopInRun(scopes: Scopes, fn: () => unknown): () => unknown {
-  const scope = scopes.getStore();
-  if (scope === undefined || !RUN_SCOPES.has(scope)) return fn;
-  return async () => {
-    try {
-      return await fn();
-    } catch (thrown) {
-      throw replaceStop(thrown);
-    }
-  };
 }
 
 /** A stop would interrupt the attempt, so the job would run again and never end. */
 function replaceStop(thrown: unknown): unknown {
   if (!(thrown instanceof StopSignal) || isAfterExit(thrown)) return thrown;
   return new Error("A job cannot call ctx.stop() in run. Call it in done or failed.");
-}
-
-function summarizeWithCause(error: Error): string {
-  return summarizeError({ name: error.name, message: error.message + formatCauseSuffix(error) });
-}
-
-function readRetryAfter(error: Error): number | undefined {
-  // `toError()` keeps a thrown object that is not an error as the cause.
-  const ms: unknown = Object(error).retryAfter ?? Object(error.cause).retryAfter;
-  return typeof ms === "number" && ms >= 0 ? Math.min(ms, DELAY_RANGE.to) : undefined;
 }

@@ -2,6 +2,7 @@
 
 import type { JobSpec } from "../../job.ts";
 import { InvalidOptionError } from "../../errors.ts";
+import { DEFAULT_MAX_ATTEMPTS } from "../retries.ts";
 import { checkFunction, checkKeys, checkNumber, TIMEOUT } from "../../validate.ts";
 
 const DEFAULT_TIMEOUT_MS = 300_000;
@@ -9,23 +10,25 @@ const DEFAULT_TIMEOUT_MS = 300_000;
 const MAX_CONCURRENCY = 1_000;
 
 /** A validated {@linkcode JobSpec} with all defaults applied. */
-export interface JobDefinition extends Pick<JobSpec<unknown, unknown>, "run" | "done" | "failed"> {
+export interface JobDefinition
+  extends Pick<JobSpec<unknown, unknown>, "run" | "done" | "failed" | "backoff"> {
   readonly maxAttempts: number;
   readonly concurrency: number;
   readonly timeout: number;
 }
 
 export function checkJob(spec: JobSpec<never, unknown>, defaultAttempts: number): JobDefinition {
-  checkKeys(spec, ["run", "done", "failed", "maxAttempts", "concurrency", "timeout"]);
-  const { run, done, failed } = spec as JobSpec<unknown, unknown>;
+  checkKeys(spec, ["run", "done", "failed", "backoff", "maxAttempts", "concurrency", "timeout"]);
+  const { run, done, failed, backoff } = spec as JobSpec<unknown, unknown>;
   const { maxAttempts = defaultAttempts, concurrency = 1, timeout = DEFAULT_TIMEOUT_MS } = spec;
   checkFunction(run, "run");
   if (done !== undefined) checkFunction(done, "done");
   if (failed !== undefined) checkFunction(failed, "failed");
+  if (backoff !== undefined) checkFunction(backoff, "backoff");
   checkNumber(maxAttempts, "maxAttempts", { whole: true, from: 1, orInfinity: true });
   checkNumber(concurrency, "concurrency", { whole: true, from: 1, to: MAX_CONCURRENCY });
   checkNumber(timeout, "timeout", TIMEOUT);
-  return { run, done, failed, maxAttempts, concurrency, timeout };
+  return { run, done, failed, backoff, maxAttempts, concurrency, timeout };
 }
 
 /** Stands in for a stored job that the code no longer defines. A later release may define it again. */
@@ -36,5 +39,6 @@ export function defineMissingJob(name: string, maxAttempts: number): JobDefiniti
       hint: "Call ctx.job() with that name in init.",
     });
   };
-  return checkJob({ run }, maxAttempts);
+  // A low limit of `keyed()` would not outlast a rollback.
+  return checkJob({ run }, Math.max(maxAttempts, DEFAULT_MAX_ATTEMPTS));
 }

@@ -35,7 +35,8 @@ for (const [place, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(await logAfter(10_000), ["done x"]);
       assert.deepEqual(steps("run").map(({ attempt }) => attempt), [1, 2, 3, 4]);
       assert.equal(new Set(steps("run").map((run) => run.idempotencyKey)).size, 1);
-      assert.deepEqual(failures.map(({ delay }) => delay), [1_000, 2_000, 4_000]);
+      const doublings = failures.map(({ delay }) => Math.round(Math.log2(delay / 1_000) + 1));
+      assert.deepEqual(doublings, [1, 2, 3]);
       assert.equal((await stream.next()).value, "second");
     });
 

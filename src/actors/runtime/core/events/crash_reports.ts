@@ -221,18 +221,20 @@ export class CrashReports {
   /** Reports a failed delivery or search for work, once a minute for each kind of error. */
   #deliveryFailed(work: "alarm" | "job" | "message", data: SystemEvent["data"]): void {
     const { keyed, key, job, error, delay, kept } = data;
-    const { name, code } = error as { name?: string; code?: unknown };
     const isFinal = key !== undefined && delay === undefined;
     const period = Math.floor(this.#lastEventAt / DUPLICATE_WINDOW_MS);
-    if (!this.#recordIfNew(`${work} ${isFinal} ${period} ${keyed} ${job} ${name} ${code}`)) return;
+    if (!this.#recordIfNew(`${work} ${isFinal} ${period} ${keyed} ${job} ${kindOf(error)}`)) return;
     const what = key === undefined
       ? `Reading the ${work}s of ${quote(keyed)}`
       : `${nameStoredWork(work, data)} ${quote(`${keyed}/${key}`)}`;
     let outcome = "is kept as failed until it is retried or discarded with troupe keys";
     if (!isFinal) outcome = `failed and is retried${formatDelay(delay)}`;
     else if (kept === false) outcome = "has failed and is not retried";
-    const why = String(error) + formatCauseSuffix(error as Error);
-    this.#write(`${what} ${outcome}: ${escapeControls(why)}`);
+    // An alarm or a message that throws also crashes its key, whose report has the stack.
+    const why = job === undefined
+      ? escapeControls(String(error) + formatCauseSuffix(error as Error))
+      : formatError(error);
+    this.#write(`${what} ${outcome}: ${why}`);
   }
 
   /** Reports only the first dropped tell, because a sender that is too fast would flood the log. */
@@ -361,6 +363,16 @@ function rootCauseKey(error: unknown): string {
     // Fall back to the outer error if its cause cannot be converted to a string, or has a getter
     // that throws.
     return String(error);
+  }
+}
+
+/** Returns a key for deduplicating errors whose messages vary. */
+function kindOf(error: unknown): string {
+  try {
+    const { name, code } = error as { name?: string; code?: unknown };
+    return `${name} ${code}`;
+  } catch {
+    return "unreadable";
   }
 }
 

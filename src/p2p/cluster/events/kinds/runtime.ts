@@ -73,6 +73,7 @@ export const RUNTIME: Rows = {
       keyed: "text",
       key: "text",
       job: "text",
+      meta: "object",
       error: "object",
       failures: "number",
       delay: "number",

@@ -377,7 +377,7 @@ test("a repeated error prints one stack, even if the frames below the user's dif
   assert.deepEqual(told.map(hasStack), [true, false, false]);
 });
 
-test("the report of a failed job names the cause of its error", () => {
+test("the report of a failed job has the stack and the cause of its error", () => {
   const lines: string[] = [];
   const reports = new CrashReports((line) => lines.push(line));
   const error = new TypeError("fetch failed", { cause: new Error("connect ECONNREFUSED\x9b") });
@@ -385,7 +385,7 @@ test("the report of a failed job names the cause of its error", () => {
   reports.handleEvent({ kind: "job.failed", at: 0, data } as never);
   assert.match(
     lines[0]!,
-    /"pay" of "a\/b" .*: TypeError: fetch failed: connect ECONNREFUSED\\x9b$/,
+    /"pay" of "a\/b" .*: TypeError: fetch failed\n +at .*crash_reports[^]*connect ECONNREFUSED\\x9b\n/,
   );
 });
 
