@@ -36,6 +36,8 @@ export class Changes {
   size = 0;
   /** The changes under the name that holds the key's jobs. `count` and `size` estimate them too. */
   jobs: Changes | undefined;
+  /** Adds the changes that a commit needs only once, however many transactions share it. */
+  beforeCommit: ((changes: Changes) => void) | undefined;
   #clearsAll = false;
   #erases = false;
   #collections: Map<string, Overlay> | undefined;
@@ -111,6 +113,7 @@ export class Changes {
     later.#sent?.forEach((message) => this.send(message));
     later.#handled?.forEach((id) => this.removeMessage(id));
     later.#outcomes?.forEach((outcome) => this.setOutcome(outcome));
+    this.beforeCommit ??= later.beforeCommit;
     if (later.jobs === undefined) return;
     this.jobs ??= new Changes();
     this.jobs.append(later.jobs);
@@ -138,6 +141,7 @@ export class Changes {
   }
 
   toCommit(row: Commit["row"]): Commit {
+    this.beforeCommit?.(this);
     const commit: { -readonly [Field in keyof Commit]: Commit[Field] } = { row };
     if (this.#collections) {
       const cleared: string[] = [];

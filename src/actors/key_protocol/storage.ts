@@ -45,6 +45,9 @@ export const OUTCOME_IDS_METHOD = "troupe.outcomeIds";
 /** Returns whether the named `keyed()` child uses the same database. */
 export const TARGET_METHOD = "troupe.target";
 
+/** Returns whether other keys wait for the place in which a key runs its jobs. */
+export const CONTENTION_METHOD = "troupe.contention";
+
 /** Takes a topic and a problem. Emits `storage.warning` once for each topic and `keyed()` child. */
 export const WARN_METHOD = "troupe.warn";
 
@@ -99,6 +102,7 @@ const KEEPER_METHODS = new Set([
   OUTCOME_METHOD,
   OUTCOME_IDS_METHOD,
   TARGET_METHOD,
+  CONTENTION_METHOD,
   WARN_METHOD,
 ]);
 

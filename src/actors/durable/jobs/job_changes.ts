@@ -8,39 +8,21 @@ import { JOB_ENTRIES_METHOD } from "../../key_protocol/storage.ts";
 import type { EntryRange, StoredEntry } from "../records.ts";
 import type { SavedData } from "../saved_data.ts";
 import type { Participant } from "../transaction.ts";
+import { type JobIndex, QueueDraft } from "./job_index.ts";
 import type { KeyJobs } from "./key_jobs.ts";
+import { type BegunJob, type JobId, LAST_POSITION, type Position, toPosition } from "./schedule.ts";
+import { idsIn, type JobRecord, jobsIn, selectEntry } from "./stored_jobs.ts";
 import {
   addWaiting,
-  beginDueJobs,
-  type BegunJob,
-  countCandidates,
-  createQueue,
-  findBeginTime,
-  findWakeTime,
-  type JobId,
-  LAST_POSITION,
-  NO_JOBS,
-  type Position,
-  type Queue,
+  countPageJobs,
+  type LoadedJob,
+  MIN_PAGE_JOBS,
+  mustAdvance,
+  needsPage,
   removeWaiting,
-  type Schedule,
-  toPosition,
-  type WaitingJob,
-} from "./schedule.ts";
-import {
-  createWakeMessage,
-  idsIn,
-  type JobRecord,
-  jobsIn,
-  SCHEDULE_ENTRY,
-  selectEntry,
-} from "./stored_jobs.ts";
-
-/** A job whose record has been read or written. */
-export interface LoadedJob extends WaitingJob {
-  /** The {@linkcode JobRecord} as JSON. */
-  readonly record: string;
-}
+  setPage,
+  takeDueJobs,
+} from "./waiting_jobs.ts";
 
 /**
  * Operations take effect in the order of their calls. Most need stored data, so they are queued, and
@@ -50,14 +32,10 @@ export class JobChanges implements Participant {
   readonly #jobs: KeyJobs;
   readonly #saved: SavedData;
   readonly #changes: Changes;
-  /** The schedule after the previous transaction. */
-  #before = NO_JOBS;
-  #after = NO_JOBS;
+  #index!: JobIndex;
   readonly #begun: LoadedJob[] = [];
   #started = 0;
-  readonly #queues = new Map<string, Queue>();
-  /** The names whose first waiting job has been removed. */
-  readonly #withoutFirst = new Set<string>();
+  readonly #drafts = new Map<string, QueueDraft>();
   readonly #loaded: Promise<void>;
   #last: Promise<unknown>;
   #isPreparing = false;
@@ -67,23 +45,26 @@ export class JobChanges implements Participant {
     this.#jobs = jobs;
     this.#saved = jobs.transactions.saved;
     this.#changes = changes;
-    this.#loaded = jobs.load().then((schedule) => {
-      this.#before = schedule;
-      this.#started = schedule.started;
-      for (const queue of schedule.queues) this.#queues.set(queue.name, queue);
+    this.#loaded = jobs.load().then((index) => {
+      this.#index = index;
+      this.#started = index.started;
     });
     this.#last = this.#loaded;
   }
 
   /** Adds a waiting job, in place of the waiting job with the same ID. */
-  add(name: string, id: JobId | undefined, record: string, due: number): void {
+  add(name: string, job: Omit<LoadedJob, "position">, due: number): void {
+    const { idempotencyKey, id, record } = job;
     const earlier = id === undefined ? undefined : this.#lookUp(name, id);
     void this.#enqueue(async () => {
       if (id !== undefined) this.#removeWaiting(name, id, await earlier);
       const position = toPosition(due, ++this.#started);
       this.#changes.setEntry(jobsIn(name), position, record);
       if (id !== undefined) this.#changes.setEntry(idsIn(name), encodeId(id), `"${position}"`);
-      this.#queues.set(name, addWaiting(this.#queueOf(name), position));
+      const draft = this.#draftOf(name);
+      const { concurrency } = this.#jobs.definitionOf(name);
+      const added = { position, idempotencyKey, id, record };
+      draft.waiting = addWaiting(draft.waiting, added, concurrency);
     });
   }
 
@@ -91,7 +72,7 @@ export class JobChanges implements Participant {
     const earlier = this.#lookUp(name, id);
     return this.#enqueue(async () => {
       const wasWaiting = this.#removeWaiting(name, id, await earlier);
-      const begun = this.#queueOf(name).begun.filter((job) => job.id === id);
+      const begun = this.#draftOf(name).filterBegun((job) => job.id === id);
       if (!aborts) return wasWaiting && begun.length === 0;
       for (const job of begun) this.#removeBegun(name, job);
       return wasWaiting || begun.length > 0;
@@ -105,51 +86,42 @@ export class JobChanges implements Participant {
   /** Replaces the progress of a job that has begun. */
   update(name: string, job: BegunJob): void {
     void this.#enqueue(() => {
-      const queue = this.#queueOf(name);
-      const begun = queue.begun.map((each) => each.position === job.position ? job : each);
-      this.#queues.set(name, { ...queue, begun });
+      const draft = this.#draftOf(name);
+      if (draft.hasBegun(job.idempotencyKey)) draft.setBegun(job.idempotencyKey, job);
     });
   }
 
-  /** Begins the jobs that are due and have a place, and stores the schedule. */
+  /** Begins the jobs that are due and have a place. */
   async prepare(): Promise<void> {
     this.#isPreparing = true;
     await this.#last;
     const now = this.#saved.cell.sender.clock.wall();
-    for (const [name, queue] of this.#queues) {
+    for (const name of this.#index.queues.keys()) this.#draftOf(name);
+    for (const [name, draft] of this.#drafts) {
       const { concurrency } = this.#jobs.definitionOf(name);
-      if (findBeginTime(queue, concurrency) > now && !this.#withoutFirst.has(name)) continue;
-      const candidates = await this.#listWaiting(queue, countCandidates(queue, concurrency));
-      const advanced = beginDueJobs(queue, candidates, concurrency, now);
-      this.#queues.set(name, advanced);
-      for (const job of candidates.slice(0, advanced.begun.length - queue.begun.length)) {
-        if (job.id !== undefined) this.#changes.setEntry(idsIn(name), encodeId(job.id), null);
-        this.#begun.push(job);
+      while (mustAdvance(draft.waiting, concurrency - draft.begunCount, now)) {
+        if (needsPage(draft.waiting)) {
+          const first = await this.#listWaiting(name, draft, concurrency);
+          draft.waiting = setPage(draft.waiting, first, concurrency);
+        }
+        const { taken, rest } = takeDueJobs(draft.waiting, concurrency - draft.begunCount, now);
+        draft.waiting = rest;
+        for (const job of taken) this.#begin(name, job, now);
       }
     }
-    this.#after = this.#storeSchedule(now);
   }
 
   commit(): void {
-    this.#jobs.adopt(this.#after, this.#begun);
+    this.#index.apply(this.#started, this.#drafts);
+    this.#jobs.adopt(this.#begun);
   }
 
-  #storeSchedule(now: number): Schedule {
-    const { cell, home } = this.#saved;
-    const queues = [...this.#queues.values()].filter((each) =>
-      each.waiting + each.begun.length > 0
-    );
-    const earliest = this.#jobs.findEarliest(queues, findWakeTime);
-    const old = this.#before.wake;
-    // A key that stays busy keeps its message, which saves two writes for each job.
-    const wake = old !== null && Math.max(old, earliest) <= now ? old : earliest;
-    const schedule = queues.length === 0 ? NO_JOBS : { started: this.#started, wake, queues };
-    const json = schedule === NO_JOBS ? null : JSON.stringify(schedule);
-    this.#changes.setEntry(SCHEDULE_ENTRY.collection, SCHEDULE_ENTRY.from, json);
-    if (schedule.wake === old) return schedule;
-    if (old !== null) this.#changes.eraseMessages();
-    if (json !== null) this.#changes.send(createWakeMessage(cell.keyed as string, home.key, wake));
-    return schedule;
+  #begin(name: string, job: LoadedJob, now: number): void {
+    const { position, idempotencyKey, id } = job;
+    const begun = { position, idempotencyKey, id, at: Math.floor(now), attempts: 0, error: null };
+    this.#draftOf(name).setBegun(idempotencyKey, begun);
+    if (id !== undefined) this.#changes.setEntry(idsIn(name), encodeId(id), null);
+    this.#begun.push(job);
   }
 
   #enqueue<T>(operation: () => T): Promise<Awaited<T>> {
@@ -166,15 +138,18 @@ export class JobChanges implements Participant {
     return result;
   }
 
-  #queueOf(name: string): Queue {
-    return this.#queues.get(name) ?? createQueue(name);
+  #draftOf(name: string): QueueDraft {
+    let draft = this.#drafts.get(name);
+    if (draft === undefined) {
+      draft = new QueueDraft(this.#index.queues.get(name));
+      this.#drafts.set(name, draft);
+    }
+    return draft;
   }
 
-  #removeBegun(name: string, { position }: BegunJob): void {
-    const queue = this.#queueOf(name);
+  #removeBegun(name: string, { position, idempotencyKey }: BegunJob): void {
     this.#changes.setEntry(jobsIn(name), position, null);
-    const begun = queue.begun.filter((job) => job.position !== position);
-    this.#queues.set(name, { ...queue, begun });
+    this.#draftOf(name).setBegun(idempotencyKey, null);
   }
 
   /** @param earlier the result of `#lookUp()` */
@@ -183,11 +158,10 @@ export class JobChanges implements Participant {
     const json = own === undefined ? earlier : own;
     if (typeof json !== "string") return false;
     const position: Position = JSON.parse(json);
-    const queue = this.#queueOf(name);
+    const draft = this.#draftOf(name);
     this.#changes.setEntry(jobsIn(name), position, null);
     this.#changes.setEntry(idsIn(name), encodeId(id), null);
-    if (position === queue.next) this.#withoutFirst.add(name);
-    this.#queues.set(name, removeWaiting(queue));
+    draft.waiting = removeWaiting(draft.waiting, position);
     return true;
   }
 
@@ -195,9 +169,7 @@ export class JobChanges implements Participant {
   #lookUp(name: string, id: JobId): Promise<string | null | undefined> {
     const range = selectEntry(idsIn(name), encodeId(id));
     const lookup = this.#loaded.then(async () => {
-      if (!this.#before.queues.some((queue) => queue.name === name && queue.waiting > 0)) {
-        return null;
-      }
+      if (!this.#index.queues.get(name)?.waiting.count) return null;
       for (const changes of this.#listUnsaved()) {
         const value = changes.findEntry(range.collection, range.from);
         if (value !== undefined) return value as string | null;
@@ -208,13 +180,14 @@ export class JobChanges implements Participant {
     return lookup;
   }
 
-  /** Returns the first `count` waiting jobs. */
-  async #listWaiting(queue: Queue, count: number): Promise<LoadedJob[]> {
-    const { name, next, begun, waiting } = queue;
-    if (next === null) return [];
+  /** Returns the first waiting jobs: about a page, and at least the minimum if that many wait. */
+  async #listWaiting(name: string, draft: QueueDraft, concurrency: number): Promise<LoadedJob[]> {
+    const { count, recordSize } = draft.waiting;
+    const next = draft.waiting.next as Position;
     // A job that has begun keeps its entry, which follows `next` if the clock was set back.
-    const skipped = new Set(begun.map((job) => job.position).filter((each) => each >= next));
-    const limit = count + skipped.size;
+    const begun = draft.filterBegun(({ position }) => position >= next);
+    const skipped = new Set(begun.map(({ position }) => position));
+    const limit = Math.min(count, countPageJobs(recordSize, concurrency)) + skipped.size;
     const range = {
       collection: jobsIn(name),
       from: next,
@@ -227,11 +200,17 @@ export class JobChanges implements Participant {
       changes.addTo(overlay, range);
     }
     const unsaved = [...overlay.entries.values()].filter((value) => value !== null);
-    const stored = unsaved.length === waiting + skipped.size
-      ? []
-      : await readUnchanged((rest) => readJobEntries(this.#saved, rest), range, overlay);
+    const needed = Math.min(count, MIN_PAGE_JOBS);
+    let stored: StoredEntry[] = [];
+    if (unsaved.length !== count + skipped.size) {
+      const read = (rest: EntryRange) => readJobEntries(this.#saved, rest);
+      const minimum = needed + skipped.size;
+      // Large records end the read early, and nothing is known about the jobs after them.
+      stored = await readUnchanged(read, range, overlay, ({ length }) => length >= minimum);
+      range.limit = Math.max(minimum, Math.min(limit, stored.length));
+    }
     const entries = applyOverlay(stored, overlay, range).filter(([id]) => !skipped.has(id));
-    if (entries.length < count) {
+    if (entries.length < needed) {
       throw new Error(`Jobs named "${name}" are missing from the storage`);
     }
     return entries.slice(0, count).map(([position, json]) => {

@@ -1,13 +1,20 @@
 // Runs the due jobs of one key during a turn, which is a call from the keeper. Because that call is
 // open while any job runs, the key stays active, and the keeper notices a crash.
 
-import type { JobSuspicion } from "../../key_protocol/storage.ts";
+import { CONTENTION_METHOD, type JobSuspicion } from "../../key_protocol/storage.ts";
 import { Attempt } from "./attempt.ts";
-import type { LoadedJob } from "./job_changes.ts";
 import type { KeyJobs } from "./key_jobs.ts";
-import { type BegunJob, findBeginTime, listBegun, type Schedule } from "./schedule.ts";
+import {
+  type BegunJob,
+  findBeginTime,
+  findRetryTime,
+  listBegun,
+  listRunnable,
+  type Schedule,
+} from "./schedule.ts";
+import type { LoadedJob } from "./waiting_jobs.ts";
 
-/** After this time, a turn ends as soon as no job runs, so that other keys get their turns. */
+/** After this time, a turn ends as soon as no job runs, and winds down if other keys wait. */
 const TURN_MS = 1_000;
 /** How often the wall clock is read during a long wait, because it can jump. */
 const CLOCK_CHECK_MS = 10_000;
@@ -19,6 +26,8 @@ export class JobRunner {
   /** The records of the jobs that have just begun, which therefore need not be read again. */
   readonly #records = new Map<string, string>();
   #turn: Promise<number | null> | undefined;
+  /** Set while other keys wait for this key's place: the attempts that ran when that began. */
+  #holders: Set<Attempt> | undefined;
   #isFinishing = false;
   #graceTimer: Disposable | undefined;
   /** The reason why an attempt could not record its outcome. */
@@ -37,10 +46,16 @@ export class JobRunner {
     lifetime.add(finish);
     this.#turn ??= this.#run(suspicion).finally(() => {
       this.#turn = undefined;
+      this.#holders = undefined;
+      this.#jobs.dropPages();
       this.#graceTimer?.[Symbol.dispose]();
       lifetime.delete(finish);
     });
     return this.#turn;
+  }
+
+  get hasTurn(): boolean {
+    return this.#turn !== undefined;
   }
 
   /** Begins no further attempts. Resolves when the others have ended, or have been interrupted. */
@@ -81,6 +96,7 @@ export class JobRunner {
     const jobs = this.#jobs;
     const { clock } = jobs.transactions.saved.node.host;
     const end = clock.now() + TURN_MS;
+    let nextCheck = end;
     let launched = 0;
     const mayLaunch = (): boolean => {
       if (this.isFinishing) return false;
@@ -92,17 +108,25 @@ export class JobRunner {
     while (this.#failure === undefined) {
       const schedule = jobs.saved as Schedule;
       const now = clock.wall();
-      let next = jobs.findEarliest(schedule.queues, findBeginTime);
-      for (const [name, job] of listBegun(schedule)) {
-        if (this.#attempts.has(job.idempotencyKey)) continue;
-        if (job.at > now) next = Math.min(next, job.at);
-        else if (mayLaunch()) {
-          launched++;
-          this.#launch(name, job, suspicion);
-        }
+      const runnable = this.#listRunnable(schedule, now);
+      const mustYield = this.#mustYield(schedule, now);
+      if (launched > 0 && (runnable.length > 0 || mustYield) && clock.now() >= nextCheck) {
+        await this.#checkContention();
+        nextCheck = clock.now() + TURN_MS;
+        continue;
       }
+      for (const [name, job] of runnable) {
+        if (mustYield || !mayLaunch()) break;
+        launched++;
+        this.#launch(name, job, suspicion);
+      }
+      let next = Math.min(
+        jobs.findEarliest(schedule.queues, findBeginTime),
+        ...schedule.queues.map((queue) => findRetryTime(queue, now)),
+      );
       // A scan finds the key only at its stored time, which must not stay behind if nothing is due.
       if (this.#attempts.size === 0) next = Math.min(next, schedule.wake ?? Infinity);
+      if (mustYield) next = now + TURN_MS;
       if (!mayLaunch()) next = Infinity;
       // Every change to the jobs also begins those that are due.
       if (next <= now) await jobs.transactions.request(() => void jobs.change("job"));
@@ -110,6 +134,32 @@ export class JobRunner {
       else return await this.#endTurn(schedule, now);
     }
     throw this.#failure.error;
+  }
+
+  #listRunnable({ queues }: Schedule, now: number): (readonly [name: string, job: BegunJob])[] {
+    const isRunning = (job: BegunJob): boolean => this.#attempts.has(job.idempotencyKey);
+    return queues.flatMap((queue) => {
+      const { concurrency } = this.#jobs.definitionOf(queue.name);
+      return listRunnable(queue, concurrency, now, isRunning).map((job) =>
+        [queue.name, job] as const
+      );
+    });
+  }
+
+  async #checkContention(): Promise<void> {
+    // If the keeper is gone, the next save fails and ends the turn.
+    const reply = this.#jobs.transactions.saved.read<boolean>(CONTENTION_METHOD, undefined);
+    if (await reply.catch(() => false)) this.#holders ??= new Set(this.#attempts.values());
+    else this.#holders = undefined;
+  }
+
+  /** While a holder runs, the key keeps its place anyway, so its other jobs need not wait. */
+  #mustYield(schedule: Schedule, now: number): boolean {
+    const holders = this.#holders;
+    return holders !== undefined &&
+      !listBegun(schedule).some(([, { idempotencyKey, at }]) =>
+        at <= now && holders.has(this.#attempts.get(idempotencyKey) as Attempt)
+      );
   }
 
   async #endTurn({ wake }: Schedule, now: number): Promise<number | null> {

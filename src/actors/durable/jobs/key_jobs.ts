@@ -13,26 +13,32 @@ import type { Transaction } from "../transaction.ts";
 import type { Transactions } from "../transactions.ts";
 import { checkJob, defineMissingJob, type JobDefinition } from "./definition.ts";
 import type { Job, JobSpec, JobStartOptions } from "../../job.ts";
-import { JobChanges, type LoadedJob, readJobEntries } from "./job_changes.ts";
+import { JobChanges, readJobEntries } from "./job_changes.ts";
+import { JobIndex } from "./job_index.ts";
 import { JobRunner } from "./job_runner.ts";
 import {
   type BegunJob,
-  findBegun,
-  type findWakeTime,
+  findWakeTime,
   type JobId,
+  NO_JOBS,
   type Queue,
   type Schedule,
 } from "./schedule.ts";
-import { type JobRecord, parseSchedule, SCHEDULE_ENTRY } from "./stored_jobs.ts";
+import { createWakeMessage, type JobRecord, parseSchedule, SCHEDULE_ENTRY } from "./stored_jobs.ts";
+import type { LoadedJob } from "./waiting_jobs.ts";
 
 const KEY_PREFIX_BYTES = 12;
 
 /** Reads nothing until a job is started, cancelled or due. */
 export class KeyJobs {
   readonly transactions: Transactions;
-  /** The schedule after all finished transactions, and after all saved transactions. */
-  latest: Schedule | undefined;
+  /** The schedule after all saved transactions. */
   saved: Schedule | undefined;
+  /** The schedule of the latest commit, which may be in progress. */
+  #committed = NO_JOBS;
+  #index: JobIndex | undefined;
+  /** The jobs that the next commit begins. Undefined until a transaction for it changes the jobs. */
+  #beginning: LoadedJob[] | undefined;
   readonly #definitions = new Map<string, JobDefinition>();
   #loading: Promise<void> | undefined;
   #runner: JobRunner | undefined;
@@ -41,6 +47,10 @@ export class KeyJobs {
 
   constructor(transactions: Transactions) {
     this.transactions = transactions;
+  }
+
+  get latest(): Schedule {
+    return { ...this.#committed, queues: this.#index?.listQueues() ?? [] };
   }
 
   get runner(): JobRunner {
@@ -71,7 +81,7 @@ export class KeyJobs {
 
   /** Returns a job as all finished transactions have left it, unless it has ended. */
   findBegun(name: string, idempotencyKey: string): BegunJob | undefined {
-    return findBegun(this.latest as Schedule, name, idempotencyKey);
+    return this.#index?.queues.get(name)?.begun.get(idempotencyKey);
   }
 
   /** Returns the earliest of the times that `find` returns for `queues`. */
@@ -86,12 +96,13 @@ export class KeyJobs {
     checkNumber(delay, "delay", DELAY_RANGE);
     const inherited = this.transactions.current?.meta;
     const meta = inherited === NO_META ? undefined : inherited;
-    const record: JobRecord = { idempotencyKey: this.#createIdempotencyKey(), id, meta, input };
+    const idempotencyKey = this.#createIdempotencyKey();
+    const record: JobRecord = { idempotencyKey, id, meta, input };
     // A failed job is retried as a message, which allows less nesting than JSON does.
     const json = toJson(record, "job", MAX_VALUE_MIB, MAX_NESTING_DEPTH);
     const now = this.transactions.saved.cell.sender.clock.wall();
     const due = delay === 0 ? Math.floor(now) : Math.ceil(now + delay);
-    this.change("job.start()", json.length).add(name, id, json, due);
+    this.change("job.start()", json.length).add(name, { idempotencyKey, id, record: json }, due);
   }
 
   #cancel(name: string, id: JobId, options: { abort?: boolean | undefined }): Promise<boolean> {
@@ -106,7 +117,8 @@ export class KeyJobs {
   restore(name: string, record: JobRecord): void {
     const json = JSON.stringify({ ...record, id: undefined });
     const now = this.transactions.saved.cell.sender.clock.wall();
-    this.change("job.start()", json.length).add(name, undefined, json, Math.floor(now));
+    const job = { idempotencyKey: record.idempotencyKey, record: json };
+    this.change("job.start()", json.length).add(name, job, Math.floor(now));
   }
 
   /** A stored counter would repeat its values after the key is deleted. */
@@ -121,12 +133,12 @@ export class KeyJobs {
     return `${this.#keyPrefix}-${++this.#keyCount}`;
   }
 
-  /** Resolves with `latest`. */
-  async load(): Promise<Schedule> {
-    if (this.latest !== undefined) return this.latest;
+  async load(): Promise<JobIndex> {
+    if (this.#index !== undefined) return this.#index;
     this.#loading ??= readJobEntries(this.transactions.saved, SCHEDULE_ENTRY).then((entries) => {
       this.saved = parseSchedule(entries);
-      this.latest = this.saved;
+      this.#committed = this.saved;
+      this.#index = new JobIndex(this.saved);
     }).finally(() => {
       this.#loading = undefined;
     });
@@ -146,19 +158,52 @@ export class KeyJobs {
     own.grow(size ?? 0);
     if (own.jobs === undefined) {
       own.jobs = new Changes();
+      own.jobs.beforeCommit = (changes) => this.#storeSchedule(changes);
       transaction.participant = new JobChanges(this, own.jobs);
     }
     return transaction.participant as JobChanges;
   }
 
   /** Called when a transaction that has changed the jobs has finished. */
-  adopt(schedule: Schedule, begun: readonly LoadedJob[]): void {
-    this.latest = schedule;
-    this.transactions.saved.whenSaved((error) => {
-      if (error !== undefined) return;
-      this.saved = schedule;
-      if (begun.length > 0 || this.#runner !== undefined) this.runner.scheduleSaved(begun);
-    });
+  adopt(begun: readonly LoadedJob[]): void {
+    if (!this.#runner?.hasTurn) this.dropPages();
+    if (this.#beginning === undefined) {
+      const beginning: LoadedJob[] = [];
+      this.#beginning = beginning;
+      this.transactions.saved.whenSaved((error) => {
+        if (error !== undefined) return;
+        this.saved = this.#committed;
+        if (beginning.length > 0 || this.#runner !== undefined) {
+          this.runner.scheduleSaved(beginning);
+        }
+      });
+    }
+    for (const job of begun) this.#beginning.push(job);
+  }
+
+  /** Only a key that is running its jobs keeps records of waiting jobs in memory. */
+  dropPages(): void {
+    this.#index?.dropPages();
+  }
+
+  /** Adds the schedule to a commit, which includes all finished transactions. */
+  #storeSchedule(changes: Changes): void {
+    const { cell, home } = this.transactions.saved;
+    const index = this.#index as JobIndex;
+    const queues = index.listQueues();
+    const earliest = this.findEarliest(queues, findWakeTime);
+    const old = this.#committed.wake;
+    // A key that stays busy keeps its message, which saves two writes for each commit.
+    const staysBusy = old !== null && Math.max(old, earliest) <= cell.sender.clock.wall();
+    const wake = staysBusy ? old : earliest;
+    const schedule = queues.length === 0 ? NO_JOBS : { started: index.started, wake, queues };
+    this.#committed = schedule;
+    this.#beginning = undefined;
+    const json = schedule === NO_JOBS ? null : JSON.stringify(schedule);
+    changes.setEntry(SCHEDULE_ENTRY.collection, SCHEDULE_ENTRY.from, json);
+    if (schedule.wake === old) return;
+    if (old !== null) changes.eraseMessages();
+    if (json !== null) changes.send(createWakeMessage(cell.keyed as string, home.key, wake));
   }
 
   /** Aborts the running attempts, because the actor exits. */

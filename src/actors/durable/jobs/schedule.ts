@@ -1,4 +1,4 @@
-// Decides which jobs of a key begin, and when the key must next be woken. Pure.
+// The stored summary of a key's jobs: which of them run, and when the key must be woken. Pure.
 
 import type { StoredId } from "../records.ts";
 
@@ -60,50 +60,34 @@ export function dueOf(position: Position): number {
   return parseInt(position.slice(POSITION_TAG.length, -POSITION_DIGITS), 16);
 }
 
-export function createQueue(name: string): Queue {
-  return { name, waiting: 0, next: null, begun: [] };
-}
-
-export function addWaiting(queue: Queue, position: Position): Queue {
-  const next = queue.next !== null && queue.next < position ? queue.next : position;
-  return { ...queue, waiting: queue.waiting + 1, next };
-}
-
-/** If the first job is removed, `next` is only a lower bound until {@linkcode beginDueJobs}. */
-export function removeWaiting(queue: Queue): Queue {
-  return { ...queue, waiting: queue.waiting - 1, next: queue.waiting > 1 ? queue.next : null };
-}
-
 /** Returns the time at which the first waiting job may begin, or `Infinity` if it has no place. */
 export function findBeginTime({ next, begun }: Queue, concurrency: number): number {
   return next === null || begun.length >= concurrency ? Infinity : dueOf(next);
 }
 
-/** Returns how many waiting jobs {@linkcode beginDueJobs} needs: one for each place, and the next. */
-export function countCandidates({ waiting, begun }: Queue, concurrency: number): number {
-  return Math.min(waiting, Math.max(0, concurrency - begun.length) + 1);
-}
-
-/** @param candidates the first waiting jobs, in order */
-export function beginDueJobs(
-  queue: Queue,
-  candidates: readonly WaitingJob[],
-  concurrency: number,
-  now: number,
-): Queue {
-  const begun = [...queue.begun];
-  for (const { position, idempotencyKey, id } of candidates) {
-    if (begun.length >= concurrency || dueOf(position) > now) break;
-    begun.push({ position, idempotencyKey, id, at: Math.floor(now), attempts: 0, error: null });
-  }
-  const count = begun.length - queue.begun.length;
-  const next = candidates[count]?.position ?? null;
-  return { name: queue.name, waiting: queue.waiting - count, next, begun };
-}
-
 /** Returns the earliest time at which a job of the queue may run, which can be in the past. */
 export function findWakeTime(queue: Queue, concurrency: number): number {
   return Math.min(findBeginTime(queue, concurrency), ...queue.begun.map(({ at }) => at));
+}
+
+/**
+ * Returns the jobs whose next attempt may run now. After `concurrency` is lowered, more jobs have
+ * begun than may run.
+ */
+export function listRunnable(
+  { begun }: Queue,
+  concurrency: number,
+  now: number,
+  isRunning: (job: BegunJob) => boolean,
+): BegunJob[] {
+  const idle = begun.filter((job) => !isRunning(job));
+  const places = Math.max(0, concurrency - (begun.length - idle.length));
+  return idle.filter(({ at }) => at <= now).slice(0, places);
+}
+
+/** Returns the next time after `now` at which a job of the queue may be retried, or `Infinity`. */
+export function findRetryTime({ begun }: Queue, now: number): number {
+  return begun.reduce((earliest, { at }) => at > now ? Math.min(earliest, at) : earliest, Infinity);
 }
 
 export function listBegun({ queues }: Schedule): (readonly [name: string, job: BegunJob])[] {

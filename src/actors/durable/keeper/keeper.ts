@@ -8,6 +8,7 @@ import type { KeyedSettings } from "../../keyed/keyed.ts";
 import { RECOVERY_CHECKS } from "../../cell/recovery.ts";
 import { TransientMap } from "../../util/transient_map.ts";
 import {
+  CONTENTION_METHOD,
   ENTRIES_METHOD,
   JOB_ENTRIES_METHOD,
   LOAD_METHOD,
@@ -57,6 +58,7 @@ export class StateKeeper {
   readonly #alarmSource = new AlarmSource(this);
   readonly jobs: WorkScheduler;
   readonly turns: JobTurns;
+  readonly #jobLimits: Limits;
   readonly #requests: RequestRunner;
   readonly #messages: Messages;
   readonly #siblings: Siblings;
@@ -100,7 +102,8 @@ export class StateKeeper {
     this.queues = new WorkScheduler(timing, limits, this.#messages.queues);
     this.delayed = new WorkScheduler(timing, limits, this.#messages.delayed);
     this.turns = new JobTurns(this);
-    this.jobs = new WorkScheduler(timing, new Limits(timing, maxActive, limits), this.turns);
+    this.#jobLimits = new Limits(timing, maxActive, limits);
+    this.jobs = new WorkScheduler(timing, this.#jobLimits, this.turns);
     RECOVERY_CHECKS.set(internalsOf(ctx).cell, () => this.queues.isIdle);
   }
 
@@ -135,6 +138,8 @@ export class StateKeeper {
         return this.table.readOutcomeIds(key, subject as number, epoch);
       case TARGET_METHOD:
         return this.#siblings.has(subject as string);
+      case CONTENTION_METHOD:
+        return this.#jobLimits.isContended;
       case WARN_METHOD:
         return this.warnOnce(subject as string, detail as string);
       default:

@@ -39,6 +39,10 @@ export class Slots {
     this.#timing = timing;
   }
 
+  get hasWaiting(): boolean {
+    return this.#waiting.size > 0;
+  }
+
   tryTake(): Release | undefined {
     if (this.#free === 0) return undefined;
     this.#free--;
@@ -98,6 +102,11 @@ export class Limits {
     // A job must not take the only place of the alarms and messages.
     this.#places = ofMessages && places > 1 ? ofMessages.#places : new Slots(places);
     this.#jobPlaces = ofMessages && new Slots(Math.max(1, Math.floor(maxActive / 4)));
+  }
+
+  /** Whether a key waits for a place, which only the end of another key's attempts frees. */
+  get isContended(): boolean {
+    return this.#places.hasWaiting || this.#jobPlaces?.hasWaiting === true;
   }
 
   isCrowded(key: string): boolean {
