@@ -77,12 +77,11 @@ function describeSlowJobs({ runningJobs }: JobStatus): KeyProblem["examples"] {
 
 function describeLateJobs({ lateJobs }: JobStatus): KeyProblem["examples"] {
   const late = lateJobs.examples.filter(({ ms }) => ms >= NOTABLE_DELAY_MS);
-  return late.map(({ key, job, ms, waiting }) => (
-    {
-      key,
-      text: `${printable(job)} is ${formatDuration(ms)} late, with ${formatCount(waiting)} waiting`,
-    }
-  ));
+  return late.map(({ key, job, ms, waiting }) => {
+    const delay = `${formatDuration(ms)} late`;
+    if (job === "") return { key, text: `its jobs are ${delay}, and wait for other keys` };
+    return { key, text: `${printable(job)} is ${delay}, with ${formatCount(waiting)} waiting` };
+  });
 }
 
 /** Returns the facts about a key that was read at `time`, except its value, as printable pairs. */

@@ -10,6 +10,8 @@ const LATE_MS = 60_000;
 /** The warning of late work is repeated only after no work has been late for this long. */
 const WARNING_RESET_MS = 600_000;
 
+type DueWork = Pick<Work, "key" | "due" | "failures">;
+
 export class Health {
   readonly #keeper: StateKeeper;
   #largeValues: DurableStatus["largeValues"] = [];
@@ -32,7 +34,7 @@ export class Health {
           { key, attempts, error: error ?? "" }
         )),
       },
-      ...this.#keeper.turns.readStatus(),
+      ...this.#keeper.turns.monitor.read(),
       largeValues: this.#largeValues.filter(({ key }) => host.owns(key)),
       storage: table.readStatus(),
       ...host.readTrouble(),
@@ -58,6 +60,7 @@ export class Health {
   checkDelays(): void {
     this.checkDelay("the alarm", this.#oldestAlarm);
     this.checkDelay("a message", this.#oldestMessage);
+    this.#keeper.turns.monitor.check();
   }
 
   /** Warns of overdue work for a child that this system does not run. Never rejects. */
@@ -77,7 +80,7 @@ export class Health {
     } catch { /* The scans report the storage's problem. */ }
   }
 
-  checkDelay(subject: "the alarm" | "a message", work: Work | undefined): void {
+  checkDelay(subject: "the alarm" | "a message" | "a job", work: DueWork | undefined): void {
     const ms = this.#delayOf(work);
     if (work === undefined || work.failures > 0 || ms <= LATE_MS) return;
     const previous = this.#lateAt;
@@ -100,7 +103,7 @@ export class Health {
   }
 
   /** Programs set an alarm to 0 to run it at once, so that time says nothing about its delay. */
-  #delayOf(work: Work | undefined): number {
+  #delayOf(work: DueWork | undefined): number {
     return work?.due ? Math.max(0, Math.round(this.#keeper.timing.ctx.clock.wall() - work.due)) : 0;
   }
 

@@ -2,13 +2,13 @@
 
 import { NoProcError, StoreError } from "../../errors.ts";
 import { describeReason, isAbnormal } from "../../exit_reason.ts";
-import { dueOf, listBegun, NO_JOBS, type Schedule } from "../jobs/schedule.ts";
+import { listBegun } from "../jobs/schedule.ts";
 import { findNewSchedule, parseSchedule, SCHEDULE_ENTRY } from "../jobs/stored_jobs.ts";
 import { type JobSuspicion, RUN_JOBS_METHOD } from "../../key_protocol/storage.ts";
 import type { Commit, EntryRange, StoredEntry } from "../records.ts";
-import { type JobStatus, MAX_EXAMPLES } from "../status.ts";
 import { FIRST_RETRY_MS, MAX_FATAL_ATTEMPTS, MAX_RETRY_MS } from "../retries.ts";
 import { classifyFailure } from "./failures.ts";
+import { JobMonitor } from "./job_monitor.ts";
 import type { StateKeeper } from "./keeper.ts";
 import type { Next, Work, WorkSource } from "./scheduler.ts";
 import { PROCESS_ENDED } from "./suspicions.ts";
@@ -32,13 +32,13 @@ interface Turn {
 }
 
 export class JobTurns implements WorkSource {
+  readonly monitor: JobMonitor;
   readonly #keeper: StateKeeper;
-  /** The latest schedules of the keys that have jobs in progress. */
-  readonly #schedules = new Map<string, Schedule>();
   readonly #running = new Map<string, Turn>();
 
   constructor(keeper: StateKeeper) {
     this.#keeper = keeper;
+    this.monitor = new JobMonitor(keeper);
   }
 
   async list(since: number, last: Wake | undefined, limit: number): Promise<Wake[]> {
@@ -51,9 +51,8 @@ export class JobTurns implements WorkSource {
     this.#keeper.emit("job.failed", failure);
   }
 
-  /** Forgets the jobs that may have ended elsewhere, because their keys have moved. */
   adopt(isGained: (key: string) => boolean): void {
-    for (const key of this.#schedules.keys()) if (isGained(key)) this.#schedules.delete(key);
+    this.monitor.forget(isGained);
   }
 
   /** An actor's read of its schedule corrects the status after a move or a failed save. */
@@ -63,7 +62,9 @@ export class JobTurns implements WorkSource {
     epoch: number | undefined,
   ): Promise<readonly StoredEntry[]> {
     const entries = await this.#keeper.jobClears.readEntries(key, range, epoch);
-    if (range.collection === SCHEDULE_ENTRY.collection) this.#remember(key, parseSchedule(entries));
+    if (range.collection === SCHEDULE_ENTRY.collection) {
+      this.monitor.remember(key, parseSchedule(entries));
+    }
     return entries;
   }
 
@@ -73,13 +74,8 @@ export class JobTurns implements WorkSource {
     if (schedule === undefined) return;
     const turn = this.#running.get(key);
     if (turn !== undefined) turn.hasSaved = true;
-    this.#remember(key, schedule);
+    this.monitor.remember(key, schedule);
     this.#wakeAt(key, schedule.wake);
-  }
-
-  #remember(key: string, schedule: Schedule): void {
-    if (schedule.queues.some(({ begun }) => begun.length > 0)) this.#schedules.set(key, schedule);
-    else this.#schedules.delete(key);
   }
 
   #wakeAt(key: string, time: number | null): void {
@@ -99,6 +95,7 @@ export class JobTurns implements WorkSource {
       const args = isSuspect ? [suspicion] : [];
       const turn: Turn = { began: timing.ctx.clock.wall(), hasSaved: false };
       this.#running.set(key, turn);
+      this.monitor.beginTurn(key);
       try {
         const next = await host.call(key, RUN_JOBS_METHOD, args) as number | null;
         // If the key's clock lags, the key does nothing about a job that is due for the keeper.
@@ -114,6 +111,7 @@ export class JobTurns implements WorkSource {
         return this.#recover(work, error);
       } finally {
         this.#running.delete(key);
+        this.monitor.endTurn(key);
       }
     });
   }
@@ -136,7 +134,7 @@ export class JobTurns implements WorkSource {
 
   /** A key may stop after each job, so a stop counts only if it interrupts the same jobs again. */
   #recoverFromStop(work: Wake, cause: unknown): Next {
-    const begun = listBegun(this.#schedules.get(work.key) ?? NO_JOBS);
+    const begun = listBegun(this.monitor.scheduleOf(work.key));
     const stoppedJobs = begun.map(([, job]) => job.idempotencyKey).join();
     if (stoppedJobs === work.stoppedJobs) {
       const message = "The key keeps stopping before its jobs can end. " +
@@ -147,41 +145,6 @@ export class JobTurns implements WorkSource {
     work.failures = 0;
     work.error = null;
     return { ms: 0 };
-  }
-
-  readStatus(): JobStatus {
-    const { host, jobs, timing } = this.#keeper;
-    const now = timing.ctx.clock.wall();
-    const running: JobStatus["runningJobs"]["examples"][number][] = [];
-    const late: JobStatus["lateJobs"]["examples"][number][] = [];
-    const failing: JobStatus["failingJobs"]["examples"][number][] = [];
-    for (const { key, failures, error, retryAt } of jobs.begun) {
-      if (error !== null && host.owns(key)) {
-        failing.push({ key, attempts: failures, error, retryAt });
-      }
-    }
-    for (const [key, { queues }] of this.#schedules) {
-      const since = this.#running.get(key)?.began;
-      if (since === undefined && !host.owns(key)) {
-        this.#schedules.delete(key);
-        continue;
-      }
-      for (const { name: job, waiting, next, begun } of queues) {
-        const delay = next === null ? 0 : now - dueOf(next);
-        if (delay > 0) late.push({ key, job, ms: Math.round(delay), waiting });
-        for (const { at, attempts, error } of begun) {
-          if (error !== null) failing.push({ key, job, attempts, error, retryAt: at });
-          if (at > now) continue;
-          if (since === undefined) late.push({ key, job, ms: Math.round(now - at), waiting });
-          else running.push({ key, job, ms: Math.round(now - Math.max(at, since)) });
-        }
-      }
-    }
-    return {
-      runningJobs: listLongest(running),
-      lateJobs: listLongest(late),
-      failingJobs: { count: failing.length, examples: failing.slice(0, MAX_EXAMPLES) },
-    };
   }
 }
 
@@ -199,10 +162,4 @@ function retryAfterExit(work: Wake, error: Error): Next {
 
 function createWake(key: string, due: number): Wake {
   return { id: key, key, position: due, due, failures: 0, error: null };
-}
-
-function listLongest<T extends { readonly ms: number }>(
-  all: T[],
-): { count: number; examples: T[] } {
-  return { count: all.length, examples: all.sort((a, b) => b.ms - a.ms).slice(0, MAX_EXAMPLES) };
 }

@@ -2,8 +2,8 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { actor, sqliteStorage } from "../../../../src/mod.ts";
-import { MemoryRows } from "../../../../src/actors/durable/memory_rows.ts";
+import { actor, keyedStatus, sqliteStorage } from "../../../../src/mod.ts";
+import { MemoryRows, MemoryStore } from "../../../../src/actors/durable/memory_rows.ts";
 import { storageWith } from "../keeper/fake_storage.ts";
 import { office as start } from "./office.ts";
 import { openOffice, SETTINGS } from "./open_office.ts";
@@ -88,3 +88,60 @@ for (const hasCompetitor of [false, true]) {
     assert.equal(office.names("done").length, 20);
   });
 }
+
+function collectWarnings({ world }) {
+  const warnings = [];
+  world.system.on("storage.warning", ({ data }) => warnings.push(data.message));
+  return warnings;
+}
+
+/** Without `watch`, the keeper polls as it does outside a simulation. */
+function withPolling() {
+  const rows = new MemoryStore().rows("office");
+  return { start, storage: storageWith(() => ({ watch: undefined }), rows) };
+}
+
+test("the status counts a stored backlog, which is reported after a minute", async () => {
+  await using office = await openOffice(withPolling, {}, { maxActive: 8 });
+  const { world } = office;
+  const warnings = collectWarnings(office);
+  const readLate = async () => (await keyedStatus(world.registry, "office")).durable.lateJobs;
+  for (let key = 0; key < 600; key++) {
+    const ms = key < 2 ? 100_000 : 0;
+    await world.registry.via(`office/${key}`).ask.start({ ms }, { delay: 10_000 });
+  }
+  await world.advance(40_000);
+  const { count, examples: [oldest] } = await readLate();
+  assert.deepEqual([count, oldest.key, warnings], [598, "2", []]);
+  assert.ok(oldest.ms >= 30_000, `${oldest.ms} ms`);
+  await world.advance(50_000);
+  assert.match(warnings.join("\n"), /^keyed\("office"\): a job of "2" is 6\d s late[^\n]*$/);
+  await world.advance(60_000);
+  assert.deepEqual([(await readLate()).count, office.names("done").length], [0, 600]);
+});
+
+test("a job that waits only for its key's earlier jobs causes no warning", async () => {
+  await using office = await openOffice(withPolling);
+  const warnings = collectWarnings(office);
+  await office.ask.startAll(createJobs(3, { ms: 50_000 }));
+  await office.world.advance(200_000);
+  assert.deepEqual([office.names("done"), warnings], [[0, 1, 2], []]);
+});
+
+test("more than 1,000 jobs that run at once cause one warning", async () => {
+  await using office = await openOffice(SETTINGS["on SQLite"], { concurrency: 500 });
+  const { world } = office;
+  const warnings = collectWarnings(office);
+  const startJobs = async (key, count) => {
+    await world.registry.via(`office/${key}`).ask.startAll(createJobs(count, { ms: 10_000 }));
+    await world.advance(100);
+  };
+  await startJobs("ended", 10);
+  await world.advance(20_000);
+  await startJobs("a", 510);
+  await startJobs("b", 500);
+  assert.deepEqual(warnings, []);
+  await startJobs("c", 1);
+  await startJobs("d", 1);
+  assert.match(warnings.join("\n"), /^[^\n]*more than 1,000 jobs[^\n]*jobQueue\(\)[^\n]*$/);
+});
