@@ -15,6 +15,17 @@ export interface JobAttempt {
   readonly signal: AbortSignal;
 }
 
+/** The context object of an attempt on the tracing channel `troupe:job`. */
+export interface JobTrace extends Omit<JobAttempt, "signal"> {
+  /** The name of the `keyed()` child. */
+  readonly keyed: string;
+  readonly key: string;
+  /** The name of the job. */
+  readonly job: string;
+  /** Set when the attempt has failed or was interrupted. */
+  readonly error?: unknown;
+}
+
 /** The second argument of `ctx.job()`. */
 export interface JobSpec<Input, Result> {
   /**

@@ -13,6 +13,13 @@ export interface AsyncContexts {
   /** Returns a context that belongs to no request. */
   empty(): AsyncContext;
   readonly scopes: Scopes;
+  /** Returns the channel for attempts at jobs, if it has subscribers in this thread. */
+  findJobChannel(): TracingChannel | undefined;
+}
+
+/** The part of a `TracingChannel` of `node:diagnostics_channel` that publishes. */
+export interface TracingChannel {
+  tracePromise(fn: () => Promise<void>, context: object): unknown;
 }
 
 /**
@@ -44,4 +51,5 @@ export const NO_CONTEXTS: AsyncContexts = {
   current: () => NONE,
   empty: () => NONE,
   scopes: { run: (_scope, fn) => fn(), getStore: () => undefined },
+  findJobChannel: () => undefined,
 };

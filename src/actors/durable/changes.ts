@@ -27,6 +27,15 @@ export interface Value {
   parsed: unknown;
 }
 
+/** An attempt at a job, for the totals of the status. It is not stored. */
+export interface EndedAttempt {
+  readonly job: string;
+  readonly queue?: string | undefined;
+  readonly hasFailed: boolean;
+  readonly durationMs: number;
+  readonly waitMs: number;
+}
+
 export class Changes {
   /** Undefined keeps the value, and null removes it. The same holds for `alarm`. */
   value: Value | null | undefined;
@@ -38,6 +47,8 @@ export class Changes {
   jobs: Changes | undefined;
   /** Adds the changes that a commit needs only once, however many transactions share it. */
   beforeCommit: ((changes: Changes) => void) | undefined;
+  /** The attempts whose outcomes are among the changes. */
+  attempts: EndedAttempt[] | undefined;
   #clearsAll = false;
   #erases = false;
   #collections: Map<string, Overlay> | undefined;
@@ -114,6 +125,7 @@ export class Changes {
     later.#handled?.forEach((id) => this.removeMessage(id));
     later.#outcomes?.forEach((outcome) => this.setOutcome(outcome));
     this.beforeCommit ??= later.beforeCommit;
+    if (later.attempts !== undefined) (this.attempts ??= []).push(...later.attempts);
     if (later.jobs === undefined) return;
     this.jobs ??= new Changes();
     this.jobs.append(later.jobs);

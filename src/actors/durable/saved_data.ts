@@ -174,7 +174,8 @@ export class SavedData {
     try {
       const row = this.#toRow(changes);
       const commit = changes.toCommit(row);
-      const args = [this.home.key, this.cell.lease?.epoch, commit, changes.alarm !== undefined];
+      const isAlarmNew = changes.alarm !== undefined;
+      const args = [this.home.key, this.cell.lease?.epoch, commit, isAlarmNew, changes.attempts];
       this.#askKeeper(SAVE_METHOD, args, measureCommit(commit)).then(
         () => this.#finish(batch, row),
         (error) => this.#fail(this.#toFailure("save", error)),

@@ -45,6 +45,22 @@ export interface JobStatus {
   readonly failingJobs: Failures;
 }
 
+/** The totals of the attempts at jobs with one name. Interrupted and aborted attempts do not count. */
+export interface AttemptTotals {
+  /** The name of the jobs, or "(other)" for all names after the first 256. */
+  readonly job: string;
+  /** The name of their queue, if they have one. */
+  readonly queue?: string | undefined;
+  /** The number of attempts that succeeded. */
+  readonly finished: number;
+  /** The number of attempts that threw, were refused or timed out. */
+  readonly failed: number;
+  /** The total duration of `run` in finished and failed attempts. */
+  readonly durationMs: number;
+  /** The total time from when these attempts were due until `run` was called. */
+  readonly waitMs: number;
+}
+
 /** The health of the keys that this process owns. Totals count from the start of the child. */
 export interface DurableStatus extends JobStatus {
   /** Milliseconds for which the oldest due alarm has waited to start, or 0. */

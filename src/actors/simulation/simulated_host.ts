@@ -91,9 +91,9 @@ export class SimulatedHost implements MainHost {
       runInAsyncScope: (fn) => context.runInAsyncScope(() => within(fn)),
     });
     this.contexts = {
+      ...ASYNC_CONTEXTS,
       current: () => withPlatform(ASYNC_CONTEXTS.current()),
       empty: () => withPlatform(ASYNC_CONTEXTS.empty()),
-      scopes: ASYNC_CONTEXTS.scopes,
     };
   }
 

@@ -13,13 +13,15 @@ import type { Transaction } from "../transaction.ts";
 import type { Transactions } from "../transactions.ts";
 import { FAILED_JOB_METHOD, type JobSuspicion } from "../../key_protocol/storage.ts";
 import type { MessageBody } from "../../key_protocol/messages.ts";
+import type { EndedAttempt } from "../changes.ts";
+import { traceAttempt } from "./attempt_trace.ts";
 import type { JobDefinition } from "./definition.ts";
 import type { JobAttempt } from "../../job.ts";
 import { readJobEntries } from "./job_changes.ts";
 import { summarizeWithCause, toErrorOrStop } from "./job_errors.ts";
 import type { KeyJobs } from "./key_jobs.ts";
 import { decideRetry } from "./retry_decision.ts";
-import type { BegunJob } from "./schedule.ts";
+import { type BegunJob, dueOf } from "./schedule.ts";
 import { type JobRecord, jobsIn, selectEntry } from "./stored_jobs.ts";
 
 /** If this many further crashes follow a job's last attempt, `failed` is taken to be their cause. */
@@ -32,7 +34,10 @@ const LAZY_SIGNAL = new SharedGetters<Request, Pick<JobAttempt, "signal">>({
 /** The attempts by their requests. A request is the scope of `run`, as it is of a generator. */
 const RUN_SCOPES = new WeakMap<object, Attempt>();
 
-type Outcome = { readonly result: unknown } | { readonly error: Error } | "abandoned";
+type Outcome =
+  | { readonly result: unknown }
+  | { readonly error: Error }
+  | { readonly interruption: Error };
 
 export class Attempt {
   readonly #jobs: KeyJobs;
@@ -48,6 +53,8 @@ export class Attempt {
   #abort: ((reason: Error, outcome: Outcome) => void) | undefined;
   #isAbandoned = false;
   #hasSucceeded = false;
+  /** Set when `run` has settled. The keeper counts it after the outcome is saved. */
+  #ended: EndedAttempt | undefined;
 
   /** Implements `ctx.transaction()`, which has further rules if `run` is the caller. */
   static requestTransaction(transactions: Transactions, fn: () => unknown): Promise<unknown> {
@@ -76,7 +83,9 @@ export class Attempt {
   /** Aborts `run`, and ignores its outcome. Has no effect once `run` has settled. */
   abandon(reason: string): void {
     this.#isAbandoned = true;
-    this.#abort?.(new Error(reason), "abandoned");
+    if (this.#abort === undefined) return;
+    const interruption = new Error(reason);
+    this.#abort(interruption, { interruption });
   }
 
   /**
@@ -92,7 +101,7 @@ export class Attempt {
       this.#record = JSON.parse(json);
       this.#request = this.#createRequest();
       if (suspicion === undefined || await this.#isolate(suspicion)) {
-        await this.#recordOutcome(await this.#run());
+        await this.#node.base.contexts.empty().runInAsyncScope(() => this.#runTraced());
       }
       return true;
     } catch (thrown) {
@@ -140,8 +149,36 @@ export class Attempt {
     return false;
   }
 
-  #run(): Promise<Outcome> | Outcome {
-    if (this.#isAbandoned) return "abandoned";
+  #runTraced(): Promise<unknown> | undefined {
+    if (this.#isAbandoned) return undefined;
+    const channel = this.#node.base.contexts.findJobChannel();
+    if (channel === undefined) return this.#runAndRecord();
+    const { cell, home: { key } } = this.#jobs.transactions.saved;
+    const { idempotencyKey, attempts } = this.#job;
+    const { meta } = this.#request as Request;
+    const keyed = cell.keyed as string;
+    const trace = { keyed, key, job: this.#name, attempt: attempts + 1, idempotencyKey, meta };
+    return traceAttempt(channel, trace, () => this.#runAndRecord());
+  }
+
+  /** Resolves with the reason why the attempt has not succeeded, if there is one. */
+  async #runAndRecord(): Promise<Error | undefined> {
+    const { clock } = this.#node.host;
+    const { attempts, at, position } = this.#job;
+    const waitMs = Math.max(0, clock.wall() - (attempts === 0 ? dueOf(position) : at));
+    const began = clock.now();
+    const outcome = await this.#run();
+    if ("interruption" in outcome) return outcome.interruption;
+    const durationMs = clock.now() - began;
+    this.#ended = { job: this.#name, hasFailed: false, durationMs, waitMs };
+    const error = "error" in outcome ? outcome.error : await this.#succeed(outcome.result);
+    if (error === undefined) return undefined;
+    this.#ended = { ...this.#ended, hasFailed: true };
+    await this.#recordFailure(error);
+    return error;
+  }
+
+  #run(): Promise<Outcome> {
     const { cell, node: { base, host: { clock } } } = this.#jobs.transactions.saved;
     const { run, timeout } = this.#definition;
     const request = this.#request as Request;
@@ -171,7 +208,7 @@ export class Attempt {
       const { current } = cell.work;
       cell.work.current = request;
       RUN_SCOPES.set(request, this);
-      base.contexts.empty().runInAsyncScope(() => base.contexts.scopes.run(request, call)).then(
+      base.contexts.scopes.run(request, call).then(
         (result) => settle({ result }),
         (thrown) => settle(this.#toOutcome(thrown)),
       );
@@ -193,13 +230,10 @@ export class Attempt {
     if (thrown instanceof StopSignal) void this.#jobs.runner.finish();
     // The stop may have caused the error, such as through `ctx.signal`.
     const isInterrupted = this.#jobs.runner.isFinishing && !(thrown instanceof Refusal);
-    return isInterrupted ? "abandoned" : { error: toError(thrown) };
+    return isInterrupted ? { interruption: toError(thrown) } : { error: toError(thrown) };
   }
 
-  async #recordOutcome(outcome: Outcome): Promise<void> {
-    if (outcome === "abandoned") return;
-    const error = "error" in outcome ? outcome.error : await this.#succeed(outcome.result);
-    if (error === undefined) return;
+  async #recordFailure(error: Error): Promise<void> {
     if (this.#isOutage(error)) throw error;
     const { clock, random } = this.#node.host;
     const { idempotencyKey, attempts } = this.#job;
@@ -292,6 +326,7 @@ export class Attempt {
   #transact(fn: () => unknown): Promise<boolean> {
     return this.#jobs.transactions.request(async () => {
       if (this.#latest === undefined) return false;
+      if (this.#ended !== undefined) this.#jobs.transactions.change("job").attempts = [this.#ended];
       await fn();
       return true;
     }, this.#request) as Promise<boolean>;

@@ -3,8 +3,8 @@
 
 import { AsyncLocalStorage, AsyncResource } from "node:async_hooks";
 import type { Hash } from "node:crypto";
-import { channel } from "node:diagnostics_channel";
-import type { Channel } from "node:diagnostics_channel";
+import { channel, tracingChannel } from "node:diagnostics_channel";
+import type { Channel, TracingChannel } from "node:diagnostics_channel";
 import { tmpdir } from "node:os";
 import process from "node:process";
 import timers from "node:timers";
@@ -95,11 +95,17 @@ const FRAMES: AsyncFrames = new AsyncFrames(new AsyncLocalStorage(), () => {
   }, STORAGE_IDLE_MS).unref();
 });
 
+let jobChannel: TracingChannel | undefined;
+
 /** Captures async contexts on this thread with `AsyncResource`. */
 export const ASYNC_CONTEXTS: AsyncContexts = {
   current: () => new AsyncResource("troupe"),
   empty: () => ROOT_CONTEXT.runInAsyncScope(ASYNC_CONTEXTS.current),
   scopes: FRAMES,
+  findJobChannel() {
+    jobChannel ??= tracingChannel("troupe:job");
+    return jobChannel.hasSubscribers ? jobChannel : undefined;
+  },
 };
 
 /** Creates the marks of one actor system, which follow a call and all async work that it starts. */

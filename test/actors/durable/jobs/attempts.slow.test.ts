@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { tracingChannel } from "node:diagnostics_channel";
 import { describe, it } from "node:test";
 import { actor, keyed, sqliteStorage, supervisor } from "../../../../src/mod.ts";
 import { simulate } from "../../../../src/testing.ts";
@@ -183,4 +185,37 @@ describe("failed", () => {
       assert.equal(/Ask before the first change/.test(key.warnings.join()), changesFirst);
     });
   }
+});
+
+it("the tracing channel surrounds run and done, and reports timeouts and aborts", async (t) => {
+  const channel = tracingChannel("troupe:job");
+  const current = new AsyncLocalStorage();
+  const seen = [];
+  const subscribers = {
+    start: ({ keyed, key, job, meta }) => seen.push(`start ${keyed}/${key} ${job} ${meta.user}`),
+    asyncEnd: ({ error }) => seen.push(`end ${error?.message.match(/timed out|cancelled/)}`),
+  };
+  channel.subscribe(subscribers);
+  channel.start.bindStore(current, ({ attempt }) => attempt);
+  t.after(() => [channel.unsubscribe(subscribers), channel.start.unbindStore(current)]);
+  await using key = await open(({ sleep }) => ({
+    async run(_input, { attempt }) {
+      await sleep(attempt === 1 ? 60_000 : 10);
+      seen.push(`run ${current.getStore()}`);
+    },
+    done: () => seen.push(`done ${current.getStore()}`),
+    timeout: 1_000,
+  }));
+  const { ask } = key.ref.with({ meta: { user: "ada" } });
+  await ask.start();
+  await key.statusAfter(5_000);
+  await ask.start();
+  await ask.abortAfter(100);
+  await key.statusAfter(100);
+  const start = "start key/a work ada";
+  assert.deepEqual(seen, [
+    ...[start, "end timed out"],
+    ...[start, "run 2", "done 2", "end undefined"],
+    ...[start, "end cancelled"],
+  ]);
 });
