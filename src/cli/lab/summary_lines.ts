@@ -7,9 +7,17 @@ import type { VerdictFile } from "../../lab/run_folder/mod.ts";
 import { isExpectedFailure } from "../../lab/run_folder/overall.ts";
 import type { Schedule } from "../../lab/scenario/mod.ts";
 import type { CheckSummary, Distribution, Summary } from "../../lab/statistics/mod.ts";
-import { verdictOfCounts } from "../../lab/statistics/mod.ts";
+import {
+  describeSampleCount,
+  FAILOVER_PHASES,
+  formatValue,
+  markLowerBound,
+  type StatValue,
+  verdictOfCounts,
+} from "../../lab/statistics/mod.ts";
 import { applyInvocationToLine } from "../invocation.ts";
 import type { Style } from "../io.ts";
+import { displayWidth, padEnd, padStart } from "../text/columns.ts";
 import { formatDuration } from "../../actors/util/units.ts";
 import { pluralize, printable } from "../../actors/util/text.ts";
 
@@ -64,8 +72,9 @@ export function summaryLines(input: SummaryInput, style: Style): string[] {
     style.dim("  CHECKS"),
     ...checkLines(summary, verdict, style),
     ...detailLines(summary),
-    ...failoverLines(summary, style),
-    ...statisticsLines(summary, style),
+    ...(summary.measured === undefined
+      ? [...failoverLines(summary, style), ...statisticsLines(summary, style)]
+      : measuredLines(summary.measured, style)),
     ...summary.notes.map((note) => `  ${style.yellow("!")} ${note}`),
     "",
     ...endLines(input, summary, style),
@@ -119,10 +128,27 @@ function formatSeeds(seeds: readonly string[]): string {
     : `${seeds.length} runs, starting with seed ${seeds[0]}`;
 }
 
+function measuredLines(measured: readonly StatValue[], style: Style): string[] {
+  const names = measured.map(({ stat }) => printable(stat));
+  const values = measured.map(({ value, unit, lowerBound }) =>
+    value === undefined ? "-" : markLowerBound(formatValue(value, unit), lowerBound)
+  );
+  const widthOf = (texts: readonly string[]): number => Math.max(...texts.map(displayWidth));
+  return [
+    "",
+    style.dim("  MEASURED"),
+    ...measured.map(({ n, unfinished }, i) =>
+      `    ${padEnd(names[i]!, widthOf(names))}  ${padStart(values[i]!, widthOf(values))}  ${
+        n === 0 ? "no samples" : describeSampleCount(n, unfinished)
+      }`
+    ),
+  ];
+}
+
 function failoverLines({ failover, splitRate, epochs, floor }: Summary, style: Style): string[] {
   const { all } = failover;
   if (all === undefined) return [];
-  const parts = (["detect", "prevote", "vote", "register", "adopt"] as const)
+  const parts = FAILOVER_PHASES
     .flatMap((part) =>
       failover[part] === undefined ? [] : [`${part} ${formatDuration(failover[part].mean)}`]
     );
@@ -137,33 +163,44 @@ function failoverLines({ failover, splitRate, epochs, floor }: Summary, style: S
   return [
     "",
     `${style.dim("  FAILOVER")}   ${formatDistribution(all)}`,
-    `    ${parts.join("   ")}`,
+    ...(parts.length > 0 && all.unfinished !== undefined ? ["    finished failovers only:"] : []),
+    ...(parts.length > 0 ? [`    ${parts.join("   ")}`] : []),
     ...(more.length > 0 ? [`    ${more.join("   ")}`] : []),
   ];
 }
 
-function formatDistribution({ n, mean, ci, p50, p90, p99, max }: Distribution): string {
-  const tail = p99 === undefined ? "" : `   p99 ${formatDuration(p99)}`;
+function formatDistribution(distribution: Distribution): string {
+  const { n, ci, p99, unfinished, lowerBounds = [] } = distribution;
+  const text = (stat: (typeof lowerBounds)[number]): string =>
+    markLowerBound(formatDuration(distribution[stat]!), lowerBounds.includes(stat));
   const interval = ci === undefined
     ? ""
     : ` (95% ${formatDuration(Math.max(0, ci[0]))}..${formatDuration(ci[1])})`;
-  return `n ${n}   mean ${formatDuration(mean)}${interval}   median ${formatDuration(p50)}   p90 ${
-    formatDuration(p90)
-  }${tail}   max ${formatDuration(max)}`;
+  return [
+    `n ${n}`,
+    `mean ${text("mean")}${interval}`,
+    `median ${text("p50")}`,
+    `p90 ${text("p90")}`,
+    ...(p99 === undefined ? [] : [`p99 ${text("p99")}`]),
+    `max ${text("max")}`,
+    ...(unfinished === undefined ? [] : [describeSampleCount(n, unfinished)]),
+  ].join("   ");
 }
 
 function statisticsLines(
-  { messages, downloads, spurious, unavailable, system }: Summary,
+  { messages, downloads, spurious, unavailable, system, runs }: Summary,
   style: Style,
 ): string[] {
-  const kinds = Object.entries(messages).map(([kind, count]) => `${kind} ${count}`);
+  const kinds = Object.entries(messages).map(([kind, count]) =>
+    `${printable(kind)} ${formatValue(count / runs.all, "count")}`
+  );
   const lines: string[] = [];
   if (system !== undefined) {
     const { operations, answered, restarts } = system;
     const calls = `${answered} of ${pluralize(operations, "operation")} succeeded`;
     lines.push(`${style.dim("  TOTALS")}   ${calls}   ${pluralize(restarts, "restart")}`);
   }
-  if (kinds.length > 0) lines.push(`${style.dim("  MESSAGES")}   ${kinds.join("   ")}`);
+  if (kinds.length > 0) lines.push(`${style.dim("  MESSAGES")}   per run: ${kinds.join("   ")}`);
   if (downloads.done + downloads.failed > 0) {
     lines.push(`${style.dim("  DOWNLOADS")}  ${downloads.done} done, ${downloads.failed} missing`);
   }
@@ -171,7 +208,11 @@ function statisticsLines(
     lines.push(`  ${pluralize(spurious.count, "spurious election")} (not caused by a fault)`);
   }
   if (unavailable !== undefined) {
-    lines.push(`  time without a serving tracker: ${formatDuration(unavailable.mean)} per run`);
+    const time = markLowerBound(
+      formatDuration(unavailable.mean),
+      unavailable.unfinished !== undefined,
+    );
+    lines.push(`  time without a serving ${system ? "leader" : "tracker"}: ${time} per run`);
   }
   return lines;
 }

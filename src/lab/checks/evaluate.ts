@@ -9,15 +9,16 @@ import {
   type FiredFault,
   inOrder,
   lastFaultAt,
-  type RunResult,
   type TraceLine,
   type Verdict,
 } from "../results/run_result.ts";
 import { isServed } from "../run/cluster/stats.ts";
 import type { PlannedCheck, Schedule, Trigger } from "../scenario/schedule.ts";
 import { timersOf } from "../../distributed/election/mod.ts";
-import { parseStat, type Stat } from "../statistics/mod.ts";
 import { electionChecks } from "./elections.ts";
+import { evaluateStatistic } from "./thresholds.ts";
+
+export { evaluateStatistic };
 
 /** A property that a scenario can require of a run. */
 export interface Check {
@@ -307,60 +308,8 @@ const supervisionCheck: Check = {
 const statisticCheck: Check = {
   name: "stat",
   description: "a statistic meets its threshold",
-  evaluate: ({ stats }, planned) => evaluateStatistic([{ stats } as RunResult], planned),
+  evaluate: ({ stats }, planned) => evaluateStatistic([{ stats }], planned),
 };
-
-/**
- * Checks a statistic against its threshold, pooling the samples of all `results`.
- *
- * @throws InvalidOptionError if the statistic does not exist
- */
-export function evaluateStatistic(
-  results: readonly RunResult[],
-  { stat = "", op = "<", limit = 0 }: PlannedCheck,
-): Omit<CheckResult, "check"> {
-  const { metric, unit, of } = parseStat(stat);
-  const samples = results.flatMap((result) => [...metric.samples(result)]);
-  const measured = of(samples);
-  if (samples.length === 0 && !(measured >= 0)) {
-    return { verdict: "inconclusive", message: `${stat}: no samples`, limit };
-  }
-  const holds = satisfiesThreshold(measured, op, limit);
-  return {
-    verdict: holds ? "pass" : "fail",
-    message: `${stat} is ${formatStatistic(measured, unit)} (${
-      pluralize(samples.length, "sample")
-    })`,
-    measured,
-    limit,
-    ...(!holds && { culprit: stat }),
-  };
-}
-
-/** Fractions get three decimals, because one decimal would show 0.04 as 0. */
-function formatStatistic(value: number, unit: Stat["unit"]): string {
-  if (unit === "part") return `${Math.round(value * 1_000) / 1_000}`;
-  return `${Math.round(value * 10) / 10}${unit === "ms" ? " ms" : ""}`;
-}
-
-function satisfiesThreshold(
-  value: number,
-  op: NonNullable<PlannedCheck["op"]>,
-  limit: number,
-): boolean {
-  switch (op) {
-    case "<":
-      return value < limit;
-    case "<=":
-      return value <= limit;
-    case ">":
-      return value > limit;
-    case ">=":
-      return value >= limit;
-    case "==":
-      return value === limit;
-  }
-}
 
 /**
  * Makes a run inconclusive if a planned fault was never injected, because such a run proves nothing

@@ -1,6 +1,7 @@
 // Renders the SVG charts of a report: step lines over time, stacked bars and a cumulative
 // distribution.
 
+import { largest } from "../../actors/util/largest.ts";
 import { pluralize } from "../../actors/util/text.ts";
 import { ecdf } from "../statistics/mod.ts";
 import { html, type HtmlChild, type Markup } from "./html.ts";
@@ -22,7 +23,7 @@ const PLOT: Box = { x0: 52, x1: WIDTH_PX - 12, y0: HEIGHT_PX - 34, y1: 24 };
  * The colors of chart series and bar segments. They are set as SVG attributes, so that charts stay
  * readable if a content security policy blocks the style sheet.
  */
-const COLORS = [
+export const COLORS: readonly string[] = [
   "#1f66d6",
   "#c2470a",
   "#4c1d95",
@@ -32,7 +33,7 @@ const COLORS = [
   "#18714a",
   "#5d6370",
 ];
-const GRID_COLOR = "#d9d5cc";
+export const GRID_COLOR = "#d9d5cc";
 const FAULT_COLOR = "#b8232a";
 
 function renderLegend(names: readonly string[]): Markup {
@@ -198,26 +199,26 @@ export interface Marker {
 }
 
 /**
- * Returns the largest value, or 0 if none is positive. Avoids `Math.max(...values)`, which
- * overflows the stack at about 100,000 arguments.
- */
-function largest(values: readonly number[]): number {
-  return values.reduce((most, value) => Math.max(most, value), 0);
-}
-
-/**
  * Renders the empirical cumulative distribution of `values`, in milliseconds, and draws each given
  * marker as a labelled vertical line. Steps that are too narrow to see are merged.
+ *
+ * @param unfinished the number of further samples that did not finish, which the line never reaches
  */
-export function renderEcdfChart(values: readonly number[], markers: readonly Marker[]): Markup {
-  const n = values.length;
+export function renderEcdfChart(
+  values: readonly number[],
+  markers: readonly Marker[],
+  unfinished = 0,
+): Markup {
+  const n = values.length + unfinished;
   const x = scaleFromZero(
     Math.max(1, largest(values), largest(markers.map(({ at }) => at))),
     PLOT.x0,
     PLOT.x1,
   );
   const y = scaleFromZero(1, PLOT.y0, PLOT.y1);
-  const steps = new Map(ecdf(values).map(([value, part]) => [px(x(value)), px(y(part))]));
+  const steps = new Map(
+    ecdf(values).map(([value, part]) => [px(x(value)), px(y(part * values.length / n))]),
+  );
   const path = [...steps].map(([across, up]) => `H${across}V${up}`).join("");
   return renderChart(
     {
@@ -253,7 +254,7 @@ export function renderEcdfChart(values: readonly number[], markers: readonly Mar
 }
 
 /** A linear mapping from data values to pixel positions, with the values of its axis ticks. */
-interface Scale {
+export interface Scale {
   (value: number): number;
   readonly ticks: readonly number[];
 }

@@ -10,7 +10,18 @@ import {
   seedsText,
   type Verdict,
 } from "../results/run_result.ts";
-import { combineVerdicts, type Distribution, summarise, type Summary } from "../statistics/mod.ts";
+import {
+  combineVerdicts,
+  describeSampleCount,
+  type Distribution,
+  FAILOVER,
+  FAILOVER_PHASES,
+  formatValue,
+  markLowerBound,
+  poolSamples,
+  summarise,
+  type Summary,
+} from "../statistics/mod.ts";
 import { type Marker, renderEcdfChart, renderStackedBars } from "./charts.ts";
 import { html, jsonIsland, type Markup, section, table } from "./html.ts";
 import { renderOverTimeSection, renderVotesSection, type TracedRun } from "./cluster_run.ts";
@@ -56,21 +67,26 @@ export interface ReportText {
 /** @throws InvalidOptionError if `input.results` is empty */
 export function renderReport(input: ReportInput): ReportText {
   const { schedule, results, traced, thresholds = [], matrix } = input;
-  const summary = summarise(results, schedule.cluster);
+  const summary = summarise(results, schedule.cluster, schedule.measure);
   const [first] = traced;
   const sections = schedule.system === undefined
     ? [
-      renderFailoverSection(summary, results),
+      renderFailoverSection(summary, results, schedule),
       first && [renderVotesSection(first), renderOverTimeSection(first)],
     ]
-    : first && renderSystemRun(first);
+    : [
+      summary.unavailable && renderFailoverSection(summary, results, schedule),
+      first && renderSystemRun(first),
+    ];
   const checks = renderChecksSection(summary, results, thresholds);
   return {
     title: `${schedule.name}: troupe report`,
     verdict: html`${
       matrix &&
       html`${renderMatrixHeader(matrix)}<div class="figures">${renderMatrixSection(matrix)}</div>`
-    }${renderVerdictHeader(input, summary)}<div class="figures">${checks}</div>`,
+    }${renderVerdictHeader(input, summary)}<div class="figures">${checks}${
+      renderMeasuredSection(summary)
+    }</div>`,
     figures: html`
       <div class="figures">
       ${sections}
@@ -187,8 +203,18 @@ function formatCheckResult({ message, mended, measured, limit }: CheckResult): s
   return measured === undefined || limit === undefined ? text : `${text}; limit ${limit}`;
 }
 
-/** The phases of a failover, in chronological order. */
-const FAILOVER_PHASES = ["detect", "prevote", "vote", "register", "adopt"] as const;
+function renderMeasuredSection({ measured }: Summary): Markup | undefined {
+  const rows = measured?.map(({ stat, value, unit, lowerBound, n, unfinished }) => [
+    stat,
+    value === undefined ? "-" : markLowerBound(formatValue(value, unit), lowerBound),
+    n === 0 ? "no samples" : describeSampleCount(n, unfinished),
+  ]);
+  return rows &&
+    section("measured", "Measurements", table(["statistic", "value", "samples"], rows));
+}
+
+/** The phases that add up to a failover. Registration runs in parallel with adoption. */
+const CONSECUTIVE_PHASES = FAILOVER_PHASES.filter((phase) => phase !== "register");
 /** With more failovers in the bar chart, each bar would be about a pixel wide. */
 const MAX_BARS = 300;
 
@@ -198,51 +224,71 @@ type SeededFailover = Failover & { readonly seed: string };
  * Renders the distribution of failover times, from losing a tracker until all peers follow the
  * next, and a breakdown by phase.
  */
-function renderFailoverSection(summary: Summary, results: readonly RunResult[]): Markup {
+function renderFailoverSection(
+  summary: Summary,
+  results: readonly RunResult[],
+  schedule: Schedule,
+): Markup {
   const { all } = summary.failover;
+  const leader = summary.system ? "leader" : "tracker";
   if (all === undefined) {
-    return section("failover", "Failover", html`<p>No tracker was lost.</p>`);
+    return section("failover", "Failover", html`<p>No ${leader} was lost.</p>`);
   }
+  const { values, unfinished } = poolSamples(results.map(FAILOVER.samples));
   const failovers = results.flatMap(({ seed, stats }) =>
     stats.failovers.map((failover) => ({ seed, ...failover }))
   );
   return section(
     "failover",
     "Failover",
-    html`<p>${describeFailovers(all, summary)}</p>`,
+    html`<p>${describeTotalTime(all, leader)} ${describeElections(summary, schedule)}</p>`,
     // For a single failover, the charts would add nothing to the table.
-    failovers.length > 1 && html`
+    values.length > 1 && html`
       <div class="pair">
         <figure>
-          ${renderEcdfChart(failovers.map((failover) => failover.all), markersOf(all, summary))}
-          <figcaption>Cumulative distribution of failover times. Each step is one failover.</figcaption>
+          ${renderEcdfChart(values, markersOf(all, summary), unfinished.length)}
+          <figcaption>Cumulative distribution of failover times. Each step is one finished failover.</figcaption>
         </figure>
-        <figure>
-          ${renderPhaseBars(failovers)}
-          <figcaption>The phases of each failover.</figcaption>
-        </figure>
+        ${failovers.length > 1 && renderPhaseBars(failovers)}
       </div>
     `,
-    renderPhaseTable(summary),
+    failovers.length > 0 && renderPhaseTable(summary),
   );
 }
 
-function describeFailovers({ n, mean, ci, p50, max }: Distribution, summary: Summary): string {
-  const { floor, splitRate = 0, spurious } = summary;
+function describeTotalTime(all: Distribution, leader: string): string {
+  const { n, ci, unfinished, lowerBounds } = all;
+  const text = (stat: "mean" | "p50" | "max"): string =>
+    markLowerBound(formatMs(all[stat]), lowerBounds?.includes(stat));
   const interval = ci === undefined
     ? ""
-    : ` (95 % confidence interval ${formatMs(ci[0])} to ${formatMs(ci[1])})`;
+    : ` (95 % confidence interval ${formatMs(Math.max(0, ci[0]))} to ${formatMs(ci[1])})`;
+  const size = unfinished === undefined ? `sample size ${n}` : describeSampleCount(n, unfinished);
+  return `Time from the loss of a ${leader} until all members that can reach its replacement ` +
+    `follow it: ${size}, mean ${text("mean")}${interval}, median ${text("p50")}, ` +
+    `longest ${text("max")}.`;
+}
+
+function describeElections(summary: Summary, { cluster }: Schedule): string {
+  const { floor, splitRate, spurious } = summary;
   const sentences = [
-    `Time from the loss of a tracker until all running peers follow its replacement: sample size ${n}, ` +
-    `mean ${formatMs(mean)}${interval}, median ${formatMs(p50)}, longest ${formatMs(max)}.`,
-    `Votes were split in ${Math.round(splitRate * 100)} % of the failovers.`,
     `${pluralize(spurious.count, "spurious election")} occurred (not caused by a fault).`,
   ];
+  if (splitRate !== undefined) {
+    sentences.push(
+      `Votes were split in ${Math.round(splitRate * 100)} % of the finished failovers.`,
+    );
+  }
   if (floor?.ratio !== undefined) {
     sentences.push(
-      `The mean time to win was ${floor.ratio.toFixed(2)} times the ${formatMs(floor.ms)} that ` +
-        "random timeouts alone would take. Elections can be faster than this estimate, because the voters prefer a designated successor.",
+      `Their mean time to win was ${floor.ratio.toFixed(2)} times the ${formatMs(floor.ms)} that ` +
+        "random timeouts alone would take.",
     );
+    if (cluster.successor !== false) {
+      sentences.push(
+        "Elections can be faster than this estimate, because the voters prefer a designated successor.",
+      );
+    }
   }
   return sentences.join(" ");
 }
@@ -252,27 +298,41 @@ function describeFailovers({ n, mean, ci, p50, max }: Distribution, summary: Sum
  * baseline (the summary's `floor` field). The baseline is the expected failover time if peers
  * relied only on random election timeouts.
  */
-function markersOf({ p50, p90, p99, max }: Distribution, { floor }: Summary): Marker[] {
-  const marker = (name: string, at: number): Marker => ({ at, name: `${name} ${Math.round(at)}` });
+function markersOf(all: Distribution, { floor }: Summary): Marker[] {
+  // With too few samples there is no p99, so mark the maximum instead.
+  const stats = ["p50", "p90", all.p99 === undefined ? "max" : "p99"] as const;
   return [
-    ...(floor === undefined ? [] : [marker("random timeouts", floor.ms)]),
-    marker("p50", p50),
-    marker("p90", p90),
-    // With too few samples there is no p99, so mark the maximum instead.
-    p99 === undefined ? marker("max", max) : marker("p99", p99),
+    ...(floor ? [{ at: floor.ms, name: `random timeouts ${Math.round(floor.ms)}` }] : []),
+    ...stats.map((stat) => {
+      const value = markLowerBound(String(Math.round(all[stat]!)), all.lowerBounds?.includes(stat));
+      return { at: all[stat]!, name: `${stat} ${value}` };
+    }),
   ];
 }
 
+/** Of too many failovers, shows an evenly spaced selection from the shortest to the longest. */
 function renderPhaseBars(failovers: readonly SeededFailover[]): Markup {
-  const bars = [...failovers].sort((a, b) => a.all - b.all).slice(-MAX_BARS).map((failover) => ({
-    name: `seed ${failover.seed}, epoch ${failover.epoch}`,
-    parts: FAILOVER_PHASES.map((part) => failover[part]),
-  }));
-  return renderStackedBars(bars, FAILOVER_PHASES, {
+  const ascending = failovers.toSorted((a, b) => a.all - b.all);
+  const [n, count] = [failovers.length, Math.min(failovers.length, MAX_BARS)];
+  const bars = Array.from({ length: count }, (_, i) => {
+    const failover = ascending[Math.round(i * (n - 1) / (count - 1))]!;
+    return {
+      name: `seed ${failover.seed}, epoch ${failover.epoch}`,
+      parts: CONSECUTIVE_PHASES.map((part) => {
+        // Saved runs of earlier releases measure `adopt` from the registration, not from the win.
+        return part === "adopt" ? failover.all - failover.win : failover[part];
+      }),
+    };
+  });
+  const caption = count === n
+    ? "The phases of each finished failover."
+    : `The phases of ${count} of the ${n} finished failovers, evenly spaced by duration.`;
+  const chart = renderStackedBars(bars, CONSECUTIVE_PHASES, {
     title: "phases of each failover",
-    xLabel: `each failover, shortest first, n = ${bars.length}`,
+    xLabel: `each failover, shortest first, n = ${count}`,
     yLabel: "ms",
   });
+  return html`<figure>${chart}<figcaption>${caption}</figcaption></figure>`;
 }
 
 function renderPhaseTable({ failover }: Summary): Markup {
@@ -282,7 +342,13 @@ function renderPhaseTable({ failover }: Summary): Markup {
       ? []
       : [[part, formatMs(of.mean), formatMs(of.p50), formatMs(of.p90), formatMs(of.max)]];
   });
-  return table(["part", "mean", "median", "p90", "longest"], rows);
+  return table([
+    failover.all?.unfinished ? "part (finished only)" : "part",
+    "mean",
+    "median",
+    "p90",
+    "longest",
+  ], rows);
 }
 
 function renderReproduceSection(input: ReportInput): Markup {

@@ -1,6 +1,9 @@
-// Exports the failovers of runs as CSV, for spreadsheets and statistics programs.
+// Exports the failovers or the samples of runs as CSV, for spreadsheets and statistics programs.
 
+import { FAILOVER, findMetric, type Metric } from "../statistics/mod.ts";
 import type { RunResult } from "./run_result.ts";
+
+type Cell = string | number | boolean;
 
 const RUN_COLUMNS = [
   "name",
@@ -26,10 +29,11 @@ const FAILOVER_COLUMNS = [
   "failoverEpochs",
   "split",
 ] as const;
+const SAMPLE_COLUMNS = ["name", "seed", "metric", "value", "unit", "finished"] as const;
 
 /**
- * Returns CSV lines (RFC 4180): a header, one row per failover, and one row for each run that had
- * no failover.
+ * Returns CSV lines (RFC 4180): a header, one row per finished failover, and one row for each run
+ * that had none. A cell is empty if the run did not measure its value.
  *
  * @param settings the values of a matrix setting, each appended as an extra column
  */
@@ -37,41 +41,85 @@ export function csvLines(
   results: readonly RunResult[],
   settings: Readonly<Record<string, string>> = {},
 ): string[] {
-  const head = [...RUN_COLUMNS, ...FAILOVER_COLUMNS, ...Object.keys(settings)].map(escapeCell).join(
-    ",",
-  );
-  return [
-    head,
-    ...results.flatMap(({ name, seed, mode, verdict, stats }) => {
-      const run = [name, seed, mode, verdict, stats.epochs, stats.spurious, stats.unavailable];
-      const failovers = stats.failovers.map((one) => [
-        one.at,
-        one.lost,
-        one.next,
-        one.epoch,
-        one.detect,
-        one.prevote,
-        one.vote,
-        one.register,
-        one.adopt,
-        one.win,
-        one.all,
-        one.epochs,
-        one.split,
+  const perRun = ["epochs", "spurious", "unavailable"].map((name) => findMetric(name));
+  const rows = results.flatMap((result) => {
+    const { name, seed, mode, verdict } = result;
+    const totals = perRun.map(({ samples }) => samples(result).values[0] ?? "");
+    const failovers = listFailovers(result);
+    return (failovers.length > 0 ? failovers : [{}]).map((failover: FailoverCells) => [
+      ...[name, seed, mode, verdict, ...totals],
+      ...FAILOVER_COLUMNS.map((column) => failover[column] ?? ""),
+    ]);
+  });
+  return formatLines([...RUN_COLUMNS, ...FAILOVER_COLUMNS], rows, settings);
+}
+
+type FailoverCells = Partial<Record<(typeof FAILOVER_COLUMNS)[number], Cell>>;
+
+/** For a user's system, only the total time of a failover is known. */
+function listFailovers(result: RunResult): FailoverCells[] {
+  const { system, failovers } = result.stats;
+  if (system !== undefined) return FAILOVER.samples(result).values.map((allMs) => ({ allMs }));
+  return failovers.map((one) => ({
+    atMs: one.at,
+    lost: one.lost,
+    next: one.next,
+    epoch: one.epoch,
+    detectMs: one.detect,
+    prevoteMs: one.prevote,
+    voteMs: one.vote,
+    registerMs: one.register,
+    adoptMs: one.adopt,
+    winMs: one.win,
+    allMs: one.all,
+    failoverEpochs: one.epochs,
+    split: one.split,
+  }));
+}
+
+/**
+ * Returns CSV lines (RFC 4180): a header, and one row for each sample of `metrics`. The value of an
+ * unfinished sample is its lower bound.
+ *
+ * @param settings the values of a matrix setting, each appended as an extra column
+ */
+export function sampleCsvLines(
+  results: readonly RunResult[],
+  metrics: readonly Metric[],
+  settings: Readonly<Record<string, string>> = {},
+): string[] {
+  const rows = results.flatMap((result) =>
+    metrics.flatMap(({ name, unit, samples }) => {
+      const { values, unfinished } = samples(result);
+      return [...values, ...unfinished].map((value, i) => [
+        result.name,
+        result.seed,
+        name,
+        value,
+        unit,
+        i < values.length,
       ]);
-      const rows = failovers.length > 0 ? failovers : [FAILOVER_COLUMNS.map(() => "")];
-      return rows.map((row) =>
-        [...run, ...row, ...Object.values(settings)].map(escapeCell).join(",")
-      );
-    }),
-  ];
+    })
+  );
+  return formatLines(SAMPLE_COLUMNS, rows, settings);
+}
+
+function formatLines(
+  head: readonly string[],
+  rows: readonly (readonly Cell[])[],
+  settings: Readonly<Record<string, string>>,
+): string[] {
+  return [
+    [...head, ...Object.keys(settings)],
+    ...rows.map((row) => [...row, ...Object.values(settings)]),
+  ].map((row) => row.map(escapeCell).join(","));
 }
 
 /**
  * Escapes a CSV cell. A string that starts like a formula gets a leading apostrophe, so that a
  * spreadsheet does not execute it.
  */
-function escapeCell(value: string | number | boolean): string {
+function escapeCell(value: Cell): string {
   const text = typeof value === "string" && /^[=+\-@\t\r]/.test(value)
     ? `'${value}`
     : String(value);

@@ -2,8 +2,17 @@
 
 import { dirname } from "node:path";
 import type { Verdict } from "../results/run_result.ts";
-import type { MatrixFigures } from "../statistics/mod.ts";
-import { computeMatrixFigures, extractMeasurements } from "../statistics/mod.ts";
+import {
+  computeMatrixFigures,
+  FAILOVER,
+  listRecorded,
+  lookUpStat,
+  type MatrixFigures,
+  type MatrixRun,
+  poolSamples,
+  type SampleSet,
+  type Unit,
+} from "../statistics/mod.ts";
 import type { MatrixMembership, MatrixSettings, VerdictFile } from "./layout.ts";
 import { listRunsIn, type RunFolder } from "./read.ts";
 
@@ -12,11 +21,24 @@ export interface MatrixRow extends MatrixFigures {
   /** ID of the saved run for this combination of settings. */
   readonly run: string;
   readonly verdict: Verdict;
+  /** The pooled samples of each metric that `measure` selects, or else of `failover`, by name. */
+  readonly samples?: Readonly<Record<string, SampleSet>>;
+}
+
+/** A statistic that `measure` selects. */
+export interface SelectedStat {
+  /** The statistic's name, such as `download.time.p50`. */
+  readonly stat: string;
+  readonly unit: Unit;
+  /** The name and unit of the statistic's metric. Absent if the metric is unknown. */
+  readonly metric?: { readonly name: string; readonly unit: Unit };
 }
 
 /** The results of a `--matrix` run, which runs one scenario with many combinations of settings. */
 export interface Matrix extends Pick<MatrixMembership, "scenario" | "planned" | "impossible"> {
   readonly v: 1;
+  /** The statistics that replace the default columns. */
+  readonly measure?: readonly SelectedStat[];
   /**
    * One row per setting, in the order in which they ran. There are fewer than `planned` rows if the
    * matrix was interrupted or runs were deleted.
@@ -56,17 +78,32 @@ export async function loadMatrix(run: RunFolder): Promise<Matrix | undefined> {
 
 /** Reads the results of `members`, which must not be empty, and compares them in a matrix table. */
 export async function compareMembers(members: readonly MatrixMember[]): Promise<Matrix> {
-  const measured = [];
+  const settings: MatrixRun[][] = [];
   for (const { folder } of members) {
-    measured.push((await folder.results()).map(extractMeasurements));
+    settings.push((await folder.results()).map(({ seed, stats, ms }) => ({ seed, stats, ms })));
   }
-  const figures = computeMatrixFigures(measured);
+  const { measure: names = [] } = await members[0]!.folder.schedule();
+  const recorded = listRecorded(settings.flat());
+  const stats = names.map((name) => lookUpStat(name, recorded));
+  const known = stats.filter((stat) => stat !== undefined);
+  const metrics = names.length === 0 ? [FAILOVER] : known.map(({ metric }) => metric);
+  const figures = computeMatrixFigures(settings, known);
+  const measure = stats.map((stat, i): SelectedStat =>
+    stat === undefined ? { stat: names[i]!, unit: "count" } : {
+      stat: stat.name,
+      unit: stat.unit,
+      metric: { name: stat.metric.name, unit: stat.metric.unit },
+    }
+  );
   const { scenario, planned, impossible } = members[0]!.matrix;
   const rows = members.map(({ folder, verdict, matrix }, i) => ({
     settings: matrix.settings,
     run: folder.id,
     verdict: verdict.verdict,
     ...figures[i]!,
+    samples: Object.fromEntries(
+      metrics.map(({ name, samples }) => [name, poolSamples(settings[i]!.map(samples))]),
+    ),
   }));
-  return { v: 1, scenario, planned, impossible, rows };
+  return { v: 1, scenario, planned, impossible, ...(measure.length > 0 && { measure }), rows };
 }

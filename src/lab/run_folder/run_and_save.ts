@@ -61,7 +61,9 @@ export async function runAndSave(
   let schedule = planned;
   const program = options.run && (async (runOptions: RunOptions): Promise<RunResult> => {
     const ran = await options.run!(runOptions);
-    if (schedule === planned || ran.schedule.until > schedule.until) schedule = ran.schedule;
+    if (schedule === planned || ran.schedule.until > schedule.until) {
+      schedule = { ...ran.schedule, ...(planned.measure && { measure: planned.measure }) };
+    }
     return ran.result;
   });
   const all = mode === "live" || seeds.length === 1;
@@ -87,7 +89,9 @@ export async function runAndSave(
       },
     });
   });
-  const summary = results.length === 0 ? undefined : summarise(results, schedule.cluster);
+  const summary = results.length === 0
+    ? undefined
+    : summarise(results, schedule.cluster, schedule.measure);
   const worst = summary?.worst ?? results[0]?.seed;
   const thresholds = evaluateThresholds(schedule, results);
   const seed = worst ?? seeds[0];

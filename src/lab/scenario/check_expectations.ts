@@ -1,14 +1,14 @@
-// Validates the `expect` and `fails` keys of a scenario file: check names, statistics and
-// thresholds.
+// Validates the `expect`, `fails` and `measure` keys of a scenario file: check names, statistics
+// and thresholds.
 
 import { CHECKS } from "../checks/evaluate.ts";
-import { METRICS, parseStat } from "../statistics/mod.ts";
+import { describeUnknownStat, lookUpStat } from "../statistics/mod.ts";
 import { findUnknownCheck } from "./check_system.ts";
-import { type DataPath, formatPath, type Mistake, suggestAlternatives } from "./problem.ts";
+import { type DataPath, formatPath, type Mistake } from "./problem.ts";
 import type { ScenarioFile } from "./scenario_file.ts";
 import { readThreshold } from "./to_schedule.ts";
 
-/** Finds unknown check names, unknown statistics and invalid thresholds in `expect` and `fails`. */
+/** Finds unknown check names in the `expect` and `fails` keys of a cluster scenario. */
 export function validateChecks({ expect, fails }: ScenarioFile): Mistake[] {
   const known = [...CHECKS.keys()].filter((name) => name !== "stat");
   const faults: Mistake[] = [];
@@ -33,23 +33,24 @@ export function validateChecks({ expect, fails }: ScenarioFile): Mistake[] {
       "default checks.";
     faults.push({ path: ["expect"], key: true, message, harmless: true });
   }
+  return faults;
+}
+
+/**
+ * Finds unknown statistics and invalid thresholds in `measure` and `expect.stats`. A user's system
+ * can record samples under any name, so its names can be checked only after it has run.
+ */
+export function validateStatistics({ expect, measure = [], system }: ScenarioFile): Mistake[] {
+  const isUnknown = (stat: string): boolean => system === undefined && !isStatistic(stat);
+  const faults: Mistake[] = measure.flatMap((stat, i) =>
+    isUnknown(stat)
+      ? [{ path: ["measure", i], message: `measure: ${describeUnknownStat(stat)}` }]
+      : []
+  );
   for (const [stat, threshold] of Object.entries(expect?.stats ?? {})) {
     const path = ["expect", "stats", stat];
-    if (!isStatistic(stat)) {
-      const known = METRICS.map(({ name }) => name);
-      const metric = stat.replace(/\.(p[\d.]+|mean|min|max|sum|n)$/, "");
-      const before = stat.slice(0, stat.lastIndexOf("."));
-      const parts = known.filter((name) => name.startsWith(`${before}.`));
-      const near = metric === stat && known.includes(before)
-        ? `, expected ${before}.mean (or min, max, sum, n or p99 instead of mean)${
-          parts.length === 0 ? "" : `; related statistics: ${parts.join(", ")}`
-        }`
-        : suggestAlternatives(metric, known);
-      faults.push({
-        path,
-        key: true,
-        message: `expect.stats: unknown statistic "${stat}"${near}`,
-      });
+    if (isUnknown(stat)) {
+      faults.push({ path, key: true, message: `expect.stats: ${describeUnknownStat(stat)}` });
     }
     const read = readThreshold(stat, threshold);
     if (read === undefined) {
@@ -62,7 +63,7 @@ export function validateChecks({ expect, fails }: ScenarioFile): Mistake[] {
         `expect.stats.${stat} is "${threshold}", but a fraction cannot exceed 1. Write a ` +
         "percentage as 10%.";
       faults.push({ path, message });
-    } else if (threshold.includes("%") && !isFraction(stat)) {
+    } else if (threshold.includes("%") && isStatistic(stat) && !isFraction(stat)) {
       const message =
         `expect.stats.${stat} is "${threshold}", which means ${read.limit}. Percentages are ` +
         'meant only for "split".';
@@ -78,11 +79,7 @@ export function validateChecks({ expect, fails }: ScenarioFile): Mistake[] {
 }
 
 function isStatistic(name: string): boolean {
-  try {
-    return parseStat(name) !== undefined;
-  } catch {
-    return false;
-  }
+  return lookUpStat(name) !== undefined;
 }
 
 function isEmpty(all: object): boolean {
@@ -94,5 +91,5 @@ function isEmpty(all: object): boolean {
  * never are, because those values can exceed 1.
  */
 function isFraction(name: string): boolean {
-  return isStatistic(name) && parseStat(name).metric.unit === "part" && !/\.(sum|n)$/.test(name);
+  return lookUpStat(name)?.metric.unit === "part" && !/\.(sum|n)$/.test(name);
 }

@@ -13,7 +13,7 @@ import { type DataPath, formatPath, type Mistake, suggestAlternatives } from "./
 import type { FilePlanned, FileWho, ScenarioFile } from "./scenario_file.ts";
 import { WHO_WORDS } from "./schedule.ts";
 import { toComparisonFile, toSchedule } from "./to_schedule.ts";
-import { validateChecks } from "./check_expectations.ts";
+import { validateChecks, validateStatistics } from "./check_expectations.ts";
 import { detailMistakes } from "./check_fault_keys.ts";
 import { triggerMistakes } from "./check_triggers.ts";
 
@@ -32,6 +32,7 @@ export function findSemanticMistakes(
   if (file.system !== undefined) {
     return [
       ...findSystemMistakes(file, moduleChecks),
+      ...validateStatistics(file),
       ...validateParams(file),
       ...checkLimits(file),
       ...validateEntries(file, "faults", ids),
@@ -45,6 +46,7 @@ export function findSemanticMistakes(
     ...validateParams(file),
     ...validateCluster(file),
     ...validateChecks(file),
+    ...validateStatistics(file),
     ...validateEntries(file, "faults", ids),
     ...validateEntries(file, "work", ids),
     ...validateNotes(file),

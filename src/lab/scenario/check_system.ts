@@ -31,9 +31,6 @@ export function findSystemMistakes(
   const keys = Object.entries(CLUSTER_ONLY).filter(([key]) => key in file);
   return [
     ...keys.map(([key, fix]) => clusterOnly([key], `"${key}"`, fix)),
-    ...(file.expect?.stats === undefined
-      ? []
-      : [clusterOnly(["expect", "stats"], "expect.stats", "Export a check from the module.")]),
     ...(file.faults ?? []).flatMap((fault, i) => findFaultMistakes(fault, ["faults", i])),
     ...(moduleChecks === undefined ? [] : findCheckMistakes(file, moduleChecks)),
     ...findAllowMistakes(file, ["supervision", ...moduleChecks ?? []]),
@@ -81,7 +78,9 @@ function findCheckMistakes(
       const message = `${formatPath(path)}: "${name}" takes no time limit. Move it to "always".`;
       return [{ path, key: true, message }];
     }),
-    ...(fails === undefined ? [] : check(fails, ["fails"])),
+    ...(fails === undefined || Object.hasOwn(expect.stats ?? {}, fails)
+      ? []
+      : check(fails, ["fails"])),
   ];
 }
 

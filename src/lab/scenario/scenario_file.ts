@@ -134,6 +134,11 @@ export interface ScenarioFile {
   readonly until?: string | number;
   /** Time allowed for recovery after `until`. Default: 5 s. */
   readonly quiet?: string | number;
+  /**
+   * The statistics that summaries, matrix tables and charts show, such as `download.time.p90`.
+   * Default: failover time, spurious elections and time without a tracker.
+   */
+  readonly measure?: readonly string[];
   /** The checks to evaluate. Default: the election invariants and agreement on a tracker. */
   readonly expect?: {
     /** Names of the checks that must hold for the whole run. */

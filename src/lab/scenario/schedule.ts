@@ -191,6 +191,8 @@ export interface Schedule {
   readonly work: readonly PlannedWork[];
   /** Captions that the web UI shows during the run. */
   readonly notes?: readonly PlannedNote[];
+  /** The statistics that summaries, matrix tables and charts show, such as `failover.p90`. */
+  readonly measure?: readonly string[];
   /** The checks that the run must pass. */
   readonly checks: readonly PlannedCheck[];
   /**

@@ -16,11 +16,11 @@ import {
   studentWideningFactor,
   widenInterval,
 } from "./distribution.ts";
-import { findMetric } from "./metrics.ts";
+import { atLowerBounds, countSamples, findMetric, listRecorded, poolSamples } from "./metrics.ts";
 
 /** Options of {@linkcode compare}. */
 export interface CompareOptions {
-  /** Name of the metric to compare. Default: `failover`. */
+  /** Name of a built-in metric, or of samples that the runs recorded. Default: `failover`. */
   readonly metric?: string;
   /** Confidence level, greater than 0 and less than 1. Default: 0.95. */
   readonly confidence?: number;
@@ -46,9 +46,21 @@ export interface Comparison {
   readonly pairs: number;
   /** The mean of B minus the mean of A. For paired runs, the mean of the per-seed differences. */
   readonly difference: number;
-  /** Confidence interval of the difference. Absent if there are fewer than two samples. */
+  /**
+   * Set if samples are unfinished, in which case `difference` uses their lower bounds. The true
+   * difference is `at least` that value if only B has unfinished samples, `at most` that value if
+   * only A has any, and `unknown` if both have.
+   */
+  readonly differenceIs?: "at least" | "at most" | "unknown";
+  /**
+   * Confidence interval of the difference. Absent if there are fewer than two samples, or if a
+   * sample is unfinished.
+   */
   readonly ci?: Interval;
-  /** `true` if the difference is not significant: `ci` contains 0, or there are too few runs. */
+  /**
+   * `true` if the difference is not significant: `ci` contains 0, there are too few runs, or
+   * unfinished samples could reverse the difference.
+   */
   readonly same: boolean;
   /** Whether there are enough runs to detect a difference at this confidence level. */
   readonly enough: boolean;
@@ -62,10 +74,10 @@ export interface Comparison {
 }
 
 /**
- * Compares one metric between two sets of runs. If the two sets have at least two seeds in common,
- * each run is paired with the run that has the same seed in the other set. A paired comparison uses
- * the mean of each run's samples. With fewer common seeds, all samples of one set are compared with
- * all samples of the other set.
+ * Compares one metric between two sets of runs. If most runs of each set, and at least two, have a
+ * run with the same seed in the other set, those runs are compared in pairs. A paired comparison
+ * uses the mean of each run's samples. Otherwise, all samples of one set are compared with all
+ * samples of the other set. A set with unfinished samples is never found to be lower.
  *
  * @throws InvalidOptionError if the metric is unknown, or either set has no samples of it.
  */
@@ -83,10 +95,14 @@ export function compare(
       "a number greater than 0 and less than 1",
     );
   }
-  const metric = findMetric(name);
-  const of = (results: readonly RunResult[]): number[] =>
-    results.flatMap((result) => [...metric.samples(result)]);
-  const [all, others] = [distributionOf(of(a), "a"), distributionOf(of(b), "b")];
+  const metric = findMetric(name, listRecorded([...a, ...b]));
+  const samplesOf = (result: RunResult): number[] => atLowerBounds(metric.samples(result));
+  const of = (results: readonly RunResult[]): number[] => results.flatMap(samplesOf);
+  const distribution = (results: readonly RunResult[], key: string): Distribution | undefined => {
+    const { values, unfinished } = poolSamples(results.map(metric.samples));
+    return distributionOf(values, key, unfinished);
+  };
+  const [all, others] = [distribution(a, "a"), distribution(b, "b")];
   if (all === undefined || others === undefined) {
     const where = all === undefined ? "the first" : "the second";
     throw new InvalidOptionError(
@@ -95,8 +111,11 @@ export function compare(
       `a metric that has samples in ${where} set of runs`,
     );
   }
-  const pairs = pairBySeed(a, b, (result) => metric.samples(result));
-  const paired = pairs.length >= 2;
+  const pairs = pairBySeed(a, b, samplesOf);
+  const paired = pairs.length >= 2 &&
+    [a, b].every((results) =>
+      2 * pairs.length > results.filter((result) => countSamples(metric.samples(result)) > 0).length
+    );
   // In a paired comparison, compute the means from the paired runs only. The means of all samples
   // could contradict the paired result about which set is lower.
   const ofA = paired ? mean(pairs.map(([one]) => one)) : all.mean;
@@ -106,7 +125,10 @@ export function compare(
     : unpairedInterval(of(a), of(b), confidence);
   const chance = paired ? minPairedPValue(pairs.length) : minUnpairedPValue(all.n, others.n);
   const enough = chance <= 1 - confidence;
-  const same = !enough || ci === undefined || (ci[0] <= 0 && ci[1] >= 0);
+  const isALower = ci !== undefined && ci[0] > 0 && all.unfinished === undefined;
+  const isBLower = ci !== undefined && ci[1] < 0 && others.unfinished === undefined;
+  const same = !enough || !(isALower || isBLower);
+  const differenceIs = qualifyDifference(all, others);
   return {
     v: 1,
     metric: name,
@@ -117,14 +139,19 @@ export function compare(
     paired,
     pairs: pairs.length,
     difference: ofB - ofA,
-    ...(ci && { ci }),
+    ...(differenceIs ? { differenceIs } : ci && { ci }),
     same,
     enough,
     needed: minSampleSize((n) =>
       (paired ? minPairedPValue(n) : minUnpairedPValue(n, n)) <= 1 - confidence
     ),
-    says: describeComparison(name, metric.unit, ofA, ofB, same),
+    says: describeComparison(name, metric.unit, ofA, ofB, { same, differenceIs }),
   };
+}
+
+function qualifyDifference(a: Distribution, b: Distribution): Comparison["differenceIs"] {
+  if (a.unfinished === undefined) return b.unfinished === undefined ? undefined : "at least";
+  return b.unfinished === undefined ? "at most" : "unknown";
 }
 
 /** Returns the means of A's and B's samples for each seed that has samples in both sets. */
@@ -226,16 +253,26 @@ function describeComparison(
   unit: string,
   a: number,
   b: number,
-  same: boolean,
+  { same, differenceIs }: {
+    readonly same: boolean;
+    readonly differenceIs: Comparison["differenceIs"];
+  },
 ): string {
   const chance = same ? " (not statistically significant)" : "";
   const [less, more, name] = a <= b ? [a, b, "A"] : [b, a, "B"];
+  const isBounded = differenceIs !== undefined;
+  if (isBounded && (less === more || differenceIs !== (name === "A" ? "at least" : "at most"))) {
+    return `${metric}: unfinished samples leave open which mean is lower.`;
+  }
   if (less === more) return `A and B have the same mean ${metric}.`;
+  const atLeast = isBounded ? "at least " : "";
   if (less <= 0) {
-    return `${metric}: ${name} was lower, ${less} compared with ${round(more)} ${unit}${chance}.`;
+    return `${metric}: ${name} was lower, ${round(less)} compared with ${atLeast}${
+      round(more)
+    } ${unit}${chance}.`;
   }
   const word = unit === "ms" ? "faster" : "lower";
-  return `${metric}: ${name} was ${(more / less).toFixed(2)} x ${word}${chance}.`;
+  return `${metric}: ${name} was ${atLeast}${(more / less).toFixed(2)} x ${word}${chance}.`;
 }
 
 function round(value: number): number {

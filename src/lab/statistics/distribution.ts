@@ -2,13 +2,19 @@
 
 import { Draws } from "../../actors/simulation/draws.ts";
 
+/** The statistics of a {@linkcode Distribution} that can be lower bounds. */
+type DistributionStat = "mean" | "min" | "p50" | "p90" | "p99" | "max";
+
 /** Summary statistics of a set of samples, in the samples' unit. */
 export interface Distribution {
-  /** Number of samples. */
+  /** Number of samples, finished or not. */
   readonly n: number;
   /** Arithmetic mean. */
   readonly mean: number;
-  /** 95% bootstrap confidence interval of the mean. Absent if there are fewer than two samples. */
+  /**
+   * 95% bootstrap confidence interval of the mean. Absent if there are fewer than two samples, or
+   * if a sample is unfinished.
+   */
   readonly ci?: Interval;
   /** Smallest sample. */
   readonly min: number;
@@ -20,23 +26,43 @@ export interface Distribution {
   readonly p99?: number;
   /** Largest sample. */
   readonly max: number;
+  /** Number of samples that did not finish. Absent if all finished. */
+  readonly unfinished?: number;
+  /** The statistics that are only lower bounds, because they depend on unfinished samples. */
+  readonly lowerBounds?: readonly DistributionStat[];
 }
 
-/** Returns undefined if there are no samples. `key` seeds the bootstrap. */
-export function distributionOf(samples: readonly number[], key?: string): Distribution | undefined {
-  if (samples.length === 0) return undefined;
+/**
+ * Returns undefined if there are no samples. `key` seeds the bootstrap.
+ *
+ * @param unfinished the lower bounds of further samples that did not finish
+ */
+export function distributionOf(
+  samples: readonly number[],
+  key?: string,
+  unfinished: readonly number[] = [],
+): Distribution | undefined {
+  const n = samples.length + unfinished.length;
+  if (n === 0) return undefined;
+  const low = describeSamples([...samples, ...unfinished]);
+  if (unfinished.length === 0) {
+    const ci = bootstrapMean(samples, key === undefined ? {} : { key });
+    return { n, ...low, ...(ci && { ci }) };
+  }
+  const high = describeSamples([...samples, ...unfinished.map(() => Infinity)]);
+  const lowerBounds = (Object.keys(low) as DistributionStat[]).filter((of) => low[of] !== high[of]);
+  return { n, ...low, unfinished: unfinished.length, lowerBounds };
+}
+
+function describeSamples(samples: readonly number[]): Pick<Distribution, DistributionStat> {
   const ascending = sorted(samples);
-  const ci = bootstrapMean(samples, key === undefined ? {} : { key });
-  const n = ascending.length;
   return {
-    n,
     mean: mean(ascending),
-    ...(ci && { ci }),
     min: ascending[0]!,
     p50: quantile(ascending, 0.5),
     p90: quantile(ascending, 0.9),
-    ...(n >= MIN_SAMPLES_FOR_P99 && { p99: quantile(ascending, 0.99) }),
-    max: ascending[n - 1]!,
+    ...(samples.length >= MIN_SAMPLES_FOR_P99 && { p99: quantile(ascending, 0.99) }),
+    max: ascending.at(-1)!,
   };
 }
 
@@ -58,7 +84,10 @@ export function quantile(ascending: ArrayLike<number>, p: number): number {
   const low = Math.floor(position);
   const below = ascending[low];
   if (below === undefined) return NaN;
-  return below + (position - low) * ((ascending[low + 1] ?? below) - below);
+  const above = ascending[low + 1] ?? below;
+  // Interpolating would yield NaN in these cases if a sample is infinite.
+  if (position === low || above === below) return below;
+  return below + (position - low) * (above - below);
 }
 
 /** Returns the arithmetic mean, or NaN if there are no samples. */
@@ -105,11 +134,16 @@ const DEFAULT_RESAMPLES = 2_000;
 const MAX_BOOTSTRAP_CONFIDENCE = 0.99;
 /** Larger sets are reduced to group means before they are resampled. */
 const MAX_BOOTSTRAP_SAMPLES = 1_000;
+/**
+ * The sample sizes for which the interval is corrected for skew. Fewer samples do not show their
+ * skew, and the mean of more samples is nearly symmetric.
+ */
+const SKEW_CORRECTION_SAMPLES = { min: 5, max: 200 };
 
 /**
  * Returns a confidence interval for the population mean, using the percentile bootstrap widened by
- * Student's t for small samples. Assumes no particular distribution. Returns undefined for fewer
- * than two samples.
+ * Student's t for small samples, and by the studentized bootstrap for skewed samples. Assumes no
+ * particular distribution. Returns undefined for fewer than two samples.
  *
  * @example
  * ```ts
@@ -128,7 +162,35 @@ export function bootstrapMean(
   // Resampling underestimates the variance by a factor of (n - 1) / n, so apply Bessel's
   // correction.
   const wideningFactor = Math.sqrt(n / (n - 1)) * studentWideningFactor(confidence, n - 1, level);
-  return interval && widenInterval(interval, mean(samples), wideningFactor);
+  if (interval === undefined) return undefined;
+  const [low, high] = widenInterval(interval, mean(samples), wideningFactor);
+  if (n < SKEW_CORRECTION_SAMPLES.min || n > SKEW_CORRECTION_SAMPLES.max) return [low, high];
+  const skewed = studentizedInterval(drawn, { ...options, confidence: level });
+  return [Math.min(low, skewed[0]), Math.max(high, skewed[1])];
+}
+
+/**
+ * Returns the studentized bootstrap interval of the mean, which reaches further toward a long tail.
+ * The interval is limited to the range of the samples, because a resample of nearly equal values
+ * would make it arbitrarily wide.
+ */
+function studentizedInterval(samples: readonly number[], options: BootstrapOptions): Interval {
+  const [middle, spread] = [mean(samples), deviation(samples)];
+  const [least, most] = [Math.min(...samples), Math.max(...samples)];
+  if (spread === 0) return [middle, middle];
+  return bootstrap(samples, (resample) => {
+    // The ratio is 0 / 0 if every value of the resample equals the mean.
+    const t = (mean(resample) - middle) / deviation(resample) || 0;
+    return Math.min(most, Math.max(least, middle - t * spread));
+  }, options)!;
+}
+
+/** Returns the root mean square distance of the samples from their mean. */
+function deviation(samples: ArrayLike<number>): number {
+  const middle = mean(samples);
+  let squares = 0;
+  for (let i = 0; i < samples.length; i++) squares += (samples[i]! - middle) ** 2;
+  return Math.sqrt(squares / samples.length);
 }
 
 /**

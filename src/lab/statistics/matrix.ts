@@ -1,10 +1,20 @@
 // Compares the results of a matrix, which runs one scenario with many combinations of settings.
-// Computes four metrics for each combination, and tests which differences are statistically
+// Computes the statistics of each combination, and tests which differences are statistically
 // significant.
 
 import type { RunResult } from "../results/run_result.ts";
-import { mean, quantile, sorted } from "./distribution.ts";
-import { holm, signedRank } from "./significance.ts";
+import { mean, sorted } from "./distribution.ts";
+import {
+  atLowerBounds,
+  atUpperBounds,
+  countSamples,
+  FAILOVER,
+  findMetric,
+  poolSamples,
+  type SampleSet,
+} from "./metrics.ts";
+import { holm, signedRankOfIncrease } from "./significance.ts";
+import { boundsOf, parseStat, type Stat } from "./stat.ts";
 
 /**
  * One cell of the table that compares combinations of settings. It holds a metric's value, and
@@ -13,15 +23,19 @@ import { holm, signedRank } from "./significance.ts";
 export interface MatrixCell {
   /** The metric's value. Absent if nothing was measured, for example if no tracker was lost. */
   readonly value?: number;
+  /** Set if `value` is only a lower bound, because it depends on unfinished samples. */
+  readonly lowerBound?: true;
   /**
    * Compact letter display: two values in a column differ significantly if they share no letter.
-   * `a` marks the lowest values. Empty if there is no value.
+   * `a` marks the lowest values. A lower bound has a letter only if it is significantly above every
+   * exact value, and otherwise `?`. Empty if there is no value.
    */
   readonly letters: string;
 }
 
 export interface MatrixFigures {
   readonly runs: number;
+  /** Number of failovers, finished or not. */
   readonly failovers: number;
   /** Median failover time across all runs, in milliseconds. */
   readonly median: MatrixCell;
@@ -30,83 +44,116 @@ export interface MatrixFigures {
   readonly needless: MatrixCell;
   /** Fraction of the time, from 0 to 1, in which no tracker was serving. */
   readonly unavailable: MatrixCell;
+  /** The statistics that `measure` selects, by name. */
+  readonly measured?: Readonly<Record<string, MatrixCell>>;
 }
 
-export interface RunMeasurements {
-  readonly seed: string;
-  /** Duration of each failover, in milliseconds. */
-  readonly failovers: readonly number[];
-  readonly needless: number;
-  readonly unavailable: number;
-  readonly ms: number;
-}
-
-/** Extracts what the matrix table needs, so that the full result need not stay in memory. */
-export function extractMeasurements({ seed, stats, ms }: RunResult): RunMeasurements {
-  const { failovers, spurious: needless, unavailable } = stats;
-  return { seed, failovers: failovers.map(({ all }) => all), needless, unavailable, ms };
-}
+/** The part of a run's result that a matrix needs. */
+export type MatrixRun = Pick<RunResult, "seed" | "stats" | "ms">;
 
 /**
  * The family-wise significance level: the maximum probability that a column shows any false
  * difference.
  */
 export const ALPHA = 0.05;
+/** Takes the place of the letters of a lower bound that cannot be ranked. */
+export const UNRANKED = "?";
 const MINUTE_MS = 60_000;
+/** Number of samples around a quantile whose order the significance test considers. */
+const QUANTILE_WINDOW_SAMPLES = 20;
 
-type Runs = readonly RunMeasurements[];
+type Runs = readonly MatrixRun[];
 
-/**
- * One metric in the table that compares combinations of settings. `value` computes the metric from
- * the runs of one combination. `createScorer` takes the runs of two combinations, and returns a
- * function that reduces a run to one number for the significance test. Both numbers are NaN if
- * there is no data.
- */
+/** Reduces the samples of a run to one number for the significance test, or NaN without data. */
+type Scorer = (samples: readonly number[], run: MatrixRun) => number;
+
+/** One statistic in the table that compares combinations of settings. */
 interface Column {
-  value(runs: Runs): number;
-  createScorer(both: Runs): (run: RunMeasurements) => number;
+  samples(run: MatrixRun): SampleSet;
+  /** Returns the lowest and highest possible value for one combination, or NaN without data. */
+  bounds(runs: Runs): readonly [low: number, high: number];
+  /** @param pooled the samples of both combinations that are compared */
+  createScorer(pooled: readonly number[]): Scorer;
 }
 
-/**
- * Creates the table column for the `p` quantile of failover time. To compare two settings, the
- * quantile is first computed over the runs of both. Each run is then scored by the fraction of its
- * failovers that took longer. The significance test thus compares this quantile, and not the mean.
- */
-function quantileColumn(p: number): Column {
-  const value = (runs: Runs): number => quantile(sorted(runs.flatMap((run) => run.failovers)), p);
+function statColumn(stat: Stat): Column {
+  const { metric: { samples }, quantile, of } = stat;
   return {
-    value,
-    createScorer(both) {
-      const limit = value(both);
-      return ({ failovers }) => mean(failovers.map((ms) => ms > limit ? 1 : 0));
+    samples,
+    bounds(runs) {
+      const pooled = poolSamples(runs.map(samples));
+      return countSamples(pooled) === 0 ? [NaN, NaN] : boundsOf(stat, pooled);
     },
+    createScorer: (pooled) => quantile === undefined ? of : createQuantileScorer(quantile, pooled),
   };
 }
 
-/** The rate is the total of `of(run)` divided by the total duration of the runs. */
-function rateColumn(of: (run: RunMeasurements) => number): Column {
-  const value = (runs: Runs): number => mean(runs.map(of)) / mean(runs.map(({ ms }) => ms));
-  return { value, createScorer: () => (run) => value([run]) };
+/**
+ * Scores a run by the mean rank of its samples, with ranks clamped to a window around the `p`
+ * quantile of `pooled`. With many samples, the test thus compares this quantile, and not the mean.
+ * With few samples, the window covers all of them, because too few lie beyond the quantile to show
+ * any difference.
+ */
+function createQuantileScorer(p: number, pooled: readonly number[]): Scorer {
+  const ascending = sorted(pooled);
+  const n = ascending.length;
+  const width = Math.min(n, QUANTILE_WINDOW_SAMPLES);
+  const first = Math.min(n - width, Math.max(0, Math.round(p * n - width / 2)));
+  /** Equal samples share the mean of their ranks. */
+  const ranks = new Map<number, number>();
+  for (let from = 0, to = 0; from < n; from = to) {
+    let sum = 0;
+    do sum += Math.min(width - 1, Math.max(0, to - first)); while (
+      ascending[++to] === ascending[from]
+    );
+    ranks.set(ascending[from]!, sum / (to - from));
+  }
+  return (samples) => mean(samples.map((sample) => ranks.get(sample)!));
+}
+
+/** The rate is the total of a metric divided by the total duration of the runs that measured it. */
+function rateColumn(metric: string, factor: number): Column {
+  const total = parseStat(`${metric}.sum`);
+  const { samples } = findMetric(metric);
+  return {
+    samples,
+    bounds(runs) {
+      const measured = runs.filter((run) => countSamples(samples(run)) > 0);
+      const ms = measured.reduce((sum, run) => sum + run.ms, 0);
+      const [low, high] = boundsOf(total, poolSamples(measured.map(samples)));
+      return [factor * low / ms, factor * high / ms];
+    },
+    createScorer: () => (values, run) => mean(values) / run.ms,
+  };
 }
 
 /**
- * Computes the metrics of each setting from its runs. Settings are compared with Wilcoxon's
+ * Computes the statistics of each setting from its runs. Settings are compared with Wilcoxon's
  * signed-rank test, with Holm's correction across all pairs in a column. Runs are paired by seed,
- * because the failovers within a run are not independent and a seed generates the same faults in
+ * because the samples within a run are not independent and a seed generates the same faults in
  * every setting.
+ *
+ * @param measure statistics to compute in addition to the four default ones
  */
-export function computeMatrixFigures(settings: readonly Runs[]): MatrixFigures[] {
-  const median = computeColumn(settings, quantileColumn(0.5));
-  const p90 = computeColumn(settings, quantileColumn(0.9));
-  const needless = computeColumn(settings, rateColumn((run) => run.needless * MINUTE_MS));
-  const unavailable = computeColumn(settings, rateColumn((run) => run.unavailable));
+export function computeMatrixFigures(
+  settings: readonly Runs[],
+  measure: readonly Stat[] = [],
+): MatrixFigures[] {
+  const median = computeColumn(settings, statColumn(parseStat("failover.p50")));
+  const p90 = computeColumn(settings, statColumn(parseStat("failover.p90")));
+  const needless = computeColumn(settings, rateColumn("spurious", MINUTE_MS));
+  const unavailable = computeColumn(settings, rateColumn("unavailable", 1));
+  const selected = measure.map((stat) => computeColumn(settings, statColumn(stat)));
   return settings.map((runs, i) => ({
     runs: runs.length,
-    failovers: runs.reduce((sum, run) => sum + run.failovers.length, 0),
+    failovers: countSamples(poolSamples(runs.map(FAILOVER.samples))),
     median: median[i]!,
     p90: p90[i]!,
     needless: needless[i]!,
     unavailable: unavailable[i]!,
+    ...(measure.length > 0 && {
+      measured: Object.fromEntries(measure.map(({ name }, k) => [name, selected[k]![i]!])),
+    }),
   }));
 }
 
@@ -123,38 +170,58 @@ export function runsNeeded(combinationCount: number): number {
 
 /** Assigns letters so that settings with no common letter differ significantly. */
 function computeColumn(settings: readonly Runs[], column: Column): MatrixCell[] {
-  const rows = settings.map((runs) => ({ runs, value: column.value(runs), letters: "" }));
-  const ranked = rows.filter(({ value }) => Number.isFinite(value)).sort((a, b) =>
-    a.value - b.value
+  const rows = settings.map((runs) => {
+    const [value, high] = column.bounds(runs);
+    return { runs, value, isBound: high > value, letters: "" };
+  });
+  const exact = rows.filter(({ value, isBound }) => Number.isFinite(value) && !isBound)
+    .sort((a, b) => a.value - b.value);
+  const bounded = rows.filter(({ isBound }) => isBound);
+  // A lower bound may hide any higher value, so it can never be the lower row of a pair.
+  const pairs = exact.flatMap((low, i) =>
+    [...exact.slice(i + 1), ...bounded].map((high) => ({ low, high }))
   );
-  const pairs = ranked.flatMap((_, j) => ranked.slice(0, j).map((_, i) => [i, j] as const));
   const differ = holm(
-    pairs.map(([i, j]) => pairedPValue(ranked[i]!.runs, ranked[j]!.runs, column)),
+    pairs.map(({ low, high }) =>
+      low.value < high.value ? pairedPValue(low.runs, high.runs, column) : 1
+    ),
     ALPHA,
   );
+  const alike = pairs.filter((_, i) => !differ[i]);
   // For each row, in order of value, find the last later row from which it does not differ
   // significantly. All rows in that range get the same letter, and so are shown as equal. This can
   // hide a real difference inside the range, but never shows a false one.
-  const rangeEnds = ranked.map((_, i) => i);
-  for (const [pair, [i, j]] of pairs.entries()) {
-    if (!differ[pair]) rangeEnds[i] = j;
-  }
   let [covered, letter] = [-1, 0];
-  for (const [from, to] of rangeEnds.entries()) {
+  for (const [from, row] of exact.entries()) {
+    const last = alike.findLast(({ low, high }) => low === row && !high.isBound)?.high ?? row;
+    const to = exact.indexOf(last);
     if (to <= covered) continue;
-    for (const row of ranked.slice(from, to + 1)) row.letters += letterOf(letter);
+    for (const one of exact.slice(from, to + 1)) one.letters += letterOf(letter);
     [covered, letter] = [to, letter + 1];
   }
-  return rows.map(({ value, letters }) => ({ ...(Number.isFinite(value) && { value }), letters }));
+  for (const row of bounded) {
+    const isHighest = exact.length > 0 && !alike.some(({ high }) => high === row);
+    row.letters = isHighest ? letterOf(letter) : UNRANKED;
+  }
+  return rows.map(({ value, isBound, letters }) => ({
+    ...(Number.isFinite(value) && { value }),
+    ...(isBound && { lowerBound: true }),
+    letters,
+  }));
 }
 
-/** Uses only the seeds that have a score in both settings. */
-function pairedPValue(a: Runs, b: Runs, column: Column): number {
-  const scoreRun = column.createScorer([...a, ...b]);
-  const bySeed = new Map(b.map((run) => [run.seed, scoreRun(run)]));
-  return signedRank(
-    a.map((run) => scoreRun(run) - (bySeed.get(run.seed) ?? NaN)).filter(Number.isFinite),
-  );
+/**
+ * Tests whether `high` is above `low`, using only the seeds that have a score in both settings.
+ * Unfinished samples count against the difference: as infinite in `low`, and at their lower bounds
+ * in `high`.
+ */
+function pairedPValue(low: Runs, high: Runs, { samples, createScorer }: Column): number {
+  const lows = low.map((run) => atUpperBounds(samples(run)));
+  const highs = high.map((run) => atLowerBounds(samples(run)));
+  const score = createScorer([lows, highs].flat(2));
+  const bySeed = new Map(low.map((run, i) => [run.seed, score(lows[i]!, run)]));
+  const increases = high.map((run, i) => score(highs[i]!, run) - (bySeed.get(run.seed) ?? NaN));
+  return signedRankOfIncrease(increases.filter((one) => !Number.isNaN(one)));
 }
 
 /** Returns the significance letter with index `i`: `a` to `z`, then `a1`, `b1` and so on. */

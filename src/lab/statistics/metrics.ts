@@ -1,168 +1,250 @@
-// The table of run metrics, and the parser for statistic names such as `failover.p99`.
+// The table of built-in metrics, and the lookup of a metric by name.
 
 import { InvalidOptionError } from "../../actors/mod.ts";
-import type { RunResult } from "../results/run_result.ts";
-import { mean, quantile, sorted } from "./distribution.ts";
+import { nearest } from "../../actors/util/text.ts";
+import type { RunStats, Samples } from "../results/run_result.ts";
 
-/** A quantity that is measured in a run. Each run yields zero or more samples. */
-interface Metric {
-  readonly name: string;
-  readonly unit: "ms" | "count" | "bytes" | "part";
-  readonly description: string;
-  samples(result: RunResult): readonly number[];
+export type Unit = Samples["unit"];
+
+/** Samples without their unit. */
+export type SampleSet = Omit<Samples, "unit">;
+
+/** The part of a run's result that metrics read. */
+export interface MeasuredRun {
+  readonly stats: RunStats;
 }
+
+/** A quantity that is measured in a run. A run that did not measure it yields no samples. */
+export interface Metric {
+  readonly name: string;
+  readonly unit: Unit;
+  readonly description: string;
+  samples(run: MeasuredRun): SampleSet;
+}
+
+/** The unit of each measurement that a set of runs recorded, by name. */
+export type RecordedUnits = ReadonlyMap<string, Unit>;
 
 /**
  * A phase of a failover, or the total time until a peer wins (`win`) or all peers agree (`all`).
  */
 export type FailoverPart = "detect" | "prevote" | "vote" | "register" | "adopt" | "win" | "all";
 
-/** The phases in chronological order, followed by the two totals. */
-export const FAILOVER_PARTS: readonly FailoverPart[] = [
-  "detect",
-  "prevote",
-  "vote",
-  "register",
-  "adopt",
-  "win",
-  "all",
-];
+/** The phases of a failover. `register` and `adopt` both start at the win. */
+export const FAILOVER_PHASES = ["detect", "prevote", "vote", "register", "adopt"] as const;
 
-const FAILOVER_DESCRIPTIONS: Readonly<Record<FailoverPart, string>> = {
+const PART_DESCRIPTIONS: Readonly<Record<Exclude<FailoverPart, "all">, string>> = {
   detect: "time from the loss of a tracker until the first peer detects it",
   prevote: "time from detecting the loss of a tracker until the winner becomes a candidate",
   vote: "time from the winner's candidacy until its win",
   register: "time from the win until the new tracker registers its name",
-  adopt: "time from the new tracker's registration until all peers follow it",
+  adopt: "time from the win until all peers that can reach the new tracker follow it",
   win: "time from the loss of a tracker until a new tracker wins",
-  all: "time from the loss of a tracker until all peers agree on a new tracker",
 };
 
-const perRunMetric = (
-  name: string,
-  unit: Metric["unit"],
-  description: string,
-  value: (result: RunResult) => number,
-): Metric => ({ name, unit, description, samples: (result) => [value(result)] });
-
-/** All metrics that can be summarized, compared or used in a scenario's thresholds. */
-export const METRICS: readonly Metric[] = [
-  {
-    name: "failover",
-    unit: "ms",
-    description: FAILOVER_DESCRIPTIONS.all,
-    samples: ({ stats }) => stats.failovers.map(({ all }) => all),
-  },
-  ...FAILOVER_PARTS.map((part): Metric => ({
-    name: `failover.${part}`,
-    unit: "ms",
-    description: FAILOVER_DESCRIPTIONS[part],
-    samples: ({ stats }) => stats.failovers.map((failover) => failover[part]),
-  })),
-  {
-    name: "failover.epochs",
-    unit: "count",
-    description: "number of epochs per failover",
-    samples: ({ stats }) => stats.failovers.map(({ epochs }) => epochs),
-  },
-  {
-    name: "split",
-    unit: "part",
-    description: "failovers in which an election ended without a winner",
-    samples: ({ stats }) => stats.failovers.map(({ split }) => split ? 1 : 0),
-  },
-  perRunMetric(
-    "unavailable",
-    "ms",
-    "time without a serving tracker",
-    ({ stats }) => stats.unavailable,
-  ),
-  perRunMetric(
-    "spurious",
-    "count",
-    "elections that replaced a tracker although no fault required it",
-    ({ stats }) => stats.spurious,
-  ),
-  perRunMetric("epochs", "count", "number of epochs in a run", ({ stats }) => stats.epochs),
-  perRunMetric("messages", "count", "messages between peers", countMessages),
-  perRunMetric("downloads", "count", "completed downloads", ({ stats }) => stats.downloads.done),
-  perRunMetric(
-    "downloads.failed",
-    "count",
-    "failed downloads",
-    ({ stats }) => stats.downloads.failed,
-  ),
-  perRunMetric("bytes", "bytes", "bytes downloaded", ({ stats }) => stats.downloads.bytes),
-  // A run without noticeable delay emits no lag event, which counts as 0.
-  perRunMetric("lag", "ms", "largest event loop delay", ({ stats }) => stats.lag ?? 0),
+/** The kinds of message that the cluster's peers send. */
+const MESSAGE_KINDS = [
+  "prevote",
+  "prevote_reply",
+  "vote",
+  "vote_reply",
+  "heartbeat",
+  "heartbeat_reply",
+  "resign",
+  "config",
+  "announce",
+  "chunk",
 ];
 
-function countMessages({ stats }: RunResult): number {
-  return Object.values(stats.messages).reduce((sum, count) => sum + count, 0);
-}
+const MESSAGES_PREFIX = "messages.";
+const NO_SAMPLES: SampleSet = { values: [], unfinished: [] };
 
-/** The aggregate functions that a statistic name can end with, by suffix. */
-const AGGREGATES: Readonly<Record<string, (samples: readonly number[]) => number>> = {
-  mean,
-  min: (samples) => quantile(sorted(samples), 0),
-  max: (samples) => quantile(sorted(samples), 1),
-  sum: (samples) => samples.reduce((sum, sample) => sum + sample, 0),
-  n: (samples) => samples.length,
-};
-
-/** @throws InvalidOptionError if the metric is unknown; the message lists the known metrics */
-export function findMetric(name: string): Metric {
-  const metric = METRICS.find((one) => one.name === name);
-  if (metric !== undefined) return metric;
-  throw new InvalidOptionError(
-    "metric",
-    name,
-    `one of ${METRICS.map((one) => one.name).join(", ")}`,
-  );
-}
-
-/** A statistic of a metric, by a name such as `failover.p99`, `failover.win.mean` or `spurious`. */
-export interface Stat {
-  readonly name: string;
-  readonly metric: Metric;
-  /** Unit of the statistic: the metric's unit, or `count` for the sample count `.n`. */
-  readonly unit: Metric["unit"];
-  /** Computes the statistic. Returns NaN if there are no samples, except for `sum` and `n`. */
-  of(samples: readonly number[]): number;
+function finished(...values: readonly number[]): SampleSet {
+  return { values, unfinished: [] };
 }
 
 /**
- * Parses a statistic name: a metric, optionally followed by `.mean`, `.min`, `.max`, `.sum`, `.n`
- * or a percentile such as `.p50` or `.p99.9`. The default is `.max`.
- *
- * @throws InvalidOptionError if the name is unknown; the message lists the valid names
- *
- * @example
- * ```ts
- * const { metric, of } = parseStat("failover.p99");
- * of(results.flatMap((result) => metric.samples(result)));
- * ```
+ * Defines a metric that reads the samples that a run recorded under `name`. If the run recorded
+ * none, the metric calls `derive`.
  */
-export function parseStat(name: string): Stat {
-  const whole = METRICS.find((metric) => metric.name === name);
-  if (whole !== undefined) {
-    return { name, metric: whole, unit: whole.unit, of: AGGREGATES["max"]! };
+function defineMetric(
+  name: string,
+  unit: Unit,
+  description: string,
+  derive: (stats: RunStats) => SampleSet = () => NO_SAMPLES,
+): Metric {
+  const samples = ({ stats }: MeasuredRun): SampleSet =>
+    stats.samples !== undefined && Object.hasOwn(stats.samples, name)
+      ? stats.samples[name]!
+      : derive(stats);
+  return { name, unit, description, samples };
+}
+
+/** Derives one sample from a cluster run. A user's system holds 0 in these fields. */
+function perClusterRun(value: (stats: RunStats) => number): (stats: RunStats) => SampleSet {
+  return (stats) => stats.system === undefined ? finished(value(stats)) : NO_SAMPLES;
+}
+
+/** Derives one sample from each failover of a cluster. An unfinished failover has at least 0. */
+function perFailover(
+  value: (failover: RunStats["failovers"][number]) => number,
+): (stats: RunStats) => SampleSet {
+  return (stats) =>
+    stats.system !== undefined ? NO_SAMPLES : {
+      values: stats.failovers.map(value),
+      unfinished: FAILOVER.samples({ stats }).unfinished.map(() => 0),
+    };
+}
+
+/** The total time of each failover. */
+export const FAILOVER: Metric = defineMetric(
+  "failover",
+  "ms",
+  "time from the loss of a leader until all members that can reach a new leader follow it",
+  ({ failovers }) => ({ values: failovers.map(({ all }) => all), unfinished: [] }),
+);
+
+const MESSAGES: Metric = defineMetric("messages", "count", "messages sent in a run", (stats) => {
+  const counts = Object.values(stats.messages);
+  return counts.length === 0 ? NO_SAMPLES : finished(counts.reduce((sum, count) => sum + count));
+});
+
+/** A run that counted messages, but none of this kind, sent 0. */
+function messagesOfKind(kind: string): Metric {
+  return defineMetric(
+    MESSAGES_PREFIX + kind,
+    "count",
+    `${kind} messages sent in a run`,
+    (stats) => {
+      if (MESSAGES.samples({ stats }).values.length === 0) return NO_SAMPLES;
+      return finished(Object.hasOwn(stats.messages, kind) ? stats.messages[kind]! : 0);
+    },
+  );
+}
+
+/** The built-in metrics, without those for one kind of message. */
+export const METRICS: readonly Metric[] = [
+  FAILOVER,
+  ...[...FAILOVER_PHASES, "win" as const].map((part) =>
+    defineMetric(`failover.${part}`, "ms", PART_DESCRIPTIONS[part], perFailover((one) => one[part]))
+  ),
+  { ...FAILOVER, name: "failover.all" },
+  defineMetric(
+    "failover.epochs",
+    "count",
+    "number of epochs per failover",
+    perFailover(({ epochs }) => epochs),
+  ),
+  defineMetric("failover.messages", "count", "messages sent during a failover"),
+  defineMetric(
+    "split",
+    "part",
+    "failovers in which an election ended without a winner",
+    perFailover(({ split }) => split ? 1 : 0),
+  ),
+  defineMetric(
+    "unavailable",
+    "ms",
+    "time without a serving leader",
+    perClusterRun(({ unavailable }) => unavailable),
+  ),
+  defineMetric(
+    "spurious",
+    "count",
+    "elections that replaced a leader although no fault required it",
+    perClusterRun(({ spurious }) => spurious),
+  ),
+  defineMetric(
+    "epochs",
+    "count",
+    "number of epochs in a run",
+    perClusterRun(({ epochs }) => epochs),
+  ),
+  MESSAGES,
+  defineMetric(
+    "downloads",
+    "count",
+    "completed downloads",
+    perClusterRun(({ downloads }) => downloads.done),
+  ),
+  defineMetric(
+    "downloads.failed",
+    "count",
+    "failed downloads",
+    perClusterRun(({ downloads }) => downloads.failed),
+  ),
+  defineMetric("download.time", "ms", "time from the request of a download until it completes"),
+  defineMetric("search.time", "ms", "time from the start of a search until its result"),
+  defineMetric(
+    "bytes",
+    "bytes",
+    "bytes downloaded",
+    perClusterRun(({ downloads }) => downloads.bytes),
+  ),
+  // A run without noticeable delay emits no lag event, which counts as 0.
+  defineMetric("lag", "ms", "largest event loop delay", perClusterRun(({ lag }) => lag ?? 0)),
+];
+
+/** Returns the measurements that any of `runs` recorded, including each kind of message. */
+export function listRecorded(runs: readonly MeasuredRun[]): RecordedUnits {
+  const units = new Map<string, Unit>();
+  for (const { stats } of runs) {
+    for (const kind of Object.keys(stats.messages)) units.set(MESSAGES_PREFIX + kind, "count");
+    for (const [name, { unit }] of Object.entries(stats.samples ?? {})) units.set(name, unit);
   }
-  const percentile = /^(.+)\.p(\d{1,2}(?:\.\d+)?)$/.exec(name);
-  if (percentile !== null) {
-    const part = Number(percentile[2]) / 100;
-    const metric = findMetric(percentile[1]!);
-    return { name, metric, unit: metric.unit, of: (all) => quantile(sorted(all), part) };
-  }
-  const dot = name.lastIndexOf(".");
-  const aspect = AGGREGATES[name.slice(dot + 1)];
-  if (dot > 0 && aspect !== undefined) {
-    const metric = findMetric(name.slice(0, dot));
-    return { name, metric, unit: aspect === AGGREGATES["n"] ? "count" : metric.unit, of: aspect };
-  }
-  const metrics = METRICS.map((metric) => metric.name).join(", ");
-  const expected =
-    `one of ${metrics}, optionally followed by .mean, .min, .max, .sum, .n or a percentile ` +
-    "such as .p99";
-  throw new InvalidOptionError("stat", name, expected);
+  return units;
+}
+
+/** Returns the names of the built-in metrics, followed by the other names in `recorded`. */
+export function listMetricNames(recorded: RecordedUnits = new Map()): string[] {
+  const kinds = MESSAGE_KINDS.map((kind) => MESSAGES_PREFIX + kind);
+  return [...new Set([...METRICS.map(({ name }) => name), ...kinds, ...recorded.keys()])];
+}
+
+/** Returns undefined if the metric is neither built in nor in `recorded`. */
+export function lookUpMetric(
+  name: string,
+  recorded: RecordedUnits = new Map(),
+): Metric | undefined {
+  const unit = recorded.get(name);
+  const builtIn = METRICS.find((one) => one.name === name);
+  if (builtIn !== undefined) return { ...builtIn, unit: unit ?? builtIn.unit };
+  if (!listMetricNames(recorded).includes(name)) return undefined;
+  return name.startsWith(MESSAGES_PREFIX)
+    ? messagesOfKind(name.slice(MESSAGES_PREFIX.length))
+    : defineMetric(name, unit!, "samples that the scenario recorded");
+}
+
+/** @throws InvalidOptionError if the metric is unknown; the message lists the known metrics */
+export function findMetric(name: string, recorded?: RecordedUnits): Metric {
+  const metric = lookUpMetric(name, recorded);
+  if (metric !== undefined) return metric;
+  const known = listMetricNames(recorded);
+  const near = nearest(name, known);
+  throw new InvalidOptionError("metric", name, `one of ${known.join(", ")}`, {
+    hint: near && `Did you mean "${near}"?`,
+  });
+}
+
+/** Pools the samples of several runs. */
+export function poolSamples(sets: readonly SampleSet[]): SampleSet {
+  return {
+    values: sets.flatMap(({ values }) => values),
+    unfinished: sets.flatMap(({ unfinished }) => unfinished),
+  };
+}
+
+/** Returns the number of samples, finished or not. */
+export function countSamples({ values, unfinished }: SampleSet): number {
+  return values.length + unfinished.length;
+}
+
+/** Returns all samples, with each unfinished sample at its lower bound. */
+export function atLowerBounds({ values, unfinished }: SampleSet): number[] {
+  return [...values, ...unfinished];
+}
+
+/** Returns all samples, with each unfinished sample at the largest value that its unit allows. */
+export function atUpperBounds({ values, unfinished }: SampleSet, unit?: Unit): number[] {
+  return [...values, ...unfinished.map(() => unit === "part" ? 1 : Infinity)];
 }

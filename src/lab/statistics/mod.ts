@@ -17,12 +17,40 @@ export {
 export {
   ALPHA,
   computeMatrixFigures,
-  extractMeasurements,
   type MatrixCell,
   type MatrixFigures,
+  type MatrixRun,
   runsNeeded,
+  UNRANKED,
 } from "./matrix.ts";
-export { METRICS, parseStat, type Stat } from "./metrics.ts";
+export {
+  atLowerBounds,
+  countSamples,
+  FAILOVER,
+  FAILOVER_PHASES,
+  findMetric,
+  listMetricNames,
+  listRecorded,
+  type MeasuredRun,
+  type Metric,
+  METRICS,
+  poolSamples,
+  type RecordedUnits,
+  type SampleSet,
+  type Unit,
+} from "./metrics.ts";
+export {
+  boundsOf,
+  describeSampleCount,
+  describeUnknownStat,
+  formatValue,
+  lookUpStat,
+  markLowerBound,
+  measureStat,
+  parseStat,
+  type Stat,
+  type StatValue,
+} from "./stat.ts";
 export {
   type CheckSummary,
   combineVerdicts,

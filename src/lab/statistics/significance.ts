@@ -6,15 +6,16 @@ import { normalTails, sorted } from "./distribution.ts";
 const MAX_EXACT_DIFFERENCES = 25;
 
 /**
- * Returns the two-sided p-value of Wilcoxon's signed-rank test for paired differences. Zero
- * differences are ignored, and tied differences share their mean rank.
+ * Returns the two-sided p-value of Wilcoxon's signed-rank test for paired differences, or 1 if the
+ * negative differences outweigh the positive ones. Zero differences are ignored, and tied
+ * differences share their mean rank.
  *
  * @example
  * ```ts
- * signedRank([3, 1, 4, 1, 5, 9]); // 0.03125
+ * signedRankOfIncrease([3, 1, 4, 1, 5, 9]); // 0.03125
  * ```
  */
-export function signedRank(differences: readonly number[]): number {
+export function signedRankOfIncrease(differences: readonly number[]): number {
   const bySize = differences.filter((one) => one !== 0).sort((a, b) => Math.abs(a) - Math.abs(b));
   /** The ranks, doubled so that the mean ranks of ties are integers too. */
   const ranks: number[] = [];
@@ -24,7 +25,8 @@ export function signedRank(differences: readonly number[]): number {
   }
   const sum = (of: (rank: number, i: number) => number): number =>
     ranks.reduce((total, rank, i) => total + of(rank, i), 0);
-  const lean = Math.abs(sum((rank, i) => Math.sign(bySize[i]!) * rank));
+  const lean = sum((rank, i) => Math.sign(bySize[i]!) * rank);
+  if (lean <= 0) return 1;
   if (ranks.length > MAX_EXACT_DIFFERENCES) {
     return normalTails(Math.max(0, lean - ranks[0]!) / Math.sqrt(sum((rank) => rank ** 2)));
   }

@@ -13,8 +13,16 @@ import type {
 } from "../results/run_result.ts";
 import type { ClusterPlan, Span } from "../scenario/schedule.ts";
 import { type Distribution, distributionOf, mean } from "./distribution.ts";
-import type { FailoverPart } from "./metrics.ts";
-import { FAILOVER_PARTS, findMetric } from "./metrics.ts";
+import {
+  atLowerBounds,
+  FAILOVER,
+  FAILOVER_PHASES,
+  type FailoverPart,
+  findMetric,
+  listRecorded,
+  poolSamples,
+} from "./metrics.ts";
+import { lookUpStat, measureStat, type StatValue } from "./stat.ts";
 import { writeDuration } from "../scenario/quantities.ts";
 import { timersOf } from "../../distributed/election/mod.ts";
 import { pluralize } from "../../actors/util/text.ts";
@@ -75,7 +83,12 @@ export interface Summary {
   readonly worst?: string;
   /** The results of each check. */
   readonly checks: readonly CheckSummary[];
-  /** Distribution of the duration of each failover phase. Empty if no tracker was lost. */
+  /** The statistics that the scenario's `measure` key selects, in order. */
+  readonly measured?: readonly StatValue[];
+  /**
+   * Distribution of the duration of each failover phase. Empty if no leader was lost. `all` includes
+   * unfinished failovers. The other parts cover only the finished failovers of a cluster.
+   */
   readonly failover: Readonly<Partial<Record<FailoverPart, Distribution>>>;
   /**
    * A baseline (floor) against which to judge the failover time. `ms` is the expected mean time to
@@ -85,11 +98,11 @@ export interface Summary {
    */
   readonly floor?: { readonly ms: number; readonly ratio?: number };
   /**
-   * Fraction of failovers in which an election ended without a winner. Absent if there were no
+   * Fraction of finished failovers in which an election ended without a winner. Absent if there were no
    * failovers.
    */
   readonly splitRate?: number;
-  /** Mean number of epochs per failover. */
+  /** Mean number of epochs per finished failover. */
   readonly epochs?: number;
   /**
    * Number and hourly rate of spurious elections. An election is spurious if it replaces a tracker
@@ -120,6 +133,7 @@ const HOUR_MS = 3_600_000;
  * Summarizes the runs of one schedule. The same results always produce the same summary.
  *
  * @param cluster The cluster's settings, used to calculate the `floor` baseline.
+ * @param measure Statistics to compute for `measured`, such as `download.time.p90`. Default: none.
  * @throws InvalidOptionError if `results` is empty.
  *
  * @example
@@ -128,21 +142,30 @@ const HOUR_MS = 3_600_000;
  * summary.failover.all?.mean; // 162.3
  * ```
  */
-export function summarise(results: readonly RunResult[], cluster?: ClusterPlan): Summary {
+export function summarise(
+  results: readonly RunResult[],
+  cluster?: ClusterPlan,
+  measure: readonly string[] = [],
+): Summary {
   const [first] = results;
   if (first === undefined) throw new InvalidOptionError("results", results, "at least one run");
   const failovers = results.flatMap(({ stats }) => stats.failovers);
+  const distribution = (name: string): Distribution | undefined => {
+    const { values, unfinished } = poolSamples(results.map(findMetric(name).samples));
+    return distributionOf(values, name, unfinished);
+  };
   const all = (name: string): number[] =>
-    results.flatMap((result) => [...findMetric(name).samples(result)]);
+    atLowerBounds(poolSamples(results.map(findMetric(name).samples)));
   const sum = (name: string): number => all(name).reduce((total, one) => total + one, 0);
   const ms = results.reduce((total, result) => total + result.ms, 0);
   const lag = all("lag").reduce((most, one) => Math.max(most, one), 0);
   const system = first.stats.system && sumSystemStats(results);
-  const unavailable = system ? undefined : distributionOf(all("unavailable"), "unavailable");
+  const unavailable = distribution("unavailable");
+  const total = distribution("failover.all");
   const failed = results.filter(({ verdict }) => verdict === "fail").map(({ seed }) => seed);
   const worst = findWorstSeed(results);
   const floor = system ? undefined : cluster && failoverFloor(cluster);
-  const wins = all("failover.win");
+  const wins = failovers.map(({ win }) => win);
   return {
     v: 1,
     name: first.name,
@@ -152,18 +175,22 @@ export function summarise(results: readonly RunResult[], cluster?: ClusterPlan):
     failed,
     ...(worst !== undefined && { worst }),
     checks: summariseChecks(results),
-    failover: Object.fromEntries(
-      failovers.length === 0 ? [] : FAILOVER_PARTS.map((part) => {
-        const name = `failover.${part}`;
-        return [part, distributionOf(all(name), name)!];
-      }),
-    ),
+    ...(measure.length > 0 && { measured: measureAll(measure, results) }),
+    failover: {
+      ...Object.fromEntries(
+        failovers.length === 0 ? [] : [...FAILOVER_PHASES, "win" as const].map((part) => [
+          part,
+          distributionOf(failovers.map((failover) => failover[part]), `failover.${part}`)!,
+        ]),
+      ),
+      ...(total && { all: total }),
+    },
     ...(floor !== undefined && {
       floor: { ms: floor, ...(wins.length > 0 && { ratio: mean(wins) / floor }) },
     }),
     ...(failovers.length > 0 && {
-      splitRate: mean(all("split")),
-      epochs: mean(all("failover.epochs")),
+      splitRate: mean(failovers.map(({ split }) => split ? 1 : 0)),
+      epochs: mean(failovers.map(({ epochs }) => epochs)),
     }),
     spurious: { count: sum("spurious"), perHour: ms > 0 ? sum("spurious") / ms * HOUR_MS : 0 },
     messages: messagesByKind(results),
@@ -179,6 +206,17 @@ export function summarise(results: readonly RunResult[], cluster?: ClusterPlan):
     tookMs: results.reduce((total, { tookMs }) => total + tookMs, 0),
     notes: collectCaveats(results, cluster),
   };
+}
+
+/** A statistic that is neither built in nor recorded by any run has no samples. */
+function measureAll(measure: readonly string[], results: readonly RunResult[]): StatValue[] {
+  const recorded = listRecorded(results);
+  return measure.map((name) => {
+    const stat = lookUpStat(name, recorded);
+    return stat === undefined
+      ? { stat: name, unit: "count", n: 0, unfinished: 0 }
+      : measureStat(stat, results);
+  });
 }
 
 function sumSystemStats(results: readonly RunResult[]): SystemStats {
@@ -220,8 +258,10 @@ export function findWorstSeed(results: readonly RunResult[]): string | undefined
 /** Returns the seed of the run with the longest failover, or undefined if no run had a failover. */
 function findSlowestSeed(results: readonly RunResult[]): string | undefined {
   let worst: { readonly seed: string; readonly all: number } | undefined;
-  for (const { seed, stats } of results) {
-    for (const { all } of stats.failovers) if (all > (worst?.all ?? -1)) worst = { seed, all };
+  for (const result of results) {
+    for (const all of atLowerBounds(FAILOVER.samples(result))) {
+      if (all > (worst?.all ?? -1)) worst = { seed: result.seed, all };
+    }
   }
   return worst?.seed;
 }
@@ -274,13 +314,13 @@ function groupByReason(
 }
 
 function messagesByKind(results: readonly RunResult[]): Record<string, number> {
-  const sums: Record<string, number> = {};
+  const sums = new Map<string, number>();
   for (const { stats } of results) {
     for (const [kind, count] of Object.entries(stats.messages)) {
-      sums[kind] = (sums[kind] ?? 0) + count;
+      sums.set(kind, (sums.get(kind) ?? 0) + count);
     }
   }
-  return sums;
+  return Object.fromEntries(sums);
 }
 
 /** Default one-way message latency in simulation. */
@@ -289,19 +329,19 @@ const DEFAULT_LATENCY_MS: Span = { min: 0.05, max: 0.5 };
 /**
  * Estimates the mean failover time, in milliseconds, if peers detect the loss by missed heartbeats
  * and there is no designated successor. The estimate is the earliest of the survivors' timeouts,
- * minus half a heartbeat, plus two round trips: `Tmin + (Tmax - Tmin) / (s + 1) - h / 2 + 4 L` for
- * `s` survivors.
+ * minus half a heartbeat, plus the flight of the last heartbeat and two round trips:
+ * `Tmin + (Tmax - Tmin) / (s + 1) - h / 2 + 5 L` for `s` survivors.
  *
  * @example
  * ```ts
- * failoverFloor({ peers: 5 }); // 156.1: 150 + 150 / 5 - 25 + 4 * 0.275
+ * failoverFloor({ peers: 5 }); // 156.375: 150 + 150 / 5 - 25 + 5 * 0.275
  * ```
  */
 export function failoverFloor(cluster: ClusterPlan): number {
   const { peers = DEFAULT_PEERS, voters = peers, latency = DEFAULT_LATENCY_MS } = cluster;
   const { heartbeat, timeoutMin, timeoutMax } = timersOf(cluster);
   const oneWay = typeof latency === "number" ? latency : (latency.min + latency.max) / 2;
-  return timeoutMin + (timeoutMax - timeoutMin) / Math.max(voters, 1) - heartbeat / 2 + 4 * oneWay;
+  return timeoutMin + (timeoutMax - timeoutMin) / Math.max(voters, 1) - heartbeat / 2 + 5 * oneWay;
 }
 
 /** Examples of caveats are machine load and faults that had no effect. */
@@ -316,13 +356,13 @@ function collectCaveats(
       "The scenario's latency setting was ignored, because it applies only in simulation.",
     );
   }
-  const limit = timersOf(cluster ?? {}).timeoutMin / 10;
+  const limit = timersOf(cluster ?? {}).timeoutMin / 4;
   const late = results.filter(({ stats }) => (stats.lag ?? 0) > limit);
   // Warn only about live runs. In simulation, lag comes from the scenario's own faults.
   if (isLive && late.length > 0) {
     notes.push(
       `In ${late.length} of ${results.length} runs, an event loop was delayed by more than ` +
-        `${limit} ms (a tenth of the shortest timeout). Load on this machine may have affected ` +
+        `${limit} ms (a quarter of the shortest timeout). Load on this machine may have affected ` +
         "the elections.",
     );
   }

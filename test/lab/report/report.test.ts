@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { renderEcdfChart } from "../../../src/lab/report/charts.ts";
-import { renderMatrixFigure } from "../../../src/lab/report/matrix.ts";
+import { renderMatrixFigure } from "../../../src/lab/report/matrix_figure.ts";
 import { renderReport } from "../../../src/lab/report/mod.ts";
 import type { Verdict } from "../../../src/lab/results/run_result.ts";
 import type { Matrix } from "../../../src/lab/run_folder/matrix.ts";
@@ -28,7 +28,7 @@ test("chart lines and bars have their colors without a style sheet", () => {
   assert.ok(lines.length >= 2);
   for (const line of lines) assert.match(line, /fill="none"\s+stroke="#/);
   const fills = [...text.matchAll(/<rect class="part[^>]*fill="(#\w+)"/g)].map(([, fill]) => fill);
-  assert.equal(new Set(fills).size, 5);
+  assert.equal(new Set(fills).size, 4);
 });
 
 /** Builds a matrix of `planned` settings, of which the first ones ended with `verdicts`. */
@@ -58,7 +58,7 @@ test("the report of a passed setting leads with the verdict of the whole matrix"
 });
 
 test("the matrix figure marks each failed setting", () => {
-  const { text } = renderMatrixFigure(createMatrix(["fail", "pass", "fail"]), true);
+  const { text } = renderMatrixFigure(createMatrix(["fail", "pass", "fail"]));
   assert.equal(text.match(/>FAIL</g)?.length, 2);
   assert.match(text, /FAIL: 2 of 3 settings failed\./);
   assert.doesNotMatch(renderMatrixFigure(createMatrix(["pass", "pass"])).text, /FAIL|verdict/);

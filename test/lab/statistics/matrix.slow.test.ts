@@ -2,29 +2,41 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import {
   computeMatrixFigures,
-  type RunMeasurements,
+  type MatrixRun,
   runsNeeded,
 } from "../../../src/lab/statistics/matrix.ts";
-import { holm, signedRank } from "../../../src/lab/statistics/significance.ts";
+import { holm, signedRankOfIncrease } from "../../../src/lab/statistics/significance.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
+import { failover, result } from "./results.ts";
+
+function run(seed: number, failovers: number[], spurious: number, unavailable: number, ms: number) {
+  return result(seed, failovers.map((all) => failover(all)), {
+    ms,
+    stats: { spurious, unavailable },
+  });
+}
 
 /** `n` runs of a minute, each with the failovers that `of` makes of random numbers. */
 function runs(
   key: string,
   n: number,
   of: (u: (i: number) => number) => number[],
-): RunMeasurements[] {
+): MatrixRun[] {
   const draws = new Draws(key);
-  return Array.from({ length: n }, (_, seed) => ({
-    seed: String(seed),
-    failovers: of((i) => draws.at(seed, i)),
-    needless: draws.at(seed, 99) < 0.3 ? 1 : 0,
-    unavailable: 600 * draws.at(seed, 98),
-    ms: 60_000,
-  }));
+  return Array.from(
+    { length: n },
+    (_, seed) =>
+      run(
+        seed,
+        of((i) => draws.at(seed, i)),
+        draws.at(seed, 99) < 0.3 ? 1 : 0,
+        600 * draws.at(seed, 98),
+        60_000,
+      ),
+  );
 }
 
-test("signedRank() matches an exhaustive enumeration of all sign assignments", () => {
+test("signedRankOfIncrease() matches an exhaustive enumeration of all sign assignments", () => {
   const differences = [3, -1, 4, 1, 0, 5, -9, 2, 6, 5];
   const ranks = [4, 1.5, 5, 1.5, 6.5, 9, 3, 8, 6.5];
   const leans = Array.from(
@@ -33,15 +45,20 @@ test("signedRank() matches an exhaustive enumeration of all sign assignments", (
       Math.abs(ranks.reduce((sum, rank, i) => sum + (signs >> i & 1 ? rank : -rank), 0)),
   );
   assert.equal(
-    signedRank(differences),
+    signedRankOfIncrease(differences),
     leans.filter((lean) => lean >= 45 - 2 * 10.5).length / 2 ** 9,
   );
-  assert.deepEqual([signedRank([]), signedRank([0, 0]), signedRank([1, -1])], [1, 1, 1]);
+  assert.deepEqual([
+    signedRankOfIncrease([]),
+    signedRankOfIncrease([0, 0]),
+    signedRankOfIncrease([1, -1]),
+  ], [1, 1, 1]);
 });
 
-test("signedRank() approximates the binomial distribution for many differences of equal size", () => {
+test("signedRankOfIncrease() approximates the binomial distribution for many differences of equal size", () => {
   // 2 * P(at most 13 of 40)
-  const p = signedRank(Array.from({ length: 40 }, (_, i) => i < 13 ? -1 : 1));
+  const p = signedRankOfIncrease(Array.from({ length: 40 }, (_, i) => i < 13 ? -1 : 1));
+  assert.equal(signedRankOfIncrease(Array.from({ length: 40 }, () => -1)), 1);
   assert.ok(p >= 0.03848 && p < 0.042, String(p));
 });
 
@@ -52,8 +69,8 @@ test("holm() stops at the first p-value that is not significant", () => {
 
 test("the metrics of a matrix setting pool all of its runs", () => {
   const [row] = computeMatrixFigures([[
-    { seed: "1", failovers: [100, 200], needless: 3, unavailable: 300, ms: 20_000 },
-    { seed: "2", failovers: [600], needless: 0, unavailable: 600, ms: 10_000 },
+    run(1, [100, 200], 3, 300, 20_000),
+    run(2, [600], 0, 600, 10_000),
   ]]);
   const { failovers, median, p90, needless, unavailable } = row!;
   assert.deepEqual([failovers, median.value, p90.value, needless.value, unavailable.value], [

@@ -82,7 +82,7 @@ describe("parseStat()", () => {
     const runs = [result(1, [failover(150), failover(190)]), result(2, [failover(160)])];
     const value = (name: string): number => {
       const { metric, of } = parseStat(name);
-      return of(runs.flatMap((run) => [...metric.samples(run)]));
+      return of(runs.flatMap((run) => metric.samples(run).values));
     };
     assert.equal(value("failover.p50"), 160);
     assert.equal(value("failover.win.max"), 188);
@@ -92,8 +92,8 @@ describe("parseStat()", () => {
   });
 
   it("rejects an unknown name and lists the valid names", () => {
-    assert.throws(() => parseStat("failovr.p99"), /metric is "failovr", expected one of failover/);
-    assert.throws(() => parseStat("nothing"), /stat is "nothing", expected one of failover/);
+    assert.throws(() => parseStat("failovr.p99"), /"failovr.p99" - did you mean "failover"/);
+    assert.throws(() => parseStat("nothing"), /statistic "nothing", expected one of failover/);
   });
 });
 
@@ -121,8 +121,8 @@ describe("summarise()", () => {
       peers: 5,
     });
     assert.equal(failover.all?.mean, 180);
-    assert.equal(floor?.ms, 156.1);
-    assert.equal(floor?.ratio, 178 / 156.1);
+    assert.equal(floor?.ms, 156.375);
+    assert.equal(floor?.ratio, 178 / 156.375);
     assert.equal(splitRate, 0.5);
     assert.equal(epochs, 1.5);
     assert.deepEqual(spurious, { count: 1, perHour: 120 });
@@ -134,7 +134,7 @@ describe("summarise()", () => {
     const notes = summarise([late], { peers: 5, latency: 2 }).notes.join("\n");
     assert.match(notes, /^The scenario's latency setting was ignored/m);
     assert.doesNotMatch(notes, /p99/);
-    assert.match(notes, /In 1 of 1 runs, an event loop was delayed by more than 15 ms/);
+    assert.match(notes, /In 1 of 1 runs, an event loop was delayed by more than 37.5 ms/);
     // What a simulated machine is late by says nothing about this one.
     assert.deepEqual(summarise([{ ...late, mode: "sim" }]).notes, []);
   });
@@ -202,7 +202,7 @@ describe("summarise()", () => {
     const floors = (["default", "fast", "turbo"] as const).map((profile) =>
       failoverFloor({ peers: 5, profile, latency: 0.25 })
     );
-    assert.deepEqual(floors, [156, 32, 16.5]);
+    assert.deepEqual(floors, [156.25, 32.25, 16.75]);
   });
 });
 

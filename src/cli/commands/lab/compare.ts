@@ -1,7 +1,12 @@
 // `troupe compare`: tests whether a metric differs significantly between two saved runs.
 
 import { findRun } from "../../../lab/run_folder/read.ts";
-import { compare as compared, type Comparison, METRICS } from "../../../lab/statistics/mod.ts";
+import {
+  compare as compared,
+  type Comparison,
+  markLowerBound,
+  METRICS,
+} from "../../../lab/statistics/mod.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { parseFractionOption, parseNonEmptyOption } from "../../parser/parse_options.ts";
 import { formatDuration } from "../../../actors/util/units.ts";
@@ -9,7 +14,7 @@ import { jsonLine } from "../../text/json.ts";
 import { formatTable } from "../../text/columns.ts";
 import type { CliCommand, CommandContext } from "../command.ts";
 import { requireResults, RUN_ARGUMENT_HELP } from "./run_argument.ts";
-import { pluralize } from "../../../actors/util/text.ts";
+import { pluralize, printable } from "../../../actors/util/text.ts";
 
 interface CompareOptions {
   readonly metric: string;
@@ -32,7 +37,9 @@ export const compare: CliCommand = {
       .argument("[b]", "run to compare with the baseline (default: latest)")
       .option(
         "--metric <name>",
-        `metric to compare: ${METRICS.map(({ name }) => name).join(", ")}`,
+        `metric to compare: ${
+          METRICS.map(({ name }) => name).join(", ")
+        }, messages.<kind>, or the name of your own samples`,
         parseNonEmptyOption,
         "failover",
       )
@@ -67,24 +74,27 @@ async function runCompare(
 }
 
 function formatComparison(
-  { metric, unit, confidence, a, b, paired, pairs, difference, ci, same, enough, needed, says }:
-    Comparison,
+  comparison: Comparison,
   nameA: string,
   nameB: string,
   { out }: CommandContext,
 ): string[] {
+  const { metric, unit, confidence, a, b, paired, pairs, difference, differenceIs } = comparison;
+  const { ci, same, enough, needed, says } = comparison;
   const text = (value: number): string => formatAmount(value, unit);
   const right = (title: string): { title: string; align: "right" } => ({ title, align: "right" });
   const row = (letter: string, name: string, all: Comparison["a"]): string[] => [
     letter,
     name,
     String(all.n),
-    text(all.mean),
-    text(all.p50),
-    text(all.p90),
-    text(all.max),
+    ...(["mean", "p50", "p90", "max"] as const).map((stat) =>
+      markLowerBound(text(all[stat]), all.lowerBounds?.includes(stat))
+    ),
+    ...(differenceIs === undefined ? [] : [String(all.unfinished ?? 0)]),
   ];
-  const heads = ["", metric, ...["n", "mean", "median", "p90", "max"].map(right)];
+  const heads = ["", printable(metric), ...["n", "mean", "median", "p90", "max"].map(right)];
+  if (differenceIs !== undefined) heads.push(right("unfinished"));
+  const amount = differenceIs === "unknown" ? [] : [text(difference)];
   // Whether the two runs have the same result for every seed that they share. The confidence
   // interval of the difference is then [0, 0], which is not worth printing.
   const alike = paired && ci?.[0] === 0 && ci[1] === 0;
@@ -97,6 +107,8 @@ function formatComparison(
     const data = paired ? "seeds common to both runs" : "samples on each side";
     doubt =
       `Too little data to distinguish a difference from noise. The comparison needs ${needed} ${data}.`;
+  } else if (differenceIs !== undefined) {
+    doubt = 'Unfinished samples are only lower bounds. Raise "until" to let more of them finish.';
   } else if (alike) {
     const percent = (rare * 100).toPrecision(2);
     doubt =
@@ -108,12 +120,12 @@ function formatComparison(
   return [
     ...formatTable(heads, [row("A", nameA, a), row("B", nameB, b)]).split("\n"),
     "",
-    `B - A    ${text(difference)}${interval}`,
+    `B - A    ${[...(differenceIs ? [differenceIs] : []), ...amount].join(" ")}${interval}`,
     paired
       ? `pairs    ${pluralize(pairs, "seed")} common to both runs`
-      : "pairs    none: the runs have fewer than two seeds in common, so the comparison is less precise",
+      : "pairs    none: the runs have too few seeds in common, so the comparison is less precise",
     ...warnings,
-    says,
+    printable(says),
   ];
 }
 

@@ -2,8 +2,16 @@
 
 import { Option } from "commander";
 import { join } from "node:path";
-import { csvLines } from "../../../lab/results/csv.ts";
-import type { TraceLine } from "../../../lab/run/mod.ts";
+import { pluralize } from "../../../actors/util/text.ts";
+import {
+  FAILOVER,
+  findMetric,
+  listRecorded,
+  type Metric,
+  METRICS,
+} from "../../../lab/statistics/mod.ts";
+import { csvLines, sampleCsvLines } from "../../../lab/results/csv.ts";
+import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
 import { RUN_FILES } from "../../../lab/run_folder/layout.ts";
 import { findRun, type RunFolder } from "../../../lab/run_folder/read.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
@@ -16,7 +24,7 @@ import { jsonLine } from "../../text/json.ts";
 import { type CliCommand, type CommandContext, warnUnusedOption } from "../command.ts";
 import { addRunArgument, getRunArgument, requireMatrixMembers } from "./run_argument.ts";
 
-const FORMATS = ["csv", "ndjson", "json", "trace"] as const;
+const FORMATS = ["csv", "samples", "ndjson", "json", "trace"] as const;
 
 /** The formats that export a single seed of a run. */
 const SINGLE_SEED_FORMATS: ReadonlySet<string> = new Set(["ndjson", "trace"]);
@@ -25,12 +33,14 @@ interface ExportOptions {
   readonly format: (typeof FORMATS)[number];
   readonly seed?: string;
   readonly matrix?: boolean;
+  readonly metric?: readonly string[];
   readonly out?: string;
 }
 
 export const exportRun: CliCommand = {
   examples: [
     ["troupe export latest --format csv", "print one CSV row per failover"],
+    ["troupe export latest --format samples", "print one CSV row per sample of every metric"],
     [
       "troupe export latest --format trace -o run.json",
       "write a trace for chrome://tracing or Perfetto",
@@ -43,7 +53,7 @@ export const exportRun: CliCommand = {
       .addOption(
         new Option(
           "--format <name>",
-          "output format: csv for failovers, json for results, ndjson for the event trace, trace for Chrome trace events",
+          "output format: csv for finished failovers, samples for a CSV of all measurements, json for results, ndjson for the event trace, trace for Chrome trace events",
         ).choices(FORMATS).default("csv"),
       )
       .option(
@@ -53,7 +63,12 @@ export const exportRun: CliCommand = {
       )
       .option(
         "--matrix",
-        "for a run created by troupe run --matrix, export the results of all the settings; requires --format csv",
+        "for a run created by troupe run --matrix, export the results of all the settings; requires --format csv or samples",
+      )
+      .option(
+        "--metric <name>",
+        "metric to export with --format samples, such as download.time; repeatable (default: all)",
+        (name: string, before: readonly string[] = []) => [...before, name],
       )
       .option("-o, --out <file>", "output file (default: stdout)", parseNonEmptyOption);
   },
@@ -70,11 +85,14 @@ async function runExport(options: ExportOptions, context: CommandContext): Promi
       `Ignoring --seed because --format ${format} includes all seeds; --seed applies to ${formats}`,
     );
   }
-  if (options.matrix === true && format !== "csv") {
-    throw new UsageError(`--matrix requires --format csv, not ${format}`);
+  if (options.matrix === true && format !== "csv" && format !== "samples") {
+    throw new UsageError(`--matrix requires --format csv or samples, not ${format}`);
+  }
+  if (options.metric !== undefined && format !== "samples") {
+    throw new UsageError(`--metric requires --format samples, not ${format}`);
   }
   const folder = await findRun(io.cwd, getRunArgument(args));
-  const text = await serializeRun(folder, options).catch((error: unknown) => {
+  const text = await serializeRun(folder, options, context).catch((error: unknown) => {
     if (!(error instanceof RangeError)) throw error;
     throw new UsageError(`${folder.id} is too large to export as ${format}`, {
       hint: `Read ${
@@ -94,20 +112,14 @@ async function runExport(options: ExportOptions, context: CommandContext): Promi
 
 async function serializeRun(
   folder: RunFolder,
-  { format, seed, matrix }: ExportOptions,
+  options: ExportOptions,
+  context: CommandContext,
 ): Promise<string> {
+  const { format, seed } = options;
   switch (format) {
-    case "csv": {
-      const folders = matrix === true
-        ? (await requireMatrixMembers(folder)).map((one) => one.folder)
-        : [folder];
-      const tables: string[][] = [];
-      for (const one of folders) {
-        const lines = csvLines(await one.results(), (await one.verdict())?.matrix?.settings);
-        tables.push(tables.length === 0 ? lines : lines.slice(1));
-      }
-      return `${tables.flat().join("\r\n")}\r\n`;
-    }
+    case "csv":
+    case "samples":
+      return await serializeCsv(folder, options, context);
     case "json": {
       const [schedule, verdict, summary, results] = await Promise.all([
         folder.schedule(),
@@ -129,6 +141,47 @@ async function serializeRun(
       return `${JSON.stringify(chromeTrace(result, lines))}\n`;
     }
   }
+}
+
+async function serializeCsv(
+  folder: RunFolder,
+  { format, matrix, metric }: ExportOptions,
+  { io, quiet }: CommandContext,
+): Promise<string> {
+  const folders = matrix === true
+    ? (await requireMatrixMembers(folder)).map((one) => one.folder)
+    : [folder];
+  const members = [];
+  for (const one of folders) {
+    members.push({
+      results: await one.results(),
+      settings: (await one.verdict())?.matrix?.settings,
+    });
+  }
+  const all = members.flatMap(({ results }) => results);
+  const metrics = selectMetrics(all, metric);
+  const omitted = all.flatMap((result) => FAILOVER.samples(result).unfinished).length;
+  if (format === "csv" && omitted > 0 && !quiet) {
+    io.stderr.write(
+      `The CSV omits ${pluralize(omitted, "unfinished failover")}. Use --format samples to ` +
+        "export lower bounds too.\n",
+    );
+  }
+  const lines = members.flatMap(({ results, settings }, i) => {
+    const table = format === "csv"
+      ? csvLines(results, settings)
+      : sampleCsvLines(results, metrics, settings);
+    return i === 0 ? table : table.slice(1);
+  });
+  return `${lines.join("\r\n")}\r\n`;
+}
+
+/** Without `names`, returns all metrics except `failover.all`, which repeats `failover`. */
+function selectMetrics(results: readonly RunResult[], names?: readonly string[]): Metric[] {
+  const recorded = listRecorded(results);
+  const builtIn = METRICS.map(({ name }) => name).filter((name) => name !== "failover.all");
+  const unique = new Set(names ?? [...builtIn, ...recorded.keys()]);
+  return [...unique].map((name) => findMetric(name, recorded));
 }
 
 /**

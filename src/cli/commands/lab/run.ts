@@ -15,6 +15,7 @@ import {
   type VerdictFile,
 } from "../../../lab/run_folder/layout.ts";
 import { ScenarioError } from "../../../lab/scenario/problem.ts";
+import { listRecorded } from "../../../lab/statistics/mod.ts";
 import { printable } from "../../../actors/util/text.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { resolveUserPath } from "../../paths.ts";
@@ -27,6 +28,7 @@ import {
   parseAxes,
   parseSetOptions,
 } from "../../lab/matrix.ts";
+import { applyMeasureOption, findUnknownStats, type Recording } from "../../lab/measure.ts";
 import { planLines } from "../../lab/plan_lines.ts";
 import { warningsText } from "../../lab/problems.ts";
 import { RunProgress } from "../../lab/run_progress.ts";
@@ -47,6 +49,7 @@ interface RunOptions {
   readonly set?: readonly string[];
   readonly matrix?: readonly string[];
   readonly pair?: readonly string[];
+  readonly measure?: readonly string[];
   readonly bail?: boolean;
   readonly dryRun?: boolean;
   readonly out?: string;
@@ -132,6 +135,11 @@ export const run: CliCommand = {
         "vary several settings together, with one --pair option per setting. The scenario runs with the first value of each list, then with the second value of each list, and so on.",
         collectValue,
       )
+      .option(
+        "--measure <statistic>",
+        "statistic to show in the summary, the matrix table and the charts, such as download.time.p90; repeatable. Replaces the measure key of the scenario file.",
+        collectValue,
+      )
       .option("--bail", "stop after the first failure")
       .option("--dry-run", "print the plan without running it")
       .option(
@@ -174,6 +182,7 @@ async function runScenarios(options: RunOptions, context: CommandContext): Promi
     return impossible.size === 0 ? EXIT.ok : EXIT.inconclusive;
   }
   const verdicts: Verdict[] = [];
+  const recordings: Recording[] = [];
   /**
    * A matrix is a group of runs that `--matrix` creates, one for each combination of settings. This
    * map holds the folder of the most recent run of each matrix, by matrix ID.
@@ -183,7 +192,7 @@ async function runScenarios(options: RunOptions, context: CommandContext): Promi
     if (signal.aborted) break;
     const id = one.matrix?.place === 0 ? undefined : [...matrices.keys()].at(-1);
     const among = planned.length > 1;
-    const { lines, object, verdict, folder } = await executeScenario(
+    const { lines, object, verdict, folder, recording } = await executeScenario(
       one,
       { among, id },
       options,
@@ -191,6 +200,7 @@ async function runScenarios(options: RunOptions, context: CommandContext): Promi
     );
     io.stdout.write(json ? jsonLine(object) : `${lines.join("\n")}\n`);
     verdicts.push(verdict.verdict);
+    recordings.push(recording);
     if (verdict.matrix !== undefined) matrices.set(verdict.matrix.id, folder);
     if (options.bail === true && verdict.verdict === "fail") break;
   }
@@ -203,7 +213,10 @@ async function runScenarios(options: RunOptions, context: CommandContext): Promi
     );
   }
   for (const folder of matrices.values()) await reportMatrix(folder, context);
+  const unknown = signal.aborted ? [] : findUnknownStats(recordings);
+  for (const message of unknown) io.stderr.write(`${context.err.red(printable(message))}\n`);
   if (verdicts.includes("fail")) return EXIT.failed;
+  if (unknown.length > 0) return EXIT.usage;
   const isWhole = verdicts.length === planned.length && impossible.size === 0;
   return isWhole && !verdicts.includes("inconclusive") ? EXIT.ok : EXIT.inconclusive;
 }
@@ -212,14 +225,16 @@ async function runScenarios(options: RunOptions, context: CommandContext): Promi
 async function reportMatrix(folder: string, { io, json, out }: CommandContext): Promise<void> {
   const [
     { loadMatrix, RunFolder, writeWhole },
-    { renderMatrixFigure, buildMatrixTable },
+    { buildMatrixTable },
+    { renderMatrixFigure },
   ] = await Promise.all([
     importRunFolders(),
     import("../../../lab/report/matrix.ts"),
+    import("../../../lab/report/matrix_figure.ts"),
   ]);
   const matrix = (await loadMatrix(new RunFolder(resolve(io.cwd, folder))))!;
   const figure = join(folder, RUN_FILES.figure);
-  await writeWhole(resolve(io.cwd, figure), `${renderMatrixFigure(matrix, true).text.trim()}\n`);
+  await writeWhole(resolve(io.cwd, figure), `${renderMatrixFigure(matrix).text.trim()}\n`);
   if (json) return;
   const lines = [
     "",
@@ -334,10 +349,12 @@ async function planCombination(
   const first = options.seed ?? runs.seed ?? 1;
   const count = options.runs ?? (options.seed === undefined ? runs.count : undefined) ?? 1;
   const seeds = Array.from({ length: count }, (_, i) => String(first + i));
+  const measured = (one: Schedule): Schedule =>
+    applyMeasureOption(one, options.measure, code !== undefined);
   const planned: PlannedScenario = {
     file,
     ...(code && { code }),
-    schedule,
+    schedule: measured(schedule),
     mode,
     seeds,
     set,
@@ -348,14 +365,18 @@ async function planCombination(
   // If the variant does so by patching a deliberate bug (a mutant) into the election code, it must
   // be simulated, because real threads do not support mutants.
   const variantMode = without.schedule.cluster.mutant === undefined ? mode : "sim";
-  return [{ ...planned, schedule: without.schedule, mode: variantMode }, planned];
+  return [{ ...planned, schedule: measured(without.schedule), mode: variantMode }, planned];
 }
 
-function formatRerunCommand({ file, mode, seeds, set }: PlannedScenario): string {
+function formatRerunCommand(
+  { file, mode, seeds, set }: PlannedScenario,
+  { measure = [] }: RunOptions,
+): string {
   return [
     `troupe run ${shellWord(file)} --${mode} --seed ${seeds[0]}`,
     ...(seeds.length > 1 ? [`--runs ${seeds.length}`] : []),
     ...Object.entries(set).map(([key, value]) => `--set ${shellWord(`${key}=${value}`)}`),
+    ...measure.map((stat) => `--measure ${shellWord(stat)}`),
   ].join(" ");
 }
 
@@ -377,6 +398,7 @@ async function executeScenario(
     readonly object: object;
     readonly verdict: VerdictFile;
     readonly folder: string;
+    readonly recording: Recording;
   }
 > {
   const { file, schedule, code, mode, seeds, matrix } = planned;
@@ -390,7 +412,7 @@ async function executeScenario(
   using progress = new RunProgress(region, schedule.name, seeds.length);
   using _alive = printProgressPeriodically({ io, quiet, json }, () => progress.text);
   const folder = relative(io.cwd, writer.path);
-  const { verdict, summary, schedule: ran } = await runAndSave(schedule, {
+  const { verdict, results, summary, schedule: ran } = await runAndSave(schedule, {
     writer,
     // A run under --out cannot be found by its ID, so suggested commands must use its path.
     ...(options.out !== undefined && { called: shellWord(folder) }),
@@ -398,7 +420,7 @@ async function executeScenario(
     mode,
     time,
     file,
-    again: formatRerunCommand(planned),
+    again: formatRerunCommand(planned, options),
     ...(matrix && { matrix: { id: id ?? writer.id, ...matrix } }),
     jobs: options.jobs,
     bail: options.bail === true,
@@ -412,5 +434,6 @@ async function executeScenario(
     object: { ...verdict, folder, summary },
     verdict,
     folder,
+    recording: { file, measure: schedule.measure ?? [], recorded: listRecorded(results) },
   };
 }

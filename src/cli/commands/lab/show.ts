@@ -31,8 +31,11 @@ export const show: CliCommand = {
         import("../../../lab/report/matrix.ts"),
       ]);
       const table = await compareMembers(await requireMatrixMembers(run));
+      const rows = table.rows.map(({ samples: _samples, ...row }) => row);
       io.stdout.write(
-        json ? jsonLine(table) : `${matrixLines(buildMatrixTable(table)).join("\n")}\n`,
+        json
+          ? jsonLine({ ...table, rows })
+          : `${matrixLines(buildMatrixTable(table)).join("\n")}\n`,
       );
       return table.rows.length < table.planned ? EXIT.inconclusive : EXIT.ok;
     }

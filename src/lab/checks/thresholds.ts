@@ -1,0 +1,91 @@
+// Checks a statistic against a threshold of `expect.stats`.
+
+import type { CheckResult, Verdict } from "../results/run_result.ts";
+import type { PlannedCheck } from "../scenario/schedule.ts";
+import {
+  boundsOf,
+  countSamples,
+  describeSampleCount,
+  describeUnknownStat,
+  listRecorded,
+  lookUpStat,
+  markLowerBound,
+  type MeasuredRun,
+  poolSamples,
+  type Stat,
+} from "../statistics/mod.ts";
+
+type Operator = NonNullable<PlannedCheck["op"]>;
+
+/**
+ * Checks a statistic against its threshold, pooling the samples of all `runs`. The result is
+ * inconclusive if nothing was measured, or if it depends on how long unfinished samples would have
+ * taken.
+ */
+export function evaluateStatistic(
+  runs: readonly MeasuredRun[],
+  { stat: name = "", op = "<", limit = 0 }: PlannedCheck,
+): Omit<CheckResult, "check"> {
+  const recorded = listRecorded(runs);
+  const stat = lookUpStat(name, recorded);
+  if (stat === undefined) {
+    return { verdict: "inconclusive", message: describeUnknownStat(name, recorded), limit };
+  }
+  const samples = poolSamples(runs.map(stat.metric.samples));
+  const n = countSamples(samples);
+  const [low, high] = boundsOf(stat, samples);
+  if (n === 0 && !(low === 0 && isCounted(stat, runs))) {
+    return { verdict: "inconclusive", message: `${name}: no samples`, limit };
+  }
+  const verdict = judgeBounds(low, high, op, limit);
+  const value = markLowerBound(formatStatistic(low, stat.unit), high > low);
+  return {
+    verdict,
+    message: `${name} is ${value} (${describeSampleCount(n, samples.unfinished.length)})`,
+    measured: low,
+    limit,
+    ...(verdict === "fail" && { culprit: name }),
+  };
+}
+
+/**
+ * Returns whether the runs would have recorded a sample if there had been any. Only then does
+ * `failover.n == 0` prove that no leader was lost.
+ */
+function isCounted({ metric: { name } }: Stat, runs: readonly MeasuredRun[]): boolean {
+  const isOfFailovers = /^(split|failover)/.test(name) && name !== "failover.messages";
+  const key = name === "failover.all" ? "failover" : name;
+  return runs.some(({ stats: { system, samples = {} } }) =>
+    Object.hasOwn(samples, key) || (isOfFailovers && system === undefined)
+  );
+}
+
+/** Passes if every value from `low` to `high` meets the threshold, and fails if none does. */
+function judgeBounds(low: number, high: number, op: Operator, limit: number): Verdict {
+  const outcomes = [low, high, Math.min(high, Math.max(low, limit))]
+    .map((value) => satisfiesThreshold(value, op, limit));
+  if (!outcomes.includes(false)) return "pass";
+  return outcomes.includes(true) ? "inconclusive" : "fail";
+}
+
+/** Fractions get three decimals, because one decimal would show 0.04 as 0. */
+function formatStatistic(value: number, unit: Stat["unit"]): string {
+  if (unit === "ms") return `${Math.round(value * 10) / 10} ms`;
+  const scale = Math.abs(value) < 1 ? 1_000 : 10;
+  return String(Math.round(value * scale) / scale);
+}
+
+function satisfiesThreshold(value: number, op: Operator, limit: number): boolean {
+  switch (op) {
+    case "<":
+      return value < limit;
+    case "<=":
+      return value <= limit;
+    case ">":
+      return value > limit;
+    case ">=":
+      return value >= limit;
+    case "==":
+      return value === limit;
+  }
+}

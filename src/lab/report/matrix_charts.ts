@@ -1,0 +1,203 @@
+// Charts the results of a matrix: each statistic against a setting, and each metric's distribution.
+
+import { formatSettings, type MatrixSettings, shortKeys } from "../run_folder/layout.ts";
+import type { Matrix, MatrixRow } from "../run_folder/matrix.ts";
+import { parseBytes, parseDuration, parseFraction } from "../scenario/quantities.ts";
+import {
+  atLowerBounds,
+  countSamples,
+  type SampleSet,
+  sorted,
+  type Unit,
+} from "../statistics/mod.ts";
+import { px } from "./charts.ts";
+import type { Markup } from "./html.ts";
+import { formatCell, listColumns, type MatrixColumn } from "./matrix_columns.ts";
+import {
+  fitAxis,
+  needsLogScale,
+  type Panel,
+  PANEL_PLOT,
+  renderLine,
+  renderMark,
+  renderPanel,
+  type Tick,
+} from "./panel.ts";
+
+const { x0, x1, y0, y1 } = PANEL_PLOT;
+/** Keeps the first and the last setting away from the edges of the plot. */
+const INSET_PX = 22;
+
+/** The parsers for the values of a numeric setting, such as `5`, `200ms`, `10%` or `1MiB/s`. */
+const QUANTITY_PARSERS: readonly ((text: string) => number | undefined)[] = [
+  Number,
+  parseDuration,
+  parseFraction,
+  (text) => parseBytes(text.replace(/\/s$/, "")),
+];
+
+/** How the settings of a matrix map to a chart. */
+interface Layout {
+  /** The key of the setting on the horizontal axis, and its short name. */
+  readonly key: string;
+  readonly title: string;
+  /** The position of each value of that setting, from left to right. */
+  readonly ticks: readonly Tick[];
+  /** The rows of each combination of the other settings, by a label such as `peers=5`. */
+  readonly groups: ReadonlyMap<string, readonly MatrixRow[]>;
+}
+
+/** Returns undefined unless all of `texts` are distinct quantities of one kind. */
+function parseQuantities(texts: readonly string[]): number[] | undefined {
+  return QUANTITY_PARSERS.map((parse) => texts.map((text) => parse(text) ?? NaN))
+    .find((all) => all.every(Number.isFinite) && new Set(all).size === texts.length);
+}
+
+/** Puts the first numeric setting that varies on the horizontal axis, or else the first setting. */
+function chooseLayout(rows: readonly MatrixRow[]): Layout {
+  const keys = Object.keys(rows[0]!.settings);
+  const valuesOf = (key: string): string[] => [...new Set(rows.map((row) => row.settings[key]!))];
+  const varied = keys.filter((key) => valuesOf(key).length > 1);
+  const key = varied.find((one) => parseQuantities(valuesOf(one))) ?? varied[0] ?? keys[0]!;
+  // A setting that `--pair` varies together with `key` does not start a new line.
+  const others = varied.filter((other) =>
+    new Set(rows.map(({ settings }) => JSON.stringify([settings[key], settings[other]]))).size >
+      valuesOf(key).length
+  );
+  const groups = new Map<string, MatrixRow[]>();
+  for (const row of rows) {
+    const own: MatrixSettings = Object.fromEntries(others.map((one) => [one, row.settings[one]!]));
+    const label = formatSettings(own);
+    groups.set(label, [...groups.get(label) ?? [], row]);
+  }
+  return {
+    key,
+    title: shortKeys(keys)[keys.indexOf(key)]!,
+    ticks: placeValues(valuesOf(key)),
+    groups,
+  };
+}
+
+/** Places quantities to scale, and other values at equal distances. */
+function placeValues(labels: readonly string[]): Tick[] {
+  const values = parseQuantities(labels) ?? labels.map((_, i) => i);
+  const places = needsLogScale(values) ? values.map(Math.log) : values;
+  const [least, most] = [Math.min(...places), Math.max(...places)];
+  return labels.map((label, i) => {
+    const part = most === least ? 0.5 : (places[i]! - least) / (most - least);
+    return { label, at: x0 + INSET_PX + part * (x1 - x0 - 2 * INSET_PX) };
+  }).sort((a, b) => a.at - b.at);
+}
+
+/** Returns one chart for each column of the matrix table that has a value. */
+export function renderTrendPanels(matrix: Matrix): Panel[] {
+  const layout = chooseLayout(matrix.rows);
+  return listColumns(matrix)
+    .filter(({ cell }) => matrix.rows.some((row) => cell(row).value !== undefined))
+    .map((column) => renderTrend(column, layout));
+}
+
+function renderTrend(column: MatrixColumn, { key, title, ticks, groups }: Layout): Panel {
+  const factor = column.unit === "part" ? 100 : 1;
+  const cells = [...groups.values()].flat().map(column.cell);
+  const values = cells.flatMap(({ value }) => value === undefined ? [] : [factor * value]);
+  const y = fitAxis(values, nameUnit(column.unit), y0, y1);
+  const lines = [...groups.values()].map((rows, k) => {
+    let path = "";
+    let isBroken = true;
+    const marks = ticks.map(({ at, label }) => {
+      const row = rows.find(({ settings }) => settings[key] === label);
+      const cell = row && column.cell(row);
+      const pen = isBroken ? "M" : "L";
+      isBroken = cell?.value === undefined;
+      if (cell?.value === undefined) return undefined;
+      const point = [at, y.scale(factor * cell.value)] as const;
+      path += pen + point.map(px).join(" ");
+      const tooltip = `${formatSettings(row!.settings)}: ${formatCell(column, cell)}`;
+      return renderMark(k, point, cell.lowerBound ? "up" : "dot", tooltip);
+    });
+    return [renderLine(k, path), marks];
+  });
+  const note = cells.some(({ lowerBound }) => lowerBound)
+    ? "△ lower bound: some samples did not finish"
+    : undefined;
+  const series = [...groups.keys()];
+  return renderPanel({ title: column.title, x: { title, ticks }, y, series, note }, lines);
+}
+
+/**
+ * Returns the cumulative distributions of each charted metric, with one line for each value of the
+ * setting on the horizontal axis, and one chart for each combination of the other settings.
+ */
+export function renderDistributionPanels(matrix: Matrix): Panel[] {
+  const { key, title, ticks, groups } = chooseLayout(matrix.rows);
+  const metrics = new Map(
+    listColumns(matrix).flatMap(({ metric }) =>
+      metric ? [[metric.name, metric.unit] as const] : []
+    ),
+  );
+  return [...metrics].flatMap(([metric, unit]) => {
+    const factor = unit === "part" ? 100 : 1;
+    const samplesOf = (row: MatrixRow | undefined): SampleSet => {
+      const { values = [], unfinished = [] } = row?.samples?.[metric] ?? {};
+      const convert = (value: number): number => factor * value;
+      return { values: values.map(convert), unfinished: unfinished.map(convert) };
+    };
+    // All charts of a metric share one scale, so that they can be compared.
+    const x = fitAxis(matrix.rows.map(samplesOf).flatMap(atLowerBounds), nameUnit(unit), x0, x1);
+    const y = fitAxis([100], "% of the samples at or below", y0, y1);
+    return [...groups].flatMap(([group, rows]) => {
+      const sets = ticks.map(({ label }) =>
+        samplesOf(rows.find(({ settings }) => settings[key] === label))
+      );
+      if (sets.every((samples) => countSamples(samples) === 0)) return [];
+      const series = ticks.map(({ label }, k) =>
+        countSamples(sets[k]!) === 0 ? "" : `${title}=${label}`
+      );
+      const note = sets.some(({ unfinished }) => unfinished.length > 0)
+        ? "▷ unfinished sample, at its lower bound"
+        : undefined;
+      return renderPanel(
+        { title: `Distribution of ${metric}${group && `, ${group}`}`, x, y, series, note },
+        sets.map((samples, k) => renderDistribution(samples, k, x.scale, y.scale)),
+      );
+    });
+  });
+}
+
+/**
+ * Draws the finished samples as steps, which stop short of 100% if samples are unfinished. The
+ * unfinished samples fill the remaining share as marks. Steps and marks that would coincide are
+ * merged.
+ */
+function renderDistribution(
+  samples: SampleSet,
+  k: number,
+  x: (value: number) => number,
+  y: (percent: number) => number,
+): Markup[] {
+  const heightOf = (count: number): number => y(100 * count / countSamples(samples));
+  const steps = new Map(
+    [...sorted(samples.values)].map((value, i) => [px(x(value)), px(heightOf(i + 1))]),
+  );
+  const [start] = steps.keys();
+  const path = [...steps].map(([across, up]) => `H${across}V${up}`).join("");
+  const points = new Map([...sorted(samples.unfinished)].map((value, i) => {
+    const point = [x(value), heightOf(samples.values.length + i + 1)] as const;
+    return [Math.round(point[1] / 8), point];
+  }));
+  const tooltip = `${samples.unfinished.length} of ${countSamples(samples)} unfinished`;
+  return [
+    ...(start === undefined ? [] : [renderLine(k, `M${start} ${y0}${path}`)]),
+    ...[...points.values()].map((point) => renderMark(k, point, "right", tooltip)),
+  ];
+}
+
+function nameUnit(unit: Unit): string {
+  return { ms: "ms", bytes: "bytes", part: "%", count: "" }[unit];
+}
+
+/** Returns whether the charts have one line only, because the matrix varies only one setting. */
+export function variesOneSetting({ rows }: Matrix): boolean {
+  return chooseLayout(rows).groups.size === 1;
+}

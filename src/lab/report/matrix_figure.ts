@@ -1,0 +1,230 @@
+// Renders `matrix.svg`, the standalone figure of a matrix.
+
+import { largest } from "../../actors/util/largest.ts";
+import { shortKeys } from "../run_folder/layout.ts";
+import type { Matrix, MatrixRow } from "../run_folder/matrix.ts";
+import type { MatrixCell } from "../statistics/mod.ts";
+import { px, scaleFromZero } from "./charts.ts";
+import { html, type HtmlChild, type Markup } from "./html.ts";
+import { hasSignificantDifference, listFigureNotes, listReadingNotes } from "./matrix.ts";
+import { renderDistributionPanels, renderTrendPanels, variesOneSetting } from "./matrix_charts.ts";
+import { PANEL_WIDTH_PX } from "./panel.ts";
+
+/** Approximate width of one character of a label. */
+const CHAR_WIDTH_PX = 7.4;
+const ROW_HEIGHT_PX = 22;
+/** Vertical gap between groups of rows that differ in their first setting. */
+const GROUP_GAP_PX = 10;
+const HEADER_HEIGHT_PX = 54;
+const AXIS_HEIGHT_PX = 28;
+const NOTE_HEIGHT_PX = 16;
+const MARGIN_PX = 12;
+/** Leaves room for the significance letters that are printed after the longest bar. */
+const PANEL_GAP_PX = 46;
+const VERDICT_WIDTH_PX = 92;
+const CHARTS_PER_ROW = 2;
+
+/** One of the three side-by-side charts in the matrix figure. */
+interface Panel {
+  readonly title: string;
+  readonly unit: string;
+  readonly width: number;
+  /**
+   * Returns the values to plot for a row. One value is drawn as a bar, and two values as a filled
+   * and a hollow dot joined by a line.
+   */
+  figures(row: MatrixRow): readonly MatrixCell[];
+  readonly times?: number;
+}
+
+const PANELS: readonly Panel[] = [
+  {
+    title: "Failover",
+    unit: "ms: ● median, ○ p90",
+    width: 250,
+    figures: (row) => [row.median, row.p90],
+  },
+  { title: "Spurious elections", unit: "per minute", width: 140, figures: (row) => [row.needless] },
+  {
+    title: "Without a tracker",
+    unit: "% of the time",
+    width: 140,
+    figures: (row) => [row.unavailable],
+    times: 100,
+  },
+];
+
+/** Renders the matrix as an SVG file with a white background. */
+export function renderMatrixFigure(matrix: Matrix): Markup {
+  return matrix.measure === undefined ? renderDefaultFigure(matrix) : renderChartGrid(matrix);
+}
+
+/** Charts each selected statistic. Adds the distributions if they need only one chart per metric. */
+function renderChartGrid(matrix: Matrix): Markup {
+  const charts = [
+    ...renderTrendPanels(matrix),
+    ...(variesOneSetting(matrix) ? renderDistributionPanels(matrix) : []),
+  ];
+  const content: Markup[] = [];
+  let top = MARGIN_PX;
+  for (let first = 0; first < charts.length; first += CHARTS_PER_ROW) {
+    const row = charts.slice(first, first + CHARTS_PER_ROW);
+    content.push(
+      ...row.map(({ svg }, i) =>
+        html`<g transform="translate(${MARGIN_PX + i * PANEL_WIDTH_PX} ${top})">${svg}</g>`
+      ),
+    );
+    top += largest(row.map(({ height }) => height)) + MARGIN_PX;
+  }
+  const across = Math.max(1, Math.min(CHARTS_PER_ROW, charts.length));
+  const notes = [
+    ...(charts.length === 0 ? ["Nothing was measured."] : []),
+    ...listFigureNotes(matrix),
+  ];
+  return renderFile(matrix, [across * PANEL_WIDTH_PX + 2 * MARGIN_PX, top], notes, content);
+}
+
+/** Renders the SVG root around `content`, which has the given size, and puts `notes` below it. */
+function renderFile(
+  { scenario }: Matrix,
+  [width, top]: readonly [width: number, height: number],
+  notes: readonly string[],
+  ...content: readonly HtmlChild[]
+): Markup {
+  const height = top + notes.length * NOTE_HEIGHT_PX;
+  return html`
+    <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" role="img"
+      aria-label="${scenario}: the results of each setting" style="color:#000" fill="currentColor"
+      font-family="system-ui, 'DejaVu Sans', sans-serif" font-size="12">
+    <rect width="${width}" height="${height}" fill="#fff" />
+    ${content}${notes.map((note, i) => text(MARGIN_PX, top + (i + 0.5) * NOTE_HEIGHT_PX, note))}
+    </svg>
+  `;
+}
+
+/**
+ * Renders one row per combination of settings, showing failover time, spurious elections and time
+ * without a tracker.
+ */
+function renderDefaultFigure(matrix: Matrix): Markup {
+  const { rows } = matrix;
+  const keys = Object.keys(rows[0]!.settings);
+  const firsts = rows.map(({ settings }) => settings[keys[0]!]);
+  const grouped = new Set(firsts).size < rows.length;
+  let below = HEADER_HEIGHT_PX - ROW_HEIGHT_PX / 2;
+  const ys = rows.map((_, i) =>
+    below += ROW_HEIGHT_PX + (grouped && i > 0 && firsts[i] !== firsts[i - 1] ? GROUP_GAP_PX : 0)
+  );
+  const bottom = below + ROW_HEIGHT_PX / 2;
+  let left = MARGIN_PX;
+  const take = (width: number): number => {
+    left += width;
+    return left - width;
+  };
+  const labels = shortKeys(keys).map((title, k) => {
+    const values = rows.map(({ settings }) => settings[keys[k]!]!);
+    const x = take(
+      CHAR_WIDTH_PX * Math.max(title.length + 1, ...values.map(({ length }) => length)) + 14,
+    );
+    return [
+      text(x, HEADER_HEIGHT_PX - 10, title, "start", 700),
+      values.map((value, i) => text(x, ys[i]! + 4, value)),
+    ];
+  });
+  const verdicts = rows.some((row) => row.verdict !== "pass") &&
+    renderVerdicts(rows, ys, take(VERDICT_WIDTH_PX));
+  take(10);
+  const labelOf = ({ letters, lowerBound }: MatrixCell): string =>
+    `${lowerBound ? ">" : ""}${hasSignificantDifference(matrix) ? letters : ""}`;
+  const panels = PANELS.map((panel) =>
+    renderPanel(panel, rows, labelOf, ys, take(panel.width + PANEL_GAP_PX), bottom)
+  );
+  const width = Math.ceil(left);
+  const stripes = ys.map((y, i) =>
+    i % 2 === 0 &&
+    html`<rect x="${MARGIN_PX / 2}" y="${y - ROW_HEIGHT_PX / 2}" width="${
+      width - MARGIN_PX
+    }" height="${ROW_HEIGHT_PX}" opacity=".05" />`
+  );
+  const notes = [...listFigureNotes(matrix), ...listReadingNotes(matrix)];
+  return renderFile(
+    matrix,
+    [width, bottom + AXIS_HEIGHT_PX],
+    notes,
+    stripes,
+    labels,
+    verdicts,
+    panels,
+  );
+}
+
+/** Renders the column that marks the settings that did not pass. */
+function renderVerdicts(rows: readonly MatrixRow[], ys: readonly number[], x: number): Markup {
+  const cells = rows.map(({ verdict }, i) =>
+    verdict === "fail"
+      ? html`<g class="fail" fill="currentColor">${text(x, ys[i]! + 4, "FAIL", "start", 700)}</g>`
+      : text(x, ys[i]! + 4, verdict)
+  );
+  return html`${text(x, HEADER_HEIGHT_PX - 10, "verdict", "start", 700)}${cells}`;
+}
+
+/** Renders one chart of the matrix figure, with a bar or a pair of dots for each row. */
+function renderPanel(
+  { title, unit, width, figures, times = 1 }: Panel,
+  rows: readonly MatrixRow[],
+  labelOf: (cell: MatrixCell) => string,
+  ys: readonly number[],
+  left: number,
+  bottom: number,
+): Markup {
+  const most = Math.max(0, ...rows.flatMap(figures).map(({ value = 0 }) => value * times));
+  const x = scaleFromZero(most, left, left + width, width / 50);
+  const grid = x.ticks.map((tick) => [
+    html`<path d="M${px(x(tick))} ${HEADER_HEIGHT_PX - 2}V${
+      bottom + 2
+    }" stroke="currentColor" opacity="${tick === 0 ? 1 : 0.2}" />`,
+    text(x(tick), bottom + 16, String(Number(tick.toPrecision(6))), "middle"),
+  ]);
+  const marks = rows.map((row, i) => {
+    const [first, second] = figures(row) as [MatrixCell, MatrixCell?];
+    const y = ys[i]!;
+    if (first.value === undefined) return text(left + 6, y + 4, "none");
+    const from = x(first.value * times);
+    if (second?.value === undefined) {
+      return [
+        html`<rect x="${px(left)}" y="${y - 5}" width="${px(from - left)}" height="10" />`,
+        text(from + 5, y + 4, labelOf(first)),
+      ];
+    }
+    const to = x(second.value);
+    return [
+      to - 4 > from &&
+      html`<path d="M${px(from)} ${y}H${px(to - 4)}" stroke="currentColor" stroke-width="1.5" />`,
+      html`
+        <circle cx="${px(from)}" cy="${y}" r="4" />
+        <circle cx="${px(to)}" cy="${y}" r="4" fill="none" stroke="currentColor"
+          stroke-width="1.5" />
+      `,
+      text(from - 7, y + 4, labelOf(first), "end"),
+      text(to + 8, y + 4, labelOf(second)),
+    ];
+  });
+  return html`${text(left, HEADER_HEIGHT_PX - 27, title, "start", 700)}${
+    text(left, HEADER_HEIGHT_PX - 10, unit)
+  }${grid}${marks}`;
+}
+
+/** Renders an SVG text element, or nothing if the text is empty. */
+function text(
+  x: number,
+  y: number,
+  content: string,
+  anchor = "start",
+  weight = 400,
+): Markup | undefined {
+  if (content === "") return undefined;
+  return html`
+    <text x="${px(x)}" y="${y}" text-anchor="${anchor}"
+      font-weight="${weight}">${content}</text>
+  `;
+}

@@ -1,0 +1,195 @@
+// Renders a small, self-contained line chart as SVG, with its title, axes and legend.
+
+import { largest } from "../../actors/util/largest.ts";
+import { COLORS, GRID_COLOR, px, type Scale, scaleFromZero } from "./charts.ts";
+import { html, type HtmlChild, type Markup } from "./html.ts";
+
+/** Narrow enough to stay legible on a phone. */
+export const PANEL_WIDTH_PX = 380;
+
+/** The plot area. `y0` is the bottom edge. */
+export const PANEL_PLOT = { x0: 48, x1: 360, y0: 204, y1: 44 } as const;
+
+/** Approximate width of one character of a label. */
+const CHAR_WIDTH_PX = 6.6;
+const LINE_HEIGHT_PX = 16;
+const KEY_WIDTH_PX = 24;
+/** Values that span a greater ratio get a logarithmic axis. */
+const MAX_LINEAR_RATIO = 50;
+/** Series are told apart by their dashes once the colors repeat. */
+const DASHES = ["none", "6 3", "2 2"];
+
+export interface Tick {
+  /** Position in pixels. */
+  readonly at: number;
+  readonly label: string;
+}
+
+export interface Axis {
+  readonly title: string;
+  readonly ticks: readonly Tick[];
+}
+
+/** A rendered chart and its height in pixels. */
+export interface Panel {
+  readonly svg: Markup;
+  readonly height: number;
+}
+
+interface PanelParts {
+  readonly title: string;
+  readonly x: Axis;
+  readonly y: Axis;
+  /** The names of the series, in the order of their indexes. */
+  readonly series: readonly string[];
+  /** A line of text under the legend. */
+  readonly note: string | undefined;
+}
+
+/** Returns whether `values` are positive and span several orders of magnitude. */
+export function needsLogScale(values: readonly number[]): boolean {
+  const most = largest(values);
+  return values.every((value) => value > 0) &&
+    values.some((value) => most / value > MAX_LINEAR_RATIO);
+}
+
+/** Returns a scale that covers `values`, and its axis. A linear scale includes 0. */
+export function fitAxis(
+  values: readonly number[],
+  unit: string,
+  from: number,
+  to: number,
+): Axis & { readonly scale: Scale } {
+  const least = values.reduce((low, value) => Math.min(low, value), Infinity);
+  const isLog = needsLogScale(values);
+  const scale = isLog
+    ? logScale(least, largest(values), from, to)
+    : linearScale(Math.min(0, least), largest(values), from, to);
+  return {
+    scale,
+    title: isLog ? `${unit} (log scale)` : unit,
+    ticks: scale.ticks.map((tick) => ({ at: scale(tick), label: formatTick(tick) })),
+  };
+}
+
+function logScale(least: number, most: number, from: number, to: number): Scale {
+  const [low, high] = [Math.floor(Math.log10(least)), Math.ceil(Math.log10(most))];
+  const scale = (value: number): number =>
+    from + (Math.log10(value) - low) / (high - low) * (to - from);
+  const ticks = Array.from({ length: high - low + 1 }, (_, i) => 10 ** (low + i));
+  return Object.assign(scale, { ticks });
+}
+
+/** `least` is 0 or negative. */
+function linearScale(least: number, most: number, from: number, to: number): Scale {
+  const step = scaleFromZero(most - least, from, to).ticks[1]!;
+  const start = Math.floor(least / step) * step;
+  const shifted = scaleFromZero(most - start, from, to);
+  const ticks = shifted.ticks.map((tick) => tick + start);
+  return Object.assign((value: number) => shifted(value - start), { ticks });
+}
+
+function formatTick(value: number): string {
+  const round = (number: number): number => Number(number.toPrecision(6));
+  if (Math.abs(value) >= 1e6) return `${round(value / 1e6)}M`;
+  return Math.abs(value) >= 1e5 ? `${round(value / 1e3)}k` : String(round(value));
+}
+
+/** Draws the path `d` in the color of the series with index `k`. */
+export function renderLine(k: number, d: string): Markup {
+  const color = k % COLORS.length;
+  const dashes = DASHES[Math.floor(k / COLORS.length) % DASHES.length];
+  return html`
+    <path class="line series${color}" fill="none" stroke="${COLORS[color]}" stroke-width="1.6"
+      stroke-dasharray="${dashes}" d="${d}" />
+  `;
+}
+
+/** Draws a dot for an exact value, or a hollow triangle that points up or right for a lower bound. */
+export function renderMark(
+  k: number,
+  [x, y]: readonly [number, number],
+  shape: "dot" | "up" | "right",
+  tooltip: string,
+): Markup {
+  const color = k % COLORS.length;
+  const outline = shape === "up" ? "m-5 3h10l-5 -10z" : "m0 -4v8l8 -4z";
+  const mark = shape === "dot"
+    ? html`
+      <circle class="part series${color}" fill="${COLORS[color]}" cx="${px(x)}" cy="${px(y)}"
+        r="3.5" />
+    `
+    : renderLine(color, `M${px(x)} ${px(y)}${outline}`);
+  return html`<g><title>${tooltip}</title>${mark}</g>`;
+}
+
+/** Draws the title, axes and legend around `content`. */
+export function renderPanel(
+  { title, x, y, series, note }: PanelParts,
+  ...content: readonly HtmlChild[]
+): Panel {
+  const { x0, x1, y0, y1 } = PANEL_PLOT;
+  const labels = renderTickLabels(x.ticks);
+  const titleY = y0 + labels.height + LINE_HEIGHT_PX;
+  const legend = renderLegend(series, titleY);
+  const noteY = titleY + legend.height + LINE_HEIGHT_PX;
+  const height = note === undefined ? noteY - 6 : noteY + 10;
+  const svg = html`
+    <svg class="chart" viewBox="0 0 ${PANEL_WIDTH_PX} ${height}" width="${PANEL_WIDTH_PX}"
+      height="${height}" fill="currentColor" font-size="11" role="img" aria-label="${title}">
+    <text x="4" y="16" font-size="12" font-weight="700">${title}</text>
+    <text class="label" x="4" y="${y1 - 11}">${y.title}</text>
+    ${y.ticks.map(({ at, label }) =>
+      html`
+        <path class="grid" stroke="${GRID_COLOR}" d="M${x0} ${px(at)}H${x1}" />
+        <text class="tick" text-anchor="end" x="${x0 - 6}" y="${px(at + 4)}">${label}</text>
+      `
+    )}
+    ${x.ticks.map(({ at }) =>
+      html`<path class="grid" stroke="${GRID_COLOR}" d="M${px(at)} ${y0}v4" />`
+    )}
+    ${labels.svg}
+    <text class="label" text-anchor="middle" x="${(x0 + x1) / 2}" y="${titleY}">${x.title}</text>
+    ${content}${legend.svg}
+    ${note !== undefined && html`<text class="label" x="${x0}" y="${noteY}">${note}</text>`}
+    </svg>
+  `;
+  return { svg, height };
+}
+
+/** Slants the labels if they would overlap, and omits a label that would overlap even then. */
+function renderTickLabels(ticks: readonly Tick[]): Panel {
+  const widthOf = ({ label }: Tick): number => CHAR_WIDTH_PX * label.length;
+  const shown: Tick[] = [];
+  for (const tick of ticks) {
+    if (tick.at - (shown.at(-1)?.at ?? -Infinity) >= LINE_HEIGHT_PX) shown.push(tick);
+  }
+  const fits = shown.slice(1).every((tick, i) =>
+    tick.at - shown[i]!.at > (widthOf(tick) + widthOf(shown[i]!)) / 2 + 2
+  );
+  const y = PANEL_PLOT.y0 + LINE_HEIGHT_PX;
+  const labels = shown.map(({ at, label }) =>
+    html`
+      <text class="tick" text-anchor="${fits ? "middle" : "end"}"
+        transform="translate(${px(at)} ${y}) rotate(${fits ? 0 : -40})">${label}</text>
+    `
+  );
+  const slantedHeight = fits ? 0 : Math.round(0.65 * largest(shown.map(widthOf)));
+  return { svg: html`${labels}`, height: LINE_HEIGHT_PX + slantedHeight };
+}
+
+/** Lays out the names of the series in rows below `top`. A series without a name has no key. */
+function renderLegend(series: readonly string[], top: number): Panel {
+  let [x, y] = [Infinity, top];
+  const keys = series.map((name, k) => {
+    if (name === "") return undefined;
+    const width = KEY_WIDTH_PX + CHAR_WIDTH_PX * name.length + 10;
+    if (x + width > PANEL_WIDTH_PX) [x, y] = [PANEL_PLOT.x0, y + LINE_HEIGHT_PX];
+    const left = x;
+    x += width;
+    return html`${renderLine(k, `M${px(left)} ${y - 4}h${KEY_WIDTH_PX - 6}`)}<text x="${
+      px(left + KEY_WIDTH_PX)
+    }" y="${y}">${name}</text>`;
+  });
+  return { svg: html`${keys}`, height: y - top };
+}
