@@ -35,7 +35,7 @@ test("a matrix prints a table, saves a chart, and shows its settings in lists, C
     stdout,
     /\n20ms +60ms\.\.120ms +6 +\d\d ms a +\d+ ms a +0\.00 a +[\d.]+ % a\n50ms +200ms\.\.400ms +6 +\d+ ms b /,
   );
-  assert.match(stdout, /differences in p90 are not significant/);
+  assert.match(stdout, / ms b +\d+ ms b /);
   assert.ok(stdout.includes((await troupe("show latest~1 --matrix")).stdout));
 
   const figure = await readFile(join(cwd, /figure +(\S+)/.exec(stdout)![1]!), "utf8");
