@@ -49,10 +49,6 @@ export class KeyJobs {
     this.transactions = transactions;
   }
 
-  get latest(): Schedule {
-    return { ...this.#committed, queues: this.#index?.listQueues() ?? [] };
-  }
-
   get runner(): JobRunner {
     return this.#runner ??= new JobRunner(this);
   }
