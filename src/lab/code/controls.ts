@@ -2,7 +2,7 @@
 
 import { InvalidOptionError } from "../../actors/mod.ts";
 import type { Agreement, Cluster, LinkFault, PeerView } from "../../p2p/cluster/mod.ts";
-import type { CheckResult, Failover } from "../results/run_result.ts";
+import type { CheckResult, Failover, Samples } from "../results/run_result.ts";
 import { nextOnGrid } from "../run/randomness.ts";
 import { type ClusterSubject, openCluster } from "../run/cluster/cluster_subject.ts";
 import type { Experiment } from "../run/experiment.ts";
@@ -359,6 +359,29 @@ export class Controls implements AsyncDisposable {
   readonly measure: { failover(options?: Within): Promise<Failover> } = {
     failover: (options) => this.#calls.track(() => this.#waits.failover(options)),
   };
+
+  /**
+   * Records one sample of the measurement `name`, which summaries and comparisons can select.
+   *
+   * @param unit Default: `count`.
+   * @throws InvalidOptionError if the name is invalid or built in, the value is not a finite number,
+   * or the unit differs from that of an earlier sample.
+   */
+  record(name: string, value: number, unit?: Samples["unit"]): void {
+    this.#running.subject.userSamples.record(name, value, unit);
+  }
+
+  /**
+   * Calls `work`, records its duration in milliseconds as a sample of `name`, and returns its result.
+   * If `work` throws, the time until then is recorded as a lower bound.
+   *
+   * @throws InvalidOptionError if the name is invalid or built in.
+   */
+  time<T>(name: string, work: () => T | PromiseLike<T>): Promise<T> {
+    return this.#calls.track(() =>
+      this.#running.subject.userSamples.time(name, work, () => this.now)
+    );
+  }
 
   // ------------------------------------------------------------ assertions
 

@@ -4,7 +4,7 @@
  *
  * @module
  */
-export { PeerClocks, SystemEventFeed, watchCluster } from "./system_events.ts";
+export { SystemEventFeed, watchCluster } from "./system_events.ts";
 export { INVARIANTS, TraceChecker } from "./checker.ts";
 export type { CheckerSetup } from "./invariant.ts";
 export type { ObservedEvent } from "./invariant.ts";

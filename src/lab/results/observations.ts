@@ -27,6 +27,8 @@ export interface SeenDownload {
   readonly asked: number;
   /** Time at which the download finished, if it did. */
   readonly done?: number;
+  /** Set if the peer already had the file, so that nothing was downloaded. */
+  readonly already?: true;
   /** Size of the downloaded file, in bytes. */
   readonly bytes?: number;
   /** Whether the downloaded content matches the shared file. Set only for finished downloads. */

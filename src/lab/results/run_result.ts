@@ -89,18 +89,15 @@ export interface Failover {
   /** Time from when the winner became a candidate until it won the election. */
   readonly vote: number;
   /**
-   * Time from winning the election until the new tracker registered its name. The value is 0 if all
-   * peers were already following the new tracker before it registered.
+   * Time from winning the election until the new tracker registered its name, or until the run
+   * ended. This happens at the same time as `adopt`, and is not a part of `all`.
    */
   readonly register: number;
-  /**
-   * Time from when the new tracker registered its name until all running peers followed the new
-   * tracker.
-   */
+  /** Time from winning the election until all peers that can reach the new tracker followed it. */
   readonly adopt: number;
-  /** Total time from the loss of the tracker until a peer won the election. */
+  /** Total time from the loss of the tracker until the new tracker won its election. */
   readonly win: number;
-  /** Total time from the loss of the tracker until all running peers agreed on the new tracker. */
+  /** Total time of the failover: the sum of `detect`, `prevote`, `vote` and `adopt`. */
   readonly all: number;
   /** Number of epochs that the failover took. */
   readonly epochs: number;
@@ -140,11 +137,12 @@ export interface RunStats {
    * - `messages.<kind>` (count): one value, the number of messages of one kind. For a system, the
    *   kind is the method name. If `messages` is present, an absent kind was sent 0 times.
    *
-   * A cluster with a workload has `download.time` and `search.time` (ms), with one sample for each
-   * download or search. Any other name belongs to the user's own samples.
+   * The cluster also has `failover.epochs` and each part of a failover, such as `failover.win`.
+   * With a workload, it has `download.time` and `search.time` (ms). It has `downloads` and
+   * `downloads.failed` only if they are lower bounds. Any other name belongs to the user's samples.
    */
   readonly samples?: Readonly<Record<string, Samples>>;
-  /** The timings of each completed failover. */
+  /** The timings of each finished failover of the cluster. */
   readonly failovers: readonly Failover[];
   /**
    * Number of spurious elections. An election is spurious if it replaces a tracker although no
@@ -153,17 +151,17 @@ export interface RunStats {
   readonly spurious: number;
   /** Number of epochs in the run. */
   readonly epochs: number;
-  /** Number of messages between peers, by kind. */
+  /** Number of messages sent from time 0, by kind. Empty if messages were not counted. */
   readonly messages: Readonly<Record<string, number>>;
   /** Total time during which no tracker was available, in milliseconds. */
   readonly unavailable: number;
   /** Download totals. */
   readonly downloads: {
-    /** Number of completed downloads. */
+    /** Number of completed downloads, without requests for a file that the peer already had. */
     readonly done: number;
     /** Number of downloads that did not complete. */
     readonly failed: number;
-    /** Total bytes downloaded. */
+    /** Total bytes that other peers sent for the completed downloads. */
     readonly bytes: number;
   };
   /** Largest event loop delay, in milliseconds (live runs only). */

@@ -10,6 +10,7 @@ import { randomForFiring } from "./randomness.ts";
 import { FaultRunner } from "./faults/fault_runner.ts";
 import type { Recorder } from "./recorder.ts";
 import type { RunOptions } from "./run_schedule.ts";
+import type { RunEnd } from "./samples.ts";
 import { RefusedFaultError } from "./cluster/stage.ts";
 import type { Findings, Subject } from "./subject.ts";
 
@@ -78,6 +79,13 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
   /** IDs of the faults that were still active at the end of the run. */
   get undone(): readonly string[] {
     return this.#undone;
+  }
+
+  /** Returns the current time as the end of the run, with the time of {@linkcode heal}. */
+  end(): RunEnd {
+    const times = this.faults.fired.filter(({ id }) => this.#undone.includes(id))
+      .map(({ undoneAt }) => undoneAt!);
+    return { at: this.now(), healedAt: times.length > 0 ? Math.min(...times) : undefined };
   }
 
   /** Returns the milliseconds since the start of the run. */

@@ -2,6 +2,7 @@
 
 import type { SystemEvent } from "../../actors/mod.ts";
 import type { TraceLine } from "../results/run_result.ts";
+import { MessageCounter } from "./message_counter.ts";
 
 /** Frequent event kinds that no check needs. They reach `onLine`, but not the journal. */
 const UNJOURNALED_KINDS: ReadonlySet<string> = new Set([
@@ -22,11 +23,12 @@ type RecorderListener = (event: SystemEvent, seq: number) => void;
 
 /** Records the events of a run as numbered trace lines and forwards them to listeners. */
 export class Recorder {
+  /** Counts the `message.sent` events. */
+  readonly messages: MessageCounter = new MessageCounter();
   readonly #onLine: ((line: TraceLine) => void) | undefined;
   readonly #listeners = new Set<RecorderListener>();
   readonly #peers = new Map<string, { inc: number; epoch: number; role: string }>();
   readonly #journal: TraceLine[] = [];
-  readonly #messages: Record<string, number> = {};
   readonly #causes = new CauseTracker();
   #seq = 0;
   #closed = false;
@@ -46,11 +48,6 @@ export class Recorder {
     return this.#journal;
   }
 
-  /** Number of election messages sent, by kind. */
-  get messages(): Readonly<Record<string, number>> {
-    return this.#messages;
-  }
-
   /** Calls `listener` for every future event, until the returned handle is disposed. */
   subscribe(listener: RecorderListener): Disposable {
     this.#listeners.add(listener);
@@ -66,10 +63,6 @@ export class Recorder {
   readonly see = (event: SystemEvent): void => {
     if (this.#closed) return;
     const seq = ++this.#seq;
-    if (event.kind === "message.sent") {
-      const message = String(event.data["message"]);
-      this.#messages[message] = (this.#messages[message] ?? 0) + 1;
-    }
     if (this.#start === undefined) this.#warmUpEvents.push([event, seq]);
     else this.#write(event, seq, this.#start);
     for (const listener of this.#listeners) listener(event, seq);
@@ -95,6 +88,7 @@ export class Recorder {
   /** Records an event with its cause and its peer's incarnation, epoch and role. */
   #write(event: SystemEvent, seq: number, start: number): void {
     const { kind, at, data } = event;
+    if (kind === "message.sent") this.messages.add(String(data["message"]), at - start);
     const { peer, epoch, role, ...rest } = data;
     if (typeof peer !== "string") {
       return this.#keep({ v: 1, seq, t: at - start, kind, data });

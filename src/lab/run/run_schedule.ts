@@ -77,6 +77,6 @@ async function openExperiment(schedule: Schedule, options: ExperimentOptions): P
   return await openCluster({
     ...options,
     plan: schedule.cluster,
-    messages: schedule.checks.some(({ stat }) => stat?.split(".")[0] === "messages"),
+    messages: schedule.checks.some(({ stat }) => stat?.split(".").includes("messages")),
   });
 }

@@ -3,7 +3,7 @@
 import type { ActorDefinition, Protocol, Random, Registry } from "../../actors/mod.ts";
 import type { ActorSystem, SimulationOptions } from "../../actors/runtime/mod.ts";
 import type { History, Workload } from "../../actors/testing/history.ts";
-import type { Mode } from "../results/run_result.ts";
+import type { Mode, Samples } from "../results/run_result.ts";
 
 /** The properties of a run that are known before its system starts. */
 export interface SystemSetup {
@@ -33,6 +33,23 @@ export interface SystemRun extends SystemSetup {
   now(): number;
   /** Resolves after `ms` milliseconds, which are virtual in simulation. */
   sleep(ms: number): Promise<void>;
+  /**
+   * Records one sample of the measurement `name`, which summaries and thresholds can select. An
+   * actor does the same with `ctx.emit("sample", { name, value, unit })`.
+   *
+   * @param unit Default: `count`.
+   * @throws InvalidOptionError if the name is invalid or built in, the value is not a finite number,
+   * or the unit differs from that of an earlier sample.
+   */
+  record(name: string, value: number, unit?: Samples["unit"]): void;
+  /**
+   * Calls `work`, records its duration in milliseconds as a sample of `name`, and returns its result.
+   * The sample is a lower bound if `work` throws, or is still running when `until` undoes a fault or
+   * the run ends.
+   *
+   * @throws InvalidOptionError if the name is invalid or built in.
+   */
+  time<T>(name: string, work: () => T | PromiseLike<T>): Promise<T>;
   /**
    * Runs random operations from concurrent clients until {@linkcode signal} is aborted, and records
    * them in {@linkcode history}. A timeout, a crash or a `Refusal` does not stop a client. The

@@ -5,17 +5,24 @@ import { FNV_BASIS, hash } from "../../actors/random.ts";
 import { checkNumber } from "../../actors/validate.ts";
 import type { ClusterTime, FaultVerb } from "../../p2p/cluster/mod.ts";
 import { SYSTEM_VERBS, type SystemFaultVerb } from "../../actors/runtime/core/faults/parameters.ts";
+import { ROOT_NAME } from "../../actors/runtime/core/system_api.ts";
 import { getPlatformHooks } from "../../actors/simulation/ambient.ts";
 import { HistoryObserver } from "../../actors/simulation/search/coverage.ts";
 import { describeEntry } from "../../actors/simulation/trace/failure_trace.ts";
 import type { TraceEntry } from "../../actors/simulation/trace/trace_recorder.ts";
 import { runClients } from "../../actors/testing/history.ts";
-import { excuseIfAllowed, isListed } from "../checks/evaluate.ts";
-import type { CheckResult, RunStats } from "../results/run_result.ts";
+import {
+  evaluateStatistic,
+  excuseIfAllowed,
+  formatCheckName,
+  isListed,
+} from "../checks/evaluate.ts";
+import type { CheckResult, RunResult, RunStats } from "../results/run_result.ts";
 import type { EndFault } from "../run/faults/inject.ts";
 import { Experiment, type ExperimentOptions } from "../run/experiment.ts";
 import { Recorder } from "../run/recorder.ts";
 import type { ResolvedFault } from "../run/faults/resolve_fault.ts";
+import type { NamedSamples } from "../run/samples.ts";
 import { checkMode } from "../run/cluster/stage.ts";
 import type { Findings, Subject } from "../run/subject.ts";
 import { BUILT_IN_CHECKS } from "../scenario/check_system.ts";
@@ -33,6 +40,7 @@ import { CurrentLeader } from "./current_leader.ts";
 import { startHost, type SystemHost } from "./host.ts";
 import { injectSystemFault, resolveSystemFault } from "./injector.ts";
 import { loadSystemModule } from "./load_module.ts";
+import { SystemMeasurements } from "./measurements.ts";
 import { openWithRandomFaults } from "./random_faults.ts";
 import { nameEvents } from "./system_events.ts";
 import { TracedHistory } from "./traced_history.ts";
@@ -58,7 +66,11 @@ async function startRun(
   checkMode(options.mode);
   options.signal?.throwIfAborted();
   const { module } = await loadSystemModule(path!);
-  const recorder = new Recorder(options.onLine);
+  const measurements = new SystemMeasurements(options.mode === "sim");
+  const recorder = new Recorder((line) => {
+    measurements.observe(line);
+    options.onLine?.(line);
+  });
   const strays: unknown[] = [];
   const leader = new CurrentLeader();
   recorder.subscribe((event) => leader.observe(event));
@@ -66,7 +78,8 @@ async function startRun(
     onEvent: nameEvents(recorder.see),
     onStrayError: (error) => strays.push(error),
   });
-  return await Experiment.begin(new SystemSubject(module, host, strays, leader), recorder, options);
+  const subject = new SystemSubject(module, host, strays, leader, measurements);
+  return await Experiment.begin(subject, recorder, options);
 }
 
 /** A user's system as the subject of a run. */
@@ -78,6 +91,7 @@ export class SystemSubject implements Subject {
   /** Errors that the user's code left uncaught during a simulated run. */
   readonly #strays: readonly unknown[];
   readonly #leader: CurrentLeader;
+  readonly #measurements: SystemMeasurements;
   readonly #workOver = new AbortController();
   #run!: Experiment;
   #history!: TracedHistory;
@@ -90,11 +104,13 @@ export class SystemSubject implements Subject {
     host: SystemHost,
     strays: readonly unknown[],
     leader: CurrentLeader,
+    measurements: SystemMeasurements,
   ) {
     this.#module = module;
     this.host = host;
     this.#strays = strays;
     this.#leader = leader;
+    this.#measurements = measurements;
     const { system } = host;
     this.time = host.time;
     this.halted = new Promise((resolve) => {
@@ -130,7 +146,11 @@ export class SystemSubject implements Subject {
       (data) => run.recorder.note(now(), "lab.operation", data),
     );
     const recorder = this.host.simulated?.recorder;
-    if (recorder) recorder.onMessage = (entry) => this.#traceMessage(entry);
+    if (recorder) {
+      recorder.onSend = this.#createMessageListener();
+      recorder.onMessage = (entry) => this.#traceMessage(entry);
+    }
+    const { userSamples } = this.#measurements;
     let clients = 0;
     this.#context = {
       ...setup,
@@ -144,8 +164,21 @@ export class SystemSubject implements Subject {
         checkNumber(ms, "ms", { unit: "a number of milliseconds", from: 0 });
         return new Promise((resolve) => void run.at(now() + ms, resolve));
       },
+      record: (name, value, unit) => userSamples.record(name, value, unit),
+      time: (name, work) => userSamples.time(name, work, now),
       workload: (options) =>
         runClients(this.#context, options, WORKLOAD, () => `client ${++clients}`),
+    };
+  }
+
+  /** Returns a function that counts a message. It skips supervisors, which faults also call. */
+  #createMessageListener(): (entry: TraceEntry) => void {
+    const named = this.host.system.faults.actors().filter(({ kind }) => kind === "supervisor");
+    const supervisors = new Set([ROOT_NAME, ...named.map(({ name }) => name)]);
+    return ({ kind, by, to, method, at }) => {
+      if (by === to || supervisors.has(by) || supervisors.has(to!)) return;
+      const name = kind === "ask" || kind === "tell" ? method! : `${method}_reply`;
+      this.#measurements.messages?.add(name, at - this.#run.start);
     };
   }
 
@@ -176,7 +209,9 @@ export class SystemSubject implements Subject {
     const run = this.#run;
     await this.#unlessHalted(run.heal());
     const healedAt = run.now();
-    const planned = schedule.checks.filter(({ check }) => !BUILT_IN_CHECKS.includes(check));
+    const planned = schedule.checks.filter((check) =>
+      !BUILT_IN_CHECKS.includes(check.check) && !isThreshold(check)
+    );
     const recovered = this.#awaitRecovery(healedAt + schedule.quiet);
     const own = await Promise.all(planned.map(async (check) => {
       if (check.within !== undefined) return await this.#poll(check, healedAt, check.within);
@@ -188,12 +223,18 @@ export class SystemSubject implements Subject {
     const answered = isListed(schedule, "answered") ? [evaluateAnswered(traced)] : [];
     this.#history.close();
     const recorder = this.host.simulated?.recorder;
-    if (recorder) recorder.onMessage = undefined;
+    if (recorder) recorder.onSend = recorder.onMessage = undefined;
     for (const entry of recorder?.entries ?? []) {
       if (entry.method !== undefined && !(entry.came ?? entry.lost)) this.#traceMessage(entry);
     }
     run.recorder.close();
     const work = this.#strays.length > 0 ? { error: this.#strays[0] } : this.#work;
+    const measured = this.#measurements.finish(this.host.system.faults.actors(), run.end());
+    const stats = this.#stats(measured.samples);
+    const thresholds = schedule.checks.filter(isThreshold).map((threshold) => ({
+      check: formatCheckName(threshold),
+      ...evaluateStatistic([{ stats } as RunResult], threshold),
+    }));
     const checks = [
       ...own.map((result) =>
         result.verdict === "fail" && schedule.allow?.includes(result.check)
@@ -201,12 +242,14 @@ export class SystemSubject implements Subject {
           : result
       ),
       ...answered,
+      ...thresholds,
+      ...measured.checks,
       evaluateSupervision(schedule, run.recorder.journal, run.faults.fired),
       this.#isHalted && typeof work !== "object"
         ? haltedResult("work")
         : evaluateWork(work, traced),
     ];
-    return { checks, stats: this.#stats() };
+    return { checks, stats };
   }
 
   /**
@@ -278,17 +321,18 @@ export class SystemSubject implements Subject {
     }
   }
 
-  /** The cluster statistics are empty. */
-  #stats(): RunStats {
+  /** The fields that only the cluster measures are empty. */
+  #stats(samples: NamedSamples): RunStats {
     const { journal } = this.#run.recorder;
     const { traced } = this.#history;
     return {
       failovers: [],
-      spurious: 0,
+      spurious: samples["spurious"]?.values[0] ?? 0,
       epochs: 0,
-      messages: {},
-      unavailable: 0,
+      messages: this.#measurements.messages?.byKind ?? {},
+      unavailable: samples["unavailable"]?.values[0] ?? 0,
       downloads: { done: 0, failed: 0, bytes: 0 },
+      samples,
       system: {
         operations: traced.length,
         answered: traced.filter(({ outcome }) => outcome === "ok").length,
@@ -305,6 +349,10 @@ export class SystemSubject implements Subject {
     this.#workOver.abort();
     return Promise.resolve(this.host[Symbol.asyncDispose]());
   }
+}
+
+function isThreshold({ stat }: PlannedCheck): boolean {
+  return stat !== undefined;
 }
 
 /** The result of a check that could not finish because the system shut down. */

@@ -78,13 +78,14 @@ test("agreed adds a note if only the end of the run made agreement possible", ()
     t,
     kind,
     peer: "peer-1",
+    data: { tracker: "peer-1" },
   });
   const crash = { id: "f1", planned: "f1", verb: "crash", peers: ["peer-1"], with: {} } as const;
   const judged = (lost: number): string | undefined =>
     CHECKS.get("agreed")!.evaluate({
       ...WELL,
       fired: [{ ...crash, at: 10, for: 900, undoneAt: 90 }],
-      journal: [served(0, "election.lease_gained"), served(lost, "peer.down")],
+      journal: [served(0, "peer.role"), served(lost, "peer.down")],
       ...recovery({ undone: ["f1"] }),
     }, { check: "agreed" }).mended;
   assert.equal(judged(10), "the cluster had no tracker until the end of the run undid f1");

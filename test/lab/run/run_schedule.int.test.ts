@@ -35,8 +35,8 @@ test("runSchedule() crashes the planned targets, measures every failover and pas
     result.stats.failovers.map(({ at, lost }) => [at, lost]),
     [[1_000, first?.peers[0]], [4_000, second?.peers[0]]],
   );
-  for (const { detect, prevote, vote, register, adopt, all } of result.stats.failovers) {
-    assert.ok(Math.abs(detect + prevote + vote + register + adopt - all) < 1e-6);
+  for (const { detect, prevote, vote, adopt, all } of result.stats.failovers) {
+    assert.ok(Math.abs(detect + prevote + vote + adopt - all) < 1e-6);
     assert.ok(detect >= 100 && all < 1_000, `detected after ${detect} ms, agreed after ${all} ms`);
   }
 });
@@ -120,20 +120,20 @@ test("a failover after a tolerated partition is attributed to the fault that bre
   assert.deepEqual([stats.failovers.map(({ at }) => at), stats.spurious], [[3_000], 0]);
 });
 
-test("an election long after an instantaneous fault counts as spurious", () => {
-  const line = (t: number, kind: string, more: Partial<TraceLine>): TraceLine => ({
-    v: 1,
-    seq: t,
-    t,
-    kind,
-    ...more,
-  });
-  const timers = { id: "f1", verb: "timers", peers: ["peer-1", "peer-2"], with: {} };
+const line = (t: number, kind: string, more: Partial<TraceLine>): TraceLine => (
+  { v: 1, seq: t, t, kind, ...more }
+);
+const follow = (t: number, peer: string, tracker: string, epoch: number): TraceLine =>
+  line(t, "peer.role", { peer, epoch, data: { tracker } });
+const FIRST_ELECTION = ["peer-1", "peer-2", "peer-3"].map((peer) => follow(-1, peer, "peer-1", 1));
+
+test("an election long after a request to resign counts as spurious", () => {
   const { failovers, spurious } = failoversOf([
-    line(0, "election.win", { peer: "peer-1", epoch: 1 }),
-    line(500, "lab.fault", { data: timers }),
-    line(9_000, "election.candidate", { peer: "peer-2", epoch: 2 }),
-    line(9_001, "election.win", { peer: "peer-2", epoch: 2 }),
+    ...FIRST_ELECTION,
+    line(500, "fault.resign", { data: { id: 1, peers: ["peer-1"] } }),
+    follow(9_001, "peer-2", "peer-2", 2),
+    follow(9_002, "peer-3", "peer-2", 2),
+    follow(9_003, "peer-1", "peer-2", 2),
   ]);
   assert.deepEqual([failovers, spurious], [[], 1]);
 });
@@ -153,26 +153,17 @@ test("a failover is attributed to the crash of the followers that made up the tr
 });
 
 test("failover phases are never negative, even if threads report events out of order", () => {
-  const line = (t: number, kind: string, more: Partial<TraceLine>): TraceLine => (
-    { v: 1, seq: t, t, kind, ...more }
-  );
-  const follow = (t: number, peer: string): TraceLine =>
-    line(t, "peer.role", { peer, epoch: 2, data: { tracker: "peer-2" } });
-  const crash = { id: "f1", verb: "crash", peers: ["peer-1"], with: {} };
   const { failovers } = failoversOf([
-    line(0, "election.win", { peer: "peer-1", epoch: 1 }),
-    line(100, "lab.fault", { data: crash }),
+    ...FIRST_ELECTION,
+    line(100, "fault.crash", { data: { id: 1, peers: ["peer-1"] } }),
+    line(305, "tracker.registered", { peer: "peer-2", epoch: 2 }),
+    follow(303, "peer-3", "peer-2", 2),
     line(300, "election.candidate", { peer: "peer-2", epoch: 2 }),
     line(301, "election.win", { peer: "peer-2", epoch: 2 }),
-    line(304, "tracker.registered", { peer: "peer-2", epoch: 2 }),
-    follow(302, "peer-2"),
-    follow(303, "peer-3"),
+    follow(301, "peer-2", "peer-2", 2),
   ]);
-  assert.deepEqual(failovers.map(({ register, adopt, all }) => [register, adopt, all]), [[
-    0,
-    1,
-    202,
-  ]]);
+  const phases = failovers.map(({ vote, register, adopt, all }) => [vote, register, adopt, all]);
+  assert.deepEqual(phases, [[1, 4, 2, 203]]);
 });
 
 test("concretise() returns a schedule that reproduces the trace line for line", async () => {

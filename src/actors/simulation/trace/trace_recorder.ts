@@ -58,6 +58,8 @@ const DISK_FAILURE_CODES: readonly string[] = ["EIO", "ENOSPC", "EROFS"];
 export class TraceRecorder {
   /** Called when a message is delivered or lost. */
   onMessage: ((entry: TraceEntry) => void) | undefined;
+  /** Called when a request or a reply is sent. */
+  onSend: ((entry: TraceEntry) => void) | undefined;
   /** Whether the trace includes the unnamed workers of the main thread. */
   showsUnnamed = false;
   /** The random faults that are about to begin, as `<event kind> <actor>`, and the IDs of others. */
@@ -316,7 +318,9 @@ export class TraceRecorder {
     method: string | undefined,
     text: string,
   ): TraceEntry {
-    return this.#push({ kind, at: this.#now(), came: undefined, by, to, method, text });
+    const entry = this.#push({ kind, at: this.#now(), came: undefined, by, to, method, text });
+    if (method !== undefined) this.onSend?.(entry);
+    return entry;
   }
 
   /** If the trace is too long, discards old entries except for some faults. */

@@ -12,8 +12,9 @@ import { Recorder } from "../recorder.ts";
 import { readIndexAtDeadline, recover } from "./recovery.ts";
 import type { ResolvedFault } from "../faults/resolve_fault.ts";
 import { initialFiles, type KnownFile, openStage, planPeerIds, type Stage } from "./stage.ts";
-import { computeRunStats } from "./stats.ts";
+import { CLUSTER_MEASUREMENTS, computeRunStats } from "./stats.ts";
 import type { FaultInjector, Findings, Subject } from "../subject.ts";
+import { UserSamples } from "../user_samples.ts";
 import { ViolationMonitor } from "./violation_monitor.ts";
 import { Workload } from "./workload.ts";
 
@@ -36,9 +37,17 @@ interface ClusterRunOptions extends ExperimentOptions {
   readonly messages?: boolean;
 }
 
+/**
+ * Simulated runs always emit an event for each message. Live runs do so only on request, because
+ * each such event must be sent between threads.
+ */
+function countsMessages({ mode, onLine, messages = false }: ClusterRunOptions): boolean {
+  return mode === "sim" || onLine !== undefined || messages;
+}
+
 /** Starts a cluster, waits for its first tracker and begins a run. */
 export async function openCluster(options: ClusterRunOptions): Promise<Experiment<ClusterSubject>> {
-  const { plan, seed, mode, onLine, mutant, folder, signal, messages = false } = options;
+  const { plan, seed, mode, onLine, mutant, folder, signal } = options;
   signal?.throwIfAborted();
   const files = new Map(initialFiles(plan, planPeerIds(plan), seed));
   const recorder = new Recorder(onLine);
@@ -51,9 +60,7 @@ export async function openCluster(options: ClusterRunOptions): Promise<Experimen
     mutant,
     folder,
     onEvent: recorder.see,
-    // Simulated runs always emit an event for each election message. Live runs do so only on
-    // request, because each such event must be sent between threads.
-    messages: mode === "sim" || onLine !== undefined || messages,
+    messages: countsMessages(options),
   });
   await stage.cluster.tracker({ timeout: WARM_UP_MS, ...(signal && { signal }) }).catch(
     async () => {
@@ -70,6 +77,8 @@ export async function openCluster(options: ClusterRunOptions): Promise<Experimen
 export class ClusterSubject implements Subject {
   /** Runs downloads and other workload actions. */
   readonly workload: Workload;
+  /** The samples that a scenario program records. */
+  readonly userSamples: UserSamples = new UserSamples(CLUSTER_MEASUREMENTS);
   readonly #options: ClusterRunOptions;
   readonly #stage: Stage;
   readonly #injector: FaultInjector;
@@ -196,8 +205,17 @@ export class ClusterSubject implements Subject {
     this.workload.endAt(0);
     run.recorder.close();
     const { journal, messages } = run.recorder;
-    const { downloads } = this.workload;
-    const stats = computeRunStats(journal, messages, downloads, run.now(), this.plan);
+    const { downloads, searches } = this.workload;
+    const end = run.end();
+    const stats = computeRunStats({
+      plan: this.plan,
+      journal,
+      messages: countsMessages(this.#options) ? messages : undefined,
+      downloads,
+      searches,
+      userSamples: this.userSamples.toSamples(end),
+      end,
+    });
     const checks = evaluateChecks({
       schedule,
       seed,

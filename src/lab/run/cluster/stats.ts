@@ -1,106 +1,113 @@
-// Computes the statistics of one run: failovers, epochs, messages, downloads and time without a
-// tracker.
+// Computes the statistics of one run of the built-in cluster.
 
 import type { SeenDownload } from "../../results/observations.ts";
-import { PeerClocks } from "../../invariants/mod.ts";
+import { inOrder, type RunStats, type TraceLine } from "../../results/run_result.ts";
 import type { ClusterPlan } from "../../scenario/schedule.ts";
-import { failoversOf } from "./failovers.ts";
-import { inOrder } from "../../results/run_result.ts";
-import type { RunStats, TraceLine } from "../../results/run_result.ts";
+import type { MessageCounter } from "../message_counter.ts";
+import { countSpurious, outageSamples, unavailableMs } from "../outage_samples.ts";
+import {
+  deadlineOf,
+  durationsOf,
+  type Interval,
+  type NamedSamples,
+  type RunEnd,
+} from "../samples.ts";
+import { clusterOutages } from "./cluster_outages.ts";
+import { measurePhases } from "./failovers.ts";
 
-/** Computes the statistics of a cluster run that lasted `ms` milliseconds. */
-export function computeRunStats(
-  journal: readonly TraceLine[],
-  messages: Readonly<Record<string, number>>,
-  downloads: readonly SeenDownload[],
-  ms: number,
-  cluster: ClusterPlan,
-): RunStats {
-  const { failovers, spurious } = failoversOf(journal, cluster);
-  const done = downloads.filter((download) => download.done !== undefined);
+/** The names that a cluster run measures, which the user's own samples cannot have. */
+export const CLUSTER_MEASUREMENTS: readonly string[] = [
+  "failover",
+  "unavailable",
+  "spurious",
+  "split",
+  "epochs",
+  "messages",
+  "downloads",
+  "download.time",
+  "search.time",
+  "bytes",
+  "lag",
+];
+
+/** The data from which the statistics are computed. */
+interface ClusterRun {
+  readonly plan: ClusterPlan;
+  readonly journal: readonly TraceLine[];
+  /** Absent if messages were not counted. */
+  readonly messages: MessageCounter | undefined;
+  readonly downloads: readonly SeenDownload[];
+  readonly searches: readonly Interval[];
+  readonly userSamples: NamedSamples;
+  readonly end: RunEnd;
+}
+
+export function computeRunStats(run: ClusterRun): RunStats {
+  const { plan, messages, searches, end } = run;
+  const lines = inOrder(run.journal);
+  const outages = clusterOutages(lines, plan);
+  const phases = measurePhases(lines, outages, end);
+  const downloads = run.downloads.filter(({ already }) => !already);
+  const done = downloads.filter((download) => download.done !== undefined).length;
   let epochs = 0;
+  let bytes = 0;
   let lag: number | undefined;
-  for (const { kind, epoch = 0, data = {} } of journal) {
+  for (const { kind, t, epoch = 0, data = {} } of lines) {
     // Count only real candidacies, because a pre-vote does not start an epoch.
     if (kind === "election.candidate" && epoch > epochs) epochs = epoch;
-    if (kind === "election.lag") lag = Math.max(lag ?? 0, Number(data["ms"]));
+    if (kind === "election.lag" && t >= 0) lag = Math.max(lag ?? 0, Number(data["ms"]));
+    if (kind === "download.done") bytes += fetchedBytes(data);
   }
   return {
-    failovers,
-    spurious,
+    failovers: phases.failovers,
+    spurious: countSpurious(outages),
     epochs,
-    messages: { ...messages },
-    unavailable: unavailableMs(journal, ms),
-    downloads: {
-      done: done.length,
-      failed: downloads.length - done.length,
-      bytes: done.reduce((sum, { bytes = 0 }) => sum + bytes, 0),
-    },
+    messages: messages?.byKind ?? {},
+    unavailable: unavailableMs(outages, end.at),
+    downloads: { done, failed: downloads.length - done, bytes },
     ...(lag !== undefined && { lag }),
+    samples: {
+      ...outageSamples(outages, end, messages),
+      ...phases.samples,
+      ...messages?.samples,
+      ...downloadSamples(downloads, end),
+      ...(searches.length > 0 && { "search.time": durationsOf(searches, end) }),
+      ...run.userSamples,
+    },
   };
+}
+
+/** Returns the bytes of a `download.done` event that other peers sent, in any attempt. */
+function fetchedBytes({ from = {}, resumed = 0 }: Readonly<Record<string, unknown>>): number {
+  return Object.values(from as Record<string, number>)
+    .reduce((sum, bytes) => sum + bytes, Number(resumed));
 }
 
 /**
- * Returns the total milliseconds between 0 and `end` in which no tracker was serving. A crashed,
- * hung or paused tracker does not count as serving, even if its lease is valid.
+ * Returns `download.time`. If a download completed only after the run had undone a fault, its
+ * outcome under that fault is unknown, so both counts are returned as lower bounds.
  */
-export function unavailableMs(journal: readonly TraceLine[], end: number): number {
-  let covered = 0;
-  let upTo = 0;
-  for (const [from, until] of findServingIntervals(journal, end)) {
-    const begin = Math.max(from, upTo);
-    const stop = Math.min(until, end);
-    if (stop > begin) covered += stop - begin;
-    upTo = Math.max(upTo, stop);
-  }
-  return Math.max(0, end - covered);
-}
-
-/** `time` is in milliseconds since the start of the run. */
-export function isServed(journal: readonly TraceLine[], time: number): boolean {
-  return findServingIntervals(journal, Infinity).some(([from, until]) =>
-    from <= time && time < until
-  );
-}
-
-/** Sorted by start time. An interval that is open at the end of the journal ends at `end`. */
-function findServingIntervals(
-  journal: readonly TraceLine[],
-  end: number,
-): [from: number, until: number][] {
-  const serving = new Map<string, number>();
-  /** Paused trackers, which count as serving again when they resume. */
-  const paused = new Set<string>();
-  const spans: [from: number, until: number][] = [];
-  const clocks = new PeerClocks();
-  const leave = (peer: string, until: number): void => {
-    const from = serving.get(peer);
-    if (from !== undefined) spans.push([from, until]);
-    serving.delete(peer);
-    paused.delete(peer);
+function downloadSamples(downloads: readonly SeenDownload[], end: RunEnd): NamedSamples {
+  const intervals = downloads.filter(({ removed }) => !removed)
+    .map(({ asked, done }) => ({ from: asked, to: done }));
+  if (intervals.length === 0) return {};
+  const time = durationsOf(intervals, end);
+  const isRescued = intervals.some(({ from, to = -Infinity }) => to > deadlineOf(from, end));
+  if (!isRescued) return { "download.time": time };
+  const failed = downloads.filter(({ done }) => done === undefined).length;
+  return {
+    "download.time": time,
+    downloads: { unit: "count", values: [], unfinished: [time.values.length] },
+    "downloads.failed": { unit: "count", values: [], unfinished: [failed] },
   };
-  for (const { kind, peer = "", t, data = {} } of inOrder(journal)) {
-    clocks.observe(kind, t, data);
-    if (kind === "election.lease_gained") serving.set(peer, serving.get(peer) ?? t);
-    else if (kind === "peer.down") leave(peer, t);
-    else if (kind === "election.lease_lost") leave(peer, t);
-    else if (kind === "election.served") {
-      leave(peer, clocks.toTrueTime(peer, t, Number(data["lapsed"])));
-    } else if (kind === "fault.crash") {
-      // A crashed tracker stops serving when the fault is injected. Do not wait for the `peer.down`
-      // event, which arrives later on real threads (two seconds later if the thread hangs).
-      leave(peer, t);
-    } else if (kind === "fault.pause") {
-      for (const one of (data["peers"] as readonly string[]).filter((one) => serving.has(one))) {
-        leave(one, t);
-        paused.add(one);
-      }
-    } else if (kind === "fault.undone" && data["verb"] === "pause") {
-      for (const one of data["peers"] as readonly string[]) {
-        if (paused.delete(one)) serving.set(one, t);
-      }
-    }
-  }
-  for (const peer of [...serving.keys()]) leave(peer, end);
-  return spans.sort(([a], [b]) => a - b);
+}
+
+/** Returns whether a tracker served at `time`, in milliseconds since the start of the run. */
+export function isServed(
+  journal: readonly TraceLine[],
+  time: number,
+  plan: ClusterPlan = {},
+): boolean {
+  return !clusterOutages(inOrder(journal), plan)
+    .some(({ at, until = Infinity }) => at < time && time <= until);
 }

@@ -9,6 +9,7 @@ import type { PlannedWork, Span } from "../../scenario/schedule.ts";
 import { randomForFiring, sampleSpan, shuffled } from "../randomness.ts";
 import { generateFileContent, type KnownFile, type Stage } from "./stage.ts";
 import type { Recorder } from "../recorder.ts";
+import type { Interval } from "../samples.ts";
 import { resolveTargets } from "../faults/resolve_fault.ts";
 
 /** Default size of a file that the `addFile` action creates. */
@@ -36,6 +37,7 @@ interface WorkloadOptions {
 export class Workload {
   readonly #options: WorkloadOptions;
   readonly #downloads: Writable<SeenDownload>[] = [];
+  readonly #searches: Writable<Interval>[] = [];
   readonly #work = new Set<Promise<unknown>>();
   /** Failed downloads are not retried after this time. Unlimited until all faults are undone. */
   #retryDeadline = Infinity;
@@ -48,6 +50,11 @@ export class Workload {
   /** The requested downloads and their outcomes so far. */
   get downloads(): readonly SeenDownload[] {
     return this.#downloads;
+  }
+
+  /** The start and end of each search. */
+  get searches(): readonly Interval[] {
+    return this.#searches;
   }
 
   /** Whether a workload action is in progress. */
@@ -127,7 +134,7 @@ export class Workload {
         return;
       }
       case "search":
-        return void await handle.search(givenName ?? "*");
+        return await this.#search(peer, givenName ?? "*");
       case "refresh":
         return void await handle.refresh();
       case "addFile": {
@@ -159,6 +166,19 @@ export class Workload {
     }
   }
 
+  async #search(peer: string, pattern: string): Promise<void> {
+    const { stage, now } = this.#options;
+    const search: Writable<Interval> = { from: now() };
+    this.#searches.push(search);
+    try {
+      await stage.cluster.peer(peer).search(pattern);
+      search.to = now();
+    } catch (error) {
+      search.failedAt = now();
+      throw error;
+    }
+  }
+
   /** Returns the files that only other peers share and that `peer` has not requested yet. */
   #downloadCandidates(peer: string): string[] {
     const asked = new Set(
@@ -179,7 +199,7 @@ export class Workload {
     do {
       seen.attempts++;
       try {
-        const { path, size, resumed } = await stage.cluster.peer(peer).download(name);
+        const { path, size, resumed, already } = await stage.cluster.peer(peer).download(name);
         const bytes = await stage.read(peer, path);
         delete seen.failed;
         Object.assign(seen, {
@@ -188,6 +208,8 @@ export class Workload {
           intact: bytesEqual(bytes, files.get(name)?.bytes),
         });
         if (resumed !== undefined) seen.resumed = resumed;
+        // A retry finds the file if the earlier attempt failed just after it had completed.
+        if (already && seen.attempts === 1) seen.already = true;
         return;
       } catch (error) {
         seen.failed = toError(error).message;

@@ -21,7 +21,9 @@ test("each failover starts at a fault, ends with a real win, and is not also cou
   for (let seed = 1; seed <= budget(6, 150); seed++) {
     const { stats: { failovers, spurious }, lines } = await run(fuzzSchedule(seed), seed);
     const wins = lines.filter(({ kind }) => kind === "election.win");
-    const struck = lines.filter(({ kind }) => /^(lab\.fault|peer\.down|election\.win)$/.test(kind));
+    const struck = lines.filter(({ kind }) =>
+      /^(lab\.fault|fault\..*|peer\.down|election\.win)$/.test(kind)
+    );
     for (const { at, win, all, epoch, next, detect, prevote, vote } of failovers) {
       const won = wins.find((line) => line.epoch === epoch);
       const told = `seed ${seed}, epoch ${epoch}`;

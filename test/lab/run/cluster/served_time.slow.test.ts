@@ -2,7 +2,6 @@ import assert from "node:assert/strict";
 import { it } from "node:test";
 import { createCluster } from "../../../../src/p2p/cluster/mod.ts";
 import { runSchedule } from "../../../../src/lab/run/mod.ts";
-import { unavailableMs } from "../../../../src/lab/run/cluster/stats.ts";
 import { scheduleOf } from "../support.ts";
 import { SystemEventFeed, TraceChecker, watchCluster } from "../../../../src/lab/invariants/mod.ts";
 
@@ -37,41 +36,7 @@ it("I6 reports no overlap for a tracker with a slow clock that was paused for lo
   assert.deepEqual(broken, []);
 });
 
-/** Ms without a serving tracker in three seconds in which `data` came with these lines. */
-function unavailable(...lines: readonly [t: number, kind: string, data: object][]): number {
-  const journal = lines.map(([t, kind, data], seq) => (
-    { v: 1, seq, t, kind, peer: "peer-1", data } as const
-  ));
-  return unavailableMs(journal as never, 3_000);
-}
-
-it("unavailableMs() keeps the time served before a clock jump that ends the lease", () => {
-  const gained = [0, "election.lease_gained", {}] as const;
-  const jump = [1_000, "fault.clock", { jump: 10_000, peers: ["peer-1"] }] as const;
-  const served = [1_050, "election.served", { lapsed: 9_900 }] as const;
-  assert.equal(unavailable([...gained], [...jump], [...served]), 2_000);
-  // It had its lease from before the jump for 100 ms less than the clock says.
-  assert.equal(
-    unavailable([...gained], [...jump], [1_050, "election.served", { lapsed: 10_150 }]),
-    2_100,
-  );
-  assert.equal(unavailable([...gained], [1_050, "election.served", { lapsed: 50 }]), 2_000);
-});
-
-it("unavailableMs() counts a crashed, hung or paused tracker as not serving", () => {
-  const gained = [0, "election.lease_gained", {}] as const;
-  const about = { peers: ["peer-1"], peer: "peer-1" };
-  const crash = [1_000, "fault.crash", about] as const;
-  assert.equal(unavailable([...gained], [...crash], [2_900, "peer.down", {}]), 2_000);
-  const pause = [1_000, "fault.pause", about] as const;
-  const undone = [1_100, "fault.undone", { ...about, verb: "pause" }] as const;
-  assert.equal(unavailable([...gained], [...pause], [...undone]), 100, "its lease still holds");
-  const served = [1_100, "election.served", { lapsed: 50 }] as const;
-  assert.equal(unavailable([...gained], [...pause], [...undone], [...served]), 2_000);
-  assert.equal(unavailable([...gained], [...pause], [...served], [...undone]), 2_000);
-});
-
-it("a tracker without replies counts as serving only until its lease expires", async () => {
+it("a tracker without replies does not count as serving, even if it never steps down", async () => {
   const schedule = scheduleOf({
     cluster: { peers: 5, mutant: "no-check-quorum" },
     faults: [{
@@ -85,7 +50,7 @@ it("a tracker without replies counts as serving only until its lease expires", a
     until: 3_000,
   });
   const { stats } = await runSchedule(schedule, { seed: 1, mode: "sim" });
-  assert.ok(stats.unavailable > 1_800 && stats.unavailable < 2_000, `${stats.unavailable} ms`);
+  assert.ok(stats.unavailable >= 2_000 && stats.unavailable < 2_100, `${stats.unavailable} ms`);
 });
 
 it("a tracker counts as serving until its voter set changes, regardless of the new voters' replies", async () => {

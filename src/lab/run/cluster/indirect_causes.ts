@@ -1,0 +1,117 @@
+// Finds the fault that deposed a tracker without stopping it or separating it from its quorum:
+// a request to step down, or a slowdown that its lease could not tolerate.
+
+import { DEFAULT_CLOCK_DRIFT, quorumOf, timersOf } from "../../../distributed/election/mod.ts";
+import type { TraceLine } from "../../results/run_result.ts";
+import type { ClusterPlan } from "../../scenario/schedule.ts";
+import type { Loss } from "../outages.ts";
+import { planPeerIds } from "./stage.ts";
+
+type Details = Readonly<Record<string, unknown>>;
+
+/** A fault explains a loss that follows within this time plus the maximum election timeout. */
+const FAULT_AFTERMATH_MS = 1_000;
+
+/** The events of the faults that make their target step down. */
+const DEMOTIONS: ReadonlySet<string> = new Set([
+  "fault.resign",
+  "fault.restart",
+  "fault.removeVoter",
+]);
+
+/** What a tracker can tolerate. */
+interface Tolerance {
+  /** How late the replies to a heartbeat may arrive before the lease expires, in milliseconds. */
+  readonly ms: number;
+  readonly peers: number;
+}
+
+/** For the event of each slowdown, whether the fault is severe enough to depose a tracker. */
+const SEVERITY_TESTS: Readonly<Record<string, (fault: Details, limit: Tolerance) => boolean>> = {
+  "fault.link": ({ delay = 0 }, { ms }) => 2 * Number(delay) >= ms,
+  // The fault delays every event, and a tracker handles one heartbeat reply from each peer.
+  "fault.slow": ({ ms: each }, { ms, peers }) => 2 * Number(each) * peers >= ms,
+  "fault.disk": ({ slow = 0, failing, full, stalled }, { ms }) =>
+    Number(slow) >= ms || [failing, full, stalled].includes(true),
+  "fault.clock": ({ rate = 1, jump = 0 }, { ms }) =>
+    Math.abs(Number(rate) - 1) > DEFAULT_CLOCK_DRIFT || Number(jump) >= ms,
+};
+
+interface Slowdown {
+  readonly line: TraceLine;
+  until: number;
+}
+
+/** The demotions and severe slowdowns in a cluster's trace. */
+export class IndirectCauses {
+  readonly #plan: ClusterPlan;
+  readonly #timeoutMs: number;
+  readonly #demotions: TraceLine[] = [];
+  /** By the ID of the fault. */
+  readonly #slowdowns = new Map<unknown, Slowdown>();
+
+  /** @param lines the trace, in time order */
+  constructor(lines: readonly TraceLine[], plan: ClusterPlan) {
+    const { timeoutMin, timeoutMax, heartbeat } = timersOf(plan);
+    this.#plan = plan;
+    this.#timeoutMs = timeoutMax;
+    const tolerance = {
+      ms: (1 - 2 * DEFAULT_CLOCK_DRIFT) * timeoutMin - heartbeat,
+      peers: planPeerIds(plan).length,
+    };
+    for (const line of lines) {
+      const { kind, t, data = {} } = line;
+      if (DEMOTIONS.has(kind) || isCampaign(line)) this.#demotions.push(line);
+      else if (SEVERITY_TESTS[kind]?.(data, tolerance)) {
+        this.#slowdowns.set(data["id"], { line, until: Infinity });
+      } else if (kind === "fault.undone" && this.#slowdowns.has(data["id"])) {
+        this.#slowdowns.get(data["id"])!.until = t;
+      }
+    }
+  }
+
+  /** Returns the time at which a fault that explains `loss` took effect on the tracker, if any. */
+  explain(loss: Loss): number | undefined {
+    const earliest = loss.at - this.#timeoutMs - FAULT_AFTERMATH_MS;
+    const { leader, since } = loss.lost;
+    const demotion = this.#demotions.findLast((line) =>
+      line.t <= loss.at && line.t >= Math.max(since, earliest) &&
+      (isCampaign(line) || targets(line, "peers", leader))
+    );
+    if (demotion !== undefined) return demotion.t;
+    const slowed = Math.max(since, this.#quorumSlowedAt(loss));
+    return slowed >= earliest && slowed <= loss.at ? slowed : undefined;
+  }
+
+  /** Returns the time from which too few voters could reply in time, or `Infinity`. */
+  #quorumSlowedAt({ at, lost: { leader }, voters, reachability }: Loss): number {
+    const recent = [...this.#slowdowns.values()]
+      .filter(({ line, until }) => line.t <= at && until >= at - this.#timeoutMs);
+    const impairedSince = (voter: string): number =>
+      Math.min(
+        reachability.separatedSince(leader, voter),
+        recent.find(({ line }) => slows(line, leader, voter))?.line.t ?? Infinity,
+      );
+    const spare = voters.length - quorumOf(this.#plan, { voters });
+    return voters.map(impairedSince).sort((a, b) => a - b)[spare] ?? Infinity;
+  }
+}
+
+/** A forced election has no `fault.*` event. */
+function isCampaign({ kind, data }: TraceLine): boolean {
+  return kind === "lab.fault" && data?.["verb"] === "campaign";
+}
+
+/** Returns whether the fault in `line` delays the heartbeats between `leader` and `voter`. */
+function slows(line: TraceLine, leader: string, voter: string): boolean {
+  if (line.kind !== "fault.link") {
+    return targets(line, "peers", leader) || targets(line, "peers", voter);
+  }
+  const delays = (from: string, to: string): boolean =>
+    from !== to && targets(line, "from", from) && targets(line, "to", to);
+  return delays(leader, voter) || delays(voter, leader);
+}
+
+function targets({ data }: TraceLine, field: string, peer: string): boolean {
+  return (data?.[field] as readonly string[] | undefined)?.includes(peer) === true;
+}

@@ -1,0 +1,43 @@
+// Counts the messages of a run, by kind and by the time at which they were sent.
+
+import { type NamedSamples, oneSample } from "./samples.ts";
+
+/** Counts messages from time 0. Times are milliseconds since the start of the run. */
+export class MessageCounter {
+  readonly #byKind = new Map<string, number>();
+  /** The send times in ascending order. */
+  readonly #times: number[] = [];
+
+  add(kind: string, t: number): void {
+    if (t < 0) return;
+    this.#byKind.set(kind, (this.#byKind.get(kind) ?? 0) + 1);
+    // Threads report their messages a little out of order.
+    if (t >= (this.#times.at(-1) ?? 0)) this.#times.push(t);
+    else this.#times.splice(this.#countBefore(t), 0, t);
+  }
+
+  get byKind(): Record<string, number> {
+    return Object.fromEntries(this.#byKind);
+  }
+
+  /** The samples `messages` and `messages.<kind>`. */
+  get samples(): NamedSamples {
+    const kinds = [...this.#byKind].map(([kind, n]) => [`messages.${kind}`, oneSample("count", n)]);
+    return { messages: oneSample("count", this.#times.length), ...Object.fromEntries(kinds) };
+  }
+
+  /** Returns the number of messages that were sent at or after `from`, and before `to`. */
+  between(from: number, to: number): number {
+    return this.#countBefore(to) - this.#countBefore(from);
+  }
+
+  #countBefore(t: number): number {
+    let [low, high] = [0, this.#times.length];
+    while (low < high) {
+      const middle = (low + high) >>> 1;
+      if (this.#times[middle]! < t) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+}

@@ -1,0 +1,70 @@
+// Derives failovers, unavailability and spurious elections from the outages of a run.
+
+import type { Samples } from "../results/run_result.ts";
+import type { MessageCounter } from "./message_counter.ts";
+import type { Outage } from "./outages.ts";
+import { deadlineOf, durationsOf, type NamedSamples, oneSample, type RunEnd } from "./samples.ts";
+
+/** An outage that a crash or a fault caused. */
+export type FailoverOutage = Outage & {
+  readonly lost: NonNullable<Outage["lost"]>;
+  readonly cause: NonNullable<Outage["cause"]>;
+};
+
+/** Returns the outages that are failovers, finished or not. A leader that resumes needs none. */
+export function failoversAmong(outages: readonly Outage[], end: RunEnd): FailoverOutage[] {
+  return outages.filter((outage): outage is FailoverOutage => {
+    const { cause, lost, next, until = Infinity } = outage;
+    return cause !== undefined && (next !== lost || until > deadlineOf(cause.at, end));
+  });
+}
+
+export function isFinished({ cause, agreedAt = Infinity }: FailoverOutage, end: RunEnd): boolean {
+  return agreedAt <= deadlineOf(cause.at, end);
+}
+
+/** Counts the wins from time 0 that no crash or fault required. The first election is required. */
+export function countSpurious(outages: readonly Outage[]): number {
+  const isUnforced = ({ cause, lost, wins }: Outage): boolean =>
+    cause === undefined && (lost !== undefined || wins.some(({ since }) => since < 0));
+  return outages.filter(isUnforced).flatMap(({ wins }) => wins)
+    .filter(({ since }) => since >= 0).length;
+}
+
+/** Returns the milliseconds from time 0 to `end` in which no leader served. */
+export function unavailableMs(outages: readonly Outage[], end: number): number {
+  return outages.reduce(
+    (sum, { at, until = end }) => sum + Math.max(0, Math.min(until, end) - Math.max(at, 0)),
+    0,
+  );
+}
+
+/** @param messages the run's messages, if they were counted */
+export function outageSamples(
+  outages: readonly Outage[],
+  end: RunEnd,
+  messages: MessageCounter | undefined,
+): NamedSamples {
+  const failovers = failoversAmong(outages, end);
+  const spans = failovers.map(({ cause, agreedAt }) => ({ from: cause.at, to: agreedAt }));
+  return {
+    failover: durationsOf(spans, end),
+    ...(messages && { "failover.messages": countMessages(failovers, end, messages) }),
+    unavailable: oneSample("ms", unavailableMs(outages, end.at)),
+    spurious: oneSample("count", countSpurious(outages)),
+  };
+}
+
+function countMessages(
+  failovers: readonly FailoverOutage[],
+  end: RunEnd,
+  messages: MessageCounter,
+): Samples {
+  const count = ({ cause, agreedAt = Infinity }: FailoverOutage): number =>
+    messages.between(cause.at, Math.min(agreedAt, deadlineOf(cause.at, end)));
+  return {
+    unit: "count",
+    values: failovers.filter((failover) => isFinished(failover, end)).map(count),
+    unfinished: failovers.filter((failover) => !isFinished(failover, end)).map(count),
+  };
+}

@@ -1,0 +1,44 @@
+// Builds the samples of a run, and decides which durations are only lower bounds.
+
+import type { Samples } from "../results/run_result.ts";
+
+export type NamedSamples = Readonly<Record<string, Samples>>;
+
+/** How a run ended. Times are milliseconds since the start of the run. */
+export interface RunEnd {
+  readonly at: number;
+  /** Time at which the run began to undo the faults that were active at `until`, if any were. */
+  readonly healedAt?: number | undefined;
+}
+
+/** A measured activity. It did not finish if it has no `to`. */
+export interface Interval {
+  readonly from: number;
+  readonly to?: number | undefined;
+  /** Time at which the activity failed, and so stopped without finishing. */
+  readonly failedAt?: number | undefined;
+}
+
+/**
+ * Returns the time by which an activity that began at `from` must finish. An activity that finishes
+ * later may have finished only because the run removed a fault.
+ */
+export function deadlineOf(from: number, { at, healedAt = at }: RunEnd): number {
+  return from < healedAt ? healedAt : at;
+}
+
+/** Returns the durations of the finished intervals, and lower bounds for the other intervals. */
+export function durationsOf(intervals: readonly Interval[], end: RunEnd): Samples {
+  const values: number[] = [];
+  const unfinished: number[] = [];
+  for (const { from, to = Infinity, failedAt = Infinity } of intervals) {
+    const deadline = deadlineOf(from, end);
+    if (to <= deadline) values.push(to - from);
+    else unfinished.push(Math.min(failedAt, deadline) - from);
+  }
+  return { unit: "ms", values, unfinished };
+}
+
+export function oneSample(unit: Samples["unit"], value: number): Samples {
+  return { unit, values: [value], unfinished: [] };
+}

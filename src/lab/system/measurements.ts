@@ -1,0 +1,125 @@
+// Measures a user's system: its messages, its own samples and, from `leader` events, its outages.
+
+import { majority } from "../../distributed/election/mod.ts";
+import { toError } from "../../actors/mod.ts";
+import type { FaultTarget } from "../../actors/runtime/mod.ts";
+import { printable } from "../../actors/util/text.ts";
+import { type CheckResult, inOrder, type TraceLine } from "../results/run_result.ts";
+import { MessageCounter } from "../run/message_counter.ts";
+import { outageSamples } from "../run/outage_samples.ts";
+import { findOutages, type MemberChange } from "../run/outages.ts";
+import type { NamedSamples, RunEnd } from "../run/samples.ts";
+import { UserSamples } from "../run/user_samples.ts";
+
+/** The names that a system run measures, which the user's own samples cannot have. */
+const SYSTEM_MEASUREMENTS = ["failover", "unavailable", "spurious", "messages"];
+
+/** Collects the measurements of one run of a user's system. */
+export class SystemMeasurements {
+  readonly userSamples: UserSamples = new UserSamples(SYSTEM_MEASUREMENTS);
+  /** Absent in a live run, which does not trace messages. */
+  readonly messages: MessageCounter | undefined;
+  /** The lines from which the outages are computed. */
+  readonly #lines: TraceLine[] = [];
+  #sampleError: CheckResult | undefined;
+
+  constructor(countsMessages: boolean) {
+    this.messages = countsMessages ? new MessageCounter() : undefined;
+  }
+
+  observe(line: TraceLine): void {
+    if (line.kind === "sample") this.#recordSample(line);
+    else if (line.kind.startsWith("fault.") || readChange(line)) this.#lines.push(line);
+  }
+
+  #recordSample({ seq, data = {} }: TraceLine): void {
+    const { actor = "an actor", name, value, unit } = data;
+    // A system may use this event kind for a purpose of its own.
+    if (name === undefined) return;
+    try {
+      this.userSamples.record(name, value, unit);
+    } catch (error) {
+      const message = printable(`${actor} emitted an invalid sample: ${toError(error).message}`);
+      this.#sampleError ??= { check: "samples", verdict: "fail", message, evidence: [seq] };
+    }
+  }
+
+  /** Returns the samples, and a check result for each kind of event that could not be used. */
+  finish(
+    actors: readonly FaultTarget[],
+    end: RunEnd,
+  ): { readonly samples: NamedSamples; readonly checks: readonly CheckResult[] } {
+    const lines = inOrder(this.#lines);
+    const reports = lines.filter(({ kind }) => kind === "leader");
+    const members = new Set(reports.map(({ data }) => data?.["actor"] as string));
+    const problem = findLeaderProblem(reports, members, actors);
+    const hasElection = members.size > 0 && problem === undefined;
+    return {
+      samples: {
+        ...(hasElection && this.#measureOutages(lines, [...members], actors, end)),
+        ...this.messages?.samples,
+        ...this.userSamples.toSamples(end),
+      },
+      checks: [this.#sampleError, problem].filter((check) => check !== undefined),
+    };
+  }
+
+  #measureOutages(
+    lines: readonly TraceLine[],
+    members: readonly string[],
+    actors: readonly FaultTarget[],
+    end: RunEnd,
+  ): NamedSamples {
+    const threads = new Map(actors.map(({ name, thread }) => [name, thread]));
+    const outages = findOutages(lines, {
+      members,
+      quorumOf: ({ length }) => majority(length),
+      read: readChange,
+      threadOf: (name) => threads.get(name) ?? name,
+    });
+    return outageSamples(outages, end, this.messages);
+  }
+}
+
+function readChange({ kind, data = {} }: TraceLine): MemberChange | undefined {
+  const member = data["actor"] as string;
+  if (kind === "leader") {
+    return { kind: "follows", member, leader: data["leader"] as string | null ?? undefined };
+  }
+  if (kind === "actor.started" && member !== undefined) return { kind: "up", member };
+  if (kind === "actor.exited" && member !== undefined) return { kind: "down", member };
+  return undefined;
+}
+
+/**
+ * Explains why the `leader` events cannot be measured. The run still passes, because a system may
+ * use this event kind for a purpose of its own.
+ */
+function findLeaderProblem(
+  reports: readonly TraceLine[],
+  members: ReadonlySet<unknown>,
+  actors: readonly FaultTarget[],
+): CheckResult | undefined {
+  const explain = (why: string): CheckResult => ({
+    check: "leader-events",
+    verdict: "pass",
+    message: "failovers were not measured",
+    mended: printable(`failovers were not measured, because ${why}`),
+  });
+  if (members.has(undefined)) {
+    return explain('an actor without a name emitted "leader". Give each member a name.');
+  }
+  if (reports.some(({ data = {} }) => !("leader" in data))) {
+    return explain('a "leader" event lacks the field "leader". Emit { leader: name }.');
+  }
+  const leaders = new Set(reports.map(({ data }) => data?.["leader"] ?? null));
+  for (const leader of leaders) {
+    if (leader === null || members.has(leader)) continue;
+    return explain(
+      actors.some(({ name }) => name === leader)
+        ? `"${leader}" is followed, but never emitted "leader". A leader must emit its own name.`
+        : `a "leader" event names ${JSON.stringify(leader)}. Emit the name of an actor, or null.`,
+    );
+  }
+  return undefined;
+}
