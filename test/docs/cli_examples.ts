@@ -37,7 +37,7 @@ export const OTHERWISE: Readonly<Record<string, Otherwise>> = {
   "printf 'use 2\\nlist net\\nquit\\n' | troupe up": { with: "-n 2", why: "as before" },
   "troupe up --detach --for 10m": { with: "-n 2", why: "as before" },
   "troupe init lab && cd lab && troupe up --share files": { with: "-n 2", why: "as before" },
-  "troupe run examples --sim --runs 20 --jobs 2": { with: "--runs 1", why: "ten seconds" },
+  "troupe run examples --sim --runs 20": { with: "--runs 1", why: "ten seconds" },
   "troupe run x.yaml --live --matrix cluster.profile=default,fast": {
     apart: true,
     why: "what its threads leave behind would keep its process",

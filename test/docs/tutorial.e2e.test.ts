@@ -16,7 +16,7 @@ const PAGE = new URL("docs/lab.md", ROOT);
  * depends on the machine.
  */
 function typed(command: string): string {
-  const seeds = command.replace("--runs 20 --jobs 2", "--runs 8");
+  const seeds = command.replace("--runs 20", "--runs 8");
   return seeds.startsWith("troupe shrink ") ? `${seeds} --within 10m --jobs 1` : seeds;
 }
 

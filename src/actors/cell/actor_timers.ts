@@ -26,18 +26,11 @@ export class ActorTimers {
 
   /** Queues `fn` after `ms`. Disposing of the result cancels it, even if it is already queued. */
   after(ms: number, fn: Callback): Disposable {
-    let on = true;
-    const timer = this.#clock.setTimeout(() => {
+    const handle = new TimerHandle(this.#running);
+    handle.timer = this.#clock.setTimeout(() => {
       this.#running.delete(handle);
-      this.#post(() => on ? fn() : undefined);
+      this.#post(() => handle.timer === undefined ? undefined : fn());
     }, ms);
-    const handle: Disposable = {
-      [Symbol.dispose]: () => {
-        on = false;
-        this.#running.delete(handle);
-        timer[Symbol.dispose]();
-      },
-    };
     this.#running.add(handle);
     return handle;
   }
@@ -63,5 +56,22 @@ export class ActorTimers {
     for (const end of this.#sleeping) end(why);
     this.#sleeping.clear();
     for (const timer of this.#running) timer[Symbol.dispose]();
+  }
+}
+
+/** This is a class because an object literal with a symbol key is slow to create. */
+class TimerHandle implements Disposable {
+  /** Undefined once the handle is disposed. */
+  timer: Disposable | undefined;
+  readonly #running: Set<Disposable>;
+
+  constructor(running: Set<Disposable>) {
+    this.#running = running;
+  }
+
+  [Symbol.dispose](): void {
+    this.#running.delete(this);
+    this.timer?.[Symbol.dispose]();
+    this.timer = undefined;
   }
 }

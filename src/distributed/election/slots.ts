@@ -119,17 +119,16 @@ function completeWriteNumber(slot: Slot): number {
 }
 
 function readSlot(bytes: Uint8Array): Slot {
+  const view = viewOf(bytes);
   const writes: number[] = [];
   for (let at = 0; at < SLOT_BYTES; at += SECTOR_BYTES) {
-    const sector = bytes.subarray(at, at + SECTOR_BYTES);
-    const view = viewOf(sector);
-    const write = view.getFloat64(0);
-    if (sector.every((byte) => byte === 0)) writes.push(0);
-    else if (view.getUint32(8) === checksum(sector)) writes.push(write);
-    else return { kind: "bad", why: `the sector at byte ${at} does not match its checksum` };
+    if (isBlankSector(view, at)) writes.push(0);
+    else if (view.getUint32(at + 8) === checksum(bytes.subarray(at, at + SECTOR_BYTES))) {
+      writes.push(view.getFloat64(at));
+    } else return { kind: "bad", why: `the sector at byte ${at} does not match its checksum` };
   }
   const [first = 0] = writes;
-  const length = viewOf(bytes).getUint32(HEADER_BYTES);
+  const length = view.getUint32(HEADER_BYTES);
   const sectors = Math.ceil((LENGTH_PREFIX_BYTES + length) / BODY_BYTES);
   const highest = Math.max(...writes);
   if (highest === 0) return { kind: "empty" };
@@ -137,6 +136,13 @@ function readSlot(bytes: Uint8Array): Slot {
     return { kind: "cut", newest: highest };
   }
   return { kind: "whole", write: first, record: joinSectorBodies(bytes, length, sectors) };
+}
+
+function isBlankSector(slot: DataView, start: number): boolean {
+  for (let at = start; at < start + SECTOR_BYTES; at += 4) {
+    if (slot.getInt32(at) !== 0) return false;
+  }
+  return true;
 }
 
 function joinSectorBodies(bytes: Uint8Array, length: number, sectors: number): Uint8Array {

@@ -31,9 +31,10 @@ export class SystemEventFeed {
   /** Returns the converted event, or undefined if the invariants ignore the event. */
   observe({ kind, at, data }: SystemEvent): ObservedEvent | undefined {
     this.#clocks.observe(kind, at, data);
-    const { peer, voter, ...facts } = data;
     const observed = observedKind(kind);
-    if (typeof peer !== "string" || observed === undefined) return undefined;
+    if (observed === undefined) return undefined;
+    const { peer, voter, ...facts } = data;
+    if (typeof peer !== "string") return undefined;
     if (kind.startsWith(ELECTION_PREFIX)) {
       this.#voters.set(peer, typeof voter === "string" ? voter : peer);
     }

@@ -1,11 +1,11 @@
 // Runs a schedule with many seeds, in the current thread or on several worker threads.
 
 import { unlessAborted } from "../../actors/clock.ts";
-import { moduleUrl } from "../../actors/runtime/mod.ts";
-import { JobPool } from "../jobs/job_pool.ts";
 import type { Schedule } from "../scenario/schedule.ts";
 import type { RunOptions } from "./run_schedule.ts";
 import { runSchedule } from "./run_schedule.ts";
+import { RunWorkers, TASKS_PER_WORKER } from "./run_workers.ts";
+import { SeedQueue } from "./seed_queue.ts";
 import { checkMode } from "./cluster/stage.ts";
 import type { Mode, RunResult, TraceLine } from "../results/run_result.ts";
 
@@ -16,20 +16,21 @@ export interface ManyOptions {
   /** Whether to run in simulation (`sim`) or on real threads (`live`). */
   readonly mode: Mode;
   /**
-   * Number of worker threads that share the simulated runs. Live runs are always sequential.
-   * Default: 1, which uses the current thread.
+   * Number of threads that share the simulated runs, including the current thread. `"auto"` uses
+   * up to one thread per CPU core if the runs take several seconds. The results do not depend on
+   * this option. Live runs are always sequential. Default: 1.
    */
-  readonly jobs?: number;
+  readonly jobs?: number | "auto";
   /** Cancels the runs when aborted. */
   readonly signal?: AbortSignal;
-  /** Whether to stop starting runs after the first failure. Default: `false`. */
+  /** Whether to stop after the first seed that fails. Default: `false`. */
   readonly bail?: boolean;
   /**
    * Called for every trace line of the runs that execute in the current thread. Runs in worker
    * threads do not call this function.
    */
   readonly onLine?: (seed: string, line: TraceLine) => void;
-  /** Called with the result of each run as it finishes. */
+  /** Called with the result of each finished run, in seed order. */
   readonly onResult?: (result: RunResult) => void;
   /**
    * A function that performs one run. If you set this function, the `jobs` option is ignored.
@@ -40,11 +41,8 @@ export interface ManyOptions {
   readonly folder?: (seed: string) => string;
 }
 
-/** A simulated run on a worker thread. */
-export interface RunTask {
-  readonly schedule: Schedule;
-  readonly seed: string;
-}
+/** How often a simulation on the current thread checks whether workers should join it. */
+const WORKER_CHECK_INTERVAL_MS = 250;
 
 /**
  * Runs a schedule once for each seed and returns the results in seed order. If the runs stop early,
@@ -54,18 +52,20 @@ export interface RunTask {
  * @throws Any error that a run throws.
  */
 export async function runMany(schedule: Schedule, options: ManyOptions): Promise<RunResult[]> {
-  const { mode, jobs = 1, bail = false, signal, onResult, onLine, folder, run } = options;
+  await using workers = new RunWorkers(options.jobs ?? 1, options.seeds.length);
+  return await runWithWorkers(schedule, options, workers);
+}
+
+/** Like {@linkcode runMany}, with workers that outlive the call. */
+export async function runWithWorkers(
+  schedule: Schedule,
+  options: Omit<ManyOptions, "jobs">,
+  workers: RunWorkers,
+): Promise<RunResult[]> {
+  const { mode, signal, onLine, folder, run } = options;
   checkMode(mode);
-  const seeds = options.seeds.map(String);
-  const threads = mode === "live" || run !== undefined
-    ? 1
-    : Math.max(1, Math.min(jobs, seeds.length));
-  await using pool = new JobPool<RunTask, RunResult>(
-    moduleUrl("./job.ts", import.meta.url),
-    threads,
-  );
-  const runOne = (seed: string): Promise<RunResult> => {
-    if (threads > 1) return unlessAborted(pool.run({ schedule, seed }), signal);
+  const queue = new SeedQueue(options.seeds.map(String), options);
+  const runHere = (seed: string): Promise<RunResult> => {
     const runOptions: RunOptions = {
       seed,
       mode,
@@ -75,19 +75,29 @@ export async function runMany(schedule: Schedule, options: ManyOptions): Promise
     };
     return run?.(runOptions) ?? runSchedule(schedule, runOptions);
   };
-  const results = new Map<string, RunResult>();
-  let next = 0;
-  const runJob = async (): Promise<void> => {
-    while (next < seeds.length && !signal?.aborted) {
-      const result = await runOne(seeds[next++]!);
-      results.set(result.seed, result);
-      onResult?.(result);
-      if (bail && result.verdict === "fail") next = seeds.length;
+  if (mode === "live" || run !== undefined) {
+    await queue.work(runHere);
+    return queue.finish();
+  }
+  const here = queue.work((seed) => {
+    workers.countRun();
+    return runHere(seed);
+  });
+  const elsewhere: Promise<void>[] = [];
+  const addWorkers = (): void => {
+    const pool = elsewhere.length === 0 ? workers.findPool() : undefined;
+    if (pool === undefined) return;
+    const runOnWorker = (seed: string): Promise<RunResult> =>
+      unlessAborted(pool.run({ schedule, seed }), signal);
+    for (let task = 0; task < pool.size * TASKS_PER_WORKER; task++) {
+      // The last seeds are not queued behind a running task, because another thread may be free.
+      elsewhere.push(queue.work(runOnWorker, task < pool.size ? 0 : pool.size + 1));
     }
   };
-  await Promise.all(Array.from({ length: threads }, runJob)).catch((error) => {
-    // After an abort, keep the results of the runs that already finished.
-    if (!signal?.aborted) throw error;
-  });
-  return seeds.flatMap((seed) => results.get(seed) ?? []);
+  addWorkers();
+  const timer = setInterval(addWorkers, WORKER_CHECK_INTERVAL_MS);
+  await here;
+  clearInterval(timer);
+  await Promise.all(elsewhere);
+  return queue.finish();
 }

@@ -2,7 +2,7 @@
 
 import type { RunOptions } from "../run/mod.ts";
 import type { Mode, RunResult, TraceLine } from "../results/run_result.ts";
-import { runMany, runSchedule } from "../run/mod.ts";
+import { runSchedule, runWithWorkers, RunWorkers } from "../run/mod.ts";
 import type { Schedule } from "../scenario/mod.ts";
 import type { Summary } from "../statistics/mod.ts";
 import { summarise } from "../statistics/mod.ts";
@@ -15,7 +15,8 @@ interface RunAndSaveOptions {
   readonly seeds: readonly string[];
   readonly mode: Mode;
   readonly time: Date;
-  readonly jobs?: number;
+  /** Default: all runs execute in the current thread. */
+  readonly workers?: RunWorkers;
   readonly bail?: boolean;
   readonly signal?: AbortSignal;
   /** Path of the scenario file, as the user typed it. */
@@ -68,11 +69,10 @@ export async function runAndSave(
   });
   const all = mode === "live" || seeds.length === 1;
   const results = await withTraceCollector(writer, async (traces) => {
-    return await runMany(one, {
+    return await runWithWorkers(one, {
       seeds,
       mode,
       ...(program && { run: program }),
-      ...(options.jobs !== undefined && { jobs: options.jobs }),
       ...(options.bail !== undefined && { bail: options.bail }),
       ...(signal && { signal }),
       ...((all || options.onLine) && {
@@ -87,7 +87,7 @@ export async function runAndSave(
         if (all) traces.end(result.seed);
         options.onResult?.(result);
       },
-    });
+    }, options.workers ?? new RunWorkers(1, seeds.length));
   });
   const summary = results.length === 0
     ? undefined

@@ -35,12 +35,14 @@ interface Taggable<R> {
 export class MessageTrace {
   readonly #ctx: ActorContext;
   readonly #peer: string;
+  readonly #address: string;
   readonly #isEnabled: boolean;
   #count = 0;
 
   constructor(ctx: ActorContext, peer: string, on: boolean) {
     this.#ctx = ctx;
     this.#peer = peer;
+    this.#address = ctx.self.id;
     this.#isEnabled = on;
   }
 
@@ -55,12 +57,11 @@ export class MessageTrace {
     to: string,
     message: string,
     data: Readonly<Record<string, unknown>> = {},
-    meta: Readonly<Record<string, string>> = {},
   ): R {
     if (!this.#isEnabled) return ref;
-    const mid = `${this.#peer}.${this.#ctx.self.node}.${++this.#count}`;
-    this.#ctx.emit("message.sent", { peer: this.#peer, to, message, ...data, mid });
-    return ref.with({ meta: { ...meta, mid, sender: this.#peer } });
+    const [peer, mid] = [this.#peer, this.#nextId()];
+    this.#ctx.emit("message.sent", { peer, to, message, ...data, mid });
+    return ref.with({ meta: { mid, sender: peer } });
   }
 
   /**
@@ -73,15 +74,20 @@ export class MessageTrace {
     { kind, epoch }: Message,
     cause: string | undefined,
   ): R {
-    const meta = { [SENDER_ADDRESS_KEY]: this.#ctx.self.id };
-    if (!this.#isEnabled) return ref.with({ meta });
-    return this.tag(
-      ref,
-      to,
-      TRACE_NAMES[kind],
-      { epoch, ...(cause !== undefined && { cause }) },
-      meta,
+    if (!this.#isEnabled) return ref.with({ meta: { [SENDER_ADDRESS_KEY]: this.#address } });
+    const [peer, message, mid] = [this.#peer, TRACE_NAMES[kind], this.#nextId()];
+    // Object spread is avoided here, because it is slow and a simulation traces every message.
+    this.#ctx.emit(
+      "message.sent",
+      cause === undefined
+        ? { peer, to, message, epoch, mid }
+        : { peer, to, message, epoch, cause, mid },
     );
+    return ref.with({ meta: { [SENDER_ADDRESS_KEY]: this.#address, mid, sender: peer } });
+  }
+
+  #nextId(): string {
+    return `${this.#peer}.${this.#ctx.self.node}.${++this.#count}`;
   }
 
   /**

@@ -6,7 +6,7 @@ import { join, relative, resolve } from "node:path";
 import { Option } from "commander";
 import type { CodeScenario } from "../../../lab/code/mod.ts";
 import type { ReadScenario, Schedule } from "../../../lab/scenario/mod.ts";
-import type { Mode, Verdict } from "../../../lab/run/mod.ts";
+import type { Mode, RunWorkers, Verdict } from "../../../lab/run/mod.ts";
 import {
   formatSettings,
   type MatrixMembership,
@@ -45,7 +45,7 @@ interface RunOptions {
   readonly live?: boolean;
   readonly seed?: number;
   readonly runs?: number;
-  readonly jobs: number;
+  readonly jobs?: number;
   readonly set?: readonly string[];
   readonly matrix?: readonly string[];
   readonly pair?: readonly string[];
@@ -86,7 +86,7 @@ export const run: CliCommand = {
       "simulate one scenario; exits with code 1 if a check fails",
     ],
     [
-      "troupe run examples --sim --runs 20 --jobs 2",
+      "troupe run examples --sim --runs 20",
       "simulate every scenario in a folder with 20 seeds each",
     ],
     [
@@ -116,9 +116,8 @@ export const run: CliCommand = {
       )
       .option(
         "--jobs <n>",
-        "number of worker threads that run simulations in parallel",
+        "number of threads that run simulations (default: up to one per CPU core, if the runs take several seconds)",
         integerParser(1, 64),
-        1,
       )
       .option(
         "--set <key=value>",
@@ -153,7 +152,7 @@ export const run: CliCommand = {
 /** Returns the exit code. With `--dry-run`, prints only the plan. */
 async function runScenarios(options: RunOptions, context: CommandContext): Promise<number> {
   const { io, json, quiet, signal, out } = context;
-  if (options.live === true && options.jobs > 1) {
+  if (options.live === true && (options.jobs ?? 1) > 1) {
     warnUnusedOption(context, "Ignoring --jobs because --live runs one seed at a time");
   }
   const files = await findScenarioFiles(context.args, io.cwd);
@@ -181,6 +180,7 @@ async function runScenarios(options: RunOptions, context: CommandContext): Promi
     }
     return impossible.size === 0 ? EXIT.ok : EXIT.inconclusive;
   }
+  await using workers = await createWorkers(planned, options);
   const verdicts: Verdict[] = [];
   const recordings: Recording[] = [];
   /**
@@ -194,7 +194,7 @@ async function runScenarios(options: RunOptions, context: CommandContext): Promi
     const among = planned.length > 1;
     const { lines, object, verdict, folder, recording } = await executeScenario(
       one,
-      { among, id },
+      { among, id, workers },
       options,
       context,
     );
@@ -219,6 +219,16 @@ async function runScenarios(options: RunOptions, context: CommandContext): Promi
   if (unknown.length > 0) return EXIT.usage;
   const isWhole = verdicts.length === planned.length && impossible.size === 0;
   return isWhole && !verdicts.includes("inconclusive") ? EXIT.ok : EXIT.inconclusive;
+}
+
+/** Live runs and scenario programs always execute in the current thread. */
+async function createWorkers(
+  planned: readonly PlannedScenario[],
+  { jobs }: RunOptions,
+): Promise<RunWorkers> {
+  const { RunWorkers } = await import("../../../lab/run/mod.ts");
+  const shared = planned.filter(({ mode, code }) => mode === "sim" && code === undefined);
+  return new RunWorkers(jobs ?? "auto", shared.reduce((sum, { seeds }) => sum + seeds.length, 0));
 }
 
 /** `folder` belongs to the last run of the matrix, and the chart is saved there. */
@@ -389,7 +399,11 @@ function formatRerunCommand(
  */
 async function executeScenario(
   planned: PlannedScenario,
-  { among, id }: { readonly among: boolean; readonly id: string | undefined },
+  { among, id, workers }: {
+    readonly among: boolean;
+    readonly id: string | undefined;
+    readonly workers: RunWorkers;
+  },
   options: RunOptions,
   { io, signal, quiet, json, out }: CommandContext,
 ): Promise<
@@ -422,7 +436,7 @@ async function executeScenario(
     file,
     again: formatRerunCommand(planned, options),
     ...(matrix && { matrix: { id: id ?? writer.id, ...matrix } }),
-    jobs: options.jobs,
+    workers,
     bail: options.bail === true,
     signal,
     ...(code && { run: (runOptions) => code.run(runOptions) }),

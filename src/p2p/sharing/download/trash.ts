@@ -208,14 +208,14 @@ export class Trash {
     const disk = this.#disk;
     const files: TrashedFile[] = [];
     const slicer = new TimeSlicer(this.#clock);
-    const yesterday = formatDay(this.#clock.wall() - DAY_MS);
+    const yesterday = this.#clock.wall() - DAY_MS;
     const visit = async (folder: string, day: string, original: string): Promise<void> => {
       for (const { name, kind } of await disk.list(folder).catch(ignoreDiskError) ?? []) {
         const path = pathBelow(folder, name);
         if (kind === "directory") await visit(path, day, pathBelow(original, name));
         const stat = kind === "file" ? await disk.stat(path).catch(ignoreDiskError) : undefined;
         if (stat !== undefined) {
-          const isFreshDeletion = day >= yesterday &&
+          const isFreshDeletion = day >= formatDay(yesterday) &&
             (await disk.stat(pathBelow(original, name)).catch(ignoreDiskError))?.kind !== "file";
           files.push({ path, size: stat.size, day, changedAt: stat.ctime ?? 0, isFreshDeletion });
         }

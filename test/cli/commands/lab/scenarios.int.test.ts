@@ -68,16 +68,17 @@ test("a scenario file may have the same name as a file in the run folder", async
   }
 });
 
-test("--jobs does not change the results", async () => {
-  await using dir = await folderWith({ "x.yaml": CRASH });
-  for (const jobs of ["1", "2"]) {
-    await run(["run", "x.yaml", "--runs", "3", "--jobs", jobs], { cwd: dir.path });
-  }
-  const [two, one] = await listRuns(dir.path);
-  const stats = async (folder: typeof one): Promise<unknown[]> =>
-    (await folder!.results()).sort((a, b) => Number(a.seed) - Number(b.seed))
-      .map((result) => [result.seed, result.stats]);
-  assert.deepEqual(await stats(two), await stats(one));
+test("--jobs does not change the results of a matrix, or their order", async () => {
+  const resultsWith = async (jobs: string): Promise<unknown[]> => {
+    await using dir = await folderWith({ "x.yaml": CRASH });
+    const options = ["--runs", "5", "--matrix", "cluster.peers=3,4", "--jobs", jobs];
+    await run(["run", "x.yaml", ...options], { cwd: dir.path });
+    const results = await Promise.all((await listRuns(dir.path)).map((one) => one.results()));
+    return results.flat().map((result) => ({ ...result, tookMs: 0 }));
+  };
+  const sequential = await resultsWith("1");
+  assert.equal(sequential.length, 10);
+  assert.deepEqual(await resultsWith("2"), sequential);
 });
 
 test("a failing scenario exits with code 1 and prints exactly one replay command", async () => {
