@@ -5,6 +5,7 @@ import { renderMatrixFigure } from "../../../src/lab/report/matrix_figure.ts";
 import { renderReport } from "../../../src/lab/report/mod.ts";
 import type { Verdict } from "../../../src/lab/results/run_result.ts";
 import type { Matrix } from "../../../src/lab/run_folder/matrix.ts";
+import { timedResult } from "../statistics/results.ts";
 import { sampleInput } from "./sample.ts";
 
 test("the distribution chart of 200,000 failovers draws only the visible steps", () => {
@@ -72,4 +73,53 @@ test("the checks follow the verdict, above the interactive view, and state each 
   });
   assert.ok(verdict.text.includes(`${message}; limit 900`));
   assert.doesNotMatch(figures.text, /id="checks"/);
+});
+
+test("the phase chart of many failovers spans all durations, and says how many it shows", () => {
+  const results = [timedResult(1, Array.from({ length: 400 }, (_, i) => 100 + i))];
+  const { text } = renderReport({ ...sampleInput(1), results }).figures;
+  const detect = [...text.matchAll(/: detect (\d+)</g)].map(([, ms]) => Number(ms));
+  assert.deepEqual([detect.length, detect[0], detect.at(-1)], [300, 94, 493]);
+  assert.match(text, /300 of the 400 finished failovers/);
+});
+
+test("the report credits the successor only if the cluster has one", () => {
+  const input = sampleInput(2);
+  const textWith = (successor: boolean): string =>
+    renderReport({ ...input, schedule: { ...input.schedule, cluster: { successor } } }).figures
+      .text;
+  assert.match(textWith(true), /designated successor/);
+  assert.doesNotMatch(textWith(false), /designated successor/);
+});
+
+test("the report counts a failover that never finished", () => {
+  const { text } =
+    renderReport({ ...sampleInput(1), results: [timedResult(1, [], [2_500])] }).figures;
+  assert.match(text, /1 of 1 unfinished, mean &gt; 2500 ms/);
+});
+
+test("a matrix chart puts the numeric setting to scale, with one line for each other value", () => {
+  const { rows: [row], ...matrix } = createMatrix(["pass"]);
+  const rows = ["raft", "<ring>"].flatMap((algorithm) =>
+    [9, 3, 5].map((nodes) => ({
+      ...row!,
+      settings: { "params.algorithm": algorithm, "params.nodes": String(nodes) },
+      measured: {
+        "hops.max": {
+          value: nodes,
+          letters: "",
+          ...(nodes === 9 && { lowerBound: true as const }),
+        },
+      },
+    }))
+  );
+  const measure = [{ stat: "hops.max", unit: "count" }] as const;
+  const { text } = renderMatrixFigure({ ...matrix, planned: 6, rows, measure });
+  const lines = [...text.matchAll(/d="M([\d.]+) [\d.]+L([\d.]+) [\d.]+L([\d.]+) /g)];
+  assert.equal(lines.length, 2);
+  const [three, five, nine] = lines[0]!.slice(1).map(Number) as [number, number, number];
+  assert.equal(((nine - five) / (five - three)).toFixed(1), "2.0");
+  assert.match(text, />algorithm=raft<[^]*>algorithm=&lt;ring&gt;</);
+  assert.match(text, /nodes=9: &gt; 9<\/title>\s*<path/);
+  assert.equal(text.match(/<circle/g)!.length, 4);
 });

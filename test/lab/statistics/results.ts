@@ -49,3 +49,15 @@ export function result(
     },
   };
 }
+
+/** A run of the cluster with failovers that took `times` ms, and with unfinished failovers. */
+export function timedResult(seed: number, times: number[], unfinished: number[] = []): RunResult {
+  const samples = { failover: { unit: "ms", values: times, unfinished } } as const;
+  return result(seed, times.map((all) => failover(all)), { stats: { samples } });
+}
+
+/** A run of a user's system, which holds 0 in the cluster's fields. */
+export function systemResult(seed: number, samples: NonNullable<RunStats["samples"]>): RunResult {
+  const system = { operations: 0, answered: 0, restarts: 0, digest: 0 };
+  return result(seed, [], { stats: { epochs: 0, messages: {}, system, samples } });
+}

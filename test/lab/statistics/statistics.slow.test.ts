@@ -66,6 +66,18 @@ describe("a distribution", () => {
     });
   }
 
+  it("has an interval that holds the mean of ten skewed samples in over 90% of experiments", () => {
+    const draws = new Draws("skewed");
+    let held = 0;
+    for (let i = 0; i < 600; i++) {
+      // The sixth power of a uniform number has a mean of 1/7.
+      const samples = Array.from({ length: 10 }, (_, k) => draws.at(i, k) ** 6);
+      const [low, high] = bootstrapMean(samples, { resamples: 300 })!;
+      if (low <= 1 / 7 && 1 / 7 <= high) held++;
+    }
+    assert.ok(held >= 540, `${held} of 600`);
+  });
+
   it("is deterministic", () => {
     const samples = normal(50, 100, 10, "same");
     assert.deepEqual(distributionOf(samples), distributionOf(samples));
@@ -196,6 +208,10 @@ describe("summarise()", () => {
   it("is inconclusive if all runs were, and rejects an empty list", () => {
     assert.equal(summarise([runs[2]!]).verdict, "inconclusive");
     assert.throws(() => summarise([]), /results is \[\], expected at least one run/);
+  });
+
+  it("counts the last heartbeat's flight and two round trips in the failover baseline", () => {
+    assert.equal(failoverFloor({ latency: 41 }) - failoverFloor({ latency: 1 }), 5 * 40);
   });
 
   it("computes the failover baseline of each timing profile", () => {

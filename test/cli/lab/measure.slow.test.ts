@@ -1,0 +1,136 @@
+import assert from "node:assert/strict";
+import { cp, readFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { listRuns } from "../../../src/lab/run_folder/mod.ts";
+import { root } from "../../root.ts";
+import { tempDir } from "../../support/temp_dir.ts";
+import { run } from "../fake_io.ts";
+
+const CRASH = `scenario: crash
+cluster: { peers: 3 }
+faults: [{ at: 100ms..200ms, do: crash, who: tracker, hold: true }]
+until: 600ms
+`;
+
+/** A system that records `params.hops`, unless that is 0. */
+const SYSTEM = `import { actor, child, supervisor } from "${new URL(
+  "../../../src/mod" + import.meta.url.slice(-3),
+  import.meta.url,
+)}";
+const idle = actor(() => ({}));
+let hops;
+export const root = ({ params }) => {
+  hops = params.hops;
+  return supervisor({}, [child({ id: "idle", name: "idle", start: idle })]);
+};
+export function work(run) {
+  if (hops > 0) run.record("hops", hops);
+}
+`;
+
+async function withScenario(text: string) {
+  const dir = await tempDir();
+  await dir.write("x.yaml", text);
+  await dir.write("system.mjs", SYSTEM);
+  const troupe = (line: string) => run(line.split(" "), { cwd: dir.path });
+  return { cwd: dir.path, troupe, [Symbol.asyncDispose]: () => dir[Symbol.asyncDispose]() };
+}
+
+test("measure selects the rows of the summary, and --measure replaces it", async () => {
+  await using lab = await withScenario(`${CRASH}measure: [failover.win.p90, download.time.p50]\n`);
+  const { stdout } = await lab.troupe("run x.yaml --runs 2");
+  assert.match(
+    stdout,
+    /MEASURED\n +failover\.win\.p90 +1\d\d ms +2 samples\n +download\.time\.p50 +- +no samples\n\n/,
+  );
+  assert.equal((await lab.troupe("show")).stdout, stdout);
+  const replaced = await lab.troupe("run x.yaml --measure split.mean --measure messages.vote.sum");
+  assert.match(
+    replaced.stdout,
+    /MEASURED\n +split\.mean +0\.0 % +1 sample\n +messages\.vote\.sum +2 +1 sample\n\n/,
+  );
+});
+
+test("the summary counts messages per run", async () => {
+  await using lab = await withScenario(CRASH);
+  assert.match((await lab.troupe("run x.yaml --runs 3")).stdout, /MESSAGES +per run: .* vote 2 /);
+});
+
+test("a misspelled statistic of the cluster is rejected before anything runs", async () => {
+  await using lab = await withScenario(CRASH);
+  for (const words of ["--measure messages.chunck.mean", "--set measure=[messages.chunck.mean]"]) {
+    const { code, stderr } = await lab.troupe(`run x.yaml ${words}`);
+    assert.equal(code, 2);
+    assert.match(stderr, /did you mean "messages\.chunk"/);
+  }
+  assert.deepEqual(await listRuns(lab.cwd), []);
+});
+
+test("a failover that cannot finish is a lower bound in every output", async () => {
+  await using lab = await withScenario(`${CRASH}expect: { stats: { failover.max: "< 3s" } }\n`);
+  const matrix = await lab.troupe("run x.yaml --runs 2 --matrix cluster.peers=3,2");
+  assert.equal(matrix.code, 3);
+  assert.match(
+    matrix.stdout,
+    /\n3 +2 +1\d\d ms .* pass\n2 +2 +> 4\d\d ms +> 4\d\d ms .* inconclusive\n/,
+  );
+  assert.match(matrix.stdout, /peers=2: failover 2 of 2 unfinished/);
+  assert.match((await lab.troupe("show")).stdout, /median > 4\d\d ms .* 2 of 2 unfinished/);
+  assert.match((await lab.troupe("compare")).stdout, /B - A +at least \d+ ms/);
+  assert.match((await lab.troupe("export")).stderr, /omits 2 unfinished failovers/);
+  const samples = await lab.troupe("export --matrix --format samples --metric failover");
+  const rows = samples.stdout.trim().split("\r\n").map((line) => line.split(",").slice(-2).join());
+  assert.deepEqual(rows, ["finished,cluster.peers", "true,3", "true,3", "false,2", "false,2"]);
+  const report = await readFile((await lab.troupe("report")).stdout.trim(), "utf8");
+  assert.match(report, /2 of 2 unfinished, mean &gt; 4\d\d/);
+});
+
+const OWN = "scenario: own\nsystem: ./system.mjs\nparams: { hops: 3 }\nuntil: 50ms\n";
+
+test("a matrix shows a system's own samples, and no value for a setting without any", async () => {
+  await using lab = await withScenario(OWN);
+  const { code, stdout } = await lab.troupe(
+    "run x.yaml --matrix params.hops=0,3,5 --measure hops.mean",
+  );
+  assert.equal(code, 0, stdout);
+  assert.match(stdout, /\nHOPS +HOPS\.MEAN\n0 +-\n3 +3\n5 +5\n/);
+  const figure = await readFile(join(lab.cwd, /figure +(\S+)/.exec(stdout)![1]!), "utf8");
+  assert.deepEqual(figure.match(/(?<=<title>)[^<]+/g), ["hops=3: 3", "hops=5: 5"]);
+  assert.match((await lab.troupe("run x.yaml --matrix params.hops=3,5")).stdout, /\n3( +-){5}\n/);
+});
+
+test("a name that no run of a system recorded is an error", async () => {
+  await using lab = await withScenario(OWN);
+  const { code, stderr } = await lab.troupe("run x.yaml --measure hosp.mean");
+  assert.equal(code, 2);
+  assert.match(stderr, /"hosp\.mean" - did you mean "hops"/);
+});
+
+test("expect.stats limits a system's own samples, in one run and in several", async () => {
+  await using lab = await withScenario(`${OWN}expect: { stats: { hops.max: "< 4" } }\n`);
+  for (const runs of [1, 2]) {
+    assert.equal((await lab.troupe(`run x.yaml --runs ${runs}`)).code, 0);
+    const { code, stdout } = await lab.troupe(`run x.yaml --runs ${runs} --set params.hops=4`);
+    assert.equal(code, 1);
+    assert.match(stdout, /hops\.max is 4/);
+  }
+});
+
+test("a matrix that was saved without named samples still opens", async () => {
+  await using lab = await withScenario(CRASH);
+  const saved = join(root(), "test", "cli", "lab", "saved_without_samples");
+  await cp(saved, join(lab.cwd, ".troupe", "runs"), { recursive: true });
+  assert.match((await lab.troupe("show peers-3")).stdout, /FAILOVER +n 2 +mean 1\d\d ms/);
+  assert.match((await lab.troupe("show peers-3 --matrix")).stdout, /\n3 +2 +1\d\d ms .*%\n5 +2 /);
+  assert.match(
+    (await lab.troupe("compare peers-3 peers-5 --metric messages.vote")).stdout,
+    /A was [\d.]+ x lower/,
+  );
+  assert.match(
+    (await lab.troupe("export peers-3 --format samples")).stdout,
+    /,1,failover,1[\d.]+,ms,true,3/,
+  );
+  const report = await readFile((await lab.troupe("report peers-3")).stdout.trim(), "utf8");
+  assert.match(report, /Distribution of failover/);
+});
