@@ -11,7 +11,12 @@ import { createSandbox, typeLine } from "./shell.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
 import { tasksOf } from "./tutorial.ts";
 
-const PAGES = ["scenarios.md", "system_scenarios.md", "how-to/play_in_the_browser.md"];
+const PAGES = [
+  "scenarios.md",
+  "measurements.md",
+  "system_scenarios.md",
+  "how-to/play_in_the_browser.md",
+];
 
 const read = (page: string) => readFile(new URL(`docs/${page}`, ROOT), "utf8");
 

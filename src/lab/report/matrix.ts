@@ -109,6 +109,7 @@ function significanceNote(matrix: Matrix): string {
 function insignificantColumnNotes(matrix: Matrix): string[] {
   const titles = listColumns(matrix).filter((column) =>
     !differsSignificantly(matrix, column) &&
+    !matrix.rows.some((row) => column.cell(row).lowerBound) &&
     new Set(matrix.rows.flatMap((row) => column.cell(row).value ?? [])).size > 1
   ).map(({ title }) => title);
   return hasSignificantDifference(matrix) && titles.length > 0

@@ -53,12 +53,14 @@ function parseQuantities(texts: readonly string[]): number[] | undefined {
     .find((all) => all.every(Number.isFinite) && new Set(all).size === texts.length);
 }
 
-/** Puts the first numeric setting that varies on the horizontal axis, or else the first setting. */
+/** Puts the numeric setting with the most values on the horizontal axis, or else the first setting. */
 function chooseLayout(rows: readonly MatrixRow[]): Layout {
   const keys = Object.keys(rows[0]!.settings);
   const valuesOf = (key: string): string[] => [...new Set(rows.map((row) => row.settings[key]!))];
   const varied = keys.filter((key) => valuesOf(key).length > 1);
-  const key = varied.find((one) => parseQuantities(valuesOf(one))) ?? varied[0] ?? keys[0]!;
+  const numeric = varied.filter((one) => parseQuantities(valuesOf(one)))
+    .sort((a, b) => valuesOf(b).length - valuesOf(a).length);
+  const key = numeric[0] ?? varied[0] ?? keys[0]!;
   // A setting that `--pair` varies together with `key` does not start a new line.
   const others = varied.filter((other) =>
     new Set(rows.map(({ settings }) => JSON.stringify([settings[key], settings[other]]))).size >
@@ -197,7 +199,7 @@ function nameUnit(unit: Unit): string {
   return { ms: "ms", bytes: "bytes", part: "%", count: "" }[unit];
 }
 
-/** Returns whether the charts have one line only, because the matrix varies only one setting. */
+/** Returns whether each chart of a statistic has only one line. */
 export function variesOneSetting({ rows }: Matrix): boolean {
   return chooseLayout(rows).groups.size === 1;
 }

@@ -1,7 +1,8 @@
 // Computes the overall verdict of all runs of a scenario, including thresholds and expected
 // failures.
 
-import { evaluateStatistic, formatCheckName } from "../checks/evaluate.ts";
+import { formatCheckName } from "../checks/evaluate.ts";
+import { evaluateStatistic } from "../checks/thresholds.ts";
 import type { CheckResult, RunResult, Verdict } from "../results/run_result.ts";
 import type { Schedule } from "../scenario/mod.ts";
 import { combineVerdicts } from "../statistics/mod.ts";

@@ -1,6 +1,7 @@
 // Tests whether a candidate schedule still reproduces the failure that is being shrunk.
 
-import { evaluateStatistic, formatCheckName } from "../checks/evaluate.ts";
+import { formatCheckName } from "../checks/evaluate.ts";
+import { evaluateStatistic } from "../checks/thresholds.ts";
 import type { CheckResult, RunResult } from "../results/run_result.ts";
 import { runSchedule } from "../run/mod.ts";
 import type { Schedule } from "../scenario/schedule.ts";

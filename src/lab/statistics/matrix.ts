@@ -27,8 +27,8 @@ export interface MatrixCell {
   readonly lowerBound?: true;
   /**
    * Compact letter display: two values in a column differ significantly if they share no letter.
-   * `a` marks the lowest values. A lower bound has a letter only if it is significantly above every
-   * exact value, and otherwise `?`. Empty if there is no value.
+   * `a` marks the lowest values. A lower bound that is not significantly above those has `?`
+   * instead of letters. Empty if there is no value.
    */
   readonly letters: string;
 }
@@ -192,16 +192,25 @@ function computeColumn(settings: readonly Runs[], column: Column): MatrixCell[] 
   // significantly. All rows in that range get the same letter, and so are shown as equal. This can
   // hide a real difference inside the range, but never shows a false one.
   let [covered, letter] = [-1, 0];
+  const lastLetters = new Map<object, number>();
   for (const [from, row] of exact.entries()) {
     const last = alike.findLast(({ low, high }) => low === row && !high.isBound)?.high ?? row;
     const to = exact.indexOf(last);
     if (to <= covered) continue;
-    for (const one of exact.slice(from, to + 1)) one.letters += letterOf(letter);
+    for (const one of exact.slice(from, to + 1)) {
+      one.letters += letterOf(letter);
+      lastLetters.set(one, letter);
+    }
     [covered, letter] = [to, letter + 1];
   }
   for (const row of bounded) {
-    const isHighest = exact.length > 0 && !alike.some(({ high }) => high === row);
-    row.letters = isHighest ? letterOf(letter) : UNRANKED;
+    // Lower bounds share a letter with each other, and with each value that they may equal.
+    const shared = exact.filter((low) =>
+      alike.some((pair) => pair.low === low && pair.high === row)
+    )
+      .map((low) => lastLetters.get(low)!);
+    const isRanked = exact.length > 0 && !shared.includes(0);
+    row.letters = isRanked ? [...new Set([...shared, letter])].map(letterOf).join("") : UNRANKED;
   }
   return rows.map(({ value, isBound, letters }) => ({
     ...(Number.isFinite(value) && { value }),

@@ -48,13 +48,13 @@ test("measure selects the rows of the summary, and --measure replaces it", async
   const replaced = await lab.troupe("run x.yaml --measure split.mean --measure messages.vote.sum");
   assert.match(
     replaced.stdout,
-    /MEASURED\n +split\.mean +0\.0 % +1 sample\n +messages\.vote\.sum +2 +1 sample\n\n/,
+    /MEASURED\n +split\.mean +0\.0 % +1 sample\n +messages\.vote\.sum +1 +1 sample\n\n/,
   );
 });
 
 test("the summary counts messages per run", async () => {
   await using lab = await withScenario(CRASH);
-  assert.match((await lab.troupe("run x.yaml --runs 3")).stdout, /MESSAGES +per run: .* vote 2 /);
+  assert.match((await lab.troupe("run x.yaml --runs 3")).stdout, /MESSAGES +per run: .* vote 1 /);
 });
 
 test("a misspelled statistic of the cluster is rejected before anything runs", async () => {

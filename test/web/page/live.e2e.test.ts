@@ -60,6 +60,11 @@ test(
       await page.getByRole("row", { name: /^peer-1 stopped/ }).waitFor();
       await page.getByRole("cell", { name: "system", exact: true }).waitFor();
       assert.equal(await page.evaluate("panel.scrollWidth - panel.clientWidth"), 0);
+      await page.setViewportSize({ width: 390, height: 800 });
+      const heightOf = async (name: string) =>
+        (await page.getByRole("cell", { name, exact: true }).first().boundingBox())!.height;
+      assert.ok(await heightOf("troupe.registry") < 1.5 * await heightOf("system"), "one line");
+      await page.setViewportSize({ width: 1280, height: 720 });
 
       await page.getByRole("tab", { name: "Log" }).click();
       await page.getByLabel("filter events").fill("peer-2 peer.role role=tracker epoch=2");

@@ -71,3 +71,14 @@ test(
     assert.deepEqual(wrong, []);
   },
 );
+
+test("on a phone, a report shows the result of each check", { skip: noBrowser }, async () => {
+  await using dir = await tempDir();
+  const path = await dir.write("report.html", await reportPage(sampleInput(3)));
+  await using opened = await openPage(path, { width: 390 });
+  await opened.page.getByText("too slow").first().waitFor();
+  const edges = await opened.page.locator("#checks td").evaluateAll((cells) =>
+    cells.map((cell) => cell.getBoundingClientRect().right)
+  );
+  assert.ok(edges.length > 0 && Math.max(...edges) <= 390, String(edges));
+});

@@ -6,7 +6,7 @@ import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
 import type { RunFolder } from "../../../lab/run_folder/mod.ts";
 import { loadMatrix } from "../../../lab/run_folder/matrix.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
-import { findWorstSeed } from "../../../lab/statistics/mod.ts";
+import { countSamples, FAILOVER, findWorstSeed } from "../../../lab/statistics/mod.ts";
 import { reportPage } from "./report_page.ts";
 
 /** The number of runs whose full traces are embedded. Each trace makes the report larger. */
@@ -100,7 +100,8 @@ async function loadTracedRuns(
 
 /** Says why one of several runs is shown. */
 function describeChoice({ stats, verdict }: RunResult, isWorst: boolean): string {
-  if (stats.system !== undefined && verdict !== "fail") return "one of the runs";
+  const hasFailover = countSamples(FAILOVER.samples({ stats })) > 0;
+  if (stats.system !== undefined && verdict !== "fail" && !hasFailover) return "one of the runs";
   if (!isWorst) return "another run";
   return verdict === "pass" ? "the run with the longest failover" : "the run to inspect first";
 }
