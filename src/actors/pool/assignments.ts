@@ -3,7 +3,7 @@
 import type { Encoded } from "../codec/encode.ts";
 import type { ActorId, Clock } from "../mod.ts";
 import { Offers } from "./offers.ts";
-import type { TaskOptions } from "./options.ts";
+import type { PoolSettings, TaskOptions } from "./options.ts";
 import { TaskQueue } from "./task_queue.ts";
 
 /**
@@ -57,7 +57,7 @@ export interface Thread {
   readonly tasks: Task[];
   /** The streams that the thread has returned and that have not ended. */
   readonly streams: Set<object>;
-  /** The limit on running and queued tasks. It equals `tasksPerThread` if that is above 1. */
+  /** The limit on running and queued tasks. Unless tasks are sent ahead, it is `tasksPerThread`. */
   capacity: number;
   /** The number of tasks that were cancelled, but are still running on this thread. */
   late: number;
@@ -89,6 +89,9 @@ export class Assignments {
   readonly #events: AssignmentEvents;
   /** The number of tasks that a thread runs at once. */
   readonly #tasksPerThread: number;
+  readonly #countsStreams: boolean;
+  /** Whether tasks queue on busy threads. Such a task would start as soon as a stream is returned. */
+  readonly #sendsAhead: boolean;
   /**
    * A lower bound on the priorities of the tasks that threads currently hold. A waiting task can
    * displace one of those tasks only if its priority is above this bound.
@@ -96,18 +99,18 @@ export class Assignments {
   #lowestSentPriority = Infinity;
 
   constructor(
-    size: number,
-    tasksPerThread: number,
+    { size, tasksPerThread, countStreams = false }: PoolSettings,
     clock: Clock,
     events: AssignmentEvents,
   ) {
     this.#clock = clock;
     this.#events = events;
     this.#tasksPerThread = tasksPerThread;
-    const overlap = tasksPerThread > 1;
+    this.#countsStreams = countStreams;
+    this.#sendsAhead = tasksPerThread === 1 && !countStreams;
     this.threads = Array.from({ length: size }, () => ({
-      offers: new Offers(overlap ? tasksPerThread : QUICK_TASK_CAPACITY),
-      capacity: overlap ? tasksPerThread : SLOW_TASK_CAPACITY,
+      offers: new Offers(this.#sendsAhead ? QUICK_TASK_CAPACITY : tasksPerThread),
+      capacity: this.#sendsAhead ? SLOW_TASK_CAPACITY : tasksPerThread,
       actor: undefined,
       tasks: [],
       streams: new Set(),
@@ -115,6 +118,11 @@ export class Assignments {
       lastActiveAt: 0,
       slow: false,
     }));
+  }
+
+  /** Returns the number of tasks that occupy `thread`. */
+  loadOf({ tasks, streams }: Thread): number {
+    return this.#countsStreams ? tasks.length + streams.size : tasks.length;
   }
 
   /** Counts the pool's queue, and the tasks that wait on a thread behind its running tasks. */
@@ -159,8 +167,9 @@ export class Assignments {
   }
 
   /** Whether the thread can start a task now, or its queue is at most half full. */
-  #runsLow({ tasks: { length }, capacity }: Thread): boolean {
-    return length < this.#tasksPerThread || length <= capacity / 2;
+  #runsLow(thread: Thread): boolean {
+    const load = this.loadOf(thread);
+    return load < this.#tasksPerThread || load <= thread.capacity / 2;
   }
 
   /** Takes back the tasks that wait in a thread behind a long-running task. */
@@ -183,11 +192,11 @@ export class Assignments {
     let choice: Thread | undefined;
     let least = limit;
     for (const thread of this.threads) {
-      const { length } = thread.tasks;
-      if (length >= least || length >= thread.capacity) continue;
-      if (!acceptsTasks(thread) || thread.slow && length > 0) continue;
+      const load = this.loadOf(thread);
+      if (load >= least || load >= thread.capacity) continue;
+      if (!acceptsTasks(thread) || thread.slow && load > 0) continue;
       choice = thread;
-      least = length;
+      least = load;
     }
     return choice;
   }
@@ -235,7 +244,7 @@ export class Assignments {
     const { thread } = task;
     if (thread === undefined) return;
     const now = this.#clock.now();
-    if (this.#tasksPerThread === 1) {
+    if (this.#sendsAhead) {
       thread.capacity = now - thread.lastActiveAt < QUICK_TASK_MS
         ? QUICK_TASK_CAPACITY
         : SLOW_TASK_CAPACITY;

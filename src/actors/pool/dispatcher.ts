@@ -68,8 +68,8 @@ export class TaskDispatcher {
     this.#owner = owner;
     this.#settings = settings;
     this.#events = events;
-    const { size, tasksPerThread, label } = settings;
-    this.#assignments = new Assignments(size, tasksPerThread, inside.node.host.clock, {
+    const { label } = settings;
+    this.#assignments = new Assignments(settings, inside.node.host.clock, {
       send: (thread, task) => this.#send(thread, task),
       // The pool has taken an unstarted task back from its thread, so stop waiting for that
       // thread's reply. The reply might never arrive, because a thread does not reply to a request
@@ -90,7 +90,8 @@ export class TaskDispatcher {
 
   /** The number of tasks that are queued or held by a thread. */
   get load(): number {
-    return this.threads.reduce((n, { tasks }) => n + tasks.length, this.#assignments.waiting.size);
+    const assignments = this.#assignments;
+    return this.threads.reduce((n, each) => n + assignments.loadOf(each), assignments.waiting.size);
   }
 
   /** The number of threads with a task or an open stream. */
@@ -290,6 +291,7 @@ export class TaskDispatcher {
     stream.handTo(this.#owner, () => {
       if (!thread.streams.delete(stream)) return;
       if (thread.tasks.length === 0) thread.lastActiveAt = this.#inside.node.host.clock.now();
+      if (this.#settings.countStreams) this.#assignSoon();
       this.#events.activity();
     });
   }

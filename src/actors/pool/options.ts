@@ -45,6 +45,11 @@ export interface PoolOptions {
    */
   readonly tasksPerThread?: number;
   /**
+   * If true, a task that returns a stream, such as a generator, counts toward `tasksPerThread` until
+   * the stream ends. Other tasks then wait for it, so read or close every stream. Default: false.
+   */
+  readonly countStreams?: boolean;
+  /**
    * If true, the pool keeps the process alive only while it has a task or an open stream. If the
    * process exits while the pool is idle, `onTerminate` callbacks do not run. Default: false.
    */
@@ -141,6 +146,7 @@ export const POOL_OPTIONS: readonly string[] = Object.keys(
     minSize: true,
     idleTimeout: true,
     tasksPerThread: true,
+    countStreams: true,
     allowExitOnIdle: true,
     maxQueue: true,
     grace: true,
@@ -168,6 +174,7 @@ export function poolSettings(options: PoolOptions, cores: number): PoolSettings 
   checkNumber(tasksPerThread, "tasksPerThread", { ...COUNT, to: 10_000 });
   checkNumber(maxQueue, "maxQueue", { whole: true, from: 0, orInfinity: true });
   checkNumber(grace, "grace", DURATION);
+  checkBoolean(options.countStreams, "countStreams");
   checkBoolean(options.allowExitOnIdle, "allowExitOnIdle");
   if (options.allowExitOnIdle && options.name !== undefined) {
     warnOnce(

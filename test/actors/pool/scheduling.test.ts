@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, createPool } from "../../../src/actor.ts";
-import { archive, HOUR, module } from "./support.ts";
+import { all, archive, HOUR, module } from "./support.ts";
 
 test("a pool with maxQueue runs the tasks that are submitted as others finish", async (t) => {
   const { pool } = await archive(t, { size: 1, tasksPerThread: 2, maxQueue: 100 });
@@ -58,4 +58,28 @@ test("a task that was taken back from a thread and timed out leaves no pending a
   await Promise.all([long, late, pool.with({ priority: 1 }).ask.fetch(1)]);
   await world.advance(HOUR);
   assert.equal(await pending(), before);
+});
+
+for (const options of [{}, { minSize: 1 }, { size: 1, tasksPerThread: 2 }]) {
+  test(`countStreams limits the open streams with ${JSON.stringify(options)}`, async (t) => {
+    const { pool } = await archive(t, { ...options, countStreams: true });
+    let [open, peak] = [0, 0];
+    await Promise.all(Array.from({ length: 8 }, async () => {
+      const rows = await pool.ask.rows(20);
+      peak = Math.max(peak, ++open);
+      assert.equal((await all(rows)).length, 20);
+      open--;
+    }));
+    assert.equal(peak, 2);
+  });
+}
+
+test("with countStreams, a task starts when the stream before it is closed", async (t) => {
+  const { world, pool } = await archive(t, { size: 1, countStreams: true });
+  const rows = await pool.ask.rows(1_000);
+  const next = pool.ask.fetch(1);
+  await world.advance(1_000);
+  assert.equal(pool.waiting, 1);
+  for await (const _row of rows) break;
+  assert.equal(await next, 1);
 });
