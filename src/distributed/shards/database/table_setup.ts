@@ -20,18 +20,33 @@ export type Warn = (kind: string, problem: string) => void;
 
 const ADDITIONS = [...RECORD_TABLES, "troupe_commit"];
 
+/** The codes of the commands in `pg_policy`. */
+const POLICY_CODES = { SELECT: "r", INSERT: "a", UPDATE: "w", DELETE: "d" };
+type Command = keyof typeof POLICY_CODES;
+
+/**
+ * Without a policy, a command can skip rows silently. A table needs a policy for every command,
+ * except those that troupe never runs on it, and those whose effect `troupe_save` checks.
+ */
+const OPTIONAL_POLICIES: Readonly<Record<string, readonly Command[]>> = {
+  troupe_format: ["INSERT", "UPDATE", "DELETE"],
+  troupe_state: ["INSERT", "UPDATE", "DELETE"],
+  troupe_shards: ["DELETE"],
+  troupe_suspicions: ["UPDATE"],
+};
+
 // Reading the catalog cannot fail, so a role without privileges leaves no errors in the server's log.
 const INSPECT = `SELECT relname AS name, c.oid,
     (SELECT bool_and(has_table_privilege(c.oid, p))
       FROM unnest('{SELECT,INSERT,UPDATE,DELETE}'::text[]) p) AS granted,
-    row_security_active(c.oid) AND NOT EXISTS (SELECT FROM pg_policy, unnest(polroles) r
-      WHERE polrelid = c.oid AND polpermissive AND polcmd IN ('*', 'r')
-        AND CASE r WHEN 0 THEN true ELSE pg_has_role(r, 'USAGE') END) AS hidden,
+    CASE WHEN row_security_active(c.oid) THEN (SELECT coalesce(string_agg(polcmd::text, ''), '')
+      FROM pg_policy, unnest(polroles) r WHERE polrelid = c.oid AND polpermissive
+        AND CASE r WHEN 0 THEN true ELSE pg_has_role(r, 'USAGE') END) END AS policies,
     (SELECT string_agg(rolname, ', ') FROM pg_roles r WHERE rolname IN ('anon', 'authenticated')
       AND NOT relrowsecurity AND has_schema_privilege(r.oid, relnamespace, 'USAGE')
       AND has_table_privilege(r.oid, c.oid, 'SELECT, INSERT, UPDATE, DELETE')) AS exposed
   FROM pg_class c WHERE relnamespace = to_regnamespace($1) AND relname = ANY($2)
-  UNION ALL SELECT proname, NULL, has_function_privilege(oid, 'EXECUTE'), false, NULL
+  UNION ALL SELECT proname, NULL, has_function_privilege(oid, 'EXECUTE'), NULL, NULL
   FROM pg_proc WHERE pronamespace = to_regnamespace($1) AND proname = ANY($2)`;
 
 const LOCK = "SELECT pg_advisory_xact_lock(hashtext('troupe'));";
@@ -122,14 +137,17 @@ export class TableSetup {
         `${lost.map(([name]) => name).join(", ")}. Use a schema that no migration tool manages`;
       this.#warn("dropped", problem);
     }
-    const isHidden = (name: string): boolean => found.get(name)?.["hidden"] === "t";
+    const listDenied = (name: string): string[] =>
+      listDeniedCommands(name, found.get(name)?.["policies"]);
+    const isHidden = (name: string): boolean => listDenied(name).length > 0;
     this.hasRecords = ADDITIONS.every((name) =>
       found.get(name)?.["granted"] === "t" && !isHidden(name)
     );
     const hidden = BASE_TABLES.find(isHidden);
     if (hidden === undefined) return this.hasRecords;
     throw new PostgresFailure(
-      `row-level security hides the rows of ${hidden}. Disable it, or add a policy for this role`,
+      `row-level security hides the rows of ${hidden} from ${listDenied(hidden).join(", ")}. ` +
+        "Disable it, or add a policy for this role",
       { code: SQLSTATE.insufficientPrivilege },
     );
   }
@@ -141,9 +159,18 @@ export class TableSetup {
       "GRANT EXECUTE ON FUNCTION troupe_commit TO <role>";
     throw new PostgresFailure(
       "entries, jobs, send and idempotencyKey need tables that are missing, not granted, or hidden by " +
-        'row-level security. As an administrator, run the SQL under "Additions" in ' +
+        "row-level security, which needs policies for all four commands. " +
+        'As an administrator, run the SQL under "Additions" in ' +
         `docs/postgres_tables.md, and then: ${this.#schema.qualify(grants)}`,
       { code: "P0001" },
     );
   };
+}
+
+/** @param policies the codes of the role's policies, or nothing if row-level security is off */
+function listDeniedCommands(table: string, policies: string | null | undefined): Command[] {
+  if (typeof policies !== "string" || policies.includes("*")) return [];
+  return (Object.keys(POLICY_CODES) as Command[]).filter((command) =>
+    !policies.includes(POLICY_CODES[command]) && !OPTIONAL_POLICIES[table]?.includes(command)
+  );
 }

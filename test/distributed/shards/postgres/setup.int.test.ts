@@ -112,6 +112,30 @@ describeOnServer("the setup of PostgreSQL's tables", (open) => {
     assert.deepEqual(await table.readOutcomeIds("k", 9), ["i"]);
   });
 
+  it("rejects policies that would skip a deletion", async () => {
+    await using service = await open();
+    const pool = await restrict(service);
+    await joinMember(service, undefined, "administrator");
+    const allow = (table: string, command: string) =>
+      service.sql(`ALTER TABLE ${table} ENABLE ROW LEVEL SECURITY;
+        CREATE POLICY "${command}" ON ${table} FOR ${command}
+        ${command === "INSERT" ? "WITH CHECK" : "USING"} (true)`);
+    await service.sql(`GRANT ALL ON ALL TABLES IN SCHEMA ${service.schema} TO ${service.schema}`);
+    await allow("troupe_format", "SELECT");
+    for (const command of ["SELECT", "INSERT", "UPDATE"]) {
+      for (const table of ["troupe_entries", "troupe_members"]) await allow(table, command);
+    }
+    await assert.rejects(joinMember(service, pool, "early"), /troupe_members from DELETE/);
+    await allow("troupe_members", "DELETE");
+    const table = await (await joinMember(service, pool)).open();
+    const remove = () => table.save("k", { entries: [["c", "01", null]] });
+    await assert.rejects(remove(), /policies for all four commands/);
+    await allow("troupe_entries", "DELETE");
+    await table.save("k", { entries: [["c", "01", "1"]] });
+    await remove();
+    assert.deepEqual(await service.sql("TABLE troupe_entries"), []);
+  });
+
   it("restores the row of troupe_format, or names it", async () => {
     await using service = await open();
     const pool = await restrict(service);
