@@ -187,7 +187,7 @@ export interface CallOptions {
 /**
  * A PostgreSQL client, or the connection that was passed to `sqliteStorage()`, with an open
  * transaction. `query` is called once for each message, with one string for the placeholder `$1`.
- * Its result is awaited and ignored.
+ * It must return the statement's promise. Otherwise, `send` rejects with a `TransactionError`.
  */
 export type SqlTransaction =
   | { query(text: string, values: string[]): unknown }

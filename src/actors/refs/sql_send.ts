@@ -11,7 +11,12 @@ import { whenAwaited } from "../util/when_awaited.ts";
 import { EXPECT_METHOD, SEND_METHOD, STATEMENT_METHOD } from "./call_kinds.ts";
 import type { Sender } from "./make_ref.ts";
 import { makeNameRef } from "./name_refs.ts";
-import { isSqliteClient, type PostgresClient, type SqliteClient } from "./sql_transaction.ts";
+import {
+  checkIsOpen,
+  isSqliteClient,
+  type PostgresClient,
+  type SqliteClient,
+} from "./sql_transaction.ts";
 
 export interface SqlStatement {
   readonly text: string;
@@ -25,6 +30,8 @@ export interface SqlTarget {
   /** On PostgreSQL, returns the statement, or undefined while the tables are being created. */
   prepare?(client: PostgresClient, message: SentMessage): SqlStatement | undefined;
 }
+
+const SKIPPED_MICROTASKS = 16;
 
 const TARGETS = new WeakMap<NodeBase, Map<string, SqlTarget>>();
 
@@ -92,15 +99,6 @@ export function sendInSqlTransaction(
   return whenAwaited(stored, () => isAwaited = true);
 }
 
-/** Only recent clients of the `pg` package report their status. */
-function checkIsOpen(client: PostgresClient & { getTransactionStatus?(): unknown }): void {
-  if (client.getTransactionStatus?.() !== "I") return;
-  throw new TransactionError(
-    "The client in the option transaction has no open transaction. " +
-      'Await client.query("BEGIN") first, or remove the option.',
-  );
-}
-
 async function requestStatement(
   sender: Sender,
   message: SentMessage,
@@ -128,7 +126,7 @@ async function runStatement(
   { body: _body, ...hint }: SentMessage,
 ): Promise<void> {
   try {
-    await client.query(text, values);
+    await awaitQuery(client.query(text, values));
   } catch (cause) {
     // Other errors stay unchanged, so that the application can retry a serialization failure.
     if (!isMissingTable(cause)) throw cause;
@@ -142,6 +140,27 @@ async function runStatement(
   // The sending actor may exit at once. If the hint is lost, the poll finds the message.
   const router = makeNameRef<Protocol>(node.outside, hint.name, { background: true });
   (router.ask[EXPECT_METHOD]!(hint) as Promise<void>).catch(() => {});
+}
+
+/**
+ * Most ORMs run a statement only when it is awaited, so a `query` without `return` stores nothing.
+ * An async function may resolve to nothing, provided that it has waited for the database.
+ */
+async function awaitQuery(result: unknown): Promise<void> {
+  let hasWaited = false;
+  void skipMicrotasks().then(() => hasWaited = true);
+  const isPending = typeof Object(result).then === "function";
+  const hasRun = isPending ? await result !== undefined || hasWaited : Array.isArray(result);
+  if (hasRun) return;
+  throw new TransactionError(
+    "The query function of the option transaction did not return the statement's promise, so the " +
+      "message may not be stored. Add return to the function. See docs/how-to/own_tables.md.",
+  );
+}
+
+/** Outlasts an async function that waits for nothing, but ends before any I/O can complete. */
+async function skipMicrotasks(): Promise<void> {
+  for (let count = 0; count < SKIPPED_MICROTASKS; count++) await undefined;
 }
 
 /** Drizzle wraps the driver's error, and Prisma quotes its code. */

@@ -33,6 +33,8 @@ interface PoolOptions {
 export interface LendingPool extends PostgresPool {
   readonly options: PoolOptions;
   readonly totalCount: number;
+  readonly idleCount?: number;
+  readonly waitingCount?: number;
   Client?: new (options: PoolOptions) => Client;
   connect(): Promise<PooledConnection>;
 }
@@ -40,14 +42,26 @@ export interface LendingPool extends PostgresPool {
 /**
  * Checks the user's `pool` argument, and adds an `error` listener to the pool.
  *
- * @throws InvalidOptionError if `pool` has no `query` method
+ * @throws InvalidOptionError if `pool` has no `query` method like that of `pg`
  */
 export function acceptPool(pool: PostgresPool): void {
   if (typeof pool?.query !== "function") {
     // The value is hidden, because it may be a connection string with a password.
     throw new InvalidOptionError("pool", pool && "(hidden)", 'a Pool from the "pg" package');
   }
+  if ("execProtocol" in pool) {
+    throw new InvalidOptionError("pool", undefined, 'a Pool from the "pg" package', {
+      message: "pool is a PGlite database, which troupe does not support",
+      hint: 'Pass a Pool from the "pg" package. To run without a server, use sqliteStorage().',
+    });
+  }
   ignoreErrorEvents(pool);
+}
+
+/** Returns whether a request is waiting because all connections of `pool` are in use. */
+export function isExhausted(pool: PostgresPool): boolean {
+  return isLendingPool(pool) && pool.totalCount >= pool.options.max && pool.idleCount === 0 &&
+    Boolean(pool.waitingCount);
 }
 
 /** As opposed to a `Client`, or an object with only `query`. */

@@ -12,6 +12,7 @@ import type { Forward } from "../../actors/proxy.ts";
 import { EXPECT_METHOD, STATEMENT_METHOD } from "../../actors/refs/call_kinds.ts";
 import { addSqlTarget, type SqlStatement } from "../../actors/refs/sql_send.ts";
 import { invalidTransaction } from "../../actors/refs/sql_transaction.ts";
+import { isExhausted } from "../database/postgres_pool.ts";
 import { wakeOwners } from "./calls/wake.ts";
 import { REQUEST_FRACTION } from "./database/database.ts";
 import type { PostgresSettings } from "./database/postgres_database.ts";
@@ -19,6 +20,7 @@ import { type Schema, SHARDS } from "./database/schema.ts";
 import type { ReplicaMembership } from "./membership.ts";
 import type { ShardedChild } from "./sharded_child.ts";
 import { shardOf } from "./table.ts";
+import { waitUntil } from "./wait_until.ts";
 
 // ORMs disagree on placeholders, arrays and JSON, so the statement has one text parameter and no
 // question mark. With `RETURNING`, the role would need `SELECT`.
@@ -41,6 +43,13 @@ export function acceptPostgresSends(
   let isSetUp = false;
   const setup = settledWithin(ctx.clock, membership.refresh(), REQUEST_FRACTION * ttl)
     .then(() => isSetUp = true);
+  // The setup may be waiting for the connection that the sender's transaction holds.
+  let firstWait: Promise<unknown> | undefined;
+  const awaitSetup = (): Promise<unknown> =>
+    firstWait ??= Promise.race([
+      setup,
+      waitUntil(ctx.clock, Infinity, () => isSetUp ||= isExhausted(pool)),
+    ]);
   addSqlTarget(node.base, cell, name, {
     prepare(client, message) {
       if (client as unknown === pool) {
@@ -56,7 +65,7 @@ export function acceptPostgresSends(
     if (request.meta[KEY_META] !== undefined) return route(request, args);
     switch (request.method) {
       case STATEMENT_METHOD:
-        return setup.then(() => toStatement(schema, args[0] as SentMessage));
+        return awaitSetup().then(() => toStatement(schema, args[0] as SentMessage));
       case EXPECT_METHOD:
         return hints.add(args[0] as Hint);
       default:

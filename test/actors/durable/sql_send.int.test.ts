@@ -80,6 +80,27 @@ describe("send in a SQLite transaction", { concurrency: 3 }, () => {
     assert.deepEqual(await app.settle(), ["first", "second"]);
   });
 
+  test("leaves last_insert_rowid() as it was", async () => {
+    await using app = await open();
+    const read = (sql: string) => app.db.prepare(sql).all().map((row) => Object(row).value);
+    app.db.exec("CREATE TABLE invoices (id INTEGER PRIMARY KEY); BEGIN");
+    for (const id of ["1", "-7", "9007199254740993"]) {
+      app.db.exec(`INSERT INTO invoices VALUES (${id})`);
+      void app.send("first");
+      void app.send("second");
+      assert.deepEqual(read("SELECT CAST(last_insert_rowid() AS TEXT) AS value"), [id]);
+    }
+    app.db.exec("COMMIT");
+    assert.deepEqual(read("SELECT version AS value FROM troupe_additions"), [1]);
+    assert.equal((await app.settle()).length, 6);
+  });
+
+  test("a connection that returns arrays is rejected at the start", async () => {
+    const db = connectWrapper();
+    const prepare = (sql) => ({ all: () => db.prepare(sql).all().map(Object.values) });
+    await assert.rejects(open({ ...db, prepare }), /without returnArrays/);
+  });
+
   test("supports delay, idempotencyKey and meta, also on a ref by name", async () => {
     await using app = await open();
     app.db.exec("BEGIN");

@@ -81,9 +81,15 @@ export function disconnect({ connection, schema }: Attachment): void {
   connection.close();
 }
 
-/** Returns the path with symlinks resolved, or the empty string for an in-memory database. */
+/**
+ * Returns the path with symlinks resolved, or the empty string for an in-memory database. Throws if
+ * troupe cannot read the connection's rows.
+ */
 export function findFile({ connection, schema }: Attachment): string {
   const all = connection.prepare("PRAGMA database_list").all() as Record<string, string>[];
+  if (Array.isArray(all[0])) {
+    throw new Error("the connection returns rows as arrays. Open it without returnArrays.");
+  }
   return all.find(({ name }) => name === schema)?.["file"] ?? "";
 }
 

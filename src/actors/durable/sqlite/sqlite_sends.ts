@@ -24,7 +24,10 @@ export function acceptSqliteSends(ctx: ActorContext, name: string, handle: Handl
     checkConnection(connection, name, handle);
     handle.mayHaveUncommittedMessages = true;
     try {
-      applyCommits(handle, "", [{ key: "", commit: { sent: [message] } }]);
+      keepLastRowId(
+        handle,
+        () => applyCommits(handle, "", [{ key: "", commit: { sent: [message] } }]),
+      );
     } catch (error) {
       handle.forgetStatements();
       throw error;
@@ -35,6 +38,18 @@ export function acceptSqliteSends(ctx: ActorContext, name: string, handle: Handl
   }
 
   addSqlTarget(node.base, cell, name, { insert });
+}
+
+/** Only an insertion sets `last_insert_rowid()`, so the one row of a table moves to the old ID. */
+function keepLastRowId(handle: Handle, insert: () => void): void {
+  // As text, all 64 bits survive in every driver.
+  const read = handle.prepare("SELECT CAST(last_insert_rowid() AS TEXT) AS id");
+  const { id } = read.get() as { id: string };
+  insert();
+  handle.prepare(
+    "REPLACE INTO troupe_additions (rowid, version) SELECT CAST(? AS INTEGER), version FROM troupe_additions",
+  ).run(id);
+  handle.prepare("DELETE FROM troupe_additions WHERE rowid <> last_insert_rowid()").run();
 }
 
 function checkConnection(connection: SqliteClient, name: string, handle: Handle): void {

@@ -194,6 +194,63 @@ describeOnServer("the call option transaction on PostgreSQL", (open) => {
     assert.deepEqual(await app.settle(), []);
   });
 
+  test("rejects a query function that does not run its statement", async () => {
+    await using service = await open();
+    await using app = await start(service);
+    const client = await begin(service);
+    const build = (text, values) => ({ then: (...all) => client.query(text, values).then(...all) });
+    const mistakes = [
+      (text, values) => void build(text, values),
+      (text, values) => Promise.resolve().then(() => void build(text, values)),
+      (text, values) => ({ execute: () => build(text, values) }),
+    ];
+    for (const query of mistakes) await assert.rejects(app.send({ query }, "lost"), /Add return/);
+    await app.send({ query: build }, "returned");
+    await app.send({ query: async (text, values) => void await build(text, values) }, "awaited");
+    await client.query("COMMIT");
+    assert.deepEqual(await app.settle(), ["returned", "awaited"]);
+  });
+
+  test("accepts TypeORM's objects only inside a transaction", async () => {
+    await using service = await open();
+    await using app = await start(service);
+    const [client, idle] = [await begin(service), await service.connect()];
+    const query = (text, values) => client.query(text, values);
+    const manage = (queryRunner?) => ({
+      "@instanceof": Symbol.for("EntityManager"),
+      queryRunner,
+      query,
+    });
+    const run = (isTransactionActive, databaseConnection?) => (
+      { isTransactionActive, databaseConnection, manager: manage(), query }
+    );
+    const outside = [manage(), { manager: manage(), query }, run(false), manage(run(false, idle))];
+    for (const each of outside) assert.throws(() => app.send(each, "x"), /TypeORM.*no open trans/);
+    const inside = {
+      manager: manage(run(true)),
+      runner: run(true),
+      "own BEGIN": run(false, client),
+      "bound source": { manager: manage(run(true)), query },
+    };
+    for (const [name, each] of Object.entries(inside)) await app.send(each, name);
+    await client.query("COMMIT");
+    assert.deepEqual(await app.settle(), Object.keys(inside));
+  });
+
+  test("the first send does not wait for the connection that its transaction holds", async () => {
+    await using service = await open();
+    await using app = await start(service);
+    await app.of().ask.list();
+    const pool = service.createPool({ max: 1 });
+    const client = await pool.connect();
+    await client.query("BEGIN");
+    await using sender = await start(service, true, pool);
+    // The setup gives up only after 18 seconds.
+    await sender.of().with({ transaction: client, timeout: 10_000 }).send.add("first")
+      .then(() => client.query("COMMIT")).finally(() => client.release());
+    assert.deepEqual(await app.settle(), ["first"]);
+  });
+
   test("rejects the client on which troupe runs its own statements", async () => {
     await using service = await open();
     const pool = service.createPool();
