@@ -66,6 +66,7 @@ export const WORLD_OPTIONS: readonly string[] = Object.keys(
     liveness: 1,
     onCrash: 1,
     onGiveUp: 1,
+    shutdownOnSignals: 1,
     reserve: 1,
     maxZombies: 1,
     faults: 1,

@@ -61,8 +61,9 @@ export function readStatus(membership: ReplicaMembership, name: string): KeyedSt
       shards: shards.filter(([owner]) => owner === id).length,
       isLocal: id === membership.id,
     })).sort((a, b) => a.machine < b.machine ? -1 : 1);
+  // A sent message is stored even if no replica can be called.
   const cause = explainAbsence(membership, name) ??
-    explainNoServer(membership, name) ??
+    (membership.onlySends ? undefined : explainNoServer(membership, name)) ??
     explainNotAdmitted(membership);
   return cause === undefined ? { ready: true, members } : { ready: false, cause, members };
 }

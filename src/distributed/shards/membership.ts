@@ -41,6 +41,8 @@ export interface MembershipOptions {
   readonly database: Database;
   readonly shards: number;
   readonly ttl: number;
+  /** Called with each table that the member has read. */
+  readonly onTable?: (table: Table) => void;
 }
 
 /** A `keyed()` child that uses this replica's membership, as the membership drives it. */
@@ -119,7 +121,7 @@ export class ReplicaMembership {
   }
 
   /** Such a member expects to reach no other member. A call still fails with the cause. */
-  get #onlySends(): boolean {
+  get onlySends(): boolean {
     const isSimulated = internalsOf(this.#ctx).node.host.real !== undefined;
     return this.options.callsOnly === true && this.peers.connection === undefined && !isSimulated;
   }
@@ -182,7 +184,7 @@ export class ReplicaMembership {
 
   #nextRoundAt(since: number): number {
     if (this.term === undefined || this.failure !== undefined) return 0;
-    const isWaiting = this.unreached.length > 0 && !this.#onlySends ||
+    const isWaiting = this.unreached.length > 0 && !this.onlySends ||
       [...this.#tenants.values()].some(({ isBlocked, held }) =>
         isBlocked || [...held.values()].some(({ phase }) => phase === "draining")
       );
@@ -219,6 +221,7 @@ export class ReplicaMembership {
     this.term = term;
     this.#previousTable = this.table;
     this.table = table;
+    this.options.onTable?.(table);
     this.#setTroubled(!!this.#dataProblem || table.members.some(({ problem }) => problem));
     this.peers.update(term.id, table.members);
     for (const [name, list] of table.shards) {
@@ -308,7 +311,7 @@ export class ReplicaMembership {
       const { dialFailure, outgoing } = this.peers.byId.get(lost.id)!;
       // A slow handshake can reveal the real cause after the first warning.
       const kind = dialFailure?.isRejection ? "handshake" : "unreached";
-      if (!this.#onlySends) this.warn(kind, this.peers.explainUnreached(lost));
+      if (!this.onlySends) this.warn(kind, this.peers.explainUnreached(lost));
       // An open call to a member that has withdrawn would block the calls to the next owner.
       if (lost.serves.length > 0) continue;
       for (const call of outgoing.values()) call.lose();

@@ -2,6 +2,7 @@
 
 import { randomBytes } from "node:crypto";
 import { internalsOf } from "../../actors/cell/context_impl.ts";
+import { warnIfBuilding } from "../../actors/runtime/threads/build_detection.ts";
 import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
 import type { KeyedStorage } from "../../actors/keyed/storage.ts";
 import { type ActorContext, InvalidOptionError } from "../../actors/mod.ts";
@@ -16,6 +17,7 @@ import {
   type PostgresSettings,
 } from "./database/postgres_database.ts";
 import { Schema, SHARDS } from "./database/schema.ts";
+import { addLocalReplica, warnOfLocalDuplicates } from "./local_replicas.ts";
 import { acceptPostgresSends } from "./postgres_sends.ts";
 import { Replica, SharedReplica } from "./replica.ts";
 import { startShardedChild } from "./sharded_child.ts";
@@ -106,6 +108,7 @@ export class PostgresStorage implements KeyedStorage {
       const options = { ...common, ttl: this.settings.ttl, replicas: this.simulatedReplicas };
       return await startSimulatedReplicas(ctx, settings, options);
     }
+    if (!this.#callsOnly) warnIfBuilding(settings.name);
     const replica = this.#replicas.get(node) ?? new SharedReplica((own) => this.#startReplica(own));
     this.#replicas.set(node, replica);
     const intent = this.#callsOnly ? "release" : "serve";
@@ -124,6 +127,7 @@ export class PostgresStorage implements KeyedStorage {
       callsOnly: this.#callsOnly,
       shards: SHARDS,
       ttl,
+      onTable: warnOfLocalDuplicates,
     }));
     const size = isLendingPool(pool) ? pool.options.max : 1;
     if (size < CONNECTIONS) {
@@ -131,7 +135,9 @@ export class PostgresStorage implements KeyedStorage {
         `replica its lease. Use a Pool with ${CONNECTIONS} free connections`;
       warn("pool", problem);
     }
-    return await started;
+    const replica = await started;
+    addLocalReplica(replica);
+    return replica;
   }
 }
 

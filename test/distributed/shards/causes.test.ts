@@ -43,6 +43,9 @@ test("a waiting call and the status name the most direct cause", () => {
     [{ callsOnly: true, owner: null, responds: false }, /reach b/, /reach b/],
     [{ callsOnly: true, other: { leftMs: 0 } }, /no replica/, /no replica/],
     [{ callsOnly: true, other: { serves: [] } }, /no replica/, /no replica/],
+    [{ callsOnly: true, onlySends: true, responds: false }, /reach b/, READY],
+    [{ callsOnly: true, onlySends: true, other: { leftMs: 0 } }, /no replica/, READY],
+    [{ callsOnly: true, onlySends: true, failure: "down" }, /down/, /down/],
   ];
   for (const [situation, ofCall, ofStatus] of cases) {
     const view = createView(situation);

@@ -1,6 +1,7 @@
 // One use of a SQLite database: the lock on a `keyed()` name, and the waits for other transactions.
 
 import { createHash } from "node:crypto";
+import { statSync } from "node:fs";
 import { type Clock, StoreError, toError } from "../../mod.ts";
 import { attempt, connectLike, isBusy, retryIfBusy, type SqliteConnection } from "./driver.ts";
 import { Handle, LOST_LOG, type SqliteSource } from "./handle.ts";
@@ -13,6 +14,7 @@ const BUSY_WARNING_MS = 1_000;
 const LOCK_TIMEOUT_MS = 1_000;
 
 const LOCKED = "the database is locked by another transaction or an open query";
+const EXCLUDE_TABLES = "Exclude the tables troupe_* from your migration tool";
 
 export class Database {
   readonly handle: Handle;
@@ -25,6 +27,8 @@ export class Database {
   /** The operations that have waited for more than {@linkcode BUSY_WARNING_MS}. */
   readonly #blocked = new Set<object>();
   #hasWarned = false;
+  /** A table that a statement has not found, until the table exists again. */
+  #droppedTable: string | undefined;
   #isClosed = false;
 
   private constructor(source: SqliteSource, clock: Clock) {
@@ -55,7 +59,12 @@ export class Database {
   }
 
   get problem(): string | undefined {
-    return this.#blocked.size > 0 ? LOCKED : undefined;
+    return this.#blocked.size > 0 ? LOCKED : this.outage;
+  }
+
+  /** A problem that lasts until an operator repairs the database. */
+  get outage(): string | undefined {
+    return this.#droppedTable && `the table ${this.#droppedTable} was dropped from ${this.path}`;
   }
 
   explain(cause: unknown): Error {
@@ -70,9 +79,13 @@ export class Database {
         if (this.#isClosed) throw new Error("the storage is closed");
         try {
           if (this.handle.recover()) this.warn(`reopened ${this.path}, because ${LOST_LOG}`);
+          if (this.#droppedTable && this.#hasTable(this.#droppedTable)) {
+            this.#droppedTable = undefined;
+          }
           return work();
         } catch (error) {
           this.handle.forgetStatements();
+          this.#noteDroppedTable(error);
           if (isBusy(error) && clock.now() - since >= BUSY_WARNING_MS) {
             this.#blocked.add(work);
             if (!this.#hasWarned) this.warn(`${LOCKED} (${this.path}). Writes wait until it ends.`);
@@ -84,6 +97,20 @@ export class Database {
     } finally {
       this.#blocked.delete(work);
     }
+  }
+
+  #hasTable(name: string): boolean {
+    const sql = `SELECT 1 FROM ${this.handle.attachment.schema}.sqlite_master WHERE name = ?`;
+    return Boolean(this.handle.prepare(sql).get(name));
+  }
+
+  #noteDroppedTable(error: unknown): void {
+    if (this.#droppedTable !== undefined) return;
+    this.#droppedTable = /no such table: (?:\w+\.)?(troupe_\w+)/.exec(toError(error).message)?.[1];
+    if (this.#droppedTable === undefined) return;
+    this.warn(
+      `${this.outage}. ${EXCLUDE_TABLES}. Then restore a backup, or restart without the data.`,
+    );
   }
 
   /** Runs `work` in a transaction, unless the claim was lost because its lock file was deleted. */
@@ -100,9 +127,10 @@ export class Database {
   async claim(name: string): Promise<boolean> {
     const { handle } = this;
     await this.run(() => handle.withoutBlocking(() => findMissingParts(handle.attachment)));
+    const hasRunBefore = handle.file !== "" && isCreatedAfter(this.#lockFile(name), handle.file);
     await this.lock(name);
     await this.run(() => handle.withoutBlocking(() => handle.configure()));
-    return await this.run(() =>
+    const wasInterrupted = await this.run(() =>
       handle.commit(() => {
         prepareTables(handle.attachment);
         const running = handle.prepare("SELECT 1 FROM troupe_running WHERE name = ?").get(name);
@@ -115,6 +143,20 @@ export class Database {
         return Boolean(running);
       })
     );
+    if (hasRunBefore && this.#claim![1] === 1) {
+      this.warn(
+        `${this.path} has no record of an earlier start of ${
+          JSON.stringify(name)
+        }, so its tables ` +
+          `were probably dropped with their data. ${EXCLUDE_TABLES}.`,
+      );
+    }
+    return wasInterrupted;
+  }
+
+  #lockFile(name: string): string {
+    const hash = createHash("sha256").update(name).digest("hex").slice(0, 12);
+    return `${this.handle.file}-lock-${hash}`;
   }
 
   /**
@@ -124,8 +166,7 @@ export class Database {
   async lock(name: string): Promise<void> {
     const { file, attachment } = this.handle;
     if (file === "") return;
-    const hash = createHash("sha256").update(name).digest("hex").slice(0, 12);
-    const lock = connectLike(attachment.connection, `${file}-lock-${hash}`);
+    const lock = connectLike(attachment.connection, this.#lockFile(name));
     try {
       const sql = "PRAGMA busy_timeout = 0; PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE";
       await retryIfBusy(this.#clock, LOCK_TIMEOUT_MS, () => lock.exec(sql));
@@ -160,4 +201,10 @@ export class Database {
       lock.close();
     }
   }
+}
+
+/** Returns false if a file is missing, or if the file system records no creation times. */
+function isCreatedAfter(path: string, other: string): boolean {
+  const [time, otherTime] = [path, other].map((each) => attempt(() => statSync(each).birthtimeMs));
+  return Boolean(time && otherTime && time >= otherTime);
 }

@@ -3,7 +3,9 @@
 import { resolve } from "node:path";
 import { internalsOf } from "../../cell/context_impl.ts";
 import type { KeyedSettings } from "../../keyed/keyed.ts";
+import { type KeyedStatus, STATUS_METHOD } from "../../keyed/status.ts";
 import type { KeyedStorage } from "../../keyed/storage.ts";
+import { warnIfBuilding } from "../../runtime/threads/build_detection.ts";
 import { startDurableRouter } from "../keeper/durable_router.ts";
 import { type ActorContext, InvalidOptionError } from "../../mod.ts";
 import type { Forward } from "../../proxy.ts";
@@ -81,7 +83,7 @@ export class SqliteStorage implements KeyedStorage {
     const { source } = this;
     if (typeof source === "string") await makeDurableDirectoryFor(ctx.disk, source);
     const name = escapeKey(settings.name);
-    const { table, handle } = await Database.open(source, host.clock, async (database) => {
+    const { table, database } = await Database.open(source, host.clock, async (database) => {
       const warn = (problem: string): void =>
         ctx.emit("storage.warning", { message: `sqliteStorage(): ${problem}` });
       database.warn = warn;
@@ -89,10 +91,15 @@ export class SqliteStorage implements KeyedStorage {
       // A killed router runs no `onTerminate` callback.
       void cell.ended.then(() => database.close());
       const table = new SqliteTable(database, name, wasInterrupted, host);
-      return { table, handle: database.handle };
+      return { table, database };
     });
+    if (database.handle.file !== "") warnIfBuilding(settings.name);
     const route = await startDurableRouter(ctx, settings, table);
-    acceptSqliteSends(ctx, settings.name, handle);
-    return route;
+    acceptSqliteSends(ctx, settings.name, database.handle);
+    return (request, args) => {
+      const result = route(request, args);
+      if (request.method !== STATUS_METHOD || database.outage === undefined) return result;
+      return { ...result as KeyedStatus, ready: false, cause: database.outage };
+    };
   }
 }

@@ -62,6 +62,13 @@ export interface SystemOptions {
    * ```
    */
   readonly onGiveUp?: "exit" | (() => void);
+  /**
+   * Whether SIGTERM and SIGINT shut down the system gracefully. After the shutdown, the signal is
+   * raised again, which ends the process unless another listener handles it. A second signal ends
+   * the process at once. Only the main thread receives signals. A simulation ignores this option.
+   * Default: `false`.
+   */
+  readonly shutdownOnSignals?: boolean;
   /** The seed for `ctx.random` in every actor. Default: a random seed. */
   readonly seed?: string | number;
   /** Options for detecting unresponsive threads. */

@@ -20,6 +20,7 @@ import type {
 import { ThreadHost } from "./host.ts";
 import { checkRecursiveSpawn } from "../core/import_module.ts";
 import { moduleUrl, setAdaptiveInterval } from "./platform.ts";
+import { shutDownOnSignals } from "./signals.ts";
 import { SpareThreads } from "./spare_threads.ts";
 import { toSpawnRequest } from "../core/kernel.ts";
 import type { ActorSystem, SystemOptions } from "../core/system_api.ts";
@@ -166,6 +167,7 @@ const SYSTEM_OPTIONS: readonly (keyof SystemOptions)[] = [
   "onEvent",
   "onCrash",
   "onGiveUp",
+  "shutdownOnSignals",
   "seed",
   "liveness",
   "maxZombies",
@@ -179,10 +181,16 @@ export async function startThreadSystem(options: SystemOptions): Promise<ActorSy
   checkOptions(options);
   checkSpelling(options, SYSTEM_OPTIONS);
   const { onCrash = (report: string): void => console.error(report) } = options;
+  const { shutdownOnSignals = false } = options;
+  if (typeof shutdownOnSignals !== "boolean") {
+    throw new InvalidOptionError("shutdownOnSignals", shutdownOnSignals, "true or false");
+  }
   await preloadDebugLog();
   const system = new HostedSystem({ ...options, onCrash }, workerBackend(options));
+  const started = system.start(options.root);
+  if (shutdownOnSignals) shutDownOnSignals(system, started);
   try {
-    await system.start(options.root);
+    await started;
   } catch (error) {
     await system.shutdown({ timeout: 1_000 });
     throw error;

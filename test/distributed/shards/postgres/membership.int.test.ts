@@ -33,10 +33,7 @@ describeOnServer("the members of postgresStorage()", (open) => {
     await eventually("readiness", async () => (await script.status()).ready);
     assert.deepEqual((await replica.status()).members.map(({ shards }) => shards), [256]);
     const unconnected = await service.start({ callsOnly: true });
-    await eventually(
-      "advice",
-      async () => /connectMachines/.test((await unconnected.status()).cause),
-    );
+    await eventually("a sender's readiness", async () => (await unconnected.status()).ready);
     await script.system.shutdown();
     await replica.addAll(2);
     assert.deepEqual([...replica.warnings, ...script.warnings], []);

@@ -1,0 +1,86 @@
+// The option `shutdownOnSignals`. All systems of a process share one listener, so that the first
+// system to stop does not end the process.
+
+import process from "node:process";
+import { sharedAcrossCopies } from "../../util/package_copies.ts";
+import type { ActorSystem } from "../core/system_api.ts";
+
+/** The exit codes that a shell reports for the signals. */
+const EXIT_CODES = { SIGINT: 130, SIGTERM: 143 } as const;
+type Signal = keyof typeof EXIT_CODES;
+const SIGNALS = Object.keys(EXIT_CODES) as Signal[];
+
+/** Ctrl+C signals every process of a command, and a parent such as npm then forwards a copy. */
+const FORWARDED_INTERRUPT_MS = 250;
+
+const EARLY_EXIT = "The process exited before shutdownOnSignals had shut down the actor system. " +
+  "Remove other signal listeners that call process.exit(). In Next.js, set NEXT_MANUAL_SIG_HANDLE=1.";
+
+/** Shuts down `system` on a signal. A signal during the start takes effect after `started`. */
+export function shutDownOnSignals(system: ActorSystem, started: Promise<void>): void {
+  const listener = sharedAcrossCopies("signalListener", () => new SignalListener());
+  const remove = listener.add(() => started.then(() => system.shutdown(), () => {}));
+  void started.then(() => system.down(system.root)).then(() => system.shutdown())
+    .then(remove, remove);
+}
+
+class SignalListener {
+  readonly #shutdowns = new Set<() => Promise<void>>();
+  #firstSignalAt: number | undefined;
+
+  /** Returns a function that removes `shutDown`. */
+  add(shutDown: () => Promise<void>): () => void {
+    if (!this.#isNeeded) SIGNALS.forEach((signal) => process.on(signal, this.#listeners[signal]));
+    this.#shutdowns.add(shutDown);
+    return () => {
+      this.#shutdowns.delete(shutDown);
+      if (!this.#isNeeded) this.#stopListening();
+    };
+  }
+
+  get #isNeeded(): boolean {
+    return this.#shutdowns.size > 0 || this.#firstSignalAt !== undefined;
+  }
+
+  /** Deno passes no argument to a listener. */
+  readonly #listeners = {
+    SIGINT: (): void => void this.#handle("SIGINT"),
+    SIGTERM: (): void => void this.#handle("SIGTERM"),
+  };
+
+  #stopListening(): void {
+    for (const signal of SIGNALS) process.off(signal, this.#listeners[signal]);
+  }
+
+  async #handle(signal: Signal): Promise<void> {
+    if (this.#firstSignalAt !== undefined) {
+      if (isForwardedInterrupt(signal, performance.now() - this.#firstSignalAt)) return;
+      process.off("exit", reportEarlyExit);
+      process.exit(EXIT_CODES[signal]);
+    }
+    this.#firstSignalAt = performance.now();
+    process.on("exit", reportEarlyExit);
+    // The loop also visits the systems that start during the shutdown.
+    while (this.#shutdowns.size > 0) {
+      const shutdowns = [...this.#shutdowns];
+      this.#shutdowns.clear();
+      await Promise.allSettled(shutdowns.map((shutDown) => shutDown()));
+    }
+    process.off("exit", reportEarlyExit);
+    this.#firstSignalAt = undefined;
+    this.#stopListening();
+    process.kill(process.pid, signal);
+    // The first process of a container ignores a signal for which it has no listener.
+    if (process.listenerCount(signal) === 0) process.exit(EXIT_CODES[signal]);
+  }
+}
+
+function isForwardedInterrupt(signal: Signal, msSinceFirst: number): boolean {
+  const { isatty } = process.getBuiltinModule("node:tty");
+  return signal === "SIGINT" && msSinceFirst < FORWARDED_INTERRUPT_MS && [0, 1, 2].some(isatty);
+}
+
+/** A process warning would be printed on the next tick, which never runs. */
+function reportEarlyExit(): void {
+  console.error(EARLY_EXIT);
+}

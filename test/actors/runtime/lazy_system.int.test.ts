@@ -1,0 +1,81 @@
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import process from "node:process";
+import { test } from "node:test";
+import {
+  actor,
+  createSystem,
+  keyed,
+  lazySystem,
+  sqliteStorage,
+  supervisor,
+} from "../../../src/actor.ts";
+import { tempDir } from "../../support/temp_dir.ts";
+
+function setVariable(name: string, value: string): Disposable {
+  const original = process.env[name];
+  process.env[name] = value;
+  return {
+    [Symbol.dispose]() {
+      if (original === undefined) delete process.env[name];
+      else process.env[name] = original;
+    },
+  };
+}
+
+function defineSystem(path: string, version = "old", name = "counter") {
+  const start = actor(async (ctx) => {
+    const count = await ctx.state(0);
+    return { add: () => `${version} ${count.value += 1}` };
+  });
+  const counters = keyed({ name, start, storage: sqliteStorage(path) });
+  return { root: supervisor({}, [counters]) };
+}
+
+const add = async (getSystem) => await (await getSystem()).registry.via("counter/ada").ask.add();
+
+for (const [mode, expected] of [["development", "newest"], ["production", "old"]]) {
+  test(`lazySystem() runs the ${expected} code in one system in ${mode}`, async () => {
+    await using folder = await tempDir();
+    using _mode = setVariable("NODE_ENV", mode);
+    const started = [];
+    const evaluate = (version) =>
+      lazySystem(mode, defineSystem(`${folder.path}/app.db`, version), () => started.push(version));
+    const first = evaluate("old");
+    assert.deepEqual(started, []);
+    assert.deepEqual(await Promise.all([add(first), add(first)]), ["old 1", "old 2"]);
+    const getters = [first, evaluate("new"), evaluate("newest")];
+    assert.deepEqual(await Promise.all(getters.map(add)), [3, 4, 5].map((n) => `${expected} ${n}`));
+    assert.deepEqual(started, [...new Set(["old", expected])]);
+    await (await first()).shutdown();
+  });
+}
+
+test("lazySystem() shuts down after a failed setup, and then starts again", async () => {
+  await using folder = await tempDir();
+  const setups = [() => Promise.reject(new Error("no secret")), () => {}];
+  const options = defineSystem(`${folder.path}/app.db`);
+  const getSystem = lazySystem("failing", options, () => setups.shift()());
+  await assert.rejects(getSystem(), /no secret/);
+  await using _system = await getSystem();
+  assert.equal(await add(getSystem), "old 1");
+});
+
+const BUILDS = {
+  NEXT_PHASE: "phase-production-build",
+  SVELTEKIT_FORK: "true",
+  npm_lifecycle_event: "build",
+};
+
+for (const [name, value] of Object.entries(BUILDS)) {
+  test(`with ${name}=${value}, lazySystem() starts nothing, and stored keys warn`, async () => {
+    await using folder = await tempDir();
+    const options = defineSystem(`${folder.path}/app.db`, "old", name);
+    await (await createSystem(options)).shutdown();
+    using _build = setVariable(name, value);
+    await assert.rejects(lazySystem(name, options)(), /Cannot start the system .* during .*build/);
+    const warning = once(process, "warning");
+    await using _system = await createSystem(options);
+    assert.match((await warning)[0].message, /have started during .*build.*lazySystem/);
+  });
+}
