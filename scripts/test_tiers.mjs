@@ -28,6 +28,7 @@ export const ALL_TIERS = Object.keys(TIERS).filter((tier) => tier !== "nightly")
 export const RUNTIME_TESTS = [
   // Threads
   "/async_context.int.",
+  "/late_import.int.",
   "/odd_values.int.",
   "/streams.int.",
   "/threads/calls.int.",

@@ -78,8 +78,8 @@ export class ActorSender implements Sender {
   }
 
   tellAfterLookup(send: (tell: Sender["tell"]) => Promise<void>): void {
-    const { id, state, current } = this.#cell;
-    const sent = send((...message) => this.#node.out.tell({ id, state, current }, ...message));
+    const { id, state, meta } = this.#cell;
+    const sent = send((...message) => this.#node.out.tell({ id, state, meta }, ...message));
     this.#sending ??= new Set();
     const sending = this.#sending;
     sending.add(sent);

@@ -23,8 +23,9 @@ export interface TracingChannel {
 }
 
 /**
- * Identifies the transaction of the running code, or the request of a running generator. Unlike the
- * rest of an async context, a scope never passes to another actor.
+ * Identifies the transaction of the running code, or the request of a generator, a job or a durable
+ * key's interleaving method. Unlike the rest of an async context, a scope never passes to another
+ * actor.
  */
 export interface Scopes {
   run<T>(scope: object | undefined, fn: () => T): T;
@@ -38,6 +39,8 @@ export function leaveScope<T>(scopes: Scopes, fn: () => T): T {
 
 /** Stores a marker in the async context, so that code can be identified after an `await`. */
 export interface AsyncMarks<M> {
+  /** Whether only requests with `meta` are marked, because marks slow promises before Node 24. */
+  readonly isOnlyForMeta: boolean;
   /** Call {@linkcode AsyncMarks.release} when `mark` is no longer needed. */
   run<T>(mark: M, fn: () => T): T;
   release(): void;

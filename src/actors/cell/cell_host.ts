@@ -30,7 +30,7 @@ export type Outcome =
   };
 
 /** The sender of a tell. For a delayed tell, a snapshot from when `tell` was called. */
-export type TellOrigin = Pick<ActorCell, "id" | "state" | "current">;
+export type TellOrigin = Pick<ActorCell, "id" | "state" | "meta">;
 
 export interface CellHost {
   readonly host: Pick<

@@ -7,7 +7,7 @@ import { ActorError, Refusal, refuse } from "../errors.ts";
 import { checkIdempotencyKey } from "../validate.ts";
 import { Changes } from "./changes.ts";
 import { OutcomeLookups } from "./outcome_lookups.ts";
-import { encodeRefusal, encodeResult, hashCall, replay } from "./outcomes.ts";
+import { type CallHash, encodeRefusal, encodeResult, hashCall, replay } from "./outcomes.ts";
 import type { Delivery } from "../key_protocol/storage.ts";
 import { MAX_TIME } from "./records.ts";
 import type { Transaction } from "./transaction.ts";
@@ -47,7 +47,7 @@ export class ExactlyOnce {
   }
 
   /** @param call the hash of the call, if its outcome must be saved */
-  #run(request: Request, method: () => unknown, call?: string): unknown {
+  #run(request: Request, method: () => unknown, call?: CallHash): unknown {
     const transactions = this.#transactions;
     const { id: message, after, idempotencyKey: id = "" } = request.once as Partial<Delivery>;
     let hasReturned = false;

@@ -6,15 +6,22 @@ import type { Hashing } from "../context.ts";
 import { refuse, RefusedError, show } from "../errors.ts";
 import { MAX_VALUE_MIB } from "../key_protocol/messages.ts";
 
-interface Outcome {
-  /** The result of {@linkcode hashCall}. */
+const HASH_CHARS = 16;
+
+/** Identifies a method and its arguments, whatever the order of their properties. */
+export interface CallHash {
+  /** The hash of the call as JSON, in which `NaN` and infinite numbers are `null`. */
   readonly call: string;
+  /** Set if that JSON has a `null`, and distinguishes those values. Older outcomes lack it. */
+  readonly exactCall?: string | undefined;
+}
+
+interface Outcome extends CallHash {
   readonly result?: unknown;
   readonly refusal?: Readonly<Record<string, unknown>>;
 }
 
-/** Identifies a method and its arguments, whatever the order of their properties. */
-export function hashCall(hashing: Hashing, method: string, args: readonly unknown[]): string {
+export function hashCall(hashing: Hashing, method: string, args: readonly unknown[]): CallHash {
   const hash = (data: Uint8Array | string): string => {
     if (hashing.sha256Hex !== undefined) return hashing.sha256Hex(data);
     const bytes = typeof data === "string" ? new TextEncoder().encode(data) : data;
@@ -46,16 +53,24 @@ export function hashCall(hashing: Hashing, method: string, args: readonly unknow
     const fields = Object.entries(value).sort(([a], [b]) => a < b ? -1 : 1);
     return Object.fromEntries(fields.map(([name, field]) => [name, normalize(field)]));
   };
-  return hash(JSON.stringify(normalize([method, ...args]))).slice(0, 16);
+  const normalized = normalize([method, ...args]);
+  const json = JSON.stringify(normalized);
+  const call = hash(json).slice(0, HASH_CHARS);
+  if (!json.includes("null")) return { call };
+  return { call, exactCall: hash(JSON.stringify(normalized, nameNonFinite)).slice(0, HASH_CHARS) };
+}
+
+function nameNonFinite(_field: string, value: unknown): unknown {
+  return typeof value === "number" && !Number.isFinite(value) ? String(value) : value;
 }
 
 /** @throws InvalidOptionError unless `result` is undefined or JSON */
-export function encodeResult(call: string, result: unknown): string {
-  return toJson({ call, result } satisfies Outcome, "idempotent call", MAX_VALUE_MIB);
+export function encodeResult(hash: CallHash, result: unknown): string {
+  return toJson({ ...hash, result } satisfies Outcome, "idempotent call", MAX_VALUE_MIB);
 }
 
 /** Keeps the class, the message and the fields that are JSON. */
-export function encodeRefusal(call: string, error: Error): string {
+export function encodeRefusal(hash: CallHash, error: Error): string {
   const refusal = encodeError(error, (read, name) => {
     try {
       return { value: JSON.parse(toJson(read(), name)) };
@@ -63,14 +78,14 @@ export function encodeRefusal(call: string, error: Error): string {
       return undefined;
     }
   });
-  const outcome: Outcome = { call, refusal: { ...refusal, stack: String(error) } };
+  const outcome: Outcome = { ...hash, refusal: { ...refusal, stack: String(error) } };
   return toJson(outcome, "idempotent call", MAX_VALUE_MIB);
 }
 
 /** Returns the saved result, or throws the saved refusal. */
-export function replay(id: string, call: string, text: string): unknown {
+export function replay(id: string, { call, exactCall }: CallHash, text: string): unknown {
   const outcome: Outcome = JSON.parse(text);
-  if (outcome.call !== call) {
+  if (outcome.call !== call || (outcome.exactCall ?? exactCall) !== exactCall) {
     const error = new RefusedError(
       `The idempotencyKey ${show(id)} was already used with another method or other arguments. ` +
         "Use a new idempotencyKey for each request.",

@@ -1,7 +1,7 @@
 // Runs the code of a durable key's actor in transactions, one at a time.
 
 import { isAfterExit, markAfterExit, StopSignal } from "../cell/lifetime.ts";
-import type { Request } from "../cell/request.ts";
+import { Request } from "../cell/request.ts";
 import { asPromise } from "../cell/request_runner.ts";
 import { TransactionError } from "../errors.ts";
 import { isAbnormal, SHUTDOWN } from "../exit_reason.ts";
@@ -129,12 +129,14 @@ export class Transactions {
   /**
    * Implements `ctx.transaction()`.
    *
-   * @param request becomes `ctx.request`, and passes its `meta` on
+   * @param request becomes `ctx.request`, and passes its `meta` on. Default: the caller's request.
    */
   request(fn: () => unknown, request?: Request): Promise<unknown> {
     const { current, saved } = this;
     if (current !== undefined) return current.join(new Promise((resolve) => resolve(fn())));
     if (this.#isClosed) return Promise.reject(stoppedSignal());
+    const scope = saved.node.base.contexts.scopes.getStore();
+    if (scope instanceof Request) request ??= scope;
     const bound = saved.cell.bindCallback(fn);
     return new Promise((resolve, reject) => {
       const settleWith = (settle: (value: unknown) => void) => (value: unknown) =>

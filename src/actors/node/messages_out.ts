@@ -389,7 +389,7 @@ export function metaOf(
   by: TellOrigin | undefined,
   { meta, background }: CallOptions,
 ): Readonly<Record<string, string>> | undefined {
-  const inherited = background ? undefined : by?.current?.meta;
+  const inherited = background ? undefined : by?.meta;
   if (inherited === undefined || inherited === NO_META) return meta;
   return meta === undefined ? inherited : { ...inherited, ...meta };
 }

@@ -108,7 +108,7 @@ export function sendMessage(
     };
   };
   if (sql !== undefined) {
-    return sendInSqlTransaction(sender, node, sql, createMessage(by?.current?.meta), callOptions);
+    return sendInSqlTransaction(sender, node, sql, createMessage(by?.meta), callOptions);
   }
   const transaction = sender.findTransaction();
   if (transaction !== undefined) {
@@ -116,7 +116,7 @@ export function sendMessage(
     return transaction.send(createMessage(transaction.meta), sender.system);
   }
   return new Promise((resolve) => {
-    const message = createMessage(by?.current?.meta);
+    const message = createMessage(by?.meta);
     const router = makeNameRef<Protocol>(sender, target as string, callOptions);
     const askRouter = (): Promise<void> => router.ask[SEND_METHOD]!(message) as Promise<void>;
     resolve(by?.durability?.sendAlone(message, askRouter) ?? askRouter());

@@ -5,7 +5,7 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import { test } from "node:test";
 import { decodeId, encodeId, toBounds } from "../../../src/actors/durable/entry_ids.ts";
-import { hashCall } from "../../../src/actors/durable/outcomes.ts";
+import { encodeResult, hashCall, replay } from "../../../src/actors/durable/outcomes.ts";
 
 const EDGES = [0, 0x7f, 0x80, 0x7ff, 0x800, 0xffff, 0x10000, 0x10ffff]
   .map((point) => String.fromCodePoint(point));
@@ -56,7 +56,22 @@ test("the hash of a call covers the contents of each kind of argument", () => {
   for (const hashing of [{ sha256 }, { sha256Hex }]) {
     for (const [value, form] of forms) {
       const expected = sha256Hex(JSON.stringify(["add", form])).slice(0, 16);
-      assert.equal(hashCall(hashing, "add", [value]), expected);
+      assert.equal(hashCall(hashing, "add", [value]).call, expected);
+    }
+  }
+});
+
+test("a saved outcome distinguishes null, NaN and infinite arguments, unless it predates that", () => {
+  const hash = (max) => hashCall({ sha256: () => createHash("sha256") }, "limit", [{ max }]);
+  const values = [null, NaN, Infinity, -Infinity];
+  const older = JSON.stringify({ call: hash(null).call, result: "old" });
+  for (const first of values) {
+    assert.equal(replay("id", hash(first), older), "old");
+    const saved = encodeResult(hash(first), "saved");
+    for (const second of values) {
+      const repeat = () => replay("id", hash(second), saved);
+      if (Object.is(first, second)) assert.equal(repeat(), "saved");
+      else assert.throws(repeat, { isIdempotencyKeyReused: true });
     }
   }
 });

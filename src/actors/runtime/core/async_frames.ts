@@ -3,7 +3,7 @@
 
 import type { AsyncMarks, Scopes } from "../../cell/async_context.ts";
 
-/** A list with at most one mark for each actor system. */
+/** A list with at most one mark for each node. */
 interface MarkList {
   readonly owner: object;
   readonly mark: unknown;
@@ -42,9 +42,10 @@ export class AsyncFrames implements Scopes {
     return this.#hasScopes ? this.#storage.getStore()?.scope : undefined;
   }
 
-  createMarks<M>(): AsyncMarks<M> {
+  createMarks<M>(isOnlyForMeta: boolean): AsyncMarks<M> {
     const storage = this.#storage;
     const owner: AsyncMarks<M> = {
+      isOnlyForMeta,
       run: (mark, fn) => {
         const outer = storage.getStore();
         const marks = { owner, mark, rest: without(owner, outer?.marks) };

@@ -3,7 +3,7 @@
 
 import { NODE_FEATURES } from "./node_features.ts";
 import type { UndoableCallOptions } from "../../node/asks.ts";
-import type { AsyncContexts, AsyncMarks } from "../../cell/async_context.ts";
+import type { AsyncContexts } from "../../cell/async_context.ts";
 import { decode } from "../../codec/decode.ts";
 import { encode } from "../../codec/encode.ts";
 import type { RemoteSpawn } from "../../host.ts";
@@ -22,6 +22,7 @@ import { ActorNode } from "../../node/node.ts";
 import type { BlockingWork } from "../../cell/request_runner.ts";
 import { RegistryClient, type RegistryLink, registryListener } from "../../registry/client.ts";
 import type { MainHost } from "./thread_management/thread_backend.ts";
+import { asyncMarks } from "./platform.ts";
 import { ThreadMeter } from "./thread_meter.ts";
 import { reportThread } from "./thread_report.ts";
 import type { KernelProtocol, MainKernelProtocol, SpawnRequest } from "./wire.ts";
@@ -32,12 +33,6 @@ export const MAIN = "main" as NodeId;
 /** The settings that differ between the main thread, worker threads and simulated threads. */
 interface NodeDependencies extends Pick<RegistryLink, "announce" | "ensureStarted"> {
   readonly contexts: AsyncContexts | undefined;
-  /**
-   * A wrapper around `AsyncLocalStorage` that "marks" running code with the actor method or
-   * callback that it belongs to, even across `await`. Set only on threads whose actors can access
-   * the `ActorSystem` object.
-   */
-  readonly marks?: AsyncMarks<BlockingWork> | undefined;
   /** Whether the thread measures its actors for the observer. */
   readonly isObserved?: boolean;
 }
@@ -49,7 +44,7 @@ interface NodeDependencies extends Pick<RegistryLink, "announce" | "ensureStarte
 export function wireNode(
   id: NodeId,
   host: MainHost,
-  { contexts, marks, isObserved, ...registry }: NodeDependencies,
+  { contexts, isObserved, ...registry }: NodeDependencies,
 ): { readonly node: ActorNode; readonly names: RegistryClient; readonly kernel: KernelProtocol } {
   const names: RegistryClient = new RegistryClient({
     ...registry,
@@ -62,6 +57,8 @@ export function wireNode(
     // an event and notifies the watchers of the name.
     lost: ({ id, name, meta }) => node.base.event("name.lost", node.cell(id), { name, meta }),
   });
+  // Only the actors of the main thread can access the `ActorSystem`, and so await their own exit.
+  const marks = asyncMarks<BlockingWork>(id !== MAIN);
   const node: ActorNode = new ActorNode(id, host, names, NODE_FEATURES, contexts, marks);
   host.attach(node);
   if (isObserved) host.meter = new ThreadMeter(node);

@@ -76,14 +76,43 @@ export function inPassing(fn: () => void): void {
   setTimeout(fn, 1).unref();
 }
 
-/** Carries no state of any request, so it serves as the basis for empty contexts. */
-const ROOT_CONTEXT = new AsyncResource("troupe");
-
 /** Before Node 24, an enabled `AsyncLocalStorage` slows down every promise in its thread. */
 const STORAGE_SLOWS_PROMISES = RUNTIME === "node" && parseInt(RUNTIME_VERSION) < 24;
 
 /** A storage that slows down promises is disabled after it has been unused for this long. */
 const STORAGE_IDLE_MS = 100;
+
+/** The basis for empty contexts. */
+const ROOT_CONTEXT = createEmptyResource();
+
+/**
+ * This module can be loaded during a request, whose stores a new resource would copy. No runtime
+ * has a public way to leave all stores, so {@linkcode canEmptyContexts} checks the result.
+ */
+function createEmptyResource(): AsyncResource {
+  const deno = Object(globalThis).Deno;
+  const core = deno?.[deno.internal]?.core;
+  const previous = core?.getAsyncContext?.();
+  core?.setAsyncContext?.(undefined);
+  const resource = new AsyncResource("troupe");
+  core?.setAsyncContext?.(previous);
+  for (const field of Object.getOwnPropertySymbols(resource)) {
+    const holdsStores = ["kResourceStore", "context_frame"].includes(field.description ?? "");
+    if (holdsStores) Reflect.set(resource, field, undefined);
+  }
+  return resource;
+}
+
+/** Returns whether empty contexts are empty even if troupe was imported during a request. */
+export function canEmptyContexts(): boolean {
+  // These versions no longer change, and the check would switch on their slow hooks.
+  if (STORAGE_SLOWS_PROMISES && !IS_BUN) return true;
+  const storage = new AsyncLocalStorage<true>();
+  const resource = storage.run(true, createEmptyResource);
+  const isEmpty = resource.runInAsyncScope(() => storage.getStore() === undefined);
+  storage.disable();
+  return isEmpty;
+}
 
 let idleTimer: ReturnType<typeof setTimeout> | undefined;
 
@@ -108,9 +137,9 @@ export const ASYNC_CONTEXTS: AsyncContexts = {
   },
 };
 
-/** Creates the marks of one actor system, which follow a call and all async work that it starts. */
-export function asyncMarks<M>(): AsyncMarks<M> {
-  return FRAMES.createMarks();
+/** Creates the marks of one node, which follow a call and all async work that it starts. */
+export function asyncMarks<M>(isOnlyForMeta: boolean): AsyncMarks<M> {
+  return FRAMES.createMarks(isOnlyForMeta);
 }
 
 interface StrayEvent extends Event {

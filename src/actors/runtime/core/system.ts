@@ -42,7 +42,7 @@ import { callerSignal, MAIN, wireNode } from "./kernel.ts";
 import { Listeners, trace } from "./events/listeners.ts";
 import { checkLiveness, checkMaxZombies } from "./liveness/liveness.ts";
 import type { OwnedThread } from "./thread_management/owned_thread.ts";
-import { ASYNC_CONTEXTS, asyncMarks, randomSeed } from "./platform.ts";
+import { ASYNC_CONTEXTS, randomSeed } from "./platform.ts";
 import { suppressUncaught } from "./stray_errors.ts";
 import { RegistryControls } from "./registry_controls.ts";
 import { RemoteActors } from "./events/remote_actors.ts";
@@ -122,7 +122,6 @@ export class HostedSystem implements ActorSystem {
       announce: (actor) => Promise.resolve(this.#manager.announce(actor)),
       ensureStarted: () => this.#registryControls.ensureStarted(),
       contexts: this.#host.contexts ?? ASYNC_CONTEXTS,
-      marks: asyncMarks(),
       // A simulation, which has `real`, ignores the option.
       isObserved: Boolean(options.observe) && this.#host.real === undefined,
     });

@@ -2,6 +2,7 @@
 
 import { TransientMap } from "../../../actors/util/transient_map.ts";
 import { internalsOf } from "../../../actors/cell/context_impl.ts";
+import type { Request } from "../../../actors/cell/request.ts";
 import type { ActorContext, ActorId, ActorRef } from "../../../actors/mod.ts";
 import type { DialFailure } from "../../net/gateway_api.ts";
 import { ANY_MACHINE, formatSingletonName } from "../../net/singleton_names.ts";
@@ -34,6 +35,8 @@ export function explainDial(addresses: string, own: string, failure?: DialFailur
 
 /** A call or stream that this member has opened on a peer. */
 export interface Outgoing {
+  /** The caller's request, if this is a call. */
+  readonly request?: Request;
   receive(reply: ReplyMessage): void;
   /** Called if either member has lost its lease, so that no reply will arrive. */
   lose(): void;

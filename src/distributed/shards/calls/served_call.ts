@@ -50,8 +50,9 @@ export class ServedCall implements Incoming {
       chain: peers.importChain(message.chain),
       from: cell.id,
     } as RequestEnvelope;
-    const { contexts } = node.base;
-    this.request = new Request(envelope, node.id, this.arrivedAt + left, contexts.empty());
+    const local = peer.channel === undefined ? peer.outgoing.get(n)?.request : undefined;
+    const context = local?.context ?? node.base.contexts.empty();
+    this.request = new Request(envelope, node.id, this.arrivedAt + left, context);
     peer.incoming.set(n, this);
   }
 

@@ -1,8 +1,10 @@
 // What jobs need from a real storage. The simulated tests cover their rules.
 
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { it } from "node:test";
 import {
+  actor,
   createSystem,
   fromModule,
   keyed,
@@ -67,6 +69,24 @@ export function describeJobs(open): void {
       assert.equal(await database.countRows(), 0);
     });
   }
+
+  it("gives a method its caller's async context, and a job that of no caller", async () => {
+    await using database = await open();
+    const user = new AsyncLocalStorage();
+    const inJobs = [];
+    const start = actor((ctx) => {
+      const job = ctx.job("work", { run: () => inJobs.push(user.getStore()), concurrency: 9 });
+      return { read: () => (job.start(), user.getStore()) };
+    });
+    const keys = keyed({ name: "key", start, storage: database.storage });
+    await using system = await createSystem({ root: supervisor({}, [keys]) });
+    const key = (name) => system.registry.via(keys, name).with({ timeout: 60_000 }).ask;
+    const users = ["ada", "bob", "cy", "dee"];
+    const read = (name, n) => user.run(name, () => key(`${n % 2}`).read());
+    assert.deepEqual(await Promise.all(users.map(read)), users);
+    await eventually("the jobs", () => inJobs.length === users.length);
+    assert.deepEqual(inJobs, users.map(() => undefined));
+  });
 
   it("continues after a restart without a call, with the same ID", async () => {
     await using database = await open();
