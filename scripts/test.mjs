@@ -1,13 +1,5 @@
 // Runs tests on this runtime. Node runs the build, and Deno runs the sources.
 //
-//   node scripts/test.mjs                  the default tiers
-//   node scripts/test.mjs --all            every tier except `nightly`
-//   node scripts/test.mjs --tier int,e2e   the named tiers
-//   node scripts/test.mjs cluster/ net/    the files whose path contains an argument, in any tier
-//   node scripts/test.mjs --runtime        the files whose result depends on the runtime
-//
-// These selections add up, and `--except-runtime` leaves out the files of `--runtime`.
-//
 // Every process has a deadline. `node --test` is not used, because it never exits on Node 24 if a
 // file leaks a thread or a port, and its arguments differ between versions.
 import { existsSync } from "node:fs";
@@ -26,6 +18,25 @@ import {
   tierOf,
   TIERS,
 } from "./test_tiers.mjs";
+
+const HELP = `Usage: npm test -- [OPTION...] [PATH...]
+       deno task test [OPTION...] [PATH...]
+
+Without arguments, runs the quick tiers: ${DEFAULT_TIERS.join(" and ")}. These selections add up:
+
+  PATH              the files whose path contains this text, in any tier
+  --tier NAME,...   the named tiers
+  --all             every tier except nightly
+  --runtime         the files whose result depends on the runtime
+
+These options narrow the selection:
+
+  --quick           only the quick tiers, such as in: npm test -- --quick durable/jobs/
+  --except-runtime  without the files of --runtime
+
+Tiers:
+
+${Object.entries(TIERS).map(([tier, text]) => `  ${tier.padEnd(18)}${text}`).reverse().join("\n")}`;
 
 /** One more process than there are cores, because many tests spend time waiting. */
 const CONCURRENCY = availableParallelism() + 1;
@@ -64,6 +75,10 @@ if (failures.length > 0) {
 /** Returns the files that the command line selects. @param {readonly string[]} paths */
 function select(paths) {
   const { values, positionals } = parseCommandLine();
+  if (values.help) {
+    console.log(HELP);
+    process.exit(0);
+  }
   const parts = [...positionals, ...values.runtime ? RUNTIME_TESTS : []];
   const excluded = values["except-runtime"] ? RUNTIME_TESTS : [];
   const fallback = parts.length > 0 ? [] : DEFAULT_TIERS;
@@ -80,7 +95,9 @@ function select(paths) {
     return found.length > 0 ? found : exitWith(`No test file matches "${part}".`);
   });
   const chosen = paths.filter((path) => tiers.includes(tierOf(path)) || matches.includes(path))
-    .filter((path) => !excluded.some((part) => path.includes(part)));
+    .filter((path) => !excluded.some((part) => path.includes(part)))
+    .filter((path) => !values.quick || DEFAULT_TIERS.includes(tierOf(path)));
+  if (chosen.length === 0 && values.quick) exitWith("No selected test file is in a quick tier.");
   if (chosen.length === 0) exitWith(`No test file is in the tier ${tiers.join(" or ")}.`);
   const missing = chosen.find((path) => !existsSync(join(root, runtime.moduleOf(path))));
   if (missing !== undefined) exitWith(`${missing} is not built. Run \`npm run build\` first.`);
@@ -91,15 +108,15 @@ function parseCommandLine() {
   try {
     const options = /** @type {const} */ ({
       all: { type: "boolean" },
+      help: { type: "boolean", short: "h" },
+      quick: { type: "boolean" },
       tier: { type: "string", multiple: true },
       runtime: { type: "boolean" },
       "except-runtime": { type: "boolean" },
     });
     return parseArgs({ options, allowPositionals: true });
   } catch (error) {
-    return exitWith(
-      `${error.message}\nUsage: test.mjs [--all] [--tier NAME,...] [--runtime | --except-runtime] [PATH...]`,
-    );
+    return exitWith(`${error.message}\n\n${HELP}`);
   }
 }
 

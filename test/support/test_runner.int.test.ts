@@ -98,6 +98,16 @@ test(
   () => assertFails([`${PASSES} process.exitCode = 3;`]),
 );
 
+test("the runner prints its help, and --quick leaves out the slower tiers of a folder", () => {
+  const runner = (...args: string[]) =>
+    spawnSync(process.execPath, [...IS_DENO ? ["run", "-A"] : [], "scripts/test.mjs", ...args], {
+      cwd: root(),
+      encoding: "utf8",
+    });
+  assert.match(runner("--help").stdout, /--quick[^]*slow +long searches/);
+  assert.match(runner("--quick", "test_runner.int.").stderr, /No selected test file is in a quick/);
+});
+
 async function assertFails(files: readonly string[], timeoutMs?: number): Promise<void> {
   const { status, stdout } = await run(files, timeoutMs);
   assert.equal(status, 1, stdout);
