@@ -21,6 +21,10 @@ import { root } from "./files.mjs";
  */
 const DEVELOPMENT_FIELDS = ["scripts", "allowScripts", "overrides", "devDependencies"];
 
+/** Screenshots, and the source maps of threads that run none of a user's code. */
+const OMITTED_FILES = /^docs\/.*\.png$|^dist\/workers\/.*\.cjs\.map$/;
+const OMITTED_REFERENCES = /^!\[.*\.png\)\n\n|^\/\/# sourceMappingURL=.*\n/gm;
+
 /**
  * Runs `npm pack` in `cwd`, and returns its JSON description of the tarball.
  *
@@ -66,13 +70,37 @@ function isReachable(path, declarations) {
   return !file.startsWith("dist/lib/part-");
 }
 
+/** Returns the sources that the source maps among `paths` name. @param {readonly string[]} paths */
+function findMappedSources(paths) {
+  return new Set(
+    paths.filter((path) => path.endsWith(".map")).flatMap((map) => {
+      /** @type {{ sources: string[] }} */
+      const { sources } = JSON.parse(readText(map));
+      return sources.map((source) => posix.join(posix.dirname(map), source));
+    }),
+  );
+}
+
+/** Returns the files of the tarball. The web UI's sources are needed only to build it. */
+function selectFiles() {
+  const declarations = findPublicDeclarations();
+  const paths = pack(root, "--dry-run").files.map(({ path }) => path)
+    .filter((path) => isReachable(path, declarations) && !OMITTED_FILES.test(path));
+  const mapped = findMappedSources(paths);
+  return paths.filter((path) => !path.startsWith("src/web/") || mapped.has(path));
+}
+
+/** Copies a file without its references to omitted files. @param {string} path */
+function stageFile(path) {
+  cpSync(join(root, path), join(stage, path));
+  if (!/\.(md|cjs)$/.test(path)) return;
+  writeFileSync(join(stage, path), readText(path).replace(OMITTED_REFERENCES, ""));
+}
+
 const into = resolve(process.argv[2] ?? ".");
 const stage = mkdtempSync(join(tmpdir(), "troupe-pack-"));
 try {
-  const declarations = findPublicDeclarations();
-  for (const { path } of pack(root, "--dry-run").files) {
-    if (isReachable(path, declarations)) cpSync(join(root, path), join(stage, path));
-  }
+  for (const path of selectFiles()) stageFile(path);
   const fields = Object.entries(JSON.parse(readText("package.json")));
   const kept = Object.fromEntries(fields.filter(([name]) => !DEVELOPMENT_FIELDS.includes(name)));
   writeFileSync(join(stage, "package.json"), `${JSON.stringify(kept, null, 2)}\n`);

@@ -73,7 +73,8 @@ async function buildIfStale(): Promise<void> {
     ...["experiments", "outages"].map((name) => join(root, "examples", name)),
   ];
   if (!sources.some((folder) => hasNewerFile(folder, since))) return;
-  const args = RUNTIME === "deno" ? ["run", "-A", script] : [script];
+  // Unlike `deno run`, a task also downloads the packages that only the browser imports.
+  const args = RUNTIME === "deno" ? ["task", "pages"] : [script];
   await promisify(execFile)(process.execPath, args, { cwd: root, timeout: BUILD_TIMEOUT_MS });
 }
 
