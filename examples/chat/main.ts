@@ -11,7 +11,6 @@ import {
   supervisor,
 } from "troupe";
 import { WebSocketServer } from "ws";
-import { oldBot } from "./old_bot.ts";
 import { room } from "./room.ts";
 import { handleRequest, handleSocket } from "./routes.ts";
 
@@ -22,7 +21,6 @@ const storage = pool ? postgresStorage(pool) : sqliteStorage("chat.db");
 const system = await createSystem({
   root: supervisor({}, [
     keyed({ name: "room", start: room, storage, idleTimeout: 60_000 }),
-    keyed({ name: "bot", start: oldBot, storage, idleTimeout: 60_000 }),
   ]),
   onGiveUp: "exit",
 });

@@ -10,8 +10,6 @@ export type Token = { replyTo: number; index: number; token: string };
 
 export interface Room {
   post(author: string, text: string, replyTo?: number | null): void;
-  /** Queues a reply. The bot answers one question at a time. */
-  answer(question: Message): void;
   /** Ends the reply to a question, unless that reply is complete. */
   stop(replyTo: number): Promise<void>;
   /** Returns a page of messages, newest first. */
@@ -47,16 +45,11 @@ export const room: ActorDefinition<string, Room> = actor(async (ctx) => {
     const message = { id: ++count.value, author, text, replyTo };
     messages.set(message.id, message);
     updates.publish(message);
-    if (replyTo === null && text.startsWith("@bot")) answer(message);
-  }
-
-  function answer(question: Message): void {
-    reply.start(question, { id: question.id });
+    if (replyTo === null && text.startsWith("@bot")) reply.start(message, { id: message.id });
   }
 
   return {
     post,
-    answer,
     async stop(replyTo) {
       if (!await reply.cancel(replyTo, { abort: true })) return;
       post("bot", draft.replyTo === replyTo ? `${draft.text} (stopped)` : "(stopped)", replyTo);

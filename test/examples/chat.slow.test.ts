@@ -1,7 +1,6 @@
 import { everySeed, simulate, type TestWorld } from "../../src/testing.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { oldBot } from "../../examples/chat/old_bot.ts";
 import { type Message, PAGE_SIZE, type Room, room, type Token } from "../../examples/chat/room.ts";
 import { keyed, supervisor } from "../../src/mod.ts";
 import { STORAGES } from "./durable.ts";
@@ -77,18 +76,6 @@ for (const { name, seeds, storage } of STORAGES) {
     assert.match(last!.text, /three.+that\.$/);
     assert.deepEqual(rest, []);
     assert.equal(reader.tokens.filter(({ replyTo }) => replyTo !== 3).length, 2);
-  });
-
-  test(`a question that was stored for a bot key gets its reply on ${name}`, async () => {
-    const root = supervisor({}, [
-      keyed({ name: "room", start: room, storage }),
-      keyed({ name: "bot", start: oldBot, storage }),
-    ]);
-    await using world = await simulate({ seed: 1, root });
-    const question = { id: 7, author: "ada", text: "@bot why?", replyTo: null };
-    await world.registry.via<Room>("bot/lobby").send.answer(question);
-    await world.advance(10_000);
-    assert.deepEqual((await lobbyOf(world).ask.history()).map(({ replyTo }) => replyTo), [7]);
   });
 
   test(`the room accepts a post while the bot streams a reply on ${name}`, async () => {
