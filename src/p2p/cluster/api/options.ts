@@ -37,9 +37,9 @@ export interface ClusterSettings extends ElectionChoices {
    */
   readonly traceMessages?: boolean;
   /**
-   * Whether peers watch their shared folders and pick up changes automatically, after about 100 ms.
-   * If `false`, call `PeerHandle.refresh` to rescan. Default: `true` on threads, `false` in
-   * simulation.
+   * Whether peers watch their shared folders and pick up changes automatically. A changed file is
+   * shared once it has not been written to for 1.5 seconds. If `false`, call `PeerHandle.refresh` to
+   * rescan. Default: `true` on threads, `false` in simulation.
    */
   readonly watch?: boolean;
   /**
