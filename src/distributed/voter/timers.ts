@@ -32,6 +32,7 @@ export class ElectionTimer {
   readonly #events: ElectionTimerEvents;
   #timer: Disposable | undefined;
   #lag = 0;
+  #longestDelay = 0;
 
   constructor(ctx: Pick<ActorContext, "after" | "clock">, events: ElectionTimerEvents) {
     this.#ctx = ctx;
@@ -57,15 +58,24 @@ export class ElectionTimer {
     this.#timer?.[Symbol.dispose]();
   }
 
+  /** Returns the most milliseconds by which the timer has fired late since the previous call. */
+  takeLongestDelay(): number {
+    const delay = this.#longestDelay;
+    this.#longestDelay = 0;
+    return delay;
+  }
+
   /**
    * Updates the estimate of event loop lag from a timer that was due at `at`. If the timer fired
    * late, the leader's heartbeats may be waiting unread too, so their absence does not prove a
    * failure.
    */
   #measureLag(at: number, settings: Settings): void {
+    const delay = this.#ctx.clock.now() - at;
+    this.#longestDelay = Math.max(this.#longestDelay, delay);
     // Cap the measured delay. Otherwise, a machine that slept for a minute would be treated as slow
     // for another minute.
-    const late = lagAllowance(settings, this.#ctx.clock.now() - at);
+    const late = lagAllowance(settings, delay);
     const lag = nextLag(this.#lag, late, settings.timeoutMin);
     if (lag === this.#lag) return;
     this.#lag = lag;

@@ -484,7 +484,8 @@ export class Voter {
 
   #trace(event: TraceEvent): void {
     const { kind, ...data } = event;
-    this.#emit(`election.${kind}`, data);
+    const fields = kind === "lag" ? { ...data, delay: this.#timer.takeLongestDelay() } : data;
+    this.#emit(`election.${kind}`, fields);
     switch (event.kind) {
       case "grant":
         return event.again ? undefined : this.#votes.add(event.epoch, peerOf(event.candidate));

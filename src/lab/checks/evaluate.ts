@@ -70,7 +70,7 @@ function describeForcedRecovery(
 ): string | undefined {
   const lasting = fired.filter(({ id }) => recovery.undone?.includes(id));
   const ended = Math.min(...lasting.map(({ undoneAt = Infinity }) => undoneAt));
-  if (ended === Infinity || isServed(journal, ended)) return undefined;
+  if (ended === Infinity || isServed(journal, ended, schedule.cluster)) return undefined;
   // Add no note if a peer had just won an election when the faults were undone. That peer was about
   // to serve as tracker, and was only waiting for the replies to its first heartbeat.
   if (hasFreshWinner(journal, ended, timersOf(schedule.cluster).timeoutMin)) return undefined;

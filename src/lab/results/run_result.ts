@@ -164,7 +164,10 @@ export interface RunStats {
     /** Total bytes that other peers sent for the completed downloads. */
     readonly bytes: number;
   };
-  /** Largest event loop delay, in milliseconds (live runs only). */
+  /**
+   * Largest delay of a peer's election timer, in milliseconds. Absent if no delay reached a quarter
+   * of the minimum election timeout.
+   */
   readonly lag?: number;
   /**
    * Set if the run tested the user's own actors instead of the built-in cluster. Read the

@@ -38,6 +38,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
   readonly #aborted = new AbortController();
   readonly #onAbort = (): void => this.#aborted.abort(this.#options.signal?.reason);
   #undone: readonly string[] = [];
+  #healedAt: number | undefined;
 
   /** Starts the run's clock. Disposes of `subject` if that fails. */
   static async begin<S extends Subject>(
@@ -83,9 +84,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
 
   /** Returns the current time as the end of the run, with the time of {@linkcode heal}. */
   end(): RunEnd {
-    const times = this.faults.fired.filter(({ id }) => this.#undone.includes(id))
-      .map(({ undoneAt }) => undoneAt!);
-    return { at: this.now(), healedAt: times.length > 0 ? Math.min(...times) : undefined };
+    return { at: this.now(), healedAt: this.#healedAt };
   }
 
   /** Returns the milliseconds since the start of the run. */
@@ -158,7 +157,9 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
 
   /** Undoes the faults that are still active at the end of the run. */
   async heal(): Promise<void> {
+    const now = this.now();
     this.#undone = await this.faults.undoAll();
+    if (this.#undone.length > 0) this.#healedAt = now;
   }
 
   /**

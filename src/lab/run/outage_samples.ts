@@ -3,7 +3,14 @@
 import type { Samples } from "../results/run_result.ts";
 import type { MessageCounter } from "./message_counter.ts";
 import type { Outage } from "./outages.ts";
-import { deadlineOf, durationsOf, type NamedSamples, oneSample, type RunEnd } from "./samples.ts";
+import {
+  deadlineOf,
+  durationsOf,
+  endsInTime,
+  type NamedSamples,
+  oneSample,
+  type RunEnd,
+} from "./samples.ts";
 
 /** An outage that a crash or a fault caused. */
 export type FailoverOutage = Outage & {
@@ -14,13 +21,14 @@ export type FailoverOutage = Outage & {
 /** Returns the outages that are failovers, finished or not. A leader that resumes needs none. */
 export function failoversAmong(outages: readonly Outage[], end: RunEnd): FailoverOutage[] {
   return outages.filter((outage): outage is FailoverOutage => {
-    const { cause, lost, next, until = Infinity } = outage;
-    return cause !== undefined && (next !== lost || until > deadlineOf(cause.at, end));
+    const { cause, lost, next, until } = outage;
+    return cause !== undefined &&
+      (next !== lost || !endsInTime({ from: cause.at, to: until }, end));
   });
 }
 
-export function isFinished({ cause, agreedAt = Infinity }: FailoverOutage, end: RunEnd): boolean {
-  return agreedAt <= deadlineOf(cause.at, end);
+export function isFinished({ cause, agreedAt }: FailoverOutage, end: RunEnd): boolean {
+  return endsInTime({ from: cause.at, to: agreedAt }, end);
 }
 
 /** Counts the wins from time 0 that no crash or fault required. The first election is required. */

@@ -27,14 +27,19 @@ export function deadlineOf(from: number, { at, healedAt = at }: RunEnd): number 
   return from < healedAt ? healedAt : at;
 }
 
+/** Undoing a pause can finish an activity in the same instant, which is already too late. */
+export function endsInTime({ from, to = Infinity }: Interval, end: RunEnd): boolean {
+  const { at, healedAt = -Infinity } = end;
+  return from < healedAt ? to < healedAt : to <= at;
+}
+
 /** Returns the durations of the finished intervals, and lower bounds for the other intervals. */
 export function durationsOf(intervals: readonly Interval[], end: RunEnd): Samples {
   const values: number[] = [];
   const unfinished: number[] = [];
-  for (const { from, to = Infinity, failedAt = Infinity } of intervals) {
-    const deadline = deadlineOf(from, end);
-    if (to <= deadline) values.push(to - from);
-    else unfinished.push(Math.min(failedAt, deadline) - from);
+  for (const { from, to, failedAt = Infinity } of intervals) {
+    if (endsInTime({ from, to }, end)) values.push(to! - from);
+    else unfinished.push(Math.min(failedAt, deadlineOf(from, end)) - from);
   }
   return { unit: "ms", values, unfinished };
 }

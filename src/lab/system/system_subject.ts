@@ -11,13 +11,9 @@ import { HistoryObserver } from "../../actors/simulation/search/coverage.ts";
 import { describeEntry } from "../../actors/simulation/trace/failure_trace.ts";
 import type { TraceEntry } from "../../actors/simulation/trace/trace_recorder.ts";
 import { runClients } from "../../actors/testing/history.ts";
-import {
-  evaluateStatistic,
-  excuseIfAllowed,
-  formatCheckName,
-  isListed,
-} from "../checks/evaluate.ts";
-import type { CheckResult, RunResult, RunStats } from "../results/run_result.ts";
+import { excuseIfAllowed, formatCheckName, isListed } from "../checks/evaluate.ts";
+import { evaluateStatistic } from "../checks/thresholds.ts";
+import type { CheckResult, RunStats } from "../results/run_result.ts";
 import type { EndFault } from "../run/faults/inject.ts";
 import { Experiment, type ExperimentOptions } from "../run/experiment.ts";
 import { Recorder } from "../run/recorder.ts";
@@ -233,7 +229,7 @@ export class SystemSubject implements Subject {
     const stats = this.#stats(measured.samples);
     const thresholds = schedule.checks.filter(isThreshold).map((threshold) => ({
       check: formatCheckName(threshold),
-      ...evaluateStatistic([{ stats } as RunResult], threshold),
+      ...evaluateStatistic([{ stats }], threshold),
     }));
     const checks = [
       ...own.map((result) =>

@@ -9,7 +9,7 @@ import {
   isFinished,
 } from "../outage_samples.ts";
 import type { Outage } from "../outages.ts";
-import { deadlineOf, type NamedSamples, type RunEnd } from "../samples.ts";
+import { deadlineOf, endsInTime, type NamedSamples, type RunEnd } from "../samples.ts";
 import { clusterOutages } from "./cluster_outages.ts";
 
 /** The tracker changes found in an event trace. */
@@ -76,6 +76,8 @@ export function measurePhases(
 ): { readonly failovers: readonly Failover[]; readonly samples: NamedSamples } {
   const steps = new ElectionSteps(lines);
   const all = failoversAmong(outages, end).map((outage) => steps.measure(outage, end));
+  const hasReached = ({ milestones }: Measured, milestone: keyof Milestones): boolean =>
+    endsInTime({ from: milestones.lost, to: milestones[milestone] }, end);
   const samples: Record<string, Samples> = {};
   for (const part of Object.keys(PARTS) as Part[]) {
     const isOver = (one: Measured): boolean => hasReached(one, PARTS[part][1]);
@@ -85,10 +87,6 @@ export function measurePhases(
   samples["failover.epochs"] = toSamples("count", all, ({ epochs }) => epochs, hasWinner);
   const finished = all.filter(({ outage }) => isFinished(outage, end));
   return { failovers: finished.map(toFailover), samples };
-}
-
-function hasReached({ milestones, deadline }: Measured, milestone: keyof Milestones): boolean {
-  return milestones[milestone] <= deadline;
 }
 
 /** Returns the milliseconds that `part` had taken by the deadline. */

@@ -6,8 +6,8 @@ import type { ClusterPlan } from "../../scenario/schedule.ts";
 import type { MessageCounter } from "../message_counter.ts";
 import { countSpurious, outageSamples, unavailableMs } from "../outage_samples.ts";
 import {
-  deadlineOf,
   durationsOf,
+  endsInTime,
   type Interval,
   type NamedSamples,
   type RunEnd,
@@ -55,7 +55,7 @@ export function computeRunStats(run: ClusterRun): RunStats {
   for (const { kind, t, epoch = 0, data = {} } of lines) {
     // Count only real candidacies, because a pre-vote does not start an epoch.
     if (kind === "election.candidate" && epoch > epochs) epochs = epoch;
-    if (kind === "election.lag" && t >= 0) lag = Math.max(lag ?? 0, Number(data["ms"]));
+    if (kind === "election.lag" && t >= 0) lag = Math.max(lag ?? 0, Number(data["delay"]));
     if (kind === "download.done") bytes += fetchedBytes(data);
   }
   return {
@@ -92,7 +92,7 @@ function downloadSamples(downloads: readonly SeenDownload[], end: RunEnd): Named
     .map(({ asked, done }) => ({ from: asked, to: done }));
   if (intervals.length === 0) return {};
   const time = durationsOf(intervals, end);
-  const isRescued = intervals.some(({ from, to = -Infinity }) => to > deadlineOf(from, end));
+  const isRescued = intervals.some((one) => one.to !== undefined && !endsInTime(one, end));
   if (!isRescued) return { "download.time": time };
   const failed = downloads.filter(({ done }) => done === undefined).length;
   return {
@@ -106,7 +106,7 @@ function downloadSamples(downloads: readonly SeenDownload[], end: RunEnd): Named
 export function isServed(
   journal: readonly TraceLine[],
   time: number,
-  plan: ClusterPlan = {},
+  plan: ClusterPlan,
 ): boolean {
   return !clusterOutages(inOrder(journal), plan)
     .some(({ at, until = Infinity }) => at < time && time <= until);

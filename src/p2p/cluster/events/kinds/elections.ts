@@ -121,9 +121,9 @@ const ELECTION_STEPS: StepRows = {
     level: "headline",
   },
   "election.lag": {
-    fields: { ms: "number", deadline: "number" },
+    fields: { ms: "number", deadline: "number", delay: "number" },
     when:
-      "A peer's event loop is delayed by about `ms` milliseconds, so the peer extends its election timeout by the same amount. `ms` is 0 when the lag ends. If many peers report lag, the machine is overloaded.",
+      "A peer's event loop is delayed, so the peer extends its election timeout by `ms` milliseconds. `ms` is a rounded and capped estimate, and 0 when the lag ends. `delay` is the longest measured delay since the previous event. If many peers report lag, the machine is overloaded.",
   },
   "election.adopt": {
     fields: { epoch: "number", before: "number", why: "text" },
