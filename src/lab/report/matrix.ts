@@ -65,6 +65,7 @@ export function buildMatrixTable(matrix: Matrix): MatrixTable {
     notes: [
       ...listReadingNotes(matrix),
       ...unfinishedNotes(matrix),
+      ...sparseNotes(matrix),
       ...missingNotes(matrix),
     ],
   };
@@ -109,7 +110,9 @@ function significanceNote(matrix: Matrix): string {
 function insignificantColumnNotes(matrix: Matrix): string[] {
   const titles = listColumns(matrix).filter((column) =>
     !differsSignificantly(matrix, column) &&
-    !matrix.rows.some((row) => column.cell(row).lowerBound) &&
+    !matrix.rows.map(column.cell).some(({ lowerBound, letters }) =>
+      lowerBound || letters === UNRANKED
+    ) &&
     new Set(matrix.rows.flatMap((row) => column.cell(row).value ?? [])).size > 1
   ).map(({ title }) => title);
   return hasSignificantDifference(matrix) && titles.length > 0
@@ -120,14 +123,31 @@ function insignificantColumnNotes(matrix: Matrix): string[] {
     : [];
 }
 
-/** Explains the marks of lower bounds, if the table has any. */
-function lowerBoundNotes(matrix: Matrix): string[] {
+/** Explains the marks of lower bounds and of unranked values, if the table has any. */
+function markNotes(matrix: Matrix): string[] {
   const cells = listColumns(matrix).flatMap(({ cell }) => matrix.rows.map(cell));
-  if (!cells.some(({ lowerBound }) => lowerBound)) return [];
-  const note = "> marks a lower bound, because some samples did not finish.";
-  return hasSignificantDifference(matrix) && cells.some(({ letters }) => letters === UNRANKED)
-    ? [`${note} ${UNRANKED} marks a lower bound that cannot be ranked.`]
-    : [note];
+  const isUnranked = cells.some(({ letters }) => letters === UNRANKED);
+  return [
+    ...(cells.some(({ lowerBound }) => lowerBound)
+      ? ["> marks a lower bound, because some samples did not finish."]
+      : []),
+    ...(isUnranked && hasSignificantDifference(matrix)
+      ? [`${UNRANKED} marks a value that cannot be ranked.`]
+      : []),
+  ];
+}
+
+/** Returns one note for each setting in which few runs have samples. */
+function sparseNotes(matrix: Matrix): string[] {
+  return matrix.rows.flatMap((row) => {
+    const counts = listColumns(matrix).flatMap(({ title, cell }) => {
+      const { sampledRuns } = cell(row);
+      return sampledRuns === undefined
+        ? []
+        : [`${title} from only ${sampledRuns} of ${row.runs} runs`];
+    });
+    return counts.length === 0 ? [] : [`${formatSettings(row.settings)}: ${counts.join(", ")}.`];
+  });
 }
 
 /** Returns one note for each setting with unfinished samples. */
@@ -225,6 +245,6 @@ export function listReadingNotes(matrix: Matrix): string[] {
   return [
     significanceNote(matrix),
     ...insignificantColumnNotes(matrix),
-    ...lowerBoundNotes(matrix),
+    ...markNotes(matrix),
   ];
 }

@@ -26,6 +26,11 @@ export interface MatrixCell {
   /** Set if `value` is only a lower bound, because it depends on unfinished samples. */
   readonly lowerBound?: true;
   /**
+   * The number of runs with samples. Set only if another setting has at least twice as many. The
+   * value may then describe only the lucky runs, so it has `?` instead of letters.
+   */
+  readonly sampledRuns?: number;
+  /**
    * Compact letter display: two values in a column differ significantly if they share no letter.
    * `a` marks the lowest values. A lower bound that is not significantly above those has `?`
    * instead of letters. Empty if there is no value.
@@ -56,7 +61,7 @@ export type MatrixRun = Pick<RunResult, "seed" | "stats" | "ms">;
  * difference.
  */
 export const ALPHA = 0.05;
-/** Takes the place of the letters of a lower bound that cannot be ranked. */
+/** Takes the place of the letters of a value that cannot be ranked. */
 export const UNRANKED = "?";
 const MINUTE_MS = 60_000;
 /** Number of samples around a quantile whose order the significance test considers. */
@@ -170,13 +175,18 @@ export function runsNeeded(combinationCount: number): number {
 
 /** Assigns letters so that settings with no common letter differ significantly. */
 function computeColumn(settings: readonly Runs[], column: Column): MatrixCell[] {
-  const rows = settings.map((runs) => {
+  const sampled = settings.map((runs) =>
+    runs.filter((run) => countSamples(column.samples(run)) > 0).length
+  );
+  const rows = settings.map((runs, i) => {
     const [value, high] = column.bounds(runs);
-    return { runs, value, isBound: high > value, letters: "" };
+    const isSparse = sampled[i]! > 0 && sampled[i]! < runs.length &&
+      2 * sampled[i]! <= Math.max(...sampled);
+    return { runs, value, isBound: high > value, isSparse, letters: isSparse ? UNRANKED : "" };
   });
-  const exact = rows.filter(({ value, isBound }) => Number.isFinite(value) && !isBound)
-    .sort((a, b) => a.value - b.value);
-  const bounded = rows.filter(({ isBound }) => isBound);
+  const ranked = rows.filter(({ value, isSparse }) => Number.isFinite(value) && !isSparse);
+  const exact = ranked.filter(({ isBound }) => !isBound).sort((a, b) => a.value - b.value);
+  const bounded = ranked.filter(({ isBound }) => isBound);
   // A lower bound may hide any higher value, so it can never be the lower row of a pair.
   const pairs = exact.flatMap((low, i) =>
     [...exact.slice(i + 1), ...bounded].map((high) => ({ low, high }))
@@ -212,9 +222,10 @@ function computeColumn(settings: readonly Runs[], column: Column): MatrixCell[] 
     const isRanked = exact.length > 0 && !shared.includes(0);
     row.letters = isRanked ? [...new Set([...shared, letter])].map(letterOf).join("") : UNRANKED;
   }
-  return rows.map(({ value, isBound, letters }) => ({
+  return rows.map(({ value, isBound, isSparse, letters }, i) => ({
     ...(Number.isFinite(value) && { value }),
     ...(isBound && { lowerBound: true }),
+    ...(isSparse && { sampledRuns: sampled[i]! }),
     letters,
   }));
 }

@@ -96,13 +96,17 @@ function perFailover(
     };
 }
 
-/** The total time of each failover. */
-export const FAILOVER: Metric = defineMetric(
-  "failover",
-  "ms",
-  "time from the loss of a leader until all members that can reach a new leader follow it",
-  ({ failovers }) => ({ values: failovers.map(({ all }) => all), unfinished: [] }),
-);
+/** The total time of each failover. A cluster lists its finished failovers in `stats.failovers`. */
+export const FAILOVER: Metric = {
+  name: "failover",
+  unit: "ms",
+  description:
+    "time from the loss of a leader until all members that can reach a new leader follow it",
+  samples({ stats: { samples, system, failovers } }) {
+    const { values, unfinished } = samples?.["failover"] ?? NO_SAMPLES;
+    return { values: system === undefined ? failovers.map(({ all }) => all) : values, unfinished };
+  },
+};
 
 const MESSAGES: Metric = defineMetric("messages", "count", "messages sent in a run", (stats) => {
   const counts = Object.values(stats.messages);

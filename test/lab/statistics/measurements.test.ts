@@ -153,12 +153,14 @@ describe("an unfinished sample", () => {
       timed(from(100, 12)),
       timed(from(200, 12)),
       cut(900),
+      cut(150),
     ]);
     assert.deepEqual(rows.map(({ median }) => [median.letters, median.lowerBound]), [
       ["?", true],
       ["a", undefined],
       ["b", undefined],
       ["c", true],
+      ["bc", true],
     ]);
   });
 
@@ -191,6 +193,17 @@ describe("a significance test", () => {
   it("distinguishes the medians of eight overlapping runs if every seed is slower", () => {
     const times = [103, 110, 118, 124, 128, 139, 146, 150];
     assert.deepEqual(letters(times, times.map((ms) => ms + 30), "median"), ["a", "b"]);
+  });
+
+  it("does not call a value the lowest if most of its runs have no samples", () => {
+    const lucky = from(1, 16).map((seed) => timedResult(seed, seed <= 8 ? [70] : []));
+    assert.deepEqual(
+      computeMatrixFigures([lucky, timed(Array(16).fill(180))]).map((row) => row.median),
+      [
+        { value: 70, sampledRuns: 8, letters: "?" },
+        { value: 180, letters: "a" },
+      ],
+    );
   });
 
   it("distinguishes quantiles of equal samples", () => {

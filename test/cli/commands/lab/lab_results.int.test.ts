@@ -425,7 +425,7 @@ describe("troupe explain", () => {
       const [word, says] of [
         ["single-server", /no two peers serve as tracker at the same time \(I6\)/],
         ["I6", /single-server/],
-        ["failover.p99", /from the loss of a tracker until all peers agree/],
+        ["failover.p99", /from the loss of a leader until all members/],
         ["no-stickiness", /while they still receive heartbeats from the tracker/],
       ] as const
     ) {
