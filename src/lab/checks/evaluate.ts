@@ -18,8 +18,6 @@ import { timersOf } from "../../distributed/election/mod.ts";
 import { electionChecks } from "./elections.ts";
 import { evaluateStatistic } from "./thresholds.ts";
 
-export { evaluateStatistic };
-
 /** A property that a scenario can require of a run. */
 export interface Check {
   /** The name under which scenarios list the check. */

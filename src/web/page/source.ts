@@ -163,6 +163,8 @@ export interface SeedResult {
   readonly verdict: Verdict;
   /** The duration of each failover in milliseconds, from the loss of a tracker to the next win. */
   readonly failovers: readonly number[];
+  /** The lower bound of each such duration that did not finish, in milliseconds. */
+  readonly unfinished: readonly number[];
   /** The message of each check that did not pass. */
   readonly broken: readonly string[];
   readonly failedChecks: readonly string[];

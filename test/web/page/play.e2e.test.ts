@@ -291,3 +291,13 @@ test(
     assert.equal(await page.getByLabel("seed").inputValue(), String(text).replace("seed ", ""));
   },
 );
+
+test("the seeds dialog shows an unfinished failover as a lower bound", options, async () => {
+  const { page } = await play({
+    scenario:
+      "scenario: two\ncluster: { peers: 2 }\nfaults: [{ at: 50ms, do: crash, who: tracker, hold: true }]\nuntil: 300ms\n",
+    hash: DESK,
+  });
+  await press(page, "200 seeds");
+  await page.getByRole("dialog").getByText(/n = (\d+), \1 unfinished\): median > 250 ms/).waitFor();
+});

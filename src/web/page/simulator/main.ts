@@ -6,6 +6,7 @@ import { toError } from "../../../actors/mod.ts";
 import { lineText } from "../../../lab/results/run_result.ts";
 import { runSchedule } from "../../../lab/run/run_schedule.ts";
 import { problemLines, ScenarioError } from "../../../lab/scenario/problem.ts";
+import { findMetric } from "../../../lab/statistics/mod.ts";
 import { parseRunSpec, simulateOpening } from "../opening.ts";
 import { withFault, withoutFault } from "../scenario_text.ts";
 import type { ManualFault, RunInfo, RunOutcome, RunSpec, SeedResult, Trace } from "../source.ts";
@@ -115,10 +116,12 @@ class Simulator {
     const { schedule } = await parseRunSpec(spec);
     const { seed } = spec;
     const { verdict, checks, stats } = await runSchedule(schedule, { seed, mode: "sim" });
+    const { values, unfinished } = findMetric("failover.win").samples({ stats });
     return {
       seed,
       verdict,
-      failovers: stats.failovers.map(({ win }) => win),
+      failovers: values,
+      unfinished,
       broken: checks.flatMap((check) => check.verdict === "pass" ? [] : [check.message]),
       failedChecks: checks.filter((check) => check.verdict === "fail").map(({ check }) => check),
     };

@@ -14,7 +14,18 @@ const PLOT_HEIGHT_PX = 170;
 const AXIS_WIDTH_PX = 60;
 
 /** Returns a run's longest failover in milliseconds, or 0 if the run had no failover. */
-const getLongestFailover = ({ failovers }: SeedResult): number => Math.max(0, ...failovers);
+const getLongestFailover = ({ failovers, unfinished }: SeedResult): number =>
+  Math.max(0, ...failovers, ...unfinished);
+
+/** Formats a quantile of the failover times, as a lower bound if it depends on unfinished ones. */
+function formatQuantile(results: readonly SeedResult[], part: number): string {
+  const quantileWith = (complete: (ms: number) => number): number => {
+    const times = results.flatMap((one) => [...one.failovers, ...one.unfinished.map(complete)]);
+    return Float64Array.from(times).sort()[Math.floor(part * (times.length - 1))] ?? 0;
+  };
+  const low = quantileWith((ms) => ms);
+  return `${quantileWith(() => Infinity) > low ? "> " : ""}${formatSpan(low)}`;
+}
 
 /** Sorts failed runs first, then by longest failover, then by seed. */
 function compareWorstFirst(a: SeedResult, b: SeedResult): number {
@@ -39,9 +50,9 @@ export function SeedsDialog(
   const count = (verdict: SeedResult["verdict"]): number =>
     all.filter((one) => one.verdict === verdict).length;
   const open = ({ seed }: SeedResult): void => stage.play({ ...scenarios.spec, seed });
-  const times = all.flatMap(({ failovers }) => failovers).sort((a, b) => a - b);
-  const quantile = (part: number): string =>
-    formatSpan(times[Math.floor(part * (times.length - 1))] ?? 0);
+  const unfinished = all.flatMap((one) => one.unfinished).length;
+  const n = all.flatMap(({ failovers }) => failovers).length + unfinished;
+  const quantile = (part: number): string => formatQuantile(all, part);
   return (
     <Dialog stage={stage} title={`Results for ${SEED_COUNT} seeds`}>
       <p role="status" translate={false}>
@@ -52,12 +63,12 @@ export function SeedsDialog(
       </p>
       <progress max={SEED_COUNT} value={all.length} aria-label="seeds completed" />
       {problem.value !== "" && <p class="bad">{problem.value}</p>}
-      {times.length > 0 && (
+      {n > 0 && (
         <>
-          <p key={times.length}>
-            Failover time (n = {times.length}): median {quantile(0.5)}, p90 {quantile(0.9)}, maximum
-            {" "}
-            {quantile(1)}. Each dot is one seed.
+          <p key={n}>
+            Failover time (n = {n}
+            {unfinished > 0 && `, ${unfinished} unfinished`}): median {quantile(0.5)}, p90{" "}
+            {quantile(0.9)}, maximum {quantile(1)}. Each dot is one seed.
           </p>
           <FailoverPlot all={all} open={open} />
         </>
@@ -68,7 +79,7 @@ export function SeedsDialog(
             <button type="button" onClick={() => open(one)}>seed {one.seed}</button>{" "}
             {one.verdict === "fail"
               ? one.broken[0]
-              : `${formatSpan(getLongestFailover(one))} without a tracker`}
+              : `${formatQuantile([one], 1)} without a tracker`}
           </li>
         ))}
       </ol>
@@ -104,7 +115,7 @@ function FailoverPlot(
           rx={one.verdict === "fail" ? 0 : 3}
           onClick={() => open(one)}
         >
-          <title>seed {one.seed}: {formatSpan(getLongestFailover(one))}</title>
+          <title>seed {one.seed}: {formatQuantile([one], 1)}</title>
         </rect>
       ))}
     </svg>
