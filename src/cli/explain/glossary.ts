@@ -159,19 +159,23 @@ const ELECTION: readonly Row[] = [
   ],
   [
     "failover, takeover",
-    "The replacement of a failed tracker. The failover time runs from the failure until all running peers follow the new tracker.",
-    "scenarios",
+    "The replacement of a failed tracker. The failover time runs from the failure until all peers that can reach the new tracker follow it.",
+    "measurements",
   ],
   [
     "detect",
-    "The first phase of a failover, which lasts until the first peer notices that the tracker has failed. The later phases are `prevote`, `vote`, `register` and `adopt`.",
-    "scenarios",
+    "The first phase of a failover, which lasts until the first peer notices that the tracker has failed. The later phases are `prevote`, `vote` and `adopt`.",
+    "measurements",
   ],
-  ["register", "The phase of a failover in which the new tracker registers its name.", "scenarios"],
+  [
+    "register",
+    "The phase of a failover in which the new tracker registers its name, at the same time as `adopt`.",
+    "measurements",
+  ],
   [
     "adopt",
-    "The last phase of a failover, which lasts until all peers follow the new tracker.",
-    "scenarios",
+    "The last phase of a failover, which lasts from the win until the peers follow the new tracker.",
+    "measurements",
   ],
   [
     "reply, heartbeat_reply, vote_reply, prevote_reply",
@@ -576,7 +580,7 @@ const LAB: readonly Row[] = [
   [
     "spurious",
     "A spurious election replaces a tracker that had not failed. Lost heartbeats are one possible cause.",
-    "scenarios",
+    "measurements",
   ],
   [
     "simulation, deterministic simulation, sim, virtual time",

@@ -104,7 +104,9 @@ until: 1500ms`);
   });
 }
 
-for (const fault of ["resign", "restart", "campaign", "slow, by: 60ms, for: 500ms"]) {
+for (
+  const fault of ["resign", "restart", "campaign", "remove-voter", "slow, by: 60ms, for: 500ms"]
+) {
   test(`an election that a fault provokes is a failover (${fault})`, async () => {
     const { failovers, spurious } = await run(
       `faults: [{ at: 100ms, who: tracker, do: ${fault} }]\nuntil: 1500ms`,

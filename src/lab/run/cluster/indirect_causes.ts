@@ -12,12 +12,8 @@ type Details = Readonly<Record<string, unknown>>;
 /** A fault explains a loss that follows within this time plus the maximum election timeout. */
 const FAULT_AFTERMATH_MS = 1_000;
 
-/** The events of the faults that make their target step down. */
-const DEMOTIONS: ReadonlySet<string> = new Set([
-  "fault.resign",
-  "fault.restart",
-  "fault.removeVoter",
-]);
+/** The faults that make their target step down. A `campaign` deposes any tracker. */
+const DEMOTIONS: ReadonlySet<unknown> = new Set(["resign", "restart", "removeVoter", "campaign"]);
 
 /** What a tracker can tolerate. */
 interface Tolerance {
@@ -61,7 +57,7 @@ export class IndirectCauses {
     };
     for (const line of lines) {
       const { kind, t, data = {} } = line;
-      if (DEMOTIONS.has(kind) || isCampaign(line)) this.#demotions.push(line);
+      if (DEMOTIONS.has(verbOf(line))) this.#demotions.push(line);
       else if (SEVERITY_TESTS[kind]?.(data, tolerance)) {
         this.#slowdowns.set(data["id"], { line, until: Infinity });
       } else if (kind === "fault.undone" && this.#slowdowns.has(data["id"])) {
@@ -76,7 +72,7 @@ export class IndirectCauses {
     const { leader, since } = loss.lost;
     const demotion = this.#demotions.findLast((line) =>
       line.t <= loss.at && line.t >= Math.max(since, earliest) &&
-      (isCampaign(line) || targets(line, "peers", leader))
+      (verbOf(line) === "campaign" || targets(line, "peers", leader))
     );
     if (demotion !== undefined) return demotion.t;
     const slowed = Math.max(since, this.#quorumSlowedAt(loss));
@@ -97,9 +93,10 @@ export class IndirectCauses {
   }
 }
 
-/** A forced election has no `fault.*` event. */
-function isCampaign({ kind, data }: TraceLine): boolean {
-  return kind === "lab.fault" && data?.["verb"] === "campaign";
+/** Some faults have no `fault.*` event, and appear only in a scenario's own `lab.fault` line. */
+function verbOf({ kind, data }: TraceLine): unknown {
+  if (kind === "lab.fault") return data?.["verb"];
+  return kind.startsWith("fault.") ? kind.slice("fault.".length) : undefined;
 }
 
 /** Returns whether the fault in `line` delays the heartbeats between `leader` and `voter`. */
