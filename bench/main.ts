@@ -22,6 +22,7 @@ import { frames, page } from "./page.ts";
 import { updatePerformancePage } from "./performance_page/update.ts";
 import { replicaFaults, replicas } from "./replicas.ts";
 import { restarts } from "./restarts.ts";
+import { jobCrashes } from "./job_crashes.ts";
 import { jobs } from "./jobs.ts";
 import { sentMessages } from "./sent_messages.ts";
 import { rooms } from "./rooms.ts";
@@ -43,6 +44,7 @@ const SECTIONS: readonly Section[] = [
   rooms,
   sentMessages,
   jobs,
+  jobCrashes,
   overload,
   observer,
   tasks,

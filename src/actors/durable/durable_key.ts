@@ -23,8 +23,8 @@ import {
   FAILED_JOB_METHOD,
   FINISH_JOBS_METHOD,
   isJobMethod,
-  type JobSuspicion,
   RUN_JOBS_METHOD,
+  START_METHOD,
   type StateHome,
 } from "../key_protocol/storage.ts";
 import type { SentMessage } from "../key_protocol/messages.ts";
@@ -158,7 +158,9 @@ export class DurableKey implements Durability {
       case ALARM_METHOD:
         return () => this.#state.runAlarm();
       case RUN_JOBS_METHOD:
-        return (suspicion?: JobSuspicion) => this.#jobs.runner.runTurn(suspicion);
+        return (crashedAt: number) => this.#jobs.runner.runTurn(crashedAt);
+      case START_METHOD:
+        return () => {};
       case FINISH_JOBS_METHOD:
         return () => this.#jobs.runner.finish();
       case FAILED_JOB_METHOD:

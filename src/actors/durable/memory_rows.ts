@@ -51,7 +51,7 @@ export class MemoryRows {
   readonly #schedule = new MemoryIndex<MessageHead>();
   readonly #outcomes = new MemoryIndex<Keyed<{ outcome: StoredOutcome }>>();
   readonly #expiries = new MemoryIndex<Keyed<StoredOutcome>>();
-  readonly #suspicions = new Map<string, Keyed<Suspicion>>();
+  readonly #suspicions = new Map<string, Keyed<{ record: Keyed<Suspicion> }>>();
 
   constructor(store: MemoryStore = new MemoryStore(), name: string = "") {
     this.#store = store;
@@ -69,7 +69,7 @@ export class MemoryRows {
 
   save(key: string, commit: Commit): void {
     if (!this.accepts(key, commit)) throw new Error("a handled message is no longer stored");
-    const { row, cleared = [], suspicion } = commit;
+    const { row, cleared = [] } = commit;
     if (commit.erases) {
       for (const { id } of [...this.#messages.scan([key])]) this.#takeMessage(key, id);
       for (const { outcome } of [...this.#outcomes.scan([key])]) this.#setOutcome(key, outcome.id);
@@ -97,8 +97,10 @@ export class MemoryRows {
     }
     for (const message of commit.sent ?? []) this.send(message);
     for (const outcome of commit.outcomes ?? []) this.#setOutcome(key, outcome.id, outcome);
-    if (suspicion) this.#suspicions.set(key, { ...suspicion, key });
-    else if (suspicion === null) this.#suspicions.delete(key);
+    for (const [name, value] of commit.suspicions ?? []) {
+      if (value === null) this.#suspicions.delete(name);
+      else this.#suspicions.set(name, { key, record: { ...value, key: name } });
+    }
     if (commit.jobs) this.jobs.save(key, commit.jobs);
   }
 
@@ -186,7 +188,7 @@ export class MemoryRows {
   }
 
   listSuspicions(owns?: Owns): Keyed<Suspicion>[] {
-    return take(this.#suspicions.values(), Infinity, owns);
+    return take(this.#suspicions.values(), Infinity, owns).map(({ record }) => record);
   }
 
   listKeys(prefix: string, after: string | undefined, limit: number, onlyFailed = false): string[] {

@@ -66,9 +66,8 @@ export interface StoredOutcome {
 }
 
 /**
- * The record that a key's work may have ended its process. It is saved before an attempt and
- * removed afterward, so it remains only if the process ended or lost its lease in between.
- * `attempts` counts those attempts, and the next one waits until `retryAt`.
+ * The record that a piece of work may have ended its process. It is saved before an attempt and
+ * removed afterward. See `keeper/blame/stored_suspicions.ts` for its contents.
  */
 export interface Suspicion {
   readonly attempts: number;
@@ -94,8 +93,8 @@ export interface Commit {
   readonly sent?: readonly SentMessage[] | undefined;
   /** Each outcome replaces an earlier outcome with its ID. */
   readonly outcomes?: readonly StoredOutcome[] | undefined;
-  /** Null removes the record. */
-  readonly suspicion?: Suspicion | null | undefined;
+  /** At most one change for each `row`, which is the key followed by any text. Null removes the record. */
+  readonly suspicions?: readonly (readonly [row: string, value: Suspicion | null])[] | undefined;
   /** The changes under the name that holds the key's jobs. They include no `row`. */
   readonly jobs?: Commit | undefined;
 }

@@ -4,8 +4,6 @@ export const FIRST_RETRY_MS = 1_000;
 export const MAX_RETRY_MS = 60_000;
 /** This many attempts take about an hour. */
 export const DEFAULT_MAX_ATTEMPTS = 70;
-/** Work is kept as failed after this many recorded attempts that ended their processes. */
-export const MAX_FATAL_ATTEMPTS = 3;
 const MAX_ERROR_CHARS = 1_000;
 
 export function retryDelay(failures: number): number {

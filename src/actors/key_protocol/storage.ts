@@ -58,15 +58,37 @@ export const ALARM_METHOD = "troupe.alarm";
 export type AlarmReply = number | undefined;
 
 /**
- * The interleaving method of a key's actor that runs its due jobs. It takes an optional
- * {@linkcode JobSuspicion}, and returns the time of the next call, or null if no job is left.
+ * The interleaving method of a key's actor that runs its due jobs. It takes the time of the latest
+ * crash, and returns the time of the next call, or null if no job is left.
  */
 export const RUN_JOBS_METHOD = "troupe.jobs";
 
-/** Says that a job of the key may have caused the latest `crashes`, which `error` describes. */
-export interface JobSuspicion {
-  readonly crashes: number;
-  readonly error: string;
+/** Does nothing, so that a crash during the call shows that the key's start is fatal. */
+export const START_METHOD = "troupe.start";
+
+/** Takes an {@linkcode InterruptedJob}, and returns its {@linkcode Admission} when its turn has come. */
+export const ADMIT_JOB_METHOD = "troupe.admitJob";
+
+/** A job that had begun before the latest crash. */
+export interface InterruptedJob {
+  readonly name: string;
+  readonly idempotencyKey: string;
+  readonly position: string;
+  readonly canFail: boolean;
+}
+
+/** Undefined if the job must ask again. `error` describes the latest interruption. */
+export type Admission =
+  | { readonly verdict: "run" | "fail" | "discard"; readonly error: string | undefined }
+  | undefined;
+
+/** Takes a {@linkcode JobRelease}, which ends an admission or the wait for it. */
+export const RELEASE_JOB_METHOD = "troupe.releaseJob";
+
+export interface JobRelease {
+  readonly idempotencyKey: string;
+  /** Whether an attempt has ended without a crash. */
+  readonly hasEnded: boolean;
 }
 
 /** Lets the running jobs end before a stop, and returns when no job runs anymore. */
@@ -76,7 +98,7 @@ export const FINISH_JOBS_METHOD = "troupe.finishJobs";
 export const FAILED_JOB_METHOD = "troupe.job";
 
 export function isJobMethod(method: string): boolean {
-  return method === RUN_JOBS_METHOD || method === FINISH_JOBS_METHOD;
+  return method === RUN_JOBS_METHOD || method === START_METHOD || method === FINISH_JOBS_METHOD;
 }
 
 /**
@@ -103,6 +125,8 @@ const KEEPER_METHODS = new Set([
   OUTCOME_IDS_METHOD,
   TARGET_METHOD,
   CONTENTION_METHOD,
+  ADMIT_JOB_METHOD,
+  RELEASE_JOB_METHOD,
   WARN_METHOD,
 ]);
 

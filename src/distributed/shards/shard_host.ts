@@ -5,6 +5,7 @@ import type { KeyedSettings } from "../../actors/keyed/keyed.ts";
 import { KeyRouter } from "../../actors/keyed/router.ts";
 import type { ActorContext } from "../../actors/mod.ts";
 import { leaseHolds } from "../../actors/lease.ts";
+import type { Takeover } from "../../actors/durable/keeper/host.ts";
 import { StateKeeper } from "../../actors/durable/keeper/keeper.ts";
 import { isKeeperMethod } from "../../actors/key_protocol/storage.ts";
 import type { MessageBody } from "../../actors/key_protocol/messages.ts";
@@ -28,6 +29,8 @@ export class ShardHost {
   readonly #attempts = new Set<{ readonly key: string }>();
   #assignments: readonly Assignment[] = [];
   #observedAt = -Infinity;
+  /** Until this time, gained shards count as abandoned because of an outage of the database. */
+  #outageEndsAt = -Infinity;
   /** The calls whose senders have read a newer table. */
   readonly #early: ServedCall[] = [];
 
@@ -73,13 +76,25 @@ export class ShardHost {
       gained.add(shard);
     }
     if (gained.size > 0) {
-      const { name } = this.router.settings;
-      const wasAbandoned = [...gained].some((shard) => this.#membership.wasAbandoned(name, shard));
-      this.keeper.adopt(wasAbandoned, (key) => gained.has(this.#shardOf(key)));
+      this.keeper.adopt(
+        this.#classifyTakeover([...gained]),
+        (key) => gained.has(this.#shardOf(key)),
+      );
     }
     this.sends.resume(term);
     for (const call of this.#early.splice(0)) this.serve(call);
     this.#observedAt = this.router.ctx.clock.now();
+    // Within this time, the other members have either returned or lost their shards.
+    const settledAt = this.#observedAt + 2 * this.#membership.options.ttl;
+    this.#outageEndsAt = Math.min(this.#outageEndsAt, settledAt);
+  }
+
+  #classifyTakeover(shards: readonly number[]): Takeover {
+    const { name } = this.router.settings;
+    if (this.router.ctx.clock.now() < this.#outageEndsAt) return "outage";
+    return shards.some((shard) => this.#membership.wasAbandoned(name, shard))
+      ? "crash"
+      : "handover";
   }
 
   serve(call: ServedCall): void {
@@ -104,6 +119,7 @@ export class ShardHost {
 
   /** Stops and forgets all shards, because the term has ended. */
   async reset(): Promise<void> {
+    if (this.#membership.failure !== undefined) this.#outageEndsAt = Infinity;
     for (const call of this.#early.splice(0)) call.refuse();
     await this.stopAll();
     this.held.clear();

@@ -10,10 +10,13 @@ import { storageWith } from "./keeper/fake_storage.ts";
 const SAVE_MS = 10;
 
 /** Starts the key `k/a`, whose saves take `SAVE_MS`. No scan finds an alarm, so only a start can. */
-async function open(start: any, { rows = new MemoryRows(), later = [], ...options }: any = {}) {
+async function open(
+  start: any,
+  { rows = new MemoryRows(), later = [], wasInterrupted = true, ...options }: any = {},
+) {
   const saves: unknown[] = [];
   const storage = storageWith((ctx) => ({
-    wasInterrupted: true,
+    wasInterrupted,
     listAlarms: () => Promise.resolve([]),
     async save(key, commit) {
       await ctx.sleep(SAVE_MS);
@@ -32,6 +35,10 @@ function withDueAlarm() {
   rows.save("a", { row: { value: '"new"', alarm: 1 } });
   return rows;
 }
+
+const interruptedTwice = (key) => ({
+  suspicions: [[`${key}\0alarm`, { attempts: 2, retryAt: SIMULATION_EPOCH_MS }] as const],
+});
 
 const plan = (charge = () => {}) =>
   actor(async (ctx) => {
@@ -82,9 +89,21 @@ test("an alarm that has thrown blocks no call, and keeps its backoff", async () 
   assert.equal(await app.key.ask.read(), "charged");
 });
 
+for (const kills of [1, 2]) {
+  test(`a call does not overtake an alarm whose key was killed ${kills} times`, async () => {
+    await using app = await open(plan(), { rows: withDueAlarm(), wasInterrupted: false });
+    const first = app.key.ask.read();
+    for (let count = 0; count < kills; count++) {
+      await app.world.advance(40);
+      await app.world.faults.crash("k/a");
+    }
+    assert.deepEqual([await app.key.ask.read(), await first], ["charged", "charged"]);
+  });
+}
+
 test("an alarm that has ended its process blocks no call during its backoff", async () => {
   const rows = withDueAlarm();
-  rows.save("a", { suspicion: { attempts: 3, retryAt: 8e15 } });
+  rows.save("a", { suspicions: [["a\0alarm", { attempts: 3, retryAt: 8e15 }]] });
   await using app = await open(plan(), { rows });
   assert.equal(await app.key.ask.read(), "new");
 });
@@ -92,7 +111,7 @@ test("an alarm that has ended its process blocks no call during its backoff", as
 test("after a crash, a key's stored message and its due alarm do not wait for each other", async () => {
   const rows = new MemoryStore().rows("k");
   rows.save("a", { row: { value: '"new"', alarm: 1 } });
-  rows.save("a", { suspicion: { attempts: 1, retryAt: SIMULATION_EPOCH_MS } });
+  rows.save("a", interruptedTwice("a"));
   const body = JSON.stringify({ method: "read", args: [] });
   rows.send({ name: "k", key: "a", status: "queued", due: 1, body });
   await using app = await open(plan(), { rows });
@@ -106,7 +125,7 @@ test("after a crash, a call does not wait for the interrupted alarms of other ke
   const rows = new MemoryRows();
   for (const key of [...Array(100).keys(), "a"]) {
     rows.save(`${key}`, { row: { value: '"new"', alarm: 1 } });
-    rows.save(`${key}`, { suspicion: { attempts: 1, retryAt: SIMULATION_EPOCH_MS } });
+    rows.save(`${key}`, interruptedTwice(key));
   }
   await using app = await open(plan(), { rows });
   for (let key = 0; key < 100; key++) app.world.registry.via<any>(`k/${key}`).tell.read();

@@ -34,9 +34,9 @@ class KeyModel {
   /** An ID is NaN until the message has been read. */
   messages: StoredMessage[] = [];
   outcomes: StoredOutcome[] = [];
-  suspicion: Suspicion | undefined;
+  suspicions = new Map<string, Suspicion | null>();
 
-  apply({ erases, row, cleared, entries, handled, progress, outcomes, suspicion }: Commit) {
+  apply({ erases, row, cleared, entries, handled, progress, outcomes, suspicions }: Commit) {
     if (erases) [this.messages, this.outcomes] = [[], []];
     if (row !== undefined) this.row = row ?? undefined;
     this.entries = this.entries.filter(([name, id]) =>
@@ -47,7 +47,7 @@ class KeyModel {
       .map((message) => ({ ...message, ...progress?.find(({ id }) => id === message.id) }));
     this.outcomes = this.outcomes.filter((old) => !outcomes?.some(({ id }) => id === old.id))
       .concat(outcomes ?? []);
-    if (suspicion !== undefined) this.suspicion = suspicion ?? undefined;
+    for (const [row, value] of suspicions ?? []) this.suspicions.set(row, value);
   }
 }
 
@@ -108,7 +108,8 @@ export async function checkTable(open: Open, seed: number, rounds = 20): Promise
         sent: some(TIMES, 0.4).map(compose),
         outcomes: some(OUTCOME_IDS, 0.3)
           .map((id) => ({ id, outcome: pick(JSONS), expires: pick(TIMES) })),
-        suspicion: pick([undefined, null, { attempts: pick([1, 2]), retryAt: pick(TIMES) }]),
+        suspicions: some(["\0alarm", "\0job"], 0.3)
+          .map((id) => [key + id, pick([null, { attempts: pick([1, 2]), retryAt: pick(TIMES) }])]),
       };
       if (fails) return await assert.rejects(table.save(key, commit));
       await table.save(key, commit);
@@ -187,7 +188,8 @@ export async function checkTable(open: Open, seed: number, rounds = 20): Promise
       latest: failed.slice(0, 2),
     });
 
-    const suspects = keys.flatMap(([key, { suspicion }]) => suspicion ? { ...suspicion, key } : []);
+    const suspects = keys.flatMap(([, { suspicions }]) => [...suspicions])
+      .flatMap(([key, value]) => value ? { ...value, key } : []);
     assertSameItems(await table.listSuspicions(), suspects, byKey);
     for (const prefix of ["", "a", pick(KEYS)]) {
       const listed = await table.listKeys(prefix, undefined, 99);
@@ -265,7 +267,7 @@ export async function checkTableLimits(open: Open): Promise<void> {
   }
   await table.save("row", { row: { value: "1", alarm: null } });
   await table.save("outcome", { outcomes: [{ id: "", outcome: "1", expires: 0 }] });
-  await table.save("suspect", { suspicion: { attempts: 1, retryAt: 0 } });
+  await table.save("suspect", { suspicions: [["suspect", { attempts: 1, retryAt: 0 }]] });
   const stored = [...STATUSES, "entries", "outcome", "row"];
   assertSameItems(await table.listKeys("", undefined, 99), stored, String);
 }

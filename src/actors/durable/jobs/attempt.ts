@@ -8,13 +8,13 @@ import type { RequestEnvelope } from "../../codec/envelope.ts";
 import { AskTimeoutError, Refusal, StoreError, TransactionError } from "../../errors.ts";
 import { toError } from "../../exit_reason.ts";
 import { nodeOf } from "../../ids.ts";
-import { MAX_FATAL_ATTEMPTS } from "../retries.ts";
 import type { Transaction } from "../transaction.ts";
 import type { Transactions } from "../transactions.ts";
-import { FAILED_JOB_METHOD, type JobSuspicion } from "../../key_protocol/storage.ts";
+import { FAILED_JOB_METHOD } from "../../key_protocol/storage.ts";
 import type { MessageBody } from "../../key_protocol/messages.ts";
 import type { EndedAttempt } from "../changes.ts";
 import { traceAttempt } from "./attempt_trace.ts";
+import { JobAdmission } from "./admission.ts";
 import type { JobDefinition } from "./definition.ts";
 import type { JobAttempt } from "../../job.ts";
 import { readJobEntries } from "./job_changes.ts";
@@ -23,9 +23,6 @@ import type { KeyJobs } from "./key_jobs.ts";
 import { decideRetry } from "./retry_decision.ts";
 import { type BegunJob, dueOf } from "./schedule.ts";
 import { type JobRecord, jobsIn, selectEntry } from "./stored_jobs.ts";
-
-/** If this many further crashes follow a job's last attempt, `failed` is taken to be their cause. */
-const MAX_FATAL_HANDLERS = 2;
 
 const LAZY_SIGNAL = new SharedGetters<Request, Pick<JobAttempt, "signal">>({
   signal: (request) => request.signal,
@@ -51,6 +48,7 @@ export class Attempt {
   #request: Request | undefined;
   /** Set while `run` is pending. */
   #abort: ((reason: Error, outcome: Outcome) => void) | undefined;
+  #admission: JobAdmission | undefined;
   #isAbandoned = false;
   #hasSucceeded = false;
   /** Set when `run` has settled. The keeper counts it after the outcome is saved. */
@@ -83,26 +81,31 @@ export class Attempt {
   /** Aborts `run`, and ignores its outcome. Has no effect once `run` has settled. */
   abandon(reason: string): void {
     this.#isAbandoned = true;
+    this.stopWaiting();
     if (this.#abort === undefined) return;
     const interruption = new Error(reason);
     this.#abort(interruption, { interruption });
+  }
+
+  /** Ends the attempt if it is a suspect that waits for its turn. */
+  stopWaiting(): void {
+    this.#admission?.giveUp();
   }
 
   /**
    * Resolves with false if the actor is stopping. Rejects if the storage fails.
    *
    * @param json the job's record, if it is known
+   * @param crashedAt the time of the latest crash that may have interrupted the key's jobs
    */
-  async perform(json: string | undefined, suspicion: JobSuspicion | undefined): Promise<boolean> {
+  async perform(json: string | undefined, crashedAt: number): Promise<boolean> {
     try {
       json ??= await this.#readRecord();
       if (json === undefined) return true;
       this.#json = json;
       this.#record = JSON.parse(json);
       this.#request = this.#createRequest();
-      if (suspicion === undefined || await this.#isolate(suspicion)) {
-        await this.#node.base.contexts.empty().runInAsyncScope(() => this.#runTraced());
-      }
+      await (this.#job.at <= crashedAt ? this.#resume() : this.#runDetached());
       return true;
     } catch (thrown) {
       if (thrown instanceof StopSignal) return false;
@@ -136,17 +139,24 @@ export class Attempt {
     return entry?.[1] as string | undefined;
   }
 
-  /** Marks the job before it runs alone, or ends it if it keeps crashing. Returns whether it may run. */
-  async #isolate({ crashes, error }: JobSuspicion): Promise<boolean> {
-    const job = this.#job;
-    const limit = this.#definition.maxAttempts === Infinity ? Infinity : MAX_FATAL_ATTEMPTS;
-    if (!job.isIsolated || crashes < limit) {
-      const marked = { ...job, error, isIsolated: true };
-      return await this.#transact(() => this.#jobs.change("job").update(this.#name, marked));
-    }
-    if (crashes < limit + MAX_FATAL_HANDLERS) await this.#fail(new Error(error));
-    else await this.#keepAsFailed(new Error(error));
-    return false;
+  /** Runs a job that a crash may have interrupted, or ends the job if it keeps causing crashes. */
+  async #resume(): Promise<void> {
+    const { runner, transactions } = this.#jobs;
+    if (this.#isAbandoned || runner.isFinishing) return;
+    const { idempotencyKey, position } = this.#job;
+    const canFail = this.#definition.maxAttempts < Infinity;
+    const job = { name: this.#name, idempotencyKey, position, canFail };
+    this.#admission = new JobAdmission(transactions.saved, job);
+    await this.#admission.run(async ({ verdict, error }) => {
+      if (verdict === "run") await this.#runDetached();
+      else if (verdict === "fail") await this.#fail(new Error(error));
+      else await this.#keepAsFailed(new Error(error));
+      return this.#latest === undefined || !runner.isFinishing;
+    });
+  }
+
+  async #runDetached(): Promise<void> {
+    await this.#node.base.contexts.empty().runInAsyncScope(() => this.#runTraced());
   }
 
   #runTraced(): Promise<unknown> | undefined {
@@ -250,7 +260,6 @@ export class Attempt {
       ...progress,
       at: Math.ceil(clock.wall() + delay),
       error: summarizeWithCause(error),
-      isIsolated: undefined,
     };
     if (await this.#transact(() => this.#jobs.change("job").update(this.#name, job))) {
       this.#report(error, { delay });

@@ -1,7 +1,7 @@
 // Runs the due jobs of one key during a turn, which is a call from the keeper. Because that call is
 // open while any job runs, the key stays active, and the keeper notices a crash.
 
-import { CONTENTION_METHOD, type JobSuspicion } from "../../key_protocol/storage.ts";
+import { CONTENTION_METHOD } from "../../key_protocol/storage.ts";
 import { Attempt } from "./attempt.ts";
 import type { KeyJobs } from "./key_jobs.ts";
 import {
@@ -39,12 +39,12 @@ export class JobRunner {
   }
 
   /** Resolves with the time at which the key needs its next turn, or null if it has no jobs. */
-  runTurn(suspicion: JobSuspicion | undefined): Promise<number | null> {
+  runTurn(crashedAt: number): Promise<number | null> {
     const { lifetime } = this.#jobs.transactions.saved.cell;
     const finish = (): void => void this.finish();
     this.#isFinishing ||= lifetime.aborted;
     lifetime.add(finish);
-    this.#turn ??= this.#run(suspicion).finally(() => {
+    this.#turn ??= this.#run(crashedAt).finally(() => {
       this.#turn = undefined;
       this.#holders = undefined;
       this.#jobs.dropPages();
@@ -63,6 +63,7 @@ export class JobRunner {
     const { home, node: { host: { clock } } } = this.#jobs.transactions.saved;
     this.#isFinishing = true;
     if (this.#turn === undefined) return;
+    for (const attempt of this.#attempts.values()) attempt.stopWaiting();
     this.#graceTimer ??= clock.setTimeout(() => this.interrupt(), home.keeper.graceMs);
     await this.#turn.catch(() => {});
   }
@@ -92,7 +93,7 @@ export class JobRunner {
     this.#onChange?.();
   }
 
-  async #run(suspicion: JobSuspicion | undefined): Promise<number | null> {
+  async #run(crashedAt: number): Promise<number | null> {
     const jobs = this.#jobs;
     const { clock } = jobs.transactions.saved.node.host;
     const end = clock.now() + TURN_MS;
@@ -100,8 +101,6 @@ export class JobRunner {
     let launched = 0;
     const mayLaunch = (): boolean => {
       if (this.isFinishing) return false;
-      // A suspect runs alone, so that a crash shows which job is fatal.
-      if (suspicion !== undefined) return launched === 0;
       return launched === 0 || this.#attempts.size > 0 || clock.now() < end;
     };
     await jobs.load();
@@ -118,7 +117,7 @@ export class JobRunner {
       for (const [name, job] of runnable) {
         if (mustYield || !mayLaunch()) break;
         launched++;
-        this.#launch(name, job, suspicion);
+        this.#launch(name, job, crashedAt);
       }
       let next = Math.min(
         jobs.findEarliest(schedule.queues, findBeginTime),
@@ -169,11 +168,11 @@ export class JobRunner {
     return wake;
   }
 
-  #launch(name: string, job: BegunJob, suspicion: JobSuspicion | undefined): void {
+  #launch(name: string, job: BegunJob, crashedAt: number): void {
     const key = job.idempotencyKey;
     const attempt = new Attempt(this.#jobs, name, job);
     this.#attempts.set(key, attempt);
-    void attempt.perform(this.#records.get(key), suspicion).then(
+    void attempt.perform(this.#records.get(key), crashedAt).then(
       (isRecorded) => {
         if (!isRecorded) this.#isFinishing = true;
       },

@@ -21,8 +21,6 @@ export interface BegunJob extends WaitingJob {
   /** The number of failed attempts, and the latest error in one line. */
   readonly attempts: number;
   readonly error: string | null;
-  /** Whether the latest attempt ran alone, so that a crash can be attributed to this job. */
-  readonly isIsolated?: boolean | undefined;
 }
 
 /** The jobs of one name. Only their number is kept of the waiting jobs, which can be millions. */
@@ -92,13 +90,4 @@ export function findRetryTime({ begun }: Queue, now: number): number {
 
 export function listBegun({ queues }: Schedule): (readonly [name: string, job: BegunJob])[] {
   return queues.flatMap(({ name, begun }) => begun.map((job) => [name, job] as const));
-}
-
-export function findBegun(
-  { queues }: Schedule,
-  name: string,
-  idempotencyKey: string,
-): BegunJob | undefined {
-  const queue = queues.find((each) => each.name === name);
-  return queue?.begun.find((job) => job.idempotencyKey === idempotencyKey);
 }

@@ -44,6 +44,6 @@ export async function startDurableRouter(
     ctx.unlink(ref);
     await ctx.stopActor(ref);
   });
-  keeper.adopt(table.wasInterrupted === true);
+  keeper.adopt(table.wasInterrupted ? "crash" : "handover");
   return routeDurably(keeper, router.route.bind(router));
 }

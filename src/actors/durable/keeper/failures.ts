@@ -7,13 +7,24 @@ import {
   StartFailedError,
   StoreError,
 } from "../../errors.ts";
-import { isAbnormal } from "../../exit_reason.ts";
+import { describeReason, type ExitReason, isAbnormal } from "../../exit_reason.ts";
 import { MaxActiveError } from "../../supervision/errors.ts";
 import type { StateTable } from "../table.ts";
 
 /** Returns whether `error` says only that the key's actor was stopped, or runs elsewhere. */
 export function isMove(error: unknown): boolean {
   return error instanceof NoProcError && (error.delivered === "no" || !isAbnormal(error.reason));
+}
+
+/** Describes the crash if `error` says that the key was killed during a call, or lost its thread. */
+export function findCrash(error: unknown): string | undefined {
+  if (!(error instanceof NoProcError) || !error.reason || isMove(error)) return undefined;
+  return error.reason.kind === "error" ? undefined : describeCrash(error);
+}
+
+/** @param error says that the key's actor has exited abnormally */
+export function describeCrash(error: NoProcError): string {
+  return `the key crashed (${describeReason(error.reason as ExitReason)})`;
 }
 
 /** `busy` and `outage` do not count as attempts of a message. */

@@ -7,9 +7,12 @@ import type { StateTable } from "../table.ts";
 /** Says that a message may have been stored, so that its delivery need not wait for a poll. */
 export type Hint = Omit<SentMessage, "body">;
 
+/** How the previous owner has given up the keys that a keeper gains. */
+export type Takeover = "handover" | "crash" | "outage";
+
 export interface KeeperHost {
   readonly table: StateTable;
-  /** The milliseconds that a key first waits after its handler may have ended a process. */
+  /** The milliseconds that work first waits after it may have ended a process. */
   readonly quarantineMs: number;
   /** Returns whether the work of `key` may start in this process. */
   owns(key: string): boolean;

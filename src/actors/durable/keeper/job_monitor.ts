@@ -135,11 +135,13 @@ export class JobMonitor {
     for (const { name: job, waiting, next, begun } of this.scheduleOf(key).queues) {
       const delay = next === null ? 0 : now - dueOf(next);
       if (delay > 0) behind.push({ key, job, ms: Math.round(delay), waiting });
-      for (const { at, attempts, error } of begun) {
+      for (const { at, attempts, error, idempotencyKey } of begun) {
         if (error !== null) failing.push({ key, job, attempts, error, retryAt: at });
         if (at > now) continue;
-        if (since === undefined) stalled.push({ key, job, ms: Math.round(now - at), waiting });
-        else running.push({ key, job, ms: Math.round(now - Math.max(at, since)) });
+        const isSuspect = this.#keeper.suspicions.findWaiting(key, idempotencyKey) !== undefined;
+        if (since === undefined || isSuspect) {
+          stalled.push({ key, job, ms: Math.round(now - at), waiting });
+        } else running.push({ key, job, ms: Math.round(now - Math.max(at, since)) });
       }
     }
   }

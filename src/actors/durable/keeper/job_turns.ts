@@ -1,26 +1,26 @@
 // The keys with due jobs, as work for a scheduler. The actor of a key decides which jobs run.
 
-import { NoProcError, StoreError } from "../../errors.ts";
-import { describeReason, isAbnormal } from "../../exit_reason.ts";
+import { NoProcError } from "../../errors.ts";
+import { isAbnormal } from "../../exit_reason.ts";
 import { listBegun } from "../jobs/schedule.ts";
 import { findNewSchedule, parseSchedule, SCHEDULE_ENTRY } from "../jobs/stored_jobs.ts";
-import { type JobSuspicion, RUN_JOBS_METHOD } from "../../key_protocol/storage.ts";
+import { RUN_JOBS_METHOD, START_METHOD } from "../../key_protocol/storage.ts";
 import type { Commit, EntryRange, StoredEntry } from "../records.ts";
-import { FIRST_RETRY_MS, MAX_FATAL_ATTEMPTS, MAX_RETRY_MS } from "../retries.ts";
-import { classifyFailure } from "./failures.ts";
+import { FIRST_RETRY_MS, MAX_RETRY_MS } from "../retries.ts";
+import { WatchedJobs } from "./blame/watched_jobs.ts";
+import { classifyFailure, findCrash } from "./failures.ts";
 import { JobMonitor } from "./job_monitor.ts";
 import type { StateKeeper } from "./keeper.ts";
 import type { Next, Work, WorkSource } from "./scheduler.ts";
-import { PROCESS_ENDED } from "./suspicions.ts";
 
-/** A single crash is usually unrelated to the jobs that it interrupts. */
-const MIN_SUSPICIOUS_CRASHES = 2;
+/** The first exits of a key are retried soon and quietly, because its jobs are rarely the cause. */
+const UNREPORTED_EXITS = 3;
+/** Identifies the start of a key as a piece of work that can be fatal. */
+const START_ID = "start";
 
 interface Wake extends Work {
   /** The ID of the stored message, from which a scan continues. */
   readonly message?: number;
-  /** The consecutive turns that ended in a crash which a job may have caused. */
-  suspicion?: JobSuspicion | undefined;
   /** The idempotency keys of the jobs that had begun when the key last stopped during a turn. */
   stoppedJobs?: string;
 }
@@ -29,6 +29,7 @@ interface Turn {
   readonly began: number;
   /** Whether a save of the key's jobs has already scheduled the next turn. */
   hasSaved: boolean;
+  watched?: WatchedJobs;
 }
 
 export class JobTurns implements WorkSource {
@@ -69,13 +70,20 @@ export class JobTurns implements WorkSource {
   }
 
   /** Schedules the key's next turn after a save of `jobs`, which may have failed. */
-  expect(key: string, jobs: Commit): void {
+  expect(key: string, jobs: Commit, isSaved: boolean): void {
+    if (!isSaved) this.watchedJobsOf(key)?.noteFailedSave(jobs);
     const schedule = findNewSchedule(jobs);
     if (schedule === undefined) return;
     const turn = this.#running.get(key);
     if (turn !== undefined) turn.hasSaved = true;
     this.monitor.remember(key, schedule);
     this.#wakeAt(key, schedule.wake);
+  }
+
+  /** Returns undefined unless the key has a turn. */
+  watchedJobsOf(key: string): WatchedJobs | undefined {
+    const turn = this.#running.get(key);
+    return turn && (turn.watched ??= new WatchedJobs(this.#keeper, key));
   }
 
   #wakeAt(key: string, time: number | null): void {
@@ -85,35 +93,66 @@ export class JobTurns implements WorkSource {
     else jobs.expect(time);
   }
 
-  async run(work: Wake): Promise<Next> {
-    const { host, jobs, suspicions, timing } = this.#keeper;
+  async run(work: Wake, freeSlot: () => void): Promise<Next> {
+    const { host, suspicions, timing } = this.#keeper;
+    while (suspicions.loading) await suspicions.loading;
     if (!host.owns(work.key) || timing.isStopped) return "done";
-    return await suspicions.guard(work, async (deaths) => {
-      const { key } = work;
-      const suspicion = deaths > 0 ? { crashes: deaths, error: PROCESS_ENDED } : work.suspicion;
-      const isSuspect = deaths > 0 || (suspicion?.crashes ?? 0) >= MIN_SUSPICIOUS_CRASHES;
-      const args = isSuspect ? [suspicion] : [];
-      const turn: Turn = { began: timing.ctx.clock.wall(), hasSaved: false };
-      this.#running.set(key, turn);
-      this.monitor.beginTurn(key);
-      try {
-        const next = await host.call(key, RUN_JOBS_METHOD, args) as number | null;
-        // If the key's clock lags, the key does nothing about a job that is due for the keeper.
-        if (next !== null && next <= turn.began && !turn.hasSaved) jobs.postpone(next);
-        else this.#wakeAt(key, next);
-        return "done";
-      } catch (error) {
-        // A busy key can stay in its turns for days, and its rare crashes must not add up.
-        if (timing.ctx.clock.wall() - turn.began > MAX_RETRY_MS) {
-          work.failures = 0;
-          work.error = null;
-        }
-        return this.#recover(work, error);
-      } finally {
-        this.#running.delete(key);
-        this.monitor.endTurn(key);
+    const crashedAt = suspicions.findCrashTime(work);
+    // A key without a stored message has just saved its jobs, so it has survived its start.
+    if (work.message !== undefined && work.due <= crashedAt) {
+      const next = await this.#startKey(work, crashedAt, freeSlot);
+      if (next !== "done") return next;
+    }
+    return await this.#runTurn(work, crashedAt);
+  }
+
+  /** Records the key's start, because a fatal `init` ends the process before any job is recorded. */
+  async #startKey(work: Wake, crashedAt: number, freeSlot: () => void): Promise<Next> {
+    const { host, suspicions } = this.#keeper;
+    const { key } = work;
+    let hasSlot = true;
+    work.interruptedAt = crashedAt;
+    const subject = { key, ids: [START_ID], label: "the start", canFail: false };
+    const next = await suspicions.guard(work, subject, {
+      onWait() {
+        hasSlot = false;
+        freeSlot();
+      },
+      run: () => host.call(key, START_METHOD, []).then(() => "done"),
+      findCrash,
+    }).catch((error) => this.#recover(work, error));
+    if (next === "interrupted") return { ms: FIRST_RETRY_MS };
+    // The turn needs a slot again.
+    return next === "done" && !hasSlot ? { ms: 0 } : next;
+  }
+
+  async #runTurn(work: Wake, crashedAt: number): Promise<Next> {
+    const { host, jobs, timing: { ctx: { clock } } } = this.#keeper;
+    const { key } = work;
+    const turn: Turn = { began: clock.wall(), hasSaved: false };
+    this.#running.set(key, turn);
+    this.monitor.beginTurn(key);
+    try {
+      const next = await host.call(key, RUN_JOBS_METHOD, [crashedAt]) as number | null;
+      turn.watched?.end(undefined);
+      // If the key's clock lags, the key does nothing about a job that is due for the keeper.
+      if (next !== null && next <= turn.began && !turn.hasSaved) jobs.postpone(next);
+      else this.#wakeAt(key, next);
+      return "done";
+    } catch (error) {
+      const now = clock.wall();
+      // A busy key can stay in its turns for days, and its rare exits must not add up.
+      if (now - turn.began > MAX_RETRY_MS) {
+        work.failures = 0;
+        work.error = null;
       }
-    });
+      if (!this.watchedJobsOf(key)!.end(error)) return this.#recover(work, error);
+      work.interruptedAt = now;
+      return { ms: Math.max(0, turn.began + FIRST_RETRY_MS - now) };
+    } finally {
+      this.#running.delete(key);
+      this.monitor.endTurn(key);
+    }
   }
 
   /** The scheduler reports a thrown error, and retries with a growing delay. */
@@ -122,13 +161,6 @@ export class JobTurns implements WorkSource {
     const kind = classifyFailure(error, this.#keeper.table);
     if (kind === "busy") return { ms: FIRST_RETRY_MS };
     if (kind === "outage" || !(error instanceof NoProcError) || !error.reason) throw error;
-    // A job's own errors never crash its key, but it can end a thread or have its save rejected.
-    const { reason } = error;
-    if (reason.kind !== "error" || reason.error instanceof StoreError) {
-      const crashes = (work.suspicion?.crashes ?? 0) + 1;
-      work.suspicion = { crashes, error: `the key crashed (${describeReason(reason)})` };
-      return { ms: FIRST_RETRY_MS };
-    }
     return retryAfterExit(work, error);
   }
 
@@ -155,7 +187,7 @@ function isStopDuringTurn(error: unknown): boolean {
 
 /** An exit is never an attempt, but it recurs if the job calls a method that throws or stops. */
 function retryAfterExit(work: Wake, error: Error): Next {
-  if (work.failures >= MAX_FATAL_ATTEMPTS) throw error;
+  if (work.failures >= UNREPORTED_EXITS) throw error;
   work.failures++;
   return { ms: FIRST_RETRY_MS };
 }

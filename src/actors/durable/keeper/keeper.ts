@@ -8,13 +8,17 @@ import type { KeyedSettings } from "../../keyed/keyed.ts";
 import { RECOVERY_CHECKS } from "../../cell/recovery.ts";
 import { TransientMap } from "../../util/transient_map.ts";
 import {
+  ADMIT_JOB_METHOD,
   CONTENTION_METHOD,
   ENTRIES_METHOD,
+  type InterruptedJob,
   JOB_ENTRIES_METHOD,
+  type JobRelease,
   LOAD_METHOD,
   type LoadArgs,
   OUTCOME_IDS_METHOD,
   OUTCOME_METHOD,
+  RELEASE_JOB_METHOD,
   TARGET_METHOD,
   WARN_METHOD,
 } from "../../key_protocol/storage.ts";
@@ -23,7 +27,7 @@ import type { SentMessage } from "../../key_protocol/messages.ts";
 import type { StateTable } from "../table.ts";
 import { AlarmSource } from "./alarms.ts";
 import { Health } from "./health.ts";
-import type { Hint, KeeperHost } from "./host.ts";
+import type { Hint, KeeperHost, Takeover } from "./host.ts";
 import { LargeClears } from "./large_clears.ts";
 import { JobTurns } from "./job_turns.ts";
 import { Limits } from "./limits.ts";
@@ -58,7 +62,7 @@ export class StateKeeper {
   readonly #alarmSource = new AlarmSource(this);
   readonly jobs: WorkScheduler;
   readonly turns: JobTurns;
-  readonly #jobLimits: Limits;
+  readonly jobLimits: Limits;
   readonly #requests: RequestRunner;
   readonly #messages: Messages;
   readonly #siblings: Siblings;
@@ -102,8 +106,8 @@ export class StateKeeper {
     this.queues = new WorkScheduler(timing, limits, this.#messages.queues);
     this.delayed = new WorkScheduler(timing, limits, this.#messages.delayed);
     this.turns = new JobTurns(this);
-    this.#jobLimits = new Limits(timing, maxActive, limits);
-    this.jobs = new WorkScheduler(timing, this.#jobLimits, this.turns);
+    this.jobLimits = new Limits(timing, maxActive, limits);
+    this.jobs = new WorkScheduler(timing, this.jobLimits, this.turns);
     RECOVERY_CHECKS.set(internalsOf(ctx).cell, () => this.queues.isIdle);
   }
 
@@ -111,12 +115,12 @@ export class StateKeeper {
     return [this.alarms, this.queues, this.delayed, this.jobs];
   }
 
-  /** Starts the stored work of gained keys. `wasInterrupted` says that their owner may have died. */
-  adopt(wasInterrupted: boolean, isGained: (key: string) => boolean = () => true): void {
+  /** Starts the stored work of gained keys. */
+  adopt(takeover: Takeover, isGained: (key: string) => boolean = () => true): void {
     this.clears.adopt();
     this.jobClears.adopt();
     this.turns.adopt(isGained);
-    this.suspicions.adopt(wasInterrupted, isGained);
+    this.suspicions.adopt(takeover, isGained);
     for (const scheduler of this.#schedulers) scheduler.expect(0);
     this.upkeep.tidy();
     this.upkeep.recountFailed();
@@ -127,7 +131,7 @@ export class StateKeeper {
     const [key, epoch, subject, detail] = args as [...LoadArgs, unknown, unknown];
     switch (request.method) {
       case LOAD_METHOD:
-        return this.load(key, epoch, true);
+        return this.#load(key, epoch);
       case ENTRIES_METHOD:
         return this.clears.readEntries(key, subject as EntryRange, epoch);
       case JOB_ENTRIES_METHOD:
@@ -139,7 +143,11 @@ export class StateKeeper {
       case TARGET_METHOD:
         return this.#siblings.has(subject as string);
       case CONTENTION_METHOD:
-        return this.#jobLimits.isContended;
+        return this.jobLimits.isContended;
+      case ADMIT_JOB_METHOD:
+        return this.turns.watchedJobsOf(key)?.admit(subject as InterruptedJob);
+      case RELEASE_JOB_METHOD:
+        return this.turns.watchedJobsOf(key)?.release(subject as JobRelease);
       case WARN_METHOD:
         return this.warnOnce(subject as string, detail as string);
       default:
@@ -149,17 +157,13 @@ export class StateKeeper {
   }
 
   /** Returns the row of `key` after its alarm has been started, if that is due. */
-  async load(
-    key: string,
-    epoch: number | undefined,
-    isStarting: boolean,
-  ): Promise<StateRow | undefined> {
+  async #load(key: string, epoch: number | undefined): Promise<StateRow | undefined> {
     if (this.#saving.has(key)) await this.settled(key);
     const row = await this.table.load(key, epoch);
     this.health.measure(key, row);
     const alarm = row?.alarm ?? Infinity;
     if (alarm > this.timing.ctx.clock.wall()) return row;
-    await this.#alarmSource.enqueue(key, alarm, isStarting);
+    await this.#alarmSource.enqueue(key, alarm);
     return row;
   }
 
@@ -173,10 +177,10 @@ export class StateKeeper {
       if (this.#saving.get(key) === settled) this.#saving.delete(key);
       // A failed save may have taken effect too.
       if (sent?.length) this.#siblings.wake(sent);
-      if (isAlarmNew && isSaved) this.alarms.replace(key, row?.alarm ?? Infinity);
+      if (isAlarmNew && isSaved) this.#alarmSource.replace(key, row?.alarm ?? Infinity);
       else if (isAlarmNew) this.alarms.expect(row?.alarm ?? Infinity);
       if (isSaved && row !== undefined) this.health.measure(key, row);
-      if (commit.jobs !== undefined) this.turns.expect(key, commit.jobs);
+      if (commit.jobs !== undefined) this.turns.expect(key, commit.jobs, isSaved);
       if (outcomes?.length) this.upkeep.tidy();
       if (request !== undefined) this.#requests.answer(request, undefined, error);
     };
@@ -223,6 +227,7 @@ export class StateKeeper {
     await Promise.all([
       this.clears.stop(),
       this.jobClears.stop(),
+      this.suspicions.stored.flush(),
       this.#sending,
       ...this.#saving.values(),
     ]);

@@ -1,17 +1,17 @@
 // Delivers the stored messages of one `keyed()` child, and records their failed attempts.
 
+import { NoProcError } from "../../errors.ts";
 import { toError } from "../../exit_reason.ts";
 import { SENT_SUFFIX } from "../../refs/call_kinds.ts";
 import type { Delivery } from "../../key_protocol/storage.ts";
 import type { MessageProgress, StoredMessage } from "../records.ts";
 import type { MessageBody } from "../../key_protocol/messages.ts";
 import { type MessageHead, MIN_PARTIAL_READ_BYTES } from "../table.ts";
-import { FIRST_RETRY_MS, MAX_FATAL_ATTEMPTS, retryDelay, summarizeError } from "../retries.ts";
-import { classifyFailure } from "./failures.ts";
+import { FIRST_RETRY_MS, retryDelay, summarizeError } from "../retries.ts";
+import { classifyFailure, findCrash } from "./failures.ts";
 import type { StateKeeper } from "./keeper.ts";
 import { BATCH_MS, MAX_BATCH_MESSAGES, MessagePacer } from "./limits.ts";
 import type { Next, Work, WorkSource } from "./scheduler.ts";
-import { PROCESS_ENDED } from "./suspicions.ts";
 
 export function queueOf(
   { key, due, attempts = 0, error = null }: Pick<Work, "key" | "due"> & Partial<MessageProgress>,
@@ -21,6 +21,11 @@ export function queueOf(
 
 function toDelayedWork(head: MessageHead): Work {
   return { ...queueOf(head), id: head.id, position: head.due };
+}
+
+interface ParsedMessage {
+  readonly message: StoredMessage;
+  readonly body: MessageBody;
 }
 
 export class Messages {
@@ -40,15 +45,19 @@ export class Messages {
   readonly queues: WorkSource = {
     list: async (_since, last, limit) =>
       (await this.#keeper.table.listQueues(last?.key, limit)).map(queueOf),
-    run: (work) => this.#run(work),
+    run: (work, freeSlot) => this.#run(work, freeSlot),
     report: (failure) => this.#keeper.emit("message.failed", failure),
   };
 
   readonly delayed: WorkSource = {
     report: this.queues.report,
-    run: (work) => {
-      const { clock } = this.#keeper.timing.ctx;
-      return this.#pacer.run(work.key, clock, () => this.#run(work), this.#aloneThrough.has(work));
+    run: async (work, freeSlot) => {
+      const { suspicions, timing: { ctx: { clock } } } = this.#keeper;
+      const run = (): Promise<Next> => this.#run(work, freeSlot);
+      while (suspicions.loading) await suspicions.loading;
+      // The key's other messages must not wait with a suspect.
+      if (suspicions.hasHistory(work.key, String(work.id))) return await run();
+      return await this.#pacer.run(work.key, clock, run, this.#aloneThrough.has(work));
     },
     list: async (since, last, limit, backlogged) => {
       const from = { due: last?.position ?? since, id: Number(last?.id ?? -1) + 1 };
@@ -70,7 +79,7 @@ export class Messages {
     for (const id of ids) if (this.#handledAt.has(id)) this.#handledAt.set(id, now);
   }
 
-  async #run(work: Work): Promise<Next> {
+  async #run(work: Work, freeSlot: () => void): Promise<Next> {
     const { table, host, suspicions, settings, timing: { ctx: { clock } } } = this.#keeper;
     const { id, key, isHurried } = work;
     work.isHurried = false;
@@ -99,15 +108,14 @@ export class Messages {
     this.#keeper.health.checkDelay("a message", work);
     const mayHaveMore = messages.length === limit ||
       messages.reduce((sum, { body }) => sum + 3 * body.length, 0) >= MIN_PARTIAL_READ_BYTES;
-    const next = await suspicions.guard(work, (deaths) => {
-      if (work.isHurried) return Promise.resolve({ ms: 0 });
-      return deaths > 0 ? this.#retryFatal(work, head, deaths) : this.#deliver(work, messages);
-    });
+    while (suspicions.loading) await suspicions.loading;
+    const batch = this.#selectBatch(messages);
+    const next = await this.#guard(work, batch, freeSlot);
     if (typeof next === "object") return next;
     work.failures = 0;
     work.error = null;
     if (!isQueue) return "done";
-    return mayHaveMore ? "again" : next;
+    return mayHaveMore || batch.length < messages.length ? "again" : next;
   }
 
   async #reread(
@@ -117,35 +125,52 @@ export class Messages {
     return found.filter((message) => message.id === id);
   }
 
-  /** Marks the message before it runs alone, which shows the next process which message is fatal. */
-  async #retryFatal(work: Work, message: StoredMessage, deaths: number): Promise<Next> {
-    const { maxAttempts } = this.#keeper.settings;
-    const isSpent = maxAttempts < Infinity && deaths >= Math.min(maxAttempts, MAX_FATAL_ATTEMPTS);
-    if (isSpent && message.error === PROCESS_ENDED) {
-      return await this.#recordAttempt(work, message, new Error(PROCESS_ENDED), true);
+  /** Returns the first of `messages`, which can share a commit. A suspect runs alone. */
+  #selectBatch(messages: readonly StoredMessage[]): ParsedMessage[] {
+    const batch: ParsedMessage[] = [];
+    let cost = 0;
+    for (const message of messages) {
+      const body = parseBody(message.body);
+      const isSuspect = this.#keeper.suspicions.hasHistory(message.key, String(message.id));
+      cost += isSuspect ? Infinity : this.#costs.get(body.method) ?? BATCH_MS;
+      if (cost > BATCH_MS && batch.length > 0) break;
+      batch.push({ message, body });
     }
-    await this.#update(message, { error: PROCESS_ENDED });
-    const next = await this.#deliver(work, [message]);
-    return next === "done" ? "again" : next;
+    return batch;
   }
 
-  /** Passes the first of `messages` to the actor at once, so that they can share a commit. */
-  async #deliver(work: Work, messages: readonly StoredMessage[]): Promise<Next> {
+  async #guard(work: Work, batch: readonly ParsedMessage[], freeSlot: () => void): Promise<Next> {
+    const { suspicions, settings } = this.#keeper;
+    const { message, body } = batch[0]!;
+    const next = await suspicions.guard(work, {
+      key: work.key,
+      ids: batch.map(({ message }) => String(message.id)),
+      label: `the message ${JSON.stringify(body.method)}`,
+      canFail: settings.maxAttempts < Infinity,
+    }, {
+      onWait: freeSlot,
+      run: (fatal) => {
+        if (work.isHurried) return Promise.resolve({ ms: 0 });
+        if (fatal !== undefined) return this.#recordAttempt(work, message, fatal, true);
+        const isFailedJob = body.failure !== undefined && message.status === "delayed";
+        return isFailedJob ? this.#keep(message, body.failure) : this.#deliver(work, batch);
+      },
+      findCrash: findThreadExit,
+    });
+    return next === "interrupted" ? { ms: 0 } : next;
+  }
+
+  /** Passes the messages to the actor at once, so that they can share a commit. */
+  async #deliver(work: Work, batch: readonly ParsedMessage[]): Promise<Next> {
     const { host, timing: { ctx: { clock } } } = this.#keeper;
     const began = clock.now();
-    const methods = new Set<string>();
-    const replies: Promise<unknown>[] = [];
-    let cost = 0;
-    for (const { id, key, status, body } of messages) {
-      const { method, args, meta, idempotencyKey, failure } = parseBody(body);
-      if (failure !== undefined && status === "delayed") return this.#keep(messages[0]!, failure);
-      cost += this.#costs.get(method) ?? BATCH_MS;
-      if (cost > BATCH_MS && replies.length > 0) break;
-      const after = status === "queued" ? messages[replies.length - 1]?.id ?? null : undefined;
+    const messages = batch.map(({ message }) => message);
+    const replies = batch.map(({ message: { id, key, status }, body }, index) => {
+      const { method, args, meta, idempotencyKey } = body;
+      const after = status === "queued" ? messages[index - 1]?.id ?? null : undefined;
       const delivery: Delivery = { id, after, idempotencyKey };
-      methods.add(method);
-      replies.push(host.call(key, method + SENT_SUFFIX, [delivery, ...args], meta));
-    }
+      return host.call(key, method + SENT_SUFFIX, [delivery, ...args], meta);
+    });
     const last = messages[replies.length - 1]!.id;
     this.#handledAt.set(last, began);
     const results = await Promise.allSettled(replies);
@@ -157,8 +182,8 @@ export class Messages {
       }
       if (result.value !== true) return index > 0 ? "again" : { ms: FIRST_RETRY_MS };
     }
-    for (const method of methods) this.#costs.set(method, ms / replies.length);
-    return replies.length < messages.length ? "again" : "done";
+    for (const { body } of batch) this.#costs.set(body.method, ms / replies.length);
+    return "done";
   }
 
   /** A commit cannot insert a failed message, so a failed job is first stored as a delayed one. */
@@ -184,7 +209,7 @@ export class Messages {
     const [message] = await this.#reread(delivered);
     if (message === undefined) return "again";
     const kind = classifyFailure(error, this.#keeper.table);
-    if (kind === "outage") throw error;
+    if (kind === "outage" || findThreadExit(error) !== undefined) throw error;
     if (kind === "busy") return { ms: FIRST_RETRY_MS };
     if (kind === "rejected" && !this.#aloneThrough.has(work)) {
       this.#aloneThrough.set(work, last);
@@ -222,6 +247,12 @@ export class Messages {
   ): Promise<void> {
     return this.#keeper.record(key, { progress: [{ ...progress, ...change }] });
   }
+}
+
+/** A kill, such as by `handlerTimeout`, harms no other key, and counts as a failed attempt. */
+function findThreadExit(error: unknown): string | undefined {
+  const isKill = error instanceof NoProcError && error.reason?.kind === "killed";
+  return isKill ? undefined : findCrash(error);
 }
 
 /** A damaged message fails like a call to an unknown method. */

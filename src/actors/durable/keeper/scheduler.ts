@@ -31,6 +31,8 @@ export interface Work {
   retryAt?: number;
   /** Whether the key was repaired, which voids earlier reads and a stored backoff. */
   isHurried?: boolean;
+  /** The time at which a crash of the key or of its thread last interrupted an attempt. */
+  interruptedAt?: number;
 }
 
 /**
@@ -54,8 +56,12 @@ export interface WorkSource {
    * source in which one key can have much work needs this method.
    */
   listBacklog?(key: string, last: Work | undefined): Promise<readonly Work[]>;
-  /** Updates `work` with what it learns. After a rejection, the work is retried with backoff. */
-  run(work: Work): Promise<Next>;
+  /**
+   * Updates `work` with what it learns. After a rejection, the work is retried with backoff.
+   *
+   * @param freeSlot lets other work start while the attempt waits for a long time
+   */
+  run(work: Work, freeSlot: () => void): Promise<Next>;
   /** Without `key`, a scan has failed. */
   report(failure: { key?: string; error: Error; failures: number; delay: number }): void;
 }
@@ -333,9 +339,15 @@ export class WorkScheduler {
     if (this.#timing.isStopped) return release();
     const { work } = task;
     task.isRunning = true;
-    const next = await this.#source.run(work).catch((error) => this.#recordFailure(work, error));
+    let hasSlot = true;
+    const freeSlot = (): void => {
+      if (hasSlot) release();
+      hasSlot = false;
+    };
+    const next = await this.#source.run(work, freeSlot)
+      .catch((error) => this.#recordFailure(work, error));
     task.isRunning = false;
-    release();
+    freeSlot();
     if (typeof next === "object" && "ms" in next) return this.#retryLater(task, next.ms);
     this.#tasks.delete(work.id);
     this.expect(task.next);

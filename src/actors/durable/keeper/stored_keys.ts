@@ -133,8 +133,7 @@ export async function repairKey(
     case "delete": {
       const existed = await isStored(table, key);
       const all = { erases: true, cleared: "all" } as const;
-      const saveWith = (jobs?: Commit): Promise<void> =>
-        save({ ...all, row: null, suspicion: null, jobs });
+      const saveWith = (jobs?: Commit): Promise<void> => save({ ...all, row: null, jobs });
       await (await isListed(table.jobs, key) ? jobClears.saveWith(key, all, saveWith) : saveWith());
       if (!existed || clears.isFinished(key) && jobClears.isFinished(key)) return existed;
       return repair.reportsUnfinished ? UNFINISHED : existed;

@@ -1,200 +1,206 @@
-// Protects a service from an alarm or a sent message that ends its process. After an unclean exit,
-// an attempt at overdue work is recorded while it runs. A record that remains marks a suspect.
+// Protects a service from an alarm, a sent message or a job that ends its process or thread. After a
+// crash, attempts at overdue work are recorded while they run. See `blame/rule.ts` for the rule.
 
+import { internalsOf } from "../../cell/context_impl.ts";
 import { FIRST_RETRY_MS } from "../retries.ts";
-import { isMove } from "./failures.ts";
+import {
+  type History,
+  PROCESS_ENDED,
+  RecordedAttempt,
+  type Subject,
+} from "./blame/recorded_attempt.ts";
+import { findBackoff, isSuspect, MAX_WAIT_MS, removeInterruption } from "./blame/rule.ts";
+import { type FoundRecord, StoredSuspicions } from "./blame/stored_suspicions.ts";
+import { classifyFailure } from "./failures.ts";
+import type { Takeover } from "./host.ts";
 import type { StateKeeper } from "./keeper.ts";
-import { Slots } from "./limits.ts";
 import type { Next, Work } from "./scheduler.ts";
-
-export const PROCESS_ENDED = "the process ended or lost its lease during the attempt";
 
 /** Each crash removes this much of a backlog, so a fatal attempt is soon among the recorded ones. */
 const RECORDED_ATTEMPTS = 1_000;
-/** The attempts of a suspect that run one by one. They cover the batch that was interrupted. */
-const PROBATION_ATTEMPTS = 128;
-/** Any kill interrupts many innocent keys. Before a second death, the key has usually run alone. */
-const MIN_REPORTED_DEATHS = 2;
-const QUARANTINE_FACTOR = 4;
-const MAX_QUARANTINE_MS = 3_600_000;
 const RECORD_LIFETIME_MS = 24 * 3_600_000;
-/** The time to collect keys for a warning, and then for the warning to reach the log. */
-const ANNOUNCE_MS = 50;
+/** The warning that suspects wait is repeated at most this often. */
+const WARNING_INTERVAL_MS = 60_000;
 
-/** A key whose `Suspicion` was found in the table. Its overdue work is delayed, and runs alone. */
-interface Suspect {
-  /** The number of processes that ended or lost their lease during the key's attempts. */
-  readonly deaths: number;
-  readonly retryAt: number;
-  /** Work that is due later cannot have been interrupted. */
-  readonly foundAt: number;
-  /** Lets the key's attempts run one at a time. */
-  readonly turn: Slots;
-  isReported: boolean;
-  survived: number;
-}
-
-interface Alarm {
-  /** Resolves if the key starts, because its calls then wait for the alarm. */
-  readonly awaited: Promise<void>;
+/** The steps of an attempt that {@linkcode Suspicions.guard} watches. */
+export interface Guarded {
+  /** Called if the attempt has to wait for its turn. */
+  onWait(attempt: RecordedAttempt): void;
+  /** @param fatal the error with which the work fails instead of running */
+  run(fatal: Error | undefined): Promise<Next>;
+  /** Describes the crash if `error` says that one has interrupted `run`. */
+  findCrash(error: unknown): string | undefined;
 }
 
 export class Suspicions {
+  readonly stored: StoredSuspicions;
+  /** Set while the records of gained keys are being read. No work may start until then. */
+  loading: Promise<unknown> | undefined;
   readonly #keeper: StateKeeper;
-  readonly #suspects = new Map<string, Suspect>();
-  /** Suspects first run one at a time, so that a fatal key takes no other suspect with it. */
-  readonly #isolation: Slots;
-  readonly #records = new Map<string, { users: number; readonly isSaved: Promise<boolean> }>();
-  #loaded: Promise<unknown> | undefined;
+  /** By key, and then by the ID of the work. */
+  readonly #histories = new Map<string, Map<string, History>>();
+  readonly #attempts = new Map<string, Set<RecordedAttempt>>();
   #interruptedAt = -Infinity;
   #attemptsLeft = 0;
-  readonly #unannounced: string[] = [];
+  #warnedAt = -Infinity;
 
   constructor(keeper: StateKeeper) {
     this.#keeper = keeper;
-    this.#isolation = new Slots(1, keeper.timing);
+    this.stored = new StoredSuspicions(keeper);
+    internalsOf(keeper.timing.ctx).cell.lifetime.add(() => {
+      for (const attempt of this.#listAttempts(() => true)) if (attempt.isWaiting) attempt.drop();
+    });
   }
 
-  /** Reads the records of the keys that this process has gained. No work starts until then. */
-  adopt(wasInterrupted: boolean, isGained: (key: string) => boolean): void {
-    if (wasInterrupted) {
+  /** Reads the records of the keys that this process has gained. */
+  adopt(takeover: Takeover, isGained: (key: string) => boolean): void {
+    if (takeover === "crash") {
       this.#interruptedAt = this.#now;
       this.#attemptsLeft = RECORDED_ATTEMPTS;
     }
-    for (const key of this.#suspects.keys()) if (isGained(key)) this.#suspects.delete(key);
-    const loaded: Promise<unknown> = Promise.all([this.#loaded, this.#load(isGained)]).then(() => {
-      if (this.#loaded === loaded) this.#loaded = undefined;
+    for (const attempt of this.#listAttempts(isGained)) attempt.drop();
+    for (const key of this.#histories.keys()) if (isGained(key)) this.#histories.delete(key);
+    const loaded = this.stored.list().then((records) => {
+      for (const record of records) if (isGained(record.key)) this.#adoptRecord(record, takeover);
     });
-    this.#loaded = loaded;
+    const loading: Promise<unknown> = Promise.all([this.loading, loaded]).then(() => {
+      if (this.loading === loading) this.loading = undefined;
+    });
+    this.loading = loading;
   }
 
-  async #load(isGained: (key: string) => boolean): Promise<void> {
-    const { table, timing } = this.#keeper;
-    let records;
-    while (!timing.isStopped && !records) {
-      records = await table.listSuspicions().catch(() => timing.pause(FIRST_RETRY_MS));
-    }
+  #adoptRecord({ key, id, retryAt: earliest, ...found }: FoundRecord, takeover: Takeover): void {
     const foundAt = this.#now;
-    for (const { key, attempts: deaths, retryAt: earliest } of records ?? []) {
-      if (!isGained(key)) continue;
-      // Even after a slow restart, the keys with fewer deaths go first.
-      const retryAt = Math.max(earliest, foundAt + (deaths - 1) * FIRST_RETRY_MS);
-      const fresh = { turn: new Slots(1, timing), isReported: false, survived: 0 };
-      if (earliest < foundAt - RECORD_LIFETIME_MS) void this.#clear(key);
-      else this.#suspects.set(key, { deaths, retryAt, foundAt, ...fresh });
+    if (id === undefined || earliest < foundAt - RECORD_LIFETIME_MS) {
+      return void this.stored.update(key, [id], null);
+    }
+    // An outage has kept the attempt from correcting its record.
+    const interruptions = takeover === "outage" ? removeInterruption(found) : found;
+    // Even after a slow restart, the less suspected work goes first.
+    const shortest = foundAt + findBackoff(interruptions, false, FIRST_RETRY_MS);
+    const retryAt = Math.min(Math.max(earliest, shortest), foundAt + MAX_WAIT_MS);
+    this.remember(key, id, { ...interruptions, retryAt, error: PROCESS_ENDED, foundAt });
+  }
+
+  remember(key: string, id: string, history: History): void {
+    this.#histories.set(key, (this.#histories.get(key) ?? new Map()).set(id, history));
+  }
+
+  forget(key: string, ids: readonly string[]): Promise<void> {
+    const histories = this.#histories.get(key);
+    for (const id of ids) histories?.delete(id);
+    if (histories?.size === 0) this.#histories.delete(key);
+    return this.stored.update(key, ids, null);
+  }
+
+  /** Forgets the interruptions of a key that has been repaired. */
+  async acquit(key: string): Promise<void> {
+    for (const attempt of this.#attempts.get(key) ?? []) if (attempt.isWaiting) attempt.drop();
+    const histories = this.#histories.get(key);
+    if (histories !== undefined) await this.forget(key, [...histories.keys()]);
+  }
+
+  hasHistory(key: string, id: string): boolean {
+    return this.#histories.get(key)?.has(id) === true;
+  }
+
+  /** Returns the attempt at a suspect that waits for its turn. */
+  findWaiting(key: string, id: string): RecordedAttempt | undefined {
+    if (!this.hasHistory(key, id)) return undefined;
+    for (const attempt of this.#attempts.get(key) ?? []) {
+      if (attempt.isWaiting && attempt.subject.ids[0] === id) return attempt;
     }
   }
 
-  /** Ends the quarantine of a key that has been repaired. */
-  async acquit(key: string): Promise<void> {
-    if (this.#suspects.delete(key)) await this.#clear(key);
+  /** Returns the time of the latest crash that may have interrupted work of the key. */
+  findCrashTime({ key, interruptedAt = -Infinity }: Work): number {
+    let latest = Math.max(this.#interruptedAt, interruptedAt);
+    for (const { foundAt } of this.#histories.get(key)?.values() ?? []) {
+      latest = Math.max(latest, foundAt);
+    }
+    return latest;
   }
 
-  /** Calls `run` with the number of processes that the key may have ended, or postpones it. */
-  guard(
-    work: Work,
-    run: (deaths: number) => Promise<Next>,
-    alarm?: Alarm,
-  ): Promise<Next> {
-    if (this.#loaded) return this.#loaded.then(() => this.guard(work, run, alarm));
-    const suspect = this.#suspects.get(work.key);
-    if (suspect && work.due <= suspect.foundAt) return this.#probe(work, suspect, run, alarm);
-    if (work.due > this.#interruptedAt || this.#attemptsLeft <= 0) return run(0);
-    return this.#runRecorded(work, 0, run).then((next) => {
-      if (typeof next === "string") this.#attemptsLeft--;
-      return next;
-    });
+  /** Begins an attempt at work that a crash may have interrupted. The caller must end it. */
+  begin(subject: Subject): RecordedAttempt {
+    const { key, ids: [id] } = subject;
+    const attempt = new RecordedAttempt(this.#keeper, subject, this.#histories.get(key)?.get(id!));
+    this.#attempts.set(key, (this.#attempts.get(key) ?? new Set()).add(attempt));
+    if (attempt.isWaiting) this.#warn(attempt);
+    return attempt;
   }
 
-  async #probe(
-    work: Work,
-    suspect: Suspect,
-    run: (deaths: number) => Promise<Next>,
-    alarm: Alarm | undefined,
-  ): Promise<Next> {
-    const { key } = work;
-    const { deaths, retryAt, turn } = suspect;
-    if (!this.#keeper.host.owns(key)) return "done";
-    const ms = Math.max(0, retryAt - this.#now);
-    if (!suspect.isReported && deaths >= MIN_REPORTED_DEATHS) {
-      suspect.isReported = true;
+  untrack(attempt: RecordedAttempt): void {
+    const { key } = attempt.subject;
+    const attempts = this.#attempts.get(key);
+    if (attempts?.delete(attempt) && attempts.size === 0) this.#attempts.delete(key);
+  }
+
+  /**
+   * Runs an attempt at an alarm or at messages, which is recorded if they may have been interrupted.
+   * Call it only while nothing is `loading`.
+   */
+  async guard(work: Work, subject: Subject, steps: Guarded): Promise<Next | "interrupted"> {
+    const attempt = this.#isInterrupted(work, subject) ? this.begin(subject) : undefined;
+    try {
+      return await (attempt ? this.#runRecorded(work, attempt, steps) : steps.run(undefined));
+    } catch (error) {
+      const crash = steps.findCrash(error);
+      if (crash !== undefined) {
+        attempt?.interrupt(crash);
+        work.interruptedAt = this.#now;
+        return "interrupted";
+      }
+      const kind = classifyFailure(error, this.#keeper.table);
+      await (kind === "busy" || kind === "outage" ? attempt?.withdraw() : attempt?.acquit());
+      throw error;
+    }
+  }
+
+  #isInterrupted({ due, interruptedAt = -Infinity }: Work, { key, ids }: Subject): boolean {
+    const history = this.#histories.get(key)?.get(ids[0]!);
+    // A later alarm is new work, although it has the same ID.
+    if (history !== undefined && due > history.foundAt) void this.forget(key, ids);
+    else if (history !== undefined) return true;
+    return due <= interruptedAt || due <= this.#interruptedAt && this.#attemptsLeft > 0;
+  }
+
+  async #runRecorded(work: Work, attempt: RecordedAttempt, steps: Guarded): Promise<Next> {
+    const { failures, error, position } = work;
+    if (attempt.isWaiting) {
+      const retryAt = Math.ceil(this.#now + attempt.backoffMs);
+      Object.assign(work, { failures: attempt.count, error: attempt.history!.error, retryAt });
+      steps.onWait(attempt);
+    }
+    const verdict = await attempt.verdict.finally(() => Object.assign(work, { failures, error }));
+    if (verdict === undefined) return { ms: 0 };
+    const fatal = verdict === "run" ? undefined : new Error(attempt.history!.error);
+    // A key that has begun to move must correct its record while it still can.
+    const next = this.#keeper.host.owns(work.key) ? await steps.run(fatal) : { position };
+    if (typeof next === "string" && work.interruptedAt === undefined) this.#attemptsLeft--;
+    const hasEnded = typeof next === "string" || work.failures > failures;
+    await (hasEnded ? attempt.acquit() : attempt.withdraw());
+    return next;
+  }
+
+  #warn({ subject: { key, label }, history, backoffMs }: RecordedAttempt): void {
+    if (history === undefined || !isSuspect(history) || history.isReported) return;
+    history.isReported = true;
+    const { count, alone, error } = history;
+    const problem = `${label} of ${JSON.stringify(key)} was interrupted ${count} times (${error})`;
+    if (alone > 0) {
+      const step = backoffMs > 0 ? `. It is retried in ${Math.ceil(backoffMs / 1_000)} s` : "";
+      this.#keeper.warn(`${problem}. It was the only suspect, so it may be the cause${step}`);
+    } else if (this.#now >= this.#warnedAt + WARNING_INTERVAL_MS) {
+      this.#warnedAt = this.#now;
       this.#keeper.warn(
-        `a process ended or lost its lease during an alarm or a message of ${JSON.stringify(key)}` +
-          ` (attempt ${deaths}). The key may be the cause, and is retried in ` +
-          `${Math.ceil(ms / 1_000)} s`,
+        `${problem}. Work that is interrupted repeatedly resumes in groups, after a delay`,
       );
     }
-    if (ms > 0) {
-      work.failures = deaths;
-      work.error = PROCESS_ENDED;
-      return { ms };
-    }
-    // The key's start waits for its due alarm, so the alarm must get its turn first.
-    if (alarm === undefined && suspect.survived === 0) {
-      await this.#keeper.load(key, this.#keeper.host.epochOf(key), false);
-    }
-    const endTurn = await turn.take();
-    const endIsolation = suspect.survived === 0 ? await this.#isolate(deaths, alarm) : undefined;
-    try {
-      return await this.#runRecorded(work, deaths, run);
-    } finally {
-      if (++suspect.survived === PROBATION_ATTEMPTS) this.#suspects.delete(key);
-      endIsolation?.();
-      endTurn();
-    }
   }
 
-  /** One death is usually a coincidence, so calls do not wait for all the other suspects then. */
-  async #isolate(deaths: number, alarm: Alarm | undefined): Promise<() => void> {
-    const taken = Promise.resolve(this.#isolation.take());
-    if (alarm === undefined || deaths >= MIN_REPORTED_DEATHS) return await taken;
-    const release = await Promise.race([taken, alarm.awaited]);
-    if (release !== undefined) return release;
-    void taken.then((unused) => unused());
-    return () => {};
-  }
-
-  async #runRecorded(
-    { key, position }: Work,
-    deaths: number,
-    run: (deaths: number) => Promise<Next>,
-  ): Promise<Next> {
-    const record = this.#records.get(key) ?? { users: 0, isSaved: this.#record(key, deaths) };
-    if (record.users++ === 0) this.#records.set(key, record);
-    let isSaved = false;
-    try {
-      isSaved = await record.isSaved;
-      // A key that has begun to move must remove its record while it still can.
-      return this.#keeper.host.owns(key) ? await run(deaths) : { position };
-    } finally {
-      if (--record.users === 0 && this.#records.delete(key) && isSaved) await this.#clear(key);
-    }
-  }
-
-  /** Without the table for the record, the log names the key before its attempt. */
-  async #record(key: string, deaths: number): Promise<boolean> {
-    const { host, timing } = this.#keeper;
-    const ms = Math.min(host.quarantineMs * QUARANTINE_FACTOR ** deaths, MAX_QUARANTINE_MS);
-    const suspicion = { attempts: deaths + 1, retryAt: Math.ceil(this.#now + ms) };
-    try {
-      await this.#keeper.record(key, { suspicion });
-      return true;
-    } catch (error) {
-      if (isMove(error)) throw error;
-    }
-    this.#unannounced.push(key);
-    await timing.pause(ANNOUNCE_MS);
-    const keys = this.#unannounced.splice(0).map((key) => JSON.stringify(key)).join(", ");
-    const problem =
-      "overdue work starts after an unclean exit, and its attempts cannot be recorded";
-    if (keys !== "") this.#keeper.warn(`${problem}. If the process ends now, check: ${keys}`);
-    await timing.pause(ANNOUNCE_MS);
-    return false;
-  }
-
-  /** A record that cannot be removed only delays the key's work after the next takeover. */
-  #clear(key: string): Promise<void> {
-    return this.#keeper.record(key, { suspicion: null }).catch(() => {});
+  #listAttempts(isSelected: (key: string) => boolean): RecordedAttempt[] {
+    return [...this.#attempts].flatMap(([key, attempts]) => isSelected(key) ? [...attempts] : []);
   }
 
   get #now(): number {

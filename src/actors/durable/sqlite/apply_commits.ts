@@ -106,7 +106,7 @@ function planSteps(name: string, commits: readonly KeyCommit[]): Plan {
   const addCommit = (name: string, key: string, commit: Commit): void => {
     const add = (step: Step, ...values: SqlValue[]): void =>
       addRow(plan, step, [name, key, ...values]);
-    const { row, cleared = [], suspicion } = commit;
+    const { row, cleared = [] } = commit;
     if (commit.erases) {
       for (const status of STATUSES) add("eraseMessages", status);
       add("eraseOutcomes");
@@ -135,8 +135,11 @@ function planSteps(name: string, commits: readonly KeyCommit[]): Plan {
     for (const { id, expires, outcome } of commit.outcomes ?? []) {
       add("setOutcome", escapeKey(id), expires, outcome);
     }
-    if (suspicion) add("setSuspicion", suspicion.attempts, suspicion.retryAt);
-    else if (suspicion === null) add("deleteSuspicion");
+    for (const [row, value] of commit.suspicions ?? []) {
+      const address = [name, escapeKey(row)];
+      if (value === null) addRow(plan, "deleteSuspicion", address);
+      else addRow(plan, "setSuspicion", [...address, value.attempts, value.retryAt]);
+    }
     if (commit.jobs) addCommit(jobsNameOf(name), key, commit.jobs);
   };
   for (const { key, commit } of commits) addCommit(name, key, commit);

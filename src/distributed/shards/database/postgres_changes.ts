@@ -52,7 +52,7 @@ export function encodeChanges(writes: readonly Write[]): string | undefined {
   const addWrite = ({ name, key, shard: s, commit }: Write): void => {
     const n = escapeKey(name);
     const k = escapeKey(key);
-    const { cleared = [], suspicion, outcomes } = commit;
+    const { cleared = [], outcomes } = commit;
     if (commit.row === undefined && s !== null) add("fenced", { n, s });
     if (commit.erases) add("removed", { n, k, kind: "calls" });
     if (cleared === "all") add("removed", { n, k, kind: "entries" });
@@ -79,9 +79,10 @@ export function encodeChanges(writes: readonly Write[]): string | undefined {
     for (const [id, last] of outcomes ? new Map(outcomes.map((each) => [each.id, each])) : []) {
       add("outcomes", { n, k, i: escapeKey(id), t: last.expires, v: last.outcome });
     }
-    if (suspicion !== undefined) add("removed", { n, k, kind: "suspicion" });
-    if (suspicion) {
-      add("suspicions", { n, k, s, a: suspicion.attempts, t: Math.ceil(suspicion.retryAt) });
+    for (const [row, value] of commit.suspicions ?? []) {
+      const address = { n, k: escapeKey(row) };
+      add("removed", { ...address, kind: "suspicion" });
+      if (value) add("suspicions", { ...address, s, a: value.attempts, t: value.retryAt });
     }
     // The fence of the key's own name also covers its jobs.
     if (commit.jobs) addWrite({ name: jobsNameOf(name), key, shard: null, commit: commit.jobs });

@@ -144,7 +144,7 @@ export abstract class PostgresData implements KeyData {
       }
       // Without the additions, there is nothing to clear.
       if (
-        writes.some(({ commit }) => countRecords(commit) > 1 || commit.suspicion || commit.markers)
+        writes.some(({ commit }) => countRecords(commit) > 1 || commit.suspicions || commit.markers)
       ) {
         this.tables.rejectUse();
       }

@@ -27,6 +27,11 @@ async function openFatal(storage) {
   return { ...app, deaths };
 }
 
+/** Each thousand of `attempts` is a crash in which the alarm was the only suspect. */
+function suspectedAlarm(row, attempts) {
+  return { row: { value: "[]", alarm: 0 }, suspicions: [[row, { attempts, retryAt: 8e15 }]] };
+}
+
 /** A killed child saves nothing more, like a process that has ended. */
 function crashingStorage() {
   const rows = new MemoryStore().rows("inbox");
@@ -43,8 +48,8 @@ for (
     await using app = await openFatal(storage());
     await Promise.all(["fatal", ...INNOCENT].map((key) => app.via(key).ask.remind(1_000)));
     await app.world.advance(300_000);
-    assert.ok(app.deaths.length >= 3 && app.deaths.length <= 6, `${app.deaths}`);
-    assert.match(app.warnings.join(), /of "fatal" \(attempt 3\)/);
+    assert.ok(app.deaths.length >= 3 && app.deaths.length <= 8, `${app.deaths}`);
+    assert.match(app.warnings.join(), /the alarm of "fatal" .* may be the cause/);
     for (const key of INNOCENT) assert.deepEqual(await app.via(key).ask.read(), [key]);
     assert.equal((await app.statusAt("fatal")).failingAlarms.examples[0].key, "fatal");
   });
@@ -53,7 +58,7 @@ for (
     await using app = await openFatal(storage());
     await app.post("fatal", [1, "fatal", 2]);
     assert.deepEqual(await app.readAfter(700_000, "fatal"), [1, 2]);
-    assert.equal(app.deaths.length, 4);
+    assert.ok(app.deaths.length >= 4 && app.deaths.length <= 5, `${app.deaths}`);
     assert.match((await app.statusAt("fatal")).failedMessages.examples[0].error, /process ended/);
   });
 }
@@ -88,7 +93,7 @@ test("a graceful move during a recorded attempt leaves no suspect", async (t) =>
   let moves = 0;
   t.mock.method(HeldShard.prototype, "save", function (key, commit, onSaved) {
     const saved = save.call(this, key, commit, onSaved);
-    if (commit.suspicion && moves++ === 0) this.drain();
+    if (commit.suspicions && moves++ === 0) this.drain();
     return saved;
   });
   const { readMessages } = TermData.prototype;
@@ -105,7 +110,7 @@ test("a graceful move during a recorded attempt leaves no suspect", async (t) =>
 
 test("a repair ends the quarantine of a key, also for the next process", async () => {
   const rows = new MemoryRows();
-  rows.save("a", { row: { value: "[]", alarm: 0 }, suspicion: { attempts: 3, retryAt: 8e15 } });
+  rows.save("a", suspectedAlarm("a\0alarm", 3));
   await using app = await openInboxes(storageWith(() => ({}), rows));
   assert.deepEqual(await app.readAfter(10_000, "a"), []);
   await storedKeys(app.world.registry, "inbox").set("a", [0]);
@@ -116,7 +121,7 @@ test("if an attempt cannot be recorded, the log names its key before it runs", a
   const rows = new MemoryRows();
   rows.save("a", { row: { value: "[]", alarm: 0 } });
   const save = (key, commit) =>
-    commit.suspicion
+    commit.suspicions
       ? Promise.reject(new Error("no table"))
       : Promise.resolve(rows.save(key, commit));
   const storage = storageWith(() => ({ save, wasInterrupted: true }), rows);
@@ -126,11 +131,28 @@ test("if an attempt cannot be recorded, the log names its key before it runs", a
   assert.match(log, /check: "a"/);
 });
 
-test("a key that one crash has interrupted is not blamed", async () => {
+test("only work that has crashed as the only suspect is named as a cause", async () => {
   const rows = new MemoryRows();
-  rows.save("a", { row: { value: "[]", alarm: 0 }, suspicion: { attempts: 1, retryAt: 8e15 } });
-  rows.save("b", { row: { value: "[]", alarm: 0 }, suspicion: { attempts: 2, retryAt: 8e15 } });
+  rows.save("a", suspectedAlarm("a\0alarm", 3));
+  rows.save("b", suspectedAlarm("b\0alarm", 1_003));
   await using app = await openInboxes(storageWith(() => ({}), rows));
   await app.world.advance(1_000);
-  assert.deepEqual(app.warnings.map((text) => /"b" .* may be the cause/.test(text)), [true]);
+  const blaming = app.warnings.filter((text) => /may be the cause/.test(text));
+  assert.deepEqual(blaming.map((text) => /the alarm of "b" .* 3 times/.test(text)), [true]);
+});
+
+test("the record of an earlier release for a whole key delays nothing, and is removed", async () => {
+  const rows = new MemoryRows();
+  rows.save("a", suspectedAlarm("a", 3));
+  await using app = await openInboxes(storageWith(() => ({}), rows));
+  assert.deepEqual([await app.readAfter(100, "a"), rows.listSuspicions()], [["a"], []]);
+});
+
+test("a new alarm does not wait for the backoff of its predecessor", async () => {
+  const rows = new MemoryRows();
+  rows.save("a", suspectedAlarm("a\0alarm", 1_003));
+  await using app = await openInboxes(storageWith(() => ({}), rows));
+  await app.world.advance(1_000);
+  await app.via("a").ask.remind(500);
+  assert.deepEqual([await app.readAfter(600, "a"), rows.listSuspicions()], [["a"], []]);
 });
