@@ -18,7 +18,7 @@ export const USE_ASSIGNMENT = "Assign state.value or state.alarm, or call state.
 
 /** Completes its changes after the user's code, and learns whether the transaction has finished. */
 export interface Participant {
-  prepare(): Promise<void>;
+  prepare(): Promise<void> | undefined;
   commit(): void;
 }
 

@@ -14,7 +14,7 @@ export type Completion = (transaction: Transaction, result: unknown) => unknown;
 
 /** A call of `ctx.transaction()` that waits for its turn. */
 interface Waiting {
-  run(): Promise<void>;
+  run(): Promise<void> | void;
   reject(error: unknown): void;
 }
 
@@ -139,15 +139,22 @@ export class Transactions {
     if (scope instanceof Request) request ??= scope;
     const bound = saved.cell.bindCallback(fn);
     return new Promise((resolve, reject) => {
-      const settleWith = (settle: (value: unknown) => void) => (value: unknown) =>
-        saved.whenSaved((error) => error === undefined ? settle(value) : reject(error));
-      const run = (): Promise<void> => {
+      const succeed = (value: unknown): void =>
+        saved.whenSaved((error) => error === undefined ? resolve(value) : reject(error));
+      const fail = (thrown: unknown): void => {
+        saved.whenSaved((error) => reject(error ?? thrown));
+        if (thrown instanceof StopSignal) saved.cell.end(markAfterExit(thrown).reason);
+      };
+      const run = (): Promise<void> | void => {
         this.#waiting?.delete(waiting);
         if (request !== undefined) saved.cell.work.current = request;
-        return new Promise((done) => done(bound())).then(settleWith(resolve), (thrown) => {
-          settleWith(reject)(thrown);
-          if (thrown instanceof StopSignal) saved.cell.end(markAfterExit(thrown).reason);
-        });
+        try {
+          const result = bound();
+          // Synchronous transactions do not block the mailbox, so that they can share a commit.
+          return asPromise(result)?.then(succeed, fail) ?? succeed(result);
+        } catch (thrown) {
+          return Promise.reject(thrown).catch(fail);
+        }
       };
       const waiting = { run, reject };
       this.#waiting ??= new Set();
