@@ -10,7 +10,7 @@ export const LAYERS = [
   ["src/actors"],
   ["src/actors/supervision"],
   ["src/actors/keyed"],
-  ["src/actors/durable/keeper"],
+  ["src/actors/durable/keeper", "src/actors/queues"],
   ["src/actors/registry"],
   ["src/actors/runtime/core"],
   ["src/actors/runtime/threads", "src/actors/simulation"],

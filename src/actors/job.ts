@@ -1,5 +1,7 @@
 // The types of `ctx.job()`.
 
+import type { JobQueue } from "./job_queue.ts";
+
 /** The second argument of a job's `run`. */
 export interface JobAttempt {
   /**
@@ -57,8 +59,29 @@ export interface JobSpec<Input, Result> {
   /**
    * How many of this key's jobs with this name may have begun and not ended, up to 1,000. A job that
    * waits for a retry keeps its place. Default: 1.
+   *
+   * A job with a `queue` must set it. With `Infinity`, which needs a queue, the jobs are independent:
+   * they run side by side, and a job that waits for a retry holds up no other job.
    */
   readonly concurrency?: number | undefined;
+  /**
+   * The result of `jobQueue()`, whose limits every attempt waits for. Waiting is not an attempt, does
+   * not count toward `timeout`, and keeps no actor active. If the queue is not part of the system,
+   * the key fails to start. Default: none.
+   */
+  readonly queue?: JobQueue | undefined;
+  /**
+   * Returns the job's group in its queue, such as a tenant or a host: a number, or a string of up to
+   * 1,024 characters. Groups take turns, weighted by `cost`. `start()` calls it once.
+   *
+   * Default: each key is a group, and all keys of the child share one turn for this job name.
+   */
+  readonly group?: ((input: Input) => string | number) | undefined;
+  /**
+   * Returns the amount that each attempt takes from the queue's `budget`, from 0 to `budget.max`.
+   * `start()` calls it once. Default: 1.
+   */
+  readonly cost?: ((input: Input) => number) | undefined;
   /**
    * Milliseconds after which a pending `run` has failed, or `Infinity`. The limit does not cover
    * `done`, and cannot interrupt synchronous code. Default: five minutes.
@@ -84,7 +107,7 @@ export interface Job<Input = unknown> {
    * start.
    *
    * @throws InvalidOptionError if `input` is not JSON of at most 4 MiB, is nested more deeply than a
-   * message can be, or an option is invalid
+   * message can be, an option is invalid, or the job's `cost` exceeds its queue's budget
    * @throws TransactionError outside a transaction
    */
   start(

@@ -2,6 +2,7 @@
 
 import type { JobSpec } from "../../job.ts";
 import { InvalidOptionError } from "../../errors.ts";
+import { checkQueueOptions, type QueueOptions } from "../queued/queue_options.ts";
 import { DEFAULT_MAX_ATTEMPTS } from "../retries.ts";
 import { checkFunction, checkKeys, checkNumber, TIMEOUT } from "../../validate.ts";
 
@@ -15,10 +16,13 @@ export interface JobDefinition
   readonly maxAttempts: number;
   readonly concurrency: number;
   readonly timeout: number;
+  readonly queue: QueueOptions | undefined;
 }
 
 export function checkJob(spec: JobSpec<never, unknown>, defaultAttempts: number): JobDefinition {
-  checkKeys(spec, ["run", "done", "failed", "backoff", "maxAttempts", "concurrency", "timeout"]);
+  const handlers = ["run", "done", "failed", "backoff"];
+  checkKeys(spec, [...handlers, "maxAttempts", "concurrency", "timeout", "queue", "group", "cost"]);
+  const queue = checkQueueOptions(spec as JobSpec<unknown, unknown>);
   const { run, done, failed, backoff } = spec as JobSpec<unknown, unknown>;
   const { maxAttempts = defaultAttempts, concurrency = 1, timeout = DEFAULT_TIMEOUT_MS } = spec;
   checkFunction(run, "run");
@@ -26,9 +30,11 @@ export function checkJob(spec: JobSpec<never, unknown>, defaultAttempts: number)
   if (failed !== undefined) checkFunction(failed, "failed");
   if (backoff !== undefined) checkFunction(backoff, "backoff");
   checkNumber(maxAttempts, "maxAttempts", { whole: true, from: 1, orInfinity: true });
-  checkNumber(concurrency, "concurrency", { whole: true, from: 1, to: MAX_CONCURRENCY });
+  if (concurrency !== Infinity) {
+    checkNumber(concurrency, "concurrency", { whole: true, from: 1, to: MAX_CONCURRENCY });
+  }
   checkNumber(timeout, "timeout", TIMEOUT);
-  return { run, done, failed, backoff, maxAttempts, concurrency, timeout };
+  return { run, done, failed, backoff, maxAttempts, concurrency, timeout, queue };
 }
 
 /** Stands in for a stored job that the code no longer defines. A later release may define it again. */

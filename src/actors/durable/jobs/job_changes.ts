@@ -5,6 +5,10 @@ import { applyOverlay, type Changes, type Overlay } from "../changes.ts";
 import { encodeId } from "../entry_ids.ts";
 import { readUnchanged } from "../entry_pages.ts";
 import { JOB_ENTRIES_METHOD } from "../../key_protocol/storage.ts";
+import type { Offer, Release } from "../../key_protocol/queues.ts";
+import { moveIntoLane, moveOutOfLane } from "../queued/moves.ts";
+import { QueuedChanges } from "../queued/queued_changes.ts";
+import { isQueued, type QueuedRecord } from "../queued/stored_lanes.ts";
 import type { EntryRange, StoredEntry } from "../records.ts";
 import type { SavedData } from "../saved_data.ts";
 import type { Participant } from "../transaction.ts";
@@ -31,6 +35,7 @@ import {
 export class JobChanges implements Participant {
   readonly #jobs: KeyJobs;
   readonly #saved: SavedData;
+  readonly #own: Changes;
   readonly #changes: Changes;
   #index!: JobIndex;
   readonly #begun: LoadedJob[] = [];
@@ -39,12 +44,14 @@ export class JobChanges implements Participant {
   readonly #loaded: Promise<void>;
   #last: Promise<unknown>;
   #isPreparing = false;
+  #openedQueued: QueuedChanges | undefined;
 
-  /** @param changes receives the changes to the entries under the second name */
-  constructor(jobs: KeyJobs, changes: Changes) {
+  /** @param own the transaction's changes, whose `jobs` receives the changes to the entries */
+  constructor(jobs: KeyJobs, own: Changes) {
     this.#jobs = jobs;
     this.#saved = jobs.transactions.saved;
-    this.#changes = changes;
+    this.#own = own;
+    this.#changes = own.jobs as Changes;
     this.#loaded = jobs.load().then((index) => {
       this.#index = index;
       this.#started = index.started;
@@ -52,43 +59,72 @@ export class JobChanges implements Participant {
     this.#last = this.#loaded;
   }
 
-  /** Adds a waiting job, in place of the waiting job with the same ID. */
-  add(name: string, job: Omit<LoadedJob, "position">, due: number): void {
-    const { idempotencyKey, id, record } = job;
+  get #queued(): QueuedChanges {
+    const { lanes } = this.#index;
+    return this.#openedQueued ??= new QueuedChanges(this.#jobs, this, this.#changes, lanes);
+  }
+
+  #hasLane(name: string): boolean {
+    return (this.#openedQueued ?? this.#index).lanes.has(name);
+  }
+
+  /**
+   * Adds a waiting job, in place of the waiting job with the same ID.
+   *
+   * @param queued the job's record, if it is ready for a queue
+   */
+  add(name: string, job: Omit<LoadedJob, "position">, due: number, queued?: QueuedRecord): void {
+    const { id } = job;
     const earlier = id === undefined ? undefined : this.#lookUp(name, id);
     void this.#enqueue(async () => {
       if (id !== undefined) this.#removeWaiting(name, id, await earlier);
-      const position = toPosition(due, ++this.#started);
-      this.#changes.setEntry(jobsIn(name), position, record);
-      if (id !== undefined) this.#changes.setEntry(idsIn(name), encodeId(id), `"${position}"`);
-      const draft = this.#draftOf(name);
-      const { concurrency } = this.#jobs.definitionOf(name);
-      const added = { position, idempotencyKey, id, record };
-      draft.waiting = addWaiting(draft.waiting, added, concurrency);
+      // Otherwise, the job follows the older jobs that are being moved.
+      if (queued !== undefined && !this.#hasUnqueued(name) && !this.#queued.isOutdated(name)) {
+        return await this.#queued.add(name, queued, job.record, due);
+      }
+      if (id !== undefined && this.#hasLane(name)) await this.#queued.cancel(name, id, false);
+      this.addWaiting(name, job, due);
     });
   }
 
   cancel(name: string, id: JobId, aborts: boolean): Promise<boolean> {
     const earlier = this.#lookUp(name, id);
     return this.#enqueue(async () => {
-      const wasWaiting = this.#removeWaiting(name, id, await earlier);
-      const begun = this.#draftOf(name).filterBegun((job) => job.id === id);
-      if (!aborts) return wasWaiting && begun.length === 0;
+      const queued = this.#hasLane(name) ? await this.#queued.cancel(name, id, aborts) : undefined;
+      const wasWaiting = this.#removeWaiting(name, id, await earlier) || !!queued?.wasWaiting;
+      const begun = this.draftOf(name).filterBegun((job) => job.id === id && !isQueued(job));
+      const hasBegun = begun.length > 0 || !!queued?.begun;
+      if (!aborts) return wasWaiting && !hasBegun;
       for (const job of begun) this.#removeBegun(name, job);
-      return wasWaiting || begun.length > 0;
+      return wasWaiting || hasBegun;
     });
   }
 
   end(name: string, job: BegunJob): void {
-    void this.#enqueue(() => this.#removeBegun(name, job));
+    void this.#enqueue(() =>
+      isQueued(job) ? this.#queued.end(name, job) : this.#removeBegun(name, job)
+    );
   }
 
   /** Replaces the progress of a job that has begun. */
   update(name: string, job: BegunJob): void {
     void this.#enqueue(() => {
-      const draft = this.#draftOf(name);
+      const draft = this.draftOf(name);
       if (draft.hasBegun(job.idempotencyKey)) draft.setBegun(job.idempotencyKey, job);
     });
+  }
+
+  /** See {@linkcode QueuedChanges.putBack}. Any other job is moved by {@linkcode prepare}. */
+  putBack(name: string, job: BegunJob, isRetry: boolean): void {
+    void this.#enqueue(async () => {
+      const [same] = this.draftOf(name).filterBegun(({ position }) => position === job.position);
+      if (same !== undefined && isQueued(job)) await this.#queued.putBack(name, job, isRetry);
+    });
+  }
+
+  /** Begins the jobs to which `queue` offers places, and returns the offers that are declined. */
+  acceptOffers(queue: string, offers: readonly Offer[]): Promise<Release[]> {
+    return this.#enqueue(() => this.#queued.acceptAll(queue, offers));
   }
 
   /** Begins the jobs that are due and have a place. */
@@ -96,32 +132,77 @@ export class JobChanges implements Participant {
     this.#isPreparing = true;
     await this.#last;
     const now = this.#saved.cell.sender.clock.wall();
-    for (const name of this.#index.queues.keys()) this.#draftOf(name);
+    for (const name of this.#index.lanes.keys()) {
+      if (this.#queued.isOutdated(name)) await moveOutOfLane(this, this.#queued, name);
+    }
+    for (const name of this.#index.queues.keys()) this.draftOf(name);
     for (const [name, draft] of this.#drafts) {
-      const { concurrency } = this.#jobs.definitionOf(name);
-      while (mustAdvance(draft.waiting, concurrency - draft.begunCount, now)) {
-        if (needsPage(draft.waiting)) {
-          const first = await this.#listWaiting(name, draft, concurrency);
-          draft.waiting = setPage(draft.waiting, first, concurrency);
+      const { concurrency, queue } = this.#jobs.definitionOf(name);
+      if (queue !== undefined && this.#hasUnqueued(name) && !this.#queued.isOutdated(name)) {
+        await moveIntoLane(this, this.#queued, name, queue);
+      }
+      const limit = queue === undefined ? concurrency : 0;
+      while (mustAdvance(draft.waiting, limit - draft.begunCount, now)) {
+        for (const job of await this.takeWaiting(name, limit - draft.begunCount, now)) {
+          const { position, idempotencyKey, id, record } = job;
+          const at = Math.floor(now);
+          this.begin(name, { position, idempotencyKey, id, at, attempts: 0, error: null }, record);
         }
-        const { taken, rest } = takeDueJobs(draft.waiting, concurrency - draft.begunCount, now);
-        draft.waiting = rest;
-        for (const job of taken) this.#begin(name, job, now);
       }
     }
+    await this.#openedQueued?.prepare(this.#own);
   }
 
   commit(): void {
+    if (this.#openedQueued !== undefined) this.#index.lanes = this.#openedQueued.commit();
     this.#index.apply(this.#started, this.#drafts);
     this.#jobs.adopt(this.#begun);
   }
 
-  #begin(name: string, job: LoadedJob, now: number): void {
+  // The following methods take effect at once. They are for the operations above.
+
+  /** Returns the number for the position of a new job. */
+  countStart(): number {
+    return ++this.#started;
+  }
+
+  addWaiting(name: string, job: Omit<LoadedJob, "position">, due: number): void {
+    const { idempotencyKey, id, record } = job;
+    const position = toPosition(due, this.countStart());
+    this.#changes.setEntry(jobsIn(name), position, record);
+    if (id !== undefined) this.#changes.setEntry(idsIn(name), encodeId(id), `"${position}"`);
+    const draft = this.draftOf(name);
+    const { concurrency } = this.#jobs.definitionOf(name);
+    const added = { position, idempotencyKey, id, record };
+    draft.waiting = addWaiting(draft.waiting, added, concurrency);
+  }
+
+  /** Returns up to `count` waiting jobs that are due at `now`, whose records remain stored. */
+  async takeWaiting(name: string, count: number, now: number): Promise<readonly LoadedJob[]> {
+    const draft = this.draftOf(name);
+    const { concurrency } = this.#jobs.definitionOf(name);
+    if (needsPage(draft.waiting)) {
+      const first = await this.#listWaiting(name, draft, concurrency);
+      draft.waiting = setPage(draft.waiting, first, concurrency);
+    }
+    const { taken, rest } = takeDueJobs(draft.waiting, count, now);
+    draft.waiting = rest;
+    for (const { id } of taken) {
+      if (id !== undefined) this.#changes.setEntry(idsIn(name), encodeId(id), null);
+    }
+    return taken;
+  }
+
+  begin(name: string, job: BegunJob, record: string): void {
     const { position, idempotencyKey, id } = job;
-    const begun = { position, idempotencyKey, id, at: Math.floor(now), attempts: 0, error: null };
-    this.#draftOf(name).setBegun(idempotencyKey, begun);
-    if (id !== undefined) this.#changes.setEntry(idsIn(name), encodeId(id), null);
-    this.#begun.push(job);
+    this.draftOf(name).setBegun(idempotencyKey, job);
+    this.#begun.push({ position, idempotencyKey, id, record });
+  }
+
+  /** Whether the schedule has jobs of `name` that are not stored as queued jobs. */
+  #hasUnqueued(name: string): boolean {
+    const draft = this.draftOf(name);
+    return draft.waiting.count > 0 || draft.filterBegun((job) => !isQueued(job)).length > 0;
   }
 
   #enqueue<T>(operation: () => T): Promise<Awaited<T>> {
@@ -138,7 +219,7 @@ export class JobChanges implements Participant {
     return result;
   }
 
-  #draftOf(name: string): QueueDraft {
+  draftOf(name: string): QueueDraft {
     let draft = this.#drafts.get(name);
     if (draft === undefined) {
       draft = new QueueDraft(this.#index.queues.get(name));
@@ -149,7 +230,7 @@ export class JobChanges implements Participant {
 
   #removeBegun(name: string, { position, idempotencyKey }: BegunJob): void {
     this.#changes.setEntry(jobsIn(name), position, null);
-    this.#draftOf(name).setBegun(idempotencyKey, null);
+    this.draftOf(name).setBegun(idempotencyKey, null);
   }
 
   /** @param earlier the result of `#lookUp()` */
@@ -158,7 +239,7 @@ export class JobChanges implements Participant {
     const json = own === undefined ? earlier : own;
     if (typeof json !== "string") return false;
     const position: Position = JSON.parse(json);
-    const draft = this.#draftOf(name);
+    const draft = this.draftOf(name);
     this.#changes.setEntry(jobsIn(name), position, null);
     this.#changes.setEntry(idsIn(name), encodeId(id), null);
     draft.waiting = removeWaiting(draft.waiting, position);
@@ -169,6 +250,7 @@ export class JobChanges implements Participant {
   #lookUp(name: string, id: JobId): Promise<string | null | undefined> {
     const range = selectEntry(idsIn(name), encodeId(id));
     const lookup = this.#loaded.then(async () => {
+      if (this.#index.lanes.has(name)) this.#queued.entries.prefetchId(name, id);
       if (!this.#index.queues.get(name)?.waiting.count) return null;
       for (const changes of this.#listUnsaved()) {
         const value = changes.findEntry(range.collection, range.from);

@@ -1,6 +1,7 @@
 // A key's schedule in a form in which a change to one job costs the same however many have begun.
 
-import type { BegunJob, Queue, Schedule } from "./schedule.ts";
+import type { Lane, LaneSchedule } from "../queued/stored_lanes.ts";
+import type { BegunJob, Queue } from "./schedule.ts";
 import { createWaiting, type WaitingJobs } from "./waiting_jobs.ts";
 
 interface IndexedQueue {
@@ -9,15 +10,19 @@ interface IndexedQueue {
   readonly begun: Map<string, BegunJob>;
 }
 
+const NO_LANES: ReadonlyMap<string, Lane> = new Map();
+
 /** The jobs of a key after all finished transactions. */
 export class JobIndex {
-  /** See {@linkcode Schedule.started}. */
+  /** See {@linkcode LaneSchedule.started}. */
   started: number;
   /** Contains only the names that have jobs. */
   readonly queues: Map<string, IndexedQueue> = new Map();
+  lanes: ReadonlyMap<string, Lane>;
 
-  constructor({ started, queues }: Schedule) {
+  constructor({ started, queues, lanes }: LaneSchedule) {
     this.started = started;
+    this.lanes = lanes ? new Map(lanes.map((lane) => [lane.name, lane])) : NO_LANES;
     for (const { name, waiting, next, begun } of queues) {
       this.queues.set(name, {
         waiting: createWaiting(waiting, next),
@@ -32,7 +37,7 @@ export class JobIndex {
       if (draft.waiting.count + draft.begunCount === 0) this.queues.delete(name);
       else this.queues.set(name, draft.apply());
     }
-    this.started = this.queues.size === 0 ? 0 : started;
+    this.started = this.queues.size + this.lanes.size === 0 ? 0 : started;
   }
 
   /** Frees the records of waiting jobs. */

@@ -9,6 +9,10 @@ import { Changes } from "../changes.ts";
 import { checkName } from "../entries.ts";
 import { encodeId } from "../entry_ids.ts";
 import { MAX_VALUE_MIB } from "../../key_protocol/messages.ts";
+import type { Offer, Release } from "../../key_protocol/queues.ts";
+import { Places } from "../queued/places.ts";
+import { classify, findQueue } from "../queued/queue_options.ts";
+import { hideLanes, type QueuedRecord } from "../queued/stored_lanes.ts";
 import type { Transaction } from "../transaction.ts";
 import type { Transactions } from "../transactions.ts";
 import { checkJob, defineMissingJob, type JobDefinition } from "./definition.ts";
@@ -42,6 +46,7 @@ export class KeyJobs {
   readonly #definitions = new Map<string, JobDefinition>();
   #loading: Promise<void> | undefined;
   #runner: JobRunner | undefined;
+  #places: Places | undefined;
   #keyPrefix: string | undefined;
   #keyCount = 0;
 
@@ -51,6 +56,10 @@ export class KeyJobs {
 
   get runner(): JobRunner {
     return this.#runner ??= new JobRunner(this);
+  }
+
+  get places(): Places {
+    return this.#places ??= new Places(this.transactions.saved);
   }
 
   define<Input>(name: string, spec: JobSpec<Input, unknown>): Job<Input> {
@@ -68,6 +77,23 @@ export class KeyJobs {
       start: (input?: unknown, options: JobStartOptions = {}) => this.#start(name, input, options),
       cancel: (id, options = {}) => this.#cancel(name, id, options),
     };
+  }
+
+  /** Rejects if the queue of a defined job is missing. */
+  async findQueues(): Promise<void> {
+    for (const [name, { queue }] of this.#definitions) {
+      if (queue !== undefined) await findQueue(this.transactions.saved, name, queue.name);
+    }
+  }
+
+  get hasQueues(): boolean {
+    for (const { queue } of this.#definitions.values()) if (queue !== undefined) return true;
+    return false;
+  }
+
+  /** Serves `OFFER_METHOD`. */
+  acceptOffers(queue: string, offers: readonly Offer[]): Promise<Release[]> {
+    return this.change("job").acceptOffers(queue, offers);
   }
 
   definitionOf(name: string): JobDefinition {
@@ -93,12 +119,15 @@ export class KeyJobs {
     const inherited = this.transactions.current?.meta;
     const meta = inherited === NO_META ? undefined : inherited;
     const idempotencyKey = this.#createIdempotencyKey();
-    const record: JobRecord = { idempotencyKey, id, meta, input };
+    const { queue } = this.definitionOf(name);
+    const classification = queue && classify(queue, input);
+    const record: JobRecord = { idempotencyKey, id, meta, input, ...classification };
     // A failed job is retried as a message, which allows less nesting than JSON does.
     const json = toJson(record, "job", MAX_VALUE_MIB, MAX_NESTING_DEPTH);
     const now = this.transactions.saved.cell.sender.clock.wall();
     const due = delay === 0 ? Math.floor(now) : Math.ceil(now + delay);
-    this.change("job.start()", json.length).add(name, { idempotencyKey, id, record: json }, due);
+    const job = { idempotencyKey, id, record: json };
+    this.change("job.start()", json.length).add(name, job, due, queue && record as QueuedRecord);
   }
 
   #cancel(name: string, id: JobId, options: { abort?: boolean | undefined }): Promise<boolean> {
@@ -111,7 +140,7 @@ export class KeyJobs {
 
   /** Starts a job again that was kept as failed. Without its ID, it cannot replace a newer job. */
   restore(name: string, record: JobRecord): void {
-    const json = JSON.stringify({ ...record, id: undefined });
+    const json = JSON.stringify({ ...record, id: undefined, progress: undefined });
     const now = this.transactions.saved.cell.sender.clock.wall();
     const job = { idempotencyKey: record.idempotencyKey, record: json };
     this.change("job.start()", json.length).add(name, job, Math.floor(now));
@@ -154,8 +183,9 @@ export class KeyJobs {
     own.grow(size ?? 0);
     if (own.jobs === undefined) {
       own.jobs = new Changes();
-      own.jobs.beforeCommit = (changes) => this.#storeSchedule(changes);
-      transaction.participant = new JobChanges(this, own.jobs);
+      const store = (changes: Changes): void => this.#storeSchedule(changes);
+      own.jobs.beforeCommit = store;
+      transaction.participant = new JobChanges(this, own);
     }
     return transaction.participant as JobChanges;
   }
@@ -191,19 +221,24 @@ export class KeyJobs {
     const old = this.#committed.wake;
     // A key that stays busy keeps its message, which saves two writes for each commit.
     const staysBusy = old !== null && Math.max(old, earliest) <= cell.sender.clock.wall();
-    const wake = staysBusy ? old : earliest;
-    const schedule = queues.length === 0 ? NO_JOBS : { started: index.started, wake, queues };
+    const next = staysBusy ? old : earliest;
+    // A queue wakes the key for the jobs that wait in it.
+    const wake = next === Infinity ? null : next;
+    const lanes = index.lanes.size === 0 ? undefined : [...index.lanes.values()];
+    const isEmpty = queues.length === 0 && lanes === undefined;
+    const schedule = isEmpty ? NO_JOBS : { started: index.started, wake, queues, lanes };
     this.#committed = schedule;
     this.#beginning = undefined;
-    const json = schedule === NO_JOBS ? null : JSON.stringify(schedule);
+    const json = schedule === NO_JOBS ? null : JSON.stringify(hideLanes(schedule));
     changes.setEntry(SCHEDULE_ENTRY.collection, SCHEDULE_ENTRY.from, json);
     if (schedule.wake === old) return;
     if (old !== null) changes.eraseMessages();
-    if (json !== null) changes.send(createWakeMessage(cell.keyed as string, home.key, wake));
+    if (wake !== null) changes.send(createWakeMessage(cell.keyed as string, home.key, wake));
   }
 
   /** Aborts the running attempts, because the actor exits. */
   close(): void {
     this.#runner?.interrupt();
+    this.#places?.close();
   }
 }

@@ -4,6 +4,7 @@
 import type { Commit, EntryRange, StoredEntry } from "../records.ts";
 import type { MessageBody, SentMessage } from "../../key_protocol/messages.ts";
 import { encodeId, idAfter } from "../entry_ids.ts";
+import { type LaneSchedule, revealLanes } from "../queued/stored_lanes.ts";
 import { type JobId, NO_JOBS, type Schedule } from "./schedule.ts";
 
 /** The stored JSON of one job, in the collection {@linkcode jobsIn} at the job's position. */
@@ -40,15 +41,15 @@ export function selectEntry(collection: string, id: string): EntryRange {
   return { collection, from: id, to: idAfter(id), reverse: false, limit: 1 };
 }
 
-export function parseSchedule([entry]: readonly StoredEntry[]): Schedule {
-  return entry === undefined ? NO_JOBS : JSON.parse(entry[1] as string);
+export function parseSchedule([entry]: readonly StoredEntry[]): LaneSchedule {
+  return entry === undefined ? NO_JOBS : revealLanes(JSON.parse(entry[1] as string));
 }
 
 /** Returns the schedule that the `jobs` of a commit store, or undefined if they keep it. */
 export function findNewSchedule({ cleared, entries }: Commit): Schedule | undefined {
   const change = entries?.find(([collection]) => collection === SCHEDULE_ENTRY.collection);
   if (change === undefined) return cleared === "all" ? NO_JOBS : undefined;
-  return change[2] === null ? NO_JOBS : JSON.parse(change[2] as string);
+  return change[2] === null ? NO_JOBS : revealLanes(JSON.parse(change[2] as string));
 }
 
 /** Returns the message by which a scan finds the key when its jobs are due. It is never delivered. */

@@ -1,0 +1,101 @@
+// How a key stores its queued jobs, so that a release without queues neither runs nor drops them.
+//
+// Their entries follow those of the other jobs, beyond the range that such a release reads. In the
+// schedule, each name's queued jobs look like jobs of another name that are never due. A queued job
+// counts as begun only from the offer of a place until its attempt ends, and looks as if its retry
+// were never due.
+
+import type { Ticket } from "../../key_protocol/queues.ts";
+import {
+  type BegunJob,
+  LAST_POSITION,
+  type Position,
+  type Queue,
+  type Schedule,
+  toPosition,
+} from "../jobs/schedule.ts";
+import type { JobRecord } from "../jobs/stored_jobs.ts";
+
+/** The summary of a key's queued jobs of one name. This JSON is part of the stored format. */
+export interface Lane {
+  readonly name: string;
+  readonly queue: string;
+  readonly count: number;
+  /** Undefined if the jobs are independent. The queue then has a ticket for each of them. */
+  readonly order?: Order | undefined;
+}
+
+/** Ordered jobs begin in their key, and only then get a ticket. */
+export interface Order {
+  /** The number of jobs that have begun. They are those up to the position `last`. */
+  readonly begun: number;
+  readonly last: Position;
+  /** The ticket of the next job, if only its delay holds it back. Its offer wakes the key. */
+  readonly delayed?: Ticket | undefined;
+}
+
+export interface QueuedRecord extends JobRecord, Pick<Ticket, "group" | "cost"> {
+  /** Set once the job has returned to its queue. `at` is the due time of its ticket. */
+  readonly progress?: Omit<BegunJob, "position" | "idempotencyKey" | "id"> | undefined;
+}
+
+/** The jobs with one ID, in the collection {@linkcode queuedIdsIn}. */
+export interface IdEntry {
+  readonly waiting?: Ticket | undefined;
+  readonly begun: readonly Position[];
+}
+
+/** A schedule with its lanes. */
+export interface LaneSchedule extends Schedule {
+  readonly lanes?: readonly Lane[] | undefined;
+}
+
+const QUEUED_TAG = "05";
+
+/** Every queued position is between these. */
+export const BEFORE_QUEUED: Position = toQueuedPosition(0, 0);
+export const AFTER_QUEUED: Position = "06";
+
+const NEVER = 8e15;
+const NEVER_DUE = toPosition(NEVER, 0);
+
+type StoredBegun = BegunJob & { readonly queuedAt?: number | undefined };
+type StoredQueue = Queue & { readonly lane?: Lane };
+
+export function toQueuedPosition(due: number, number: number): Position {
+  return QUEUED_TAG + toPosition(due, number).slice(QUEUED_TAG.length);
+}
+
+export function isQueued({ position }: { readonly position: Position }): boolean {
+  return position > LAST_POSITION;
+}
+
+export function queuedIdsIn(name: string): string {
+  return `queuedIds/${name}`;
+}
+
+/** Returns the stored form of a schedule. No job's name contains a line break. */
+export function hideLanes({ lanes, ...schedule }: LaneSchedule): Schedule {
+  if (lanes === undefined) return schedule;
+  const hide = (job: BegunJob): StoredBegun =>
+    isQueued(job) ? { ...job, at: NEVER, queuedAt: job.at } : job;
+  const queues: StoredQueue[] = [
+    ...schedule.queues.map((queue) => ({ ...queue, begun: queue.begun.map(hide) })),
+    ...lanes.map((lane) => (
+      { name: `${lane.name}\n`, waiting: lane.count, next: NEVER_DUE, begun: [], lane }
+    )),
+  ];
+  return { ...schedule, queues };
+}
+
+/** Reverses {@linkcode hideLanes}. */
+export function revealLanes(stored: Schedule): LaneSchedule {
+  const all: readonly StoredQueue[] = stored.queues;
+  if (all.every(({ lane }) => lane === undefined)) return stored;
+  const reveal = ({ queuedAt, ...job }: StoredBegun): BegunJob => (
+    { ...job, at: queuedAt ?? job.at }
+  );
+  const queues = all.filter(({ lane }) => lane === undefined)
+    .map((queue) => ({ ...queue, begun: queue.begun.map(reveal) }));
+  return { ...stored, queues, lanes: all.flatMap(({ lane }) => lane ?? []) };
+}

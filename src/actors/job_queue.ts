@@ -1,0 +1,51 @@
+// The types of `jobQueue()` and `queueControl()`.
+
+/** A limit on the sum in any period of `per` milliseconds. The whole `max` can be spent at once. */
+export interface QueueRate {
+  /** The number of attempts, or for `budget` the sum of their costs. */
+  readonly max: number;
+  /** The length of the period in milliseconds. */
+  readonly per: number;
+}
+
+/** The result of `jobQueue()`: a child for a supervisor, and a value for a job's `queue`. */
+export interface JobQueue {
+  /** The queue's name. */
+  readonly name: string;
+  /** The child's ID, which equals `name`. */
+  readonly id: string;
+  /** The definition that a supervisor starts. */
+  readonly start: object;
+  /** The metadata of the queue's entry in the registry. */
+  readonly meta: Readonly<Record<string, unknown>>;
+}
+
+/** The result of `queueControl().status()`. A change in a key takes a moment to reach its queue. */
+export interface QueueStatus {
+  /**
+   * The number of due jobs that wait for a place. It excludes jobs that wait for their `delay`, for a
+   * retry, or for the `concurrency` of their own key.
+   */
+  readonly waiting: number;
+  /** The number of attempts that hold a place. */
+  readonly running: number;
+  /** Whether `pause()` is in effect. */
+  readonly isPaused: boolean;
+  /**
+   * Milliseconds since the oldest waiting job became due, or 0. If many jobs wait, this is an
+   * estimate that can be too high.
+   */
+  readonly oldestWaitMs: number;
+  /** Milliseconds for which an error's `retryAfter` still holds back the whole queue, or 0. */
+  readonly retryAfterMs: number;
+}
+
+/** Operates a queue from any thread or replica. See `queueControl()`. */
+export interface QueueControl {
+  /** Lets no further attempt begin until `resume()`, even after a restart. Running attempts finish. */
+  pause(): Promise<void>;
+  /** Ends a pause, including one that a `retryAfter` has caused for the whole queue. */
+  resume(): Promise<void>;
+  /** Returns the current numbers of jobs. */
+  status(): Promise<QueueStatus>;
+}

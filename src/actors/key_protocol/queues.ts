@@ -1,0 +1,68 @@
+// The messages between a job queue and the keys whose jobs wait in it.
+//
+// A key sends a ticket for each job. The queue offers the job a place, the attempt acquires the place
+// just before `run`, and releases it afterward. Only an acquisition permits an attempt, so an offer
+// can expire. The queue keeps a ticket until the key has replied that the job is gone, so any message
+// other than the first may be lost.
+
+/** The field of a name's metadata that marks a `keyed()` child as a job queue. */
+export const QUEUE_META = "troupe.queue";
+/** The field of a queue's metadata that holds its `budget.max`, if it has a budget. */
+export const BUDGET_META = "troupe.budget";
+
+/** The only key of a queue's child. */
+export const QUEUE_KEY = "queue";
+
+/** How long an attempt keeps its place after an abort, unless `run` settles. */
+export const ABORT_GRACE_MS = 5_000;
+/** How long an offer is valid, and how long each side waits for a reply. */
+export const OFFER_MS = 10_000;
+
+/** A job, as its queue knows it. This JSON is part of the stored format. */
+export interface Ticket {
+  /** The job's name, and the ID of its entry. */
+  readonly job: string;
+  readonly position: string;
+  readonly idempotencyKey: string;
+  readonly due: number;
+  /** Undefined if the job's key is its group. */
+  readonly group?: string | undefined;
+  readonly cost: number;
+  /** The job's `timeout`, or undefined if it has none. */
+  readonly timeout?: number | undefined;
+}
+
+/** This JSON is part of the stored format. */
+export type TicketChange = readonly [kind: "add" | "withdraw", ticket: Ticket];
+
+export interface Offer extends Pick<Ticket, "job" | "position" | "idempotencyKey"> {
+  readonly place: number;
+}
+
+/** Frees a place, which was offered or acquired. */
+export interface Release extends Pick<Offer, "place" | "idempotencyKey"> {
+  /** When the job needs its next place: never, at its old position in line, or from a time. */
+  readonly next: "never" | "unchanged" | number;
+  /** Set if `run` has ended with a result, an error or a timeout. */
+  readonly hasTimedOut?: boolean | undefined;
+  readonly retryAfter?: number | undefined;
+}
+
+/** The methods of a queue's key that other keys call. */
+export interface QueueProtocol {
+  /** A sent message. `from` is the name of the jobs' key. */
+  update(from: string, changes: readonly TicketChange[]): void;
+  /** Returns for each offer whether its attempt may begin. */
+  acquire(offers: readonly Pick<Offer, "place" | "idempotencyKey">[]): boolean[];
+  release(releases: readonly Release[]): void;
+}
+
+/** The method of a job's key that takes a queue's name and offers. It returns those it declines. */
+export const OFFER_METHOD = "troupe.offer";
+/** The method of a job's key that takes a queue's name, and returns the places that it holds. */
+export const PLACES_METHOD = "troupe.places";
+
+export interface QueuedKeyProtocol {
+  [OFFER_METHOD](queue: string, offers: readonly Offer[]): Release[];
+  [PLACES_METHOD](queue: string): number[];
+}

@@ -1,0 +1,286 @@
+// The places of a queue: offers them to the tickets in line, and takes them back.
+
+import { retryDelay } from "../durable/retries.ts";
+import type { QueueStatus } from "../job_queue.ts";
+import {
+  ABORT_GRACE_MS,
+  type Offer,
+  OFFER_MS,
+  type Release,
+  type TicketChange,
+} from "../key_protocol/queues.ts";
+import type { Hashing } from "../mod.ts";
+import { countWaiting, findOldest } from "./ages.ts";
+import { chooseNext, type QueueLimits, type QueueUsage } from "./choice.ts";
+import type { Group } from "./groups.ts";
+import { Line } from "./line.ts";
+import { type QueueCollections, type QueueState, type StoredTicket } from "./stored_queue.ts";
+import { postpone, spend } from "./windows.ts";
+
+/** How often a key is asked whether it still holds its places. */
+const CHECK_MS = 5_000;
+/** How long a group without jobs remembers that its last attempt has timed out. */
+const SLOW_MS = 600_000;
+/** Keeps a step within the limits of a transaction. */
+const MAX_CHANGES_PER_STEP = 1_000;
+
+export interface Place {
+  readonly number: number;
+  readonly ticket: StoredTicket;
+  readonly group: Group;
+  /** See `StoredPlace`. */
+  began: number | undefined;
+  /** When the offer expires, the key is asked, or a lost place is freed. */
+  deadline: number;
+  isLost: boolean;
+}
+
+export interface Step {
+  readonly offers: readonly Place[];
+  /** The acquired places about which their keys must be asked. */
+  readonly checks: readonly Place[];
+  /** The time of the next step, unless a message arrives first. */
+  readonly wake: number;
+}
+
+/**
+ * Every method but `postponeStarts()` and `readStatus()` changes `state` and the collections, so call
+ * them one at a time in a transaction that ends with `flush()`. If it fails, discard the dispatcher.
+ */
+export class Dispatcher {
+  readonly line: Line;
+  readonly #limits: QueueLimits;
+  readonly #state: QueueState;
+  readonly #stored: QueueCollections["places"];
+  readonly #places = new Map<number, Place>();
+  /** The places that are only offered. */
+  readonly #offers = new Set<Place>();
+  #offeredCost = 0;
+  /** No place has an earlier deadline. */
+  #deadline = 0;
+
+  constructor(
+    limits: QueueLimits,
+    collections: QueueCollections,
+    state: QueueState,
+    hashing: Hashing,
+  ) {
+    this.line = new Line(limits, collections, state, hashing);
+    this.#limits = limits;
+    this.#state = state;
+    this.#stored = collections.places;
+  }
+
+  /** Reads the places. Offers are revoked, because their keys may not have received them. */
+  async load(now: number): Promise<void> {
+    const { groups } = this.line;
+    const stored = await this.#stored.list();
+    await groups.load(stored.map(([, { ticket }]) => groups.nameOf(ticket)));
+    for (const [number, { ticket, began }] of stored) {
+      const group = groups.get(groups.nameOf(ticket));
+      group.places++;
+      this.#places.set(number, { number, ticket, group, began, deadline: now, isLost: !began });
+    }
+    for (const { group } of this.#places.values()) this.line.file(group, now);
+  }
+
+  async update(key: string, changes: readonly TicketChange[], now: number): Promise<void> {
+    for (const [kind, sent] of changes) {
+      const ticket = { ...sent, key };
+      const offered = kind === "withdraw" && this.#findOffer(ticket);
+      if (kind === "add") this.line.add(ticket, now);
+      else if (offered) this.#free(offered, undefined, now);
+      else await this.line.withdraw(ticket, now);
+    }
+  }
+
+  /** The offer has reserved its part of the limits, so only a pause or a hold can deny it. */
+  acquire(offer: Pick<Offer, "place" | "idempotencyKey">, now: number): boolean {
+    const state = this.#state;
+    const { rate, budget, perGroup } = this.#limits;
+    const place = this.#find(offer);
+    if (place === undefined || !this.#offers.has(place)) return false;
+    const { ticket, group } = place;
+    if (state.isPaused || Math.max(state.heldUntil, group.record.heldUntil) > now) {
+      this.#free(place, ticket, now);
+      return false;
+    }
+    this.#endOffer(place);
+    place.began = now;
+    this.#setDeadline(place, now + CHECK_MS);
+    this.#stored.set(place.number, { ticket, began: now });
+    state.starts = spend(state.starts, rate, 1, now);
+    state.spending = spend(state.spending, budget, ticket.cost, now);
+    if (perGroup.rate === undefined) return true;
+    group.record.starts = spend(group.record.starts, perGroup.rate, 1, now);
+    this.line.file(group, now);
+    return true;
+  }
+
+  /** An attempt begins only after its acquisition is saved, so the windows count it from then. */
+  postponeStarts(offers: readonly Pick<Offer, "place" | "idempotencyKey">[], now: number): void {
+    const state = this.#state;
+    for (const offer of offers) {
+      const place = this.#find(offer);
+      if (place?.began === undefined) continue;
+      const { began, group: { record } } = place;
+      state.starts = postpone(state.starts, began, now);
+      state.spending = postpone(state.spending, began, now);
+      record.starts = postpone(record.starts, began, now);
+    }
+  }
+
+  release(release: Release, now: number): void {
+    const { next, hasTimedOut, retryAfter } = release;
+    const place = this.#find(release);
+    if (place === undefined) return;
+    const { record } = place.group;
+    if (hasTimedOut !== undefined) record.slowUntil = hasTimedOut ? now + SLOW_MS : undefined;
+    const scope = this.#limits.retryAfterPauses;
+    if (retryAfter !== undefined && scope !== undefined) {
+      const held = scope === "queue" ? this.#state : record;
+      held.heldUntil = Math.max(held.heldUntil, Math.ceil(now + retryAfter));
+    }
+    if (next === "never") return this.#free(place, undefined, now);
+    const due = next === "unchanged" ? place.ticket.due : next;
+    this.#free(place, { ...place.ticket, due, misses: undefined }, now);
+  }
+
+  /** Takes back an offer that its key has not used, and backs off. */
+  revoke(place: Place, now: number): void {
+    if (!this.#offers.has(place)) return;
+    const { ticket, group: { record } } = place;
+    const misses = (ticket.misses ?? 0) + 1;
+    const due = now + retryDelay(misses);
+    // The jobs of other keys in the same group must not wait for this key.
+    if (ticket.group !== undefined) return this.#free(place, { ...ticket, misses, due }, now);
+    record.heldUntil = Math.max(record.heldUntil, due);
+    record.slowUntil = now + SLOW_MS;
+    this.#free(place, { ...ticket, misses }, now);
+  }
+
+  /** Frees an acquired place that its key does not hold. An aborted `run` may still be using it. */
+  markLost(place: Place, now: number): void {
+    if (place.isLost) return;
+    place.isLost = true;
+    this.#setDeadline(place, now + ABORT_GRACE_MS);
+  }
+
+  async step(now: number): Promise<Step> {
+    const { line } = this;
+    const checks = now < this.#deadline ? [] : this.#meetDeadlines(now);
+    await line.advance(now);
+    const offers: Place[] = [];
+    let wake = now;
+    for (let count = 0; count < MAX_CHANGES_PER_STEP; count++) {
+      const candidates = await line.listCandidates();
+      const choice = chooseNext(this.#limits, this.#measure(), candidates, now);
+      if (choice.kind === "wait") {
+        if (choice.candidate !== undefined) line.beginTurn(choice.candidate);
+        wake = choice.until;
+        break;
+      }
+      const { group } = choice.candidate;
+      if (choice.kind === "skip") line.file(group, now);
+      else offers.push(this.#offer(line.take(choice.candidate, now), group, now));
+    }
+    if (this.#places.size === 0) this.#deadline = Infinity;
+    return { offers, checks, wake: Math.min(wake, line.wakeTime, this.#deadline) };
+  }
+
+  flush(): void {
+    this.line.groups.flush();
+  }
+
+  readStatus(now: number): QueueStatus {
+    const { isPaused, ages, heldUntil } = this.#state;
+    let oldest = findOldest(ages) ?? now;
+    for (const { ticket } of this.#offers) oldest = Math.min(oldest, ticket.due);
+    return {
+      waiting: countWaiting(ages) + this.#offers.size,
+      running: this.#places.size - this.#offers.size,
+      isPaused,
+      oldestWaitMs: Math.max(0, now - oldest),
+      retryAfterMs: Math.max(0, heldUntil - now),
+    };
+  }
+
+  #measure(): QueueUsage {
+    const { isPaused, heldUntil, starts, spending } = this.#state;
+    let slowPlaces = 0;
+    if (this.line.hasSlowTurns) {
+      for (const { group } of this.#places.values()) if (group.record.slowUntil) slowPlaces++;
+    }
+    const [places, offers, offeredCost] = [this.#places.size, this.#offers.size, this.#offeredCost];
+    return { isPaused, heldUntil, starts, spending, places, offers, offeredCost, slowPlaces };
+  }
+
+  /** Returns the places to check. */
+  #meetDeadlines(now: number): Place[] {
+    const checks: Place[] = [];
+    let count = 0;
+    this.#deadline = Infinity;
+    for (const place of this.#places.values()) {
+      const { ticket, began = Infinity } = place;
+      // A key that never replies cannot keep a place beyond the end of any possible attempt.
+      const isOver = now > began + OFFER_MS + (ticket.timeout ?? Infinity) + ABORT_GRACE_MS;
+      if (place.deadline > now || ++count > MAX_CHANGES_PER_STEP) {
+        this.#setDeadline(place, place.deadline);
+      } else if (this.#offers.has(place)) {
+        this.revoke(place, now);
+      } else if (place.isLost || isOver) {
+        this.#free(place, ticket, now);
+      } else {
+        this.#setDeadline(place, now + CHECK_MS);
+        checks.push(place);
+      }
+    }
+    return checks;
+  }
+
+  #setDeadline(place: Place, deadline: number): void {
+    place.deadline = deadline;
+    this.#deadline = Math.min(this.#deadline, deadline);
+  }
+
+  /** An offer that was never saved can have the number of a later place. */
+  #find({ place, idempotencyKey }: Pick<Offer, "place" | "idempotencyKey">): Place | undefined {
+    const found = this.#places.get(place);
+    return found?.ticket.idempotencyKey === idempotencyKey ? found : undefined;
+  }
+
+  #offer(ticket: StoredTicket, group: Group, now: number): Place {
+    const number = ++this.#state.serial;
+    const place = { number, ticket, group, began: undefined, deadline: 0, isLost: false };
+    this.#setDeadline(place, now + OFFER_MS);
+    this.#places.set(number, place);
+    this.#offers.add(place);
+    this.#offeredCost += ticket.cost;
+    this.#stored.set(number, { ticket });
+    return place;
+  }
+
+  #findOffer({ idempotencyKey, due }: StoredTicket): Place | undefined {
+    for (const place of this.#offers) {
+      if (place.ticket.idempotencyKey === idempotencyKey && place.ticket.due === due) return place;
+    }
+  }
+
+  #endOffer(place: Place): void {
+    const { ticket, group } = place;
+    this.#offers.delete(place);
+    // Rounding errors must not remain when no offer does.
+    this.#offeredCost = this.#offers.size === 0 ? 0 : this.#offeredCost - ticket.cost;
+    group.offers--;
+  }
+
+  /** @param ticket returns to the line */
+  #free(place: Place, ticket: StoredTicket | undefined, now: number): void {
+    if (this.#offers.has(place)) this.#endOffer(place);
+    this.#places.delete(place.number);
+    this.#stored.delete(place.number);
+    if (ticket !== undefined) this.line.add(ticket, now);
+    place.group.places--;
+    this.line.file(place.group, now);
+  }
+}

@@ -1,0 +1,119 @@
+// The groups of a queue with their due tickets, of which only the recently used are in memory.
+
+import type { Hashing } from "../mod.ts";
+import { OrderedEntries } from "./ordered_entries.ts";
+import type { GroupRecord, QueueCollections, QueueState, StoredTicket } from "./stored_queue.ts";
+
+const MAX_CACHED_GROUPS = 1_024;
+/** Up to this many groups each keep a large page of tickets in memory. */
+const FEW_GROUPS = 16;
+const LARGE_PAGE = 256;
+const SMALL_PAGE = 8;
+/** A longer name is replaced by its hash, so that it fits into the ID of an entry. */
+const MAX_NAME_CHARS = 128;
+
+export interface Group {
+  readonly name: string;
+  readonly record: GroupRecord;
+  readonly tickets: OrderedEntries<StoredTicket>;
+  /** See `Usage`. A group with a place stays in memory. */
+  places: number;
+  offers: number;
+}
+
+export class Groups {
+  readonly #collections: QueueCollections;
+  readonly #state: QueueState;
+  readonly #hashing: Hashing;
+  /** Least recently used first. */
+  readonly #cached = new Map<string, Group>();
+  readonly #changed = new Set<Group>();
+
+  constructor(collections: QueueCollections, state: QueueState, hashing: Hashing) {
+    this.#collections = collections;
+    this.#state = state;
+    this.#hashing = hashing;
+  }
+
+  get pageSize(): number {
+    return this.#state.groups <= FEW_GROUPS ? LARGE_PAGE : SMALL_PAGE;
+  }
+
+  /** No name begins with another name, so a name can be the prefix of its tickets' IDs. */
+  nameOf({ group, key }: StoredTicket): string {
+    const name = group === undefined ? `k${JSON.stringify(key)}` : `g${JSON.stringify(group)}`;
+    if (name.length <= MAX_NAME_CHARS) return name;
+    const hash = this.#hashing.sha256().update(new TextEncoder().encode(name)).digest();
+    return `h${Array.from(hash, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
+  }
+
+  /** Whether {@linkcode get} may be called without {@linkcode load}. */
+  isLoaded(name: string): boolean {
+    const group = this.#cached.get(name);
+    return group === undefined ? this.#isAllCached : !group.tickets.needsLoad;
+  }
+
+  get #isAllCached(): boolean {
+    return this.#cached.size === this.#state.groups;
+  }
+
+  /** Reads groups and their first tickets. They stay in memory until {@linkcode flush}. */
+  async load(names: readonly string[]): Promise<void> {
+    const missing = new Set(names.filter((name) => !this.isLoaded(name)));
+    await Promise.all(Array.from(missing, async (name) => {
+      let group = this.#cached.get(name);
+      if (group === undefined) {
+        const record = await this.#collections.groups.get(name);
+        if (record === undefined) return;
+        group = this.#cache(name, { ...record }, false);
+      }
+      await group.tickets.load(this.pageSize);
+    }));
+  }
+
+  /** Returns a loaded group, or undefined if it does not exist. */
+  find(name: string): Group | undefined {
+    return this.#cached.get(name);
+  }
+
+  /** Returns a loaded group, which is created if it does not exist. */
+  get(name: string): Group {
+    const group = this.#cached.get(name);
+    if (group !== undefined) return group;
+    this.#state.groups++;
+    return this.#cache(name, { starts: [], heldUntil: 0, finish: 0 }, true);
+  }
+
+  #cache(name: string, record: GroupRecord, isEmpty: boolean): Group {
+    const tickets = new OrderedEntries(this.#collections.tickets, name, isEmpty);
+    const group = { name, record, tickets, places: 0, offers: 0 };
+    this.#cached.set(name, group);
+    return group;
+  }
+
+  save(group: Group): void {
+    this.#changed.add(group);
+  }
+
+  delete(group: Group): void {
+    this.#changed.delete(group);
+    this.#cached.delete(group.name);
+    this.#collections.groups.delete(group.name);
+    this.#state.groups--;
+  }
+
+  /** Writes the changed groups, and frees memory. Call it at the end of each transaction. */
+  flush(): void {
+    for (const group of this.#changed) {
+      this.#collections.groups.set(group.name, group.record);
+      this.#cached.delete(group.name);
+      this.#cached.set(group.name, group);
+    }
+    this.#changed.clear();
+    let excess = this.#cached.size - MAX_CACHED_GROUPS;
+    for (const group of this.#cached.values()) {
+      if (excess-- <= 0) return;
+      if (group.places === 0) this.#cached.delete(group.name);
+    }
+  }
+}

@@ -1,0 +1,203 @@
+// The actor of a queue: a durable key that runs the dispatcher, and calls the keys of the jobs.
+
+import { leaveScope } from "../cell/async_context.ts";
+import { internalsOf } from "../cell/context_impl.ts";
+import type { QueueStatus } from "../job_queue.ts";
+import {
+  type Offer,
+  OFFER_METHOD,
+  OFFER_MS,
+  PLACES_METHOD,
+  QUEUE_KEY,
+  type QueuedKeyProtocol,
+  type QueueProtocol,
+} from "../key_protocol/queues.ts";
+import {
+  type ActorContext,
+  type Ask,
+  NoProcError,
+  NoSuchMethodError,
+  StartFailedError,
+  type State,
+} from "../mod.ts";
+import { MaxActiveError } from "../supervision/errors.ts";
+import { DELAY_RANGE } from "../validate.ts";
+import type { QueueLimits } from "./choice.ts";
+import { Dispatcher, type Place } from "./dispatcher.ts";
+import { NEW_QUEUE, openCollections, type QueueState } from "./stored_queue.ts";
+
+/** If a crash prevents the step that follows a change, the alarm runs it after this time. */
+const RECOVERY_MS = 1_000;
+const BEACON_MS = 60_000;
+
+export interface QueueMethods extends Omit<QueueProtocol, "update"> {
+  update(...args: Parameters<QueueProtocol["update"]>): Promise<void>;
+  setPaused(isPaused: boolean): void;
+  status(): QueueStatus;
+  beacon(): void;
+}
+
+export async function startQueueKey(
+  ctx: ActorContext,
+  name: string,
+  limits: QueueLimits,
+): Promise<QueueMethods> {
+  const queue = new QueueKey(ctx, name, limits, await ctx.state(NEW_QUEUE));
+  return await queue.start();
+}
+
+/** Any error crashes the key, so its memory never outlives a failed transaction. */
+class QueueKey {
+  readonly #ctx: ActorContext;
+  readonly #name: string;
+  readonly #stored: State<QueueState>;
+  readonly #state: QueueState;
+  readonly #dispatcher: Dispatcher;
+  #isStepPosted = false;
+
+  constructor(ctx: ActorContext, name: string, limits: QueueLimits, stored: State<QueueState>) {
+    this.#ctx = ctx;
+    this.#name = name;
+    this.#stored = stored;
+    this.#state = { ...stored.value };
+    const collections = openCollections(ctx.entries);
+    this.#dispatcher = new Dispatcher(limits, collections, this.#state, ctx.hashing);
+  }
+
+  get #now(): number {
+    return Math.floor(this.#ctx.clock.wall());
+  }
+
+  async start(): Promise<QueueMethods> {
+    const dispatcher = this.#dispatcher;
+    const state = this.#state;
+    await dispatcher.load(this.#now);
+    this.#ctx.onAlarm(() => this.#step(null));
+    this.#finishChange();
+    return {
+      update: async (from, changes) => {
+        await dispatcher.update(from, changes, this.#now);
+        this.#finishChange();
+      },
+      acquire: (offers) => {
+        const granted = offers.map((offer) => dispatcher.acquire(offer, this.#now));
+        const postpone = (): void => dispatcher.postponeStarts(offers, this.#now + 1);
+        this.#finishChange();
+        internalsOf(this.#ctx).cell.durability?.whenPublishable(postpone);
+        return granted;
+      },
+      release: (releases) => {
+        for (const release of releases) dispatcher.release(release, this.#now);
+        this.#finishChange();
+      },
+      setPaused: (isPaused) => {
+        state.isPaused = isPaused;
+        if (!isPaused) state.heldUntil = 0;
+        this.#finishChange();
+      },
+      status: () => dispatcher.readStatus(this.#now),
+      beacon: () => {
+        if (state.beacon !== null && state.beacon <= this.#now) state.beacon = null;
+        this.#finishChange();
+      },
+    };
+  }
+
+  /** The step follows the waiting messages, so that it serves all their changes at once. */
+  #finishChange(): void {
+    this.#save(this.#stored.alarm, this.#now + RECOVERY_MS);
+    this.#postStep();
+  }
+
+  #postStep(): void {
+    if (this.#isStepPosted) return;
+    this.#isStepPosted = true;
+    this.#ctx.post(() => {
+      this.#isStepPosted = false;
+      return this.#step(this.#stored.alarm);
+    });
+  }
+
+  /** An alarm is never postponed, because each change to it costs a scan. */
+  #save(alarm: number | null, wake: number): void {
+    this.#dispatcher.flush();
+    this.#stored.value = this.#state;
+    if (wake < (alarm ?? Infinity)) this.#stored.alarm = wake;
+  }
+
+  async #step(alarm: number | null): Promise<void> {
+    const now = this.#now;
+    const { offers, checks, wake } = await this.#dispatcher.step(now);
+    this.#sendBeacon(now);
+    this.#save(alarm, wake > now ? wake : now + RECOVERY_MS);
+    if (wake <= now) this.#postStep();
+    // These calls need not wait for the save, because only an acquisition has an effect.
+    leaveScope(internalsOf(this.#ctx).node.base.contexts.scopes, () => {
+      for (const [key, places] of groupByKey(offers)) void this.#offer(key, places);
+      for (const [key, places] of groupByKey(checks)) void this.#check(key, places);
+    });
+  }
+
+  /** If the queue is removed while it has jobs, the other children warn of this overdue message. */
+  #sendBeacon(now: number): void {
+    const state = this.#state;
+    const first = state.ages.length > 0 ? now : this.#dispatcher.line.nextArrival;
+    const due = first + BEACON_MS;
+    if (due >= (state.beacon ?? Infinity) || due - now > DELAY_RANGE.to) return;
+    state.beacon = due;
+    const self = this.#ctx.registry.via<QueueMethods>(`${this.#name}/${QUEUE_KEY}`);
+    void self.with({ delay: Math.max(0, due - now), background: true }).send.beacon();
+  }
+
+  async #offer(key: string, places: readonly Place[]): Promise<void> {
+    const offers = places.map(({ number, ticket: { job, position, idempotencyKey } }): Offer => (
+      { place: number, job, position, idempotencyKey }
+    ));
+    try {
+      const declined = await this.#ask(key)[OFFER_METHOD](this.#name, offers);
+      this.#postChanges(declined, (release) => this.#dispatcher.release(release, this.#now));
+    } catch {
+      this.#postChanges(places, (place) => this.#dispatcher.revoke(place, this.#now));
+    }
+  }
+
+  async #check(key: string, places: readonly Place[]): Promise<void> {
+    let held = new Set<number>();
+    try {
+      held = new Set(await this.#ask(key)[PLACES_METHOD](this.#name));
+    } catch (error) {
+      if (!showsNoActor(error)) return;
+    }
+    const lost = places.filter(({ number }) => !held.has(number));
+    this.#postChanges(lost, (place) => this.#dispatcher.markLost(place, this.#now));
+  }
+
+  #ask(key: string): Ask<QueuedKeyProtocol> {
+    const ref = this.#ctx.registry.via<QueuedKeyProtocol>(key);
+    return ref.with({ timeout: OFFER_MS, background: true }).ask;
+  }
+
+  #postChanges<T>(items: readonly T[], change: (item: T) => void): void {
+    if (items.length === 0) return;
+    this.#ctx.post(() => {
+      items.forEach(change);
+      this.#finishChange();
+    });
+  }
+}
+
+function groupByKey(places: readonly Place[]): Map<string, Place[]> {
+  const byKey = new Map<string, Place[]>();
+  for (const place of places) {
+    const own = byKey.get(place.ticket.key);
+    if (own === undefined) byKey.set(place.ticket.key, [place]);
+    else own.push(place);
+  }
+  return byKey;
+}
+
+/** After other errors, such as a timeout, the key may still be running its attempts. */
+function showsNoActor(error: unknown): boolean {
+  const kinds = [NoProcError, StartFailedError, NoSuchMethodError, MaxActiveError];
+  return kinds.some((kind) => error instanceof kind);
+}

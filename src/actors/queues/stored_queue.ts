@@ -1,0 +1,127 @@
+// How a queue is stored in its key. All types and IDs here are part of the stored format.
+
+import type { Entries } from "../entries.ts";
+import type { Ticket } from "../key_protocol/queues.ts";
+import type { Ages } from "./ages.ts";
+import { NEW_ROTATION, type Rotation } from "./choice.ts";
+import type { Window } from "./windows.ts";
+
+/** The key's value. */
+export interface QueueState {
+  isPaused: boolean;
+  heldUntil: number;
+  starts: Window;
+  spending: Window;
+  rotation: Rotation;
+  ages: Ages;
+  /** The latest number of a place, a turn or a review. */
+  serial: number;
+  /** The number of stored groups. */
+  groups: number;
+  /** The limits for each group as JSON, and how often they have changed. */
+  groupLimits: string;
+  epoch: number;
+  /** The due time of the message that shows other children that the queue has jobs. */
+  beacon: number | null;
+}
+
+export const NEW_QUEUE: QueueState = {
+  isPaused: false,
+  heldUntil: 0,
+  starts: [],
+  spending: [],
+  rotation: NEW_ROTATION,
+  ages: [],
+  serial: 0,
+  groups: 0,
+  groupLimits: "",
+  epoch: 0,
+  beacon: null,
+};
+
+export interface StoredTicket extends Ticket {
+  /** The name of the job's key. */
+  readonly key: string;
+  /** The number of consecutive offers that the key has not used. */
+  readonly misses?: number | undefined;
+}
+
+/** A group is stored while it has jobs or places, or while its past affects its next job. */
+export interface GroupRecord {
+  starts: Window;
+  heldUntil: number;
+  /** Set if the last attempt has timed out: the time at which an empty group forgets that. */
+  slowUntil?: number | undefined;
+  /** See `TurnRequest.finish`. */
+  finish: number;
+  turn?: Turn | undefined;
+  /** The time of the group's next review. */
+  reviewAt?: number | undefined;
+}
+
+export interface Turn {
+  readonly id: string;
+  readonly tag: number;
+  readonly isSlow: boolean;
+  readonly share?: string | undefined;
+}
+
+export interface StoredPlace {
+  readonly ticket: StoredTicket;
+  /** The time of the acquisition. Undefined while the place is only offered. */
+  readonly began?: number | undefined;
+}
+
+export interface Review {
+  readonly group: string;
+  readonly at: number;
+  readonly epoch: number;
+}
+
+export interface QueueCollections {
+  /** The tickets that are not due, or not yet sorted into their groups, by `toTicketId()`. */
+  readonly arrivals: Entries<StoredTicket, string>;
+  /** The due tickets, by their group's name followed by `toTicketId()`. */
+  readonly tickets: Entries<StoredTicket, string>;
+  readonly groups: Entries<GroupRecord, string>;
+  /** The names of the groups that may run, by `toTurnId()`. */
+  readonly turns: Entries<string, string>;
+  readonly slowTurns: Entries<string, string>;
+  /** When groups may run again or be forgotten, by `toReviewId()`. */
+  readonly reviews: Entries<Review, string>;
+  readonly places: Entries<StoredPlace, number>;
+}
+
+export function openCollections(
+  open: <T, Id extends string | number>(name: string) => Entries<T, Id>,
+): QueueCollections {
+  return {
+    arrivals: open("arrivals"),
+    tickets: open("tickets"),
+    groups: open("groups"),
+    turns: open("turns"),
+    slowTurns: open("slowTurns"),
+    reviews: open("reviews"),
+    places: open("places"),
+  };
+}
+
+/** Sorts by due time, and then by the order in which one key has started its jobs. */
+export function toTicketId({ due, position, idempotencyKey }: Ticket): string {
+  return toDigits(due) + position.slice(-8) + idempotencyKey;
+}
+
+export function toTurnId(tag: number, serial: number): string {
+  // The bits of non-negative numbers sort like the numbers.
+  const view = new DataView(new ArrayBuffer(8));
+  view.setFloat64(0, tag);
+  return view.getBigUint64(0).toString(16).padStart(16, "0") + toDigits(serial);
+}
+
+export function toReviewId({ epoch, at }: Review, serial: number): string {
+  return toDigits(epoch) + toDigits(at) + toDigits(serial);
+}
+
+function toDigits(integer: number): string {
+  return integer.toString(36).padStart(10, "0");
+}

@@ -1,0 +1,279 @@
+import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
+import { test } from "node:test";
+import { keyedRandom } from "../../../src/actors/random.ts";
+import { Dispatcher } from "../../../src/actors/queues/dispatcher.ts";
+import { NEW_QUEUE, openCollections } from "../../../src/actors/queues/stored_queue.ts";
+
+const HASHING = { sha256: () => createHash("sha256") };
+const START = 1_000_000;
+
+function createEntries(rows, counts) {
+  return {
+    get: (id) => (counts.reads++, Promise.resolve(structuredClone(rows.get(id)))),
+    set: (id, value) => void rows.set(id, structuredClone(value)),
+    delete: (id) => void rows.delete(id),
+    list({ prefix = "", after = "", limit } = {}) {
+      counts.reads++;
+      const ids = [...rows.keys()].filter((id) => `${id}`.startsWith(prefix) && `${id}` > after);
+      return Promise.resolve(ids.sort().slice(0, limit).map((id) => [id, rows.get(id)]));
+    },
+  };
+}
+
+/** Drives a dispatcher as its key does. Every offer is acquired at once. */
+class Model {
+  now = START;
+  wake = Infinity;
+  waiting = [];
+  running = [];
+  starts = [];
+  tables = new Map();
+  counts = { reads: 0 };
+  state = { ...NEW_QUEUE };
+  #count = 0;
+
+  constructor({ perGroup, ...limits }) {
+    this.limits = { concurrency: 1, perGroup: { concurrency: Infinity, ...perGroup }, ...limits };
+  }
+
+  async restart() {
+    this.state = JSON.parse(JSON.stringify(this.state));
+    const collections = openCollections((name) => {
+      if (!this.tables.has(name)) this.tables.set(name, new Map());
+      return createEntries(this.tables.get(name), this.counts);
+    });
+    this.dispatcher = new Dispatcher(this.limits, collections, this.state, HASHING);
+    await this.dispatcher.load(this.now);
+    return this;
+  }
+
+  async add({ key = "app/a", job = "work", group, cost = 1, delay = 0 }) {
+    const number = `${++this.#count}`.padStart(8, "0");
+    const due = this.now + delay;
+    const ticket = { job, position: number, idempotencyKey: number, due, group, cost };
+    this.waiting.push({ ...ticket, key, owner: group ?? key });
+    await this.dispatcher.update(key, [["add", ticket]], this.now);
+  }
+
+  async withdraw(job) {
+    this.waiting.splice(this.waiting.indexOf(job), 1);
+    await this.dispatcher.update(job.key, [["withdraw", job]], this.now);
+  }
+
+  release(job, end = {}) {
+    this.running.splice(this.running.indexOf(job), 1);
+    this.dispatcher.release({ ...job, next: "never", ...end }, this.now);
+  }
+
+  async settle(onStart = () => {}) {
+    for (let isBusy = true; isBusy;) {
+      this.dispatcher.flush();
+      const { offers, wake } = await this.dispatcher.step(this.now);
+      this.dispatcher.flush();
+      for (const { number: place, ticket: { idempotencyKey } } of offers) {
+        const job = this.waiting.find((each) => each.idempotencyKey === idempotencyKey);
+        assert.ok(this.dispatcher.acquire({ place, idempotencyKey }, this.now));
+        onStart(job);
+        this.waiting.splice(this.waiting.indexOf(job), 1);
+        this.running.push({ ...job, place });
+        this.starts.push({ ...job, at: this.now });
+      }
+      this.wake = wake;
+      isBusy = offers.length > 0 || wake <= this.now;
+    }
+  }
+
+  /** Runs `count` jobs one after another, and returns them. */
+  async runJobs(count, afterEach = () => {}) {
+    for (let n = 0; n < count; n++) {
+      await this.settle();
+      const [job] = this.running;
+      this.release(job);
+      await afterEach(job);
+    }
+    return this.starts.slice(-count);
+  }
+
+  /** `slack` lengthens the windows by the fraction for which an amount may count too long. */
+  fits(limit, starts, weigh, amount, slack) {
+    if (limit === undefined) return true;
+    const recent = starts.filter(({ at }) => at > this.now - limit.per * (1 + slack));
+    return recent.reduce((sum, job) => sum + weigh(job), amount) <= limit.max;
+  }
+
+  groupAllows({ owner }, slack) {
+    const { concurrency, rate } = this.limits.perGroup;
+    const own = (jobs) => jobs.filter((job) => job.owner === owner);
+    return own(this.running).length < concurrency &&
+      this.fits(rate, own(this.starts), () => 1, 1, slack);
+  }
+
+  queueAllows(job, slack) {
+    const { concurrency, rate, budget } = this.limits;
+    return !this.state.isPaused && this.running.length < concurrency &&
+      this.fits(rate, this.starts, () => 1, 1, slack) &&
+      this.fits(budget, this.starts, ({ cost }) => cost, job.cost, slack);
+  }
+
+  /** The first due job of each group. */
+  listHeads() {
+    const due = this.waiting.filter((job) => job.due <= this.now).sort((a, b) => a.due - b.due);
+    return due.filter((job) => due.find(({ owner }) => owner === job.owner) === job);
+  }
+}
+
+function createRandom(seed) {
+  const random = keyedRandom(seed);
+  const below = (count) => Math.floor(random.next() * count);
+  return { below, maybe: (value) => below(2) === 0 ? value : undefined };
+}
+
+test("a queue keeps its limits and each group's order, and leaves no place free for no reason", async () => {
+  let started = 0;
+  for (let seed = 1; seed <= 60; seed++) {
+    const { below, maybe } = createRandom(seed);
+    const model = await new Model({
+      concurrency: 1 + below(6),
+      rate: maybe({ max: 1 + below(8), per: 300 }),
+      budget: maybe({ max: 10 + below(20), per: 500 }),
+      perGroup: {
+        concurrency: maybe(1 + below(2)) ?? Infinity,
+        rate: maybe({ max: 1 + below(3), per: 400 }),
+      },
+    }).restart();
+    const check = (job) => {
+      assert.ok(model.queueAllows(job, 0) && model.groupAllows(job, 0), `seed ${seed}: a limit`);
+      assert.ok(model.listHeads().includes(job), `seed ${seed}: the order`);
+    };
+    const advance = async (ms) => {
+      // Without a message, only the time that the dispatcher has asked for causes a step.
+      for (const end = model.now + ms; model.now < end;) {
+        model.now = Math.min(end, model.wake);
+        if (model.now === model.wake) await model.settle(check);
+      }
+    };
+    for (let step = 0; step < 120; step++) {
+      const action = below(20);
+      const [running, waiting] = [model.running, model.waiting].map((all) =>
+        all[below(all.length)]
+      );
+      if (action < 8) {
+        const group = maybe(`${"long ".repeat(40 * below(2))}${below(3)}`);
+        const delay = maybe(below(200));
+        await model.add({ key: `app/${below(3)}`, group, cost: below(10), delay });
+      } else if (action < 13 && running) model.release(running);
+      else if (action === 13 && waiting) await model.withdraw(waiting);
+      else if (action === 14) model.state.isPaused = below(3) === 0;
+      else if (action === 15) await model.restart();
+      await model.settle(check);
+      await advance(below(60));
+      // The job whose turn it is may wait for the budget, and no cheaper job overtakes it.
+      const ready = model.listHeads().filter((job) => model.groupAllows(job, 0));
+      const isIdle = ready.some((job) => model.groupAllows(job, 0.01)) &&
+        ready.every((job) => model.queueAllows(job, 0.01));
+      assert.ok(!isIdle, `seed ${seed}: a place is free`);
+      const status = model.dispatcher.readStatus(model.now);
+      const dues = model.waiting.map(({ due }) => due).filter((due) => due <= model.now);
+      assert.deepEqual([status.waiting, status.running], [dues.length, model.running.length]);
+      assert.ok(status.oldestWaitMs >= model.now - Math.min(model.now, ...dues));
+    }
+    model.state.isPaused = false;
+    for (let rounds = 0; model.waiting.length + model.running.length > 0; rounds++) {
+      assert.ok(rounds < 1_000, `seed ${seed}: a job is stuck`);
+      for (const job of [...model.running]) model.release(job);
+      await model.settle(check);
+      await advance(500);
+    }
+    assert.deepEqual([...model.tables.values()].flatMap((rows) => [...rows]), [], `seed ${seed}`);
+    started += model.starts.length;
+  }
+  assert.ok(started > 2_000);
+});
+
+test("groups with a backlog get equal shares of the cost, and the keys of one job share one", async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { below } = createRandom(seed);
+    const model = await new Model({}).restart();
+    const most = 1 + below(20);
+    const turns = ["keys", "a", "b", "c"].slice(0, 2 + below(3));
+    for (let n = 0; n < 100; n++) {
+      for (const turn of turns) {
+        const owner = turn === "keys" ? { key: `app/${below(30)}` } : { group: turn };
+        await model.add({ ...owner, cost: 1 + below(most) });
+      }
+    }
+    const served = Object.fromEntries(turns.map((turn) => [turn, 0]));
+    for (const { group = "keys", cost } of await model.runJobs(80)) {
+      served[group] += cost;
+      const sums = Object.values(served);
+      assert.ok(Math.max(...sums) - Math.min(...sums) <= 2 * most, `seed ${seed}`);
+    }
+  }
+});
+
+test("a new group waits for one job of a backlog, however many keys the backlog has", async () => {
+  const model = await new Model({}).restart();
+  for (let n = 0; n < 200; n++) await model.add({ key: `newsletter/${n}` });
+  await model.runJobs(5);
+  await model.add({ key: "user/ada", job: "reset" });
+  assert.ok((await model.runJobs(3)).some(({ job }) => job === "reset"));
+});
+
+test("a stream of new groups does not starve a backlog", async () => {
+  const model = await new Model({}).restart();
+  let count = 0;
+  const addNew = () => model.add({ group: `new ${count++}`, cost: 100 });
+  for (let n = 0; n < 20; n++) await model.add({ group: "old", cost: 100 });
+  await addNew();
+  await addNew();
+  const jobs = await model.runJobs(40, ({ group }) => group !== "old" && addNew());
+  assert.ok(jobs.filter(({ group }) => group === "old").length >= 10);
+});
+
+test("cheaper jobs do not overtake the job whose turn it is", async () => {
+  const model = await new Model({ concurrency: 10, budget: { max: 100, per: 1_000 } }).restart();
+  await model.add({ group: "first", cost: 60 });
+  await model.add({ group: "large", cost: 90 });
+  await model.settle();
+  await model.add({ group: "cheap", cost: 1 });
+  await model.settle();
+  assert.deepEqual([model.starts.length, model.wake], [1, START + 1_000]);
+  model.now = model.wake;
+  await model.settle();
+  assert.deepEqual(model.starts.map(({ group }) => group), ["first", "large", "cheap"]);
+});
+
+test("a job that exceeds a lowered budget runs alone in its window", async () => {
+  const model = await new Model({ concurrency: 10, budget: { max: 10, per: 1_000 } }).restart();
+  for (const cost of [50, 1]) await model.add({ cost });
+  await model.settle();
+  assert.deepEqual(model.starts.map(({ cost }) => cost), [50]);
+});
+
+test("groups whose last attempt timed out share half of the places", async () => {
+  const model = await new Model({ concurrency: 4 }).restart();
+  for (let n = 0; n < 20; n++) await model.add({ group: `slow ${n % 4}` });
+  await model.settle();
+  for (const job of [...model.running]) model.release(job, { hasTimedOut: true });
+  await model.settle();
+  assert.equal(model.running.length, 2);
+  for (let n = 0; n < 2; n++) await model.add({ group: "healthy" });
+  await model.settle();
+  assert.equal(model.running.length, 4);
+});
+
+test("a start reads a bounded number of pages, however many groups wait for their own limit", async () => {
+  const limits = { concurrency: 2_000, perGroup: { rate: { max: 1, per: 60_000 } } };
+  const model = await new Model(limits).restart();
+  for (let n = 0; n < 400; n++) await model.add({ group: `host ${n % 200}` });
+  await model.settle();
+  for (const job of [...model.running]) model.release(job);
+  await model.settle();
+  await model.restart();
+  model.counts.reads = 0;
+  await model.add({ group: "other" });
+  await model.settle();
+  assert.deepEqual([model.running.length, model.waiting.length], [1, 200]);
+  assert.ok(model.counts.reads < 10);
+});
