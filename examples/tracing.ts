@@ -1,11 +1,11 @@
 /**
- * Propagates one OpenTelemetry trace per request across HTTP, an actor, a worker pool, a stream and
- * a durable message. Within a thread, the async context carries the trace automatically. Between
- * threads and through the database, the trace is passed in `meta`.
+ * Propagates one OpenTelemetry trace per request across HTTP, an actor, a worker pool, a stream, a
+ * durable message, a job and its outgoing call. Within a thread, the async context carries the trace
+ * automatically. Between threads and through the database, the trace is passed in `meta`.
  */
-import { context, propagation } from "@opentelemetry/api";
+import { context } from "@opentelemetry/api";
 import { EventEmitter, once } from "node:events";
-import { createServer } from "node:http";
+import { createServer, type Server } from "node:http";
 import type { AddressInfo } from "node:net";
 import { pipeline } from "node:stream/promises";
 import {
@@ -20,19 +20,38 @@ import {
 } from "../src/mod.ts";
 import type ledger from "./tracing/ledger.ts";
 import type { Collector, Finished } from "./tracing/otel.ts";
-import { callersTrace, startTracing, traced } from "./tracing/otel.ts";
+import { startTracing, traced, traceOf } from "./tracing/otel.ts";
+
+/** A stand-in for another service, which continues the traces of its callers. */
+const mailService = createServer((request, response) => {
+  tracer.startSpan(`mail service: POST ${request.url}`, {}, traceOf(request.headers)).end();
+  response.end();
+});
+const mailUrl = await listen(mailService);
 
 const inbox = new EventEmitter();
 const mailers = keyed({
   name: "mailer",
   storage: sqliteStorage(":memory:"),
-  start: actor((ctx, customer: string) => ({
-    // `meta` is stored with the message, so the trace continues even in another process.
-    welcome(): void {
-      tracer.startSpan(`send: welcome for ${customer}`, {}, callersTrace(ctx)).end();
-      inbox.emit(customer);
-    },
-  })),
+  start: actor((ctx, customer: string) => {
+    const post = async (signal: AbortSignal): Promise<void> => {
+      const headers = traced().meta;
+      const response = await fetch(`${mailUrl}/${customer}`, { method: "POST", headers, signal });
+      await response.text();
+    };
+    // `meta` is stored with the message and the job, so the trace continues even in another process.
+    const mail = ctx.job("mail", {
+      run: (_input: undefined, { meta, signal }) =>
+        context.with(traceOf(meta), () => inSpan(`job: mail to ${customer}`, () => post(signal))),
+      done: () => inbox.emit(customer),
+    });
+    return {
+      welcome(): void {
+        tracer.startSpan(`send: welcome for ${customer}`, {}, traceOf(ctx.request?.meta)).end();
+        mail.start();
+      },
+    };
+  }),
 });
 
 await using system = await createSystem({ root: supervisor({}, [mailers]), onGiveUp: "exit" });
@@ -44,6 +63,11 @@ const collector = await system.spawn(
   undefined,
 );
 const tracer = startTracing(collector);
+
+async function listen(server: Server): Promise<string> {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
 
 /** Runs `work` in a child of the active span. */
 function inSpan<T>(name: string, work: () => Promise<T>): Promise<T> {
@@ -68,25 +92,23 @@ const server = createServer((request, response) => {
     await system.registry.via(mailers, customer).with(traced()).send.welcome();
     await pipeline(await pool.with(traced()).ask.orders(customer, count), response);
   };
-  const clients = propagation.extract(context.active(), request.headers);
+  const clients = traceOf(request.headers);
   served.push(context.with(clients, () => inSpan(`server: GET /${customer}`, serve)));
 });
-await once(server.listen(0, "127.0.0.1"), "listening");
+const url = await listen(server);
 
 // Send two concurrent requests. They share one actor and one worker thread.
-const { port } = server.address() as AddressInfo;
 await Promise.all(["ann", "ben"].map((customer) =>
   inSpan(`client: ${customer}`, async () => {
     const welcomed = once(inbox, customer);
-    const response = await fetch(`http://127.0.0.1:${port}/${customer}`, {
-      headers: traced().meta,
-    });
+    const response = await fetch(`${url}/${customer}`, { headers: traced().meta });
     await response.text();
     await welcomed;
   })
 ));
 await Promise.all(served);
 server.close();
+mailService.close();
 
 const spans = (await collector.ask.all()).sort((a, b) => a.name.localeCompare(b.name));
 function print(parent: string | undefined, indent: string): void {

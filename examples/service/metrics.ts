@@ -3,18 +3,26 @@ import process from "node:process";
 import type { ActorTree, Pool, Protocol, SystemInfo } from "../../src/mod.ts";
 import type { Histogram } from "./histogram.ts";
 
-/** A single number, or one number for each value of a label. */
-type Samples = number | readonly [label: string, values: Iterable<readonly [unknown, number]>];
+type Labels = Readonly<Record<string, unknown>>;
+type Samples = number | readonly (readonly [Labels, number])[];
 
 function metric(name: string, help: string, samples: Samples): string {
-  // For the characters that actor names can contain, JSON escaping matches Prometheus escaping.
   const lines = typeof samples === "number"
     ? [`${name} ${samples}`]
-    : [...samples[1]].map(([value, n]) =>
-      `${name}{${samples[0]}=${JSON.stringify(String(value))}} ${n}`
-    );
+    : samples.map(([labels, n]) => `${name}{${formatLabels(labels)}} ${n}`);
   const type = name.endsWith("_total") ? "counter" : "gauge";
   return [`# HELP ${name} ${help}`, `# TYPE ${name} ${type}`, ...lines, ""].join("\n");
+}
+
+/** For the characters that names can contain, JSON escaping matches Prometheus escaping. */
+function formatLabels(labels: Labels): string {
+  return Object.entries(labels).map(([label, value]) => `${label}=${JSON.stringify(String(value))}`)
+    .join();
+}
+
+/** Returns one sample for each value of `label`. */
+function by(label: string, values: Iterable<readonly [unknown, number]>): Samples {
+  return Array.from(values, ([value, n]) => [{ [label]: value }, n]);
 }
 
 function flat(actors: readonly ActorTree[]): ActorTree[] {
@@ -29,14 +37,18 @@ function withoutKeys(actors: readonly ActorTree[]): ActorTree[] {
 function sumByName(samples: readonly (readonly [string | undefined, number])[]): Samples {
   const sums = new Map<string | undefined, number>();
   for (const [name, n] of samples) sums.set(name, (sums.get(name) ?? 0) + n);
-  return ["actor", sums];
+  return by("actor", sums);
 }
 
 /** The status of each durable `keyed()` child, as in `keyedStatus()`. */
 function durableMetrics(actors: readonly ActorTree[]): string[] {
   const children = actors.flatMap(({ durable }) => durable ?? []);
   const each = (name: string, help: string, read: (status: typeof children[0]) => number): string =>
-    metric(`troupe_${name}`, help, ["actor", children.map((child) => [child.keyed, read(child)])]);
+    metric(
+      `troupe_${name}`,
+      help,
+      by("actor", children.map((child) => [child.keyed, read(child)])),
+    );
   const longest = ({ examples }: { examples: readonly { ms: number }[] }): number =>
     (examples[0]?.ms ?? 0) / 1e3;
   return [
@@ -61,6 +73,23 @@ function durableMetrics(actors: readonly ActorTree[]): string[] {
   ];
 }
 
+/** The attempts at jobs, by name and queue. Prometheus reserves the label `job` for its targets. */
+function attemptMetrics(actors: readonly ActorTree[]): string[] {
+  const rows = actors.flatMap(({ durable }) =>
+    durable?.jobAttempts.map(({ job, queue = "", ...totals }) => (
+      { labels: { actor: durable.keyed, job_name: job, queue }, ...totals }
+    )) ?? []
+  );
+  const each = (name: string, help: string, read: (row: typeof rows[0]) => number): string =>
+    metric(`troupe_job_${name}_total`, help, rows.map((row) => [row.labels, read(row)]));
+  return [
+    each("attempts_finished", "Attempts that succeeded.", (row) => row.finished),
+    each("attempts_failed", "Attempts that failed.", (row) => row.failed),
+    each("run_seconds", "Duration of the attempts.", (row) => row.durationMs / 1e3),
+    each("wait_seconds", "Wait of the attempts after they were due.", (row) => row.waitMs / 1e3),
+  ];
+}
+
 /** @param responses the number of responses for each status code */
 export function metrics(
   { tree, threads }: SystemInfo,
@@ -75,7 +104,7 @@ export function metrics(
   const named = withoutKeys(tree).filter(({ name, stale }) => name !== undefined && !stale);
   const byName = (
     read: (actor: ActorTree) => number,
-  ): Samples => ["actor", named.map((actor) => [actor.name, read(actor)])];
+  ): Samples => by("actor", named.map((actor) => [actor.name, read(actor)]));
   const queued = [...named, ...keys].map(({ keyed, name, mailbox }) =>
     [keyed ?? name, mailbox.size] as const
   );
@@ -83,9 +112,12 @@ export function metrics(
   const byState = ["starting", "running", "unresponsive", "zombie"].map((state) =>
     [state, threads.filter((thread) => thread.state === state).length] as const
   );
+  const restarts = named.flatMap(({ name, restarts }) =>
+    restarts === undefined ? [] : [[name, restarts] as const]
+  );
   const heap = threads.reduce((sum, { heapUsed }) => sum + heapUsed, 0);
   return [
-    metric("http_responses_total", "HTTP responses by status code.", ["status", responses]),
+    metric("http_responses_total", "HTTP responses by status code.", by("status", responses)),
     durations.format("http_request_duration_seconds", "Duration of POST requests."),
     metric("troupe_pool_ready_threads", "Pool threads that accept tasks.", pool.state.ready),
     metric("troupe_pool_running_threads", "Pool threads that are running a task.", pool.running),
@@ -95,14 +127,10 @@ export function metrics(
     metric("troupe_mailbox_messages", "Queued messages.", sumByName([...queued, ...unrouted])),
     metric("troupe_handled_total", "Requests started.", byName(({ handled }) => handled)),
     metric("troupe_failed_total", "Requests that threw an error.", byName(({ failed }) => failed)),
-    metric("troupe_restarts_total", "Restarts by a supervisor.", [
-      "actor",
-      named.flatMap(({ name, restarts }) =>
-        restarts === undefined ? [] : [[name, restarts] as const]
-      ),
-    ]),
+    metric("troupe_restarts_total", "Restarts by a supervisor.", by("actor", restarts)),
     ...durableMetrics(actors),
-    metric("troupe_threads", "Threads by state.", ["state", byState]),
+    ...attemptMetrics(actors),
+    metric("troupe_threads", "Threads by state.", by("state", byState)),
     metric("troupe_heap_bytes", "Heap usage of all threads, in bytes.", heap),
     metric(
       "process_resident_memory_bytes",

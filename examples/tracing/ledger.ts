@@ -2,7 +2,7 @@
 import type { ActorDefinition, ActorRef } from "../../src/mod.ts";
 import { actor } from "../../src/mod.ts";
 import type { Collector } from "./otel.ts";
-import { callersTrace, startTracing } from "./otel.ts";
+import { startTracing, traceOf } from "./otel.ts";
 
 export type Ledger = {
   count(customer: string): number;
@@ -14,12 +14,20 @@ const ledger: ActorDefinition<ActorRef<Collector>, Ledger> = actor(
     const tracer = startTracing(collector);
     return {
       count(customer) {
-        const span = tracer.startSpan(`pool: count for ${customer}`, {}, callersTrace(ctx));
+        const span = tracer.startSpan(
+          `pool: count for ${customer}`,
+          {},
+          traceOf(ctx.request?.meta),
+        );
         span.end();
         return customer.length;
       },
       async *orders(customer, count) {
-        const span = tracer.startSpan(`stream: orders of ${customer}`, {}, callersTrace(ctx));
+        const span = tracer.startSpan(
+          `stream: orders of ${customer}`,
+          {},
+          traceOf(ctx.request?.meta),
+        );
         try {
           for (let n = 1; n <= count; n++) yield `order ${n}\n`;
         } finally {

@@ -2,7 +2,7 @@
 import type { Context, Tracer } from "@opentelemetry/api";
 import { context, propagation, trace } from "@opentelemetry/api";
 import { NodeTracerProvider } from "@opentelemetry/sdk-trace-node";
-import type { ActorContext, ActorRef } from "../../src/mod.ts";
+import type { ActorRef } from "../../src/mod.ts";
 
 export interface Finished {
   readonly name: string;
@@ -40,7 +40,7 @@ export function traced(): { meta: Record<string, string> } {
   return { meta };
 }
 
-/** Extracts the caller's trace from the current request. */
-export function callersTrace({ request }: ActorContext): Context {
-  return propagation.extract(context.active(), request?.meta ?? {});
+/** Extracts a trace from `meta` or from HTTP headers. */
+export function traceOf(carrier: object = {}): Context {
+  return propagation.extract(context.active(), carrier);
 }

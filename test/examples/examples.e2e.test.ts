@@ -61,12 +61,14 @@ test("pictures.ts processes images in threads and cancels unneeded tasks", async
   assert.match(output, /was aborted: the image is good enough\nCancelled: 6\n$/);
 });
 
-test("tracing.ts keeps one trace per request across HTTP, an actor, a pool, a stream and send", async () => {
+test("tracing.ts keeps one trace per request across HTTP, an actor, a pool, a stream, send and a job", async () => {
   const traces = ["ann", "ben"].flatMap((name) => [
     `client: ${name}`,
     `  server: GET /${name}`,
     `    actor: account of ${name}`,
     `      pool: count for ${name}`,
+    `    job: mail to ${name}`,
+    `      mail service: POST /${name}`,
     `    send: welcome for ${name}`,
     `    stream: orders of ${name}`,
   ]);

@@ -77,6 +77,8 @@ export interface DurableStatus extends JobStatus {
   readonly failingMessages: Failures;
   /** The messages and jobs that are kept as failed, for the keys of all replicas. */
   readonly failedMessages: Failures;
+  /** The attempts at jobs whose outcomes this process has saved, by job name and queue. */
+  readonly jobAttempts: readonly AttemptTotals[];
   /** The largest values above 1 MiB that this process has loaded or saved, largest first. */
   readonly largeValues: readonly { readonly key: string; readonly bytes: number }[];
   readonly storage: {

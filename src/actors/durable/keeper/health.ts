@@ -3,6 +3,7 @@
 import { childOf } from "../jobs/stored_jobs.ts";
 import type { StateRow } from "../records.ts";
 import { type DurableStatus, type Failures, LARGE_VALUE_BYTES, MAX_EXAMPLES } from "../status.ts";
+import { AttemptCounts } from "./attempt_counts.ts";
 import type { StateKeeper } from "./keeper.ts";
 import type { Work } from "./scheduler.ts";
 
@@ -13,6 +14,7 @@ const WARNING_RESET_MS = 600_000;
 type DueWork = Pick<Work, "key" | "due" | "failures">;
 
 export class Health {
+  readonly attempts: AttemptCounts = new AttemptCounts();
   readonly #keeper: StateKeeper;
   #largeValues: DurableStatus["largeValues"] = [];
   #lateAt = -Infinity;
@@ -35,6 +37,7 @@ export class Health {
         )),
       },
       ...this.#keeper.turns.monitor.read(),
+      jobAttempts: this.attempts.list(),
       largeValues: this.#largeValues.filter(({ key }) => host.owns(key)),
       storage: table.readStatus(),
       ...host.readTrouble(),

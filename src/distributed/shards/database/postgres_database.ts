@@ -2,6 +2,7 @@
 
 import { randomInt } from "node:crypto";
 import { escapeKey, unescapeKey } from "../../../actors/durable/table.ts";
+import { ASYNC_CONTEXTS } from "../../../actors/runtime/core/platform.ts";
 import type { Timers } from "../../database/clients.ts";
 import { type PostgresFailure, PostgresLane, type Row, SQLSTATE } from "../../database/postgres.ts";
 import { isLendingPool, type PostgresPool } from "../../database/postgres_pool.ts";
@@ -190,8 +191,10 @@ export class PostgresDatabase extends PostgresData implements Database {
     const send = (guard: string): Promise<Row[]> =>
       lane.query(statements, values, limits, [guard, ...locks]);
     // After a failover, a member removes its former row from the new primary.
-    const rows = sql === REMOVE ? send(NO_GUARD) : this.#primary.run(lane, send);
-    return rows.catch(this.#addAdvice);
+    const run = (): Promise<Row[]> =>
+      sql === REMOVE ? send(NO_GUARD) : this.#primary.run(lane, send);
+    // A statement has the values of many keys, which must not enter the trace of one caller.
+    return ASYNC_CONTEXTS.empty().runInAsyncScope(run).catch(this.#addAdvice);
   }
 
   readonly #addAdvice = (error: PostgresFailure): never => {

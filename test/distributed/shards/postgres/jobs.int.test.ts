@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { join } from "node:path";
 import { it } from "node:test";
 import { shardOf } from "../../../../src/distributed/shards/table.ts";
@@ -35,6 +36,20 @@ describeOnServer("jobs on PostgreSQL", (open) => {
   }
 
   describeJobs(openStorage);
+
+  it("sends no statement in a caller's async context, where a tracer would export it", async () => {
+    await using service = await open();
+    const request = new AsyncLocalStorage();
+    const seen = new Set();
+    const pool = service.createPool().on("connect", (client) => {
+      const query = client.query.bind(client);
+      client.query = (...args) => (seen.add(request.getStore()), query(...args));
+    });
+    await using app = await startOffice(postgresStorage(pool, { schema: service.schema }));
+    await request.run("traced", () => app.ask.start({ name: "x" }));
+    await request.run("traced", () => app.logOf(1));
+    assert.deepEqual([...seen], [undefined]);
+  });
 
   it("receives the jobs from copyStorage()", async () => {
     await using service = await openStorage();
