@@ -92,7 +92,7 @@ function linearScale(least: number, most: number, from: number, to: number): Sca
 function formatTick(value: number): string {
   const round = (number: number): number => Number(number.toPrecision(6));
   if (Math.abs(value) >= 1e6) return `${round(value / 1e6)}M`;
-  return Math.abs(value) >= 1e5 ? `${round(value / 1e3)}k` : String(round(value));
+  return Math.abs(value) >= 1e4 ? `${round(value / 1e3)}k` : String(round(value));
 }
 
 /** Draws the path `d` in the color of the series with index `k`. */
