@@ -3,11 +3,12 @@
 import type { CellHost } from "../../cell/cell_host.ts";
 import { isAfterExit, markAfterExit, StopSignal } from "../../cell/lifetime.ts";
 import { Request } from "../../cell/request.ts";
+import { asPromise } from "../../cell/request_runner.ts";
 import { SharedGetters } from "../../cell/shared_getters.ts";
 import type { RequestEnvelope } from "../../codec/envelope.ts";
 import { AskTimeoutError, Refusal, StoreError, TransactionError } from "../../errors.ts";
 import { toError } from "../../exit_reason.ts";
-import { nodeOf } from "../../ids.ts";
+import { type NodeId, nodeOf } from "../../ids.ts";
 import type { Transaction } from "../transaction.ts";
 import type { Transactions } from "../transactions.ts";
 import { FAILED_JOB_METHOD } from "../../key_protocol/storage.ts";
@@ -28,8 +29,19 @@ const LAZY_SIGNAL = new SharedGetters<Request, Pick<JobAttempt, "signal">>({
   signal: (request) => request.signal,
 });
 
-/** The attempts by their requests. A request is the scope of `run`, as it is of a generator. */
-const RUN_SCOPES = new WeakMap<object, Attempt>();
+/** The request of an attempt. It is the scope of `run`, as a generator's request is. */
+class AttemptRequest extends Request {
+  readonly #attempt: Attempt;
+
+  constructor(attempt: Attempt, envelope: RequestEnvelope, origin: NodeId) {
+    super(envelope, origin, Infinity);
+    this.#attempt = attempt;
+  }
+
+  static findAttempt(scope: object | undefined): Attempt | undefined {
+    return scope instanceof AttemptRequest ? scope.#attempt : undefined;
+  }
+}
 
 type Outcome =
   | { readonly result: unknown }
@@ -57,7 +69,7 @@ export class Attempt {
   /** Implements `ctx.transaction()`, which has further rules if `run` is the caller. */
   static requestTransaction(transactions: Transactions, fn: () => unknown): Promise<unknown> {
     const scope = transactions.saved.node.base.contexts.scopes.getStore();
-    const attempt = scope && RUN_SCOPES.get(scope);
+    const attempt = AttemptRequest.findAttempt(scope);
     if (attempt === undefined || attempt.#jobs.transactions !== transactions) {
       return transactions.request(fn);
     }
@@ -125,7 +137,7 @@ export class Attempt {
   #createRequest(): Request {
     const envelope = { kind: "tell", method: this.#name, meta: this.#record.meta, cost: 0 };
     const origin = nodeOf(this.#jobs.transactions.saved.cell.id);
-    return new Request(envelope as RequestEnvelope, origin, Infinity);
+    return new AttemptRequest(this, envelope as RequestEnvelope, origin);
   }
 
   /** Resolves with undefined if the job was cancelled before the read. */
@@ -155,8 +167,8 @@ export class Attempt {
     });
   }
 
-  async #runDetached(): Promise<void> {
-    await this.#node.base.contexts.empty().runInAsyncScope(() => this.#runTraced());
+  #runDetached(): Promise<unknown> | undefined {
+    return this.#node.base.contexts.empty().runInAsyncScope(() => this.#runTraced());
   }
 
   #runTraced(): Promise<unknown> | undefined {
@@ -183,6 +195,7 @@ export class Attempt {
     this.#ended = { job: this.#name, hasFailed: false, durationMs, waitMs };
     const error = "error" in outcome ? outcome.error : await this.#succeed(outcome.result);
     if (error === undefined) return undefined;
+    this.#hasSucceeded = false;
     this.#ended = { ...this.#ended, hasFailed: true };
     await this.#recordFailure(error);
     return error;
@@ -217,7 +230,6 @@ export class Attempt {
       const call = async (): Promise<unknown> => await run(this.#record.input, attempt);
       const { current } = cell.work;
       cell.work.current = request;
-      RUN_SCOPES.set(request, this);
       base.contexts.scopes.run(request, call).then(
         (result) => settle({ result }),
         (thrown) => settle(this.#toOutcome(thrown)),
@@ -267,14 +279,12 @@ export class Attempt {
   }
 
   /** Returns the error of `done`, which makes the attempt fail after all. */
-  async #succeed(result: unknown): Promise<Error | undefined> {
+  #succeed(result: unknown): Promise<Error | undefined> {
     const { done } = this.#definition;
-    const error = await this.#end(() => {
+    return this.#end(() => {
       this.#hasSucceeded = true;
       return done?.(result, this.#record.input);
     });
-    if (error !== undefined) this.#hasSucceeded = false;
-    return error;
   }
 
   async #fail(error: Error): Promise<void> {
@@ -309,21 +319,22 @@ export class Attempt {
   }
 
   /** Removes the job in one transaction with `handler`, and returns the handler's error. */
-  async #end(handler: () => unknown): Promise<Error | undefined> {
-    try {
-      await this.#transact(async () => {
-        this.#jobs.change("job").end(this.#name, this.#job);
-        (this.#jobs.transactions.current as Transaction).hasOnlyRemovedJob = true;
-        try {
-          await handler();
-        } catch (thrown) {
-          throw toErrorOrStop(thrown);
-        }
-      });
-    } catch (thrown) {
+  #end(handler: () => unknown): Promise<Error | undefined> {
+    const rethrow = (thrown: unknown): never => {
+      throw toErrorOrStop(thrown);
+    };
+    return this.#transact(() => {
+      this.#jobs.change("job").end(this.#name, this.#job);
+      (this.#jobs.transactions.current as Transaction).hasOnlyRemovedJob = true;
+      try {
+        return asPromise(handler())?.catch(rethrow);
+      } catch (thrown) {
+        rethrow(thrown);
+      }
+    }).then(() => undefined, (thrown) => {
       if (thrown instanceof StopSignal || this.#isOutage(thrown)) throw thrown;
       return toError(thrown);
-    }
+    });
   }
 
   /** A failure of the key's own storage is not an attempt. It ends the turn, which is retried. */
@@ -331,13 +342,15 @@ export class Attempt {
     return error instanceof StoreError && error.path === this.#jobs.transactions.saved.cell.name;
   }
 
-  /** Calls `fn` in a transaction unless the job has been removed, and returns whether it did. */
+  /**
+   * Calls `fn` in a transaction unless the job has been removed, and returns whether it did. The
+   * transaction is synchronous if `fn` is, because promises are much of the cost of a short job.
+   */
   #transact(fn: () => unknown): Promise<boolean> {
-    return this.#jobs.transactions.request(async () => {
+    return this.#jobs.transactions.request(() => {
       if (this.#latest === undefined) return false;
       if (this.#ended !== undefined) this.#jobs.transactions.change("job").attempts = [this.#ended];
-      await fn();
-      return true;
+      return asPromise(fn())?.then(() => true) ?? true;
     }, this.#request) as Promise<boolean>;
   }
 

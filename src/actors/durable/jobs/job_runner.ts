@@ -172,16 +172,14 @@ export class JobRunner {
     const key = job.idempotencyKey;
     const attempt = new Attempt(this.#jobs, name, job);
     this.#attempts.set(key, attempt);
-    void attempt.perform(this.#records.get(key), crashedAt).then(
-      (isRecorded) => {
-        if (!isRecorded) this.#isFinishing = true;
-      },
-      (error) => {
-        this.#failure ??= { error };
-      },
-    ).then(() => {
+    const end = (isRecorded: boolean): void => {
+      if (!isRecorded) this.#isFinishing = true;
       this.#attempts.delete(key);
       this.#onChange?.();
+    };
+    attempt.perform(this.#records.get(key), crashedAt).then(end, (error) => {
+      this.#failure ??= { error };
+      end(true);
     });
     this.#records.delete(key);
   }
