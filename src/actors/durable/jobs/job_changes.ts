@@ -29,8 +29,8 @@ import {
 } from "./waiting_jobs.ts";
 
 /**
- * Operations take effect in the order of their calls. Most need stored data, so they are queued, and
- * the transaction waits for {@linkcode prepare}.
+ * Operations take effect in the order of their calls. They are synchronous until one of them needs
+ * stored data. The later operations are then queued, and the transaction waits for {@linkcode prepare}.
  */
 export class JobChanges implements Participant {
   readonly #jobs: KeyJobs;
@@ -41,8 +41,8 @@ export class JobChanges implements Participant {
   readonly #begun: LoadedJob[] = [];
   #started = 0;
   readonly #drafts = new Map<string, QueueDraft>();
-  readonly #loaded: Promise<void>;
-  #last: Promise<unknown>;
+  readonly #loading: Promise<void> | undefined;
+  #last: Promise<unknown> | undefined;
   #isPreparing = false;
   #openedQueued: QueuedChanges | undefined;
 
@@ -52,11 +52,14 @@ export class JobChanges implements Participant {
     this.#saved = jobs.transactions.saved;
     this.#own = own;
     this.#changes = own.jobs as Changes;
-    this.#loaded = jobs.load().then((index) => {
-      this.#index = index;
-      this.#started = index.started;
-    });
-    this.#last = this.#loaded;
+    if (jobs.index !== undefined) this.#open(jobs.index);
+    else this.#loading = jobs.load().then((index) => this.#open(index));
+    this.#last = this.#loading;
+  }
+
+  #open(index: JobIndex): void {
+    this.#index = index;
+    this.#started = index.started;
   }
 
   get #queued(): QueuedChanges {
@@ -75,6 +78,9 @@ export class JobChanges implements Participant {
    */
   add(name: string, job: Omit<LoadedJob, "position">, due: number, queued?: QueuedRecord): void {
     const { id } = job;
+    if (id === undefined && queued === undefined) {
+      return void this.#enqueue(() => this.addWaiting(name, job, due));
+    }
     const earlier = id === undefined ? undefined : this.#lookUp(name, id);
     void this.#enqueue(async () => {
       if (id !== undefined) this.#removeWaiting(name, id, await earlier);
@@ -128,29 +134,48 @@ export class JobChanges implements Participant {
   }
 
   /** Begins the jobs that are due and have a place. */
-  async prepare(): Promise<void> {
+  prepare(): Promise<void> | undefined {
     this.#isPreparing = true;
+    const isSimple = this.#last === undefined && this.#openedQueued === undefined &&
+      this.#index.lanes.size === 0 && !this.#jobs.hasQueues;
+    return isSimple ? this.#beginDueJobs() : this.#prepareAfterReads();
+  }
+
+  async #prepareAfterReads(): Promise<void> {
     await this.#last;
-    const now = this.#saved.cell.sender.clock.wall();
     for (const name of this.#index.lanes.keys()) {
       if (this.#queued.isOutdated(name)) await moveOutOfLane(this, this.#queued, name);
     }
-    for (const name of this.#index.queues.keys()) this.draftOf(name);
-    for (const [name, draft] of this.#drafts) {
-      const { concurrency, queue } = this.#jobs.definitionOf(name);
+    for (const name of this.#draftAll().keys()) {
+      const { queue } = this.#jobs.definitionOf(name);
       if (queue !== undefined && this.#hasUnqueued(name) && !this.#queued.isOutdated(name)) {
         await moveIntoLane(this, this.#queued, name, queue);
       }
+    }
+    await this.#beginDueJobs();
+    await this.#openedQueued?.prepare(this.#own);
+  }
+
+  /** Returns a promise only if it must read waiting jobs. */
+  #beginDueJobs(): Promise<void> | undefined {
+    const now = this.#saved.cell.sender.clock.wall();
+    const at = Math.floor(now);
+    for (const [name, draft] of this.#draftAll()) {
+      const { concurrency, queue } = this.#jobs.definitionOf(name);
       const limit = queue === undefined ? concurrency : 0;
       while (mustAdvance(draft.waiting, limit - draft.begunCount, now)) {
-        for (const job of await this.takeWaiting(name, limit - draft.begunCount, now)) {
+        if (needsPage(draft.waiting)) return this.#readPage(name).then(() => this.#beginDueJobs());
+        for (const job of this.#takeFromPage(name, limit - draft.begunCount, now)) {
           const { position, idempotencyKey, id, record } = job;
-          const at = Math.floor(now);
           this.begin(name, { position, idempotencyKey, id, at, attempts: 0, error: null }, record);
         }
       }
     }
-    await this.#openedQueued?.prepare(this.#own);
+  }
+
+  #draftAll(): ReadonlyMap<string, QueueDraft> {
+    for (const name of this.#index.queues.keys()) this.draftOf(name);
+    return this.#drafts;
   }
 
   commit(): void {
@@ -179,12 +204,19 @@ export class JobChanges implements Participant {
 
   /** Returns up to `count` waiting jobs that are due at `now`, whose records remain stored. */
   async takeWaiting(name: string, count: number, now: number): Promise<readonly LoadedJob[]> {
+    if (needsPage(this.draftOf(name).waiting)) await this.#readPage(name);
+    return this.#takeFromPage(name, count, now);
+  }
+
+  async #readPage(name: string): Promise<void> {
     const draft = this.draftOf(name);
     const { concurrency } = this.#jobs.definitionOf(name);
-    if (needsPage(draft.waiting)) {
-      const first = await this.#listWaiting(name, draft, concurrency);
-      draft.waiting = setPage(draft.waiting, first, concurrency);
-    }
+    const first = await this.#listWaiting(name, draft, concurrency);
+    draft.waiting = setPage(draft.waiting, first, concurrency);
+  }
+
+  #takeFromPage(name: string, count: number, now: number): readonly LoadedJob[] {
+    const draft = this.draftOf(name);
     const { taken, rest } = takeDueJobs(draft.waiting, count, now);
     draft.waiting = rest;
     for (const { id } of taken) {
@@ -205,14 +237,15 @@ export class JobChanges implements Participant {
     return draft.waiting.count > 0 || draft.filterBegun((job) => !isQueued(job)).length > 0;
   }
 
-  #enqueue<T>(operation: () => T): Promise<Awaited<T>> {
+  #enqueue<T extends Promise<unknown> | void>(operation: () => T): T | Promise<Awaited<T>> {
     if (this.#isPreparing) {
       throw new TransactionError(
         "A job was started or cancelled after its method had returned. Await that code in the " +
           "method, or use await ctx.transaction(() => { ... }).",
       );
     }
-    const result = this.#last.then(operation) as Promise<Awaited<T>>;
+    const result = this.#last?.then(operation) as Promise<Awaited<T>> | undefined ?? operation();
+    if (result === undefined) return result;
     // A failure also rejects `prepare()`, unless the transaction has failed for another reason.
     result.catch(() => {});
     this.#last = result;
@@ -249,7 +282,7 @@ export class JobChanges implements Participant {
   /** Reads the entry of `id` as earlier transactions have left it. Lookups overlap. */
   #lookUp(name: string, id: JobId): Promise<string | null | undefined> {
     const range = selectEntry(idsIn(name), encodeId(id));
-    const lookup = this.#loaded.then(async () => {
+    const lookup = Promise.resolve(this.#loading).then(async () => {
       if (this.#index.lanes.has(name)) this.#queued.entries.prefetchId(name, id);
       if (!this.#index.queues.get(name)?.waiting.count) return null;
       for (const changes of this.#listUnsaved()) {

@@ -54,6 +54,11 @@ export class KeyJobs {
     this.transactions = transactions;
   }
 
+  /** Undefined until {@linkcode load} has resolved. */
+  get index(): JobIndex | undefined {
+    return this.#index;
+  }
+
   get runner(): JobRunner {
     return this.#runner ??= new JobRunner(this);
   }
