@@ -18,6 +18,11 @@ import type {
 
 /** What each record adds to the size of a batch, so that many small records also fill it. */
 const RECORD_BYTES = 256;
+/**
+ * A batch of saves has about 2,000 records. In a larger one, the database and this thread would
+ * wait for each other, and the garbage collector would copy all the work that waits.
+ */
+const SAVED_RECORD_BYTES = 2_048;
 
 export class TermData {
   readonly #term: Term;
@@ -80,7 +85,7 @@ export class TermData {
   }
 
   save(name: string, key: string, shard: number | null, commit: Records.Commit): Promise<void> {
-    const size = Records.measureCommit(commit) + Records.countRecords(commit) * RECORD_BYTES;
+    const size = Records.measureCommit(commit) + Records.countRecords(commit) * SAVED_RECORD_BYTES;
     return this.#saves.add({ name, key, shard, commit }, size);
   }
 
