@@ -3,6 +3,7 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { Logger, makeWorkerUtils, run } from "graphile-worker";
 import pg from "pg";
+import type { ActorSystem } from "../src/mod.ts";
 import { runSelectedParts } from "./parts.ts";
 import { compare, runRounds, timed } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
@@ -18,6 +19,9 @@ import {
 const ROUNDS = 5;
 const LOAD_MS = 3_000;
 const BACKLOG_PER_KEY = 20;
+const BURST_JOBS = KEYS * BACKLOG_PER_KEY;
+const WIDE_CONCURRENCY = 1_000;
+const SLOW_JOB_MS = 2_000;
 const FEW_JOBS = 1_000;
 const JOBS_PER_FILL = 1_000;
 const YEAR_MS = 365 * 24 * 3_600_000;
@@ -29,6 +33,8 @@ export const jobs: Section = {
   async run(report) {
     const rows = await runSelectedParts(report, {
       rate: compareRate,
+      burst: compareBurst,
+      concurrency: compareConcurrency,
       latency: compareLatency,
       waiting:
         async () => [...await compareWaiting("SQLite"), ...await compareWaiting("PostgreSQL")],
@@ -41,9 +47,8 @@ export const jobs: Section = {
   },
 };
 
-async function compareRate(): Promise<Row[]> {
-  await using service = await Service.create("PostgreSQL");
-  await using system = await service.start();
+/** Starts graphile-worker in the service's database. Its jobs count as credits. */
+async function startGraphileWorker(service: Service) {
   const connect = (): pg.Pool =>
     new pg.Pool({ host: "127.0.0.1", port: service.server!.port, user: "postgres" })
       .on("error", console.error);
@@ -60,52 +65,128 @@ async function compareRate(): Promise<Row[]> {
     },
   });
   const utils = await makeWorkerUtils({ pgPool: callers, logger });
-  try {
-    const add = { name: "add", text: "SELECT (graphile_worker.add_job('empty')).id" };
-    const single = await runRounds(ROUNDS, {
-      troupe: () =>
-        service.measureCredits(LOAD_MS, () => accountOf(system, pickKey()).startJobs(1)),
-      queue: () => service.measureCredits(LOAD_MS, () => callers.query(add)),
-    });
-    const measureBurst = async (fill: () => Promise<unknown>): Promise<number> => {
-      const [count, before] = [KEYS * BACKLOG_PER_KEY, service.credits];
-      const ms = await timed(() => fill().then(() => service.waitForCredits(before + count)));
-      return 1_000 * count / ms;
+  const add = { name: "add", text: "SELECT (graphile_worker.add_job('empty')).id" };
+  return {
+    addJob: () => callers.query(add),
+    addJobs: (count: number) =>
+      utils.addJobs(new Array(count).fill({ identifier: "empty", payload: {} })),
+    async [Symbol.asyncDispose]() {
+      await utils.release();
+      await runner.stop();
+      await Promise.all([workers.end(), callers.end()]);
+    },
+  };
+}
+
+async function compareRate(): Promise<Row[]> {
+  await using service = await Service.create("PostgreSQL");
+  await using system = await service.start();
+  await using queue = await startGraphileWorker(service);
+  const results = await runRounds(ROUNDS, {
+    troupe: () => service.measureCredits(LOAD_MS, () => accountOf(system, pickKey()).startJobs(1)),
+    queue: () => service.measureCredits(LOAD_MS, queue.addJob),
+  });
+  const name = "jobs on 1,000 keys, 64 callers";
+  return [{
+    name,
+    unit: "/s",
+    aim: ">= 2",
+    ...compare(results, "troupe", "queue", "graphile-worker"),
+  }];
+}
+
+/** Calls `fill`, which starts `count` jobs, and resolves when they are done. */
+async function drain(service: Service, count: number, fill: () => Promise<unknown>): Promise<void> {
+  const total = service.credits + count;
+  await fill();
+  await service.waitForCredits(total);
+}
+
+function repeat(count: number, call: (index: number) => Promise<unknown>): Promise<unknown> {
+  return Promise.all(Array.from({ length: count }, (_, index) => call(index)));
+}
+
+/** Starts a system in which the first `keys` keys are active, and have each run a job. */
+async function startWarm(
+  service: Service,
+  keys: number,
+  concurrency: number,
+): Promise<ActorSystem> {
+  const system = await service.start("account", concurrency);
+  await drain(service, keys, () => repeat(keys, (key) => accountOf(system, key).startJobs(1)));
+  await repeat(keys, (key) => accountOf(system, key).debit());
+  return system;
+}
+
+async function compareBurst(): Promise<Row[]> {
+  await using service = await Service.create("PostgreSQL");
+  await using queue = await startGraphileWorker(service);
+  const measure = async (fill: () => Promise<unknown>): Promise<number> =>
+    1_000 * BURST_JOBS / await timed(() => drain(service, BURST_JOBS, fill));
+  const measureKeys = async (concurrency: number): Promise<number> => {
+    await using system = await startWarm(service, KEYS, concurrency);
+    return await measure(() =>
+      repeat(KEYS, (key) => accountOf(system, key).startJobs(BACKLOG_PER_KEY))
+    );
+  };
+  const results = await runRounds(ROUNDS, {
+    concurrent: () => measureKeys(BACKLOG_PER_KEY),
+    queue: () => measure(() => queue.addJobs(BURST_JOBS)),
+    ordered: () => measureKeys(1),
+  });
+  const name = "burst of 20,000 jobs on 1,000 keys";
+  return [
+    {
+      name: `${name}, concurrency 20`,
+      unit: "/s",
+      aim: ">= 1",
+      ...compare(results, "concurrent", "queue", "graphile-worker"),
+    },
+    {
+      name: `${name}, in order`,
+      unit: "/s",
+      ...compare(results, "ordered", "queue", "graphile-worker"),
+    },
+  ];
+}
+
+/** Compares the CPU time of this process and the database. Slow jobs end in many small commits. */
+async function compareConcurrency(): Promise<Row[]> {
+  await using service = await Service.create("PostgreSQL");
+  const readCpuMs = (): number => {
+    const { user, system } = process.cpuUsage();
+    return (user + system + service.server!.cpuTime()) / 1_000;
+  };
+  /** `startJobs` is called 1,000 times, and starts `count` jobs in total. */
+  const compareWith = async (
+    count: number,
+    startJobs: (system: ActorSystem, key: number) => Promise<void>,
+  ) => {
+    const measure = async (keys: number, concurrency: number): Promise<number> => {
+      await using system = await startWarm(service, keys, concurrency);
+      const before = readCpuMs();
+      await drain(service, count, () => repeat(KEYS, (call) => startJobs(system, call % keys)));
+      return (readCpuMs() - before) / count;
     };
-    const burst = await runRounds(ROUNDS, {
-      troupe: () =>
-        measureBurst(() =>
-          Promise.all(
-            Array.from({ length: KEYS }, (_, key) =>
-              accountOf(system, key).startJobs(BACKLOG_PER_KEY)),
-          )
-        ),
-      queue: () =>
-        measureBurst(() =>
-          utils.addJobs(
-            new Array(KEYS * BACKLOG_PER_KEY).fill({ identifier: "empty", payload: {} }),
-          )
-        ),
+    const results = await runRounds(ROUNDS, {
+      one: () => measure(1, WIDE_CONCURRENCY),
+      many: () => measure(KEYS, BACKLOG_PER_KEY),
     });
-    const name = "jobs on 1,000 keys";
-    return [
-      {
-        name: `${name}, 64 callers`,
-        unit: "/s",
-        aim: ">= 2",
-        ...compare(single, "troupe", "queue", "graphile-worker"),
-      },
-      {
-        name: `${name}, one burst`,
-        unit: "/s",
-        ...compare(burst, "troupe", "queue", "graphile-worker"),
-      },
-    ];
-  } finally {
-    await utils.release();
-    await runner.stop();
-    await Promise.all([workers.end(), callers.end()]);
-  }
+    return compare(results, "one", "many", "1,000 keys");
+  };
+  const empty = await compareWith(
+    BURST_JOBS,
+    (system, key) => accountOf(system, key).startJobs(BACKLOG_PER_KEY),
+  );
+  const slow = await compareWith(
+    KEYS,
+    (system, key) => accountOf(system, key).startSlowJobs(1, SLOW_JOB_MS),
+  );
+  const name = "one key with concurrency 1,000: CPU time";
+  return [
+    { name: `${name} of an empty job`, unit: "ms", aim: "<= 2", ...empty },
+    { name: `${name} of a job of up to 2 s`, unit: "ms", ...slow },
+  ];
 }
 
 /** Measures from the call that starts a job until the start of `run`. */

@@ -37,6 +37,8 @@ interface Account {
   fail(): void;
   /** Starts `count` jobs that do nothing. With `from`, they have consecutive IDs. */
   startJobs(count: number, delay?: number, from?: number): void;
+  /** Starts `count` jobs that each wait for a random time of up to `maxMs`. */
+  startSlowJobs(count: number, maxMs: number): void;
   fill(backlog: Backlog, from: number, to: number): void;
 }
 
@@ -73,18 +75,22 @@ export class Service implements AsyncDisposable {
   }
 
   /** With `feeder`, the accounts do not run, so that their messages stay in the database. */
-  start(child: "account" | "feeder" = "account"): Promise<ActorSystem> {
+  start(child: "account" | "feeder" = "account", jobConcurrency = 1): Promise<ActorSystem> {
     const start = actor(async (ctx: ActorContext): Promise<Account> => {
       const balance = await ctx.state(0);
       const job = ctx.job("empty", {
-        run: () => this.ranAt = performance.now(),
+        run: (ms: number | null) => ms === null ? this.ranAt = performance.now() : sleep(ms),
         done: () => this.count(),
+        concurrency: jobConcurrency,
       });
       return {
         startJobs(count, delay, from) {
           for (let n = 0; n < count; n++) {
             job.start(null, { delay, id: from === undefined ? undefined : from + n });
           }
+        },
+        startSlowJobs(count, maxMs) {
+          for (let n = 0; n < count; n++) job.start(Math.round(Math.random() * maxMs));
         },
         debit: () => void balance.value--,
         transfer(to) {
