@@ -41,9 +41,14 @@ describe("shutdownOnSignals", { concurrency: 2, skip: process.platform === "win3
   }
 
   test("ends the process at once on a second signal", async () => {
-    const { end, output } = await signal("hanging", { ready: "SIGTERM", stopping: "SIGINT" });
+    const { end, output } = await signal("hanging", { ready: "SIGTERM", stopping: "SIGTERM" });
     assert.doesNotMatch(output, /slow stopped|did not stop|exited before/);
-    assert.equal(end, 130);
+    assert.equal(end, 143);
+  });
+
+  const skip = RUNTIME === "deno" && "Deno ignores the order that prependListener() requests";
+  test("ignores the copy of the signal that another listener raises", { skip }, async () => {
+    assert.match((await signal("raising")).output, /slow stopped/);
   });
 
   test("stops a system that is still starting", async () => {

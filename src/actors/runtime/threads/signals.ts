@@ -10,8 +10,8 @@ const EXIT_CODES = { SIGINT: 130, SIGTERM: 143 } as const;
 type Signal = keyof typeof EXIT_CODES;
 const SIGNALS = Object.keys(EXIT_CODES) as Signal[];
 
-/** Ctrl+C signals every process of a command, and a parent such as npm then forwards a copy. */
-const FORWARDED_INTERRUPT_MS = 250;
+/** The time within which a repeated signal can be a copy. See {@linkcode mayBeCopied}. */
+const COPY_WINDOW_MS = 250;
 
 const EARLY_EXIT = "The process exited before shutdownOnSignals had shut down the actor system. " +
   "Remove other signal listeners that call process.exit(). In Next.js, set NEXT_MANUAL_SIG_HANDLE=1.";
@@ -26,11 +26,12 @@ export function shutDownOnSignals(system: ActorSystem, started: Promise<void>): 
 
 class SignalListener {
   readonly #shutdowns = new Set<() => Promise<void>>();
-  #firstSignalAt: number | undefined;
+  /** The signal that has started the shutdown. */
+  #first: { readonly signal: Signal; readonly copiesUntil: number } | undefined;
 
   /** Returns a function that removes `shutDown`. */
   add(shutDown: () => Promise<void>): () => void {
-    if (!this.#isNeeded) SIGNALS.forEach((signal) => process.on(signal, this.#listeners[signal]));
+    if (!this.#isNeeded) this.#listen();
     this.#shutdowns.add(shutDown);
     return () => {
       this.#shutdowns.delete(shutDown);
@@ -39,7 +40,7 @@ class SignalListener {
   }
 
   get #isNeeded(): boolean {
-    return this.#shutdowns.size > 0 || this.#firstSignalAt !== undefined;
+    return this.#shutdowns.size > 0 || this.#first !== undefined;
   }
 
   /** Deno passes no argument to a listener. */
@@ -48,17 +49,23 @@ class SignalListener {
     SIGTERM: (): void => void this.#handle("SIGTERM"),
   };
 
+  /** The first listener can still count the listeners that were added with `once()`. */
+  #listen(): void {
+    for (const signal of SIGNALS) process.prependListener(signal, this.#listeners[signal]);
+  }
+
   #stopListening(): void {
     for (const signal of SIGNALS) process.off(signal, this.#listeners[signal]);
   }
 
   async #handle(signal: Signal): Promise<void> {
-    if (this.#firstSignalAt !== undefined) {
-      if (isForwardedInterrupt(signal, performance.now() - this.#firstSignalAt)) return;
+    if (this.#first !== undefined) {
+      if (signal === this.#first.signal && performance.now() < this.#first.copiesUntil) return;
       process.off("exit", reportEarlyExit);
       process.exit(EXIT_CODES[signal]);
     }
-    this.#firstSignalAt = performance.now();
+    const copiesUntil = mayBeCopied(signal) ? performance.now() + COPY_WINDOW_MS : 0;
+    this.#first = { signal, copiesUntil };
     process.on("exit", reportEarlyExit);
     // The loop also visits the systems that start during the shutdown.
     while (this.#shutdowns.size > 0) {
@@ -67,7 +74,7 @@ class SignalListener {
       await Promise.allSettled(shutdowns.map((shutDown) => shutDown()));
     }
     process.off("exit", reportEarlyExit);
-    this.#firstSignalAt = undefined;
+    this.#first = undefined;
     this.#stopListening();
     process.kill(process.pid, signal);
     // The first process of a container ignores a signal for which it has no listener.
@@ -75,9 +82,13 @@ class SignalListener {
   }
 }
 
-function isForwardedInterrupt(signal: Signal, msSinceFirst: number): boolean {
+/**
+ * Another listener, such as that of Vite, can raise the signal again. Ctrl+C signals every process
+ * of a command, and a parent such as npm then forwards a copy.
+ */
+function mayBeCopied(signal: Signal): boolean {
   const { isatty } = process.getBuiltinModule("node:tty");
-  return signal === "SIGINT" && msSinceFirst < FORWARDED_INTERRUPT_MS && [0, 1, 2].some(isatty);
+  return process.listenerCount(signal) > 1 || signal === "SIGINT" && [0, 1, 2].some(isatty);
 }
 
 /** A process warning would be printed on the next tick, which never runs. */
