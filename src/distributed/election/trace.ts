@@ -207,5 +207,11 @@ export type TraceEvent =
     readonly peers: readonly PeerId[];
   }
   /** The event loop's lag changed to `ms` milliseconds. `deadline` is the resulting timeout. */
-  | { readonly kind: "lag"; readonly ms: number; readonly deadline: number }
+  | {
+    readonly kind: "lag";
+    readonly ms: number;
+    readonly deadline: number;
+    /** The longest measured delay since the previous such event. The host adds this field. */
+    readonly delay?: number;
+  }
   | { readonly kind: "stop" };
