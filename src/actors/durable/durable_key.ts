@@ -27,6 +27,7 @@ import {
   START_METHOD,
   type StateHome,
 } from "../key_protocol/storage.ts";
+import { type Offer, OFFER_METHOD, PLACES_METHOD } from "../key_protocol/queues.ts";
 import type { SentMessage } from "../key_protocol/messages.ts";
 import { SavedData } from "./saved_data.ts";
 import type { Transaction } from "./transaction.ts";
@@ -163,6 +164,10 @@ export class DurableKey implements Durability {
         return () => {};
       case FINISH_JOBS_METHOD:
         return () => this.#jobs.runner.finish();
+      case OFFER_METHOD:
+        return (queue: string, offers: Offer[]) => this.#jobs.acceptOffers(queue, offers);
+      case PLACES_METHOD:
+        return (queue: string) => this.#jobs.places.listHeld(queue);
       case FAILED_JOB_METHOD:
         return (job: string, record: JobRecord) => this.#jobs.restore(job, record);
     }
@@ -171,6 +176,7 @@ export class DurableKey implements Durability {
   async start(init: () => unknown): Promise<unknown> {
     try {
       const methods = await this.run(init);
+      if (this.#openedJobs?.hasQueues) await this.#openedJobs.findQueues();
       // The load puts a due alarm before the first call, even if `init` has not opened the state.
       const isLoaded = this.#saved.loadedAlarm !== undefined;
       if (this.#state.onAlarm !== undefined && !isLoaded) await this.#saved.settled();

@@ -9,9 +9,12 @@ import {
 import type { SavedData } from "../saved_data.ts";
 
 export class JobAdmission {
+  /** Whether the job has had its turn. */
+  isAdmitted = false;
   readonly #saved: SavedData;
   readonly #job: InterruptedJob;
   #giveUp: ((admission: undefined) => void) | undefined;
+  #isWithdrawn = false;
 
   constructor(saved: SavedData, job: InterruptedJob) {
     this.#saved = saved;
@@ -27,13 +30,19 @@ export class JobAdmission {
       this.#giveUp = resolve;
       this.#saved.read<Admission>(ADMIT_JOB_METHOD, this.#job).then(resolve, reject);
     });
+    this.isAdmitted = admission !== undefined;
     if (admission === undefined) await this.#release(false);
-    else if (await perform(admission)) await this.#release(true);
+    else if (await perform(admission)) await this.#release(!this.#isWithdrawn);
   }
 
   /** Ends the wait for the job's turn. */
   giveUp(): void {
     this.#giveUp?.(undefined);
+  }
+
+  /** Records that the job has not run in its turn, so it remains a suspect. */
+  withdraw(): void {
+    this.#isWithdrawn = true;
   }
 
   async #release(hasEnded: boolean): Promise<void> {

@@ -9,6 +9,8 @@ import type { RequestEnvelope } from "../../codec/envelope.ts";
 import { AskTimeoutError, Refusal, StoreError, TransactionError } from "../../errors.ts";
 import { toError } from "../../exit_reason.ts";
 import { type NodeId, nodeOf } from "../../ids.ts";
+import type { Claim, RunEnd } from "../queued/places.ts";
+import { isQueued, type QueuedRecord } from "../queued/stored_lanes.ts";
 import type { Transaction } from "../transaction.ts";
 import type { Transactions } from "../transactions.ts";
 import { FAILED_JOB_METHOD } from "../../key_protocol/storage.ts";
@@ -18,12 +20,16 @@ import { traceAttempt } from "./attempt_trace.ts";
 import { JobAdmission } from "./admission.ts";
 import type { JobDefinition } from "./definition.ts";
 import type { JobAttempt } from "../../job.ts";
-import { readJobEntries } from "./job_changes.ts";
-import { summarizeWithCause, toErrorOrStop } from "./job_errors.ts";
+import { type JobChanges, readJobEntries } from "./job_changes.ts";
+import { readRetryAfter, summarizeWithCause, toErrorOrStop } from "./job_errors.ts";
 import type { KeyJobs } from "./key_jobs.ts";
 import { decideRetry } from "./retry_decision.ts";
 import { type BegunJob, dueOf } from "./schedule.ts";
 import { type JobRecord, jobsIn, selectEntry } from "./stored_jobs.ts";
+
+/** A suspect leaves its offered place to other jobs after this time, and asks again after the next. */
+const SUSPECT_OFFER_MS = 2_000;
+const SUSPECT_PAUSE_MS = 5_000;
 
 const LAZY_SIGNAL = new SharedGetters<Request, Pick<JobAttempt, "signal">>({
   signal: (request) => request.signal,
@@ -45,7 +51,7 @@ class AttemptRequest extends Request {
 
 type Outcome =
   | { readonly result: unknown }
-  | { readonly error: Error }
+  | { readonly error: Error; readonly hasTimedOut?: true }
   | { readonly interruption: Error };
 
 export class Attempt {
@@ -61,6 +67,9 @@ export class Attempt {
   /** Set while `run` is pending. */
   #abort: ((reason: Error, outcome: Outcome) => void) | undefined;
   #admission: JobAdmission | undefined;
+  /** Set if the attempt needs a place in a queue. */
+  #claim: Claim | undefined;
+  #runEnd: RunEnd | undefined;
   #isAbandoned = false;
   #hasSucceeded = false;
   /** Set when `run` has settled. The keeper counts it after the outcome is saved. */
@@ -94,6 +103,7 @@ export class Attempt {
   abandon(reason: string): void {
     this.#isAbandoned = true;
     this.stopWaiting();
+    this.#claim?.abandon();
     if (this.#abort === undefined) return;
     const interruption = new Error(reason);
     this.#abort(interruption, { interruption });
@@ -111,18 +121,34 @@ export class Attempt {
    * @param crashedAt the time of the latest crash that may have interrupted the key's jobs
    */
   async perform(json: string | undefined, crashedAt: number): Promise<boolean> {
+    const job = this.#job;
+    const isInterrupted = job.at <= crashedAt || job.isInterrupted === true;
+    const needsPlace = this.#definition.queue !== undefined || isQueued(job);
+    if (needsPlace) this.#claim = this.#jobs.places.claim(job.idempotencyKey);
     try {
+      if (this.#claim?.isOffered === false) return await this.#putBack(isInterrupted);
       json ??= await this.#readRecord();
       if (json === undefined) return true;
       this.#json = json;
       this.#record = JSON.parse(json);
       this.#request = this.#createRequest();
-      await (this.#job.at <= crashedAt ? this.#resume() : this.#runDetached());
-      return true;
+      await (isInterrupted ? this.#resume() : this.#runInPlace());
+      return this.#claim?.isAcquired === false ? await this.#putBack(isInterrupted) : true;
     } catch (thrown) {
       if (thrown instanceof StopSignal) return false;
       throw thrown;
+    } finally {
+      void this.#claim?.release(this.#runEnd);
     }
+  }
+
+  /** Returns a job that has no place to its queue. */
+  async #putBack(isInterrupted: boolean): Promise<true> {
+    const isWaiting = this.#admission?.isAdmitted === false;
+    const at = Math.ceil(this.#node.host.clock.wall() + SUSPECT_PAUSE_MS);
+    const job = { ...this.#job, at, isInterrupted: isInterrupted || undefined };
+    await this.#transact(() => this.#jobs.change("job").putBack(this.#name, job, isWaiting));
+    return true;
   }
 
   get #node(): CellHost {
@@ -158,13 +184,22 @@ export class Attempt {
     const { idempotencyKey, position } = this.#job;
     const canFail = this.#definition.maxAttempts < Infinity;
     const job = { name: this.#name, idempotencyKey, position, canFail };
-    this.#admission = new JobAdmission(transactions.saved, job);
-    await this.#admission.run(async ({ verdict, error }) => {
-      if (verdict === "run") await this.#runDetached();
+    const admission = new JobAdmission(transactions.saved, job);
+    this.#admission = admission;
+    const { clock } = this.#node.host;
+    using _timer = this.#claim && clock.setTimeout(() => admission.giveUp(), SUSPECT_OFFER_MS);
+    await admission.run(async ({ verdict, error }) => {
+      if (verdict === "run") await this.#runInPlace();
       else if (verdict === "fail") await this.#fail(new Error(error));
       else await this.#keepAsFailed(new Error(error));
+      if (verdict === "run" && this.#claim?.isAcquired === false) admission.withdraw();
       return this.#latest === undefined || !runner.isFinishing;
     });
+  }
+
+  #runInPlace(): Promise<unknown> | undefined {
+    if (this.#claim === undefined || this.#isAbandoned) return this.#runDetached();
+    return this.#claim.acquire().then((isAcquired) => isAcquired && this.#runDetached());
   }
 
   #runDetached(): Promise<unknown> | undefined {
@@ -187,12 +222,15 @@ export class Attempt {
   async #runAndRecord(): Promise<Error | undefined> {
     const { clock } = this.#node.host;
     const { attempts, at, position } = this.#job;
-    const waitMs = Math.max(0, clock.wall() - (attempts === 0 ? dueOf(position) : at));
+    const retryAt = (this.#record as Partial<QueuedRecord>).progress?.at ?? at;
+    const waitMs = Math.max(0, clock.wall() - (attempts === 0 ? dueOf(position) : retryAt));
     const began = clock.now();
     const outcome = await this.#run();
     if ("interruption" in outcome) return outcome.interruption;
     const durationMs = clock.now() - began;
-    this.#ended = { job: this.#name, hasFailed: false, durationMs, waitMs };
+    const queue = this.#definition.queue?.name;
+    this.#ended = { job: this.#name, queue, hasFailed: false, durationMs, waitMs };
+    if (queue !== undefined) this.#runEnd = describeRunEnd(outcome);
     const error = "error" in outcome ? outcome.error : await this.#succeed(outcome.result);
     if (error === undefined) return undefined;
     this.#hasSucceeded = false;
@@ -225,15 +263,14 @@ export class Attempt {
         const message = `The job "${this.#name}" timed out after ${timeout} ms. ` +
           "Set a longer timeout in ctx.job().";
         const error = new AskTimeoutError(cell.label, this.#name, timeout, "maybe", message);
-        abort(error, { error });
+        abort(error, { error, hasTimedOut: true });
       }, timeout);
       const call = async (): Promise<unknown> => await run(this.#record.input, attempt);
       const { current } = cell.work;
       cell.work.current = request;
-      base.contexts.scopes.run(request, call).then(
-        (result) => settle({ result }),
-        (thrown) => settle(this.#toOutcome(thrown)),
-      );
+      const running = base.contexts.scopes.run(request, call);
+      this.#claim?.holdFor(running);
+      running.then((result) => settle({ result }), (thrown) => settle(this.#toOutcome(thrown)));
       cell.work.current = current;
     });
   }
@@ -272,10 +309,11 @@ export class Attempt {
       ...progress,
       at: Math.ceil(clock.wall() + delay),
       error: summarizeWithCause(error),
+      isInterrupted: undefined,
     };
-    if (await this.#transact(() => this.#jobs.change("job").update(this.#name, job))) {
-      this.#report(error, { delay });
-    }
+    const save = (changes: JobChanges): void =>
+      isQueued(job) ? changes.putBack(this.#name, job, true) : changes.update(this.#name, job);
+    if (await this.#transact(() => save(this.#jobs.change("job")))) this.#report(error, { delay });
   }
 
   /** Returns the error of `done`, which makes the attempt fail after all. */
@@ -361,6 +399,11 @@ export class Attempt {
     const data = { keyed: cell.keyed, key, job: this.#name, meta, error, failures, ...detail };
     this.#node.base.event("job.failed", cell, data);
   }
+}
+
+function describeRunEnd(outcome: Outcome): RunEnd {
+  if (!("error" in outcome)) return { hasTimedOut: false };
+  return { hasTimedOut: outcome.hasTimedOut === true, retryAfter: readRetryAfter(outcome.error) };
 }
 
 /** A stop would interrupt the attempt, so the job would run again and never end. */

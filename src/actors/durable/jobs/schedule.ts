@@ -21,6 +21,8 @@ export interface BegunJob extends WaitingJob {
   /** The number of failed attempts, and the latest error in one line. */
   readonly attempts: number;
   readonly error: string | null;
+  /** Set if a crash may have interrupted the job before it returned to its queue. */
+  readonly isInterrupted?: boolean | undefined;
 }
 
 /** The jobs of one name. Only their number is kept of the waiting jobs, which can be millions. */

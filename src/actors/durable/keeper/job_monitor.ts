@@ -1,6 +1,7 @@
 // Tracks which jobs of one `keyed()` child run, are late or fail, for the status and for warnings.
 
-import { dueOf, listBegun, NO_JOBS, type Schedule } from "../jobs/schedule.ts";
+import { type BegunJob, dueOf, listBegun, NO_JOBS, type Schedule } from "../jobs/schedule.ts";
+import { isQueued } from "../queued/stored_lanes.ts";
 import { type JobStatus, MAX_EXAMPLES } from "../status.ts";
 import type { StateKeeper } from "./keeper.ts";
 
@@ -98,7 +99,8 @@ export class JobMonitor {
     const turn = this.#turns.get(key);
     if (turn === undefined) return;
     const now = this.#now;
-    const jobs = listBegun(this.scheduleOf(key)).filter(([, { at }]) => at <= now).length;
+    const isUnlimited = (job: BegunJob): boolean => job.at <= now && !isQueued(job);
+    const jobs = listBegun(this.scheduleOf(key)).filter(([, job]) => isUnlimited(job)).length;
     this.#runningJobs += jobs - turn.jobs;
     turn.jobs = jobs;
     if (this.#runningJobs <= MAX_UNLIMITED_JOBS) return;
