@@ -65,6 +65,11 @@ export const office = actor(async (ctx, { key, ...options }) => {
       refuse("undone");
     },
     note: append,
+    async wait(name, ms) {
+      emit("wait", { name });
+      await sleep(ms);
+      append(name);
+    },
     log: () => log.value,
     clear: () => log.clear(),
     crash() {

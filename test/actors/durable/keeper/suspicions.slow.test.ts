@@ -3,7 +3,8 @@ import { test } from "node:test";
 import { MemoryRows, MemoryStore } from "../../../../src/actors/durable/memory_rows.ts";
 import { TermData } from "../../../../src/distributed/shards/database/term_data.ts";
 import { HeldShard } from "../../../../src/distributed/shards/held_shard.ts";
-import { storedKeys } from "../../../../src/mod.ts";
+import { keyedStatus, storedKeys } from "../../../../src/mod.ts";
+import { openOffice, SETTINGS } from "../jobs/open_office.ts";
 import { storageWith } from "./fake_storage.ts";
 import { openInboxes, STORAGES } from "./inbox.ts";
 
@@ -75,6 +76,27 @@ test("a replica that loses its lease names the key whose alarm was running", asy
   app.world.world.resume(thread);
   assert.deepEqual(await app.readAfter(3_000, "blocker"), ["blocker"]);
   assert.match(app.warnings.join("\n"), /lost its lease.*blocker/);
+});
+
+test("outages of the database do not count as interruptions", async () => {
+  let runs = 0;
+  await using app = await openInboxes(STORAGES.replicas(), {
+    onRun(_item, ctx) {
+      runs++;
+      return ctx.sleep(40_000);
+    },
+  });
+  await app.post("a", [1]);
+  await app.world.advance(1_000);
+  // After this crash, the attempts are recorded.
+  app.world.world.crash(app.threadOf("a"));
+  for (let outages = 0; outages < 5; outages++) {
+    await app.world.until("the next attempt", () => runs >= outages + 2, { within: 120_000 });
+    await app.world.faults.crash("inbox.database", { for: 25_000 });
+    await app.world.advance(25_000);
+  }
+  assert.deepEqual(await app.readAfter(90_000, "a"), [1]);
+  assert.doesNotMatch(app.warnings.join(), /was interrupted/);
 });
 
 test("an overdue alarm takes one commit after a clean stop", async () => {
@@ -155,4 +177,29 @@ test("a new alarm does not wait for the backoff of its predecessor", async () =>
   await app.world.advance(1_000);
   await app.via("a").ask.remind(500);
   assert.deepEqual([await app.readAfter(600, "a"), rows.listSuspicions()], [["a"], []]);
+});
+
+test("a key's delayed messages do not wait for its fatal message", async () => {
+  await using app = await openFatal(crashingStorage());
+  await app.post("fatal", ["fatal"], 10);
+  await app.world.until("three crashes", () => app.deaths.length === 3, { within: 60_000 });
+  await app.world.advance(500);
+  await app.post("fatal", [1], 10);
+  assert.deepEqual(await app.readAfter(1_000, "fatal"), [1]);
+});
+
+test("a message that keeps ending its thread is kept as failed, and no other message is", async () => {
+  await using office = await openOffice(SETTINGS["on threads"], {}, { maxAttempts: 1 });
+  const { world } = office;
+  world.system.on("office", ({ data: { step, name } }) => {
+    if (step !== "wait" || name !== "fatal") return;
+    world.world.crash(world.faults.actors().find((each) => each.name === "office/fatal").thread);
+  });
+  const via = (key) => world.registry.via(`office/${key}`);
+  for (const key of [...INNOCENT, "fatal"]) await via(key).send.wait(key, 10_000);
+  await world.advance(300_000);
+  for (const key of INNOCENT) assert.deepEqual(await via(key).ask.log(), [key]);
+  const { count, examples } = (await keyedStatus(world.registry, "office")).durable.failedMessages;
+  assert.deepEqual([count, examples[0].key], [1, "fatal"]);
+  assert.match(examples[0].error, /the key crashed \(nodedown/);
 });
