@@ -80,3 +80,29 @@ test("the metrics report running, late and failing jobs", async () => {
   assert.match(text, /^troupe_job_delay_seconds{actor="order"} 20\./m);
   assert.match(text, /^troupe_failing_jobs{actor="order"} 1$/m);
 });
+
+test("the metrics count the attempts of all keys by job name", async () => {
+  const start = actor((ctx) => {
+    const mail = ctx.job("mail", {
+      async run(_input, { attempt }) {
+        await ctx.sleep(10_000);
+        assert.equal(attempt, 2);
+      },
+      backoff: () => 60_000,
+    });
+    return { begin: () => [1, 2].forEach(() => mail.start()) };
+  });
+  const storage = sqliteStorage(":memory:");
+  const root = supervisor({}, [keyed({ name: "order", start, storage, idleTimeout: 100 })]);
+  await using world = await simulate({ root, seed: 1 });
+  for (const key of ["ada", "bob"]) await world.registry.via(`order/${key}`).ask.begin();
+  await world.advance(300_000);
+  const text = metrics(await world.inspect(), POOL, new Map(), new Histogram());
+  const samples = text.matchAll(/^troupe_job_(\w+){actor="order",job_name="mail",queue=""} (.*)/gm);
+  assert.deepEqual(Array.from(samples, ([, name, value]) => [name, Math.round(value)]), [
+    ["attempts_finished_total", 4],
+    ["attempts_failed_total", 4],
+    ["run_seconds_total", 80],
+    ["wait_seconds_total", 160], // each key's second job waits for the 80 s of its first
+  ]);
+});

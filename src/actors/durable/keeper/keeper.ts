@@ -22,6 +22,7 @@ import {
   TARGET_METHOD,
   WARN_METHOD,
 } from "../../key_protocol/storage.ts";
+import type { EndedAttempt } from "../changes.ts";
 import type { Commit, EntryRange, StateRow } from "../records.ts";
 import type { SentMessage } from "../../key_protocol/messages.ts";
 import type { StateTable } from "../table.ts";
@@ -39,7 +40,7 @@ import { Suspicions } from "./suspicions.ts";
 import { Timing } from "./timing.ts";
 import { Upkeep } from "./upkeep.ts";
 
-type SaveArgs = [...LoadArgs, commit: Commit, isAlarmNew: boolean];
+type SaveArgs = [...LoadArgs, commit: Commit, isAlarmNew: boolean, attempts?: EndedAttempt[]];
 
 /**
  * The keeper is an actor beside the router, through which the actors of all its keys use the table.
@@ -168,7 +169,7 @@ export class StateKeeper {
   }
 
   /** @param request receives the outcome as its reply */
-  #save([key, epoch, commit, isAlarmNew]: SaveArgs, request?: Request): Promise<void> {
+  #save([key, epoch, commit, isAlarmNew, attempts]: SaveArgs, request?: Request): Promise<void> {
     const { row, handled, sent, outcomes } = commit;
     if (handled?.length) this.#messages.markHandled(handled);
     const write = (): Promise<void> => this.clears.save(key, commit, epoch, request?.from);
@@ -180,6 +181,7 @@ export class StateKeeper {
       if (isAlarmNew && isSaved) this.#alarmSource.replace(key, row?.alarm ?? Infinity);
       else if (isAlarmNew) this.alarms.expect(row?.alarm ?? Infinity);
       if (isSaved && row !== undefined) this.health.measure(key, row);
+      if (isSaved) attempts?.forEach((attempt) => this.health.attempts.add(attempt));
       if (commit.jobs !== undefined) this.turns.expect(key, commit.jobs, isSaved);
       if (outcomes?.length) this.upkeep.tidy();
       if (request !== undefined) this.#requests.answer(request, undefined, error);
