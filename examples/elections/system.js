@@ -1,0 +1,20 @@
+// Runs `params.nodes` members, each in its own thread. `params.algorithm` names a module in this
+// folder, so you can add an algorithm by adding a file.
+
+import { child, fromModule, supervisor } from "troupe";
+import { uniform } from "troupe/testing";
+import { nameOf } from "./member.js";
+
+/** A round trip takes 15 ms on average. */
+export const options = { latency: uniform(7, 8) };
+
+/** @param {import("troupe/lab").SystemSetup} setup */
+export function root({ params, folder }) {
+  const start = fromModule(new URL(`./${params.algorithm}.js`, import.meta.url));
+  const members = Array.from({ length: params.nodes }, (_, i) => {
+    const name = nameOf(i + 1);
+    const args = { ...params, folder, id: i + 1 };
+    return child({ id: name, name, start, args, placement: "thread" });
+  });
+  return supervisor({ intensity: 100 }, members);
+}
