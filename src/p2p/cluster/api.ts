@@ -5,7 +5,7 @@ import type { Place } from "../../distributed/net/gateway_api.ts";
 import type { DiskControls, SystemInfo, WorldControls } from "../../actors/runtime/mod.ts";
 import type { Agreement, PeerHandle, PeerView, Target } from "./api/peers.ts";
 import type { Machines } from "./api/machines.ts";
-import type { CrashKind, Faults } from "./api/faults.ts";
+import type { CrashKind, Faults, PeerCrashOptions } from "./api/faults.ts";
 
 export type * from "./api/faults.ts";
 export type * from "./api/machines.ts";
@@ -39,7 +39,8 @@ export interface Cluster extends AsyncDisposable {
   /**
    * Returns a handle for searching, sharing and downloading files through one peer.
    *
-   * @throws InvalidOptionError if there is no such peer.
+   * @throws InvalidOptionError if there is no such peer, which includes `"tracker"` during a
+   * failover. To wait for a tracker, use `cluster.peer((await cluster.tracker()).tracker)`.
    */
   peer(peer: Target): PeerHandle;
   /** Injects faults such as network partitions, lossy links, disk errors and pauses. */
@@ -71,13 +72,18 @@ export interface Cluster extends AsyncDisposable {
     options?: { readonly timeout?: number; readonly above?: number; readonly signal?: AbortSignal },
   ): Promise<Agreement>;
   /**
-   * Crashes a peer and returns its ID. By default, the supervisor restarts the peer. If `hold` is
-   * set, the peer stays down until you call {@linkcode restart}.
+   * Crashes a peer and returns its ID. By default, the supervisor restarts the peer.
    *
-   * @param how How to crash the peer. Default: `"terminate"`.
-   * @throws InvalidOptionError if the peer does not exist or is already down.
+   * @param how The options, such as `{ for: 3000 }`, or the kind of crash.
+   * @param options The other options, if `how` is the kind of crash.
+   * @throws InvalidOptionError if the peer does not exist or is already down, or an option is
+   * invalid.
    */
-  crash(target: Target, how?: CrashKind, options?: { readonly hold?: boolean }): Promise<string>;
+  crash(
+    target: Target,
+    how?: CrashKind | PeerCrashOptions,
+    options?: Omit<PeerCrashOptions, "how">,
+  ): Promise<string>;
   /** Starts a stopped peer, or restarts a running peer. Resolves when the peer is ready. */
   restart(target: Target): Promise<void>;
   /** Stops a peer gracefully. The peer stays down until you call {@linkcode restart}. */

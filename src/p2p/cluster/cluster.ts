@@ -7,7 +7,7 @@ import {
   SystemClosedError,
   type SystemEvent,
 } from "../../actors/mod.ts";
-import { checkSpelling } from "../../actors/validate.ts";
+import { checkNumber, checkSpelling } from "../../actors/validate.ts";
 import type { Place } from "../../distributed/net/gateway_api.ts";
 import type { SystemInfo } from "../../actors/runtime/mod.ts";
 import { supervisor } from "../../actors/supervision/mod.ts";
@@ -19,6 +19,7 @@ import type {
   CrashKind,
   Faults,
   Machines,
+  PeerCrashOptions,
   PeerHandle,
   PeerView,
   Target,
@@ -52,6 +53,8 @@ export class LocalCluster implements Cluster {
   readonly #cluster: ClusterContext;
   /** Joins and leaves the network of machines. Undefined if the cluster has no network. */
   readonly #networkLifecycle: NetworkLifecycle | undefined;
+  /** The timers that restart peers after `crash()` with `for`, by peer ID. */
+  readonly #restartTimers = new Map<string, Disposable>();
   #closed: Promise<void> | undefined;
 
   constructor(options: ClusterSettings, backend: ClusterBackend, network?: ClusterNetwork) {
@@ -97,6 +100,7 @@ export class LocalCluster implements Cluster {
   #receive(event: SystemEvent): void {
     const { kind, data, node } = event;
     const { events, network, faultAgent, lifecycle, faults } = this.#cluster;
+    if (kind === "peer.up") this.#cancelRestart(String(data["peer"]));
     if (this.#networkLifecycle?.handleEvent(event)) return;
     // For an event from another machine, only notify the listeners and logs. The handling below is
     // for local peers, and each machine manages its own peers.
@@ -225,22 +229,41 @@ export class LocalCluster implements Cluster {
 
   async crash(
     target: Target,
-    how: CrashKind = "terminate",
-    options: { readonly hold?: boolean } = {},
+    kindOrOptions: CrashKind | PeerCrashOptions = {},
+    more: Omit<PeerCrashOptions, "how"> = {},
   ): Promise<string> {
-    checkSpelling(options, ["hold"]);
+    const first = typeof kindOrOptions === "object" ? kindOrOptions : { how: kindOrOptions };
+    const options: PeerCrashOptions = { ...first, ...more };
+    checkSpelling(options, ["how", "for", "hold"]);
+    const { how = "terminate", for: ms, hold } = options;
+    if (ms !== undefined) checkNumber(ms, "for", { unit: "a number of milliseconds", from: 0 });
     const id = this.resolve(target);
-    await this.#controlsOf(id).crash(id, how, options.hold === true);
+    await this.#controlsOf(id).crash(id, how, hold === true || ms !== undefined);
+    if (ms !== undefined && this.#closed === undefined) this.#restartAfter(id, ms);
     return id;
+  }
+
+  #restartAfter(id: string, ms: number): void {
+    this.#cancelRestart(id);
+    // No caller waits for this restart. The supervisor reports a failed start as an event.
+    const restart = (): void => void this.restart(id).catch(() => {});
+    this.#restartTimers.set(id, this.#cluster.backend.after(ms, restart));
+  }
+
+  #cancelRestart(id: string): void {
+    this.#restartTimers.get(id)?.[Symbol.dispose]();
+    this.#restartTimers.delete(id);
   }
 
   async restart(target: Target): Promise<void> {
     const id = this.resolve(target);
+    this.#cancelRestart(id);
     await this.#controlsOf(id).restart(id);
   }
 
   async stop(target: Target): Promise<void> {
     const id = this.resolve(target);
+    this.#cancelRestart(id);
     await this.#controlsOf(id).stop(id);
   }
 
@@ -277,6 +300,7 @@ export class LocalCluster implements Cluster {
   async #close(): Promise<void> {
     const { network, waits, ending, lifecycle, faults, backend, events } = this.#cluster;
     const joining = this.#networkLifecycle;
+    for (const id of this.#restartTimers.keys()) this.#cancelRestart(id);
     if (network?.joined && !waits.over) await this.leave();
     ending.abort(new SystemClosedError("The cluster was closed"));
     lifecycle.close();

@@ -37,7 +37,9 @@ export function resolveTarget(target: Target, view: ClusterView): string {
   if (text === "tracker") {
     const present = currentTracker(view.values());
     if (present !== undefined) return present.tracker;
-    throw new InvalidOptionError("peer", text, "a peer ID, because there is currently no tracker");
+    throw new InvalidOptionError("peer", text, "a peer ID, because there is currently no tracker", {
+      hint: "Wait for the election to finish. In code, await cluster.tracker().",
+    });
   }
   const id = /^\d+$/.test(text) ? localPeerByNumber(Number(text), view) : text;
   if (view.has(id)) return id;

@@ -20,6 +20,19 @@ import type { Target } from "./peers.ts";
  */
 export type CrashKind = typeof CRASH_KINDS[number];
 
+/** Options of `Cluster.crash`. */
+export interface PeerCrashOptions {
+  /** How to crash the peer. Default: `"terminate"`. */
+  readonly how?: CrashKind;
+  /**
+   * Milliseconds for which the peer stays down before it is restarted. Default: the supervisor
+   * decides.
+   */
+  readonly for?: number;
+  /** Whether the peer stays down until you call `Cluster.restart`. Default: `false`. */
+  readonly hold?: boolean;
+}
+
 /** A fault that is currently in effect. */
 export interface ActiveFault {
   /** The fault's ID, which also appears in its `fault.*` events. */

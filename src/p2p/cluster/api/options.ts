@@ -47,7 +47,10 @@ export interface ClusterSettings extends ElectionChoices {
    * a `.troupeignore` file at the top of each shared folder.
    */
   readonly ignore?: readonly string[];
-  /** Whether the supervisor restarts crashed peers. Default: `true`. */
+  /**
+   * Whether the supervisor restarts crashed peers. Each peer is restarted on its own after 500 ms,
+   * or after up to 4 s if it keeps crashing. Default: `true`.
+   */
   readonly restart?: boolean;
   /**
    * This machine's name, which is the prefix of its peer IDs. For example, the first peer of the
