@@ -33,6 +33,10 @@ export class Member {
     const { id, nodes, timeout } = args;
     /** The other members in ring order, starting with this member's successor. */
     this.others = Array.from({ length: nodes - 1 }, (_, i) => (id + i) % nodes + 1);
+    // Look up the names now. Otherwise, the first message to each member would wait for a lookup.
+    for (const other of this.others) {
+      ctx.registry.waitFor(nameOf(other)).then(() => this.to(other).ready()).catch(() => {});
+    }
     ctx.emit("leader", { leader: null });
     // Stagger the first timeouts, so that the first election succeeds even without randomness.
     this.#timer = ctx.after(timeout * id, hooks.onTimeout);

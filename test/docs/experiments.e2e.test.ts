@@ -1,0 +1,46 @@
+import assert from "node:assert/strict";
+import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { fileURLToPath } from "node:url";
+import { NEEDS_BASH } from "../support/system.ts";
+import { tempDir } from "../support/temp_dir.ts";
+import { typeHere } from "./here.ts";
+import { createSandbox } from "./shell.ts";
+import { ON_DENO, ROOT } from "./troupe.ts";
+import { tasksOf } from "./tutorial.ts";
+
+const PAGE = new URL("docs/how-to/run_an_experiment.md", ROOT);
+
+const wordsOf = (line: string): string[] => line.trim().split(/\s+/);
+
+test("each command of the experiment guide prints its columns, with a figure in every row", {
+  skip: NEEDS_BASH || ON_DENO,
+}, async () => {
+  await using dir = await tempDir();
+  const sandbox = await createSandbox(dir.path);
+  await mkdir(join(dir.path, "node_modules"));
+  await symlink(fileURLToPath(ROOT), join(dir.path, "node_modules", "troupe"), "junction");
+  await writeFile(join(dir.path, "package.json"), '{ "type": "module" }');
+  const tasks = tasksOf(await readFile(PAGE, "utf8"));
+  assert.equal(tasks.length, 9);
+  for (const task of tasks) {
+    if ("file" in task) {
+      await writeFile(join(dir.path, task.file), task.text);
+      continue;
+    }
+    const line = task.command.replace(/^npx /, "").replace(/--runs \d+/, "--runs 1");
+    const { code, output, stdout } = await typeHere(line, sandbox);
+    assert.equal(code, 0, `$ ${line}\n${output}`);
+    const [header, ...rows] = task.prints.map(wordsOf);
+    if (header === undefined) continue;
+    const printed = stdout.split("\n").map(wordsOf);
+    const start = printed.findIndex((words) => words.join() === header.join());
+    assert.ok(start >= 0, `$ ${line}\n${output}`);
+    for (const [i, [setting]] of rows.entries()) {
+      const row = printed[start + 1 + i]!;
+      assert.equal(row[0], setting, output);
+      assert.ok(row.includes("ms") && !row.includes("-"), output);
+    }
+  }
+});
