@@ -1,5 +1,6 @@
 // An ordered index in memory, with the operations of a database index.
 
+import { bisect } from "../util/bisect.ts";
 import { compareKeys } from "./table.ts";
 
 const MAX_PAGE_ITEMS = 512;
@@ -57,15 +58,4 @@ function compare(path: Path, prefix: Path): number {
   const b = prefix[i]!;
   if (typeof a === "string" && typeof b === "string") return compareKeys(a, b);
   return a < b ? -1 : 1;
-}
-
-function bisect(length: number, isBefore: (index: number) => boolean): number {
-  let low = 0;
-  let high = length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (isBefore(middle)) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

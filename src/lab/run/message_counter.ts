@@ -1,5 +1,6 @@
 // Counts the messages of a run, by kind and by the time at which they were sent.
 
+import { bisect } from "../../actors/util/bisect.ts";
 import { type NamedSamples, oneSample } from "./samples.ts";
 
 /** Counts messages from time 0. Times are milliseconds since the start of the run. */
@@ -32,12 +33,6 @@ export class MessageCounter {
   }
 
   #countBefore(t: number): number {
-    let [low, high] = [0, this.#times.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#times[middle]! < t) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return bisect(this.#times.length, (i) => this.#times[i]! < t);
   }
 }

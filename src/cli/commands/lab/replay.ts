@@ -122,10 +122,15 @@ async function rerunCodeScenario(path: string, options: RunOptions): Promise<Run
   return (await loaded.scenario.run(options)).result;
 }
 
-/** Identifies a run's behaviour. Omits error messages, which can differ between versions. */
-function fingerprint({ fired, stats, ms }: RunResult): string {
+/**
+ * Identifies a run's behaviour. Omits error messages, which can differ between versions.
+ *
+ * @param original the saved run. Without `samples`, it has figures that are now defined differently.
+ */
+function fingerprint({ fired, stats, ms }: RunResult, original: RunResult): string {
   const faults = fired.map((fault) => ({ ...fault, failed: fault.failed !== undefined }));
-  return JSON.stringify([faults, stats, ms]);
+  const figures = original.stats.samples === undefined ? [stats.epochs, stats.system] : stats;
+  return JSON.stringify([faults, figures, ms]);
 }
 
 /** For live runs, only the verdicts are compared. */
@@ -136,7 +141,7 @@ function describeReproduction(before: RunResult, again: RunResult): string {
       now === then ? ", as before" : ` this time, and ${then} before`
     }`;
   }
-  if (fingerprint(before) === fingerprint(again)) {
+  if (fingerprint(before, before) === fingerprint(again, before)) {
     return "identical to the original run, event for event";
   }
   return again.stats.system !== undefined

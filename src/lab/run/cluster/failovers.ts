@@ -1,5 +1,6 @@
 // Divides each failover of the built-in cluster into its phases.
 
+import { bisect } from "../../../actors/util/bisect.ts";
 import { type Failover, inOrder, type Samples, type TraceLine } from "../../results/run_result.ts";
 import type { ClusterPlan } from "../../scenario/schedule.ts";
 import {
@@ -159,21 +160,19 @@ class ElectionSteps {
     const deadline = deadlineOf(cause.at, end);
     const next = outage.next === lost ? undefined : outage.next;
     const won = next?.since ?? Infinity;
-    const candidacies = this.#candidacies.filter(({ t, epoch = 0 }) =>
-      t <= Math.min(won, deadline) && epoch > lost.epoch! && epoch <= (next?.epoch ?? Infinity)
-    );
+    const candidacies = between(this.#candidacies, lost.since, Math.min(won, deadline))
+      .filter(({ epoch = 0 }) => epoch > lost.epoch! && epoch <= (next?.epoch ?? Infinity));
     const winning = candidacies.find(({ peer, epoch }) =>
       peer === next?.leader && epoch === next?.epoch
     );
     // The winner's campaign can have begun before the fault.
     const candidate = Math.max(cause.at, winning?.t ?? won);
     // A peer that was cut off earlier starts pre-votes all the time, without noticing this loss.
-    const suspicion = this.#suspicions.find(({ t, peer }) =>
-      t >= cause.at && !cause.cutOff.includes(peer!)
-    );
+    const suspicion = between(this.#suspicions, cause.at, candidate)
+      .find(({ peer }) => !cause.cutOff.includes(peer!));
     const milestones = {
       lost: cause.at,
-      detected: Math.min(suspicion?.t ?? Infinity, candidate),
+      detected: suspicion?.t ?? candidate,
       candidate,
       won: Math.max(cause.at, won),
       registered: this.#registrations.get(next?.epoch) ?? Infinity,
@@ -183,4 +182,10 @@ class ElectionSteps {
     const split = candidacies.some(({ epoch }) => !this.#wonEpochs.has(epoch));
     return { outage, milestones, deadline, epochs: Math.max(1, lastEpoch - lost.epoch!), split };
   }
+}
+
+/** Returns the lines from the time `from` to the time `to`, including both. */
+function between(lines: readonly TraceLine[], from: number, to: number): readonly TraceLine[] {
+  const start = bisect(lines.length, (i) => lines[i]!.t < from);
+  return lines.slice(start, bisect(lines.length, (i) => lines[i]!.t <= to));
 }

@@ -40,6 +40,20 @@ async function twoRuns(root: string, seeds: readonly string[]): Promise<void> {
 }
 
 describe("saved runs", () => {
+  it("replay as identical if an earlier release computed their figures differently", async () => {
+    await using dir = await tempDir();
+    await twoRuns(dir.path, ["1"]);
+    const file = join((await findRun(dir.path, "latest")).path, "results.ndjson");
+    const saved = JSON.parse(await readFile(file, "utf8"));
+    const replay = async (changes: object): Promise<string> => {
+      const stats = { ...saved.stats, samples: undefined, unavailable: 1 };
+      await writeFile(file, `${JSON.stringify({ ...saved, stats, ...changes })}\n`);
+      return (await run(["replay", "latest"], { cwd: dir.path })).stdout;
+    };
+    assert.match(await replay({}), /^identical to the original run/m);
+    assert.match(await replay({ ms: saved.ms + 1 }), /^NOT identical/m);
+  });
+
   it("report their exported size in bytes, not in characters", async () => {
     await using dir = await tempDir();
     const [schedule, time] = [{ ...crash("fast"), name: "障害" }, new Date(0)];
