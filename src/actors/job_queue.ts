@@ -38,6 +38,12 @@ export interface QueueStatus {
   readonly oldestWaitMs: number;
   /** Milliseconds for which an error's `retryAfter` still holds back the whole queue, or 0. */
   readonly retryAfterMs: number;
+  /**
+   * The limit that holds back the next job. `"group"` means that each group with waiting jobs is held
+   * back by `perGroup`, a `retryAfter`, its timeouts or a key that does not respond. Absent if no job
+   * waits for a limit, and during a pause.
+   */
+  readonly limitedBy?: "concurrency" | "rate" | "budget" | "group" | undefined;
 }
 
 /** Operates a queue from any thread or replica. See `queueControl()`. */

@@ -3,7 +3,7 @@
 // Groups take turns by start-time fair queuing. Each group that may run has a tag, and the lowest tag
 // goes next. A job moves the tag of its group forward by its cost.
 
-import type { QueueRate } from "../job_queue.ts";
+import type { QueueRate, QueueStatus } from "../job_queue.ts";
 import { findFitTime, type Window } from "./windows.ts";
 
 /** The validated options of `jobQueue()`. */
@@ -70,6 +70,21 @@ export function chooseNext<C extends Candidate>(
     findFitTime(queue.spending, limits.budget, queue.offeredCost, candidate.cost),
   );
   return until > now ? { kind: "wait", until, candidate } : { kind: "offer", candidate };
+}
+
+/** Returns the limit that holds back the next job, if one does. Some job must be waiting. */
+export function findLimit(
+  limits: QueueLimits,
+  queue: QueueUsage,
+  candidates: readonly Candidate[],
+  now: number,
+): QueueStatus["limitedBy"] {
+  if (queue.isPaused || queue.heldUntil > now) return undefined;
+  if (queue.places >= limits.concurrency) return "concurrency";
+  const { kind, candidate } = chooseNext(limits, queue, candidates, now);
+  if (kind === "offer") return undefined;
+  if (kind === "skip" || candidate === undefined) return "group";
+  return findFitTime(queue.starts, limits.rate, queue.offers, 1) > now ? "rate" : "budget";
 }
 
 /** Returns the time from which a group may get a place, or `Infinity` if it must use or free one. */

@@ -11,7 +11,7 @@ import {
 } from "../key_protocol/queues.ts";
 import type { Hashing } from "../mod.ts";
 import { countWaiting, findOldest } from "./ages.ts";
-import { chooseNext, type QueueLimits, type QueueUsage } from "./choice.ts";
+import { chooseNext, findLimit, type QueueLimits, type QueueUsage } from "./choice.ts";
 import type { Group } from "./groups.ts";
 import { Line } from "./line.ts";
 import { type QueueCollections, type QueueState, type StoredTicket } from "./stored_queue.ts";
@@ -44,8 +44,9 @@ export interface Step {
 }
 
 /**
- * Every method but `postponeStarts()` and `readStatus()` changes `state` and the collections, so call
- * them one at a time in a transaction that ends with `flush()`. If it fails, discard the dispatcher.
+ * Every method but `postponeStarts()`, `readStatus()` and `findLimit()` changes `state` and the
+ * collections, so call them one at a time in a transaction that ends with `flush()`. If it fails,
+ * discard the dispatcher.
  */
 export class Dispatcher {
   readonly line: Line;
@@ -203,6 +204,11 @@ export class Dispatcher {
       oldestWaitMs: Math.max(0, now - oldest),
       retryAfterMs: Math.max(0, heldUntil - now),
     };
+  }
+
+  async findLimit(now: number): Promise<QueueStatus["limitedBy"]> {
+    if (this.#state.ages.length === 0) return undefined;
+    return findLimit(this.#limits, this.#measure(), await this.line.listCandidates(), now);
   }
 
   #measure(): QueueUsage {

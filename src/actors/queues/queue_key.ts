@@ -33,7 +33,7 @@ const BEACON_MS = 60_000;
 export interface QueueMethods extends Omit<QueueProtocol, "update"> {
   update(...args: Parameters<QueueProtocol["update"]>): Promise<void>;
   setPaused(isPaused: boolean): void;
-  status(): QueueStatus;
+  status(): Promise<QueueStatus>;
   beacon(): void;
 }
 
@@ -95,7 +95,10 @@ class QueueKey {
         if (!isPaused) state.heldUntil = 0;
         this.#finishChange();
       },
-      status: () => dispatcher.readStatus(this.#now),
+      status: async () => {
+        const limitedBy = await dispatcher.findLimit(this.#now);
+        return { ...dispatcher.readStatus(this.#now), ...limitedBy && { limitedBy } };
+      },
       beacon: () => {
         if (state.beacon !== null && state.beacon <= this.#now) state.beacon = null;
         this.#finishChange();
