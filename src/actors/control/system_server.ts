@@ -17,6 +17,7 @@ import { type Connection, NoMethod, type Params, type RpcService } from "./conne
 import { EventFeed } from "./event_wire.ts";
 import { type ControlServer, listen, SocketInUseError } from "./listen.ts";
 import { checkParams } from "./params.ts";
+import { QueueReports } from "./queue_reports.ts";
 import { controlFolder, ensurePrivateFolder, socketPath } from "./sockets.ts";
 import { serveKeys } from "./stored_keys.ts";
 import { type SubscribeOptions, Subscriptions } from "./subscriptions.ts";
@@ -88,6 +89,7 @@ class Observation {
   readonly #table = new ActorTable();
   readonly #log = new IncidentLog((id) => this.#table.findLabel(id));
   readonly #feed = new EventFeed();
+  readonly #queues = new QueueReports();
 
   constructor({ faults }: SystemOptions) {
     this.#allowsFaults = faults === true;
@@ -170,7 +172,8 @@ class Observation {
     const actors = this.#table.update(survey);
     const { incidents, crashes } = this.#log;
     const time = Date.now();
-    return { at, time, actors, threads: listThreads(survey), incidents, crashes };
+    const queues = await this.#queues.read(system.registry, actors);
+    return { at, time, actors, threads: listThreads(survey), queues, incidents, crashes };
   }
 
   /** `wanted` is a label or an ID. Rejects for the top supervisor, or if faults are disabled. */

@@ -6,7 +6,8 @@ import { printable } from "../util/text.ts";
 import { formatBytes, formatDuration } from "../util/units.ts";
 import { formatCount, formatQuantity } from "./describe.ts";
 import { truncate } from "./plain_data.ts";
-import type { ActorRow } from "./protocol.ts";
+import type { QueueReport, Snapshot } from "./protocol.ts";
+import { describeQueue } from "./queues.ts";
 
 /** Shorter delays are normal in a healthy system. */
 const NOTABLE_DELAY_MS = 2_000;
@@ -21,9 +22,24 @@ export interface KeyProblem {
   readonly examples: readonly { readonly key: string; readonly text: string }[];
 }
 
-/** Returns the problems of all durable children at `time`, in milliseconds since the Unix epoch. */
-export function listKeyProblems(rows: readonly ActorRow[], time: number): KeyProblem[] {
-  return rows.flatMap(({ durable }) => durable ? listProblems(durable.keyed, durable, time) : []);
+/** Returns the problems of all queues, and then of all durable children. */
+export function listKeyProblems(
+  { actors, queues = [], time }: Pick<Snapshot, "actors" | "queues" | "time">,
+): KeyProblem[] {
+  return [
+    ...queues.flatMap((queue) => {
+      const text = findQueueProblem(queue);
+      return text === undefined ? [] : { keyed: queue.name, text, examples: [] };
+    }),
+    ...actors.flatMap(({ durable }) => durable ? listProblems(durable.keyed, durable, time) : []),
+  ];
+}
+
+function findQueueProblem({ status, error }: QueueReport): string | undefined {
+  if (error !== undefined) return `the queue does not report its status: ${shorten(error)}`;
+  if (status === undefined) return "the queue is slow to report its status";
+  const delayMs = Math.max(status.oldestWaitMs, status.retryAfterMs);
+  return status.isPaused || delayMs >= NOTABLE_DELAY_MS ? describeQueue(status) : undefined;
 }
 
 function listProblems(keyed: string, status: DurableStatus, time: number): KeyProblem[] {

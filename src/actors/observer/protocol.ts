@@ -1,5 +1,6 @@
 // The data that an observed system sends to `troupe watch` and to the observer page.
 
+import type { QueueStatus } from "../job_queue.ts";
 import type { StoredKey } from "./stored_keys.ts";
 import type { ActorInfo } from "../runtime/core/wire.ts";
 import type { MeasuredActor, Usage } from "../runtime/core/usage.ts";
@@ -122,6 +123,14 @@ export interface Incident {
   readonly stack: string | undefined;
 }
 
+/** The latest reply of a job queue. Without a recent reply, it has neither `status` nor `error`. */
+export interface QueueReport {
+  readonly name: string;
+  readonly status?: QueueStatus | undefined;
+  /** Why the latest request has failed. */
+  readonly error?: string | undefined;
+}
+
 /** The reply of an observed system to `snapshot`. */
 export interface Snapshot {
   /** Milliseconds since the system was created. */
@@ -131,6 +140,8 @@ export interface Snapshot {
   /** The actors and groups in depth-first order. A group lists only some of its members. */
   readonly actors: readonly ActorRow[];
   readonly threads: readonly ThreadRow[];
+  /** A running system of an earlier release reports no queues. */
+  readonly queues?: readonly QueueReport[] | undefined;
   /** The most recent incidents, oldest first. */
   readonly incidents: readonly Incident[];
   /** The number of crashes since the system started. */

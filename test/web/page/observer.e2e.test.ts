@@ -169,3 +169,17 @@ for (const access of [[], ["write"]]) {
     assert.deepEqual(wrong, []);
   });
 }
+
+test("the observer's first screen shows a paused queue and a backlog", {
+  skip: noBrowser,
+}, async () => {
+  await using sandbox = await createSandbox();
+  await sandbox.start("./fixtures/queues.ts", [":memory:", "plant"]);
+  await using opened = await openPage((await startWatch(sandbox)).url, { width: 1440 });
+  const { page, wrong } = opened;
+  for (const cause of [/mail: .* paused \(50 waiting/, /sms: .* rate limit \(40 waiting/]) {
+    const { y, height } = (await page.getByRole("listitem").getByText(cause).boundingBox())!;
+    assert.ok(y + height < page.viewportSize()!.height, `${cause} is at ${y}`);
+  }
+  assert.deepEqual(wrong, []);
+});

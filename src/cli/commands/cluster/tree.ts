@@ -56,8 +56,9 @@ export const tree: CliCommand = {
 };
 
 function formatTree(
-  { actors, threads, time }: Pick<Snapshot, "actors" | "threads" | "time">,
+  snapshot: Pick<Snapshot, "actors" | "threads" | "queues" | "time">,
 ): string {
+  const { actors, threads } = snapshot;
   const right = "right" as const;
   // The row of a group stands for its members, unless a member is notable or has children.
   const notable = findNotableMembers(actors);
@@ -86,7 +87,7 @@ function formatTree(
   const notes = sick.map(({ id, state, silentMs }) =>
     `thread ${id} is ${state}, unresponsive for ${formatDuration(silentMs)}`
   );
-  const problems = listKeyProblems(actors, time).flatMap(({ keyed, text, examples }) => [
+  const problems = listKeyProblems(snapshot).flatMap(({ keyed, text, examples }) => [
     `${printable(keyed)}: ${text}`,
     ...examples.map(({ key, text }) => `  ${printable(`${keyed}/${key}`)}: ${text}`),
   ]);

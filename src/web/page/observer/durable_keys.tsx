@@ -25,7 +25,7 @@ export function listDurable({ actors }: Snapshot): string[] {
 
 /** Lists what is wrong with the durable keys, if anything. */
 export function KeyProblems({ store, snapshot }: Props): JSX.Element | null {
-  const problems = listKeyProblems(snapshot.actors, snapshot.time);
+  const problems = listKeyProblems(snapshot);
   return problems.length === 0 ? null : (
     <section class="card incidents" aria-label="Durable keys">
       <h2>Durable keys</h2>
