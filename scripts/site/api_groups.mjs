@@ -6,7 +6,7 @@ const TASKS = /** @type {const} */ ([
   ["Call an actor", /^src\/actors\/(ref|protocol|codec\/transfer|ids)\.ts/],
   [
     "Start a system",
-    /^src\/actors\/runtime\/(create_system\.ts|threads\/|core\/(?!inspect|fault))/,
+    /^src\/actors\/runtime\/((create|lazy)_system\.ts|threads\/|core\/(?!inspect|fault))/,
   ],
   [
     "Store the state of keys",
