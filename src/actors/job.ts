@@ -24,6 +24,8 @@ export interface JobTrace extends Omit<JobAttempt, "signal"> {
   readonly key: string;
   /** The name of the job. */
   readonly job: string;
+  /** The name of the job's queue, if it has one. */
+  readonly queue: string | undefined;
   /** Set when the attempt has failed or was interrupted. */
   readonly error?: unknown;
 }

@@ -214,7 +214,8 @@ export class Attempt {
     const { idempotencyKey, attempts } = this.#job;
     const { meta } = this.#request as Request;
     const keyed = cell.keyed as string;
-    const trace = { keyed, key, job: this.#name, attempt: attempts + 1, idempotencyKey, meta };
+    const names = { keyed, key, job: this.#name, queue: this.#definition.queue?.name };
+    const trace = { ...names, attempt: attempts + 1, idempotencyKey, meta };
     return traceAttempt(channel, trace, () => this.#runAndRecord());
   }
 
@@ -265,13 +266,14 @@ export class Attempt {
         const error = new AskTimeoutError(cell.label, this.#name, timeout, "maybe", message);
         abort(error, { error, hasTimedOut: true });
       }, timeout);
-      const call = async (): Promise<unknown> => await run(this.#record.input, attempt);
-      const { current } = cell.work;
-      cell.work.current = request;
+      const call = async (): Promise<unknown> => {
+        // The listeners of `signal` run in this context.
+        request.context = base.contexts.current();
+        return await run(this.#record.input, attempt);
+      };
       const running = base.contexts.scopes.run(request, call);
       this.#claim?.holdFor(running);
       running.then((result) => settle({ result }), (thrown) => settle(this.#toOutcome(thrown)));
-      cell.work.current = current;
     });
   }
 
