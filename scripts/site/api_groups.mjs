@@ -10,7 +10,7 @@ const TASKS = /** @type {const} */ ([
   ],
   [
     "Store the state of keys",
-    /^src\/(actors\/(durable\/|(entries|job|state)\.ts|keyed\/(status|storage)|observer\/stored_keys)|distributed\/(shards|database)\/)/,
+    /^src\/(actors\/(durable\/|queues\/|(entries|job|job_queue|state)\.ts|keyed\/(status|storage)|observer\/(stored_keys|repair_all))|distributed\/(shards|database)\/)/,
   ],
   ["Supervise actors", /^src\/actors\/(supervision\/|keyed\/|exit_reason\.ts)/],
   ["Find actors by name", /^src\/actors\/(registry\/|naming\.ts)/],

@@ -8,6 +8,7 @@ import {
   type ProgramInfo,
   READING_ACTIONS,
 } from "../observer/protocol.ts";
+import { QUEUE_META } from "../key_protocol/queues.ts";
 import { ROUTER_META } from "../key_protocol/routing.ts";
 import type { Params } from "./connection.ts";
 import { UsageError } from "./errors.ts";
@@ -31,6 +32,8 @@ export async function serveKeys(
     });
   }
   const keys = storedKeys(registry, child);
+  const isQueue = entries[0]!.meta[QUEUE_META] === true;
+  if (isQueue && action === "list") return { queue: await keys.queue.status() };
   switch (action) {
     case "list":
     case "listFailed":
@@ -44,11 +47,15 @@ export async function serveKeys(
     case "retry":
     case "discard":
       return { count: await keys[action](key, id) };
+    case "pause":
+    case "resume":
+      await keys.queue[action]();
+      return { queue: await keys.queue.status() };
     default:
       throw new InvalidOptionError(
         "action",
         action,
-        "list, listFailed, get, set, delete, retry or discard",
+        "list, listFailed, get, set, delete, retry, discard, pause or resume",
       );
   }
 }

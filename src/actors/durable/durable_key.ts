@@ -23,6 +23,8 @@ import {
   FAILED_JOB_METHOD,
   FINISH_JOBS_METHOD,
   isJobMethod,
+  type JobRepair,
+  REPAIR_JOB_METHOD,
   RUN_JOBS_METHOD,
   START_METHOD,
   type StateHome,
@@ -168,6 +170,8 @@ export class DurableKey implements Durability {
         return (queue: string, offers: Offer[]) => this.#jobs.acceptOffers(queue, offers);
       case PLACES_METHOD:
         return (queue: string) => this.#jobs.places.listHeld(queue);
+      case REPAIR_JOB_METHOD:
+        return (repair: JobRepair) => this.#jobs.change("job").repair(repair);
       case FAILED_JOB_METHOD:
         return (job: string, record: JobRecord) => this.#jobs.restore(job, record);
     }

@@ -97,6 +97,18 @@ export const FINISH_JOBS_METHOD = "troupe.finishJobs";
 /** The method of the sent message that holds a failed job. It starts the job again. */
 export const FAILED_JOB_METHOD = "troupe.job";
 
+/**
+ * The method of a key's actor by which an operator retries or discards a job that has begun. It takes
+ * a {@linkcode JobRepair}, and returns whether it has changed the job.
+ */
+export const REPAIR_JOB_METHOD = "troupe.repairJob";
+
+export interface JobRepair {
+  readonly kind: "retry" | "discard";
+  readonly name: string;
+  readonly position: string;
+}
+
 export function isJobMethod(method: string): boolean {
   return method === RUN_JOBS_METHOD || method === START_METHOD || method === FINISH_JOBS_METHOD;
 }

@@ -111,9 +111,7 @@ export function listStoredFacts(stored: StoredKey, time: number): [string, strin
     ["Size", formatBytes(bytes)],
     ["Alarm", alarm === null ? "none" : formatTime(alarm)],
     ["Collections", sizes.join(", ") || "none"],
-    ...jobs.map((
-      queue,
-    ): [string, string] => [`Job ${printable(queue.name)}`, describeJobs(queue, time)]),
+    ...jobs.flatMap((each) => listJobFacts(each, time)),
     ["Messages", counts.map(([status, n]) => `${formatCount(n)} ${status}`).join(", ") || "none"],
     ...messages.map(({ id, status, method, args, due, attempts, error }): [string, string] => [
       `Message ${id}`,
@@ -124,8 +122,22 @@ export function listStoredFacts(stored: StoredKey, time: number): [string, strin
   ];
 }
 
-function describeJobs({ waiting, due, begun }: StoredKey["jobs"][0], time: number): string {
+/** A running system of an earlier release lists no `first` jobs. */
+function listJobFacts(jobs: StoredKey["jobs"][0], time: number): [string, string][] {
+  const { name, first = [] } = jobs;
+  return [
+    [`Job ${printable(name)}`, describeJobs(jobs, time)],
+    ...first.map(({ idempotencyKey, input, due, attempts, error }): [string, string] => [
+      `Job ${printable(idempotencyKey)}`,
+      `${printable(name)}(${shorten(JSON.stringify(input) ?? "")}): due ${formatTime(due)}` +
+      (error === null ? "" : `, ${formatQuantity(attempts, "attempt")}: ${shorten(error)}`),
+    ]),
+  ];
+}
+
+function describeJobs({ queue, waiting, due, begun }: StoredKey["jobs"][0], time: number): string {
   const parts = [`${formatCount(begun.length)} begun`, `${formatCount(waiting)} waiting`];
+  if (queue !== undefined) parts.push(`queue ${printable(queue)}`);
   if (due !== null) {
     const isLate = time - due >= NOTABLE_DELAY_MS;
     parts.push(isLate ? `up to ${formatDuration(time - due)} late` : `next due ${formatTime(due)}`);

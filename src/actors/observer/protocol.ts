@@ -29,11 +29,21 @@ export interface ProgramInfo {
 
 /** The parameters of `keys`: a method of `storedKeys()`, and its arguments. */
 export type KeysRequest = {
-  readonly action: "list" | "listFailed" | "get" | "set" | "delete" | "retry" | "discard";
+  readonly action:
+    | "list"
+    | "listFailed"
+    | "get"
+    | "set"
+    | "delete"
+    | "retry"
+    | "discard"
+    | "pause"
+    | "resume";
   readonly child: string;
   readonly key?: string;
   readonly json?: string | undefined;
-  readonly id?: number | undefined;
+  /** The number of a message, or the `idempotencyKey` of a job. */
+  readonly id?: number | string | undefined;
   readonly prefix?: string | undefined;
   readonly after?: string | undefined;
   readonly limit?: number | undefined;
@@ -49,6 +59,8 @@ export interface KeysReply {
   readonly previous?: unknown;
   readonly deleted?: boolean;
   readonly count?: number;
+  /** The reply to `pause` and `resume`, and to `list` for a queue. */
+  readonly queue?: QueueStatus;
 }
 
 export type PoolInfo = NonNullable<ActorInfo["pool"]>;

@@ -19,8 +19,9 @@ export function describeQueue(status: QueueStatus): string {
   return `${describeCause(status)} (${counts}${wait})`;
 }
 
-function describeCause({ isPaused, retryAfterMs, limitedBy }: QueueStatus): string {
+function describeCause({ isPaused, retryAfterMs, limitedBy, waiting }: QueueStatus): string {
   if (isPaused) return "the queue is paused";
   if (retryAfterMs > 0) return `a retryAfter pauses the queue for ${formatDuration(retryAfterMs)}`;
+  if (waiting === 0) return "the queue has no backlog";
   return limitedBy === undefined ? "the queue has a backlog" : LIMITS[limitedBy];
 }

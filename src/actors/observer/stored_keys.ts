@@ -21,7 +21,11 @@ import {
   type StoredRead,
   UNFINISHED,
 } from "../durable/keeper/stored_keys.ts";
-import { dueOf } from "../durable/jobs/schedule.ts";
+import type { JobAddress, StoredJobs } from "../durable/keeper/job_listing.ts";
+import type { QueueControl } from "../job_queue.ts";
+import { QUEUE_KEY, QUEUE_META } from "../key_protocol/queues.ts";
+import { type JobRepair, REPAIR_JOB_METHOD } from "../key_protocol/storage.ts";
+import { queueControl } from "../queues/job_queue.ts";
 import type { MessageBody } from "../key_protocol/messages.ts";
 import { platformHashing } from "../runtime/core/platform.ts";
 import {
@@ -45,20 +49,7 @@ export interface StoredKey<T = unknown> {
   /** The name and the number of entries of each collection. */
   readonly collections: readonly { readonly name: string; readonly entries: number }[];
   /** The jobs of each name. A job that is kept as failed is among the failed `messages`. */
-  readonly jobs: readonly {
-    readonly name: string;
-    /** The number of jobs that have not begun, and the time at which the first is due. */
-    readonly waiting: number;
-    readonly due: number | null;
-    /** The jobs that have begun, with their failed attempts and the time of their next attempt. */
-    readonly begun: readonly {
-      readonly id: string | number | undefined;
-      readonly idempotencyKey: string;
-      readonly due: number;
-      readonly attempts: number;
-      readonly error: string | null;
-    }[];
-  }[];
+  readonly jobs: readonly StoredJobs[];
   /** The number of incoming messages with each status. */
   readonly messageCounts: Readonly<Record<"queued" | "delayed" | "failed", number>>;
   /** The first 20 incoming messages of each status, or fewer if they are large. */
@@ -108,13 +99,19 @@ export interface StoredKeys<T = unknown> {
    * an hour before the call times out, and continues after that.
    */
   delete(key: string): Promise<boolean>;
-  /** Queues the key's failed messages again, or only the message `id`, and returns their number. */
-  retry(key: string, id?: number): Promise<number>;
   /**
-   * Removes the key's failed messages, or only the message `id`, which may also be queued or
-   * delayed. Returns the number of removed messages.
+   * Queues the key's failed messages and jobs again, or only the message with the number `id`. With
+   * the `idempotencyKey` of a job that waits for a retry, it makes that job due at once. That starts
+   * the key's actor. Returns the number of retried messages and jobs.
    */
-  discard(key: string, id?: number): Promise<number>;
+  retry(key: string, id?: number | string): Promise<number>;
+  /**
+   * Removes the key's failed messages and jobs, or only the message with the number `id`, which may
+   * also be queued or delayed. With the `idempotencyKey` of a job that has begun, it aborts that job,
+   * and neither `done` nor `failed` runs. That starts the key's actor. Returns the number of removed
+   * messages and jobs.
+   */
+  discard(key: string, id?: number | string): Promise<number>;
   /**
    * Calls `retry()` once for each key that has failed messages or jobs, and returns the totals. It
    * stops at the first error. Another call then continues with the remaining keys.
@@ -122,6 +119,8 @@ export interface StoredKeys<T = unknown> {
   retryAll(options?: RepairAllOptions): Promise<RepairTotals>;
   /** Like `retryAll()`, but removes the failed messages and jobs. */
   discardAll(options?: RepairAllOptions): Promise<RepairTotals>;
+  /** The `queueControl()` of the child. Its methods reject unless the child is a `jobQueue()`. */
+  readonly queue: QueueControl;
 }
 
 /**
@@ -151,7 +150,11 @@ export function storedKeys<T = unknown>(
   if (typeof name !== "string" || name.includes("/")) {
     throw new InvalidOptionError("child", child, "the result of keyed(), or its name");
   }
-  async function call<R>(to: string, method: string, request: StoredRead | Repair): Promise<R> {
+  async function call<R>(
+    to: string,
+    method: string,
+    request: StoredRead | Repair | JobRepair,
+  ): Promise<R> {
     const ref = registry.via<Record<string, (request: unknown) => unknown>>(to);
     const timeout = request.kind === "finishClears" ? REMOVAL_TIMEOUT_MS : TIMEOUT_MS;
     try {
@@ -159,7 +162,7 @@ export function storedKeys<T = unknown>(
     } catch (error) {
       if (!(error instanceof TroupeError)) {
         throw new StoreError(
-          method === REPAIR_METHOD ? "save" : "load",
+          method === READ_STORED_METHOD ? "load" : "save",
           to,
           toError(error),
           "state",
@@ -176,7 +179,19 @@ export function storedKeys<T = unknown>(
   const read = <R>(request: StoredRead): Promise<R> => call(name, READ_STORED_METHOD, request);
   async function repair<R>(key: string, request: Repair): Promise<R> {
     if ("id" in request && request.id !== undefined) checkNumber(request.id, "id", COUNT);
+    if (key === QUEUE_KEY && request.kind !== "retry") await forbidQueue(registry, name);
     return await call(`${name}/${checkString(key, "key")}`, REPAIR_METHOD, request);
+  }
+  async function repairWork(
+    kind: JobRepair["kind"],
+    key: string,
+    id?: number | string,
+  ): Promise<number> {
+    if (typeof id !== "string") return await repair(key, { kind, id });
+    checkString(key, "key");
+    const job = await read<JobAddress | undefined>({ kind: "findJob", key, idempotencyKey: id });
+    if (job === undefined) return 0;
+    return Number(await call(`${name}/${key}`, REPAIR_JOB_METHOD, { kind, ...job }));
   }
   const listFailed: ListFailed = (page) => keys.list({ ...page, failed: true });
   const keys: StoredKeys<T> = {
@@ -238,12 +253,22 @@ export function storedKeys<T = unknown>(
       if (result === UNFINISHED) await repair(key, { kind: "finishClears" });
       return result !== false;
     },
-    retry: (key, id) => repair(key, { kind: "retry", id }),
-    discard: (key, id) => repair(key, { kind: "discard", id }),
+    retry: (key, id) => repairWork("retry", key, id),
+    discard: (key, id) => repairWork("discard", key, id),
     retryAll: (options) => repairAll(listFailed, (key) => keys.retry(key), options),
     discardAll: (options) => repairAll(listFailed, (key) => keys.discard(key), options),
+    queue: queueControl(registry, name),
   };
   return keys;
+}
+
+/** A job whose ticket is removed from its queue would wait forever. */
+async function forbidQueue(registry: Registry, name: string): Promise<void> {
+  if ((await registry.list({ name, meta: { [QUEUE_META]: true } })).length === 0) return;
+  throw new InvalidOptionError("child", name, "a keyed() child", {
+    message: `"${name}" is a queue, whose stored data cannot be changed`,
+    hint: "Pause the queue, or change the keys that have started its jobs.",
+  });
 }
 
 function checkString(value: unknown, field: string): string {
@@ -261,21 +286,14 @@ function parse<T>(json: string | undefined): T | undefined {
 }
 
 function toStoredKey<T>(
-  { row, collections, messages, first, queues = [] }: KeyDetails,
+  { row, collections, messages, first, jobs }: KeyDetails,
 ): StoredKey<T> {
   return {
     value: parse(row?.value),
     bytes: new TextEncoder().encode(row?.value).length,
     alarm: row?.alarm ?? null,
     collections,
-    jobs: queues.map(({ name, waiting, next, begun }) => ({
-      name,
-      waiting,
-      due: next === null ? null : dueOf(next),
-      begun: begun.map(({ id, idempotencyKey, at, attempts, error }) => (
-        { id, idempotencyKey, due: at, attempts, error }
-      )),
-    })),
+    jobs,
     messageCounts: messages,
     messages: first.map(({ id, status, body, due, attempts, error }) => {
       const { method = "", args = [] } = parse<Partial<MessageBody>>(body) ?? {};

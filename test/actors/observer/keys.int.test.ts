@@ -98,3 +98,22 @@ test("keys retries and discards the failed messages of all keys only with --all"
   assert.equal(JSON.parse((await keys("--discard", "--all", "--json")).stdout).count, 1);
   assert.equal((await keys("--failed")).stdout, "");
 });
+
+test("keys shows, resumes and pauses a queue, and discards a running job", async () => {
+  await using sandbox = await createSandbox();
+  await sandbox.start("./fixtures/queues.ts", [":memory:", "plant"]);
+  const keys = (...args: string[]) => sandbox.troupe("keys", ...args);
+  const expect = (name: string, pattern: RegExp) =>
+    eventually(`${pattern}`, async () => pattern.test((await keys(name)).stdout));
+  await expect("mail", /^mail: the queue is paused \(50 waiting, 0 running, oldest wait/);
+  await keys("mail", "--resume");
+  await expect("mail", /^mail: the queue has no backlog \(0 waiting, 0 running\)/);
+  assert.match((await keys("mail", "--pause")).stdout, /is paused/);
+  assert.match((await keys("sender", "--pause")).stderr, /jobQueue/);
+
+  await expect("video", /47 waiting, 3 running/);
+  const [, job] = /^Job (\S+) video\(/m.exec((await keys("sender/ada")).stdout)!;
+  assert.match((await keys("sender/ada", "--retry", job)).stderr, /that waits for a retry/);
+  assert.match((await keys("sender/ada", "--discard", job)).stdout, /^discarded job/);
+  await expect("video", /46 waiting, 3 running/);
+});

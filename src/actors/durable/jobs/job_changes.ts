@@ -4,7 +4,7 @@ import { TransactionError } from "../../errors.ts";
 import { applyOverlay, type Changes, type Overlay } from "../changes.ts";
 import { encodeId } from "../entry_ids.ts";
 import { readUnchanged } from "../entry_pages.ts";
-import { JOB_ENTRIES_METHOD } from "../../key_protocol/storage.ts";
+import { JOB_ENTRIES_METHOD, type JobRepair } from "../../key_protocol/storage.ts";
 import type { Offer, Release } from "../../key_protocol/queues.ts";
 import { moveIntoLane, moveOutOfLane } from "../queued/moves.ts";
 import { QueuedChanges } from "../queued/queued_changes.ts";
@@ -117,6 +117,24 @@ export class JobChanges implements Participant {
     void this.#enqueue(() => {
       const draft = this.draftOf(name);
       if (draft.hasBegun(job.idempotencyKey)) draft.setBegun(job.idempotencyKey, job);
+    });
+  }
+
+  /** Removes a job that has begun, or ends its wait for a retry. Resolves with whether it did. */
+  repair({ kind, name, position }: JobRepair): Promise<boolean> {
+    return this.#enqueue(async () => {
+      const draft = this.draftOf(name);
+      const [job] = draft.filterBegun((each) => each.position === position);
+      if (isQueued({ position })) {
+        if (!this.#hasLane(name)) return false;
+        if (kind === "discard") return await this.#queued.discard(name, position);
+        return job === undefined && await this.#queued.retryNow(name, position);
+      }
+      const now = Math.floor(this.#saved.cell.sender.clock.wall());
+      if (job === undefined || kind === "retry" && job.at <= now) return false;
+      if (kind === "discard") this.#removeBegun(name, job);
+      else draft.setBegun(job.idempotencyKey, { ...job, at: now });
+      return true;
     });
   }
 

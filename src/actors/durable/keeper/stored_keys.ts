@@ -4,11 +4,10 @@ import { toJson } from "../../codec/json.ts";
 import { InvalidOptionError, NoProcError } from "../../errors.ts";
 import type { ActorContext, Hashing } from "../../mod.ts";
 import { checkNumber } from "../../validate.ts";
-import { NO_JOBS, type Queue } from "../jobs/schedule.ts";
-import { parseSchedule, SCHEDULE_ENTRY } from "../jobs/stored_jobs.ts";
 import type { Commit, StoredMessage } from "../records.ts";
 import { MAX_VALUE_MIB } from "../../key_protocol/messages.ts";
 import { compareKeys, type KeyContents, type StateTable } from "../table.ts";
+import { findBegunJob, listJobs, type StoredJobs } from "./job_listing.ts";
 import type { LargeClears } from "./large_clears.ts";
 
 /** The method of a durable router, on any replica, whose argument is a {@linkcode StoredRead}. */
@@ -23,13 +22,13 @@ const MESSAGES_PER_COMMIT = 256;
 
 export type StoredRead =
   | { kind: "list"; prefix: string; after: string | undefined; limit: number; failed: boolean }
-  | { kind: "get" | "value"; key: string };
+  | { kind: "get" | "value"; key: string }
+  | { kind: "findJob"; key: string; idempotencyKey: string };
 
 /** The result of the read `get`. */
 export interface KeyDetails extends KeyContents {
   readonly first: readonly StoredMessage[];
-  /** Missing in the reply of a release without jobs. */
-  readonly queues?: readonly Queue[];
+  readonly jobs: readonly StoredJobs[];
 }
 
 /** The argument of `REPAIR_METHOD`. `set` changes nothing unless the old hash is `expected`. */
@@ -63,6 +62,7 @@ export async function readStored(table: StateTable, args: unknown[]): Promise<un
   const read = args[0] as StoredRead;
   await table.whenReadable?.();
   if (read.kind === "list") return await listKeys(table, read);
+  if (read.kind === "findJob") return await findBegunJob(table, read.key, read.idempotencyKey);
   const contents = await table.describe(read.key);
   if (read.kind === "value") return contents.row?.value;
   if (contents.row === undefined && !await isStored(table, read.key)) return undefined;
@@ -70,10 +70,8 @@ export async function readStored(table: StateTable, args: unknown[]): Promise<un
     (["failed", "queued", "delayed"] as const).filter((status) => contents.messages[status] > 0)
       .map((status) => table.readMessages(read.key, status, 0, MAX_SHOWN_MESSAGES)),
   );
-  const { queues } = await isListed(table.jobs, read.key)
-    ? parseSchedule(await table.jobs.readEntries(read.key, SCHEDULE_ENTRY))
-    : NO_JOBS;
-  return { ...contents, first: first.flat(), queues } satisfies KeyDetails;
+  const jobs = await listJobs(table, read.key);
+  return { ...contents, first: first.flat(), jobs } satisfies KeyDetails;
 }
 
 /** Merges the keys that have data with the keys that have jobs, in the order of the databases. */

@@ -10,6 +10,7 @@ import {
   type KeysRequest,
   READING_ACTIONS,
 } from "../../../actors/observer/protocol.ts";
+import { describeQueue } from "../../../actors/observer/queues.ts";
 import { repairAll, type RepairTotals } from "../../../actors/observer/repair_all.ts";
 import { pluralize, printable } from "../../../actors/util/text.ts";
 import { connectToProcess, formatClusterOption } from "../../control/discovery.ts";
@@ -27,7 +28,7 @@ import { jsonLine } from "../../text/json.ts";
 import type { CliCommand, CommandContext } from "../command.ts";
 import { addClusterOption, type ClusterOption, useConnection } from "./with_cluster.ts";
 
-const CHANGES = ["set", "delete", "retry", "discard"] as const;
+const CHANGES = ["set", "delete", "retry", "discard", "pause", "resume"] as const;
 const PAGE_SIZE = 100;
 
 interface KeysOptions extends ClusterOption, Pick<KeysRequest, "prefix" | "after" | "limit"> {
@@ -35,8 +36,10 @@ interface KeysOptions extends ClusterOption, Pick<KeysRequest, "prefix" | "after
   readonly all?: true;
   readonly set?: string;
   readonly delete?: true;
-  readonly retry?: true | number;
-  readonly discard?: true | number;
+  readonly retry?: true | number | string;
+  readonly discard?: true | number | string;
+  readonly pause?: true;
+  readonly resume?: true;
 }
 
 export const keys: CliCommand = {
@@ -46,12 +49,12 @@ export const keys: CliCommand = {
     ["troupe keys cart/ada --set '[]'", "replace the value, and print the old value"],
     ["troupe keys cart/ada --retry", "queue the key's failed messages again"],
     ["troupe keys cart --retry --all", "queue the failed messages and jobs of all keys again"],
+    ["troupe keys mail --pause", "let the jobQueue() child mail begin no further jobs"],
   ],
   completes: [[]],
   needsNoCleanup: true,
   configure(command: Command): void {
-    const parseId = integerParser(1, Number.MAX_SAFE_INTEGER);
-    addClusterOption(command.argument("<name>", "keyed() child to list, or child/key"))
+    addClusterOption(command.argument("<name>", "keyed() child to list, child/key, or queue"))
       .option("--prefix <text>", "select only the keys that start with this text")
       .option("--failed", "list only the keys that have failed messages or jobs")
       .option("--after <key>", "last key of the previous page")
@@ -59,17 +62,21 @@ export const keys: CliCommand = {
     const changes = [
       new Option("--set <json>", "replace the value; - reads it from stdin"),
       new Option("--delete", "delete the key with its entries, messages and saved outcomes"),
-      new Option("--retry [id]", "retry a failed message (default: all)").argParser(parseId),
-      new Option("--discard [id]", "discard any message (default: all failed ones)").argParser(
-        parseId,
-      ),
+      new Option(
+        "--retry [id]",
+        "retry a failed message, or a job at once (default: all failed ones)",
+      ).argParser(parseId),
+      new Option("--discard [id]", "discard a message or a begun job (default: all failed ones)")
+        .argParser(parseId),
+      new Option("--pause", "pause the queue"),
+      new Option("--resume", "resume the queue"),
     ];
     for (const option of changes) {
       command.addOption(option.conflicts(CHANGES.filter((name) => name !== option.name())));
     }
     command.addOption(
       new Option("--all", "apply --retry or --discard to all keys of the child")
-        .conflicts(["set", "delete", "after", "limit"]),
+        .conflicts(["set", "delete", "pause", "resume", "after", "limit"]),
     );
   },
   async run(options: KeysOptions, context) {
@@ -86,7 +93,7 @@ export const keys: CliCommand = {
       if (options.all) {
         const totals = await repairAllKeys(remote, request, context);
         const line = json
-          ? jsonLine({ cluster, child, ...totals })
+          ? jsonLine({ cluster, child, count: totals.count, keyCount: totals.keys })
           : `${describeTotals(request, totals)}\n`;
         io.stdout.write(line);
         return EXIT.ok;
@@ -104,10 +111,19 @@ export const keys: CliCommand = {
   },
 };
 
+/** The ID of a message is a number, and a job's `idempotencyKey` contains a hyphen. */
+function parseId(text: string): number | string {
+  return /^[\da-f]+-\d+$/.test(text) ? text : integerParser(1, Number.MAX_SAFE_INTEGER)(text);
+}
+
 async function toRequest(name: string, options: KeysOptions, io: Io): Promise<KeysRequest> {
   const { prefix, after, limit, failed, all, set, retry, discard } = options;
   const action = CHANGES.find((change) => options[change] !== undefined);
   const child = prefixOf(name);
+  if (action === "pause" || action === "resume") {
+    if (child === undefined) return { action, child: name };
+    throw new UsageError(`--${action} needs the name of a queue, without a key`);
+  }
   if (child === undefined) {
     if (all) {
       if (action !== undefined && (retry ?? discard) === true) {
@@ -130,7 +146,9 @@ async function toRequest(name: string, options: KeysOptions, io: Io): Promise<Ke
   const json = set !== "-" ? set : await buffer(io.stdin).then(decodeUtf8).catch((error) => {
     throw new UsageError(`Cannot read the value: ${error.message}`);
   });
-  const id = [retry, discard].find((value) => typeof value === "number");
+  const id = [retry, discard].find((value): value is number | string =>
+    value !== undefined && value !== true
+  );
   return { action: action ?? "get", child, key: keyOf(name), json, id };
 }
 
@@ -163,10 +181,11 @@ function describeTotals({ action, child }: KeysRequest, { keys, count }: RepairT
   return `${verb} ${messages} of ${pluralize(keys, "key")} of ${printable(child)}`;
 }
 
-/** @throws ConsoleError if the key or the message does not exist */
+/** @throws ConsoleError if the key, the message or the job does not exist */
 function describeReply(name: string, { action, id }: KeysRequest, reply: KeysReply): string[] {
-  const { keys, stored, previous, deleted, count = 0 } = reply;
+  const { keys, stored, previous, deleted, queue, count = 0 } = reply;
   if (stored === null || deleted === false) throw new ConsoleError(`Nothing is stored for ${name}`);
+  if (queue !== undefined) return [`${name}: ${describeQueue(queue)}`];
   if (keys !== undefined) return keys.map(printable);
   if (stored !== undefined) {
     return [["Value", formatValue(stored.value)], ...listStoredFacts(stored, Date.now())]
@@ -177,6 +196,13 @@ function describeReply(name: string, { action, id }: KeysRequest, reply: KeysRep
     return previous === undefined
       ? [`set the value of ${name}, which had none`]
       : [`replaced the value of ${name}, which was:`, formatValue(previous)];
+  }
+  if (typeof id === "string") {
+    const state = action === "retry" ? "waits for a retry" : "has begun";
+    if (count === 0) throw new ConsoleError(`${name} has no job ${id} that ${state}`);
+    return [
+      action === "retry" ? `job ${id} of ${name} is due now` : `discarded job ${id} of ${name}`,
+    ];
   }
   const noun = id && action === "discard" ? "message" : "failed message";
   if (id && count === 0) throw new ConsoleError(`${name} has no ${noun} ${id}`);

@@ -1,5 +1,14 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import {
+  actor,
+  jobQueue,
+  keyed,
+  sqliteStorage,
+  storedKeys,
+  supervisor,
+} from "../../../../src/mod.ts";
+import { simulate } from "../../../../src/testing.ts";
 import { openOffice, SETTINGS } from "./open_office.ts";
 
 for (const [where, setting] of Object.entries(SETTINGS)) {
@@ -35,6 +44,30 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(await stored.list({ failed: true }), ["y1"]);
     });
 
+    it("retries a job at once, or discards it, so that the later jobs run", async () => {
+      await using office = await openOffice(setting);
+      const { ask, logAfter, stored } = office;
+      const error = { retryAfter: 86_400_000 };
+      await ask.startAll([
+        [{ name: "x", failures: 1, error }],
+        [{ name: "y", failures: 1, error }],
+        [{ name: "z" }],
+      ]);
+      assert.deepEqual(await logAfter(2_000), []);
+      const [x, y, z] = (await stored.get("a")).jobs[0].first;
+      assert.deepEqual([x.attempts, x.error, y.attempts, z.input], [1, "Error: down", 0, {
+        name: "z",
+      }]);
+      assert.deepEqual([
+        await stored.retry("a", y.idempotencyKey),
+        await stored.discard("a", "0-0"),
+      ], [0, 0]);
+      assert.equal(await stored.retry("a", x.idempotencyKey), 1);
+      assert.deepEqual(await logAfter(2_000), ["done x"]);
+      assert.equal(await stored.discard("a", y.idempotencyKey), 1);
+      assert.deepEqual(await logAfter(2_000), ["done x", "done z"]);
+    });
+
     it("lets a key serve calls while a repair waits for its job", async () => {
       await using office = await openOffice(setting, {}, { shutdown: 20_000 });
       const { ask, logAfter, stored, world } = office;
@@ -46,5 +79,46 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(await Promise.all(repairs), [["served", "done render"], ["first"]]);
       assert.deepEqual(await logAfter(1_000), ["second"]);
     });
+  });
+}
+
+for (const concurrency of [1, Infinity]) {
+  it(`storedKeys() controls a queue and its jobs with a concurrency of ${concurrency}`, async () => {
+    const storage = sqliteStorage(":memory:");
+    const queue = jobQueue({ name: "mail", storage });
+    const sent = [];
+    const start = actor((ctx) => {
+      const job = ctx.job("send", {
+        queue,
+        concurrency,
+        run(to, { attempt }) {
+          if (attempt === 1 && to !== "cy") {
+            throw Object.assign(new Error("down"), { retryAfter: 86_400_000 });
+          }
+        },
+        done: (_result, to) => void sent.push(to),
+      });
+      return { launch: () => ["ada", "bob", "cy"].forEach((to) => job.start(to)) };
+    });
+    const root = supervisor({}, [queue, keyed({ name: "campaign", start, storage })]);
+    await using world = await simulate({ root, seed: 1, onCrash: false });
+    const [mail, campaigns] = ["mail", "campaign"].map((name) => storedKeys(world.registry, name));
+    await mail.queue.pause();
+    await world.registry.via("campaign/a").ask.launch();
+    await world.advance(2_000);
+    const [{ first: [ada, bob], ...jobs }] = (await campaigns.get("a")).jobs;
+    assert.deepEqual([jobs.queue, jobs.waiting, ada.input, ada.attempts], ["mail", 3, "ada", 0]);
+    assert.equal(await campaigns.discard("a", ada.idempotencyKey), 0);
+    await assert.rejects(mail.delete("queue"), /is a queue/);
+    await assert.rejects(campaigns.queue.pause(), /jobQueue/);
+
+    await mail.queue.resume();
+    await world.advance(2_000);
+    assert.equal(await campaigns.retry("a", ada.idempotencyKey), 1);
+    await world.advance(2_000);
+    assert.equal(await campaigns.discard("a", bob.idempotencyKey), 1);
+    await world.advance(2 * 86_400_000);
+    assert.deepEqual(sent.sort(), ["ada", "cy"]);
+    assert.deepEqual(await campaigns.list(), []);
   });
 }
