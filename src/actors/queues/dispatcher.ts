@@ -23,6 +23,8 @@ const CHECK_MS = 5_000;
 const SLOW_MS = 600_000;
 /** Keeps a step within the limits of a transaction. */
 const MAX_CHANGES_PER_STEP = 1_000;
+/** Far more numbers than the offers that can be made before one of them is saved. */
+const UNSAVED_NUMBERS = 1_000_000;
 
 export interface Place {
   readonly number: number;
@@ -75,6 +77,8 @@ export class Dispatcher {
   /** Reads the places. Offers are revoked, because their keys may not have received them. */
   async load(now: number): Promise<void> {
     const { groups } = this.line;
+    // A late release of an offer that was never saved must not free a later place.
+    this.#state.serial += UNSAVED_NUMBERS;
     const stored = await this.#stored.list();
     await groups.load(stored.map(([, { ticket }]) => groups.nameOf(ticket)));
     for (const [number, { ticket, began }] of stored) {
@@ -249,7 +253,7 @@ export class Dispatcher {
     this.#deadline = Math.min(this.#deadline, deadline);
   }
 
-  /** An offer that was never saved can have the number of a later place. */
+  /** Numbers repeat if the queue's key is deleted, or its database is restored. */
   #find({ place, idempotencyKey }: Pick<Offer, "place" | "idempotencyKey">): Place | undefined {
     const found = this.#places.get(place);
     return found?.ticket.idempotencyKey === idempotencyKey ? found : undefined;
