@@ -6,6 +6,7 @@ import { MemoryStore } from "../../../../src/actors/durable/memory_rows.ts";
 import { actor, child, keyed, keyedStatus, supervisor } from "../../../../src/mod.ts";
 import { simulate } from "../../../../src/testing.ts";
 import { storageWith } from "../keeper/fake_storage.ts";
+import { openMailer, SETTINGS as MAILER_SETTINGS } from "../../queues/open_mailer.ts";
 import { openOffice, SETTINGS } from "./open_office.ts";
 
 const range = (length, prefix = "k") => Array.from({ length }, (_, n) => `${prefix}${n}`);
@@ -257,3 +258,22 @@ test("a job that keeps ending its thread fails, and the jobs of other keys do no
   );
   for (const key of range(8)) assert.deepEqual(await via(key).log(), [`done ${key}`]);
 });
+
+for (const concurrency of [1, 5]) {
+  test(`only the fatal job of a queue with a concurrency of ${concurrency} fails`, async () => {
+    await using mailer = await openMailer(MAILER_SETTINGS["on replicas"], { concurrency });
+    const { world, keyOf } = mailer;
+    let crashes = 0;
+    world.system.on("mailer", ({ data: { name } }) => {
+      if (name !== "fatal") return;
+      crashes++;
+      world.world.crash(world.faults.actors().find((each) => each.name === "mailer/a").thread);
+    });
+    for (const key of range(8)) await keyOf(key).ask.start({ name: key, ms: 10_000 });
+    await mailer.ask.start({ name: "fatal", ms: 10_000 });
+    await world.advance(400_000);
+    assert.match((await mailer.ask.log()).join(), /^failed fatal/, `${crashes} crashes`);
+    for (const key of range(8)) assert.deepEqual(await keyOf(key).ask.log(), [key]);
+    assert.ok(crashes <= 7, `${crashes} crashes`);
+  });
+}
