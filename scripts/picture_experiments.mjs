@@ -41,3 +41,4 @@ try {
 } finally {
   rmSync(folder, { recursive: true, force: true });
 }
+execSync("npm run -s fmt", { cwd: root, stdio: "inherit" });

@@ -170,6 +170,7 @@ export class SimulationBackend implements SystemBackend {
         const { node, kernel: methods } = wireNode(id, host, {
           announce: async (actor) => await kernel().ask.announce(actor),
           contexts: host.contexts,
+          runsOnlyBuiltInActors: !loop.world.runsUserActors,
         });
         const kernel = (): ActorRef<MainKernelProtocol> => main ??= mainKernel(node);
         node.spawning.installKernel(methods);

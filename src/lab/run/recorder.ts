@@ -89,6 +89,7 @@ export class Recorder {
   #write(event: SystemEvent, seq: number, start: number): void {
     const { kind, at, data } = event;
     if (kind === "message.sent") this.messages.add(String(data["message"]), at - start);
+    if (this.#onLine === undefined && UNJOURNALED_KINDS.has(kind)) return;
     const { peer, epoch, role, ...rest } = data;
     if (typeof peer !== "string") {
       return this.#keep({ v: 1, seq, t: at - start, kind, data });
@@ -98,7 +99,6 @@ export class Recorder {
     if (kind === "peer.up") Object.assign(known, { inc: data["incarnation"], role: "follower" });
     if (kind === "peer.down") known.role = "down";
     if (kind === "peer.role") Object.assign(known, { epoch, role });
-    if (this.#onLine === undefined && UNJOURNALED_KINDS.has(kind)) return;
     const cause = this.#onLine === undefined ? undefined : this.#causes.findCause(event, peer, seq);
     this.#keep({
       v: 1,

@@ -35,6 +35,8 @@ interface NodeDependencies extends Pick<RegistryLink, "announce" | "ensureStarte
   readonly contexts: AsyncContexts | undefined;
   /** Whether the thread measures its actors for the observer. */
   readonly isObserved?: boolean;
+  /** Whether to skip async marks, which slow down every promise and which only user code needs. */
+  readonly runsOnlyBuiltInActors?: boolean;
 }
 
 /**
@@ -44,7 +46,7 @@ interface NodeDependencies extends Pick<RegistryLink, "announce" | "ensureStarte
 export function wireNode(
   id: NodeId,
   host: MainHost,
-  { contexts, isObserved, ...registry }: NodeDependencies,
+  { contexts, isObserved, runsOnlyBuiltInActors, ...registry }: NodeDependencies,
 ): { readonly node: ActorNode; readonly names: RegistryClient; readonly kernel: KernelProtocol } {
   const names: RegistryClient = new RegistryClient({
     ...registry,
@@ -58,7 +60,7 @@ export function wireNode(
     lost: ({ id, name, meta }) => node.base.event("name.lost", node.cell(id), { name, meta }),
   });
   // Only the actors of the main thread can access the `ActorSystem`, and so await their own exit.
-  const marks = asyncMarks<BlockingWork>(id !== MAIN);
+  const marks = runsOnlyBuiltInActors ? undefined : asyncMarks<BlockingWork>(id !== MAIN);
   const node: ActorNode = new ActorNode(id, host, names, NODE_FEATURES, contexts, marks);
   host.attach(node);
   if (isObserved) host.meter = new ThreadMeter(node);
