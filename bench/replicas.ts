@@ -1,6 +1,7 @@
 import { runSelectedParts } from "./parts.ts";
 import { Bank } from "./replicas/bank.ts";
 import { PHASES } from "./replicas/phases.ts";
+import { runQueues } from "./replicas/queues.ts";
 import type { Load } from "./replicas/replica.ts";
 import { ReplicaProcess, waitForMessages, waitForOwners } from "./replicas/replica_process.ts";
 import { Trial } from "./replicas/trial.ts";
@@ -61,6 +62,7 @@ export const replicaFaults: Section = {
     const rows = await runSelectedParts(report, {
       phases: () => runPhases(report),
       jobs: () => runJobs(report),
+      queues: () => runQueues(report),
       "sql-transactions": async () => [...await killOnSqlite(), ...await killOnPostgres()],
     });
     return { rows };

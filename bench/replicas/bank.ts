@@ -15,6 +15,11 @@ export type Ending = readonly [transfer: string, receipt: string | null];
 export class Bank implements Disposable {
   /** The number of requests whose idempotency key the bank had already seen. */
   repeated: number = 0;
+  /** The highest number of requests that were in progress at once, including abandoned requests. */
+  mostOpen: number = 0;
+  #open = 0;
+  /** The arrival times of all requests. */
+  readonly #arrivals: number[] = [];
   /** By idempotency key. */
   readonly #decisions = new Map<string, Ending>();
   readonly #server = createServer((request, response) => void this.#pay(request, response));
@@ -24,6 +29,16 @@ export class Bank implements Disposable {
     return this.#decisions.size;
   }
 
+  /** Returns the highest number of requests that arrived within any `ms` milliseconds. */
+  countMostWithin(ms: number): number {
+    let [first, most] = [0, 0];
+    for (const [last, time] of this.#arrivals.entries()) {
+      while (time - this.#arrivals[first]! >= ms) first++;
+      most = Math.max(most, last - first + 1);
+    }
+    return most;
+  }
+
   async url(): Promise<string> {
     await this.#listening;
     return `http://127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
@@ -31,6 +46,8 @@ export class Bank implements Disposable {
 
   /** Rejects 5% of the payments, and loses 10% of the replies after it has acted. */
   async #pay({ url, headers }: IncomingMessage, response: ServerResponse): Promise<void> {
+    this.#arrivals.push(performance.now());
+    this.mostOpen = Math.max(this.mostOpen, ++this.#open);
     const key = headers["idempotency-key"] as string;
     if (this.#decisions.has(key)) this.repeated++;
     else {this.#decisions.set(key, [
@@ -39,6 +56,7 @@ export class Bank implements Disposable {
       ]);}
     const [, receipt] = this.#decisions.get(key)!;
     await sleep(Math.random() * MAX_REPLY_MS);
+    this.#open--;
     if (Math.random() < 0.1) response.destroy();
     else response.writeHead(receipt === null ? 402 : 200).end(receipt ?? "");
   }

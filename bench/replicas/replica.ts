@@ -10,8 +10,10 @@ import {
   connectMachines,
   createSystem,
   type JobAttempt,
+  jobQueue,
   keyed,
   postgresStorage,
+  type QueueRate,
   refuse,
   supervisor,
 } from "../../src/mod.ts";
@@ -31,6 +33,13 @@ export interface TroupeOptions {
   /** The milliseconds for each call, and for a running method to finish before its key moves. */
   readonly timeout: number;
   readonly placement: "local" | "thread";
+  /** If set, the jobs wait in the queue `bank`, which has these limits. */
+  readonly queue?: QueueLimits;
+}
+
+export interface QueueLimits {
+  readonly concurrency: number;
+  readonly rate: QueueRate;
 }
 
 /**
@@ -62,6 +71,13 @@ export interface Load {
   readonly ms: number;
 }
 
+/** The reply is the number of running actors of a `keyed()` child or a queue. */
+export interface Census {
+  readonly child: string;
+}
+
+export type Request = Call | Load | Census;
+
 export type Reply = { readonly value: number } | {
   readonly error: string;
   readonly delivered?: string;
@@ -69,6 +85,7 @@ export type Reply = { readonly value: number } | {
 
 interface Service {
   call(call: Call): Promise<number>;
+  countActors?(child: string): Promise<number>;
   stop?(): Promise<unknown>;
 }
 
@@ -87,8 +104,10 @@ async function pay(id: string, { idempotencyKey, signal }: JobAttempt): Promise<
 
 async function startTroupe(
   pool: pg.Pool,
-  { ttl, timeout, placement }: TroupeOptions,
+  { ttl, timeout, placement, queue: limits }: TroupeOptions,
 ): Promise<Service> {
+  const storage = postgresStorage(pool, { ttl });
+  const queue = limits && jobQueue({ name: "bank", storage, ...limits });
   const start = actor(async (ctx: ActorContext) => {
     const count = await ctx.state(0);
     const add = (): Promise<number> => count.set(count.value + 1).then(() => count.value);
@@ -99,7 +118,8 @@ async function startTroupe(
       run: pay,
       done: (receipt, id) => end(id, receipt),
       failed: (_error, id) => end(id, null),
-      concurrency: 16,
+      queue,
+      concurrency: queue === undefined ? 16 : Infinity,
     });
     function record(id: string): number {
       ctx.entries<string>("ledger").set(++count.value, id);
@@ -129,9 +149,10 @@ async function startTroupe(
         ctx.registry.via<Counter>(`counter/${other}`).with({ timeout }).ask.get().then(add),
     };
   });
-  const storage = postgresStorage(pool, { ttl });
   const counters = keyed({ name: "counter", start, storage, shutdown: timeout });
-  const system = await createSystem({ root: supervisor({}, [counters]) });
+  const system = await createSystem({
+    root: supervisor({}, queue ? [queue, counters] : [counters]),
+  });
   await connectMachines(system, {
     passphrase: "trial passphrase",
     listen: "127.0.0.1:0",
@@ -142,6 +163,10 @@ async function startTroupe(
       system.registry.via<Counter>(`counter/${key}`)
         .with(id ? { timeout: IDEMPOTENT_TIMEOUT_MS, idempotencyKey: id } : { timeout })
         .ask[method](other, id),
+    countActors: async (child) =>
+      (await system.inspect()).nodes.flatMap(({ actors }) => actors).filter(({ keyed }) =>
+        keyed === child
+      ).length,
     stop: () => system.shutdown(),
   };
 }
@@ -178,13 +203,18 @@ async function runLoad(service: Service, load: Load): Promise<number> {
   return calls;
 }
 
+function serve(service: Service, request: Request): Promise<number> {
+  if ("child" in request) return service.countActors!(request.child);
+  return "key" in request ? service.call(request) : runLoad(service, request);
+}
+
 const { port, troupe, bank }: ReplicaOptions = JSON.parse(process.argv[2]!);
 const login = { host: "127.0.0.1", port, user: "postgres", database: "postgres" };
 const pool = new pg.Pool({ ...login, max: troupe ? 3 : 10, idleTimeoutMillis: 0 });
 const service = troupe ? await startTroupe(pool, troupe) : startPlain(pool);
 for await (const line of createInterface({ input: process.stdin })) {
-  const [id, request]: [number, Call | Load] = JSON.parse(line);
-  void ("key" in request ? service.call(request) : runLoad(service, request))
+  const [id, request]: [number, Request] = JSON.parse(line);
+  void serve(service, request)
     .then((value) => ({ value }), ({ message, delivered }) => ({ error: message, delivered }))
     .then((reply: Reply) => console.log(JSON.stringify([id, reply])));
 }

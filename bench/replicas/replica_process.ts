@@ -8,9 +8,13 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { moduleUrl, RUNTIME } from "../../src/mod.ts";
 import type { Database } from "../singleton/databases.ts";
-import type { Call, Load, ReplicaOptions, Reply } from "./replica.ts";
+import type { ReplicaOptions, Reply, Request } from "./replica.ts";
 
 const WAIT_LIMIT_MS = 90_000;
+/** A queue's delayed message is only a reminder to itself. */
+const READ_WORK = `SELECT FROM troupe_messages WHERE (name, status) <> ('bank', 'delayed')
+  UNION ALL SELECT FROM troupe_entries
+  WHERE name = 'bank' AND collection IN ('arrivals', 'tickets', 'places') LIMIT 1`;
 
 export class ReplicaProcess implements AsyncDisposable {
   readonly #child: ChildProcessWithoutNullStreams;
@@ -44,7 +48,7 @@ export class ReplicaProcess implements AsyncDisposable {
     return this.#exit !== undefined;
   }
 
-  send(request: Call | Load): Promise<Reply> {
+  send(request: Request): Promise<Reply> {
     if (this.#exit !== undefined) return Promise.resolve(this.#exit);
     this.#child.stdin.write(`${JSON.stringify([++this.#requests, request])}\n`);
     return new Promise((resolve) => this.#open.set(this.#requests, resolve));
@@ -87,10 +91,11 @@ export async function waitFor(
   }
 }
 
+/** Also waits until the queue `bank` has no job and has freed all its places. */
 export function waitForMessages(database: Database): Promise<void> {
   return waitFor(
     "all sent messages and jobs to end",
-    async () => (await database.run("SELECT FROM troupe_messages LIMIT 1") as []).length === 0,
+    async () => (await database.run(READ_WORK) as []).length === 0,
   );
 }
 

@@ -160,7 +160,9 @@ export class Trial implements AsyncDisposable {
       const { acceptedIds } = this.#transfers;
       result.problems.push(...await this.#bank.checkStored(this.database, acceptedIds));
     }
-    const rows = await this.database.run("SELECT key, value::int FROM troupe_state");
+    const rows = await this.database.run(
+      "SELECT key, value::int FROM troupe_state WHERE name = 'counter'",
+    );
     const stored = new Map(
       (rows as { key: string; value: number }[]).map((row) => [row.key, row.value]),
     );
