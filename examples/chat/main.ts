@@ -5,22 +5,31 @@ import process from "node:process";
 import {
   connectMachines,
   createSystem,
+  jobQueue,
   keyed,
   postgresStorage,
   sqliteStorage,
   supervisor,
 } from "troupe";
 import { WebSocketServer } from "ws";
-import { room } from "./room.ts";
+import { createRoom } from "./room.ts";
 import { handleRequest, handleSocket } from "./routes.ts";
 
 const { DATABASE_URL, PASSPHRASE, HOST = "127.0.0.1", PORT = "8080" } = process.env;
 
 const pool = DATABASE_URL && new (await import("pg")).Pool({ connectionString: DATABASE_URL });
 const storage = pool ? postgresStorage(pool) : sqliteStorage("chat.db");
+// The provider's limits, for all rooms and replicas together.
+const model = jobQueue({
+  name: "model",
+  storage,
+  concurrency: 20,
+  rate: { max: 600, per: 60_000 },
+});
 const system = await createSystem({
   root: supervisor({}, [
-    keyed({ name: "room", start: room, storage, idleTimeout: 60_000 }),
+    model,
+    keyed({ name: "room", start: createRoom(model), storage, idleTimeout: 60_000 }),
   ]),
   onGiveUp: "exit",
 });

@@ -1,5 +1,5 @@
 /** One chat room. It numbers and stores its messages, and runs a job for each reply of the bot. */
-import { actor, type ActorDefinition } from "troupe";
+import { actor, type ActorContext, type ActorDefinition, type JobQueue } from "troupe";
 import { generate } from "./model.ts";
 
 export const PAGE_SIZE = 50;
@@ -18,7 +18,12 @@ export interface Room {
   watch(after: number): Promise<AsyncIterable<Message | Token> | Message[]>;
 }
 
-export const room: ActorDefinition<string, Room> = actor(async (ctx) => {
+/** @param model the queue that limits the replies of all rooms */
+export function createRoom(model: JobQueue): ActorDefinition<string, Room> {
+  return actor((ctx, _name: string) => startRoom(ctx, model));
+}
+
+async function startRoom(ctx: ActorContext, model: JobQueue): Promise<Room> {
   const count = await ctx.state(0);
   const messages = ctx.entries<Message, number>("messages");
   const updates = ctx.channel<Message | Token>();
@@ -26,6 +31,8 @@ export const room: ActorDefinition<string, Room> = actor(async (ctx) => {
   let draft = { replyTo: 0, text: "" };
 
   const reply = ctx.job("reply", {
+    queue: model,
+    concurrency: 1, // a room answers its questions in order
     async run({ id, text }: Message, { signal }) {
       const own = { replyTo: id, text: "" };
       draft = own;
@@ -64,4 +71,4 @@ export const room: ActorDefinition<string, Room> = actor(async (ctx) => {
       return missed.length < PAGE_SIZE ? updates.subscribe(missed) : missed;
     },
   };
-});
+}

@@ -1,8 +1,14 @@
 import { everySeed, simulate, type TestWorld } from "../../src/testing.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { type Message, PAGE_SIZE, type Room, room, type Token } from "../../examples/chat/room.ts";
-import { keyed, supervisor } from "../../src/mod.ts";
+import {
+  createRoom,
+  type Message,
+  PAGE_SIZE,
+  type Room,
+  type Token,
+} from "../../examples/chat/room.ts";
+import { jobQueue, keyed, supervisor } from "../../src/mod.ts";
 import { STORAGES } from "./durable.ts";
 
 const lobbyOf = (world: TestWorld) => world.registry.via<Room>("room/lobby");
@@ -55,7 +61,21 @@ async function converse(world: TestWorld): Promise<void> {
 }
 
 for (const { name, seeds, storage } of STORAGES) {
-  const root = supervisor({ intensity: 100 }, [keyed({ name: "room", start: room, storage })]);
+  const model = jobQueue({ name: "model", storage, concurrency: 2 });
+  const rooms = keyed({ name: "room", start: createRoom(model), storage });
+  const root = supervisor({ intensity: 100 }, [model, rooms]);
+
+  test(`a reply waits while other rooms use the model's places on ${name}`, async () => {
+    await using world = await simulate({ seed: 1, root });
+    using reader = follow(world);
+    for (const other of ["a", "b"]) await world.registry.via(rooms, other).ask.post("ada", "@bot?");
+    await world.advance(500);
+    await lobbyOf(world).ask.post("ada", "@bot why?");
+    await world.advance(1_000);
+    assert.deepEqual(reader.tokens, []);
+    await world.advance(5_000);
+    assert.deepEqual(reader.messages.map(({ author }) => author), ["ada", "bot"]);
+  });
 
   test(`the chat stores and shows each post and reply once, despite faults on ${name}`, async () => {
     await everySeed(seeds, converse, { root, faults: true });
