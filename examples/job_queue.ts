@@ -1,6 +1,7 @@
 /**
  * A rate-limited job queue that retries failed jobs with exponential backoff. A worker pool runs
- * the jobs, and one job crashes its thread.
+ * the jobs, and one job crashes its thread. Everything is in memory. For jobs and limits that
+ * survive a restart, use `jobQueue()`.
  */
 import type { ActorDefinition, ActorError } from "../src/mod.ts";
 import { actor, createPool, createSystem, fromModule, moduleUrl, refuse } from "../src/mod.ts";
