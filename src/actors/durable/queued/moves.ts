@@ -5,7 +5,8 @@ import type { JobChanges } from "../jobs/job_changes.ts";
 import { type BegunJob, dueOf } from "../jobs/schedule.ts";
 import type { JobRecord } from "../jobs/stored_jobs.ts";
 import { classifyStored, type QueueOptions } from "./queue_options.ts";
-import { type QueuedChanges, RECORDS_PER_READ } from "./queued_changes.ts";
+import type { QueuedChanges } from "./queued_changes.ts";
+import { RECORDS_PER_READ } from "./queued_entries.ts";
 import { BEFORE_QUEUED, isQueued, type QueuedRecord } from "./stored_lanes.ts";
 
 /** The jobs wait in the schedule from then on, or until {@linkcode moveIntoLane} moves them again. */

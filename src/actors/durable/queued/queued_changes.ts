@@ -14,7 +14,7 @@ import type { KeyJobs } from "../jobs/key_jobs.ts";
 import { type BegunJob, dueOf, type JobId, type Position } from "../jobs/schedule.ts";
 import { FIRST_RETRY_MS } from "../retries.ts";
 import type { QueueOptions } from "./queue_options.ts";
-import { QueuedEntries } from "./queued_entries.ts";
+import { QueuedEntries, RECORDS_PER_READ } from "./queued_entries.ts";
 import {
   BEFORE_QUEUED,
   type Lane,
@@ -23,8 +23,6 @@ import {
   toQueuedPosition,
 } from "./stored_lanes.ts";
 
-/** The number of records that are read at a time. Each can have 4 MiB. */
-export const RECORDS_PER_READ = 100;
 const TICKETS_PER_MESSAGE = 500;
 
 /** Only {@linkcode JobChanges} calls these methods, one at a time. */
@@ -184,6 +182,10 @@ export class QueuedChanges {
 
   /** Returns the offers that are declined. */
   async acceptAll(queue: string, offers: readonly Offer[]): Promise<Release[]> {
+    for (const name of new Set(offers.map(({ job }) => job))) {
+      const positions = offers.filter(({ job }) => job === name).map(({ position }) => position);
+      await this.entries.prefetchRecords(name, positions);
+    }
     // The reads overlap here, and are not repeated.
     await Promise.all(offers.map(async ({ job, position }) => {
       const id = (await this.#readRecord(job, position))?.id;

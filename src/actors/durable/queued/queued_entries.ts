@@ -10,6 +10,9 @@ import type { EntryRange, StoredEntry } from "../records.ts";
 import type { SavedData } from "../saved_data.ts";
 import { AFTER_QUEUED, type IdEntry, type Lane, queuedIdsIn } from "./stored_lanes.ts";
 
+/** The number of records that are read at a time. Each can have 4 MiB. */
+export const RECORDS_PER_READ = 100;
+
 export class QueuedEntries {
   readonly #saved: SavedData;
   readonly #changes: Changes;
@@ -27,6 +30,24 @@ export class QueuedEntries {
   /** Returns a job's record as JSON. A repeated call does not read again. */
   readRecord(name: string, position: Position): Promise<string | undefined> {
     return this.#read(jobsIn(name), position);
+  }
+
+  /** Reads the jobs with one request if no other jobs lie between them, as is usual. */
+  async prefetchRecords(name: string, positions: readonly Position[]): Promise<void> {
+    const sorted = positions.toSorted();
+    for (let start = 0; start < sorted.length - 1; start += RECORDS_PER_READ) {
+      const page = sorted.slice(start, start + RECORDS_PER_READ);
+      const [from, to] = [page[0] as Position, idAfter(page.at(-1) as Position)];
+      const collection = jobsIn(name);
+      const unsaved = this.#listUnsaved();
+      const range = { collection, from, to, reverse: false, limit: page.length };
+      for (const [position, json] of await this.#readStored(range)) {
+        if (unsaved.some((changes) => changes.findEntry(collection, position) !== undefined)) {
+          continue;
+        }
+        this.#earlier.set(`${position} ${collection}`, Promise.resolve(json as string));
+      }
+    }
   }
 
   setRecord(name: string, position: Position, json: string | null): void {
