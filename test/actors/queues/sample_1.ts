@@ -1,0 +1,268 @@
+// Version 1 of the stored form of a queue and its jobs. Do not change it: every later release must
+// run these jobs. The queue "mail" is paused. The key "ada" has independent jobs, of which one was
+// running and one waits for a retry. The key "ordered" has a concurrency of 1.
+
+/** The name, key, value and alarm of each row. */
+export const SAMPLE_STATE = [["mail", "queue", {
+  "isPaused": true,
+  "heldUntil": 0,
+  "starts": [[1600000000712, 1600000000725, 1], [1600000000741, 1600000000744, 1]],
+  "spending": [],
+  "rotation": {
+    "tag": 1,
+    "weight": 1,
+    "joined": 2,
+    "shares": { "mailer/deliver": { "groups": 1, "next": 3 } },
+  },
+  "ages": [[1600000001001, 1], [1600000001006, 1], [1600000001050, 1]],
+  "serial": 1000008,
+  "groups": 4,
+  "groupLimits": '{"concurrency":null,"rate":{"max":5,"per":1000}}',
+  "epoch": 1,
+  "beacon": 1600000061007,
+}, 1600000001680]];
+
+/** The name, key, collection, ID and value of each entry. */
+export const SAMPLE_ENTRIES = [
+  ["/jobs/mailer", "ada", "jobs/deliver", "05000174876e829800000000000001", {
+    "idempotencyKey": "6f5274ac58376a7f276d95a3-1",
+    "input": { "name": "running", "group": "x", "hangs": true },
+    "group": "x",
+    "cost": 1,
+  }],
+  ["/jobs/mailer", "ada", "schedule", "018000000000000000", {
+    "started": 5,
+    "wake": 1600000000706,
+    "queues": [{
+      "name": "deliver",
+      "waiting": 0,
+      "next": null,
+      "begun": [{
+        "position": "05000174876e829800000000000001",
+        "idempotencyKey": "6f5274ac58376a7f276d95a3-1",
+        "attempts": 0,
+        "error": null,
+        "at": 8000000000000000,
+        "queuedAt": 1600000000706,
+      }],
+    }, {
+      "name": "deliver\n",
+      "waiting": 5,
+      "next": "031c6bf52634000000000000000000",
+      "begun": [],
+      "lane": { "name": "deliver", "queue": "mail", "count": 5 },
+    }],
+  }],
+  ["/jobs/mailer", "ada", "jobs/deliver", "05000174876e82a200000000000002", {
+    "idempotencyKey": "6f5274ac58376a7f276d95a3-2",
+    "id": "retry",
+    "input": { "name": "retried", "group": "y", "fails": true },
+    "group": "y",
+    "cost": 1,
+    "progress": { "attempts": 1, "error": "Error: down", "at": 1600000002246 },
+  }],
+  ["/jobs/mailer", "ada", "queuedIds/deliver", "027265747279", {
+    "begun": ["05000174876e82a200000000000002"],
+  }],
+  ["mail", "queue", "groups", "0267227822", {
+    "starts": [[1600000000712, 1600000000725, 1]],
+    "heldUntil": 0,
+    "finish": 1,
+    "turn": { "id": "4000000000000000000000lfly", "tag": 2, "isSlow": false },
+  }],
+  ["mail", "queue", "places", "0180000000000f4242", {
+    "ticket": {
+      "job": "deliver",
+      "position": "05000174876e829800000000000001",
+      "idempotencyKey": "6f5274ac58376a7f276d95a3-1",
+      "due": 1600000000664,
+      "group": "x",
+      "cost": 1,
+      "timeout": 300000,
+      "key": "mailer/ada",
+    },
+    "began": 1600000000712,
+  }],
+  ["mail", "queue", "groups", "0267227922", {
+    "starts": [[1600000000741, 1600000000744, 1]],
+    "heldUntil": 0,
+    "finish": 2,
+    "reviewAt": 1600000001744,
+  }],
+  [
+    "mail",
+    "queue",
+    "arrivals",
+    "0230306b6631326f75797530303030303030323666353237346163353833373661376632373664393561332d32",
+    {
+      "job": "deliver",
+      "position": "05000174876e82a200000000000002",
+      "idempotencyKey": "6f5274ac58376a7f276d95a3-2",
+      "due": 1600000002246,
+      "group": "y",
+      "cost": 1,
+      "timeout": 300000,
+      "key": "mailer/ada",
+    },
+  ],
+  ["mail", "queue", "reviews", "023030303030303030303130306b6631326f756b773030303030306c666c78", {
+    "group": 'g"y"',
+    "at": 1600000001744,
+    "epoch": 1,
+  }],
+  ["/jobs/mailer", "ada", "jobs/deliver", "05000174876e83e900000000000003", {
+    "idempotencyKey": "6f5274ac58376a7f276d95a3-3",
+    "input": { "name": "waiting", "group": "x" },
+    "group": "x",
+    "cost": 1,
+  }],
+  [
+    "mail",
+    "queue",
+    "tickets",
+    "026722782230306b6631326f75303930303030303030333666353237346163353833373661376632373664393561332d33",
+    {
+      "job": "deliver",
+      "position": "05000174876e83e900000000000003",
+      "idempotencyKey": "6f5274ac58376a7f276d95a3-3",
+      "due": 1600000001001,
+      "group": "x",
+      "cost": 1,
+      "timeout": 300000,
+      "key": "mailer/ada",
+    },
+  ],
+  ["mail", "queue", "turns", "02343030303030303030303030303030303030303030306c666c79", 'g"x"'],
+  ["/jobs/mailer", "ada", "jobs/deliver", "05000174876e83ee00000000000004", {
+    "idempotencyKey": "6f5274ac58376a7f276d95a3-4",
+    "id": "next",
+    "input": { "name": "cancelled", "group": "z" },
+    "group": "z",
+    "cost": 1,
+  }],
+  ["/jobs/mailer", "ada", "queuedIds/deliver", "026e657874", {
+    "begun": [],
+    "waiting": {
+      "job": "deliver",
+      "position": "05000174876e83ee00000000000004",
+      "idempotencyKey": "6f5274ac58376a7f276d95a3-4",
+      "due": 1600000001006,
+      "group": "z",
+      "cost": 1,
+      "timeout": 300000,
+    },
+  }],
+  [
+    "mail",
+    "queue",
+    "tickets",
+    "0267227a2230306b6631326f75306530303030303030343666353237346163353833373661376632373664393561332d34",
+    {
+      "job": "deliver",
+      "position": "05000174876e83ee00000000000004",
+      "idempotencyKey": "6f5274ac58376a7f276d95a3-4",
+      "due": 1600000001006,
+      "group": "z",
+      "cost": 1,
+      "timeout": 300000,
+      "key": "mailer/ada",
+    },
+  ],
+  ["mail", "queue", "turns", "02343030303030303030303030303030303030303030306c666c7a", 'g"z"'],
+  ["mail", "queue", "groups", "0267227a22", {
+    "starts": [],
+    "heldUntil": 0,
+    "finish": 0,
+    "turn": { "id": "4000000000000000000000lflz", "tag": 2, "isSlow": false },
+  }],
+  ["/jobs/mailer", "ada", "jobs/deliver", "05000174876e87f300000000000005", {
+    "idempotencyKey": "6f5274ac58376a7f276d95a3-5",
+    "input": { "name": "delayed", "group": "z" },
+    "group": "z",
+    "cost": 1,
+  }],
+  [
+    "mail",
+    "queue",
+    "arrivals",
+    "0230306b6631326f75737a30303030303030353666353237346163353833373661376632373664393561332d35",
+    {
+      "job": "deliver",
+      "position": "05000174876e87f300000000000005",
+      "idempotencyKey": "6f5274ac58376a7f276d95a3-5",
+      "due": 1600000002035,
+      "group": "z",
+      "cost": 1,
+      "timeout": 300000,
+      "key": "mailer/ada",
+    },
+  ],
+  ["/jobs/mailer", "ordered", "jobs/deliver", "05000174876e841a00000000000001", {
+    "idempotencyKey": "473a1c038aca24c77b38180c-1",
+    "input": { "name": "first" },
+    "cost": 1,
+  }],
+  ["/jobs/mailer", "ordered", "schedule", "018000000000000000", {
+    "started": 2,
+    "wake": null,
+    "queues": [{
+      "name": "deliver\n",
+      "waiting": 2,
+      "next": "031c6bf52634000000000000000000",
+      "begun": [],
+      "lane": {
+        "name": "deliver",
+        "queue": "mail",
+        "count": 2,
+        "order": { "begun": 1, "last": "05000174876e841a00000000000001" },
+      },
+    }],
+  }],
+  ["/jobs/mailer", "ordered", "jobs/deliver", "05000174876e842500000000000002", {
+    "idempotencyKey": "473a1c038aca24c77b38180c-2",
+    "input": { "name": "second" },
+    "cost": 1,
+  }],
+  [
+    "mail",
+    "queue",
+    "tickets",
+    "026b226d61696c65722f6f7264657265642230306b6631326f75316d30303030303030313437336131633033386163613234633737623338313830632d31",
+    {
+      "job": "deliver",
+      "position": "05000174876e841a00000000000001",
+      "idempotencyKey": "473a1c038aca24c77b38180c-1",
+      "due": 1600000001050,
+      "cost": 1,
+      "timeout": 300000,
+      "key": "mailer/ordered",
+    },
+  ],
+  [
+    "mail",
+    "queue",
+    "turns",
+    "02343030303030303030303030303030303030303030306c666d30",
+    'k"mailer/ordered"',
+  ],
+  ["mail", "queue", "groups", "026b226d61696c65722f6f72646572656422", {
+    "starts": [],
+    "heldUntil": 0,
+    "finish": 0,
+    "turn": {
+      "id": "4000000000000000000000lfm0",
+      "tag": 2,
+      "isSlow": false,
+      "share": "mailer/deliver",
+    },
+  }],
+];
+
+/** The name, key, status, due time and body of each message. */
+export const SAMPLE_MESSAGES = [["/jobs/mailer", "ada", "delayed", 1600000000706, {}], [
+  "mail",
+  "queue",
+  "delayed",
+  1600000062247,
+  { "method": "beacon", "args": [] },
+], ["mail", "queue", "delayed", 1600000061008, { "method": "beacon", "args": [] }]];
