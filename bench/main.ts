@@ -24,6 +24,7 @@ import { replicaFaults, replicas } from "./replicas.ts";
 import { restarts } from "./restarts.ts";
 import { jobCrashes } from "./job_crashes.ts";
 import { jobs } from "./jobs.ts";
+import { queues } from "./queues.ts";
 import { sentMessages } from "./sent_messages.ts";
 import { rooms } from "./rooms.ts";
 import { service } from "./service.ts";
@@ -44,6 +45,7 @@ const SECTIONS: readonly Section[] = [
   rooms,
   sentMessages,
   jobs,
+  queues,
   jobCrashes,
   overload,
   observer,
@@ -78,7 +80,7 @@ const VARIABLES: Readonly<Record<string, string>> = {
   "--rounds": "BENCH_ROUNDS", // for `actors`, `start` and failovers; 1 for a quick check
   "--minutes": "BENCH_MINUTES", // for `service`, `overload` and `sent-messages`
   "--entries": "BENCH_ENTRIES", // for `rooms`
-  "--messages": "BENCH_MESSAGES", // for `sent-messages` and `jobs`
+  "--messages": "BENCH_MESSAGES", // for `sent-messages`, `jobs` and `queues`
   "--warm": "BENCH_WARM", // for `tasks`
   "--part": "BENCH_PART", // for the sections that have parts, such as `replica-faults`
 };
