@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { startDatabase } from "../../../bench/singleton/databases.ts";
+import { QueueReports } from "../../../src/actors/control/queue_reports.ts";
+import { QUEUE_META } from "../../../src/actors/key_protocol/queues.ts";
+import { listKeyProblems } from "../../../src/actors/observer/durable_keys.ts";
 import { needs } from "../../distributed/singleton/databases/requirement.ts";
 import { eventually } from "../../support/eventually.ts";
 import { createSandbox, type Sandbox } from "./processes.ts";
@@ -41,4 +44,27 @@ test("each replica shows the queues that run on other replicas", needs("postgres
   await sandbox.start(PROGRAM, [`${database.port}`]);
   await sandbox.start(PROGRAM, [`${database.port}`, "plant"]);
   for (const program of ["queues", "queues-2"]) await expectCauses(sandbox, program);
+});
+
+test("a queue that does not reply is named, and gets one request from all viewers", async () => {
+  const requests = [];
+  const status = () => new Promise((_resolve, reject) => requests.push(reject));
+  const registry = {
+    list: ({ name }) => Promise.resolve([{ meta: { [QUEUE_META]: name === "mail" } }]),
+    via: () => ({ with: () => ({ ask: { status } }) }),
+  };
+  const rows = ["mail", "order"].map((keyed) => ({ id: keyed, durable: { keyed } }));
+  const reports = new QueueReports();
+  async function read(): Promise<string[]> {
+    const queues = await reports.read(registry, rows);
+    return listKeyProblems({ actors: [], queues, time: 0 }).map(({ keyed, text }) =>
+      `${keyed}: ${text}`
+    );
+  }
+  for (const lines of [...await Promise.all([read(), read()]), await read()]) {
+    assert.deepEqual(lines, ["mail: the queue is slow to report its status"]);
+  }
+  assert.equal(requests.length, 1);
+  requests[0](new Error("timed out"));
+  await eventually("the error", async () => /does not report .* timed out/.test((await read())[0]));
 });

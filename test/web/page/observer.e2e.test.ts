@@ -177,9 +177,12 @@ test("the observer's first screen shows a paused queue and a backlog", {
   await sandbox.start("./fixtures/queues.ts", [":memory:", "plant"]);
   await using opened = await openPage((await startWatch(sandbox)).url, { width: 1440 });
   const { page, wrong } = opened;
-  for (const cause of [/mail: .* paused \(50 waiting/, /sms: .* rate limit \(40 waiting/]) {
-    const { y, height } = (await page.getByRole("listitem").getByText(cause).boundingBox())!;
-    assert.ok(y + height < page.viewportSize()!.height, `${cause} is at ${y}`);
+  for (const width of [1440, 390]) {
+    await page.setViewportSize({ width, height: 844 });
+    for (const cause of [/mail: .* paused \(50 waiting/, /sms: .* rate limit \(40 waiting/]) {
+      const { y, height } = (await page.getByRole("listitem").getByText(cause).boundingBox())!;
+      assert.ok(y + height < 844, `${cause} is at ${y} for a width of ${width}`);
+    }
   }
   assert.deepEqual(wrong, []);
 });

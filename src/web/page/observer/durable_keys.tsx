@@ -26,23 +26,25 @@ export function listDurable({ actors }: Snapshot): string[] {
 /** Lists what is wrong with the durable keys, if anything. */
 export function KeyProblems({ store, snapshot }: Props): JSX.Element | null {
   const problems = listKeyProblems(snapshot);
-  return problems.length === 0 ? null : (
-    <section class="card incidents" aria-label="Durable keys">
-      <h2>Durable keys</h2>
-      <ul translate={false}>
-        {problems.map(({ keyed, text, examples }, index) => (
-          <li key={index}>
-            <b>{printable(keyed)}</b>: {text}
-            {examples.map(({ key, text }, index) => (
-              <p class="detail" key={index}>
-                <KeyButton store={store} name={`${keyed}/${key}`} /> {text}
-              </p>
-            ))}
-          </li>
-        ))}
-      </ul>
-    </section>
-  );
+  return problems.length === 0
+    ? null
+    : (
+      <section class="card incidents key-problems" aria-label="Durable keys">
+        <h2>Durable keys</h2>
+        <ul translate={false}>
+          {problems.map(({ keyed, text, examples }, index) => (
+            <li key={index}>
+              <b>{printable(keyed)}</b>: {text}
+              {examples.map(({ key, text }, index) => (
+                <p class="detail" key={index}>
+                  <KeyButton store={store} name={`${keyed}/${key}`} /> {text}
+                </p>
+              ))}
+            </li>
+          ))}
+        </ul>
+      </section>
+    );
 }
 
 function KeyButton({ store, name }: Pick<Props, "store"> & { readonly name: string }): JSX.Element {
