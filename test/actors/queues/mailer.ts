@@ -27,6 +27,7 @@ export const mailer = actor(async (ctx, { key, queue: name = "mail", budget, ...
     async run({ name, ms = 0, failures = 0, ...script }, { attempt, signal, meta }) {
       ctx.emit("mailer", { key, name, attempt, meta, time: ctx.clock.wall() });
       if (ms > 0) await sleep(ms, script.ignoresSignal ? undefined : signal);
+      if (script.kills) await ctx.kill(ctx.self);
       if (script.refuses) refuse("declined");
       if (attempt <= failures) throw Object.assign(new Error("down"), script.error);
     },

@@ -173,6 +173,36 @@ for (const [place, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(await app.countAfter(0), { waiting: 0, running: 0 });
     });
 
+    it("fails a job that keeps killing its key, but no job beside it", async () => {
+      await using app = await open({ concurrency: 4 });
+      await app.ask.start({ name: "fatal", ms: 500, kills: true }, ...named(3, { ms: 1_000 }));
+      await app.world.advance(400_000);
+      assert.deepEqual((await app.ask.log()).toSorted(), [0, 1, 2, "failed fatal"]);
+      assert.deepEqual(await app.countAfter(0), { waiting: 0, running: 0 });
+    });
+
+    it("can cancel a job whose offered place a pause has taken back", async () => {
+      await using app = await open();
+      await app.control.pause();
+      await app.ask.start({ name: "x", id: "x" });
+      app.keyOf("a").tell.block(3_000);
+      await app.world.advance(500);
+      await app.control.resume();
+      await app.world.advance(500);
+      await app.control.pause();
+      assert.deepEqual(await app.countAfter(5_000), { waiting: 1, running: 0 });
+      assert.equal(await app.ask.cancel("x"), true);
+      assert.deepEqual(await app.countAfter(1_000), { waiting: 0, running: 0 });
+    });
+
+    it("runs the long jobs of more keys than maxActive allows", async () => {
+      await using app = await openMailer(() => ({ ...setting(), maxActive: 8 }));
+      await app.control.pause();
+      for (const { name } of named(10)) await app.keyOf(`${name}`).ask.start({ name, ms: 15_000 });
+      await app.control.resume();
+      assert.equal((await app.runsAfter(200_000)).length, 10);
+    });
+
     it("passes meta on, and keeps a failed job, whose retry waits for a place", async () => {
       await using app = await open({}, { keepsFailed: true });
       const meta = { trace: "1" };

@@ -31,6 +31,8 @@ export class Places {
   readonly saved: SavedData;
   /** The offers that wait for their attempts, and the attempts, by idempotency key. */
   readonly #offers = new Map<string, QueueOffer>();
+  /** The jobs that an offer has put into the schedule, and for which no place has been acquired. */
+  readonly #unused = new Set<string>();
   readonly #claims = new Map<string, Claim>();
   readonly #acquisitions = new Map<string, Batch<QueueOffer, boolean[]>>();
   readonly #releases = new Map<string, Batch<Release, void>>();
@@ -46,15 +48,26 @@ export class Places {
     return claim && "unchanged";
   }
 
-  /** Keeps the offer for the job's next attempt. */
-  keep(queue: string, { place, idempotencyKey }: Offer): void {
+  /**
+   * Keeps the offer for the job's next attempt.
+   *
+   * @param isNew whether the offer puts the job into the schedule
+   */
+  keep(queue: string, { place, idempotencyKey }: Offer, isNew: boolean): void {
+    if (isNew) this.#unused.add(idempotencyKey);
     this.#offers.set(idempotencyKey, { queue, place, idempotencyKey });
+  }
+
+  /** Whether `run` has certainly not been called since the job entered the schedule. */
+  isUnused(idempotencyKey: string): boolean {
+    return this.#unused.has(idempotencyKey) && !this.#claims.get(idempotencyKey)?.isAcquired;
   }
 
   /** Call `release()` on the result when the attempt has ended. */
   claim(idempotencyKey: string): Claim {
     const offer = this.#offers.get(idempotencyKey);
     const claim = new Claim(this, offer, () => {
+      if (claim.isAcquired) this.#unused.delete(idempotencyKey);
       if (this.#claims.get(idempotencyKey) === claim) this.#claims.delete(idempotencyKey);
     });
     this.#offers.delete(idempotencyKey);
@@ -65,6 +78,7 @@ export class Places {
   /** Called when a finished transaction has taken a job out of the schedule. */
   left(idempotencyKey: string, next: Release["next"]): void {
     this.#offers.delete(idempotencyKey);
+    this.#unused.delete(idempotencyKey);
     this.#claims.get(idempotencyKey)?.setNext(next);
   }
 

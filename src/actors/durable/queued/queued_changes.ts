@@ -158,10 +158,23 @@ export class QueuedChanges {
   async putBack(name: string, job: BegunJob, isRetry: boolean): Promise<void> {
     const { position, idempotencyKey, id: _id, ...progress } = job;
     const record = await this.#readRecord(name, position) as QueuedRecord;
-    const at = isRetry ? job.at : this.#toTicket(name, position, record).due;
+    const ticket = this.#toTicket(name, position, record);
+    const at = isRetry ? job.at : ticket.due;
+    this.#leave(name, idempotencyKey, isRetry ? at : "unchanged");
+    if (!isRetry && record.progress === undefined && this.#jobs.places.isUnused(idempotencyKey)) {
+      return await this.#markWaiting(ticket, record);
+    }
     const json = JSON.stringify({ ...record, progress: { ...progress, at } });
     this.entries.setRecord(name, position, json);
-    this.#leave(name, idempotencyKey, isRetry ? at : "unchanged");
+  }
+
+  /** Makes an independent job replaceable again, unless a newer job has taken its ID. */
+  async #markWaiting(ticket: Ticket, { id }: QueuedRecord): Promise<void> {
+    if (id === undefined || this.lanes.get(ticket.job)?.order !== undefined) return;
+    const { waiting, begun } = await this.entries.readId(ticket.job, id);
+    if (waiting !== undefined) return;
+    const others = begun.filter((position) => position !== ticket.position);
+    this.entries.setId(ticket.job, id, { waiting: ticket, begun: others });
   }
 
   /** Makes a job that waits for a retry due at once, and returns whether there was such a job. */
@@ -215,8 +228,9 @@ export class QueuedChanges {
     if (this.#isBehindOthers(name, position)) return "never";
     const refusal = this.#jobs.places.findRefusal(offer);
     if (refusal !== undefined) return refusal;
-    this.#jobs.places.keep(queue, offer);
-    if (this.#schedule.draftOf(name).hasBegun(idempotencyKey)) return undefined;
+    const isNew = !this.#schedule.draftOf(name).hasBegun(idempotencyKey);
+    this.#jobs.places.keep(queue, offer, isNew);
+    if (!isNew) return undefined;
     const { id, progress } = record;
     if (this.lanes.get(name)?.order === undefined) await this.#markBegun(name, position, record);
     const job = { position, idempotencyKey, id, attempts: 0, error: null, ...progress };
