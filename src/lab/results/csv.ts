@@ -1,6 +1,6 @@
 // Exports the failovers or the samples of runs as CSV, for spreadsheets and statistics programs.
 
-import { FAILOVER, findMetric, type Metric } from "../statistics/mod.ts";
+import { atLowerBounds, FAILOVER, findMetric, type Metric } from "../statistics/mod.ts";
 import type { RunResult } from "./run_result.ts";
 
 type Cell = string | number | boolean;
@@ -41,13 +41,14 @@ export function csvLines(
   results: readonly RunResult[],
   settings: Readonly<Record<string, string>> = {},
 ): string[] {
-  const perRun = ["epochs", "spurious", "unavailable"].map((name) => findMetric(name));
+  const perRun = ["spurious", "unavailable"].map((name) => findMetric(name));
   const rows = results.flatMap((result) => {
-    const { name, seed, mode, verdict } = result;
-    const totals = perRun.map(({ samples }) => samples(result).values[0] ?? "");
+    const { name, seed, mode, verdict, stats } = result;
+    const epochs = stats.system === undefined ? stats.epochs : "";
+    const totals = perRun.map(({ samples }) => atLowerBounds(samples(result))[0] ?? "");
     const failovers = listFailovers(result);
     return (failovers.length > 0 ? failovers : [{}]).map((failover: FailoverCells) => [
-      ...[name, seed, mode, verdict, ...totals],
+      ...[name, seed, mode, verdict, epochs, ...totals],
       ...FAILOVER_COLUMNS.map((column) => failover[column] ?? ""),
     ]);
   });

@@ -128,7 +128,8 @@ export interface RunStats {
    *
    * - `failover` (ms): the total time of each failover. Both lists are empty if no leader was lost.
    * - `failover.messages` (count): the messages sent during each failover, if messages were counted.
-   * - `unavailable` (ms): one value, the total time without a serving leader.
+   * - `unavailable` (ms): one sample, the total time without a serving leader. It is a lower
+   *   bound if an outage did not finish.
    * - `spurious` (count): one value, the number of spurious elections.
    *
    * A run that counts messages (every simulated run) has these measurements:

@@ -58,9 +58,17 @@ export function outageSamples(
   return {
     failover: durationsOf(spans, end),
     ...(messages && { "failover.messages": countMessages(failovers, end, messages) }),
-    unavailable: oneSample("ms", unavailableMs(outages, end.at)),
+    unavailable: measureUnavailable(outages, end),
     spurious: oneSample("count", countSpurious(outages)),
   };
+}
+
+/** The total is a lower bound if one of its outages did not finish. */
+function measureUnavailable(outages: readonly Outage[], end: RunEnd): Samples {
+  const ms = unavailableMs(outages, end.at);
+  return outages.every(({ at, until }) => endsInTime({ from: at, to: until }, end))
+    ? oneSample("ms", ms)
+    : { unit: "ms", values: [], unfinished: [ms] };
 }
 
 function countMessages(

@@ -116,17 +116,20 @@ function createQuantileScorer(p: number, pooled: readonly number[]): Scorer {
   return (samples) => mean(samples.map((sample) => ranks.get(sample)!));
 }
 
-/** The rate is the total of a metric divided by the total duration of the runs that measured it. */
-function rateColumn(metric: string, factor: number): Column {
-  const total = parseStat(`${metric}.sum`);
-  const { samples } = findMetric(metric);
+/**
+ * The rate is the total of a metric divided by the total duration of the runs that measured it. It
+ * describes only that duration, so it is exact even if the total would have grown afterward.
+ */
+function rateColumn(name: string, factor: number): Column {
+  const metric = findMetric(name);
+  const valuesOf = (run: MatrixRun): number[] => atLowerBounds(metric.samples(run));
   return {
-    samples,
+    samples: (run) => ({ values: valuesOf(run), unfinished: [] }),
     bounds(runs) {
-      const measured = runs.filter((run) => countSamples(samples(run)) > 0);
+      const measured = runs.filter((run) => valuesOf(run).length > 0);
       const ms = measured.reduce((sum, run) => sum + run.ms, 0);
-      const [low, high] = boundsOf(total, poolSamples(measured.map(samples)));
-      return [factor * low / ms, factor * high / ms];
+      const rate = factor * measured.flatMap(valuesOf).reduce((sum, one) => sum + one, 0) / ms;
+      return [rate, rate];
     },
     createScorer: () => (values, run) => mean(values) / run.ms,
   };

@@ -56,6 +56,9 @@ const MESSAGE_KINDS = [
   "chunk",
 ];
 
+/** Splits the name of a statistic, such as `failover.p99.9`, into its metric and its suffix. */
+export const STAT_NAME: RegExp = /^(.+)\.(mean|min|max|sum|n|p\d{1,2}(?:\.\d+)?)$/;
+
 const MESSAGES_PREFIX = "messages.";
 const NO_SAMPLES: SampleSet = { values: [], unfinished: [] };
 
@@ -224,10 +227,16 @@ export function findMetric(name: string, recorded?: RecordedUnits): Metric {
   const metric = lookUpMetric(name, recorded);
   if (metric !== undefined) return metric;
   const known = listMetricNames(recorded);
-  const near = nearest(name, known);
   throw new InvalidOptionError("metric", name, `one of ${known.join(", ")}`, {
-    hint: near && `Did you mean "${near}"?`,
+    hint: suggestMetric(name, known),
   });
+}
+
+function suggestMetric(name: string, known: readonly string[]): string | undefined {
+  const [, metric = "", suffix] = STAT_NAME.exec(name) ?? [];
+  if (known.includes(metric)) return `Use "${metric}", without ".${suffix}".`;
+  const near = nearest(name, known);
+  return near && `Did you mean "${near}"?`;
 }
 
 /** Pools the samples of several runs. */

@@ -15,6 +15,7 @@ import {
   poolSamples,
   type RecordedUnits,
   type SampleSet,
+  STAT_NAME,
   type Unit,
 } from "./metrics.ts";
 
@@ -47,8 +48,6 @@ export interface StatValue {
   readonly lowerBound?: true;
 }
 
-const SUFFIX = /^(.+)\.(mean|min|max|sum|n|p\d{1,2}(?:\.\d+)?)$/;
-
 function defineStat(metric: Metric, suffix: string): Stat {
   const stat = { name: `${metric.name}.${suffix}`, metric, unit: metric.unit };
   if (suffix === "mean") return { ...stat, of: mean };
@@ -64,9 +63,7 @@ function defineStat(metric: Metric, suffix: string): Stat {
  * metric is neither built in nor in `recorded`.
  */
 export function lookUpStat(name: string, recorded?: RecordedUnits): Stat | undefined {
-  const whole = lookUpMetric(name, recorded);
-  if (whole !== undefined) return defineStat(whole, "max");
-  const [, metricName = "", suffix = ""] = SUFFIX.exec(name) ?? [];
+  const [, metricName = name, suffix = "max"] = STAT_NAME.exec(name) ?? [];
   const metric = lookUpMetric(metricName, recorded);
   return metric && defineStat(metric, suffix);
 }
@@ -88,7 +85,7 @@ export function parseStat(name: string, recorded?: RecordedUnits): Stat {
 export function describeUnknownStat(name: string, recorded?: RecordedUnits): string {
   const known = listMetricNames(recorded);
   const unknown = `unknown statistic "${name}"`;
-  const metric = SUFFIX.exec(name)?.[1] ?? name;
+  const metric = STAT_NAME.exec(name)?.[1] ?? name;
   const before = name.replace(/\.[^.]*$/, "");
   if (metric === name && known.includes(before)) {
     const parts = known.filter((one) => one.startsWith(`${before}.`));

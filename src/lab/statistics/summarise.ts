@@ -8,6 +8,7 @@ import type {
   FiredFault,
   Mode,
   RunResult,
+  RunStats,
   SystemStats,
   Verdict,
 } from "../results/run_result.ts";
@@ -113,11 +114,19 @@ export interface Summary {
   readonly messages: Readonly<Record<string, number>>;
   /** Distribution of the total time in each run during which no tracker was available. */
   readonly unavailable?: Distribution;
-  /** Total numbers of completed downloads, failed downloads and downloaded bytes. */
-  readonly downloads: { readonly done: number; readonly failed: number; readonly bytes: number };
+  /**
+   * Total numbers of completed downloads, failed downloads and downloaded bytes. `late` counts the
+   * completed downloads that finished only after `until` undid a fault, and is absent if none did.
+   */
+  readonly downloads: RunStats["downloads"] & { readonly late?: number };
+  /**
+   * The fields that hold 0 only because the runs did not measure them. A user's system has no
+   * `downloads`, and has `spurious` only if its actors emit `leader` events. Absent for the cluster.
+   */
+  readonly unmeasured?: readonly ("spurious" | "downloads")[];
   /** The totals of all runs, if they tested a user's system. */
   readonly system?: SystemStats;
-  /** Largest event loop delay (live runs only). */
+  /** Largest delay of a peer's election timer. Absent if no delay was noticeable. */
   readonly lag?: number;
   /** Total duration of all runs on the cluster's clock. In simulation, this is virtual time. */
   readonly ms: number;
@@ -154,11 +163,9 @@ export function summarise(
     const { values, unfinished } = poolSamples(results.map(findMetric(name).samples));
     return distributionOf(values, name, unfinished);
   };
-  const all = (name: string): number[] =>
-    atLowerBounds(poolSamples(results.map(findMetric(name).samples)));
-  const sum = (name: string): number => all(name).reduce((total, one) => total + one, 0);
+  const spurious = results.reduce((total, { stats }) => total + stats.spurious, 0);
   const ms = results.reduce((total, result) => total + result.ms, 0);
-  const lag = all("lag").reduce((most, one) => Math.max(most, one), 0);
+  const lag = results.reduce((most, { stats }) => Math.max(most, stats.lag ?? 0), 0);
   const system = first.stats.system && sumSystemStats(results);
   const unavailable = distribution("unavailable");
   const total = distribution("failover.all");
@@ -192,15 +199,11 @@ export function summarise(
       splitRate: mean(failovers.map(({ split }) => split ? 1 : 0)),
       epochs: mean(failovers.map(({ epochs }) => epochs)),
     }),
-    spurious: { count: sum("spurious"), perHour: ms > 0 ? sum("spurious") / ms * HOUR_MS : 0 },
+    spurious: { count: spurious, perHour: ms > 0 ? spurious / ms * HOUR_MS : 0 },
     messages: messagesByKind(results),
     ...(unavailable && { unavailable }),
-    downloads: {
-      done: sum("downloads"),
-      failed: sum("downloads.failed"),
-      bytes: sum("bytes"),
-    },
-    ...(system && { system }),
+    downloads: sumDownloads(results),
+    ...(system && { system, unmeasured: unavailable ? ["downloads"] : ["spurious", "downloads"] }),
     ...(lag > 0 && { lag }),
     ms,
     tookMs: results.reduce((total, { tookMs }) => total + tookMs, 0),
@@ -217,6 +220,20 @@ function measureAll(measure: readonly string[], results: readonly RunResult[]): 
       ? { stat: name, unit: "count", n: 0, unfinished: 0 }
       : measureStat(stat, results);
   });
+}
+
+function sumDownloads(results: readonly RunResult[]): Summary["downloads"] {
+  const sum = (of: (stats: RunStats) => number): number =>
+    results.reduce((total, { stats }) => total + of(stats), 0);
+  const late = sum(({ downloads: { done }, samples, system }) =>
+    system ? 0 : done - (samples?.["downloads"]?.unfinished[0] ?? done)
+  );
+  return {
+    done: sum(({ downloads }) => downloads.done),
+    failed: sum(({ downloads }) => downloads.failed),
+    bytes: sum(({ downloads }) => downloads.bytes),
+    ...(late > 0 && { late }),
+  };
 }
 
 function sumSystemStats(results: readonly RunResult[]): SystemStats {

@@ -326,7 +326,7 @@ export class SystemSubject implements Subject {
       spurious: samples["spurious"]?.values[0] ?? 0,
       epochs: 0,
       messages: this.#measurements.messages?.byKind ?? {},
-      unavailable: samples["unavailable"]?.values[0] ?? 0,
+      unavailable: samples["unavailable"]?.values[0] ?? samples["unavailable"]?.unfinished[0] ?? 0,
       downloads: { done: 0, failed: 0, bytes: 0 },
       samples,
       system: {

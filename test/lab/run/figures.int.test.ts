@@ -40,7 +40,7 @@ test("an isolated follower hides no failover", async () => {
 });
 
 test("a failover that never ends is a lower bound, and passes no upper limit", async () => {
-  for (const limit of ["failover.max", "failover.win.max"]) {
+  for (const limit of ["failover.max", "failover.win.max", "unavailable"]) {
     const { samples, failovers, verdict, ms } = await run(`cluster: { peers: 3 }
 faults:
   - { at: 100ms, do: crash, who: tracker, stay: true }
@@ -62,6 +62,7 @@ until: 1500ms`);
   assert.deepEqual([failovers, spurious], [[], 0]);
   assert.deepEqual(samples["failover"], { unit: "ms", values: [], unfinished: [1_000] });
   assert.deepEqual(samples["failover.messages"]!.values, []);
+  assertBetween(samples["unavailable"]!.unfinished[0], 1_000, 1_500);
   assertBetween(samples["failover.detect"]!.values[0], 100, 300);
 });
 
@@ -90,6 +91,7 @@ test("a short pause of the tracker is unavailable time, but no failover", async 
   );
   assert.deepEqual(samples["failover"], { unit: "ms", values: [], unfinished: [] });
   assert.deepEqual([unavailable, spurious], [20, 0]);
+  assert.deepEqual(samples["unavailable"], { unit: "ms", values: [20], unfinished: [] });
 });
 
 for (const fault of ["partition, who: follower", "link, who: follower, both: true, delay: 100ms"]) {

@@ -56,6 +56,14 @@ describe("a figure that was not measured", () => {
     assert.equal(csvLines([system])[1], `a scenario,1,sim,pass${",".repeat(16)}`);
   });
 
+  it("is listed in the summary, if its field must hold a number", () => {
+    const election = systemResult(1, { spurious: count(0), unavailable: count(0) });
+    assert.deepEqual(
+      [system, election, result(1, [])].map((run) => summarise([run]).unmeasured),
+      [["spurious", "downloads"], ["downloads"], undefined],
+    );
+  });
+
   it("differs from a kind of message that was counted 0 times", () => {
     const runs = [result(1, [], { stats: { messages: { ping: 4 } } }), result(2, [])];
     assert.equal(summarise(runs, {}, ["messages.ping.mean"]).measured![0]!.value, 2);
@@ -82,6 +90,20 @@ describe("a user's own samples", () => {
       'unknown statistic "hosp.sum" - did you mean "hops"?',
     ]);
     assert.throws(() => compare(runs, runs, { metric: "hosp" }), /Did you mean "hops"/);
+    assert.throws(() => compare(runs, runs, { metric: "hops.p50" }), /Use "hops", without/);
+  });
+
+  it("are not taken for the cluster's figures of the same name", () => {
+    const run = systemResult(1, { downloads: count(7), lag: count(7), epochs: count(7) });
+    const { downloads, lag } = summarise([run]);
+    assert.deepEqual([downloads.done, lag], [0, undefined]);
+    assert.doesNotMatch(csvLines([run])[1]!, /7/);
+  });
+
+  it("do not hide a statistic of `messages` behind a method of the same name", () => {
+    const run = result(1, [], { stats: { messages: { sum: 1, ping: 4 } } });
+    const { measured } = summarise([run], {}, ["messages.sum", "messages.sum.max"]);
+    assert.deepEqual(measured!.map(({ value }) => value), [5, 1]);
   });
 
   it("may have the name of an object's property", () => {
@@ -162,6 +184,20 @@ describe("an unfinished sample", () => {
       ["c", true],
       ["bc", true],
     ]);
+  });
+
+  it("of `downloads` is counted as late in the summary", () => {
+    const samples = { downloads: { unit: "count", values: [], unfinished: [2] } } as const;
+    const downloads = { done: 3, failed: 1, bytes: 30 };
+    const run = result(1, [], { stats: { downloads, samples } });
+    assert.deepEqual(summarise([run]).downloads, { ...downloads, late: 1 });
+  });
+
+  it("of `unavailable` still counts in the share of time without a tracker, and in the CSV", () => {
+    const unavailable = { unit: "ms", values: [], unfinished: [2_500] } as const;
+    const run = result(1, [], { stats: { samples: { unavailable } } });
+    assert.deepEqual(computeMatrixFigures([[run]])[0]!.unavailable, { value: 0.25, letters: "a" });
+    assert.match(csvLines([run])[1]!, /,pass,1,0,2500,/);
   });
 
   it("is exported with its lower bound", () => {

@@ -3,13 +3,7 @@
 import { Option } from "commander";
 import { join } from "node:path";
 import { pluralize } from "../../../actors/util/text.ts";
-import {
-  FAILOVER,
-  findMetric,
-  listRecorded,
-  type Metric,
-  METRICS,
-} from "../../../lab/statistics/mod.ts";
+import { findMetric, listRecorded, type Metric, METRICS } from "../../../lab/statistics/mod.ts";
 import { csvLines, sampleCsvLines } from "../../../lab/results/csv.ts";
 import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
 import { RUN_FILES } from "../../../lab/run_folder/layout.ts";
@@ -160,13 +154,7 @@ async function serializeCsv(
   }
   const all = members.flatMap(({ results }) => results);
   const metrics = selectMetrics(all, metric);
-  const omitted = all.flatMap((result) => FAILOVER.samples(result).unfinished).length;
-  if (format === "csv" && omitted > 0 && !quiet) {
-    io.stderr.write(
-      `The CSV omits ${pluralize(omitted, "unfinished failover")}. Use --format samples to ` +
-        "export lower bounds too.\n",
-    );
-  }
+  if (format === "csv" && !quiet) io.stderr.write(describeUnmarkedBounds(all));
   const lines = members.flatMap(({ results, settings }, i) => {
     const table = format === "csv"
       ? csvLines(results, settings)
@@ -174,6 +162,20 @@ async function serializeCsv(
     return i === 0 ? table : table.slice(1);
   });
   return `${lines.join("\r\n")}\r\n`;
+}
+
+/** The default CSV has no column that marks lower bounds. Returns a warning, or "". */
+function describeUnmarkedBounds(results: readonly RunResult[]): string {
+  const countUnfinished = (name: string): number =>
+    results.map(findMetric(name).samples).flatMap(({ unfinished }) => unfinished).length;
+  const [failovers, runs] = [countUnfinished("failover"), countUnfinished("unavailable")];
+  const lines = [
+    ...(failovers > 0 ? [`The CSV omits ${pluralize(failovers, "unfinished failover")}.`] : []),
+    ...(runs > 0 ? [`unavailableMs is a lower bound in ${pluralize(runs, "run")}.`] : []),
+  ];
+  return lines.length === 0
+    ? ""
+    : `${lines.join(" ")} Use --format samples to export and mark all lower bounds.\n`;
 }
 
 /** Without `names`, returns all metrics except `failover.all`, which repeats `failover`. */
