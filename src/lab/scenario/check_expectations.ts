@@ -58,6 +58,9 @@ export function validateStatistics({ expect, measure = [], system }: ScenarioFil
         `expect.stats.${stat} is "${threshold}", expected a comparison such as "< 500ms" or ` +
         '">= 3"';
       faults.push({ path, message });
+    } else if (system !== undefined && /^split\b/.test(stat)) {
+      // In a system, `split` is the user's own sample, which can have any unit.
+      continue;
     } else if (isFraction(stat) && read.limit > 1) {
       const message =
         `expect.stats.${stat} is "${threshold}", but a fraction cannot exceed 1. Write a ` +

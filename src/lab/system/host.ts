@@ -16,6 +16,7 @@ import {
 import { internalsOf, simulate } from "../../actors/simulation/simulate.ts";
 import type { SimulatedWorld } from "../../actors/simulation/system.ts";
 import { makeFolder } from "../../actors/runtime/threads/disk/make_folder.ts";
+import { NoScenarioError } from "../code/scenario.ts";
 import type { ExperimentOptions } from "../run/experiment.ts";
 import type { SystemModule, SystemSetup } from "./api.ts";
 
@@ -59,8 +60,20 @@ export function startHost(
   return (options.mode === "sim" ? startSimulated : startLive)(module, options, listeners);
 }
 
+/** @throws NoScenarioError if the user's function throws, such as for a missing parameter */
 function createRoot({ root }: SystemModule, setup: SystemSetup): ActorDefinition<void, Protocol> {
-  return isDefinition(root) ? root as never : (root as (setup: SystemSetup) => never)(setup);
+  if (isDefinition(root)) return root as never;
+  try {
+    return (root as (setup: SystemSetup) => never)(setup);
+  } catch (cause) {
+    const { message, stack = "" } = toError(cause);
+    throw new NoScenarioError(
+      `the system's root() failed with seed ${setup.seed} and params ${
+        JSON.stringify(setup.params)
+      }: ${message}`,
+      { cause, hint: /^ +(at .*:\d+.*)$/m.exec(stack)?.[1] },
+    );
+  }
 }
 
 async function startSimulated(

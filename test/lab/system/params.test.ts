@@ -55,3 +55,17 @@ test("the target leader fails without a leader, and yields to an actor of that n
   assert.match((await fire("{ a: b, b: null }", crash))[0]!.failed!, /no actor is the leader/);
   assert.deepEqual((await fire("{ a: a, leader: a }", crash))[0]!.peers, ["leader"]);
 });
+
+test("a root() that throws is a usage error that names the params and the line", async () => {
+  const { schedule } = await parse("params: { folows: {} }");
+  await assert.rejects(runSchedule(schedule, { seed: 4, mode: "sim" }), {
+    code: "usage",
+    message: /root\(\) failed with seed 4 and params \{"folows":\{\}\}: Cannot convert/,
+    hint: /claimants\.[jt]s:\d+/,
+  });
+});
+
+test("a system's own sample may have the name of a fraction of the cluster", async () => {
+  const { schedule, warnings } = await parse('expect: { stats: { split.max: "< 5" } }');
+  assert.deepEqual([schedule.checks.find(({ stat }) => stat)!.limit, warnings], [5, []]);
+});
