@@ -57,14 +57,19 @@ async function runCompare(
   { metric, confidence }: CompareOptions,
   context: CommandContext,
 ): Promise<number> {
-  const { io, args, json } = context;
+  const { io, args, json, quiet } = context;
   const [a, b] = await Promise.all(
     [args[0] ?? "latest~1", args[1] ?? "latest"].map((name) => findRun(io.cwd, name)),
   );
-  const comparison = compared(await requireResults(a!), await requireResults(b!), {
-    metric,
-    confidence,
-  });
+  const [ofA, ofB] = [await requireResults(a!), await requireResults(b!)];
+  const comparison = compared(ofA, ofB, { metric, confidence });
+  const older = [ofA, ofB].map(([first]) => first!.stats.samples === undefined);
+  if (older[0] !== older[1] && !quiet) {
+    io.stderr.write(
+      `An earlier release saved ${(older[0] ? a : b)!.id}, and defined some figures differently. ` +
+        "Run that scenario again before you rely on this comparison.\n",
+    );
+  }
   io.stdout.write(
     json
       ? jsonLine({ runs: { a: a!.id, b: b!.id }, ...comparison })

@@ -54,6 +54,18 @@ describe("saved runs", () => {
     assert.match(await replay({ ms: saved.ms + 1 }), /^NOT identical/m);
   });
 
+  it("are compared with a warning if only one is from an earlier release", async () => {
+    await using dir = await tempDir();
+    await twoRuns(dir.path, ["1"]);
+    const compare = async (): Promise<string> => (await run(["compare"], { cwd: dir.path })).stderr;
+    assert.equal(await compare(), "");
+    const { id, path } = await findRun(dir.path, "latest");
+    const saved = JSON.parse(await readFile(join(path, "results.ndjson"), "utf8"));
+    delete saved.stats.samples;
+    await writeFile(join(path, "results.ndjson"), `${JSON.stringify(saved)}\n`);
+    assert.ok((await compare()).startsWith(`An earlier release saved ${id},`));
+  });
+
   it("report their exported size in bytes, not in characters", async () => {
     await using dir = await tempDir();
     const [schedule, time] = [{ ...crash("fast"), name: "障害" }, new Date(0)];
