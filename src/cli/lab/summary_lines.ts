@@ -202,7 +202,9 @@ function statisticsLines(
   }
   if (kinds.length > 0) lines.push(`${style.dim("  MESSAGES")}   per run: ${kinds.join("   ")}`);
   if (downloads.done + downloads.failed > 0) {
-    lines.push(`${style.dim("  DOWNLOADS")}  ${downloads.done} done, ${downloads.failed} missing`);
+    const { done, late, failed } = downloads;
+    const caveat = late === undefined ? "" : ` (${late} only after "until" undid a fault)`;
+    lines.push(`${style.dim("  DOWNLOADS")}  ${done} done${caveat}, ${failed} missing`);
   }
   if (spurious.count > 0) {
     lines.push(`  ${pluralize(spurious.count, "spurious election")} (not caused by a fault)`);
@@ -247,7 +249,10 @@ function listVerdictNotes(
   ];
 }
 
-/** One line for a list of scenarios. A failure adds its reasons and the replay command. */
+/**
+ * One line for a list of scenarios. Failed and inconclusive runs add their reasons, and a scenario
+ * that did not pass adds the replay command.
+ */
 export function shortSummaryLines(input: SummaryInput, style: Style): string[] {
   const { schedule, verdict, summary, called } = input;
   const took = formatDuration(summary?.tookMs ?? 0);
@@ -256,8 +261,10 @@ export function shortSummaryLines(input: SummaryInput, style: Style): string[] {
     printable(schedule.name)
   }   ${runs}, ${took}`;
   const { fails } = schedule;
-  if (verdict.verdict === "pass") {
-    if (fails === undefined) return [line];
+  if (verdict.verdict === "pass" && fails === undefined && !summary?.runs.inconclusive) {
+    return [line];
+  }
+  if (verdict.verdict === "pass" && fails !== undefined) {
     // This scenario declares that one check must fail (`fails`), and it passed because that check
     // did fail. Print the message of the expected failure.
     const shown = [
@@ -277,6 +284,8 @@ export function shortSummaryLines(input: SummaryInput, style: Style): string[] {
     ...verdict.thresholds.filter((one) => one.verdict !== "pass").map(({ check, message }) =>
       `        ${check}: ${message}`
     ),
-    `        ${applyInvocationToLine(verdict.replay, called)}`,
+    ...(verdict.verdict === "pass"
+      ? []
+      : [`        ${applyInvocationToLine(verdict.replay, called)}`]),
   ];
 }

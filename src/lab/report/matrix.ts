@@ -66,6 +66,7 @@ export function buildMatrixTable(matrix: Matrix): MatrixTable {
       ...listReadingNotes(matrix),
       ...unfinishedNotes(matrix),
       ...sparseNotes(matrix),
+      ...missingFaultNotes(matrix),
       ...missingNotes(matrix),
     ],
   };
@@ -148,6 +149,14 @@ function sparseNotes(matrix: Matrix): string[] {
     });
     return counts.length === 0 ? [] : [`${formatSettings(row.settings)}: ${counts.join(", ")}.`];
   });
+}
+
+/** Returns one note for each setting whose figures include runs that lacked a planned fault. */
+function missingFaultNotes({ rows }: Matrix): string[] {
+  return rows.filter(({ runsMissingFault }) => runsMissingFault !== undefined).map((row) =>
+    `${formatSettings(row.settings)}: a fault was not injected in ${row.runsMissingFault} of ` +
+    `${pluralize(row.runs, "run")}.`
+  );
 }
 
 /** Returns one note for each setting with unfinished samples. */
@@ -237,6 +246,7 @@ export function listFigureNotes(matrix: Matrix): string[] {
   return [
     ...(verdict === "pass" ? [] : [`${verdict.toUpperCase()}: ${summary}`]),
     ...(shown < all ? [`Only ${shown} of ${all} settings are shown.`] : []),
+    ...missingFaultNotes(matrix),
   ];
 }
 

@@ -232,7 +232,7 @@ function renderFailoverSection(
   const { all } = summary.failover;
   const leader = summary.system ? "leader" : "tracker";
   if (all === undefined) {
-    return section("failover", "Failover", html`<p>No ${leader} was lost.</p>`);
+    return section("failover", "Failover", html`<p>${describeNoFailover(summary, leader)}</p>`);
   }
   const { values, unfinished } = poolSamples(results.map(FAILOVER.samples));
   const failovers = results.flatMap(({ seed, stats }) =>
@@ -254,6 +254,16 @@ function renderFailoverSection(
     `,
     failovers.length > 0 && renderPhaseTable(summary),
   );
+}
+
+/** A leader can be lost without a failover, such as through message loss. */
+function describeNoFailover({ unavailable, spurious }: Summary, leader: string): string {
+  if (unavailable === undefined || (unavailable.max === 0 && spurious.count === 0)) {
+    return `No ${leader} was lost.`;
+  }
+  const time = markLowerBound(formatMs(unavailable.mean), unavailable.unfinished !== undefined);
+  return `There was no failover. The time without a serving ${leader} was ${time} per run, and ` +
+    `${pluralize(spurious.count, "spurious election")} occurred.`;
 }
 
 function describeTotalTime(all: Distribution, leader: string): string {

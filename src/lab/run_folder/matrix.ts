@@ -1,7 +1,7 @@
 // Finds the saved runs that belong to one `--matrix` command and computes their comparison table.
 
 import { dirname } from "node:path";
-import type { Verdict } from "../results/run_result.ts";
+import type { RunResult, Verdict } from "../results/run_result.ts";
 import {
   computeMatrixFigures,
   FAILOVER,
@@ -21,6 +21,8 @@ export interface MatrixRow extends MatrixFigures {
   /** ID of the saved run for this combination of settings. */
   readonly run: string;
   readonly verdict: Verdict;
+  /** Number of runs in which a planned fault was not injected. Absent if there were none. */
+  readonly runsMissingFault?: number;
   /** The pooled samples of each metric that `measure` selects, or else of `failover`, by name. */
   readonly samples?: Readonly<Record<string, SampleSet>>;
 }
@@ -79,8 +81,11 @@ export async function loadMatrix(run: RunFolder): Promise<Matrix | undefined> {
 /** Reads the results of `members`, which must not be empty, and compares them in a matrix table. */
 export async function compareMembers(members: readonly MatrixMember[]): Promise<Matrix> {
   const settings: MatrixRun[][] = [];
+  const missingFault: number[] = [];
   for (const { folder } of members) {
-    settings.push((await folder.results()).map(({ seed, stats, ms }) => ({ seed, stats, ms })));
+    const results = await folder.results();
+    settings.push(results.map(({ seed, stats, ms }) => ({ seed, stats, ms })));
+    missingFault.push(results.filter(isMissingFault).length);
   }
   const { measure: names = [] } = await members[0]!.folder.schedule();
   const recorded = listRecorded(settings.flat());
@@ -101,9 +106,14 @@ export async function compareMembers(members: readonly MatrixMember[]): Promise<
     run: folder.id,
     verdict: verdict.verdict,
     ...figures[i]!,
+    ...(missingFault[i]! > 0 && { runsMissingFault: missingFault[i]! }),
     samples: Object.fromEntries(
       metrics.map(({ name, samples }) => [name, poolSamples(settings[i]!.map(samples))]),
     ),
   }));
   return { v: 1, scenario, planned, impossible, ...(measure.length > 0 && { measure }), rows };
+}
+
+function isMissingFault({ checks }: RunResult): boolean {
+  return checks.some(({ check, verdict }) => check === "faults-fired" && verdict !== "pass");
 }

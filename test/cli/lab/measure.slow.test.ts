@@ -78,7 +78,10 @@ test("a failover that cannot finish is a lower bound in every output", async () 
   assert.match(matrix.stdout, /peers=2: failover 2 of 2 unfinished/);
   assert.match((await lab.troupe("show")).stdout, /median > 4\d\d ms .* 2 of 2 unfinished/);
   assert.match((await lab.troupe("compare")).stdout, /B - A +at least \d+ ms/);
-  assert.match((await lab.troupe("export")).stderr, /omits 2 unfinished failovers/);
+  assert.match(
+    (await lab.troupe("export")).stderr,
+    /omits 2 unfinished failovers\. unavailableMs is a lower bound in 2 runs/,
+  );
   const samples = await lab.troupe("export --matrix --format samples --metric failover");
   const rows = samples.stdout.trim().split("\r\n").map((line) => line.split(",").slice(-2).join());
   assert.deepEqual(rows, ["finished,cluster.peers", "true,3", "true,3", "false,2", "false,2"]);
@@ -133,4 +136,23 @@ test("a matrix that was saved without named samples still opens", async () => {
   );
   const report = await readFile((await lab.troupe("report peers-3")).stdout.trim(), "utf8");
   assert.match(report, /Distribution of failover/);
+});
+
+test("a matrix names the settings in which some runs found no target for a fault", async () => {
+  await using lab = await withScenario(`scenario: missed
+cluster: { peers: 3 }
+faults:
+  - { at: 200ms, do: crash, who: tracker, hold: true }
+  - { at: 600ms, do: pause, who: tracker, for: 1ms }
+until: 800ms
+`);
+  const { stdout } = await lab.troupe(
+    "run x.yaml --runs 8 --matrix faults.1.at=200ms..600ms,600ms",
+  );
+  assert.match(
+    stdout,
+    /^ok .*\n +[5-7] of 8 runs conclusive\n +faults-fired: f2 \(pause\) failed/m,
+  );
+  assert.match(stdout, /^at=200ms\.\.600ms: a fault was not injected in [1-3] of 8 runs\.$/m);
+  assert.doesNotMatch(stdout, /^at=600ms: a fault/m);
 });

@@ -5,7 +5,7 @@ import { renderMatrixFigure } from "../../../src/lab/report/matrix_figure.ts";
 import { renderReport } from "../../../src/lab/report/mod.ts";
 import type { Verdict } from "../../../src/lab/results/run_result.ts";
 import type { Matrix } from "../../../src/lab/run_folder/matrix.ts";
-import { timedResult } from "../statistics/results.ts";
+import { result, timedResult } from "../statistics/results.ts";
 import { sampleInput } from "./sample.ts";
 
 test("the distribution chart of 200,000 failovers draws only the visible steps", () => {
@@ -96,6 +96,14 @@ test("the report counts a failover that never finished", () => {
   const { text } =
     renderReport({ ...sampleInput(1), results: [timedResult(1, [], [2_500])] }).figures;
   assert.match(text, /1 of 1 unfinished, mean &gt; 2500 ms/);
+});
+
+test("the report says that no tracker was lost only if one served all the time", () => {
+  const textOf = (unavailable: number): string =>
+    renderReport({ ...sampleInput(1), results: [result(1, [], { stats: { unavailable } })] })
+      .figures.text;
+  assert.match(textOf(0), /No tracker was lost/);
+  assert.match(textOf(2_500), /no failover\. The time without a serving tracker was 2500 ms per/);
 });
 
 test("a matrix chart puts the numeric setting to scale, with one line for each other value", () => {
