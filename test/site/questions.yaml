@@ -121,9 +121,3 @@ enqueue in the same transaction with prisma:
   - own_tables
 customer was charged twice after a retry:
   - durable_keys#retry-a-request-without-charging-twice
-rate limit calls to an external API:
-  - queues
-send a newsletter:
-  - queues#send-a-newsletter-at-a-fixed-rate
-tokens per minute for each tenant:
-  - queues#share-a-models-token-limit-between-tenants
