@@ -15,6 +15,8 @@ const MAX_NAME_CHARS = 128;
 export interface Group {
   readonly name: string;
   readonly record: GroupRecord;
+  /** The stored record as JSON, once this actor has written it. */
+  json: string | undefined;
   readonly tickets: OrderedEntries<StoredTicket>;
   /** See `Usage`. A group with a place stays in memory. */
   places: number;
@@ -86,7 +88,7 @@ export class Groups {
 
   #cache(name: string, record: GroupRecord, isEmpty: boolean): Group {
     const tickets = new OrderedEntries(this.#collections.tickets, name, isEmpty);
-    const group = { name, record, tickets, places: 0, offers: 0 };
+    const group = { name, record, json: undefined, tickets, places: 0, offers: 0 };
     this.#cached.set(name, group);
     return group;
   }
@@ -105,7 +107,9 @@ export class Groups {
   /** Writes the changed groups, and frees memory. Call it at the end of each transaction. */
   flush(): void {
     for (const group of this.#changed) {
-      this.#collections.groups.set(group.name, group.record);
+      const json = JSON.stringify(group.record);
+      if (json !== group.json) this.#collections.groups.set(group.name, group.record);
+      group.json = json;
       this.#cached.delete(group.name);
       this.#cached.set(group.name, group);
     }

@@ -11,6 +11,7 @@ import {
   QUEUE_KEY,
   type QueuedKeyProtocol,
   type QueueProtocol,
+  type Release,
 } from "../key_protocol/queues.ts";
 import {
   type ActorContext,
@@ -29,6 +30,8 @@ import { NEW_QUEUE, openCollections, type QueueState } from "./stored_queue.ts";
 /** If a crash prevents the step that follows a change, the alarm runs it after this time. */
 const RECOVERY_MS = 1_000;
 const BEACON_MS = 60_000;
+/** Keeps a step within the limits of a transaction. */
+const MAX_REPORTS_PER_STEP = 1_000;
 
 export interface QueueMethods extends Omit<QueueProtocol, "update"> {
   update(...args: Parameters<QueueProtocol["update"]>): Promise<void>;
@@ -53,6 +56,9 @@ class QueueKey {
   readonly #stored: State<QueueState>;
   readonly #state: QueueState;
   readonly #dispatcher: Dispatcher;
+  readonly #hasWindows: boolean;
+  /** What keys have reported about places. If an exit loses a report, the next check replaces it. */
+  readonly #reports: (() => void)[] = [];
   #isStepPosted = false;
 
   constructor(ctx: ActorContext, name: string, limits: QueueLimits, stored: State<QueueState>) {
@@ -60,6 +66,7 @@ class QueueKey {
     this.#name = name;
     this.#stored = stored;
     this.#state = { ...stored.value };
+    this.#hasWindows = (limits.rate ?? limits.budget ?? limits.perGroup.rate) !== undefined;
     const collections = openCollections(ctx.entries);
     this.#dispatcher = new Dispatcher(limits, collections, this.#state, ctx.hashing);
   }
@@ -81,15 +88,14 @@ class QueueKey {
       },
       acquire: (offers) => {
         const granted = offers.map((offer) => dispatcher.acquire(offer, this.#now));
+        // Only the places have changed, and no further job fits.
+        if (!this.#hasWindows && !granted.includes(false)) return granted;
         const postpone = (): void => dispatcher.postponeStarts(offers, this.#now + 1);
         this.#finishChange();
         internalsOf(this.#ctx).cell.durability?.whenPublishable(postpone);
         return granted;
       },
-      release: (releases) => {
-        for (const release of releases) dispatcher.release(release, this.#now);
-        this.#finishChange();
-      },
+      release: (releases) => this.#release(releases),
       setPaused: (isPaused) => {
         state.isPaused = isPaused;
         if (!isPaused) state.heldUntil = 0;
@@ -130,10 +136,11 @@ class QueueKey {
 
   async #step(alarm: number | null): Promise<void> {
     const now = this.#now;
+    for (const apply of this.#reports.splice(0, MAX_REPORTS_PER_STEP)) apply();
     const { offers, checks, wake } = await this.#dispatcher.step(now);
     this.#sendBeacon(now);
     this.#save(alarm, wake > now ? wake : now + RECOVERY_MS);
-    if (wake <= now) this.#postStep();
+    if (wake <= now || this.#reports.length > 0) this.#postStep();
     // These calls need not wait for the save, because only an acquisition has an effect.
     leaveScope(internalsOf(this.#ctx).node.base.contexts.scopes, () => {
       for (const [key, places] of groupByKey(offers)) void this.#offer(key, places);
@@ -157,10 +164,9 @@ class QueueKey {
       { place: number, job, position, idempotencyKey }
     ));
     try {
-      const declined = await this.#ask(key)[OFFER_METHOD](this.#name, offers);
-      this.#postChanges(declined, (release) => this.#dispatcher.release(release, this.#now));
+      this.#release(await this.#ask(key)[OFFER_METHOD](this.#name, offers));
     } catch {
-      this.#postChanges(places, (place) => this.#dispatcher.revoke(place, this.#now));
+      this.#report(places, (place) => this.#dispatcher.revoke(place, this.#now));
     }
   }
 
@@ -172,7 +178,7 @@ class QueueKey {
       if (!showsNoActor(error)) return;
     }
     const lost = places.filter(({ number }) => !held.has(number));
-    this.#postChanges(lost, (place) => this.#dispatcher.markLost(place, this.#now));
+    this.#report(lost, (place) => this.#dispatcher.markLost(place, this.#now));
   }
 
   #ask(key: string): Ask<QueuedKeyProtocol> {
@@ -180,12 +186,14 @@ class QueueKey {
     return ref.with({ timeout: OFFER_MS, background: true }).ask;
   }
 
-  #postChanges<T>(items: readonly T[], change: (item: T) => void): void {
-    if (items.length === 0) return;
-    this.#ctx.post(() => {
-      items.forEach(change);
-      this.#finishChange();
-    });
+  #release(releases: readonly Release[]): void {
+    this.#report(releases, (release) => this.#dispatcher.release(release, this.#now));
+  }
+
+  /** The next step applies all reports in one transaction. */
+  #report<T>(items: readonly T[], apply: (item: T) => void): void {
+    for (const item of items) this.#reports.push(() => apply(item));
+    if (items.length > 0) this.#postStep();
   }
 }
 
