@@ -7,6 +7,8 @@ import process from "node:process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
+import { BUSY_TIMEOUT_MS } from "../src/actors/durable/sqlite/database.ts";
+import { loadDriver } from "../src/actors/durable/sqlite/driver.ts";
 import { moduleUrl, RUNTIME } from "../src/mod.ts";
 import type { ServiceOptions } from "./job_crashes/service.ts";
 import { runSelectedParts } from "./parts.ts";
@@ -19,6 +21,8 @@ const KEYS = Array.from({ length: 1_000 }, (_, n) => `k${n}`);
 const JOB_MS = 20_000;
 /** Longer than the default lease, so that the process loses its keys. */
 const OUTAGE_MS = 12_000;
+/** So long that the saves of the jobs' outcomes stop waiting for SQLite's lock, and fail. */
+const LOCK_MS = JOB_MS + BUSY_TIMEOUT_MS + 5_000;
 const WAIT_LIMIT_MS = 30 * 60_000;
 
 export const jobCrashes: Section = {
@@ -29,6 +33,7 @@ export const jobCrashes: Section = {
       healthy: () =>
         Promise.all([
           measureRecovery("SQLite", "kills"),
+          measureRecovery("SQLite", "outages"),
           measureRecovery("PostgreSQL", "kills"),
           measureRecovery("PostgreSQL", "outages"),
         ]),
@@ -48,8 +53,10 @@ async function measureRecovery(kind: StorageKind, fault: "kills" | "outages"): P
     await trial.waitUntil(() => trial.keys.run.size === KEYS.length);
     trial.keys.run.clear();
     if (fault === "kills") await trial.kill();
-    else await trial.server!.restart(() => sleep(OUTAGE_MS));
+    else await trial.interruptDatabase();
   }
+  // `done` also runs if its save then fails.
+  trial.keys.done.clear();
   const began = performance.now();
   await trial.waitUntil(() => trial.keys.done.size === KEYS.length);
   return { name: `${kind}, two ${fault}`, value: performance.now() - began, unit: "ms" };
@@ -70,8 +77,9 @@ class Trial implements AsyncDisposable {
   /** The keys whose jobs have reached each step. */
   readonly keys = { run: new Set<string>(), done: new Set<string>(), failed: new Set<string>() };
   restarts = 0;
-  server: Database | undefined;
   #storage!: AsyncDisposable;
+  /** PostgreSQL's server, or the path of the SQLite file. */
+  #database!: Database | string;
   #child!: ChildProcess;
   #isEnding = false;
 
@@ -79,9 +87,10 @@ class Trial implements AsyncDisposable {
     const trial = new Trial();
     const storage = kind === "SQLite" ? await tempFolder() : await startDatabase("postgres");
     trial.#storage = storage;
-    if ("port" in storage) trial.server = storage;
-    const database = "port" in storage ? storage.port : join(storage.path, "state.db");
-    trial.#spawn({ database, keys, jobMs: JOB_MS });
+    const database = "port" in storage ? storage : join(storage.path, "state.db");
+    trial.#database = database;
+    const address = typeof database === "string" ? database : database.port;
+    trial.#spawn({ database: address, keys, jobMs: JOB_MS });
     return trial;
   }
 
@@ -107,6 +116,16 @@ class Trial implements AsyncDisposable {
     const closed = once(this.#child, "close");
     this.#child.kill("SIGKILL");
     await closed;
+  }
+
+  async interruptDatabase(): Promise<void> {
+    const database = this.#database;
+    if (typeof database !== "string") return await database.restart(() => sleep(OUTAGE_MS));
+    const connection = new (loadDriver())(database);
+    connection.exec("PRAGMA busy_timeout = 10000; BEGIN IMMEDIATE");
+    await sleep(LOCK_MS);
+    connection.exec("ROLLBACK");
+    connection.close();
   }
 
   async waitUntil(isDone: () => boolean): Promise<void> {
