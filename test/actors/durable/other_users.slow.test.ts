@@ -82,6 +82,26 @@ for (const [name, createStorage] of Object.entries(STORAGES)) {
   });
 }
 
+test("a transaction that outlives an interleaving method can ask that method's caller", async () => {
+  const replies = [];
+  const start = actor((ctx) => {
+    const { ask: caller } = ctx.registry.via("room/caller");
+    return {
+      call: () => ctx.registry.via("room/callee").ask.begin(),
+      begin() {
+        ctx.sleep(100).then(() => ctx.transaction(() => caller.whoami())).catch(String)
+          .then((reply) => replies.push(reply));
+      },
+      whoami: () => ctx.request.meta.user,
+    };
+  }, { interleaving: ["begin"] });
+  const rooms = keyed({ name: "room", start, storage: STORAGES.SQLite() });
+  await using world = await simulate({ root: supervisor({}, [rooms]), seed: 1 });
+  await world.registry.via(rooms, "caller").with({ meta: { user: "ada" } }).ask.call();
+  await world.advance(1_000);
+  assert.deepEqual(replies, ["ada"]);
+});
+
 test("an ordinary actor passes the meta of its running method to no other code", async () => {
   const seen = [];
   const start = actor((ctx) => ({
