@@ -277,3 +277,16 @@ test("a start reads a bounded number of pages, however many groups wait for thei
   assert.deepEqual([model.running.length, model.waiting.length], [1, 200]);
   assert.ok(model.counts.reads < 10);
 });
+
+test("the late release of an offer that a crash has lost frees no later place", async () => {
+  const model = await new Model({}).restart();
+  await model.add({});
+  model.dispatcher.flush();
+  const saved = structuredClone({ state: model.state, tables: model.tables });
+  const { offers: [lost] } = await model.dispatcher.step(model.now);
+  await Object.assign(model, saved).restart();
+  await model.settle();
+  const { idempotencyKey } = lost.ticket;
+  model.dispatcher.release({ place: lost.number, idempotencyKey, next: "unchanged" }, model.now);
+  assert.equal(model.dispatcher.readStatus(model.now).running, 1);
+});
