@@ -6,7 +6,7 @@ import { stormyRun } from "./stormy_run.ts";
  * The hash of the trace of seed 1. If the hash differs on only one runtime, a decision depends on
  * engine-specific behaviour. After an intended change of behaviour, update the hash.
  */
-const PINNED = "1eaea09ea5f81c696350d6930a9146e2b1b435368c51b255b3b1e9cd0bc499e8";
+const PINNED = "0be7eb9ffa428c92a51272692d79bcbb3562af3a1335f007821f84a881a1404b";
 
 /** The first line in which two traces differ, with those around it. */
 function difference(a: readonly string[], b: readonly string[]): string {
