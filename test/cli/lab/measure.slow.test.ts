@@ -156,3 +156,12 @@ until: 800ms
   assert.match(stdout, /^at=200ms\.\.600ms: a fault was not injected in [1-3] of 8 runs\.$/m);
   assert.doesNotMatch(stdout, /^at=600ms: a fault/m);
 });
+
+test("the report of a system's matrix lays out its charts side by side", async () => {
+  await using lab = await withScenario(
+    "scenario: hops\nsystem: ./system.mjs\nparams: { hops: 1 }\nuntil: 10ms\nmeasure: [hops]\n",
+  );
+  await lab.troupe("run x.yaml --matrix params.hops=1,2");
+  const page = await readFile((await lab.troupe("report")).stdout.trim(), "utf8");
+  assert.match(page, /\.chart-grid\{display:grid[^]*class="chart-grid"/);
+});

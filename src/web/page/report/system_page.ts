@@ -26,7 +26,9 @@ pre,code{border-radius:.3rem;background:var(--soft)}code{padding:.15rem .4rem}pr
 .dim,.legend,th{color:var(--dim)}.legend span{margin-right:1rem;white-space:nowrap}
 .wide{overflow-x:auto}table{border-collapse:collapse}
 th,td{padding:.2rem .9rem .2rem 0;border-bottom:1px solid var(--rule);text-align:left;vertical-align:top}
-.lanes{width:100%}.chart{width:100%;max-width:46rem}
+.lanes{width:100%}.chart{width:100%;max-width:46rem;height:auto}
+.chart-grid{display:grid;grid-template-columns:repeat(auto-fill,minmax(min(20rem,100%),27rem));gap:1rem 1.6rem}
+.chart-grid figure{margin:0}
 .log{max-height:32rem;overflow:auto}.log table{width:100%}.log td{padding-block:0;border:0}
 .log td:not(:last-child){width:1%;white-space:nowrap}
 tr.culprit{background:var(--soft);scroll-margin-top:16rem}
