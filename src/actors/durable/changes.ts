@@ -49,6 +49,8 @@ export class Changes {
   beforeCommit: ((changes: Changes) => void) | undefined;
   /** The attempts whose outcomes are among the changes. */
   attempts: EndedAttempt[] | undefined;
+  /** The idempotency keys of the jobs that have made the changes, unless other code has made any. */
+  authors: string[] | undefined;
   #clearsAll = false;
   #erases = false;
   #collections: Map<string, Overlay> | undefined;
@@ -126,6 +128,8 @@ export class Changes {
     later.#outcomes?.forEach((outcome) => this.setOutcome(outcome));
     this.beforeCommit ??= later.beforeCommit;
     if (later.attempts !== undefined) (this.attempts ??= []).push(...later.attempts);
+    if (later.authors === undefined) this.authors = undefined;
+    else this.authors?.push(...later.authors);
     if (later.jobs === undefined) return;
     this.jobs ??= new Changes();
     this.jobs.append(later.jobs);

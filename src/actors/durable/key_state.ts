@@ -5,6 +5,7 @@ import { NoProcError, refuse, TransactionError } from "../errors.ts";
 import type { State } from "../state.ts";
 import { checkKeys, checkNumber } from "../validate.ts";
 import { Changes, type Value } from "./changes.ts";
+import { Attempt } from "./jobs/attempt.ts";
 import type { AlarmReply } from "../key_protocol/storage.ts";
 import { MAX_TIME } from "./records.ts";
 import { MAX_VALUE_MIB } from "../key_protocol/messages.ts";
@@ -83,6 +84,7 @@ export class KeyState {
     if (changes.value) this.#warnOfLostUpdate();
     if (current !== undefined) current.hasSavedDirectly = true;
     if (changes.alarm !== undefined) this.#directAlarm = { alarm: changes.alarm };
+    changes.authors = Attempt.findAuthors(saved.cell.work.request);
     return saved.save(changes);
   }
 

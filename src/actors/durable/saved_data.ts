@@ -175,7 +175,8 @@ export class SavedData {
       const row = this.#toRow(changes);
       const commit = changes.toCommit(row);
       const isAlarmNew = changes.alarm !== undefined;
-      const args = [this.home.key, this.cell.lease?.epoch, commit, isAlarmNew, changes.attempts];
+      const { attempts, authors } = changes;
+      const args = [this.home.key, this.cell.lease?.epoch, commit, isAlarmNew, attempts, authors];
       this.#askKeeper(SAVE_METHOD, args, measureCommit(commit)).then(
         () => this.#finish(batch, row),
         (error) => this.#fail(this.#toFailure("save", error)),

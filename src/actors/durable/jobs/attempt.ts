@@ -88,8 +88,16 @@ export class Attempt {
         return await fn();
       } catch (thrown) {
         throw replaceStop(thrown);
+      } finally {
+        attempt.#signChanges();
       }
     }, scope as Request);
+  }
+
+  /** Returns the `authors` of changes that the code of `request` saves without a transaction. */
+  static findAuthors(request: Request | undefined): string[] | undefined {
+    const attempt = AttemptRequest.findAttempt(request);
+    return attempt && [attempt.#job.idempotencyKey];
   }
 
   constructor(jobs: KeyJobs, name: string, job: BegunJob) {
@@ -390,8 +398,16 @@ export class Attempt {
     return this.#jobs.transactions.request(() => {
       if (this.#latest === undefined) return false;
       if (this.#ended !== undefined) this.#jobs.transactions.change("job").attempts = [this.#ended];
-      return asPromise(fn())?.then(() => true) ?? true;
+      const pending = asPromise(fn());
+      this.#signChanges();
+      return pending?.then(() => true) ?? true;
     }, this.#request) as Promise<boolean>;
+  }
+
+  /** Lets the keeper blame the job if the database rejects the current transaction. */
+  #signChanges(): void {
+    const changes = this.#jobs.transactions.current?.changes;
+    if (changes !== undefined) changes.authors = [this.#job.idempotencyKey];
   }
 
   #report(error: Error, detail: { delay: number } | { kept: boolean }): void {

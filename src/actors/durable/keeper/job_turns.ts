@@ -70,8 +70,7 @@ export class JobTurns implements WorkSource {
   }
 
   /** Schedules the key's next turn after a save of `jobs`, which may have failed. */
-  expect(key: string, jobs: Commit, isSaved: boolean): void {
-    if (!isSaved) this.watchedJobsOf(key)?.noteFailedSave(jobs);
+  expect(key: string, jobs: Commit): void {
     const schedule = findNewSchedule(jobs);
     if (schedule === undefined) return;
     const turn = this.#running.get(key);

@@ -40,7 +40,13 @@ import { Suspicions } from "./suspicions.ts";
 import { Timing } from "./timing.ts";
 import { Upkeep } from "./upkeep.ts";
 
-type SaveArgs = [...LoadArgs, commit: Commit, isAlarmNew: boolean, attempts?: EndedAttempt[]];
+type SaveArgs = [
+  ...LoadArgs,
+  commit: Commit,
+  isAlarmNew: boolean,
+  attempts?: EndedAttempt[],
+  authors?: string[],
+];
 
 /**
  * The keeper is an actor beside the router, through which the actors of all its keys use the table.
@@ -169,7 +175,8 @@ export class StateKeeper {
   }
 
   /** @param request receives the outcome as its reply */
-  #save([key, epoch, commit, isAlarmNew, attempts]: SaveArgs, request?: Request): Promise<void> {
+  #save(args: SaveArgs, request?: Request): Promise<void> {
+    const [key, epoch, commit, isAlarmNew, attempts, authors] = args;
     const { row, handled, sent, outcomes } = commit;
     if (handled?.length) this.#messages.markHandled(handled);
     const write = (): Promise<void> => this.clears.save(key, commit, epoch, request?.from);
@@ -182,7 +189,8 @@ export class StateKeeper {
       else if (isAlarmNew) this.alarms.expect(row?.alarm ?? Infinity);
       if (isSaved && row !== undefined) this.health.measure(key, row);
       if (isSaved) attempts?.forEach((attempt) => this.health.attempts.add(attempt));
-      if (commit.jobs !== undefined) this.turns.expect(key, commit.jobs, isSaved);
+      if (!isSaved && request) this.turns.watchedJobsOf(key)?.noteFailedSave(commit, authors);
+      if (commit.jobs !== undefined) this.turns.expect(key, commit.jobs);
       if (outcomes?.length) this.upkeep.tidy();
       if (request !== undefined) this.#requests.answer(request, undefined, error);
     };

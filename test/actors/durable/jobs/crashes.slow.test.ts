@@ -26,10 +26,20 @@ async function openService({ job: jobOptions = {}, ...options } = {}) {
     };
     if (key === "fatal init" && service.isInitFatal) await crash();
     const state = await ctx.state(0);
+    const log = ctx.entries("log");
+    const reportProgress = async (ms) => {
+      for (let n = 0; n < ms; n++) {
+        void ctx.transaction(() => void log.set(n, n));
+        await ctx.sleep(1);
+      }
+    };
     const job = ctx.job("work", {
       async run({ name, ms }) {
         steps.run.push(name);
-        await ctx.sleep(ms);
+        if (name === "rejected transaction") await ctx.transaction(() => void (state.value = -1));
+        if (name === "rejected set") await state.set(-1);
+        if (name === "progress") await reportProgress(ms);
+        else await ctx.sleep(ms);
         if (name.startsWith("fatal run")) await crash();
       },
       done(_result, { name }) {
@@ -240,6 +250,30 @@ test("a job fails if the database keeps rejecting its outcome", async () => {
   await service.world.advance(120_000);
   assert.match(service.steps.failed.join(), /^rejected: the key crashed .*negative/);
   assert.deepEqual(service.steps.done, ["next"]);
+});
+
+for (const name of ["rejected transaction", "rejected set"]) {
+  test(`a job fails after a ${name} in each attempt, and the key's other jobs end`, async () => {
+    await using service = await openService({ job: { concurrency: 2 } });
+    const { steps, world } = service;
+    await service.ask("a/k").start([name, "slow", "next"], 100_000);
+    await world.advance(3_600_000);
+    assert.match(steps.failed.join(), new RegExp(`^${name}: the key crashed .*negative`));
+    assert.deepEqual(steps.done.sort(), ["next", "slow"]);
+  });
+}
+
+test("a job does not fail if its transactions share the rejected commits of calls", async () => {
+  await using service = await openService();
+  const { steps, world } = service;
+  await service.ask("a/k").start(["progress"], 100);
+  for (let calls = 1; calls <= 6; calls++) {
+    await world.until("the next attempt", () => steps.run.length === calls, { within: 120_000 });
+    await world.advance(10);
+    await assert.rejects(service.ask("a/k").set(-1), /negative/);
+  }
+  await world.advance(120_000);
+  assert.deepEqual([steps.done, steps.failed], [["progress"], []]);
 });
 
 test("a job that keeps ending its thread fails, and the jobs of other keys do not", async () => {

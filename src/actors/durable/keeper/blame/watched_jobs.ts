@@ -14,12 +14,21 @@ interface Watched {
   readonly attempt: RecordedAttempt;
 }
 
+/** The jobs that are to blame if the database has rejected a commit. */
+interface FailedSave {
+  /** The positions of the jobs whose outcomes the commit contained. */
+  readonly removed: readonly string[];
+  /** The idempotency keys of the jobs that made the commit's changes, if no other code made any. */
+  readonly authors: readonly string[];
+}
+
+const NO_SUSPECTS: FailedSave = { removed: [], authors: [] };
+
 export class WatchedJobs {
   readonly #keeper: StateKeeper;
   readonly #key: string;
   readonly #watched = new Map<string, Watched>();
-  /** The `jobs` of the commit whose failure has crashed the key. */
-  #unsaved: Commit | undefined;
+  #failedSave = NO_SUSPECTS;
 
   constructor(keeper: StateKeeper, key: string) {
     this.#keeper = keeper;
@@ -52,8 +61,11 @@ export class WatchedJobs {
     void (hasEnded ? attempt?.acquit() : attempt?.withdraw());
   }
 
-  noteFailedSave(jobs: Commit): void {
-    this.#unsaved = jobs;
+  noteFailedSave({ jobs }: Commit, authors: readonly string[] = []): void {
+    const removed = (jobs?.entries ?? [])
+      .filter(([collection, , value]) => value === null && collection.startsWith(jobsIn("")))
+      .map(([, position]) => position);
+    this.#failedSave = { removed, authors };
   }
 
   /**
@@ -65,15 +77,13 @@ export class WatchedJobs {
     const isKilled = findCrash(error) !== undefined;
     const isRejected = error instanceof NoProcError &&
       classifyFailure(error, this.#keeper.table) === "rejected";
-    // A rejected commit counts only against the jobs whose outcomes it contained.
-    const removed = (isRejected ? this.#unsaved?.entries ?? [] : [])
-      .filter(([collection, , value]) => value === null && collection.startsWith(jobsIn("")))
-      .map(([, position]) => position);
+    const { removed, authors } = isRejected ? this.#failedSave : NO_SUSPECTS;
     for (const { job, attempt } of this.#watched.values()) {
-      const isBlamed = isKilled || removed.includes(job.position);
+      const isBlamed = isKilled || removed.includes(job.position) ||
+        authors.includes(job.idempotencyKey);
       if (isBlamed) attempt.interrupt(describeCrash(error as NoProcError));
       else void attempt.withdraw();
     }
-    return isKilled || removed.length > 0;
+    return isKilled || removed.length + authors.length > 0;
   }
 }
