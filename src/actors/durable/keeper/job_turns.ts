@@ -71,6 +71,8 @@ export class JobTurns implements WorkSource {
 
   /** Schedules the key's next turn after a save of `jobs`, which may have failed. */
   expect(key: string, jobs: Commit): void {
+    // The key has survived its start, and its new jobs must not wait for that start's backoff.
+    void this.#keeper.suspicions.findWaiting(key, START_ID)?.acquit();
     const schedule = findNewSchedule(jobs);
     if (schedule === undefined) return;
     const turn = this.#running.get(key);

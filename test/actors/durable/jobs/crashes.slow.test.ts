@@ -276,6 +276,19 @@ test("a job does not fail if its transactions share the rejected commits of call
   assert.deepEqual([steps.done, steps.failed], [["progress"], []]);
 });
 
+test("new jobs do not wait for a suspected start if a call has started the key", async () => {
+  await using service = await openService();
+  await service.startAll(["fatal init"], 1_000);
+  service.isInitFatal = true;
+  await service.killAfter(100);
+  await service.world.until("six crashes", () => service.crashes === 6, { within: 3_600_000 });
+  service.isInitFatal = false;
+  await service.world.advance(1_000);
+  await service.ask("a/fatal init").start(["new"], 10);
+  await service.world.advance(3_000);
+  assert.deepEqual(service.steps.done, ["fatal init", "new"]);
+});
+
 test("a job that keeps ending its thread fails, and the jobs of other keys do not", async () => {
   await using office = await openOffice(SETTINGS["on threads"]);
   const { world } = office;
