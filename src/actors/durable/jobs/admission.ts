@@ -24,14 +24,19 @@ export class JobAdmission {
   /**
    * Waits for the job's turn, and then calls `perform`, which resolves with false if the actor
    * exits first. After that or a rejection, the end of the key's turn shows the keeper what has happened.
+   *
+   * @param isRemoved returns whether the job has been cancelled or discarded
    */
-  async run(perform: (admission: NonNullable<Admission>) => Promise<boolean>): Promise<void> {
+  async run(
+    perform: (admission: NonNullable<Admission>) => Promise<boolean>,
+    isRemoved: () => boolean,
+  ): Promise<void> {
     const admission = await new Promise<Admission>((resolve, reject) => {
       this.#giveUp = resolve;
       this.#saved.read<Admission>(ADMIT_JOB_METHOD, this.#job).then(resolve, reject);
     });
     this.isAdmitted = admission !== undefined;
-    if (admission === undefined) await this.#release(false);
+    if (admission === undefined) await this.#release(isRemoved());
     else if (await perform(admission)) await this.#release(!this.#isWithdrawn);
   }
 

@@ -202,7 +202,7 @@ export class Attempt {
       else await this.#keepAsFailed(new Error(error));
       if (verdict === "run" && this.#claim?.isAcquired === false) admission.withdraw();
       return this.#latest === undefined || !runner.isFinishing;
-    });
+    }, () => this.#latest === undefined);
   }
 
   #runInPlace(): Promise<unknown> | undefined {

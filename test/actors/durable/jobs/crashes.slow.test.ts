@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MemoryStore } from "../../../../src/actors/durable/memory_rows.ts";
-import { actor, child, keyed, keyedStatus, supervisor } from "../../../../src/mod.ts";
+import { actor, child, keyed, keyedStatus, storedKeys, supervisor } from "../../../../src/mod.ts";
 import { simulate } from "../../../../src/testing.ts";
 import { storageWith } from "../keeper/fake_storage.ts";
 import { openMailer, SETTINGS as MAILER_SETTINGS } from "../../queues/open_mailer.ts";
@@ -287,6 +287,17 @@ test("new jobs do not wait for a suspected start if a call has started the key",
   await service.ask("a/fatal init").start(["new"], 10);
   await service.world.advance(3_000);
   assert.deepEqual(service.steps.done, ["fatal init", "new"]);
+});
+
+test("a suspect that is discarded leaves no record", async () => {
+  await using service = await openService({ job: { maxAttempts: Infinity } });
+  await service.startAll(["fatal run"], 10);
+  await service.world.advance(1_000_000);
+  const stored = storedKeys(service.world.registry, "a");
+  const [{ idempotencyKey }] = (await stored.get("fatal run")).jobs[0].begun;
+  assert.equal(await stored.discard("fatal run", idempotencyKey), 1);
+  await service.world.advance(1_000);
+  assert.deepEqual(service.store.rows("a").listSuspicions(), []);
 });
 
 test("a job that keeps ending its thread fails, and the jobs of other keys do not", async () => {
