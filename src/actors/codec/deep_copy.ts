@@ -132,6 +132,11 @@ export class Encoder {
     return this.#tagged(value) ?? this.#native(value) ?? this.#plain(value);
   }
 
+  /** Copies the arguments of a call, which have no holes or extra properties to look for. */
+  copyArgs(args: readonly unknown[]): unknown[] {
+    return this.#denseList(args);
+  }
+
   get #currentPath(): string {
     const steps = this.#path.map((step) => typeof step === "number" ? `[${step}]` : `.${step}`);
     return `${this.#where}${steps.join("")}`;
@@ -170,16 +175,19 @@ export class Encoder {
         return this.#keep(value, this.#cloneOrThrow(value, "list"));
       }
     }
+    if (isDense(value)) return this.#denseList(value);
     const copy = this.#keep<unknown[]>(value, []);
-    if (isDense(value)) {
-      for (let i = 0; i < value.length; i++) copy.push(this.#copyNested(value[i], i));
-      return copy;
-    }
     copy.length = value.length;
     const from = value as unknown as Readonly<Record<string, unknown>>;
     for (const key of Object.keys(value)) {
       setOwnProperty(copy, key, this.#copyNested(from[key], key));
     }
+    return copy;
+  }
+
+  #denseList(value: readonly unknown[]): unknown[] {
+    const copy = this.#keep<unknown[]>(value, []);
+    for (let i = 0; i < value.length; i++) copy.push(this.#copyNested(value[i], i));
     return copy;
   }
 

@@ -82,9 +82,7 @@ export function encode(
   if (transfer.length > 0) return encodeWithTransfer(value, where, sender, transfer);
   const encoder = new Encoder(where, sender);
   encoder.acceptsInline = acceptsInline;
-  const copy = encoder.copy(value);
-  const { coded, bytes, inlineAt } = encoder;
-  return { value: copy, coded, transfer: NO_BUFFERS, bytes, inlineAt };
+  return toEncoded(encoder.copy(value), encoder);
 }
 
 /**
@@ -97,9 +95,16 @@ export function encodeArgs(
   transfer: readonly ArrayBuffer[] = NO_BUFFERS,
   acceptsInline: boolean = false,
 ): Encoded {
-  const plain = transfer.length === 0 ? sizeOfPrimitives(args) : undefined;
-  if (plain === undefined) return encode(args, "args", sender, transfer, acceptsInline);
-  return { value: args, coded: false, transfer: NO_BUFFERS, bytes: plain };
+  if (transfer.length > 0) return encodeWithTransfer(args, "args", sender, transfer);
+  const plain = sizeOfPrimitives(args);
+  if (plain !== undefined) return { value: args, coded: false, transfer: NO_BUFFERS, bytes: plain };
+  const encoder = new Encoder("args", sender);
+  encoder.acceptsInline = acceptsInline;
+  return toEncoded(encoder.copyArgs(args), encoder);
+}
+
+function toEncoded(copy: unknown, { coded, bytes, inlineAt }: Encoder): Encoded {
+  return { value: copy, coded, transfer: NO_BUFFERS, bytes, inlineAt };
 }
 
 /** A trial pass runs first, so that no buffer is detached if the value cannot be cloned. */
