@@ -251,7 +251,8 @@ export class DiskModel {
   sync(inode: Inode): void {
     if (inode.unsynced.length === 0) return;
     inode.unsynced = [];
-    inode.durable = inode.bytes.slice();
+    if (inode.durable.length === inode.bytes.length) inode.durable.set(inode.bytes);
+    else inode.durable = inode.bytes.slice();
   }
 
   /**

@@ -9,6 +9,7 @@ import {
 } from "../../mod.ts";
 import type { DiskAccess } from "../../cell/intercept.ts";
 import { DEFAULT_READ_LIMIT_BYTES } from "../../disk.ts";
+import { withStackLimit } from "../../util/stack_limit.ts";
 import { warnOnce } from "../../validate.ts";
 import {
   type DiskRule,
@@ -216,7 +217,8 @@ export class SimulatedDisk {
           : diskFailure(this.#rules, access, this.#draws.at(n, FAILURE));
         try {
           if (code !== undefined) throw new DiskError(code, operation, path);
-          resolve(unfinished.work() as T);
+          // Missing files are common, and the stack would show only the simulation's event loop.
+          resolve(withStackLimit(0, unfinished.work) as T);
         } catch (error) {
           if (error instanceof DiskError) user.failed?.(error);
           reject(error);
