@@ -93,7 +93,10 @@ export class NodeBase {
 
   /** Emits a system event of the type `kind`, about the actor `cell` if one is given. */
   event(kind: string, cell: ActorCell | undefined, data: Readonly<Record<string, unknown>>): void {
-    const [at, node, actor, name] = [this.host.clock.now(), this.id, cell?.id, cell?.name];
+    const at = this.host.clock.now();
+    const node = this.id;
+    const actor = cell?.id;
+    const name = cell?.name;
     leaveScope(this.contexts.scopes, () =>
       this.host.emit(
         kind === "actor.started"

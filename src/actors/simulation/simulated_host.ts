@@ -310,9 +310,12 @@ export class SimulatedHost implements MainHost {
   send(to: NodeId, envelope: Envelope, _transfer: readonly ArrayBuffer[]): void {
     const { loop } = this;
     if (!loop.alive || this.#down.has(to)) return;
-    loop.whenResumed(() => {
-      if (!this.#resources.send(loop, to, envelope)) this.#role.connect(to);
-    });
+    if (loop.pausedSince === undefined) this.#transmit(to, envelope);
+    else loop.whenResumed(this.#transmit.bind(this, to, envelope));
+  }
+
+  #transmit(to: NodeId, envelope: Envelope): void {
+    if (!this.#resources.send(this.loop, to, envelope)) this.#role.connect(to);
   }
 
   /** Ignores the message if the sending thread has been declared dead. */

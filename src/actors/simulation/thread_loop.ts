@@ -104,7 +104,7 @@ export class ThreadLoop {
 
   #run(event: WorldEvent): void {
     event.run();
-    this.#actors?.receiveAll([], this.node);
+    this.#actors?.scheduler.drain();
   }
 
   /** Schedules a wake-up to handle the next queued event, unless the thread is paused. */

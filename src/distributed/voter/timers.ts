@@ -186,7 +186,9 @@ export class SleepDetector {
   check(): number {
     // Read the monotonic clock both before and after the wall clock. Otherwise a thread that is
     // preempted between two readings could be mistaken for a system sleep.
-    const [before, wall, after] = [this.#clock.now(), this.#clock.wall(), this.#clock.now()];
+    const before = this.#clock.now();
+    const wall = this.#clock.wall();
+    const after = this.#clock.now();
     const gained = wall - after - this.#wallOffset;
     this.#wallOffset = wall - before;
     if (gained > WALL_CLOCK_TOLERANCE_MS) this.#slept += gained;

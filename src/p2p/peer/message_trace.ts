@@ -36,6 +36,7 @@ export class MessageTrace {
   readonly #ctx: ActorContext;
   readonly #peer: string;
   readonly #address: string;
+  readonly #idPrefix: string;
   readonly #isEnabled: boolean;
   #count = 0;
 
@@ -43,6 +44,7 @@ export class MessageTrace {
     this.#ctx = ctx;
     this.#peer = peer;
     this.#address = ctx.self.id;
+    this.#idPrefix = `${peer}.${ctx.self.node}.`;
     this.#isEnabled = on;
   }
 
@@ -75,7 +77,9 @@ export class MessageTrace {
     cause: string | undefined,
   ): R {
     if (!this.#isEnabled) return ref.with({ meta: { [SENDER_ADDRESS_KEY]: this.#address } });
-    const [peer, message, mid] = [this.#peer, TRACE_NAMES[kind], this.#nextId()];
+    const peer = this.#peer;
+    const message = TRACE_NAMES[kind];
+    const mid = this.#nextId();
     // Object spread is avoided here, because it is slow and a simulation traces every message.
     this.#ctx.emit(
       "message.sent",
@@ -87,7 +91,7 @@ export class MessageTrace {
   }
 
   #nextId(): string {
-    return `${this.#peer}.${this.#ctx.self.node}.${++this.#count}`;
+    return `${this.#idPrefix}${++this.#count}`;
   }
 
   /**
