@@ -32,10 +32,14 @@ export interface Place {
   readonly group: Group;
   /** See `StoredPlace`. */
   began: number | undefined;
-  /** When the offer expires, the key is asked, or a lost place is freed. */
+  /** When the offer expires, or the key is asked. */
   deadline: number;
-  isLost: boolean;
+  /** Set if the key has not held the place when it was last asked: when the place may be freed. */
+  lostUntil?: number | undefined;
 }
+
+/** What a check has shown: the key holds the place, does not hold it, or has not replied. */
+export type CheckResult = "held" | "lost" | "unknown";
 
 export interface Step {
   readonly offers: readonly Place[];
@@ -84,7 +88,7 @@ export class Dispatcher {
     for (const [number, { ticket, began }] of stored) {
       const group = groups.get(groups.nameOf(ticket));
       group.places++;
-      this.#places.set(number, { number, ticket, group, began, deadline: now, isLost: !began });
+      this.#places.set(number, { number, ticket, group, began, deadline: now });
     }
     for (const { group } of this.#places.values()) this.line.file(group, now);
   }
@@ -164,11 +168,22 @@ export class Dispatcher {
     this.#free(place, { ...ticket, misses }, now);
   }
 
-  /** Frees an acquired place that its key does not hold. An aborted `run` may still be using it. */
-  markLost(place: Place, now: number): void {
-    if (place.isLost) return;
-    place.isLost = true;
-    this.#setDeadline(place, now + ABORT_GRACE_MS);
+  /**
+   * Frees a lost place only after a second check. An aborted `run` may still be using it, or the
+   * key's child may have been restarting on this replica while the key ran on another.
+   */
+  applyCheck(place: Place, result: CheckResult, now: number): void {
+    if (!this.#places.has(place.number)) return;
+    const { ticket, began = now, lostUntil } = place;
+    if (result === "held") {
+      place.lostUntil = undefined;
+    } else if (result === "lost" && lostUntil === undefined) {
+      place.lostUntil = now + ABORT_GRACE_MS;
+      this.#setDeadline(place, place.lostUntil);
+    } else {
+      const latestEnd = began + OFFER_MS + (ticket.timeout ?? Infinity) + ABORT_GRACE_MS;
+      if (now >= (lostUntil ?? latestEnd)) this.#free(place, ticket, now);
+    }
   }
 
   async step(now: number): Promise<Step> {
@@ -231,15 +246,13 @@ export class Dispatcher {
     let count = 0;
     this.#deadline = Infinity;
     for (const place of this.#places.values()) {
-      const { ticket, began = Infinity } = place;
-      // A key that never replies cannot keep a place beyond the end of any possible attempt.
-      const isOver = now > began + OFFER_MS + (ticket.timeout ?? Infinity) + ABORT_GRACE_MS;
       if (place.deadline > now || ++count > MAX_CHANGES_PER_STEP) {
         this.#setDeadline(place, place.deadline);
       } else if (this.#offers.has(place)) {
         this.revoke(place, now);
-      } else if (place.isLost || isOver) {
-        this.#free(place, ticket, now);
+      } else if (place.began === undefined) {
+        // An earlier actor has made this offer.
+        this.#free(place, place.ticket, now);
       } else {
         this.#setDeadline(place, now + CHECK_MS);
         checks.push(place);
@@ -261,7 +274,7 @@ export class Dispatcher {
 
   #offer(ticket: StoredTicket, group: Group, now: number): Place {
     const number = ++this.#state.serial;
-    const place = { number, ticket, group, began: undefined, deadline: 0, isLost: false };
+    const place = { number, ticket, group, began: undefined, deadline: 0 };
     this.#setDeadline(place, now + OFFER_MS);
     this.#places.set(number, place);
     this.#offers.add(place);

@@ -24,7 +24,7 @@ import {
 import { MaxActiveError } from "../supervision/errors.ts";
 import { DELAY_RANGE } from "../validate.ts";
 import type { QueueLimits } from "./choice.ts";
-import { Dispatcher, type Place } from "./dispatcher.ts";
+import { type CheckResult, Dispatcher, type Place } from "./dispatcher.ts";
 import { NEW_QUEUE, openCollections, type QueueState } from "./stored_queue.ts";
 
 /** If a crash prevents the step that follows a change, the alarm runs it after this time. */
@@ -172,13 +172,15 @@ class QueueKey {
 
   async #check(key: string, places: readonly Place[]): Promise<void> {
     let held = new Set<number>();
+    let otherwise: CheckResult = "lost";
     try {
       held = new Set(await this.#ask(key)[PLACES_METHOD](this.#name));
     } catch (error) {
-      if (!showsNoActor(error)) return;
+      if (!showsNoActor(error)) otherwise = "unknown";
     }
-    const lost = places.filter(({ number }) => !held.has(number));
-    this.#report(lost, (place) => this.#dispatcher.markLost(place, this.#now));
+    this.#report(places, (place) => {
+      this.#dispatcher.applyCheck(place, held.has(place.number) ? "held" : otherwise, this.#now);
+    });
   }
 
   #ask(key: string): Ask<QueuedKeyProtocol> {

@@ -278,6 +278,20 @@ test("a start reads a bounded number of pages, however many groups wait for thei
   assert.ok(model.counts.reads < 10);
 });
 
+test("a place is freed only if two checks in a row find it lost", async () => {
+  const model = await new Model({}).restart();
+  await model.add({});
+  await model.settle();
+  const running = [];
+  for (const result of ["lost", "held", "unknown", "lost", "lost"]) {
+    model.now += 5_000;
+    const { checks: [place] } = await model.dispatcher.step(model.now);
+    model.dispatcher.applyCheck(place, result, model.now);
+    running.push(model.dispatcher.readStatus(model.now).running);
+  }
+  assert.deepEqual(running, [1, 1, 1, 1, 0]);
+});
+
 test("the late release of an offer that a crash has lost frees no later place", async () => {
   const model = await new Model({}).restart();
   await model.add({});
