@@ -15,7 +15,7 @@ import { chooseNext, findLimit, type QueueLimits, type QueueUsage } from "./choi
 import type { Group } from "./groups.ts";
 import { Line } from "./line.ts";
 import { type QueueCollections, type QueueState, type StoredTicket } from "./stored_queue.ts";
-import { postpone, spend } from "./windows.ts";
+import { postpone, rewind, spend } from "./windows.ts";
 
 /** How often a key is asked whether it still holds its places. */
 const CHECK_MS = 5_000;
@@ -188,6 +188,9 @@ export class Dispatcher {
 
   async step(now: number): Promise<Step> {
     const { line } = this;
+    const state = this.#state;
+    state.starts = rewind(state.starts, now);
+    state.spending = rewind(state.spending, now);
     const checks = now < this.#deadline ? [] : this.#meetDeadlines(now);
     await line.advance(now);
     const offers: Place[] = [];

@@ -26,7 +26,7 @@ import {
   toTurnId,
   type Turn,
 } from "./stored_queue.ts";
-import { findEndTime } from "./windows.ts";
+import { findEndTime, rewind } from "./windows.ts";
 
 /** The number of arrivals, reviews and turns that are read or handled at a time. */
 const PAGE = 500;
@@ -183,6 +183,7 @@ export class Line {
    */
   file(group: Group, now: number, continues: boolean = false): void {
     const { record } = group;
+    record.starts = rewind(record.starts, now);
     const first = findFirstTicket(group);
     const time = first === undefined ? Infinity : findGroupTime(this.#limits, measure(group));
     const isSlow = record.slowUntil !== undefined;

@@ -34,6 +34,14 @@ export function postpone(window: Window, time: number, later: number): Window {
   return window.with(index, [slice[0], later, slice[2]]);
 }
 
+/** After the clock was set back, amounts would otherwise count until it has caught up. */
+export function rewind(window: Window, now: number): Window {
+  // A postponed amount counts from the next millisecond.
+  const latest = now + 1;
+  if (window.every(([, to]) => to <= latest)) return window;
+  return window.map(([from, to, amount]) => [Math.min(from, now), Math.min(to, latest), amount]);
+}
+
 /**
  * Returns the time from which `amount` fits, or `Infinity` if `reserved` must shrink first. An amount
  * that exceeds a lowered limit fits into an empty window.

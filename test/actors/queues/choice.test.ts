@@ -292,6 +292,23 @@ test("a place is freed only if two checks in a row find it lost", async () => {
   assert.deepEqual(running, [1, 1, 1, 1, 0]);
 });
 
+test("a clock that is set back holds new jobs back for only one period", async () => {
+  const limit = { max: 1, per: 1_000 };
+  for (const limits of [{ rate: limit }, { budget: limit }, { perGroup: { rate: limit } }]) {
+    const model = await new Model(limits).restart();
+    await model.add({});
+    await model.runJobs(1);
+    model.now -= 600_000;
+    await model.add({});
+    await model.settle();
+    assert.equal(model.starts.length, 1);
+    assert.equal(model.wake, model.now + 1_001);
+    model.now = model.wake;
+    await model.settle();
+    assert.equal(model.starts.length, 2);
+  }
+});
+
 test("the late release of an offer that a crash has lost frees no later place", async () => {
   const model = await new Model({}).restart();
   await model.add({});
