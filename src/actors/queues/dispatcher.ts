@@ -90,7 +90,11 @@ export class Dispatcher {
       group.places++;
       this.#places.set(number, { number, ticket, group, began, deadline: now });
     }
-    for (const { group } of this.#places.values()) this.line.file(group, now);
+    for (const place of this.#places.values()) {
+      // The earlier actor may have exited before it could save the postponement.
+      this.#postponeStart(place, now);
+      this.line.file(place.group, now);
+    }
   }
 
   async update(key: string, changes: readonly TicketChange[], now: number): Promise<void> {
@@ -128,15 +132,20 @@ export class Dispatcher {
 
   /** An attempt begins only after its acquisition is saved, so the windows count it from then. */
   postponeStarts(offers: readonly Pick<Offer, "place" | "idempotencyKey">[], now: number): void {
-    const state = this.#state;
     for (const offer of offers) {
       const place = this.#find(offer);
-      if (place?.began === undefined) continue;
-      const { began, group: { record } } = place;
-      state.starts = postpone(state.starts, began, now);
-      state.spending = postpone(state.spending, began, now);
-      record.starts = postpone(record.starts, began, now);
+      if (place !== undefined) this.#postponeStart(place, now);
     }
+  }
+
+  #postponeStart({ began, group: { record } }: Place, now: number): void {
+    if (began === undefined) return;
+    const state = this.#state;
+    // The key does not wait longer for the reply.
+    const latest = Math.min(now, began + OFFER_MS);
+    state.starts = postpone(state.starts, began, latest);
+    state.spending = postpone(state.spending, began, latest);
+    record.starts = postpone(record.starts, began, latest);
   }
 
   release(release: Release, now: number): void {

@@ -26,12 +26,12 @@ export function spend(
   return recent.with(-1, [last[0], Math.max(last[1], now), last[2] + amount]);
 }
 
-/** Makes the amounts that were spent at `time` count from `later` instead. */
+/** Makes the amounts that were spent since `time` count from `later` at the earliest. */
 export function postpone(window: Window, time: number, later: number): Window {
   const index = window.findLastIndex(([from]) => from <= time);
   const slice = window[index];
   if (slice === undefined || slice[1] >= later) return window;
-  return window.with(index, [slice[0], later, slice[2]]);
+  return window.map((each, n) => n >= index && each[1] < later ? [each[0], later, each[2]] : each);
 }
 
 /** After the clock was set back, amounts would otherwise count until it has caught up. */

@@ -153,6 +153,7 @@ test("a queue keeps its limits and each group's order, and leaves no place free 
         if (model.now === model.wake) await model.settle(check);
       }
     };
+    let postponedUntil = 0;
     for (let step = 0; step < 120; step++) {
       const action = below(20);
       const [running, waiting] = [model.running, model.waiting].map((all) =>
@@ -166,11 +167,14 @@ test("a queue keeps its limits and each group's order, and leaves no place free 
       else if (action === 13 && waiting) await model.withdraw(waiting);
       else if (action === 14) model.state.isPaused = below(3) === 0;
       else if (action === 15) await model.restart();
+      // A restart makes the starts of the running jobs count again, for at most the longest period.
+      if (action === 15 && running) postponedUntil = model.now + 500;
       await model.settle(check);
       await advance(below(60));
       // The job whose turn it is may wait for the budget, and no cheaper job overtakes it.
       const ready = model.listHeads().filter((job) => model.groupAllows(job, 0));
-      const isIdle = ready.some((job) => model.groupAllows(job, 0.01)) &&
+      const isIdle = model.now >= postponedUntil &&
+        ready.some((job) => model.groupAllows(job, 0.01)) &&
         ready.every((job) => model.queueAllows(job, 0.01));
       assert.ok(!isIdle, `seed ${seed}: a place is free`);
       const status = model.dispatcher.readStatus(model.now);
@@ -306,6 +310,25 @@ test("a clock that is set back holds new jobs back for only one period", async (
     model.now = model.wake;
     await model.settle();
     assert.equal(model.starts.length, 2);
+  }
+});
+
+test("a start counts from the end of a slow save, even if the queue then restarts", async () => {
+  const model = await new Model({ concurrency: 10, rate: { max: 2, per: 1_000 } }).restart();
+  for (let n = 0; n < 2; n++) {
+    await model.add({});
+    await model.settle();
+    model.now += 100;
+  }
+  model.release(model.running[1]);
+  await model.settle();
+  model.now = START + 400;
+  await model.restart();
+  for (let n = 0; n < 2; n++) await model.add({});
+  for (const [ms, count] of [[1_399, 2], [1_400, 4]]) {
+    model.now = START + ms;
+    await model.settle();
+    assert.equal(model.starts.length, count);
   }
 });
 
