@@ -170,10 +170,10 @@ export class Dispatcher {
     const { ticket, group: { record } } = place;
     const misses = (ticket.misses ?? 0) + 1;
     const due = now + retryDelay(misses);
+    record.slowUntil = now + SLOW_MS;
     // The jobs of other keys in the same group must not wait for this key.
     if (ticket.group !== undefined) return this.#free(place, { ...ticket, misses, due }, now);
     record.heldUntil = Math.max(record.heldUntil, due);
-    record.slowUntil = now + SLOW_MS;
     this.#free(place, { ...ticket, misses }, now);
   }
 

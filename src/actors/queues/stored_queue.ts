@@ -50,7 +50,7 @@ export interface StoredTicket extends Ticket {
 export interface GroupRecord {
   starts: Window;
   heldUntil: number;
-  /** Set if the last attempt has timed out: the time at which an empty group forgets that. */
+  /** Set after a timeout or an unused offer: the time at which an empty group forgets that. */
   slowUntil?: number | undefined;
   /** See `TurnRequest.finish`. */
   finish: number;

@@ -47,3 +47,15 @@ test("an attempt keeps its place while its child shuts down", async () => {
   await world.advance(2_000);
   assert.deepEqual(await ask("new").log(), ["y"]);
 });
+
+test("the offers to a blocked key take only half of the places from other groups", async () => {
+  await using app = await open({ concurrency: 4 }, { hasGroups: true });
+  const jobs = (group) => Array.from({ length: 20 }, () => ({ name: group, group, ms: 100 }));
+  await app.control.pause();
+  await app.ask.start(...jobs("blocked"));
+  app.keyOf("a").tell.block(100_000);
+  await app.control.resume();
+  await app.world.advance(12_000);
+  await app.keyOf("b").ask.start(...jobs("healthy"));
+  assert.equal((await app.runsAfter(3_000)).length, 20);
+});
