@@ -99,7 +99,7 @@ export class Dispatcher {
 
   async update(key: string, changes: readonly TicketChange[], now: number): Promise<void> {
     for (const [kind, sent] of changes) {
-      const ticket = { ...sent, key };
+      const ticket = this.line.groups.shorten({ ...sent, key });
       const offered = kind === "withdraw" && this.#findOffer(ticket);
       if (kind === "add") this.line.add(ticket, now);
       else if (offered) this.#free(offered, undefined, now);

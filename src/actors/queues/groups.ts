@@ -49,6 +49,12 @@ export class Groups {
     return `h${Array.from(hash, (byte) => byte.toString(16).padStart(2, "0")).join("")}`;
   }
 
+  /** The transactions and reads of a queue can have thousands of tickets, which must be small. */
+  shorten(ticket: StoredTicket): StoredTicket {
+    const isLong = ticket.group !== undefined && ticket.group.length > MAX_NAME_CHARS;
+    return isLong ? { ...ticket, group: this.nameOf(ticket) } : ticket;
+  }
+
   /** Whether {@linkcode get} may be called without {@linkcode load}. */
   isLoaded(name: string): boolean {
     const group = this.#cached.get(name);

@@ -332,6 +332,16 @@ test("a start counts from the end of a slow save, even if the queue then restart
   }
 });
 
+test("5,000 places with the longest groups fit into one read of 16 MiB", async () => {
+  const model = await new Model({ concurrency: 10 }).restart();
+  for (const last of "aba") await model.add({ group: "\0".repeat(1_023) + last });
+  await model.settle();
+  assert.deepEqual([model.running.length, model.state.groups], [3, 2]);
+  for (const place of model.tables.get("places").values()) {
+    assert.ok(5_000 * Buffer.byteLength(JSON.stringify(place)) < 16 * 2 ** 20);
+  }
+});
+
 test("the late release of an offer that a crash has lost frees no later place", async () => {
   const model = await new Model({}).restart();
   await model.add({});
