@@ -59,3 +59,12 @@ test("the offers to a blocked key take only half of the places from other groups
   await app.keyOf("b").ask.start(...jobs("healthy"));
   assert.equal((await app.runsAfter(3_000)).length, 20);
 });
+
+test("a key fails to start if its queue uses another database", async () => {
+  const queue = jobQueue({ name: "mail", storage: sqliteStorage("queue.db") });
+  const args = (key) => ({ key });
+  const mailers = keyed({ name: "mailer", start: mailer, storage: sqliteStorage("keys.db"), args });
+  const root = supervisor({}, [queue, mailers]);
+  await using world = await simulate({ root, onCrash: false, seed: 1 });
+  await assert.rejects(world.registry.via(mailers, "a").ask.log(), /uses another database/);
+});
