@@ -32,10 +32,10 @@ import type { ThreadStart } from "./thread_script.ts";
 /**
  * The entry point of a worker thread, which waits for its startup data and joins the system.
  *
- * @param own the definition of the thread's actor, if the entry module has already imported it
+ * @param own the definition of the thread's built-in actor, if the entry module has imported it
  */
 export function runThread(own?: ActorDefinition<never, Protocol>): void {
-  parentPort?.once("message", (data) => becomeNode(data as ThreadData));
+  parentPort?.once("message", (data) => becomeNode(data as ThreadData, own !== undefined));
   // Preload the actor's module. Errors are ignored here, because the spawn reports them.
   const { module } = workerData as ThreadStart;
   if (module === undefined) return;
@@ -44,7 +44,7 @@ export function runThread(own?: ActorDefinition<never, Protocol>): void {
 }
 
 /** Creates the thread's actor node, heartbeat and crash handlers, and reports that it is ready. */
-function becomeNode(data: ThreadData): void {
+function becomeNode(data: ThreadData, runsOnlyBuiltInActors: boolean): void {
   const { node: id, port, start, seed, heartbeat: memory, beatMs, heap } = data;
   const clock = threadClock(start - timeOriginError());
   const heartbeat = new HeartbeatWriter(memory);
@@ -78,6 +78,7 @@ function becomeNode(data: ThreadData): void {
     ensureStarted: async () => await main.ask.wantRegistry(),
     contexts: ASYNC_CONTEXTS,
     isObserved: data.isObserved,
+    runsOnlyBuiltInActors,
   });
   const main: ActorRef<MainKernelProtocol> = mainKernel(node);
   const events = new EventOutbox(clock, (batch) => main.tell.events(batch));
