@@ -1,9 +1,18 @@
 // Supervision on real threads. `npm test` runs this file, so it must stay quick.
 
 import assert from "node:assert/strict";
+import process from "node:process";
 import { test } from "node:test";
 import { threadId } from "node:worker_threads";
 import { child, createSystem, fromModule, moduleUrl, supervisor } from "../../../src/actor.ts";
+
+test("a system starts and stops without a warning", async () => {
+  const warnings = [];
+  process.on("warning", ({ message }) => warnings.push(message));
+  await (await createSystem()).shutdown();
+  await new Promise((resolve) => process.nextTick(resolve));
+  assert.deepEqual(warnings, []);
+});
 
 test("a supervisor restarts a crashed actor in a new thread and leaves its sibling alone", async () => {
   const start = fromModule(moduleUrl("./fixtures/fragile.ts", import.meta.url));

@@ -87,7 +87,8 @@ const ROOT_CONTEXT = createEmptyResource();
 
 /**
  * This module can be loaded during a request, whose stores a new resource would copy. No runtime
- * has a public way to leave all stores, so {@linkcode canEmptyContexts} checks the result.
+ * has a public way to leave all stores, so this uses internals of Node and Deno. It has no
+ * effect on Bun.
  */
 function createEmptyResource(): AsyncResource {
   const deno = Object(globalThis).Deno;
@@ -101,17 +102,6 @@ function createEmptyResource(): AsyncResource {
     if (holdsStores) Reflect.set(resource, field, undefined);
   }
   return resource;
-}
-
-/** Returns whether empty contexts are empty even if troupe was imported during a request. */
-export function canEmptyContexts(): boolean {
-  // These versions no longer change, and the check would switch on their slow hooks.
-  if (STORAGE_SLOWS_PROMISES && !IS_BUN) return true;
-  const storage = new AsyncLocalStorage<true>();
-  const resource = storage.run(true, createEmptyResource);
-  const isEmpty = resource.runInAsyncScope(() => storage.getStore() === undefined);
-  storage.disable();
-  return isEmpty;
 }
 
 let idleTimer: ReturnType<typeof setTimeout> | undefined;
