@@ -29,6 +29,7 @@ export const RUNTIME_TESTS = [
   // Threads
   "/async_context.int.",
   "/late_import.int.",
+  "/signals.int.",
   "/odd_values.int.",
   "/streams.int.",
   "/threads/calls.int.",

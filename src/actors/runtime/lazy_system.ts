@@ -19,7 +19,8 @@ interface Slot {
 /**
  * Returns a function that resolves to the process's one system with this `name`. The first call of
  * that function creates the system, so importing the module starts nothing. If the start fails, the
- * next call tries again. During a build, such as `next build`, the function rejects.
+ * next call tries again. A system that has shut down is not started again. During a build, such as
+ * `next build`, the function rejects.
  *
  * A framework can evaluate your module several times. Unless `NODE_ENV` is `"production"`, the next
  * call after each evaluation shuts down the system, and creates a system from the latest arguments.

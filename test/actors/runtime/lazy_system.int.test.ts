@@ -56,9 +56,11 @@ test("lazySystem() shuts down after a failed setup, and then starts again", asyn
   const setups = [() => Promise.reject(new Error("no secret")), () => {}];
   const options = defineSystem(`${folder.path}/app.db`);
   const getSystem = lazySystem("failing", options, () => setups.shift()());
-  await assert.rejects(getSystem(), /no secret/);
-  await using _system = await getSystem();
+  await Promise.all([getSystem(), getSystem()].map((call) => assert.rejects(call, /no secret/)));
+  await using system = await getSystem();
   assert.equal(await add(getSystem), "old 1");
+  await system.shutdown();
+  assert.equal(await getSystem(), system);
 });
 
 const BUILDS = {
