@@ -55,7 +55,7 @@ export interface JobQueueSpec {
  * import { actor, jobQueue, keyed, sqliteStorage, supervisor } from "troupe";
  * declare function sendMail(to: string, signal: AbortSignal): Promise<void>;
  * const storage = sqliteStorage("mail.db");
- * const mail = jobQueue({ name: "mail", storage, rate: { max: 10, per: 1_000 } });
+ * const mail = jobQueue({ name: "mail", storage, rate: { max: 1, per: 120 } });
  * const campaign = actor((ctx) => {
  *   const deliver = ctx.job("deliver", {
  *     queue: mail,
