@@ -70,6 +70,8 @@ export const OTHERWISE: Readonly<Record<string, Otherwise>> = {
   "troupe keys cart/ada": needsKeys,
   "troupe keys cart/ada --set '[]'": needsKeys,
   "troupe keys cart/ada --retry": needsKeys,
+  "troupe keys cart --retry --all": needsKeys,
+  "troupe keys mail --pause": needsKeys,
   "troupe ps --watch": watches,
   "troupe status brisk-otter --watch": watches,
   "troupe tree --watch": watches,
