@@ -46,6 +46,8 @@ const storage = typeof database === "string" ? sqliteStorage(database) : postgre
 const documents = keyed({ name: "document", start, storage });
 const system = await createSystem({ root: supervisor({}, [documents]) });
 process.stdin.on("end", () => process.exit()).resume();
-await Promise.all(
-  keys.map((key) => system.registry.via(documents, key).with({ timeout: 60_000 }).ask.start()),
-);
+const startJob = (key: string): Promise<void> =>
+  system.registry.via(documents, key).with({ timeout: 60_000 }).ask.start();
+// Otherwise, the process could end before it has saved the other jobs.
+await Promise.all(keys.filter((key) => key !== "fatal").map(startJob));
+if (keys.includes("fatal")) await startJob("fatal");
