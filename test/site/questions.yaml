@@ -117,7 +117,7 @@ push updates over a websocket:
 transactional outbox:
   - own_tables
 enqueue in the same transaction with prisma:
-  - own_tables#drizzle-kysely-knex-prisma-and-postgresjs
+  - own_tables#orms-and-query-builders
   - own_tables
 customer was charged twice after a retry:
   - durable_keys#retry-a-request-without-charging-twice
