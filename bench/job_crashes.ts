@@ -10,10 +10,10 @@ import { fileURLToPath } from "node:url";
 import { BUSY_TIMEOUT_MS } from "../src/actors/durable/sqlite/database.ts";
 import { loadDriver } from "../src/actors/durable/sqlite/driver.ts";
 import { moduleUrl, RUNTIME } from "../src/mod.ts";
+import type { StorageKind } from "./fresh_storage.ts";
 import type { ServiceOptions } from "./job_crashes/service.ts";
 import { runSelectedParts } from "./parts.ts";
 import type { Row, Section } from "./section.ts";
-import type { StorageKind } from "./sent_messages/service.ts";
 import { type Database, startDatabase } from "./singleton/databases.ts";
 import { tempFolder } from "./temp_folder.ts";
 

@@ -4,17 +4,11 @@ import { runInNewContext } from "node:vm";
 import { Logger, makeWorkerUtils, run } from "graphile-worker";
 import pg from "pg";
 import type { ActorSystem } from "../src/mod.ts";
+import type { StorageKind } from "./fresh_storage.ts";
 import { runSelectedParts } from "./parts.ts";
 import { compare, runRounds, timed } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
-import {
-  accountOf,
-  KEYS,
-  measureWhenIdle,
-  pickKey,
-  Service,
-  type StorageKind,
-} from "./sent_messages/service.ts";
+import { accountOf, KEYS, measureWhenIdle, pickKey, Service } from "./sent_messages/service.ts";
 
 const ROUNDS = 5;
 const LOAD_MS = 3_000;

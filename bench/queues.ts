@@ -1,9 +1,7 @@
-import { join } from "node:path";
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
-import pg from "pg";
 import {
   actor,
   type ActorRef,
@@ -11,19 +9,15 @@ import {
   createSystem,
   jobQueue,
   keyed,
-  type KeyedStorage,
-  postgresStorage,
   type QueueControl,
   queueControl,
-  sqliteStorage,
   supervisor,
 } from "../src/mod.ts";
+import { createFreshStorage, type FreshStorage, type StorageKind } from "./fresh_storage.ts";
 import { runSelectedParts } from "./parts.ts";
 import { compare, runRounds, timed } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
-import { measureWhenIdle, type StorageKind } from "./sent_messages/service.ts";
-import { startDatabase } from "./singleton/databases.ts";
-import { tempFolder } from "./temp_folder.ts";
+import { measureWhenIdle } from "./sent_messages/service.ts";
 
 const ROUNDS = 3;
 const KEYS = 1_000;
@@ -64,26 +58,18 @@ class Service implements AsyncDisposable {
   done = 0;
   /** Called by each queued job. */
   run: () => unknown = () => {};
-  #openStorage!: () => KeyedStorage;
-  readonly #resources: AsyncDisposable[] = [];
+  readonly #storage: FreshStorage;
+
+  constructor(storage: FreshStorage) {
+    this.#storage = storage;
+  }
 
   static async create(kind: StorageKind): Promise<Service> {
-    const service = new Service();
-    if (kind === "SQLite") {
-      const folder = await tempFolder();
-      service.#resources.push(folder);
-      service.#openStorage = () => sqliteStorage(join(folder.path, "state.db"));
-    } else {
-      const server = await startDatabase("postgres", { fsync: true });
-      const pool = new pg.Pool({ host: "127.0.0.1", port: server.port, user: "postgres" });
-      service.#resources.push({ [Symbol.asyncDispose]: () => pool.end() }, server);
-      service.#openStorage = () => postgresStorage(pool);
-    }
-    return service;
+    return new Service(await createFreshStorage(kind));
   }
 
   start(concurrency?: number, idleTimeout: number = Infinity): Promise<ActorSystem> {
-    const storage = this.#openStorage();
+    const storage = this.#storage.open();
     const queue = jobQueue({ name: "mail", storage, concurrency });
     const done = (): void => void this.done++;
     const start = actor((ctx): Mailer => {
@@ -113,7 +99,7 @@ class Service implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const resource of this.#resources) await resource[Symbol.asyncDispose]();
+    await this.#storage[Symbol.asyncDispose]();
   }
 }
 

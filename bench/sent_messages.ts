@@ -1,6 +1,7 @@
 import process from "node:process";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import type { StorageKind } from "./fresh_storage.ts";
 import { runSelectedParts } from "./parts.ts";
 import { compare, runRounds, timed } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
@@ -10,7 +11,6 @@ import {
   KEYS,
   measureWhenIdle,
   Service,
-  type StorageKind,
 } from "./sent_messages/service.ts";
 import { measureCommitLatency } from "./sql_transactions/latency.ts";
 

@@ -1,8 +1,6 @@
 // A service whose keys send messages and start jobs, in a fresh database.
 
-import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import pg from "pg";
 import {
   actor,
   type ActorContext,
@@ -11,17 +9,12 @@ import {
   connectMachines,
   createSystem,
   keyed,
-  type KeyedStorage,
-  postgresStorage,
-  sqliteStorage,
   supervisor,
 } from "../../src/mod.ts";
+import { createFreshStorage, type FreshStorage, type StorageKind } from "../fresh_storage.ts";
 import { waitForOwners } from "../replicas/replica_process.ts";
 import { median } from "../statistics.ts";
-import { type Database, startDatabase } from "../singleton/databases.ts";
-import { tempFolder } from "../temp_folder.ts";
-
-export type StorageKind = "SQLite" | "PostgreSQL";
+import type { Database } from "../singleton/databases.ts";
 
 /** Messages that go to `keys` keys in turn. */
 export interface Backlog {
@@ -55,23 +48,19 @@ export class Service implements AsyncDisposable {
   creditedAt = 0;
   /** The time at which the latest job began. A job counts as a credit when it is done. */
   ranAt = 0;
-  server: Database | undefined;
-  #openStorage!: () => KeyedStorage;
-  readonly #resources: AsyncDisposable[] = [];
+  readonly #storage: FreshStorage;
+  readonly #replicas: ActorSystem[] = [];
+
+  constructor(storage: FreshStorage) {
+    this.#storage = storage;
+  }
 
   static async create(kind: StorageKind): Promise<Service> {
-    const service = new Service();
-    if (kind === "SQLite") {
-      const folder = await tempFolder();
-      service.#resources.push(folder);
-      service.#openStorage = () => sqliteStorage(join(folder.path, "state.db"));
-    } else {
-      const server = service.server = await startDatabase("postgres", { fsync: true });
-      const pool = new pg.Pool({ host: "127.0.0.1", port: server.port, user: "postgres" });
-      service.#resources.push({ [Symbol.asyncDispose]: () => pool.end() }, server);
-      service.#openStorage = () => postgresStorage(pool);
-    }
-    return service;
+    return new Service(await createFreshStorage(kind));
+  }
+
+  get server(): Database | undefined {
+    return this.#storage.server;
   }
 
   /** With `feeder`, the accounts do not run, so that their messages stay in the database. */
@@ -112,7 +101,7 @@ export class Service implements AsyncDisposable {
         },
       };
     });
-    const storage = this.#openStorage();
+    const storage = this.#storage.open();
     const children = ["account", "feeder"].map((name) => keyed({ name, start, storage }));
     const root = supervisor({}, children.filter(({ name }) => name === child));
     return createSystem({ root, onCrash: false });
@@ -158,7 +147,7 @@ export class Service implements AsyncDisposable {
   /** Starts three connected replicas in this process, and returns when they share the keys. */
   async startReplicas(): Promise<ActorSystem> {
     const systems = [await this.start(), await this.start(), await this.start()];
-    this.#resources.unshift(...systems);
+    this.#replicas.push(...systems);
     for (const [n, system] of systems.entries()) {
       const options = { machine: `replica${n}`, passphrase: "bench passphrase" };
       await connectMachines(system, { ...options, listen: "127.0.0.1:0" });
@@ -169,7 +158,8 @@ export class Service implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const resource of this.#resources) await resource[Symbol.asyncDispose]();
+    for (const replica of this.#replicas) await replica[Symbol.asyncDispose]();
+    await this.#storage[Symbol.asyncDispose]();
   }
 }
 
