@@ -66,7 +66,7 @@ export const RUN_JOBS_METHOD = "troupe.jobs";
 /** Does nothing, so that a crash during the call shows that the key's start is fatal. */
 export const START_METHOD = "troupe.start";
 
-/** Takes an {@linkcode InterruptedJob}, and returns its {@linkcode Admission} when its turn has come. */
+/** Takes an {@linkcode InterruptedJob}, and returns its {@linkcode Admission} when the job may resume. */
 export const ADMIT_JOB_METHOD = "troupe.admitJob";
 
 /** A job that had begun before the latest crash. */

@@ -16,7 +16,7 @@ const LINE_HEIGHT_PX = 16;
 const KEY_WIDTH_PX = 24;
 /** Values that span a greater ratio get a logarithmic axis. */
 const MAX_LINEAR_RATIO = 50;
-/** Series are told apart by their dashes once the colors repeat. */
+/** Dashes distinguish the series once the colors repeat. */
 const DASHES = ["none", "6 3", "2 2"];
 
 export interface Tick {

@@ -1,4 +1,4 @@
-// Defines an outage for any election algorithm, from whom each member follows and can reach.
+// Defines an outage for any election algorithm, from each member's leader and reachable members.
 //
 // A leader serves while it runs, and a quorum follows it and can exchange messages with it. An
 // outage is a period in which no leader serves.
@@ -6,7 +6,7 @@
 import type { TraceLine } from "../results/run_result.ts";
 import { crashedBy, Reachability } from "./reachability.ts";
 
-/** A change in one member of a group. `follows` without a `leader` means that it follows nobody. */
+/** A change in one member of a group. `follows` without a `leader` means that it has no leader. */
 export type MemberChange =
   | { readonly kind: "up" | "down"; readonly member: string }
   | { readonly kind: "voters"; readonly member: string; readonly voters: readonly string[] }

@@ -137,7 +137,7 @@ export function markLowerBound(text: string, isLowerBound: boolean | undefined):
   return isLowerBound === true ? `> ${text}` : text;
 }
 
-/** Returns a text such as `20 samples` or `3 of 20 unfinished`. */
+/** Returns a string such as `20 samples` or `3 of 20 unfinished`. */
 export function describeSampleCount(n: number, unfinished: number): string {
   if (unfinished > 0) return `${unfinished} of ${n} unfinished`;
   return n === 1 ? "1 sample" : `${n} samples`;

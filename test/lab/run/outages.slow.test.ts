@@ -103,7 +103,7 @@ test("outages match a direct calculation from the trace, and every win is accoun
     const gaps = states.map(({ t, epoch }, i) => epoch ? 0 : (states[i + 1]?.t ?? ms) - t);
     assertClose(unavailable, gaps.reduce((sum, gap) => sum + gap), `seed ${seed}, unavailable`);
 
-    // Each fault that ends a tracker's service for good starts a failover.
+    // Each fault that permanently ends a tracker's service starts a failover.
     const healedAt = undone.length > 0 ? UNTIL : ms;
     const agreedAfter = (time: number): number =>
       states.find(({ t, isAgreed }) => t > time && isAgreed)?.t ?? Infinity;
@@ -132,7 +132,7 @@ test("outages match a direct calculation from the trace, and every win is accoun
       return { at, replacedAt };
     });
 
-    // A win belongs to a failover, or is spurious, or came too late to replace the serving tracker.
+    // A win belongs to a failover, or is spurious, or was too late to replace the serving tracker.
     const unexplained = lines.filter(({ kind, t, epoch }) =>
       kind === "election.win" && t >= 0 &&
       !periods.some(({ at, replacedAt }) => at <= t && t <= replacedAt) &&

@@ -32,7 +32,7 @@ export interface Retry {
 }
 
 /**
- * Returns undefined if the job has failed for good.
+ * Returns undefined if the job has failed permanently.
  *
  * @param before the progress before the attempt that failed with `error`
  * @param random a random number from 0 to 1

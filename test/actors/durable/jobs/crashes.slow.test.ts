@@ -211,7 +211,7 @@ test("a suspect that waits leaves its place to other keys", async () => {
   assert.deepEqual(service.steps.done, ["new"]);
 });
 
-test("a graceful stop is no interruption, and does not wait for a suspect's backoff", async () => {
+test("a graceful stop is not an interruption, and does not wait for a suspect's backoff", async () => {
   await using service = await openService();
   const { world } = service;
   await service.startAll(["k"], 200_000);
