@@ -27,7 +27,7 @@ export interface QueueStatus {
    * retry, or for the `concurrency` of their own key.
    */
   readonly waiting: number;
-  /** The number of attempts that hold a place. */
+  /** The number of attempts that hold a place, including those that `holdAborted` applies to. */
   readonly running: number;
   /** Whether `pause()` is in effect. */
   readonly isPaused: boolean;
@@ -39,11 +39,12 @@ export interface QueueStatus {
   /** Milliseconds for which an error's `retryAfter` still holds back the whole queue, or 0. */
   readonly retryAfterMs: number;
   /**
-   * The limit that holds back the next job. `"group"` means that each group with waiting jobs is held
-   * back by `perGroup`, a `retryAfter`, its timeouts or a key that does not respond. Absent if no job
-   * waits for a limit, and during a pause.
+   * The limit that holds back the next job. `"reserved"` means that only reserved places are free,
+   * and no waiting group may take one. `"group"` means that each group with waiting jobs is held back
+   * by `perGroup`, a `retryAfter`, its timeouts or a key that does not respond. Absent if no job waits
+   * for a limit, and during a pause.
    */
-  readonly limitedBy?: "concurrency" | "rate" | "budget" | "group" | undefined;
+  readonly limitedBy?: "concurrency" | "reserved" | "rate" | "budget" | "group" | undefined;
 }
 
 /** Operates a queue from any thread or replica. See `queueControl()`. */

@@ -6,6 +6,7 @@ import { formatCount } from "./describe.ts";
 
 const LIMITS: Readonly<Record<NonNullable<QueueStatus["limitedBy"]>, string>> = {
   concurrency: "the queue is at its concurrency limit",
+  reserved: "the queue's free places are reserved for quiet groups",
   rate: "the queue is at its rate limit",
   budget: "the queue has spent its budget",
   group: "the queue holds back the groups that have jobs",

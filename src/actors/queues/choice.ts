@@ -6,9 +6,14 @@
 import type { QueueRate, QueueStatus } from "../job_queue.ts";
 import { findFitTime, type Window } from "./windows.ts";
 
+/** The number of jobs by which reserved places may put a group ahead of the group whose turn it is. */
+const MAX_LEAD = 5;
+
 /** The validated options of `jobQueue()`. */
 export interface QueueLimits {
   readonly concurrency: number;
+  readonly reserved: number;
+  readonly holdAborted: number;
   readonly rate: QueueRate | undefined;
   readonly budget: QueueRate | undefined;
   readonly perGroup: { readonly concurrency: number; readonly rate: QueueRate | undefined };
@@ -32,9 +37,11 @@ export interface QueueUsage extends Usage {
   readonly offeredCost: number;
   /** The places of the groups whose last attempt has timed out. */
   readonly slowPlaces: number;
+  /** See `Rotation`. */
+  readonly joined: number;
 }
 
-/** The group with the lowest tag among the slow groups, or among the others. */
+/** The group with the lowest tag among the slow groups, the idle groups or the others. */
 export interface Candidate {
   readonly tag: number;
   readonly isSlow: boolean;
@@ -45,11 +52,15 @@ export interface Candidate {
 
 /**
  * `skip` means that the group's own limits hold it back. With `wait`, the turn stays with `candidate`.
- * `until` is `Infinity` if time alone changes nothing.
+ * `until` is `Infinity` if time alone changes nothing. `isEarly` means that another group has the
+ * turn, but may not take a reserved place.
  */
 export type Choice<C> =
-  | { readonly kind: "offer" | "skip"; readonly candidate: C }
-  | { readonly kind: "wait"; readonly until: number; readonly candidate?: C };
+  & { readonly isEarly?: boolean }
+  & (
+    | { readonly kind: "offer" | "skip"; readonly candidate: C }
+    | { readonly kind: "wait"; readonly until: number; readonly candidate?: C }
+  );
 
 export function chooseNext<C extends Candidate>(
   limits: QueueLimits,
@@ -58,8 +69,9 @@ export function chooseNext<C extends Candidate>(
   now: number,
 ): Choice<C> {
   const hasSlowPlace = queue.slowPlaces < Math.max(1, Math.floor(limits.concurrency / 2));
-  const [candidate] = candidates.filter(({ isSlow }) => hasSlowPlace || !isSlow)
+  const line = candidates.filter(({ isSlow }) => hasSlowPlace || !isSlow)
     .sort((a, b) => a.tag - b.tag);
+  const candidate = hasOpenPlace(limits, queue) ? line[0] : findQuiet(line, queue.joined);
   if (candidate === undefined || queue.isPaused || queue.places >= limits.concurrency) {
     return { kind: "wait", until: Infinity };
   }
@@ -69,7 +81,27 @@ export function chooseNext<C extends Candidate>(
     findFitTime(queue.starts, limits.rate, queue.offers, 1),
     findFitTime(queue.spending, limits.budget, queue.offeredCost, candidate.cost),
   );
-  return until > now ? { kind: "wait", until, candidate } : { kind: "offer", candidate };
+  const isEarly = candidate !== line[0];
+  if (until > now) return { kind: "wait", until, candidate, isEarly };
+  return { kind: "offer", candidate, isEarly };
+}
+
+/** Whether a place is free that is not reserved. */
+function hasOpenPlace({ concurrency, reserved }: QueueLimits, queue: QueueUsage): boolean {
+  return queue.places < concurrency - reserved;
+}
+
+/**
+ * Returns the first group that may take a reserved place. Without a limit on its lead, a backlog of
+ * fast jobs would get a larger share than a backlog of slow jobs.
+ */
+function findQuiet<C extends Candidate>(line: readonly C[], joined: number): C | undefined {
+  const [first] = line;
+  if (first === undefined) return undefined;
+  return line.find(({ tag, cost, usage }) => {
+    const lead = MAX_LEAD * weigh(Math.max(cost, first.cost));
+    return usage.places === 0 && tag <= Math.max(joined, first.tag + lead);
+  });
 }
 
 /** Returns the limit that holds back the next job, if one does. Some job must be waiting. */
@@ -83,7 +115,8 @@ export function findLimit(
   if (queue.places >= limits.concurrency) return "concurrency";
   const { kind, candidate } = chooseNext(limits, queue, candidates, now);
   if (kind === "offer") return undefined;
-  if (kind === "skip" || candidate === undefined) return "group";
+  if (kind === "skip" || candidates.length === 0) return "group";
+  if (candidate === undefined) return hasOpenPlace(limits, queue) ? "group" : "reserved";
   return findFitTime(queue.starts, limits.rate, queue.offers, 1) > now ? "rate" : "budget";
 }
 
@@ -146,6 +179,11 @@ export function removeTurn(rotation: Rotation, share: string | undefined): Rotat
 /** Records that the turn with `tag` has come, so that no group joins before it. */
 export function beginTurn(rotation: Rotation, tag: number, cost: number): Rotation {
   return { ...rotation, tag: Math.max(rotation.tag, tag), weight: weigh(cost) };
+}
+
+/** Returns the tag that follows a group's turn. */
+export function findFinish(rotation: Rotation, tag: number, cost: number): number {
+  return Math.max(rotation.tag, tag) + weigh(cost);
 }
 
 /** A job that costs nothing must still end its group's turn. */

@@ -32,7 +32,8 @@ export interface Place {
   readonly group: Group;
   /** See `StoredPlace`. */
   began: number | undefined;
-  /** When the offer expires, or the key is asked. */
+  abortedAt?: number | undefined;
+  /** When the offer expires, the key is asked, or the hold of an aborted attempt ends. */
   deadline: number;
   /** Set if the key has not held the place when it was last asked: when the place may be freed. */
   lostUntil?: number | undefined;
@@ -85,10 +86,10 @@ export class Dispatcher {
     this.#state.serial += UNSAVED_NUMBERS;
     const stored = await this.#stored.list();
     await groups.load(stored.map(([, { ticket }]) => groups.nameOf(ticket)));
-    for (const [number, { ticket, began }] of stored) {
+    for (const [number, { ticket, began, abortedAt }] of stored) {
       const group = groups.get(groups.nameOf(ticket));
       group.places++;
-      this.#places.set(number, { number, ticket, group, began, deadline: now });
+      this.#places.set(number, { number, ticket, group, began, abortedAt, deadline: now });
     }
     for (const place of this.#places.values()) {
       // The earlier actor may have exited before it could save the postponement.
@@ -159,9 +160,11 @@ export class Dispatcher {
       const held = scope === "queue" ? this.#state : record;
       held.heldUntil = Math.max(held.heldUntil, Math.ceil(now + retryAfter));
     }
-    if (next === "never") return this.#free(place, undefined, now);
-    const due = next === "unchanged" ? place.ticket.due : next;
-    this.#free(place, { ...place.ticket, due, misses: undefined }, now);
+    const due = typeof next === "number" ? next : place.ticket.due;
+    const ticket = next === "never" ? undefined : { ...place.ticket, due, misses: undefined };
+    const hasFinished = hasTimedOut === false;
+    if (hasFinished || place.began === undefined) this.#free(place, ticket, now);
+    else this.#holdAborted(place, ticket, now);
   }
 
   /** Takes back an offer that its key has not used, and backs off. */
@@ -182,7 +185,7 @@ export class Dispatcher {
    * key's child may have been restarting on this replica while the key ran on another.
    */
   applyCheck(place: Place, result: CheckResult, now: number): void {
-    if (!this.#places.has(place.number)) return;
+    if (!this.#places.has(place.number) || place.abortedAt !== undefined) return;
     const { ticket, began = now, lostUntil } = place;
     if (result === "held") {
       place.lostUntil = undefined;
@@ -191,7 +194,7 @@ export class Dispatcher {
       this.#setDeadline(place, place.lostUntil);
     } else {
       const latestEnd = began + OFFER_MS + (ticket.timeout ?? Infinity) + ABORT_GRACE_MS;
-      if (now >= (lostUntil ?? latestEnd)) this.#free(place, ticket, now);
+      if (now >= (lostUntil ?? latestEnd)) this.#holdAborted(place, ticket, now);
     }
   }
 
@@ -207,8 +210,9 @@ export class Dispatcher {
     for (let count = 0; count < MAX_CHANGES_PER_STEP; count++) {
       const candidates = await line.listCandidates();
       const choice = chooseNext(this.#limits, this.#measure(), candidates, now);
+      const isTurn = choice.kind !== "skip" && !choice.isEarly;
+      if (isTurn && choice.candidate !== undefined) line.beginTurn(choice.candidate);
       if (choice.kind === "wait") {
-        if (choice.candidate !== undefined) line.beginTurn(choice.candidate);
         wake = choice.until;
         break;
       }
@@ -243,13 +247,23 @@ export class Dispatcher {
   }
 
   #measure(): QueueUsage {
-    const { isPaused, heldUntil, starts, spending } = this.#state;
+    const { isPaused, heldUntil, starts, spending, rotation: { joined } } = this.#state;
     let slowPlaces = 0;
     if (this.line.hasSlowTurns) {
       for (const { group } of this.#places.values()) if (group.record.slowUntil) slowPlaces++;
     }
     const [places, offers, offeredCost] = [this.#places.size, this.#offers.size, this.#offeredCost];
-    return { isPaused, heldUntil, starts, spending, places, offers, offeredCost, slowPlaces };
+    return {
+      isPaused,
+      heldUntil,
+      starts,
+      spending,
+      places,
+      offers,
+      offeredCost,
+      slowPlaces,
+      joined,
+    };
   }
 
   /** Returns the places to check. */
@@ -262,6 +276,10 @@ export class Dispatcher {
         this.#setDeadline(place, place.deadline);
       } else if (this.#offers.has(place)) {
         this.revoke(place, now);
+      } else if (place.abortedAt !== undefined) {
+        const end = place.abortedAt + this.#limits.holdAborted;
+        if (end > now) this.#setDeadline(place, end);
+        else this.#free(place, undefined, now);
       } else if (place.began === undefined) {
         // An earlier actor has made this offer.
         this.#free(place, place.ticket, now);
@@ -281,6 +299,7 @@ export class Dispatcher {
   /** Numbers repeat if the queue's key is deleted, or its database is restored. */
   #find({ place, idempotencyKey }: Pick<Offer, "place" | "idempotencyKey">): Place | undefined {
     const found = this.#places.get(place);
+    if (found?.abortedAt !== undefined) return undefined;
     return found?.ticket.idempotencyKey === idempotencyKey ? found : undefined;
   }
 
@@ -307,6 +326,21 @@ export class Dispatcher {
     // Rounding errors must not remain when no offer does.
     this.#offeredCost = this.#offers.size === 0 ? 0 : this.#offeredCost - ticket.cost;
     group.offers--;
+  }
+
+  /**
+   * Ends an attempt whose request may still be open.
+   *
+   * @param ticket returns to the line
+   */
+  #holdAborted(place: Place, ticket: StoredTicket | undefined, now: number): void {
+    const { holdAborted } = this.#limits;
+    if (holdAborted === 0) return this.#free(place, ticket, now);
+    place.abortedAt = now;
+    this.#setDeadline(place, now + holdAborted);
+    this.#stored.set(place.number, { ticket: place.ticket, began: place.began, abortedAt: now });
+    if (ticket !== undefined) this.line.add(ticket, now);
+    this.line.file(place.group, now);
   }
 
   /** @param ticket returns to the line */

@@ -25,6 +25,16 @@ export interface JobQueueSpec {
    * keeps its place until `run` settles, for at most five seconds. Default: 100.
    */
   readonly concurrency?: number | undefined;
+  /**
+   * The number of places, out of `concurrency`, that only a group without a running attempt may take.
+   * The slow jobs of busy groups then cannot make a quiet group wait for a place. Default: 0.
+   */
+  readonly reserved?: number | undefined;
+  /**
+   * Further milliseconds for which an attempt keeps its place after a timeout, an abort or a crash.
+   * Set it if the other service can continue, and count, an aborted request. Default: 0.
+   */
+  readonly holdAborted?: number | undefined;
   /** The number of attempts that may begin in any period, including retries. Default: no limit. */
   readonly rate?: QueueRate | undefined;
   /** Like `rate`, for the sum of the jobs' `cost`, such as a model's tokens. Default: no limit. */
@@ -84,10 +94,21 @@ export function jobQueue(spec: JobQueueSpec): JobQueue {
 }
 
 function checkLimits(spec: JobQueueSpec): QueueLimits {
-  const known = ["concurrency", "rate", "budget", "perGroup", "retryAfterPauses"];
+  const known = [
+    "concurrency",
+    "reserved",
+    "holdAborted",
+    "rate",
+    "budget",
+    "perGroup",
+    "retryAfterPauses",
+  ];
   checkKeys(spec, ["name", "storage", ...known]);
-  const { concurrency = DEFAULT_CONCURRENCY, perGroup = {}, retryAfterPauses } = spec;
+  const { concurrency = DEFAULT_CONCURRENCY, reserved = 0, holdAborted = 0 } = spec;
+  const { perGroup = {}, retryAfterPauses } = spec;
   checkNumber(concurrency, "concurrency", { ...COUNT, to: MAX_CONCURRENCY });
+  checkNumber(reserved, "reserved", { whole: true, from: 0, to: concurrency - 1 });
+  checkNumber(holdAborted, "holdAborted", DELAY_RANGE);
   checkOptions(perGroup, "perGroup");
   checkKeys(perGroup, ["concurrency", "rate"], "perGroup");
   const { concurrency: groupConcurrency = Infinity } = perGroup;
@@ -97,6 +118,8 @@ function checkLimits(spec: JobQueueSpec): QueueLimits {
   }
   return {
     concurrency,
+    reserved,
+    holdAborted,
     rate: checkRate(spec.rate, "rate"),
     budget: checkRate(spec.budget, "budget"),
     perGroup: { concurrency: groupConcurrency, rate: checkRate(perGroup.rate, "perGroup.rate") },

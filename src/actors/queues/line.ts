@@ -9,6 +9,7 @@ import {
   addTurn,
   beginTurn,
   type Candidate,
+  findFinish,
   findGroupTime,
   type QueueLimits,
   removeTurn,
@@ -45,6 +46,7 @@ export class Line {
   readonly #reviews: OrderedEntries<Review>;
   readonly #turns: OrderedEntries<string>;
   readonly #slowTurns: OrderedEntries<string>;
+  readonly #idleTurns: OrderedEntries<string>;
 
   constructor(
     limits: QueueLimits,
@@ -59,6 +61,7 @@ export class Line {
     this.#reviews = new OrderedEntries(collections.reviews);
     this.#turns = new OrderedEntries(collections.turns);
     this.#slowTurns = new OrderedEntries(collections.slowTurns);
+    this.#idleTurns = new OrderedEntries(collections.idleTurns);
     const groupLimits = JSON.stringify(limits.perGroup);
     if (groupLimits !== state.groupLimits) state.epoch++;
     state.groupLimits = groupLimits;
@@ -139,10 +142,10 @@ export class Line {
     return epoch < this.#state.epoch ? 0 : at;
   }
 
-  /** Returns the first slow group and the first other group. */
+  /** Returns the first idle group, the first slow group and the first other group. */
   async listCandidates(): Promise<GroupCandidate[]> {
     const candidates: GroupCandidate[] = [];
-    for (const turns of [this.#turns, this.#slowTurns]) {
+    for (const turns of [this.#idleTurns, this.#turns, this.#slowTurns]) {
       if (turns.needsLoad) await turns.load(PAGE);
       const name = turns.first[0]?.[1];
       if (name === undefined) continue;
@@ -162,14 +165,13 @@ export class Line {
     this.#state.rotation = beginTurn(this.#state.rotation, tag, cost);
   }
 
-  /** Removes the first ticket of the group whose turn it is, and counts it as an offer. */
+  /** Removes the first ticket of the chosen group, and counts it as an offer. */
   take(candidate: GroupCandidate, now: number): StoredTicket {
     const { group } = candidate;
     const [id, ticket] = group.tickets.first[0] as [string, StoredTicket];
-    this.beginTurn(candidate);
     this.#remove(group, id, ticket);
     this.#removeTurn(group);
-    group.record.finish = this.#state.rotation.tag + this.#state.rotation.weight;
+    group.record.finish = findFinish(this.#state.rotation, candidate.tag, candidate.cost);
     group.places++;
     group.offers++;
     this.file(group, now, true);
@@ -190,7 +192,8 @@ export class Line {
     if (time > now || record.turn?.isSlow !== isSlow) this.#removeTurn(group);
     this.groups.save(group);
     if (time <= now) {
-      record.turn ??= this.#addTurn(group, first as StoredTicket, continues);
+      if (record.turn === undefined) this.#addTurn(group, first as StoredTicket, continues);
+      else if (record.turn.isIdle !== this.#isIdle(group)) this.#moveTurn(group, record.turn);
     } else if (first !== undefined) {
       this.#review(group, time);
     } else if (group.places === 0) {
@@ -201,7 +204,18 @@ export class Line {
     }
   }
 
-  #addTurn({ name, record }: Group, first: StoredTicket, continues: boolean): Turn {
+  /** Only reserved places need the idle groups in a collection of their own. */
+  #isIdle({ places }: Group): true | undefined {
+    return this.#limits.reserved > 0 && places === 0 || undefined;
+  }
+
+  #collectionOf({ isSlow, isIdle }: Turn): OrderedEntries<string> {
+    if (isSlow) return this.#slowTurns;
+    return isIdle ? this.#idleTurns : this.#turns;
+  }
+
+  #addTurn(group: Group, first: StoredTicket, continues: boolean): void {
+    const { record } = group;
     const state = this.#state;
     const [child] = first.key.split("/");
     const share = first.group === undefined ? `${child}/${first.job}` : undefined;
@@ -209,15 +223,23 @@ export class Line {
     const { rotation, tag } = addTurn(state.rotation, request);
     state.rotation = rotation;
     const id = toTurnId(tag, ++state.serial);
-    const isSlow = record.slowUntil !== undefined;
-    (isSlow ? this.#slowTurns : this.#turns).set(id, name, PAGE);
-    return { id, tag, isSlow, share };
+    this.#setTurn(group, { id, tag, isSlow: record.slowUntil !== undefined, share });
+  }
+
+  #moveTurn(group: Group, turn: Turn): void {
+    this.#collectionOf(turn).delete(turn.id);
+    this.#setTurn(group, turn);
+  }
+
+  #setTurn(group: Group, turn: Turn): void {
+    group.record.turn = { ...turn, isIdle: this.#isIdle(group) };
+    this.#collectionOf(group.record.turn).set(turn.id, group.name, PAGE);
   }
 
   #removeTurn({ record }: Group): void {
     const { turn } = record;
     if (turn === undefined) return;
-    (turn.isSlow ? this.#slowTurns : this.#turns).delete(turn.id);
+    this.#collectionOf(turn).delete(turn.id);
     this.#state.rotation = removeTurn(this.#state.rotation, turn.share);
     record.turn = undefined;
   }

@@ -63,6 +63,8 @@ export interface Turn {
   readonly id: string;
   readonly tag: number;
   readonly isSlow: boolean;
+  /** Set if the group has no place, and the queue has reserved places. */
+  readonly isIdle?: true | undefined;
   readonly share?: string | undefined;
 }
 
@@ -70,6 +72,8 @@ export interface StoredPlace {
   readonly ticket: StoredTicket;
   /** The time of the acquisition. Undefined while the place is only offered. */
   readonly began?: number | undefined;
+  /** Set while `holdAborted` keeps the place. Its ticket has then returned to the line, or ended. */
+  readonly abortedAt?: number | undefined;
 }
 
 export interface Review {
@@ -87,6 +91,7 @@ export interface QueueCollections {
   /** The names of the groups that may run, by `toTurnId()`. */
   readonly turns: Entries<string, string>;
   readonly slowTurns: Entries<string, string>;
+  readonly idleTurns: Entries<string, string>;
   /** When groups may run again or be forgotten, by `toReviewId()`. */
   readonly reviews: Entries<Review, string>;
   readonly places: Entries<StoredPlace, number>;
@@ -101,6 +106,7 @@ export function openCollections(
     groups: open("groups"),
     turns: open("turns"),
     slowTurns: open("slowTurns"),
+    idleTurns: open("idleTurns"),
     reviews: open("reviews"),
     places: open("places"),
   };

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import { keyedRandom } from "../../../src/actors/random.ts";
 import { Dispatcher } from "../../../src/actors/queues/dispatcher.ts";
 import { NEW_QUEUE, openCollections } from "../../../src/actors/queues/stored_queue.ts";
+import { SAMPLE_COLLECTIONS, SAMPLE_STATE } from "./sample_2.ts";
 
 const HASHING = { sha256: () => createHash("sha256") };
 const START = 1_000_000;
@@ -34,7 +35,13 @@ class Model {
   #count = 0;
 
   constructor({ perGroup, ...limits }) {
-    this.limits = { concurrency: 1, perGroup: { concurrency: Infinity, ...perGroup }, ...limits };
+    this.limits = {
+      concurrency: 1,
+      reserved: 0,
+      holdAborted: 0,
+      perGroup: { concurrency: Infinity, ...perGroup },
+      ...limits,
+    };
   }
 
   async restart() {
@@ -109,9 +116,18 @@ class Model {
       this.fits(rate, own(this.starts), () => 1, 1, slack);
   }
 
+  get hasOpenPlace() {
+    return this.running.length < this.limits.concurrency - this.limits.reserved;
+  }
+
+  isIdle({ owner }) {
+    return this.running.every((job) => job.owner !== owner);
+  }
+
   queueAllows(job, slack) {
     const { concurrency, rate, budget } = this.limits;
     return !this.state.isPaused && this.running.length < concurrency &&
+      (this.hasOpenPlace || this.isIdle(job)) &&
       this.fits(rate, this.starts, () => 1, 1, slack) &&
       this.fits(budget, this.starts, ({ cost }) => cost, job.cost, slack);
   }
@@ -133,8 +149,10 @@ test("a queue keeps its limits and each group's order, and leaves no place free 
   let started = 0;
   for (let seed = 1; seed <= 60; seed++) {
     const { below, maybe } = createRandom(seed);
+    const concurrency = 1 + below(6);
     const model = await new Model({
-      concurrency: 1 + below(6),
+      concurrency,
+      reserved: maybe(below(concurrency)) ?? 0,
       rate: maybe({ max: 1 + below(8), per: 300 }),
       budget: maybe({ max: 10 + below(20), per: 500 }),
       perGroup: {
@@ -216,6 +234,61 @@ test("groups with a backlog get equal shares of the cost, and the keys of one jo
   }
 });
 
+test("with reserved places, a new group starts at once, and backlogs keep equal shares", async () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const { below } = createRandom(seed);
+    const model = await new Model({ concurrency: 8 + below(4), reserved: 4 }).restart();
+    const most = 1 + below(20);
+    const served = { fast: 0, slow: 0, slower: 0 };
+    for (const group of Object.keys(served)) {
+      for (let n = 0; n < 100; n++) await model.add({ group, cost: 1 + below(most) });
+    }
+    const count = ({ group, cost }) => group in served && (served[group] += cost);
+    for (let step = 0; step < 80; step++) {
+      await model.settle(count);
+      if (below(10) === 0) await model.restart();
+      if (below(4) === 0) {
+        await model.add({ group: "quiet", cost: below(2 * most) });
+        await model.settle(count);
+        const quiet = model.running.find(({ group }) => group === "quiet");
+        assert.ok(quiet, `seed ${seed}: the quiet group waits`);
+        model.release(quiet);
+      }
+      const sums = Object.values(served);
+      assert.ok(Math.max(...sums) - Math.min(...sums) <= 8 * most, `seed ${seed}: the shares`);
+      model.release(model.running.find(({ group }) => group === "fast") ?? model.running[0]);
+    }
+  }
+});
+
+test("a group takes reserved places one at a time, until it is five jobs ahead", async () => {
+  const model = await new Model({ concurrency: 4, reserved: 2 }).restart();
+  for (let n = 0; n < 10; n++) await model.add({ group: "slow" });
+  await model.settle();
+  assert.equal(await model.dispatcher.findLimit(model.now), "reserved");
+  for (let n = 0; n < 10; n++) await model.add({ group: "fast" });
+  for (let n = 0; n < 6; n++) {
+    await model.settle();
+    assert.deepEqual(model.running.map(({ group }) => group), ["slow", "slow", "fast"]);
+    model.release(model.running[2]);
+  }
+  await model.settle();
+  assert.equal(model.running.length, 2);
+  assert.equal(await model.dispatcher.findLimit(model.now), "reserved");
+});
+
+test("new groups that fill the reserved places do not starve a backlog", async () => {
+  const model = await new Model({ concurrency: 4, reserved: 3 }).restart();
+  for (let n = 0; n < 20; n++) await model.add({ group: "old" });
+  for (let n = 0; n < 4; n++) await model.add({ group: `first ${n}` });
+  let count = 0;
+  const jobs = await model.runJobs(
+    60,
+    ({ group }) => group !== "old" && model.add({ group: `new ${count++}` }),
+  );
+  assert.ok(jobs.filter(({ group }) => group === "old").length >= 10);
+});
+
 test("a new group waits for one job of a backlog, however many keys the backlog has", async () => {
   const model = await new Model({}).restart();
   for (let n = 0; n < 200; n++) await model.add({ key: `newsletter/${n}` });
@@ -294,6 +367,69 @@ test("a place is freed only if two checks in a row find it lost", async () => {
     running.push(model.dispatcher.readStatus(model.now).running);
   }
   assert.deepEqual(running, [1, 1, 1, 1, 0]);
+});
+
+test("holdAborted keeps the place of an aborted attempt, even across a restart", async () => {
+  for (
+    const end of [{ hasTimedOut: true, next: START }, { next: "unchanged" }, { next: "never" }]
+  ) {
+    const model = await new Model({ holdAborted: 60_000 }).restart();
+    for (let n = 0; n < 2; n++) await model.add({});
+    await model.settle();
+    const [job] = model.running;
+    model.release(job, end);
+    if (end.next !== "never") model.waiting.push(job);
+    await model.settle();
+    await model.restart();
+    // A repeated release neither frees the place nor returns the ticket again.
+    model.dispatcher.release({ ...job, next: "unchanged", hasTimedOut: false }, model.now);
+    await model.settle();
+    assert.deepEqual([model.starts.length, model.wake], [1, START + 60_000]);
+    model.now = model.wake;
+    while (model.waiting.length > 0) {
+      await model.settle();
+      model.release(model.running[0], { hasTimedOut: false });
+    }
+    await model.settle();
+    assert.equal(model.starts.length, end.next === "never" ? 2 : 3);
+    assert.equal(model.dispatcher.readStatus(model.now).running, 0);
+  }
+});
+
+test("holdAborted also keeps a place that its key has lost", async () => {
+  const model = await new Model({ holdAborted: 60_000 }).restart();
+  await model.add({});
+  await model.settle();
+  for (let n = 0; n < 2; n++) {
+    model.now += 5_000;
+    const { checks: [place] } = await model.dispatcher.step(model.now);
+    model.dispatcher.applyCheck(place, "lost", model.now);
+  }
+  assert.deepEqual((await model.dispatcher.step(model.now + 59_999)).offers, []);
+  assert.equal((await model.dispatcher.step(model.now + 60_000)).offers.length, 1);
+});
+
+test("a stored queue keeps its held place and the turn of its quiet group", async () => {
+  const model = new Model({ concurrency: 2, reserved: 1, holdAborted: 60_000 });
+  model.state = { ...SAMPLE_STATE, isPaused: false };
+  for (const [name, rows] of Object.entries(SAMPLE_COLLECTIONS)) {
+    model.tables.set(name, new Map(rows));
+  }
+  const { dispatcher } = await model.restart();
+  const { offers, checks } = await dispatcher.step(model.now);
+  assert.deepEqual([offers.map(({ ticket }) => ticket.group), checks], [["quiet"], []]);
+  assert.equal(dispatcher.readStatus(model.now).running, 1);
+});
+
+test("a new group takes a reserved place, however far ahead it has joined", async () => {
+  const model = await new Model({ concurrency: 3, reserved: 2 }).restart();
+  await model.add({ group: "busy" });
+  await model.add({ group: "busy" });
+  await model.settle();
+  model.state.rotation = { ...model.state.rotation, joined: 1_000 };
+  await model.add({ group: "quiet" });
+  await model.settle();
+  assert.deepEqual(model.running.map(({ group }) => group), ["busy", "quiet"]);
 });
 
 test("a clock that is set back holds new jobs back for only one period", async () => {

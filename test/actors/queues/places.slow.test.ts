@@ -30,6 +30,30 @@ test("a key that does not reply loses its place after the job's timeout", async 
   assert.deepEqual(await app.runsAfter(30_000), ["blocked", "other"]);
 });
 
+for (const [name, setting] of Object.entries(SETTINGS)) {
+  test(`the attempt of a crashed key ${name} keeps its place until run settles`, async () => {
+    await using app = await openMailer(setting, { concurrency: 1 });
+    await app.ask.start({ name: "open", ms: 8_500, ignoresSignal: true });
+    await app.world.advance(4_000);
+    await app.keyOf("b").ask.start({ name: "other" });
+    await assert.rejects(app.ask.crash());
+    await app.ask.log();
+    assert.deepEqual(await app.runsAfter(4_000), ["open"]);
+    assert.ok((await app.runsAfter(30_000)).includes("other"));
+  });
+
+  test(`holdAborted keeps the place of a crashed key ${name}, but not of a failure`, async () => {
+    await using app = await openMailer(setting, { concurrency: 1, holdAborted: 20_000 });
+    await app.ask.start({ name: "x", ms: 1_000, failures: 1 });
+    await app.world.advance(500);
+    await assert.rejects(app.ask.crash());
+    assert.deepEqual(await app.runsAfter(19_000), ["x"]);
+    assert.deepEqual(await app.runsAfter(15_000), ["x", "x", "x"]);
+    assert.deepEqual(await app.ask.log(), ["x"]);
+    assert.deepEqual(await app.countAfter(0), { waiting: 0, running: 0 });
+  });
+}
+
 test("an attempt keeps its place while its child shuts down", async () => {
   const storage = sqliteStorage(":memory:");
   const children = ["old", "new"].map((name) =>
