@@ -4,7 +4,7 @@ import type { Page } from "playwright-core";
 import { run } from "../../cli/fake_io.ts";
 import { noBrowser } from "../../support/browser.ts";
 import { eventually } from "../../support/eventually.ts";
-import { PATIENT, play, press, says, scenarioIs, share, SHORT } from "./played.ts";
+import { PATIENT, play, press, says, scenarioIs, share, SHORT, simulated } from "./played.ts";
 
 const options = { skip: noBrowser };
 
@@ -48,6 +48,8 @@ test(
     await press(page, "redo");
     await scenarioIs(page, both);
 
+    // During the simulation, the end still moves, and the URL follows it with a delay.
+    await simulated(page);
     await page.keyboard.press("End");
     await page.keyboard.press("+");
     await addressIs(page, /zoom=2/);
