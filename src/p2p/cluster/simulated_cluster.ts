@@ -8,6 +8,11 @@ import { LocalCluster, startOrClose } from "./cluster.ts";
 import { ClusterSimulationBackend } from "./simulation_backend.ts";
 import { checkNames, validateOptions } from "./options.ts";
 
+interface AbandonableCluster extends SimulatedCluster {
+  /** Stops virtual time without stopping the peers. Calls that are in progress never settle. */
+  abandon(): void;
+}
+
 /**
  * Starts a simulated cluster. Unlike `createCluster`, it imports no thread code, so it also runs in
  * browsers.
@@ -17,7 +22,7 @@ import { checkNames, validateOptions } from "./options.ts";
  */
 export async function createSimulatedCluster(
   options: SimulatedClusterOptions,
-): Promise<SimulatedCluster> {
+): Promise<AbandonableCluster> {
   checkNames(options);
   validateOptions(options);
   return await startOrClose(
@@ -25,7 +30,7 @@ export async function createSimulatedCluster(
   );
 }
 
-class SimulatedLocalCluster extends LocalCluster implements SimulatedCluster {
+class SimulatedLocalCluster extends LocalCluster implements AbandonableCluster {
   readonly #backend: ClusterSimulationBackend;
 
   constructor(options: SimulatedClusterOptions, backend: ClusterSimulationBackend) {
@@ -43,5 +48,9 @@ class SimulatedLocalCluster extends LocalCluster implements SimulatedCluster {
 
   disk(peer: Target): DiskControls {
     return this.#backend.disk(this.resolve(peer));
+  }
+
+  abandon(): void {
+    this.#backend.world.abandon();
   }
 }

@@ -35,6 +35,8 @@ interface ClusterRunOptions extends ExperimentOptions {
    * Whether to count messages in a live run. Simulated runs always count them. Default: `false`.
    */
   readonly messages?: boolean;
+  /** See `StageOptions`. Default: `false`. */
+  readonly isPrivate?: boolean;
 }
 
 /**
@@ -47,7 +49,7 @@ function countsMessages({ mode, onLine, messages = false }: ClusterRunOptions): 
 
 /** Starts a cluster, waits for its first tracker and begins a run. */
 export async function openCluster(options: ClusterRunOptions): Promise<Experiment<ClusterSubject>> {
-  const { plan, seed, mode, onLine, mutant, folder, signal } = options;
+  const { plan, seed, mode, onLine, mutant, folder, signal, isPrivate = false } = options;
   signal?.throwIfAborted();
   const files = new Map(initialFiles(plan, planPeerIds(plan), seed));
   const recorder = new Recorder(onLine);
@@ -59,6 +61,7 @@ export async function openCluster(options: ClusterRunOptions): Promise<Experimen
     files,
     mutant,
     folder,
+    isPrivate,
     onEvent: recorder.see,
     messages: countsMessages(options),
   });

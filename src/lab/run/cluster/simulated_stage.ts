@@ -35,6 +35,9 @@ export async function openSimulatedStage(options: StageOptions): Promise<Stage> 
       await cluster.disk(peer).direct.remove(`${cluster.folders(peer).shared}/${name}`);
     },
     read: (peer, path) => Promise.resolve(cluster.disk(peer).read(path)),
-    [Symbol.asyncDispose]: () => cluster.close(),
+    async [Symbol.asyncDispose]() {
+      if (options.isPrivate) cluster.abandon();
+      else await cluster.close();
+    },
   };
 }

@@ -26,6 +26,8 @@ export interface StageOptions {
   readonly messages: boolean;
   /** Folder in which a live cluster stores its logs and files. Default: a temporary folder. */
   readonly folder?: string | undefined;
+  /** Whether no user code holds the cluster, so that a simulation can end without a shutdown. */
+  readonly isPrivate: boolean;
 }
 
 /** A cluster together with access to its peers' files. */
