@@ -10,6 +10,9 @@ import type { Schedule } from "../scenario/schedule.ts";
 /** The first runs are slow while V8 compiles the code, so they predict too long a simulation. */
 const OBSERVATION_MS = 1_000;
 
+/** How many times slower the runs can be during {@linkcode OBSERVATION_MS}. */
+const WARM_UP_SLOWDOWN = 10;
+
 /** A worker takes seconds of CPU time to load and compile the code, so it needs this much work. */
 const WORK_PER_WORKER_MS = 4_000;
 
@@ -35,9 +38,11 @@ interface Progress {
 export function countUsefulWorkers(
   { elapsedMs, startedRuns, totalRuns, cores, memoryShare }: Progress,
 ): number {
-  if (elapsedMs < OBSERVATION_MS || startedRuns === 0) return 0;
+  if (startedRuns === 0) return 0;
   const runsLeft = totalRuns - startedRuns;
   const byTime = runsLeft * elapsedMs / startedRuns / WORK_PER_WORKER_MS;
+  const needsAllCores = byTime / WARM_UP_SLOWDOWN >= cores - 1;
+  if (elapsedMs < OBSERVATION_MS && !needsAllCores) return 0;
   const byMemory = 0.5 / memoryShare - 1;
   return Math.max(0, Math.floor(Math.min(cores - 1, runsLeft, byTime, byMemory)));
 }
