@@ -32,8 +32,11 @@ export interface Ticket {
   readonly timeout?: number | undefined;
 }
 
-/** This JSON is part of the stored format. */
-export type TicketChange = readonly [kind: "add" | "withdraw", ticket: Ticket];
+/**
+ * This JSON is part of the stored format. `hold` reports an error's `retryAfter`, which ends at the
+ * ticket's `due`. The {@linkcode Release} reports it sooner, but a crash can lose that report.
+ */
+export type TicketChange = readonly [kind: "add" | "withdraw" | "hold", ticket: Ticket];
 
 export interface Offer extends Pick<Ticket, "job" | "position" | "idempotencyKey"> {
   readonly place: number;

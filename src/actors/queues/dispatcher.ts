@@ -103,6 +103,7 @@ export class Dispatcher {
       const ticket = this.line.groups.shorten({ ...sent, key });
       const offered = kind === "withdraw" && this.#findOffer(ticket);
       if (kind === "add") this.line.add(ticket, now);
+      else if (kind === "hold") await this.#holdGroupOf(ticket, now);
       else if (offered) this.#free(offered, undefined, now);
       else await this.line.withdraw(ticket, now);
     }
@@ -155,16 +156,28 @@ export class Dispatcher {
     if (place === undefined) return;
     const { record } = place.group;
     if (hasTimedOut !== undefined) record.slowUntil = hasTimedOut ? now + SLOW_MS : undefined;
-    const scope = this.#limits.retryAfterPauses;
-    if (retryAfter !== undefined && scope !== undefined) {
-      const held = scope === "queue" ? this.#state : record;
-      held.heldUntil = Math.max(held.heldUntil, Math.ceil(now + retryAfter));
-    }
+    if (retryAfter !== undefined) this.#hold(place.group, Math.ceil(now + retryAfter));
     const due = typeof next === "number" ? next : place.ticket.due;
     const ticket = next === "never" ? undefined : { ...place.ticket, due, misses: undefined };
     const hasFinished = hasTimedOut === false;
     if (hasFinished || place.began === undefined) this.#free(place, ticket, now);
     else this.#holdAborted(place, ticket, now);
+  }
+
+  async #holdGroupOf(ticket: StoredTicket, now: number): Promise<void> {
+    const { groups } = this.line;
+    await groups.load([groups.nameOf(ticket)]);
+    const group = groups.get(groups.nameOf(ticket));
+    this.#hold(group, ticket.due);
+    this.line.file(group, now);
+  }
+
+  /** Implements `retryAfterPauses`. */
+  #hold({ record }: Group, until: number): void {
+    const scope = this.#limits.retryAfterPauses;
+    if (scope === undefined) return;
+    const held = scope === "queue" ? this.#state : record;
+    held.heldUntil = Math.max(held.heldUntil, until);
   }
 
   /** Takes back an offer that its key has not used, and backs off. */

@@ -84,6 +84,23 @@ test("the offers to a blocked key take only half of the places from other groups
   assert.equal((await app.runsAfter(3_000)).length, 20);
 });
 
+test("a retryAfter holds back other jobs, whenever the queue crashes", async () => {
+  for (const [retryAfterPauses, maxAttempts] of [["queue", 5], ["group", 1]]) {
+    for (let crashAfter = 0; crashAfter <= 5; crashAfter += 0.5) {
+      await using app = await open({ retryAfterPauses }, { hasGroups: true, maxAttempts });
+      const failing = { name: "x", group: 1, ms: 100, failures: 1, error: { retryAfter: 30_000 } };
+      await app.ask.start(failing);
+      await app.world.until("the attempt", () => app.runs.length > 0);
+      await app.world.advance(100 + crashAfter);
+      await app.world.faults.crash("mail/queue");
+      await app.world.advance(5_000);
+      await app.ask.start({ name: "y", group: 1 });
+      assert.deepEqual(await app.runsAfter(24_000), ["x"], `a crash after ${crashAfter} ms`);
+      assert.ok((await app.runsAfter(3_000)).includes("y"));
+    }
+  }
+});
+
 test("a key fails to start if its queue uses another database", async () => {
   const queue = jobQueue({ name: "mail", storage: sqliteStorage("queue.db") });
   const args = (key) => ({ key });

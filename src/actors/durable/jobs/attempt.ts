@@ -398,6 +398,10 @@ export class Attempt {
     return this.#jobs.transactions.request(() => {
       if (this.#latest === undefined) return false;
       if (this.#ended !== undefined) this.#jobs.transactions.change("job").attempts = [this.#ended];
+      const retryAfter = this.#runEnd?.retryAfter;
+      if (retryAfter !== undefined) {
+        this.#jobs.change("job").reportRetryAfter(this.#name, this.#job, retryAfter);
+      }
       const pending = asPromise(fn());
       this.#signChanges();
       return pending?.then(() => true) ?? true;

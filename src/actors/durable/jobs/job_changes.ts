@@ -146,6 +146,12 @@ export class JobChanges implements Participant {
     });
   }
 
+  /** See {@linkcode QueuedChanges.reportRetryAfter}. */
+  reportRetryAfter(name: string, job: BegunJob, ms: number): void {
+    if (!isQueued(job)) return;
+    void this.#enqueue(() => this.#queued.reportRetryAfter(name, job.position, ms));
+  }
+
   /** Begins the jobs to which `queue` offers places, and returns the offers that are declined. */
   acceptOffers(queue: string, offers: readonly Offer[]): Promise<Release[]> {
     return this.#enqueue(() => this.#queued.acceptAll(queue, offers));
