@@ -15,10 +15,12 @@ const MAIN_KERNEL = kernelId(MAIN);
 /**
  * Only the event's data needs a deep copy. Data that cannot be cloned is left out.
  *
- * @param isBuiltIn whether troupe's own code has emitted the event, which never changes it afterward
+ * @param isBuiltIn whether the thread belongs to the built-in cluster, whose events use no credits
  */
 export function encodeEvent(event: SystemEvent, sender: Sender, isBuiltIn: boolean): TellEnvelope {
-  if (isBuiltIn && isFlat(event.data)) return toEnvelope(event, false, 0);
+  if (isBuiltIn && isFlat(event.data)) {
+    return toEnvelope({ ...event, data: { ...event.data } }, false, 0);
+  }
   try {
     const { value, coded, bytes } = encode(event.data, "data", sender);
     return toEnvelope({ ...event, data: value }, coded, bytes);
