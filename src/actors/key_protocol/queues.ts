@@ -33,10 +33,13 @@ export interface Ticket {
 }
 
 /**
- * This JSON is part of the stored format. `hold` reports an error's `retryAfter`, which ends at the
- * ticket's `due`. The {@linkcode Release} reports it sooner, but a crash can lose that report.
+ * This JSON is part of the stored format. `hold` reports an error's `retryAfter`, which lasts from
+ * `since` to the ticket's `due`. The {@linkcode Release} reports it sooner, but a crash can lose that
+ * report.
  */
-export type TicketChange = readonly [kind: "add" | "withdraw" | "hold", ticket: Ticket];
+export type TicketChange =
+  | readonly [kind: "add" | "withdraw", ticket: Ticket]
+  | readonly [kind: "hold", ticket: Ticket, since: number];
 
 export interface Offer extends Pick<Ticket, "job" | "position" | "idempotencyKey"> {
   readonly place: number;

@@ -99,11 +99,11 @@ export class Dispatcher {
   }
 
   async update(key: string, changes: readonly TicketChange[], now: number): Promise<void> {
-    for (const [kind, sent] of changes) {
+    for (const [kind, sent, since] of changes) {
       const ticket = this.line.groups.shorten({ ...sent, key });
       const offered = kind === "withdraw" && this.#findOffer(ticket);
       if (kind === "add") this.line.add(ticket, now);
-      else if (kind === "hold") await this.#holdGroupOf(ticket, now);
+      else if (kind === "hold") await this.#holdGroupOf(ticket, since, now);
       else if (offered) this.#free(offered, undefined, now);
       else await this.line.withdraw(ticket, now);
     }
@@ -164,7 +164,10 @@ export class Dispatcher {
     else this.#holdAborted(place, ticket, now);
   }
 
-  async #holdGroupOf(ticket: StoredTicket, now: number): Promise<void> {
+  async #holdGroupOf(ticket: StoredTicket, since: number, now: number): Promise<void> {
+    const { resumedAt = -Infinity } = this.#state;
+    // A stored message can arrive seconds after the `resume()` that has ended its pause.
+    if (this.#limits.retryAfterPauses === "queue" && since <= resumedAt) return;
     const { groups } = this.line;
     await groups.load([groups.nameOf(ticket)]);
     const group = groups.get(groups.nameOf(ticket));

@@ -98,7 +98,10 @@ class QueueKey {
       release: (releases) => this.#release(releases),
       setPaused: (isPaused) => {
         state.isPaused = isPaused;
-        if (!isPaused) state.heldUntil = 0;
+        if (!isPaused) {
+          state.heldUntil = 0;
+          state.resumedAt = this.#now;
+        }
         this.#finishChange();
       },
       status: async () => {

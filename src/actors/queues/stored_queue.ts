@@ -10,6 +10,8 @@ import type { Window } from "./windows.ts";
 export interface QueueState {
   isPaused: boolean;
   heldUntil: number;
+  /** The time of the latest `resume()`. */
+  resumedAt?: number | undefined;
   starts: Window;
   spending: Window;
   rotation: Rotation;

@@ -421,6 +421,19 @@ test("a stored queue keeps its held place and the turn of its quiet group", asyn
   assert.equal(dispatcher.readStatus(model.now).running, 1);
 });
 
+test("a stored retryAfter pauses the queue, unless the queue has been resumed since", async () => {
+  // A frozen sample of the stored format. Never change this data.
+  const ticket = { job: "work", position: "1", idempotencyKey: "1", due: 1_030_000, cost: 1 };
+  const changes = [["hold", ticket, 1_000_000]];
+  for (const [resumedAt, expected] of [[undefined, 30_000], [999_999, 30_000], [1_000_001, 0]]) {
+    const model = new Model({ retryAfterPauses: "queue" });
+    model.state = { ...model.state, resumedAt };
+    const { dispatcher } = await model.restart();
+    await dispatcher.update("app/a", changes, model.now);
+    assert.equal(dispatcher.readStatus(model.now).retryAfterMs, expected);
+  }
+});
+
 test("a new group takes a reserved place, however far ahead it has joined", async () => {
   const model = await new Model({ concurrency: 3, reserved: 2 }).restart();
   await model.add({ group: "busy" });

@@ -101,6 +101,20 @@ test("a retryAfter holds back other jobs, whenever the queue crashes", async () 
   }
 });
 
+test("resume() ends a retryAfter permanently, even if a crash has delayed its report", async () => {
+  for (let crashAfter = 2; crashAfter <= 4; crashAfter += 0.5) {
+    await using app = await open({ retryAfterPauses: "queue" }, { maxAttempts: 1 });
+    await app.ask.start({ name: "x", ms: 100, failures: 1, error: { retryAfter: 30_000 } });
+    await app.world.until("the attempt", () => app.runs.length > 0);
+    await app.world.advance(100 + crashAfter);
+    await app.world.faults.crash("mail/queue");
+    await app.world.advance(100);
+    await app.control.resume();
+    await app.ask.start({ name: "y", delay: 5_000 });
+    assert.deepEqual(await app.runsAfter(6_000), ["x", "y"], `a crash after ${crashAfter} ms`);
+  }
+});
+
 test("a key fails to start if its queue uses another database", async () => {
   const queue = jobQueue({ name: "mail", storage: sqliteStorage("queue.db") });
   const args = (key) => ({ key });

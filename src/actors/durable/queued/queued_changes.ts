@@ -168,12 +168,13 @@ export class QueuedChanges {
     this.entries.setRecord(name, position, json);
   }
 
-  /** Tells the queue that an attempt at a job has thrown a `retryAfter` of `ms` milliseconds. */
+  /** Reports to the queue that an attempt at a job has thrown a `retryAfter` of `ms` milliseconds. */
   async reportRetryAfter(name: string, position: Position, ms: number): Promise<void> {
     const record = await this.#readRecord(name, position);
     if (record === undefined) return;
-    const due = Math.ceil(this.#now + ms);
-    this.#send(name, "hold", { ...this.#toTicket(name, position, record), due });
+    const now = this.#now;
+    const due = Math.ceil(now + ms);
+    this.#send(name, "hold", { ...this.#toTicket(name, position, record), due }, now);
   }
 
   /** Makes an independent job replaceable again, unless a newer job has taken its ID. */
