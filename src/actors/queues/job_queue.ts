@@ -26,7 +26,7 @@ export interface JobQueueSpec {
    */
   readonly concurrency?: number | undefined;
   /**
-   * The number of places, out of `concurrency`, that only a group without a running attempt may take.
+   * The number of places, out of `concurrency`, that only a group that holds no place may take.
    * The slow jobs of busy groups then cannot make a quiet group wait for a place. Default: 0.
    */
   readonly reserved?: number | undefined;
