@@ -6,30 +6,24 @@ import { encode } from "../codec/encode.ts";
 import type { Envelope, TellEnvelope } from "../codec/envelope.ts";
 import type { SystemEvent } from "../host.ts";
 import { kernelId } from "../ids.ts";
-import { costOf } from "../node/credits.ts";
 import type { Sender } from "../refs/make_ref.ts";
 import { MAIN } from "../runtime/core/kernel.ts";
 
 const MAIN_KERNEL = kernelId(MAIN);
 
-/**
- * Only the event's data needs a deep copy. Data that cannot be cloned is left out.
- *
- * @param isBuiltIn whether the thread belongs to the built-in cluster, whose events use no credits
- */
-export function encodeEvent(event: SystemEvent, sender: Sender, isBuiltIn: boolean): TellEnvelope {
-  if (isBuiltIn && isFlat(event.data)) {
-    return toEnvelope({ ...event, data: { ...event.data } }, false, 0);
-  }
+/** Only the event's data needs a deep copy. Data that cannot be cloned is left out. */
+export function encodeEvent(event: SystemEvent, sender: Sender): TellEnvelope {
   try {
-    const { value, coded, bytes } = encode(event.data, "data", sender);
-    return toEnvelope({ ...event, data: value }, coded, bytes);
+    if (isFlat(event.data)) return toEnvelope(event, { ...event.data }, false);
+    const { value, coded } = encode(event.data, "data", sender);
+    return toEnvelope(event, value, coded);
   } catch {
-    return toEnvelope({ ...event, data: {} }, false, 0);
+    return toEnvelope(event, {}, false);
   }
 }
 
 function isFlat(data: SystemEvent["data"]): boolean {
+  if (Object.getPrototypeOf(data) !== Object.prototype) return false;
   for (const name in data) {
     const value = data[name];
     if (typeof value !== "string" && typeof value !== "number") return false;
@@ -37,9 +31,10 @@ function isFlat(data: SystemEvent["data"]): boolean {
   return true;
 }
 
-function toEnvelope(event: object, coded: boolean, bytes: number): TellEnvelope {
-  const [args, cost] = [[event], costOf(bytes)];
-  return { kind: "tell", to: MAIN_KERNEL, method: "event", args, coded, cost, meta: undefined };
+/** Messages to a kernel are never held back, so their cost in credits does not matter. */
+function toEnvelope(event: SystemEvent, data: unknown, coded: boolean): TellEnvelope {
+  const args = [{ ...event, data }];
+  return { kind: "tell", to: MAIN_KERNEL, method: "event", args, coded, cost: 1, meta: undefined };
 }
 
 export function isEventMessage(envelope: Envelope): envelope is TellEnvelope {

@@ -142,14 +142,12 @@ export class SimulationBackend implements SystemBackend {
     return {
       boot: (loop) => {
         const { node: id } = loop;
-        const runsOnlyBuiltInActors = !loop.world.runsUserActors;
         const host: SimulatedHost = new SimulatedHost(this.#resources, loop, seed, {
           connect: (to) => kernel().tell.connect(id, to),
           spawn: async (request) =>
             await spawnElsewhere(kernel(), this.request(request), request.options.signal),
           kill: (actor) => kernel().tell.kill(actor),
-          emit: (event) =>
-            node.base.post(MAIN, encodeEvent(event, node.outside, runsOnlyBuiltInActors)),
+          emit: (event) => node.base.post(MAIN, encodeEvent(event, node.outside)),
           ended(actor: ActorId, reason: ExitReason) {
             loop.leaving = node.cells.every(({ id }) => id === actor);
             const at = host.clock.now();
@@ -166,7 +164,7 @@ export class SimulationBackend implements SystemBackend {
         const { node, kernel: methods } = wireNode(id, host, {
           announce: async (actor) => await kernel().ask.announce(actor),
           contexts: host.contexts,
-          runsOnlyBuiltInActors,
+          runsOnlyBuiltInActors: !loop.world.runsUserActors,
         });
         const kernel = (): ActorRef<MainKernelProtocol> => main ??= mainKernel(node);
         node.spawning.installKernel(methods);

@@ -55,6 +55,7 @@ export class Voter {
   readonly uri: string;
   readonly incarnation: number;
   readonly #ctx: ActorContext;
+  readonly #clock: ActorContext["clock"];
   readonly #options: VoterOptions;
   readonly #store: VoteStore;
   readonly #writes: VoteWriteQueue;
@@ -113,6 +114,7 @@ export class Voter {
     step: StepFunction | undefined,
   ) {
     this.#ctx = ctx;
+    this.#clock = ctx.clock;
     this.#options = options;
     this.#store = store;
     this.#writes = new VoteWriteQueue(store);
@@ -162,7 +164,7 @@ export class Voter {
   /** Whether this peer is the tracker and its lease holds, so that it may serve requests now. */
   get serving(): boolean {
     if (this.#state.role !== "tracker") return false;
-    if (this.#sleep.check() === 0) return isServing(this.#state, this.#ctx.clock.now());
+    if (this.#sleep.check() === 0) return isServing(this.#state, this.#clock.now());
     // The machine was suspended, so assume that the leader's lease has expired, unless the lease
     // never expires. Report the sleep to the election asynchronously, because this getter may run
     // in the middle of an election step.
@@ -309,7 +311,7 @@ export class Voter {
   async #renew(): Promise<string> {
     const { id } = this.#options;
     if (!this.#state.lost) throw new NotLostError(id);
-    const voter = newVoterId(id, this.#ctx.clock);
+    const voter = newVoterId(id, this.#clock);
     const record = { ...firstRecord(this.#options.electorate), config: this.#state.config };
     await this.#store.create(record, voter);
     this.#timer.cancel();
@@ -366,7 +368,7 @@ export class Voter {
   }
 
   #advance(event: Event): void {
-    const now = this.#ctx.clock.now();
+    const now = this.#clock.now();
     const before = this.#state;
     const { state, effects } = this.#step(
       before,
@@ -417,7 +419,7 @@ export class Voter {
 
   #onTimer(generation: number): void {
     const cause = this.#options.traceMessages === true ? "timer" : undefined;
-    if (awaitsDisk(this.#state, this.#ctx.clock.now())) {
+    if (awaitsDisk(this.#state, this.#clock.now())) {
       this.#setDiskProblem(this.#slowVote() ?? this.#disk);
     }
     this.#handle({ kind: "timer", generation }, cause);
@@ -425,7 +427,7 @@ export class Voter {
 
   /** Returns the time since the vote was cast, if it exceeds the minimum election timeout. */
   #slowVote(): VoteDisk | undefined {
-    const ms = Math.round(this.#ctx.clock.now() - this.#state.votedAt);
+    const ms = Math.round(this.#clock.now() - this.#state.votedAt);
     return ms > this.timeoutMinMs ? { ms } : undefined;
   }
 

@@ -34,6 +34,7 @@ interface Taggable<R> {
  */
 export class MessageTrace {
   readonly #ctx: ActorContext;
+  readonly #emit: ActorContext["emit"];
   readonly #peer: string;
   readonly #address: string;
   readonly #idPrefix: string;
@@ -42,6 +43,7 @@ export class MessageTrace {
 
   constructor(ctx: ActorContext, peer: string, on: boolean) {
     this.#ctx = ctx;
+    this.#emit = ctx.emit;
     this.#peer = peer;
     this.#address = ctx.self.id;
     this.#idPrefix = `${peer}.${ctx.self.node}.`;
@@ -62,7 +64,7 @@ export class MessageTrace {
   ): R {
     if (!this.#isEnabled) return ref;
     const [peer, mid] = [this.#peer, this.#nextId()];
-    this.#ctx.emit("message.sent", { peer, to, message, ...data, mid });
+    this.#emit("message.sent", { peer, to, message, ...data, mid });
     return ref.with({ meta: { mid, sender: peer } });
   }
 
@@ -81,7 +83,7 @@ export class MessageTrace {
     const message = TRACE_NAMES[kind];
     const mid = this.#nextId();
     // Object spread is avoided here, because it is slow and a simulation traces every message.
-    this.#ctx.emit(
+    this.#emit(
       "message.sent",
       cause === undefined
         ? { peer, to, message, epoch, mid }
@@ -101,7 +103,7 @@ export class MessageTrace {
   recordReceived(): string | undefined {
     if (!this.#isEnabled) return undefined;
     const { mid, sender: from } = this.#ctx.request?.meta ?? {};
-    if (mid !== undefined) this.#ctx.emit("message.received", { peer: this.#peer, from, mid });
+    if (mid !== undefined) this.#emit("message.received", { peer: this.#peer, from, mid });
     return mid;
   }
 }
