@@ -22,6 +22,7 @@ export function encodeEvent(event: SystemEvent, sender: Sender): TellEnvelope {
   }
 }
 
+/** Whether `data` has only strings and numbers, so that a shallow copy is a complete copy. */
 function isFlat(data: SystemEvent["data"]): boolean {
   if (Object.getPrototypeOf(data) !== Object.prototype) return false;
   for (const name in data) {

@@ -77,7 +77,7 @@ async function openExperiment(schedule: Schedule, options: ExperimentOptions): P
   return await openCluster({
     ...options,
     plan: schedule.cluster,
-    isPrivate: options.mutant === undefined,
+    skipsShutdown: options.mutant === undefined,
     messages: schedule.checks.some(({ stat }) => stat?.split(".").includes("messages")),
   });
 }

@@ -41,6 +41,7 @@ export function countUsefulWorkers(
   if (startedRuns === 0) return 0;
   const runsLeft = totalRuns - startedRuns;
   const byTime = runsLeft * elapsedMs / startedRuns / WORK_PER_WORKER_MS;
+  // The pool's size is final, so start early only if a better estimate could not change it.
   const needsAllCores = byTime / WARM_UP_SLOWDOWN >= cores - 1;
   if (elapsedMs < OBSERVATION_MS && !needsAllCores) return 0;
   const byMemory = 0.5 / memoryShare - 1;

@@ -127,7 +127,7 @@ export class FaultPlanner {
           kinds.includes("crash") && !supervised && !neverCrash.includes(name),
       ),
       ...line(
-        "Never paused or disconnected, because on the main thread",
+        "Never paused or disconnected, because they run on the main thread",
         ({ thread }) => thread === undefined && kinds.some((kind) => kind !== "crash"),
       ),
     ];

@@ -36,7 +36,7 @@ interface ClusterRunOptions extends ExperimentOptions {
    */
   readonly messages?: boolean;
   /** See `StageOptions`. Default: `false`. */
-  readonly isPrivate?: boolean;
+  readonly skipsShutdown?: boolean;
 }
 
 /**
@@ -49,7 +49,7 @@ function countsMessages({ mode, onLine, messages = false }: ClusterRunOptions): 
 
 /** Starts a cluster, waits for its first tracker and begins a run. */
 export async function openCluster(options: ClusterRunOptions): Promise<Experiment<ClusterSubject>> {
-  const { plan, seed, mode, onLine, mutant, folder, signal, isPrivate = false } = options;
+  const { plan, seed, mode, onLine, mutant, folder, signal, skipsShutdown = false } = options;
   signal?.throwIfAborted();
   const files = new Map(initialFiles(plan, planPeerIds(plan), seed));
   const recorder = new Recorder(onLine);
@@ -61,7 +61,7 @@ export async function openCluster(options: ClusterRunOptions): Promise<Experimen
     files,
     mutant,
     folder,
-    isPrivate,
+    skipsShutdown,
     onEvent: recorder.see,
     messages: countsMessages(options),
   });

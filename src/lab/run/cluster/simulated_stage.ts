@@ -36,7 +36,7 @@ export async function openSimulatedStage(options: StageOptions): Promise<Stage> 
     },
     read: (peer, path) => Promise.resolve(cluster.disk(peer).read(path)),
     async [Symbol.asyncDispose]() {
-      if (options.isPrivate) cluster.abandon();
+      if (options.skipsShutdown) cluster.abandon();
       else await cluster.close();
     },
   };

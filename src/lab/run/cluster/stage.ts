@@ -26,8 +26,11 @@ export interface StageOptions {
   readonly messages: boolean;
   /** Folder in which a live cluster stores its logs and files. Default: a temporary folder. */
   readonly folder?: string | undefined;
-  /** Whether no user code holds the cluster, so that a simulation can end without a shutdown. */
-  readonly isPrivate: boolean;
+  /**
+   * Whether a simulation ends without stopping its peers, which is faster. Set it only if no user code
+   * can wait for the cluster, or runs in its peers.
+   */
+  readonly skipsShutdown: boolean;
 }
 
 /** A cluster together with access to its peers' files. */
