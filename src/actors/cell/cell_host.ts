@@ -49,6 +49,8 @@ export interface CellHost {
   readonly base: {
     /** The sender for code that runs outside any actor. */
     readonly outside: Sender;
+    /** The sender for the runtime's own calls on behalf of several actors. */
+    readonly kernelSender: Sender;
     readonly contexts: AsyncContexts;
     readonly marks: AsyncMarks<BlockingWork> | undefined;
     readonly entrances: ReadonlyMap<ActorId, KeyEntrance>;

@@ -10,6 +10,7 @@ const NUMBER_OFFSET = 2n ** 63n;
 const MAX_ID_BYTES = 1_024;
 /** The marks of the first byte of a UTF-8 sequence, by the number of further bytes. */
 const LEAD_BITS = [0, 0xc0, 0xe0, 0xf0];
+const ASCII_HEX = Array.from({ length: 0x80 }, (_, point) => encodePoint(point));
 
 /**
  * A number becomes 8 bytes. A string becomes UTF-8, in which a lone surrogate is encoded like any
@@ -20,7 +21,11 @@ export function encodeId(id: unknown, field: string = "id"): StoredId {
     return NUMBER_TAG + (BigInt(id as number) + NUMBER_OFFSET).toString(16);
   }
   if (typeof id === "string" && id.length <= MAX_ID_BYTES) {
-    const hex = Array.from(id, (character) => encodePoint(character.codePointAt(0)!)).join("");
+    let hex = "";
+    for (const character of id) {
+      const point = character.codePointAt(0)!;
+      hex += ASCII_HEX[point] ?? encodePoint(point);
+    }
     if (hex.length <= 2 * MAX_ID_BYTES) return STRING_TAG + hex;
   }
   throw new InvalidOptionError(field, id, "a safe integer, or a string of at most 1,024 bytes");

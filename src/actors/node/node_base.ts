@@ -7,7 +7,7 @@ import type { ExitReason } from "../exit_reason.ts";
 import { NOPROC } from "../exit_reason.ts";
 import type { Host, NameService } from "../host.ts";
 import type { ActorId, NodeId } from "../ids.ts";
-import { isOn, nodeOf, NOWHERE } from "../ids.ts";
+import { isOn, kernelId, nodeOf, NOWHERE } from "../ids.ts";
 import type { KeyEntrance, KeyListener } from "../key_protocol/routing.ts";
 import type { LoadShedding } from "../cell/load_shedding.ts";
 import type { NodeFeatures } from "./features.ts";
@@ -66,6 +66,10 @@ export class NodeBase {
     this.#receive = receive;
     this.features = features;
     this.shedder = features.createShedder(this);
+  }
+
+  get kernelSender(): Sender {
+    return this.cells.get(kernelId(this.id))?.sender ?? this.outside;
   }
 
   /** Sends at once, without flow control. `by` is the actor that sent the request. */

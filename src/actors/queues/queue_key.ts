@@ -32,6 +32,8 @@ const RECOVERY_MS = 1_000;
 const BEACON_MS = 60_000;
 /** Keeps a step within the limits of a transaction. */
 const MAX_REPORTS_PER_STEP = 1_000;
+const MAX_WAVES = 4;
+const MIN_KEYS_PER_WAVE = 16;
 
 export interface QueueMethods extends Omit<QueueProtocol, "update"> {
   update(...args: Parameters<QueueProtocol["update"]>): Promise<void>;
@@ -146,7 +148,7 @@ class QueueKey {
     if (wake <= now || this.#reports.length > 0) this.#postStep();
     // These calls need not wait for the save, because only an acquisition has an effect.
     leaveScope(internalsOf(this.#ctx).node.base.contexts.scopes, () => {
-      for (const [key, places] of groupByKey(offers)) void this.#offer(key, places);
+      this.#offerInWaves([...groupByKey(offers)]);
       for (const [key, places] of groupByKey(checks)) void this.#check(key, places);
     });
   }
@@ -160,6 +162,16 @@ class QueueKey {
     state.beacon = due;
     const self = this.#ctx.registry.via<QueueMethods>(`${this.#name}/${QUEUE_KEY}`);
     void self.with({ delay: Math.max(0, due - now), background: true }).send.beacon();
+  }
+
+  /** If all keys took each step together, this thread and the database would wait for each other. */
+  #offerInWaves(keys: [key: string, places: Place[]][]): void {
+    const size = Math.max(MIN_KEYS_PER_WAVE, Math.ceil(keys.length / MAX_WAVES));
+    const sendWave = (): void => {
+      for (const [key, places] of keys.splice(0, size)) void this.#offer(key, places);
+      if (keys.length > 0) internalsOf(this.#ctx).node.host.yield(sendWave);
+    };
+    sendWave();
   }
 
   async #offer(key: string, places: readonly Place[]): Promise<void> {

@@ -42,6 +42,19 @@ for (const [name, setting] of Object.entries(SETTINGS)) {
     assert.ok((await app.runsAfter(30_000)).includes("other"));
   });
 
+  test(`a key that exits ${name} delays no key whose job begins or ends with its own`, async () => {
+    await using app = await openMailer(setting, { holdAborted: 60_000 });
+    await app.control.pause();
+    const keys = Array.from({ length: 40 }, (_, n) => `k${n}`);
+    for (const [n, key] of keys.entries()) {
+      await app.keyOf(key).ask.start({ name: key, stops: n % 2 === 0 });
+    }
+    await app.world.advance(1_000);
+    await app.control.resume();
+    assert.deepEqual((await app.runsAfter(1_000)).toSorted(), keys.toSorted());
+    assert.deepEqual(await app.countAfter(0), { waiting: 0, running: 0 });
+  });
+
   test(`holdAborted keeps the place of a crashed key ${name}, but not of a failure`, async () => {
     await using app = await openMailer(setting, { concurrency: 1, holdAborted: 20_000 });
     await app.ask.start({ name: "x", ms: 1_000, failures: 1 });

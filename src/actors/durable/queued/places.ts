@@ -1,18 +1,9 @@
 // The places that queues have offered to one key, and that its attempts acquire and release.
 
-import { leaveScope } from "../../cell/async_context.ts";
-import {
-  ABORT_GRACE_MS,
-  type Offer,
-  OFFER_MS,
-  QUEUE_KEY,
-  type QueueProtocol,
-  type Release,
-} from "../../key_protocol/queues.ts";
-import type { Ask } from "../../protocol.ts";
-import { makeNameRef } from "../../refs/name_refs.ts";
+import { ABORT_GRACE_MS, type Offer, type Release } from "../../key_protocol/queues.ts";
 import { FIRST_RETRY_MS } from "../retries.ts";
 import type { SavedData } from "../saved_data.ts";
+import { sendAcquisition, sendRelease } from "./queue_calls.ts";
 
 interface QueueOffer extends Pick<Offer, "place" | "idempotencyKey"> {
   readonly queue: string;
@@ -21,12 +12,6 @@ interface QueueOffer extends Pick<Offer, "place" | "idempotencyKey"> {
 /** What a queue learns about the end of `run`. */
 export type RunEnd = Pick<Release, "hasTimedOut" | "retryAfter">;
 
-/** The calls to one queue that share a request. */
-interface Batch<T, R> {
-  readonly items: T[];
-  readonly reply: Promise<R | undefined>;
-}
-
 export class Places {
   readonly saved: SavedData;
   /** The offers that wait for their attempts, and the attempts, by idempotency key. */
@@ -34,8 +19,6 @@ export class Places {
   /** The jobs that an offer has put into the schedule, and for which no place has been acquired. */
   readonly #unused = new Set<string>();
   readonly #claims = new Map<string, Claim>();
-  readonly #acquisitions = new Map<string, Batch<QueueOffer, boolean[]>>();
-  readonly #releases = new Map<string, Batch<Release, void>>();
 
   constructor(saved: SavedData) {
     this.saved = saved;
@@ -94,43 +77,8 @@ export class Places {
     this.#offers.clear();
   }
 
-  async acquire(offer: QueueOffer): Promise<boolean> {
-    const { items, reply } = this.#join(this.#acquisitions, offer.queue, "acquire");
-    const index = items.push(offer) - 1;
-    return (await reply)?.[index] === true;
-  }
-
-  /** If the release is lost, the queue's next check frees the place. */
   release({ queue, ...offer }: QueueOffer, end: Pick<Release, "next"> & RunEnd): void {
-    this.#join(this.#releases, queue, "release").items.push({ ...offer, ...end });
-  }
-
-  /** The batch is sent after the attempts that began or ended together have joined it. */
-  #join<T, R>(
-    batches: Map<string, Batch<T, R>>,
-    queue: string,
-    method: "acquire" | "release",
-  ): Batch<T, R> {
-    const open = batches.get(queue);
-    if (open !== undefined) return open;
-    const items: T[] = [];
-    const send = (): Promise<unknown> => {
-      batches.delete(queue);
-      return this.#ask(queue)[method](items as never);
-    };
-    const { scopes } = this.saved.node.base.contexts;
-    const reply = leaveScope(scopes, () => Promise.resolve().then(send).catch(() => undefined));
-    const batch = { items, reply: reply as Promise<R | undefined> };
-    batches.set(queue, batch);
-    return batch;
-  }
-
-  #ask(queue: string): Ask<QueueProtocol> {
-    const { cell, node } = this.saved;
-    // During a shutdown, keys accept asks only from actors.
-    const sender = cell.lifetime.aborted ? node.base.outside : cell.sender;
-    const options = { timeout: OFFER_MS, background: true };
-    return makeNameRef<QueueProtocol>(sender, `${queue}/${QUEUE_KEY}`, options).ask;
+    sendRelease(this.saved.node, queue, { ...offer, ...end });
   }
 }
 
@@ -161,8 +109,9 @@ export class Claim {
     this.isAcquired = await new Promise((resolve) => {
       const deny = (): void => resolve(false);
       this.#deny = deny;
-      if (this.offer === undefined) deny();
-      else void this.#places.acquire(this.offer).then(resolve);
+      if (this.offer === undefined) return deny();
+      const { queue, ...offer } = this.offer;
+      void sendAcquisition(this.#places.saved.node, queue, offer).then(resolve);
     });
     return this.isAcquired;
   }
