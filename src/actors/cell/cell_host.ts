@@ -107,7 +107,7 @@ export interface CellHost {
   /** Releases names and sends notifications after an actor exits. */
   readonly termination: {
     rejectSenders(id: ActorId, nodes: readonly NodeId[], reason: ExitReason): void;
-    finish(cell: ActorCell, reason: ExitReason): Promise<void>;
+    finish(cell: ActorCell, reason: ExitReason, onFinished: () => void): Promise<void>;
     afterRelease(cell: ActorCell, send: () => void): void;
   };
 }

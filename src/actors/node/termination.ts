@@ -38,20 +38,24 @@ export class Termination {
    * Stops the actor `id` gracefully and returns its exit reason. Kills the actor after `timeout`
    * (default: 5000 ms). With `withChildren`, the actor's children stop as they do after a crash.
    */
-  async stop(
+  stop(
     id: ActorId,
     options: StopOptions & { readonly withChildren?: boolean } = {},
     drain: DrainMode | undefined = options.drain ? "all" : undefined,
   ): Promise<ExitReason> {
     const { reason = SHUTDOWN, timeout = DEFAULT_ASK_TIMEOUT } = options;
-    const encoded = encodeReasonOrThrow(reason, this.#base.outside);
-    return await this.#stopWithin(timeout, id, {
-      kind: "stop",
-      to: id,
-      ...(drain !== undefined && { drain }),
-      ...(options.withChildren === true && { withChildren: true }),
-      ...encoded,
-    });
+    // Not an async function, because each promise runs the hooks of `AsyncLocalStorage`.
+    try {
+      return this.#stopWithin(timeout, id, {
+        kind: "stop",
+        to: id,
+        ...(drain !== undefined && { drain }),
+        ...(options.withChildren === true && { withChildren: true }),
+        ...encodeReasonOrThrow(reason, this.#base.outside),
+      });
+    } catch (error) {
+      return Promise.reject(error);
+    }
   }
 
   /** Sends `order`, and returns the exit reason. Kills the actor after `timeout` milliseconds. */
@@ -112,7 +116,7 @@ export class Termination {
    * Completes the exit of `cell` in a fixed order: stops its children, sends its last messages,
    * releases its names, notifies monitors and links, and finally notifies the host.
    */
-  async finish(cell: ActorCell, reason: ExitReason): Promise<void> {
+  async finish(cell: ActorCell, reason: ExitReason, onFinished: () => void): Promise<void> {
     const { cells, host, routers } = this.#base;
     routers.get(cell.id)?.forEach((router) => router.abandon());
     routers.delete(cell.id);
@@ -144,6 +148,7 @@ export class Termination {
       });
     }
     host.ended(cell.id, reason);
+    onFinished();
   }
 
   /**

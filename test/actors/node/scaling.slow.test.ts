@@ -33,7 +33,7 @@ function quick(work: () => void): void {
 }
 
 test("MonitorTable removes an actor's monitors without scanning those of other actors", () => {
-  const monitors = new MonitorTable();
+  const monitors = new MonitorTable("main");
   for (const by of actors) monitors.watch(target, by, () => {}, 0);
   quick(() => idle.forEach((by) => monitors.takeOwnedBy(by)));
   assert.equal(monitors.size, MANY);
