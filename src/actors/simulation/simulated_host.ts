@@ -240,7 +240,8 @@ export class SimulatedHost implements MainHost {
 
   emit(event: SystemEvent): void {
     // Stamp events with global virtual time, because the threads' clocks can differ.
-    this.#role.emit({ ...event, at: this.loop.world.now });
+    (event as { at: number }).at = this.loop.world.now;
+    this.#role.emit(event);
   }
 
   spawn(request: RemoteSpawn): Promise<ActorId> {

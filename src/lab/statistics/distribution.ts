@@ -241,15 +241,22 @@ export function bootstrap(
   const n = samples.length;
   if (n < 2) return undefined;
   const draws = new Draws(key);
+  const values = Float64Array.from(samples);
   const resample = new Float64Array(n);
   const found = new Float64Array(resamples);
   for (let round = 0; round < resamples; round++) {
-    for (let i = 0; i < n; i++) resample[i] = samples[Math.floor(draws.at(round * n + i, 0) * n)]!;
+    drawResample(values, resample, draws, round);
     found[round] = statistic(resample);
   }
   found.sort();
   const tail = (1 - confidence) / 2;
   return [quantile(found, tail), quantile(found, 1 - tail)];
+}
+
+/** This loop sees only one kind of array, so V8 compiles it once for all statistics. */
+function drawResample(from: Float64Array, into: Float64Array, draws: Draws, round: number): void {
+  const n = from.length;
+  for (let i = 0; i < n; i++) into[i] = from[Math.floor(draws.at(round * n + i, 0) * n)]!;
 }
 
 /**
