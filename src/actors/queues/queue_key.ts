@@ -61,6 +61,9 @@ class QueueKey {
   readonly #hasWindows: boolean;
   /** What keys have reported about places. If an exit loses a report, the next check replaces it. */
   readonly #reports: (() => void)[] = [];
+  /** The offers that wait for a later wave, oldest first. */
+  readonly #unsent: [key: string, places: Place[]][] = [];
+  #waveSize = MIN_KEYS_PER_WAVE;
   #isStepPosted = false;
 
   constructor(ctx: ActorContext, name: string, limits: QueueLimits, stored: State<QueueState>) {
@@ -148,7 +151,7 @@ class QueueKey {
     if (wake <= now || this.#reports.length > 0) this.#postStep();
     // These calls need not wait for the save, because only an acquisition has an effect.
     leaveScope(internalsOf(this.#ctx).node.base.contexts.scopes, () => {
-      this.#offerInWaves([...groupByKey(offers)]);
+      this.#offerInWaves(offers);
       for (const [key, places] of groupByKey(checks)) void this.#check(key, places);
     });
   }
@@ -164,14 +167,23 @@ class QueueKey {
     void self.with({ delay: Math.max(0, due - now), background: true }).send.beacon();
   }
 
-  /** If all keys took each step together, this thread and the database would wait for each other. */
-  #offerInWaves(keys: [key: string, places: Place[]][]): void {
-    const size = Math.max(MIN_KEYS_PER_WAVE, Math.ceil(keys.length / MAX_WAVES));
-    const sendWave = (): void => {
-      for (const [key, places] of keys.splice(0, size)) void this.#offer(key, places);
-      if (keys.length > 0) internalsOf(this.#ctx).node.host.yield(sendWave);
-    };
-    sendWave();
+  /**
+   * Spreads the offers over several event loop turns, so that this thread can run some keys while
+   * the database saves the changes of others. The offers of an earlier step are sent first.
+   */
+  #offerInWaves(offers: readonly Place[]): void {
+    if (offers.length === 0) return;
+    const isSending = this.#unsent.length > 0;
+    this.#unsent.push(...groupByKey(offers));
+    this.#waveSize = Math.max(MIN_KEYS_PER_WAVE, Math.ceil(this.#unsent.length / MAX_WAVES));
+    if (!isSending) this.#sendWave();
+  }
+
+  #sendWave(): void {
+    for (const [key, places] of this.#unsent.splice(0, this.#waveSize)) {
+      void this.#offer(key, places);
+    }
+    if (this.#unsent.length > 0) internalsOf(this.#ctx).node.host.yield(() => this.#sendWave());
   }
 
   async #offer(key: string, places: readonly Place[]): Promise<void> {

@@ -67,6 +67,21 @@ for (const [name, setting] of Object.entries(SETTINGS)) {
   });
 }
 
+test("a key's jobs begin in order if the queue offers their places in different steps", async () => {
+  await using app = await open({ concurrency: 2_000 });
+  await app.control.pause();
+  // One step makes 1,000 offers, so only the last job of the last key is left for the next step.
+  for (let key = 0; key < 100; key++) {
+    const jobs = Array.from({ length: key === 99 ? 11 : 10 }, (_, name) => ({ name }));
+    await app.keyOf(`k${key}`).ask.start(...jobs);
+  }
+  await app.world.advance(1_000);
+  await app.control.resume();
+  await app.world.advance(1_000);
+  const names = app.runs.filter(({ key }) => key === "k99").map(({ name }) => name);
+  assert.deepEqual(names, [0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
+});
+
 test("an attempt keeps its place while its child shuts down", async () => {
   const storage = sqliteStorage(":memory:");
   const children = ["old", "new"].map((name) =>
