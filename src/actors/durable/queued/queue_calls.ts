@@ -45,7 +45,8 @@ function openBatch(node: CellHost, queue: string, method: Method): Batch {
     batches.delete(name);
     return askQueue(node, queue, method, batch.items);
   };
-  // Attempts end when a commit is saved, but the turns of their keys begin one after the other.
+  // One commit ends many attempts at once, so a microtask is enough to collect their releases. Keys
+  // begin their attempts one after the other, so acquisitions wait for the next event loop turn.
   const gather = (): Promise<void> =>
     method === "release" ? Promise.resolve() : new Promise((resolve) => node.host.yield(resolve));
   const reply = leaveScope(node.base.contexts.scopes, () => gather().then(send).catch(() => {}));
