@@ -20,6 +20,9 @@ interface Batch {
   readonly reply: Promise<boolean[] | void>;
 }
 
+/** Keeps an acquisition within the limits of a transaction. */
+const MAX_ITEMS = 1_000;
+
 /** For each thread, the batches that have not been sent, by method and queue. */
 const OPEN_BATCHES = new WeakMap<CellHost, Map<string, Batch>>();
 
@@ -40,9 +43,9 @@ function openBatch(node: CellHost, queue: string, method: Method): Batch {
   OPEN_BATCHES.set(node, batches);
   const name = `${method} ${queue}`;
   const open = batches.get(name);
-  if (open !== undefined) return open;
+  if (open !== undefined && open.items.length < MAX_ITEMS) return open;
   const send = (): Promise<boolean[] | void> => {
-    batches.delete(name);
+    if (batches.get(name) === batch) batches.delete(name);
     return askQueue(node, queue, method, batch.items);
   };
   // One commit ends many attempts at once, so a microtask is enough to collect their releases. Keys
