@@ -385,16 +385,22 @@ export async function failOverWithTimers(
   how: "align" | "spread",
 ): Promise<SystemEvent[]> {
   const { cluster, events } = bed;
+  await bed.until("all peers to start", () => cluster.view().every(({ up }) => up));
   const { tracker, epoch } = await cluster.tracker();
+  await cluster.faults.timers(how);
+  // Events can arrive after a reply. The event of a second call has a time after the first call.
   const start = events.length;
   await cluster.faults.timers(how);
-  const applied = events.length;
+  const appliedAt = events.findLast(({ kind }) => kind === "fault.timers")?.at ?? NaN;
   const followers = cluster.peers.filter((peer) => peer !== tracker);
   await bed.until("a heartbeat at each follower, which resets its timer", () => {
-    const heartbeats = events.slice(applied).filter(({ kind, data }) =>
-      kind === "message.received" && data["from"] === tracker
+    const replies = events.slice(start).filter(({ kind, at, data }) =>
+      kind === "message.sent" && data["message"] === "heartbeat_reply" && at > appliedAt
     );
-    return followers.every((peer) => heartbeats.some(({ data }) => data["peer"] === peer));
+    // The first reply can answer an earlier heartbeat, if it has waited for the disk.
+    return followers.every((peer) =>
+      replies.filter(({ data }) => data["peer"] === peer).length > 1
+    );
   });
   await cluster.crash(tracker, "terminate", { hold: true });
   await cluster.tracker({ above: epoch });
