@@ -419,6 +419,7 @@ export class ReceiveCredits {
   sourceFor(node: NodeId): CreditSource {
     for (const known of this.#sources) if (known.node === node) return known;
     const source: CreditSource = { node, waiting: 0, wanted: false, least: 0, sent: 0 };
+    // Most actors have one source, and a spread would allocate room for more.
     this.#sources = this.#sources.length === 0 ? [source] : [...this.#sources, source];
     return source;
   }

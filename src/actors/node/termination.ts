@@ -114,7 +114,7 @@ export class Termination {
 
   /**
    * Completes the exit of `cell` in a fixed order: stops its children, sends its last messages,
-   * releases its names, notifies monitors and links, and finally notifies the host.
+   * releases its names, notifies monitors and links, notifies the host, and calls `onFinished`.
    */
   async finish(cell: ActorCell, reason: ExitReason, onFinished: () => void): Promise<void> {
     const { cells, host, routers } = this.#base;

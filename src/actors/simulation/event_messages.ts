@@ -34,9 +34,7 @@ function isFlat(data: SystemEvent["data"]): boolean {
 
 /** Messages to a kernel are never held back, so their cost in credits does not matter. */
 function toEnvelope(event: SystemEvent, data: unknown, coded: boolean): TellEnvelope {
-  // The caller created `event` for this call, so it needs no copy.
-  (event as { data: unknown }).data = data;
-  const args = [event];
+  const args = [{ ...event, data }];
   return { kind: "tell", to: MAIN_KERNEL, method: "event", args, coded, cost: 1, meta: undefined };
 }
 

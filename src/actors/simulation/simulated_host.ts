@@ -240,8 +240,7 @@ export class SimulatedHost implements MainHost {
 
   emit(event: SystemEvent): void {
     // Stamp events with global virtual time, because the threads' clocks can differ.
-    (event as { at: number }).at = this.loop.world.now;
-    this.#role.emit(event);
+    this.#role.emit({ ...event, at: this.loop.world.now });
   }
 
   spawn(request: RemoteSpawn): Promise<ActorId> {

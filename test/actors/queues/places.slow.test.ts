@@ -42,7 +42,7 @@ for (const [name, setting] of Object.entries(SETTINGS)) {
     assert.ok((await app.runsAfter(30_000)).includes("other"));
   });
 
-  test(`a key that exits ${name} delays no key whose job begins or ends with its own`, async () => {
+  test(`a key that stops in done ${name} does not lose the releases of other keys`, async () => {
     await using app = await openMailer(setting, { holdAborted: 60_000 });
     await app.control.pause();
     const keys = Array.from({ length: 40 }, (_, n) => `k${n}`);

@@ -388,7 +388,8 @@ export async function failOverWithTimers(
   await bed.until("all peers to start", () => cluster.view().every(({ up }) => up));
   const { tracker, epoch } = await cluster.tracker();
   await cluster.faults.timers(how);
-  // Events can arrive after a reply. The event of a second call has a time after the first call.
+  // Earlier events can still arrive, so they must be told apart by their time. The call is repeated
+  // only for its event, which gives a time at which the first call has taken effect.
   const start = events.length;
   await cluster.faults.timers(how);
   const appliedAt = events.findLast(({ kind }) => kind === "fault.timers")?.at ?? NaN;
