@@ -2,6 +2,7 @@
 // no meter, so its actors store nothing extra.
 
 import type { ActorCell } from "./cell/actor_cell.ts";
+import { CellSlot } from "./cell/cell_slot.ts";
 import type { ActorDefinition } from "./definition.ts";
 import type { ActorId } from "./ids.ts";
 import type { Protocol } from "./protocol.ts";
@@ -30,7 +31,7 @@ export interface Meter {
 }
 
 /** The labels of troupe's own unnamed actors, such as `storage`. */
-export const ACTOR_ROLES: WeakMap<ActorCell, string> = new WeakMap();
+export const ACTOR_ROLES: CellSlot<string> = new CellSlot();
 
 /** The call of `actor()` that defined each `init` function, as a stack trace with one frame. */
 export const DEFINITION_SITES: WeakMap<object, { readonly stack?: string }> = new WeakMap();

@@ -56,23 +56,23 @@ export class Lifetime {
   }
 }
 
-const lifetimes = new WeakMap<AbortSignal, Lifetime>();
+/** A `WeakMap` would keep each signal's callbacks until a full garbage collection. */
+const LIFETIME = Symbol("troupe.lifetime");
+
+type WatchedSignal = AbortSignal & { [LIFETIME]?: Lifetime };
 
 /** All callbacks share one listener, because Node warns if a signal has more than ten. */
 export function onAbort(signal: Abortable | undefined, callback: () => void): void {
   if (signal === undefined) return;
   if (signal instanceof LazyAbortSignal) return signal.add(callback);
-  let lifetime = lifetimes.get(signal);
-  if (lifetime === undefined) {
-    lifetime = new Lifetime({ signal });
-    lifetimes.set(signal, lifetime);
-  }
-  lifetime.add(callback);
+  const watched: WatchedSignal = signal;
+  watched[LIFETIME] ??= new Lifetime({ signal });
+  watched[LIFETIME].add(callback);
 }
 
 export function offAbort(signal: Abortable | undefined, callback: () => void): void {
   if (signal instanceof LazyAbortSignal) signal.delete(callback);
-  else if (signal !== undefined) lifetimes.get(signal)?.delete(callback);
+  else (signal as WatchedSignal | undefined)?.[LIFETIME]?.delete(callback);
 }
 
 /**

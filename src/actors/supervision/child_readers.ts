@@ -1,6 +1,6 @@
 // Lets `system.inspect()` read a supervisor's children without waiting in the supervisor's mailbox.
 
-import type { ActorCell } from "../cell/actor_cell.ts";
+import { CellSlot } from "../cell/cell_slot.ts";
 import type { ActorId } from "../mod.ts";
 import { mapValues } from "./child_table.ts";
 import type { SupervisorState } from "./state.ts";
@@ -19,7 +19,7 @@ export interface SupervisedChild {
 }
 
 /** Maps each supervisor on this thread to a function that returns its state. */
-export const SUPERVISOR_READERS: WeakMap<ActorCell, () => SupervisorState> = new WeakMap();
+export const SUPERVISOR_READERS: CellSlot<() => SupervisorState> = new CellSlot();
 
 /** For a dynamic supervisor, lists only the running children that have been restarted. */
 export function listSupervised({ table, template, operation }: SupervisorState): SupervisedChild[] {

@@ -42,15 +42,11 @@ const turnstiles = new WeakMap<Clock, Turnstile>();
  */
 export class TimeSlicer {
   readonly #clock: Clock;
-  readonly #turnstile: Turnstile;
   #began: number;
   #steps = 0;
 
   constructor(clock: Clock) {
     this.#clock = clock;
-    const turnstile = turnstiles.get(clock) ?? new Turnstile(clock);
-    turnstiles.set(clock, turnstile);
-    this.#turnstile = turnstile;
     this.#began = clock.now();
   }
 
@@ -70,7 +66,9 @@ export class TimeSlicer {
 
   /** Yields to the event loop, and starts a new time slice. */
   async next(): Promise<void> {
-    await this.#turnstile.pass();
+    const turnstile = turnstiles.get(this.#clock) ?? new Turnstile(this.#clock);
+    turnstiles.set(this.#clock, turnstile);
+    await turnstile.pass();
     this.#steps = 0;
     this.#began = this.#clock.now();
   }

@@ -197,7 +197,8 @@ export class TraceRecorder {
 
   recordActorCallback(actor: ActorId, trigger: string): void {
     const who = this.#label(actor);
-    const isHelper = ACTOR_ROLES.has(this.#loop(nodeOf(actor))?.actors?.cell(actor)!);
+    const cell = this.#loop(nodeOf(actor))?.actors?.cell(actor);
+    const isHelper = cell !== undefined && ACTOR_ROLES.has(cell);
     if (who !== undefined && !isHelper) this.#recordCallback(who, trigger);
   }
 
