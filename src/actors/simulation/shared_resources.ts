@@ -7,10 +7,16 @@ import { isReliable } from "../codec/envelope.ts";
 import type { PlatformHooks } from "./ambient.ts";
 import { CommonFolders, type DiskFormat } from "./disk/disk_model.ts";
 import type { Latency } from "./network/latency.ts";
-import { cleanRules, isPlain, type LinkRules } from "./network/link.ts";
+import { cleanRules, type LinkRules } from "./network/link.ts";
 import { SIMULATION_EPOCH_MS, type ThreadLoop } from "./thread_loop.ts";
 import type { Modules } from "./modules.ts";
-import { Arrival, Network, type NetworkMessage, type ThreadName } from "./network/network.ts";
+import {
+  Arrival,
+  Network,
+  type NetworkMessage,
+  type Route,
+  type ThreadName,
+} from "./network/network.ts";
 import type { SimulatedHost } from "./simulated_host.ts";
 import { type DiskRules, SimulatedDisk } from "./disk/simulated_disk.ts";
 import type { World } from "./world.ts";
@@ -164,26 +170,32 @@ export class SharedResources {
 
   /** Returns `false` if the target thread does not exist. */
   send(from: ThreadLoop, to: NodeId, envelope: Envelope): boolean {
-    const threadName = this.#threadNames.get(to);
-    if (threadName === undefined || !this.#loops.has(to)) return false;
-    const link = this.network.link(from.threadName, threadName);
+    const route = this.#loops.has(to) ? from.routes.get(to) ?? this.#addRoute(from, to) : undefined;
+    if (route === undefined) return false;
+    const { link, batch } = route;
     const { now, eventCount } = this.world;
-    const plain = isPlain(link.rules);
-    const last = plain ? from.outgoingBatches.get(to) : undefined;
-    if (last?.event === eventCount) last.envelopes.push(envelope);
-    else {
-      const envelopes = [envelope];
-      // On a link without message faults (`plain`), let later messages of the same event join this
-      // batch. On a link that can drop, duplicate, reorder or hold messages, each message travels
-      // alone, so that the faults affect it separately.
-      if (plain) from.outgoingBatches.set(to, { event: eventCount, envelopes });
-      else from.outgoingBatches.delete(to);
-      const message = { envelopes, from: from.node, to };
-      if (!link.send(now, message, isReliable(envelope))) {
-        this.#recordLoss(from, to, envelope, link.rules);
-      }
+    // On a link that can drop, duplicate, reorder or hold messages, each message travels alone, so
+    // that the faults affect it separately.
+    if (link.isPlain && batch !== undefined && route.event === eventCount) {
+      batch.push(envelope);
+      return true;
+    }
+    const envelopes = [envelope];
+    route.batch = link.isPlain ? envelopes : undefined;
+    route.event = eventCount;
+    if (!link.send(now, { envelopes, from: from.node, to }, isReliable(envelope))) {
+      this.#recordLoss(from, to, envelope, link.rules);
     }
     return true;
+  }
+
+  #addRoute(from: ThreadLoop, to: NodeId): Route | undefined {
+    const threadName = this.#threadNames.get(to);
+    if (threadName === undefined) return undefined;
+    const link = this.network.link(from.threadName, threadName);
+    const route = { link, batch: undefined, event: 0 };
+    from.routes.set(to, route);
+    return route;
   }
 
   /** Also emits `link.dropped` if the message is a request with an ID (`mid`) in its metadata. */

@@ -240,7 +240,8 @@ export class SimulatedHost implements MainHost {
 
   emit(event: SystemEvent): void {
     // Stamp events with global virtual time, because the threads' clocks can differ.
-    this.#role.emit({ ...event, at: this.loop.world.now });
+    const { now } = this.loop.world;
+    this.#role.emit(event.at === now ? event : { ...event, at: now });
   }
 
   spawn(request: RemoteSpawn): Promise<ActorId> {

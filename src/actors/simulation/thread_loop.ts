@@ -1,9 +1,8 @@
 // A simulated thread's event loop and clock, and the events that it handles.
 
-import type { Envelope } from "../codec/envelope.ts";
 import type { Clock, NodeId } from "../mod.ts";
 import type { ActorNode } from "../node/node.ts";
-import type { ThreadName } from "./network/network.ts";
+import type { Route, ThreadName } from "./network/network.ts";
 import type { SimulatedDisk } from "./disk/simulated_disk.ts";
 import type { World } from "./world.ts";
 
@@ -23,15 +22,8 @@ export class ThreadLoop {
   leaving = false;
   /** The disks that this thread has used, which lose unsynced data if the thread crashes. */
   readonly disks: Set<SimulatedDisk> = new Set();
-  /**
-   * The latest batch of messages that this thread sent to each other thread. `event` is the
-   * sequence number of the simulated event that started the batch. Further messages that are sent
-   * during the same event join that batch.
-   */
-  readonly outgoingBatches: Map<
-    NodeId,
-    { readonly event: number; readonly envelopes: Envelope[] }
-  > = new Map();
+  /** The routes to the threads to which this thread has sent messages. */
+  readonly routes: Map<NodeId, Route> = new Map();
   /** One-time callbacks that run when a method with the given name is next called. */
   readonly onMethod: Map<string, () => void> = new Map();
   /** Runs a function with this thread's simulated APIs. `undefined` if they are not redirected. */

@@ -46,6 +46,11 @@ export class SimulatedLink<T> {
     return this.#rules;
   }
 
+  /** Whether the link delivers every message once and in order. */
+  get isPlain(): boolean {
+    return this.#plain;
+  }
+
   /** The number of messages that the link is holding back. */
   get waiting(): number {
     return this.#waiting.length;
@@ -136,7 +141,7 @@ export function cleanRules(latency: Latency): LinkRules {
  * Returns whether a link with these `rules` delivers every message exactly once and in order,
  * possibly with a delay. On such a link, messages that are sent together can be delivered together.
  */
-export function isPlain({ loss, duplication, reordering, blocked, held }: LinkRules): boolean {
+function isPlain({ loss, duplication, reordering, blocked, held }: LinkRules): boolean {
   return loss === 0 && duplication === 0 && reordering === 0 && !blocked && !held;
 }
 

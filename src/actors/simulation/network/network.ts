@@ -155,6 +155,15 @@ export interface NetworkMessage {
   readonly to: NodeId;
 }
 
+/** The link from one thread to another, and the latest batch of messages on it. */
+export interface Route {
+  readonly link: SimulatedLink<NetworkMessage>;
+  /** Further messages join this batch if they are sent during the same simulated event. */
+  batch: Envelope[] | undefined;
+  /** The sequence number of the event that started the batch. */
+  event: number;
+}
+
 /** The simulated event that delivers a message to a thread. */
 export class Arrival implements WorldEvent {
   readonly loop: ThreadLoop;

@@ -14,6 +14,8 @@ export class Listeners {
   readonly #emitter = new EventEmitter<{ [kind: string]: Listener }>();
   readonly #onActiveChange: ((is: boolean) => void) | undefined;
   #hasListeners = false;
+  /** Whether any listener is for one kind. Looking up a kind is slower than calling a listener. */
+  #listensByKind = false;
 
   /** @param onListenersChanged receives true for the first listener, and false when none is left */
   constructor(onListenersChanged?: (is: boolean) => void) {
@@ -48,7 +50,7 @@ export class Listeners {
 
   /** Calls the listeners for the event's kind, and then the listeners for all events. */
   emit(event: SystemEvent): void {
-    this.#emitter.emit(event.kind, event);
+    if (this.#listensByKind) this.#emitter.emit(event.kind, event);
     this.#emitter.emit("*", event);
   }
 
@@ -58,7 +60,9 @@ export class Listeners {
   }
 
   #updateActive(): void {
-    const any = this.#emitter.eventNames().length > 0;
+    const kinds = this.#emitter.eventNames();
+    this.#listensByKind = kinds.some((kind) => kind !== "*");
+    const any = kinds.length > 0;
     if (any === this.#hasListeners) return;
     this.#hasListeners = any;
     this.#onActiveChange?.(any);

@@ -61,6 +61,7 @@ export abstract class OwnedThread {
 
   /** Rejects {@linkcode ready}, if it is still pending, with the reason for the thread's exit. */
   protected rejectReady(cause: Error | undefined): void {
+    if (this.#up) return;
     this.#settleReady.reject(this.crash ?? cause ?? new Error("its thread was terminated"));
   }
 
