@@ -17,7 +17,7 @@ export interface ManyOptions {
   readonly mode: Mode;
   /**
    * Number of threads that share the simulated runs, including the current thread. `"auto"` uses
-   * up to one thread per CPU core if the runs take several seconds. The results do not depend on
+   * up to one thread per CPU core if the runs are many or take several seconds. The results do not depend on
    * this option. Live runs are always sequential. Default: 1.
    */
   readonly jobs?: number | "auto";
@@ -84,14 +84,19 @@ export async function runWithWorkers(
     return runHere(seed);
   });
   const elsewhere: Promise<void>[] = [];
+  let workerCount = 0;
   const addWorkers = (): void => {
-    const pool = elsewhere.length === 0 ? workers.findPool() : undefined;
+    const pool = workers.findPool();
     if (pool === undefined) return;
-    const runOnWorker = (seed: string): Promise<RunResult> =>
-      unlessAborted(pool.run({ schedule, seed }), signal);
-    for (let task = 0; task < pool.size * TASKS_PER_WORKER; task++) {
+    const runOnWorker = (seed: string): Promise<RunResult> => {
+      workers.countRun();
+      return unlessAborted(pool.run({ schedule, seed }), signal);
+    };
+    const added = pool.size - workerCount;
+    workerCount = pool.size;
+    for (let task = 0; task < added * TASKS_PER_WORKER; task++) {
       // The last seeds are not queued behind a running task, because another thread may be free.
-      elsewhere.push(queue.work(runOnWorker, task < pool.size ? 0 : pool.size + 1));
+      elsewhere.push(queue.work(runOnWorker, task < added ? 0 : pool.size + 1));
     }
   };
   addWorkers();
@@ -99,5 +104,6 @@ export async function runWithWorkers(
   await here;
   clearInterval(timer);
   await Promise.all(elsewhere);
+  workers.releaseIfDone();
   return queue.finish();
 }

@@ -10,8 +10,8 @@ import type { Schedule } from "../scenario/schedule.ts";
 /** The first runs are slow while V8 compiles the code, so they predict too long a simulation. */
 const OBSERVATION_MS = 1_000;
 
-/** How many times slower the runs can be during {@linkcode OBSERVATION_MS}. */
-const WARM_UP_SLOWDOWN = 10;
+/** This many runs rarely end before a worker has loaded, so one starts without an estimate. */
+const MANY_RUNS = 100;
 
 /** A worker takes seconds of CPU time to load and compile the code, so it needs this much work. */
 const WORK_PER_WORKER_MS = 4_000;
@@ -38,12 +38,9 @@ interface Progress {
 export function countUsefulWorkers(
   { elapsedMs, startedRuns, totalRuns, cores, memoryShare }: Progress,
 ): number {
-  if (startedRuns === 0) return 0;
   const runsLeft = totalRuns - startedRuns;
-  const byTime = runsLeft * elapsedMs / startedRuns / WORK_PER_WORKER_MS;
-  // The pool's size is final, so start early only if a better estimate could not change it.
-  const needsAllCores = byTime / WARM_UP_SLOWDOWN >= cores - 1;
-  if (elapsedMs < OBSERVATION_MS && !needsAllCores) return 0;
+  const msLeft = elapsedMs < OBSERVATION_MS ? 0 : runsLeft * elapsedMs / startedRuns;
+  const byTime = Math.max(totalRuns >= MANY_RUNS ? 1 : 0, msLeft / WORK_PER_WORKER_MS);
   const byMemory = 0.5 / memoryShare - 1;
   return Math.max(0, Math.floor(Math.min(cores - 1, runsLeft, byTime, byMemory)));
 }
@@ -62,22 +59,30 @@ export class RunWorkers implements AsyncDisposable {
     this.#totalRuns = totalRuns;
   }
 
-  /** Call this method when a run starts. */
+  /** Call this method when a run starts on any thread. */
   countRun(): void {
     this.#firstRunAt ??= performance.now();
     this.#startedRuns++;
   }
 
-  /** Returns the pool of workers, or undefined while no worker is wanted. */
+  /** Returns the pool, grown to the size that is wanted by now, or undefined while that is 0. */
   findPool(): JobPool<RunTask, RunResult> | undefined {
-    if (this.#pool !== undefined) return this.#pool;
     const size = this.#jobs === "auto"
       ? this.#chooseSize()
       : Math.min(this.#jobs, this.#totalRuns) - 1;
     if (size >= 1) {
-      this.#pool = new JobPool(moduleUrl("./job.ts", import.meta.url), size, TASKS_PER_WORKER);
+      this.#pool ??= new JobPool(moduleUrl("./job.ts", import.meta.url), size, TASKS_PER_WORKER);
+      this.#pool.growTo(size);
     }
     return this.#pool;
+  }
+
+  /**
+   * Call this method when no run is in progress. After the last run, the workers begin to exit
+   * while the caller summarises the results.
+   */
+  releaseIfDone(): void {
+    if (this.#startedRuns >= this.#totalRuns) void this.#pool?.[Symbol.asyncDispose]();
   }
 
   #chooseSize(): number {

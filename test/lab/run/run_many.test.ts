@@ -40,8 +40,10 @@ test("the error of the first seed that throws is reported", async () => {
 test("workers start only for long simulations, within the cores and the memory", () => {
   const long = { elapsedMs: 1_000, startedRuns: 5, totalRuns: 200, cores: 4, memoryShare: 0.01 };
   assert.equal(countUsefulWorkers(long), 3);
-  assert.equal(countUsefulWorkers({ ...long, elapsedMs: 500 }), 0);
-  assert.equal(countUsefulWorkers({ ...long, elapsedMs: 500, totalRuns: 2_000 }), 3);
+  const early = { ...long, elapsedMs: 0, startedRuns: 1 };
+  assert.equal(countUsefulWorkers({ ...early, totalRuns: 99 }), 0);
+  assert.equal(countUsefulWorkers({ ...early, totalRuns: 100 }), 1);
+  assert.equal(countUsefulWorkers({ ...early, cores: 1 }), 0);
   assert.equal(countUsefulWorkers({ ...long, totalRuns: 20 }), 0);
   assert.equal(countUsefulWorkers({ ...long, cores: 1 }), 0);
   assert.equal(countUsefulWorkers({ ...long, memoryShare: 0.2 }), 1);

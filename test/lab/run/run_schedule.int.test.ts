@@ -2,8 +2,15 @@ import assert from "node:assert/strict";
 import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import { InvalidOptionError } from "../../../src/actor.ts";
-import type { TraceLine } from "../../../src/lab/run/mod.ts";
-import { concretise, failoversOf, runMany, runSchedule } from "../../../src/lab/run/mod.ts";
+import type { RunResult, TraceLine } from "../../../src/lab/run/mod.ts";
+import {
+  concretise,
+  failoversOf,
+  runMany,
+  runSchedule,
+  runWithWorkers,
+  RunWorkers,
+} from "../../../src/lab/run/mod.ts";
 import { scheduleOf } from "./support.ts";
 
 const crashes = scheduleOf({
@@ -319,6 +326,23 @@ test("runMany() rejects with the same class and code on worker threads", async (
     assert.ok(error instanceof InvalidOptionError, `${jobs} jobs: ${error}`);
     assert.equal(error.code, "invalid_option");
   }
+});
+
+test("workers that join while seeds are running do not change the results", async (t) => {
+  t.mock.timers.enable({ apis: ["setInterval"] });
+  const schedule = scheduleOf({ cluster: { peers: 3 }, until: 100 });
+  const options = { seeds: [1, 2, 3, 4, 5, 6, 7, 8], mode: "sim" } as const;
+  await using workers = new RunWorkers(2, options.seeds.length);
+  const pool = workers.findPool()!;
+  const sent = t.mock.method(pool, "run");
+  const running = runWithWorkers(schedule, options, workers);
+  assert.equal(sent.mock.callCount(), 2);
+  pool.growTo(2);
+  t.mock.timers.tick(1_000);
+  assert.equal(sent.mock.callCount(), 4);
+  const timeless = (results: RunResult[]) => results.map((result) => ({ ...result, tookMs: 0 }));
+  assert.deepEqual(timeless(await running), timeless(await runMany(schedule, options)));
+  await assert.rejects(pool.run({ schedule, seed: "9" }), /closed/);
 });
 
 test("runMany() accepts seeds as numbers or strings", async () => {
