@@ -75,6 +75,8 @@ export interface Io {
   onStop(fn: (stop: StopReason) => void): StopSubscription;
   /** Terminates the process immediately, without cleanup. */
   exit(code: number): void;
+  /** Tells the JavaScript engine that the process will only run simulations from now on. */
+  tuneForSimulation?(): void;
   /** The milliseconds between the steps of `troupe demo` on a terminal. Default: 900. */
   readonly beat?: number;
 }

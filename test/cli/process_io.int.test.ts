@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
-import { execFileSync, spawn } from "node:child_process";
+import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
 import { open, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
+import { promisify } from "node:util";
 import { processIo } from "../../src/cli/process_io.ts";
 import { tempDir } from "../support/temp_dir.ts";
 import { ON_DENO, PROGRAM } from "../docs/troupe.ts";
@@ -60,4 +61,14 @@ test("exec() returns when the program exits, although its child keeps stderr ope
     assert.equal(result.code, code);
     if (code !== 0) assert.equal(result.stderr, "denied\n");
   }
+});
+
+test("the engine accepts the flags for simulations without a message", async () => {
+  await using dir = await tempDir();
+  await writeFile(join(dir.path, "x.yaml"), "scenario: idle\ncluster: { peers: 1 }\nuntil: 1s\n");
+  const [program, ...words] = PROGRAM;
+  const argv = [...words, "run", "x.yaml", "--runs", "2", "--jobs", "2", "--json"];
+  const { stdout, stderr } = await promisify(execFile)(program!, argv, { cwd: dir.path });
+  assert.equal(stderr, "");
+  assert.equal(JSON.parse(stdout).verdict, "pass");
 });

@@ -116,7 +116,7 @@ export const run: CliCommand = {
       )
       .option(
         "--jobs <n>",
-        "number of threads that run simulations (default: up to one per CPU core, if the runs take several seconds)",
+        "number of threads that run simulations (default: up to one per CPU core, if the runs are many or take several seconds)",
         integerParser(1, 64),
       )
       .option(
@@ -180,6 +180,8 @@ async function runScenarios(options: RunOptions, context: CommandContext): Promi
     }
     return impossible.size === 0 ? EXIT.ok : EXIT.inconclusive;
   }
+  const repeats = planned.length > 1 || planned.some(({ seeds }) => seeds.length > 1);
+  if (repeats && planned.every(({ mode }) => mode === "sim")) io.tuneForSimulation?.();
   await using workers = await createWorkers(planned, options);
   const verdicts: Verdict[] = [];
   const recordings: Recording[] = [];
