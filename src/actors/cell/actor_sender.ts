@@ -1,6 +1,7 @@
 // Routes the messages that one actor sends through its refs to the outgoing message queue of its
 // thread.
 
+import type { CreditGranter, CreditSource } from "../node/credits.ts";
 import type { CellHost } from "./cell_host.ts";
 import { type Clock, settledWithin } from "../clock.ts";
 import { type EncodedArgs, seal } from "../codec/encode.ts";
@@ -20,7 +21,7 @@ import type { ActorCell } from "./actor_cell.ts";
 const LOOKUP_GRACE_MS = 250;
 
 /** Sends messages on behalf of one actor. Every ref that the actor holds uses this sender. */
-export class ActorSender implements Sender {
+export class ActorSender implements Sender, CreditGranter {
   readonly #node: CellHost;
   readonly #cell: ActorCell;
   #sending: Set<Promise<void>> | undefined;
@@ -40,6 +41,10 @@ export class ActorSender implements Sender {
 
   get signal(): LazyAbortSignal {
     return this.#cell.lifetime;
+  }
+
+  grant({ node, waiting, sent }: CreditSource, window: number): void {
+    this.#node.base.post(node, { kind: "credit", of: this.#cell.id, waiting, sent, window });
   }
 
   ask(

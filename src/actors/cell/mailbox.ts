@@ -6,7 +6,7 @@ import type { ExitReason } from "../exit_reason.ts";
 import type { NodeId } from "../ids.ts";
 import { LinkedQueue, type QueueEntry } from "../util/linked_queue.ts";
 import type { MailboxOptions, Overflow } from "../options.ts";
-import { type CreditSource, ReceiveCredits } from "../node/credits.ts";
+import { type CreditGranter, ReceiveCredits } from "../node/credits.ts";
 import { Request } from "./request.ts";
 
 /** Queued work that is not a method call, such as a timer, a monitor callback or `ctx.post()`. */
@@ -35,17 +35,11 @@ export class Inbox {
    */
   #asks: WaitingAsks | undefined;
 
-  /**
-   * @param grant sends a credit grant to a node
-   * @throws InvalidOptionError if a mailbox option is invalid
-   */
-  constructor(
-    options: MailboxOptions | undefined,
-    grant: (source: CreditSource, window: number) => void,
-  ) {
+  /** @throws InvalidOptionError if a mailbox option is invalid */
+  constructor(options: MailboxOptions | undefined, granter: CreditGranter) {
     const mailbox = new Mailbox<Message>(options);
     this.#mailbox = mailbox;
-    this.#receiveCredits = new ReceiveCredits(mailbox.waits ? mailbox.capacity : Infinity, grant);
+    this.#receiveCredits = new ReceiveCredits(mailbox.waits ? mailbox.capacity : Infinity, granter);
   }
 
   get size(): number {

@@ -387,6 +387,11 @@ export interface CreditSource {
   sent: number;
 }
 
+/** Sends an actor's credit grants. A callback would take about 100 more bytes in each actor. */
+export interface CreditGranter {
+  grant(source: CreditSource, window: number): void;
+}
+
 const NO_SOURCES: readonly CreditSource[] = [];
 
 /**
@@ -401,12 +406,11 @@ export class ReceiveCredits {
    * because `Infinity` would take 16 more bytes in each actor.
    */
   readonly #capacity: number | undefined;
-  readonly #grant: (source: CreditSource, window: number) => void;
+  readonly #granter: CreditGranter;
 
-  /** @param grant sends a credit grant to a node */
-  constructor(capacity: number, grant: (source: CreditSource, window: number) => void) {
+  constructor(capacity: number, granter: CreditGranter) {
     this.#capacity = capacity === Infinity ? undefined : capacity;
-    this.#grant = grant;
+    this.#granter = granter;
   }
 
   /** The credits that each sending node may use. The nodes share a bounded mailbox equally. */
@@ -443,7 +447,7 @@ export class ReceiveCredits {
     const { window } = this;
     if (!shouldGrant(source.waiting, window, source.least)) return;
     source.wanted = false;
-    this.#grant(source, window);
+    this.#granter.grant(source, window);
   }
 
   /** Drops the unanswered polls of an actor that has exited, and returns the polling nodes. */

@@ -91,7 +91,7 @@ test("SendCredits withdraws and flushes held messages without scanning the queue
 
 test("Inbox withdraws an ask without scanning, and keeps the other asks in order", () => {
   const from = "t2" as NodeId;
-  const inbox = new Inbox(undefined, () => {});
+  const inbox = new Inbox(undefined, { grant() {} });
   const offer = (id: number): void => {
     const ask = { kind: "ask", to: target, id, method: "m", cost: 1 };
     inbox.offer(new Request(ask as unknown as RequestEnvelope, from, Infinity));
