@@ -19,9 +19,8 @@ export function uriOf(peer: string): string {
  * voter ID because its earlier votes are unknown.
  */
 export function peerOf(voter: string): string {
-  // Few voters have a suffix, and `includes` is much faster than `lastIndexOf`.
-  if (!voter.includes(SUFFIX_SEPARATOR)) return voter;
-  return voter.slice(0, voter.lastIndexOf(SUFFIX_SEPARATOR));
+  const end = voter.lastIndexOf(SUFFIX_SEPARATOR);
+  return end === -1 ? voter : voter.slice(0, end);
 }
 
 /**
