@@ -75,7 +75,7 @@ export interface Io {
   onStop(fn: (stop: StopReason) => void): StopSubscription;
   /** Terminates the process immediately, without cleanup. */
   exit(code: number): void;
-  /** Tells the JavaScript engine that the process will only run simulations from now on. */
+  /** Tunes the JavaScript engine for a process that only runs simulations. */
   tuneForSimulation?(): void;
   /** The milliseconds between the steps of `troupe demo` on a terminal. Default: 900. */
   readonly beat?: number;

@@ -10,7 +10,7 @@ const COLLECTOR_FLAGS = ["--no-allocation-site-pretenuring"];
 
 /**
  * A run spreads its time over hundreds of functions, which each thread compiles again. Node 20 has
- * only a slow optimising compiler, so let it compile fewer and smaller pieces.
+ * only a slow optimising compiler, so let it compile and inline fewer functions.
  */
 const COMPILER_FLAGS = ["--interrupt-budget=200000", "--max-inlined-bytecode-size-cumulative=460"];
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { getEventListeners } from "node:events";
 import process from "node:process";
 import { test } from "node:test";
 import { releaseProxy } from "comlink";
@@ -420,6 +421,19 @@ test("ref.remote() supports method calls only, and rejects pending calls on rele
   const dead = rejection("after a kill", remote.never());
   await system.kill(target);
   assert.equal((await dead).code, "noproc");
+});
+
+test("an ask adds no visible property to its signal, and accepts a frozen one", {
+  skip: "deno" in process.versions && "Deno cannot add a listener to a frozen signal",
+}, async () => {
+  const target = await spawnEcho(system, CREW);
+  const { signal } = new AbortController();
+  const properties = Reflect.ownKeys({ ...signal });
+  await target.with({ signal }).ask.say("x");
+  assert.deepEqual(Reflect.ownKeys({ ...signal }), properties);
+  const frozen = Object.freeze(new AbortController().signal);
+  await target.with({ signal: frozen }).ask.say("x");
+  assert.deepEqual(getEventListeners(frozen, "abort"), []);
 });
 
 test("many waits can share one abort signal without a MaxListeners warning", async (t) => {

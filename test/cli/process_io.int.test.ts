@@ -72,3 +72,16 @@ test("the engine accepts the flags for simulations without a message", async () 
   assert.equal(stderr, "");
   assert.equal(JSON.parse(stdout).verdict, "pass");
 });
+
+test("many runs stay on the main thread if Node does not permit workers", {
+  skip: !process.allowedNodeEnvironmentFlags.has("--experimental-permission") &&
+    "later versions of Node have another flag",
+}, async () => {
+  await using dir = await tempDir();
+  await writeFile(join(dir.path, "x.yaml"), "scenario: idle\ncluster: { peers: 1 }\nuntil: 1s\n");
+  const [program, ...words] = PROGRAM;
+  const flags = ["--experimental-permission", "--allow-fs-read=*", "--allow-fs-write=*"];
+  const argv = [...flags, ...words, "run", "x.yaml", "--runs", "100", "--json"];
+  const { stdout } = await promisify(execFile)(program!, argv, { cwd: dir.path });
+  assert.equal(JSON.parse(stdout).verdict, "pass");
+});

@@ -56,23 +56,32 @@ export class Lifetime {
   }
 }
 
-/** A `WeakMap` would keep each signal's callbacks until a full garbage collection. */
+/** A signal holds its own callbacks, which a `WeakMap` would keep until a full garbage collection. */
 const LIFETIME = Symbol("troupe.lifetime");
+const lifetimesOfFrozenSignals = new WeakMap<AbortSignal, Lifetime>();
 
-type WatchedSignal = AbortSignal & { [LIFETIME]?: Lifetime };
+function findLifetime(signal: AbortSignal & { [LIFETIME]?: Lifetime }): Lifetime | undefined {
+  return signal[LIFETIME] ?? lifetimesOfFrozenSignals.get(signal);
+}
+
+function attachLifetime(signal: AbortSignal): Lifetime {
+  const lifetime = new Lifetime({ signal });
+  if (Object.isExtensible(signal)) Object.defineProperty(signal, LIFETIME, { value: lifetime });
+  else lifetimesOfFrozenSignals.set(signal, lifetime);
+  return lifetime;
+}
 
 /** All callbacks share one listener, because Node warns if a signal has more than ten. */
 export function onAbort(signal: Abortable | undefined, callback: () => void): void {
   if (signal === undefined) return;
   if (signal instanceof LazyAbortSignal) return signal.add(callback);
-  const watched: WatchedSignal = signal;
-  watched[LIFETIME] ??= new Lifetime({ signal });
-  watched[LIFETIME].add(callback);
+  const lifetime = findLifetime(signal) ?? attachLifetime(signal);
+  lifetime.add(callback);
 }
 
 export function offAbort(signal: Abortable | undefined, callback: () => void): void {
   if (signal instanceof LazyAbortSignal) signal.delete(callback);
-  else (signal as WatchedSignal | undefined)?.[LIFETIME]?.delete(callback);
+  else if (signal !== undefined) findLifetime(signal)?.delete(callback);
 }
 
 /**

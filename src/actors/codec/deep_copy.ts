@@ -134,7 +134,7 @@ export class Encoder {
 
   /** Copies the arguments of a call, which have no holes or extra properties to look for. */
   copyArgs(args: readonly unknown[]): unknown[] {
-    // Unlike pushing to an empty array, `slice` allocates no spare room.
+    // Unlike pushing to an empty array, `slice` allocates no spare capacity.
     const copy = args.slice();
     for (let i = 0; i < copy.length; i++) copy[i] = this.#copyNested(copy[i], i);
     return copy;

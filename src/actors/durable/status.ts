@@ -1,5 +1,7 @@
 // The health of the durable keys of one `keyed()` child, as one process sees it.
 
+import { CellSlot } from "../cell/cell_slot.ts";
+
 /** The maximum number of examples in a list of the status. */
 export const MAX_EXAMPLES: number = 5;
 
@@ -98,5 +100,5 @@ export interface DurableStatus extends JobStatus {
 }
 
 /** Returns the status, by the cell of the actor with the role `storage`. It sends no query. */
-export const STATUS_READERS: WeakMap<object, () => DurableStatus & { readonly keyed: string }> =
-  new WeakMap();
+export const STATUS_READERS: CellSlot<() => DurableStatus & { readonly keyed: string }> =
+  new CellSlot();

@@ -11,20 +11,14 @@ import { MAIN } from "../runtime/core/kernel.ts";
 
 const MAIN_KERNEL = kernelId(MAIN);
 
-/**
- * Only the event's data needs a deep copy. Data that cannot be cloned is left out.
- *
- * @param mayChange whether the data may change later. The built-in actors never change theirs.
- */
-export function encodeEvent(event: SystemEvent, sender: Sender, mayChange: boolean): TellEnvelope {
+/** Only the event's data needs a deep copy. Data that cannot be cloned is left out. */
+export function encodeEvent(event: SystemEvent, sender: Sender): TellEnvelope {
   try {
-    if (isFlat(event.data)) {
-      return toEnvelope(mayChange ? { ...event, data: { ...event.data } } : event, false);
-    }
+    if (isFlat(event.data)) return toEnvelope(event, { ...event.data }, false);
     const { value, coded } = encode(event.data, "data", sender);
-    return toEnvelope({ ...event, data: value }, coded);
+    return toEnvelope(event, value, coded);
   } catch {
-    return toEnvelope({ ...event, data: {} }, false);
+    return toEnvelope(event, {}, false);
   }
 }
 
@@ -39,8 +33,8 @@ function isFlat(data: SystemEvent["data"]): boolean {
 }
 
 /** Messages to a kernel are never held back, so their cost in credits does not matter. */
-function toEnvelope(event: object, coded: boolean): TellEnvelope {
-  const args = [event];
+function toEnvelope(event: SystemEvent, data: unknown, coded: boolean): TellEnvelope {
+  const args = [{ ...event, data }];
   return { kind: "tell", to: MAIN_KERNEL, method: "event", args, coded, cost: 1, meta: undefined };
 }
 

@@ -147,8 +147,7 @@ export class SimulationBackend implements SystemBackend {
           spawn: async (request) =>
             await spawnElsewhere(kernel(), this.request(request), request.options.signal),
           kill: (actor) => kernel().tell.kill(actor),
-          emit: (event) =>
-            node.base.post(MAIN, encodeEvent(event, node.outside, loop.world.runsUserActors)),
+          emit: (event) => node.base.post(MAIN, encodeEvent(event, node.outside)),
           ended(actor: ActorId, reason: ExitReason) {
             loop.leaving = node.cells.every(({ id }) => id === actor);
             const at = host.clock.now();

@@ -17,8 +17,8 @@ export interface ManyOptions {
   readonly mode: Mode;
   /**
    * Number of threads that share the simulated runs, including the current thread. `"auto"` uses
-   * up to one thread per CPU core if the runs are many or take several seconds. The results do not depend on
-   * this option. Live runs are always sequential. Default: 1.
+   * a second thread for 100 or more runs, and up to one thread per CPU core if the runs take several
+   * seconds. The results do not depend on this option. Live runs are always sequential. Default: 1.
    */
   readonly jobs?: number | "auto";
   /** Cancels the runs when aborted. */
@@ -88,10 +88,8 @@ export async function runWithWorkers(
   const addWorkers = (): void => {
     const pool = workers.findPool();
     if (pool === undefined) return;
-    const runOnWorker = (seed: string): Promise<RunResult> => {
-      workers.countRun();
-      return unlessAborted(pool.run({ schedule, seed }), signal);
-    };
+    const runOnWorker = (seed: string): Promise<RunResult> =>
+      unlessAborted(pool.run({ schedule, seed }), signal);
     const added = pool.size - workerCount;
     workerCount = pool.size;
     for (let task = 0; task < added * TASKS_PER_WORKER; task++) {
@@ -104,6 +102,6 @@ export async function runWithWorkers(
   await here;
   clearInterval(timer);
   await Promise.all(elsewhere);
-  workers.releaseIfDone();
+  workers.finishRuns(options.seeds.length);
   return queue.finish();
 }

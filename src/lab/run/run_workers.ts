@@ -10,7 +10,7 @@ import type { Schedule } from "../scenario/schedule.ts";
 /** The first runs are slow while V8 compiles the code, so they predict too long a simulation. */
 const OBSERVATION_MS = 1_000;
 
-/** This many runs rarely end before a worker has loaded, so one starts without an estimate. */
+/** With at least this many runs, the first worker starts without an estimate. */
 const MANY_RUNS = 100;
 
 /** A worker takes seconds of CPU time to load and compile the code, so it needs this much work. */
@@ -50,6 +50,7 @@ export class RunWorkers implements AsyncDisposable {
   readonly #jobs: number | "auto";
   readonly #totalRuns: number;
   #startedRuns = 0;
+  #finishedRuns = 0;
   #firstRunAt: number | undefined;
   #pool: JobPool<RunTask, RunResult> | undefined;
 
@@ -59,7 +60,7 @@ export class RunWorkers implements AsyncDisposable {
     this.#totalRuns = totalRuns;
   }
 
-  /** Call this method when a run starts on any thread. */
+  /** Call this method when a run starts on the current thread. */
   countRun(): void {
     this.#firstRunAt ??= performance.now();
     this.#startedRuns++;
@@ -78,14 +79,17 @@ export class RunWorkers implements AsyncDisposable {
   }
 
   /**
-   * Call this method when no run is in progress. After the last run, the workers begin to exit
-   * while the caller summarises the results.
+   * Call this method after the `runs` of a scenario. After the last scenario, the workers begin to
+   * exit while the caller summarises the results.
    */
-  releaseIfDone(): void {
-    if (this.#startedRuns >= this.#totalRuns) void this.#pool?.[Symbol.asyncDispose]();
+  finishRuns(runs: number): void {
+    this.#finishedRuns += runs;
+    if (this.#finishedRuns >= this.#totalRuns) void this.#pool?.[Symbol.asyncDispose]();
   }
 
   #chooseSize(): number {
+    // Node's permission model can forbid workers.
+    if (process.permission?.has("worker") === false) return 0;
     const now = performance.now();
     const memory = Math.min(totalmem(), process.constrainedMemory?.() || Infinity);
     return countUsefulWorkers({

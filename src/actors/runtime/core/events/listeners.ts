@@ -14,7 +14,7 @@ export class Listeners {
   readonly #emitter = new EventEmitter<{ [kind: string]: Listener }>();
   readonly #onActiveChange: ((is: boolean) => void) | undefined;
   #hasListeners = false;
-  /** Whether any listener is for one kind. Looking up a kind is slower than calling a listener. */
+  /** Whether any listener listens for a specific kind. Looking up a kind is slow. */
   #listensByKind = false;
 
   /** @param onListenersChanged receives true for the first listener, and false when none is left */
