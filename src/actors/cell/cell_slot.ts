@@ -1,10 +1,11 @@
-// Lets other modules attach a value to a few actors, without adding a field to all of them.
+// Lets other modules attach values to individual actors.
 
 import type { ActorCell } from "./actor_cell.ts";
 
 /**
  * Like a `WeakMap` whose keys are actors, but each actor holds its own value. V8 keeps the values
- * of a long-lived `WeakMap` until a full garbage collection, and with them a whole finished system.
+ * of a long-lived `WeakMap` until a full garbage collection. A value that refers to an actor would
+ * keep its whole system in memory after a simulation has ended.
  */
 export class CellSlot<T> {
   get(cell: ActorCell): T | undefined {

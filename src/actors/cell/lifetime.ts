@@ -56,7 +56,7 @@ export class Lifetime {
   }
 }
 
-/** A signal holds its own callbacks, which a `WeakMap` would keep until a full garbage collection. */
+/** The hidden property in which a signal holds its callbacks. See `CellSlot` for the reason. */
 const LIFETIME = Symbol("troupe.lifetime");
 const lifetimesOfFrozenSignals = new WeakMap<AbortSignal, Lifetime>();
 

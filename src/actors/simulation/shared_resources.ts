@@ -170,7 +170,8 @@ export class SharedResources {
 
   /** Returns `false` if the target thread does not exist. */
   send(from: ThreadLoop, to: NodeId, envelope: Envelope): boolean {
-    const route = this.#loops.has(to) ? from.routes.get(to) ?? this.#addRoute(from, to) : undefined;
+    if (!this.#loops.has(to)) return false;
+    const route = from.routes.get(to) ?? this.#addRoute(from, to);
     if (route === undefined) return false;
     const { link, batch } = route;
     const { now, eventCount } = this.world;

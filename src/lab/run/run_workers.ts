@@ -66,7 +66,7 @@ export class RunWorkers implements AsyncDisposable {
     this.#startedRuns++;
   }
 
-  /** Returns the pool, grown to the size that is wanted by now, or undefined while that is 0. */
+  /** Grows the pool if more workers are wanted, and returns it. Undefined until one is wanted. */
   findPool(): JobPool<RunTask, RunResult> | undefined {
     const size = this.#jobs === "auto"
       ? this.#chooseSize()
@@ -79,8 +79,8 @@ export class RunWorkers implements AsyncDisposable {
   }
 
   /**
-   * Call this method after the `runs` of a scenario. After the last scenario, the workers begin to
-   * exit while the caller summarises the results.
+   * Call this method when a scenario ends, with its number of runs. After the last scenario, the
+   * workers begin to exit while the caller summarises the results.
    */
   finishRuns(runs: number): void {
     this.#finishedRuns += runs;

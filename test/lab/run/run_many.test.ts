@@ -37,10 +37,10 @@ test("the error of the first seed that throws is reported", async () => {
   await assert.rejects(finishInReverse({ b: "throw", c: "throw" }), { message: "b" });
 });
 
-test("workers start only for long simulations, within the cores and the memory", () => {
+test("workers start only for many or long runs, within the cores and the memory", () => {
   const long = { elapsedMs: 1_000, startedRuns: 5, totalRuns: 200, cores: 4, memoryShare: 0.01 };
   assert.equal(countUsefulWorkers(long), 3);
-  const early = { ...long, elapsedMs: 0, startedRuns: 1 };
+  const early = { ...long, elapsedMs: 500, startedRuns: 1 };
   assert.equal(countUsefulWorkers({ ...early, totalRuns: 99 }), 0);
   assert.equal(countUsefulWorkers({ ...early, totalRuns: 100 }), 1);
   assert.equal(countUsefulWorkers({ ...early, cores: 1 }), 0);

@@ -116,7 +116,7 @@ export const run: CliCommand = {
       )
       .option(
         "--jobs <n>",
-        "number of threads that run simulations (default: up to one per CPU core, if there are 100 or more runs or they take several seconds)",
+        "number of threads that run simulations (default: up to one per CPU core, depending on the number and length of the runs)",
         integerParser(1, 64),
       )
       .option(
