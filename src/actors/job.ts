@@ -67,9 +67,9 @@ export interface JobSpec<Input, Result> {
    */
   readonly concurrency?: number | undefined;
   /**
-   * The result of `jobQueue()`, whose limits every attempt waits for. Waiting is not an attempt, does
-   * not count toward `timeout`, and keeps no actor active. If the queue is not part of the system,
-   * the key fails to start. Default: none.
+   * The result of `jobQueue()`, whose limits every attempt waits for. Waiting in line is not an
+   * attempt, does not count toward `timeout`, and keeps no actor active. If the queue is not part of
+   * the system, the key fails to start. Default: none.
    */
   readonly queue?: JobQueue | undefined;
   /**
