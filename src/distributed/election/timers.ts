@@ -110,9 +110,9 @@ export function arrivalDelay(
  * Returns how long a voter waits to campaign after the tracker has resigned or exited, in
  * milliseconds. `position` is the voter's zero-based position in the order of succession.
  *
- * Voters take turns, so that each receives its predecessor's request before it would campaign
- * itself. The first voter waits half a turn to collect unsolicited pre-votes. Voters too far down
- * the order use the normal election timeout.
+ * The delays are staggered, so that each voter receives its predecessor's request before it would
+ * campaign itself. The first voter waits half a step to collect unsolicited pre-votes. Voters too
+ * far down the order use the normal election timeout.
  */
 export function successionDelay(
   settings: Settings,

@@ -119,7 +119,7 @@ export class Members {
     const restart = (): Promise<void> => this.#startMember(machine);
     if (reason.kind === "shutdown" && reason.detail === undefined) {
       // The member has handed over because this machine disconnects. A lease store needs no
-      // connection, so compete again after the other processes have had their turn.
+      // connection, so compete again after the other processes have had time to take over.
       if (leadership.kind === "election") return;
       return this.#startLater(restart, RESTART_DELAY_MS + 2 * leadership.ttl / REQUESTS_PER_TTL);
     }

@@ -50,7 +50,7 @@ export interface VerdictFile {
 export type MatrixSettings = Readonly<Record<string, string>>;
 
 /**
- * Describes the place of a saved run within a matrix, which runs one scenario with many
+ * Describes the position of a saved run within a matrix, which runs one scenario with many
  * combinations of settings.
  */
 export interface MatrixMembership {

@@ -1,5 +1,5 @@
-// Splits long work across event loop turns so that heartbeats are not delayed, and applies timeouts
-// to requests.
+// Splits long work across event loop iterations so that heartbeats are not delayed, and applies
+// timeouts to requests.
 
 import type { Clock } from "../../actors/mod.ts";
 
@@ -22,14 +22,14 @@ const TIME_SLICE_MS = 5;
 
 /**
  * One queue per thread, keyed by the thread's clock. The queue resumes paused tasks one per event
- * loop turn. Otherwise, two long tasks could resume in the same turn and block the thread for twice
- * as long.
+ * loop iteration. Otherwise, two long tasks could resume in the same iteration and block the thread
+ * for twice as long.
  */
 const turnstiles = new WeakMap<Clock, Turnstile>();
 
 /**
  * Splits a long loop into short time slices, and yields to the event loop between them. All
- * instances on one thread share a queue, so only one slice runs per turn.
+ * instances on one thread share a queue, so only one slice runs per iteration.
  *
  * @example
  * ```ts
@@ -76,8 +76,8 @@ export class TimeSlicer {
 }
 
 /**
- * Resumes waiting callers one at a time, each in its own event loop turn. Otherwise, a busy thread
- * would handle a whole backlog of messages in one turn, and starve timers and I/O.
+ * Resumes waiting callers one at a time, each in its own event loop iteration. Otherwise, a busy
+ * thread would handle a whole backlog of messages in one iteration, and starve timers and I/O.
  */
 export class Turnstile {
   readonly #clock: Clock;
@@ -87,7 +87,7 @@ export class Turnstile {
     this.#clock = clock;
   }
 
-  /** Resolves in a separate event loop turn, after all earlier callers have resumed. */
+  /** Resolves in a separate event loop iteration, after all earlier callers have resumed. */
   pass(): Promise<void> {
     this.#last = this.#last.then(() => nextTurn(this.#clock));
     return this.#last;

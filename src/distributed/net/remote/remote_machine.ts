@@ -179,7 +179,7 @@ export class RemoteMachine {
     await Promise.all([...this.#actors.values()].map(({ proxy }) => proxy));
   }
 
-  /** Runs a registry operation for the actor `name`. Singletons and peers never wait their turn. */
+  /** Runs a registry operation for the actor `name`. Singletons and peers are never delayed. */
   #paced<T>(name: string, task: () => Promise<T>): Promise<T> {
     const isUrgent = !this.#policy.transparent || name.startsWith(SINGLETON_PREFIX);
     return isUrgent ? task() : this.#pacer.run(task);

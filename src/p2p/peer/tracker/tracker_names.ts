@@ -49,8 +49,8 @@ export class TrackerNames {
   claim(epoch: number): void {
     this.#wantedEpoch = epoch;
     this.#retryDelayMs = MIN_RETRY_DELAY_MS;
-    // Register in a later event loop turn. The new tracker's first heartbeats are more urgent,
-    // because the other peers are waiting for them.
+    // Register in a later event loop iteration. The new tracker's first heartbeats are more
+    // urgent, because the other peers are waiting for them.
     this.#ctx.after(0, () => void this.#reconcile());
   }
 
