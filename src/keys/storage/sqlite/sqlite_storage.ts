@@ -3,20 +3,13 @@
 import { resolve } from "node:path";
 import { internalsOf } from "../../../actors/cell/context_impl.ts";
 import type { KeyedSettings } from "../../router/keyed.ts";
-import { type KeyedStatus, STATUS_METHOD } from "../../../actors/key_protocol/status.ts";
 import type { KeyedStorage } from "../../router/storage.ts";
-import { warnIfBuilding } from "../../../actors/runtime/threads/build_detection.ts";
 import { startDurableRouter } from "../../keeper/durable_router.ts";
 import { type ActorContext, InvalidOptionError } from "../../../actors/mod.ts";
 import type { Forward } from "../../../actors/proxy.ts";
-import { escapeKey } from "../table.ts";
-import { makeDurableDirectoryFor } from "../../../actors/store.ts";
-import { Database } from "./database.ts";
 import type { SqliteSource } from "./handle.ts";
 import { loadDriver, type SqliteConnection } from "./driver.ts";
 import { openSimulatedTable } from "./simulated_table.ts";
-import { acceptSqliteSends } from "./sqlite_sends.ts";
-import { SqliteTable } from "./sqlite_table.ts";
 
 const IN_MEMORY = ":memory:";
 
@@ -74,32 +67,13 @@ export class SqliteStorage implements KeyedStorage {
   }
 
   async startRouter(ctx: ActorContext, settings: KeyedSettings): Promise<Forward> {
-    const { cell, node: { host } } = internalsOf(ctx);
-    if (host.real !== undefined) {
+    if (internalsOf(ctx).node.host.real !== undefined) {
       const source = this.#source === IN_MEMORY ? this : this.#source;
       const table = await openSimulatedTable(ctx, source, settings.name);
       return await startDurableRouter(ctx, settings, table);
     }
-    const { source } = this;
-    if (typeof source === "string") await makeDurableDirectoryFor(ctx.disk, source);
-    const name = escapeKey(settings.name);
-    const { table, database } = await Database.open(source, host.clock, async (database) => {
-      const warn = (problem: string): void =>
-        ctx.emit("storage.warning", { message: `sqliteStorage(): ${problem}` });
-      database.warn = warn;
-      const wasInterrupted = await database.claim(name);
-      // A killed router runs no `onTerminate` callback.
-      void cell.ended.then(() => database.close());
-      const table = new SqliteTable(database, name, wasInterrupted, host);
-      return { table, database };
-    });
-    if (database.handle.file !== "") warnIfBuilding(settings.name);
-    const route = await startDurableRouter(ctx, settings, table);
-    acceptSqliteSends(ctx, settings.name, database.handle);
-    return (request, args) => {
-      const result = route(request, args);
-      if (request.method !== STATUS_METHOD || database.outage === undefined) return result;
-      return { ...result as KeyedStatus, ready: false, cause: database.outage };
-    };
+    // Import lazily, so that programs without a SQLite database do not load its tables.
+    const { startSqliteRouter } = await import("./sqlite_router.ts");
+    return await startSqliteRouter(ctx, settings, this.source);
   }
 }
