@@ -29,7 +29,7 @@ const LARGE_SET_STARTUP_WAIT_MS = 2_000;
  * After a tracker resigns or exits, this many voters campaign one after another within
  * `timeoutMin`. The remaining voters wait for a normal election timeout.
  */
-const SUCCESSOR_TURNS = 8;
+const STAGGERED_SUCCESSORS = 8;
 /** The retry of a requested election is delayed by up to `timeoutMin` divided by this number. */
 const CAMPAIGN_JITTER_DIVISOR = 150;
 /** The approximate cost of one request and its reply. It spreads out the first candidates. */
@@ -120,8 +120,8 @@ export function successionDelay(
   position: number,
   rnd: Rnd,
 ): number {
-  if (position >= SUCCESSOR_TURNS) return followerDelay(settings, config, rnd);
-  return Math.max(position, 0.5) / SUCCESSOR_TURNS * settings.timeoutMin;
+  if (position >= STAGGERED_SUCCESSORS) return followerDelay(settings, config, rnd);
+  return Math.max(position, 0.5) / STAGGERED_SUCCESSORS * settings.timeoutMin;
 }
 
 /** The random delay in milliseconds before the retry of an election that the operator requested. */

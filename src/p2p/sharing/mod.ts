@@ -92,7 +92,7 @@ export type { Manifest } from "./manifest/manifest.ts";
 export type { StoreContents } from "./manifest/manifest_store.ts";
 export { ManifestStore } from "./manifest/manifest_store.ts";
 export type { FoundBy } from "./catalogue/query.ts";
-export { nextTurn, TimeSlicer } from "./time_slicer.ts";
+export { nextIteration, TimeSlicer } from "./time_slicer.ts";
 export { RateLimit, RateMeter, Semaphore } from "./throttles.ts";
 export type { SharedReservations } from "./download/disk_reservation.ts";
 export { DiskReservation } from "./download/disk_reservation.ts";

@@ -4,7 +4,7 @@
 import type { Clock } from "../../actors/mod.ts";
 
 /** Reading and hashing this much takes about 5 ms, well below a heartbeat interval. */
-export const BYTES_PER_TURN: number = 4 * 2 ** 20;
+export const BYTES_PER_YIELD: number = 4 * 2 ** 20;
 
 /** A step is a small piece of work, such as scanning one name. */
 const MAX_STEPS_PER_SLICE = 500;
@@ -13,7 +13,7 @@ const MAX_STEPS_PER_SLICE = 500;
  * Yields to the event loop. Disk calls may resolve without yielding, so a long loop over them would
  * otherwise starve heartbeats.
  */
-export function nextTurn(clock: Clock): Promise<void> {
+export function nextIteration(clock: Clock): Promise<void> {
   return new Promise((resolve) => void clock.setTimeout(resolve, 0));
 }
 
@@ -89,7 +89,7 @@ export class Turnstile {
 
   /** Resolves in a separate event loop iteration, after all earlier callers have resumed. */
   pass(): Promise<void> {
-    this.#last = this.#last.then(() => nextTurn(this.#clock));
+    this.#last = this.#last.then(() => nextIteration(this.#clock));
     return this.#last;
   }
 }

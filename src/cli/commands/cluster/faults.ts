@@ -161,12 +161,12 @@ export const restart: CliCommand = {
  * needed. The tracker comes last, so that only one failover occurs.
  */
 function orderForRestart(peers: readonly string[], view: readonly PeerView[]): readonly string[] {
-  const turn = (id: string): number => {
+  const rank = (id: string): number => {
     const role = view.find((peer) => peer.id === id)?.role;
     if (role === "down") return 0;
     return role === "tracker" ? 2 : 1;
   };
-  return peers.toSorted((a, b) => turn(a) - turn(b));
+  return peers.toSorted((a, b) => rank(a) - rank(b));
 }
 
 /** The options of `troupe link` that take a value. */

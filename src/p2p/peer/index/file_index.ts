@@ -293,7 +293,7 @@ export class FileIndex {
    * Removes a folder's names. Keeps the records of the disks inside it, so that an absent disk is
    * still recognized in an overlapping folder, or if the folder is shared again.
    */
-  async unshare(folder: number, turns: TimeSlicer): Promise<void> {
+  async unshare(folder: number, slicer: TimeSlicer): Promise<void> {
     const disks: FileVersion[] = [];
     const removed: KnownPath[] = [];
     for (const indexed of this.values()) {
@@ -301,10 +301,10 @@ export class FileIndex {
       if (content?.file.mounted) disks.push(file);
       this.setName(indexed, folder, undefined);
       if (content && !source && !this.get(file.path)) removed.push(toStoredRecord(indexed));
-      if (turns.isDue()) await turns.next();
+      if (slicer.isDue()) await slicer.next();
     }
     for (const known of removed) {
-      if (turns.isDue()) await turns.next();
+      if (slicer.isDue()) await slicer.next();
       if (!disks.some(({ path }) => known.file.path.startsWith(path))) continue;
       this.restore(known);
       this.#listener.note("own", known);
@@ -317,12 +317,12 @@ export class FileIndex {
   }
 
   /** Copies the records of nested disks from the folder's former real path, `from`. */
-  async copyDisks(from: string, folder: number, turns: TimeSlicer): Promise<void> {
+  async copyDisks(from: string, folder: number, slicer: TimeSlicer): Promise<void> {
     const own = [...this.values()].filter(({ entry }) => entry.content && !entry.source);
     const records = this.orphans.concat(own.map(toStoredRecord));
     const disks = records.filter(({ file }) => file.mounted && nameBelow(from, file.path));
     for (const known of records) {
-      if (turns.isDue()) await turns.next();
+      if (slicer.isDue()) await slicer.next();
       if (!disks.some(({ file }) => known.file.path.startsWith(file.path))) continue;
       const name = nameBelow(from, known.file.path)!;
       const file = { ...known.file, name, path: this.#folders.pathIn(folder, name) };

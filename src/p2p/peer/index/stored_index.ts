@@ -29,15 +29,15 @@ export async function restoreIndex(
   stored: StoreContents,
   onTombstone: (tombstone: Tombstone) => void,
 ): Promise<void> {
-  const turns = new TimeSlicer(clock);
+  const slicer = new TimeSlicer(clock);
   for (const known of stored.known) {
     index.restore(known);
-    if (turns.isDue()) await turns.next();
+    if (slicer.isDue()) await slicer.next();
   }
   for (const tombstone of stored.tombstones) {
     if (store === "own") index.origins.continueAfter(tombstone.origin.n);
     if (tombstones.restore(tombstone, store === "own")) onTombstone(tombstone);
-    if (turns.isDue()) await turns.next();
+    if (slicer.isDue()) await slicer.next();
   }
 }
 
@@ -53,10 +53,10 @@ export async function forgetHiddenDownloads(
   index: FileIndex,
   stored: readonly KnownPath[],
 ): Promise<void> {
-  const turns = new TimeSlicer(clock);
+  const slicer = new TimeSlicer(clock);
   const storedPaths = new Set(stored.map(({ file }) => file.path));
   for (const indexed of [...index.values()]) {
-    if (turns.isDue()) await turns.next();
+    if (slicer.isDue()) await slicer.next();
     const { source, file: { path } } = indexed.entry;
     if (source === undefined || storedPaths.has(path)) continue;
     if (await disk.stat(path).catch(ignoreDiskError) === undefined) index.remove(indexed);
@@ -75,10 +75,10 @@ export async function resolveConflicts(
   index: FileIndex,
   stored: readonly KnownPath[],
 ): Promise<KnownPath[]> {
-  const turns = new TimeSlicer(clock);
+  const slicer = new TimeSlicer(clock);
   const wanted: KnownPath[] = [];
   for (const known of stored) {
-    if (turns.isDue()) await turns.next();
+    if (slicer.isDue()) await slicer.next();
     const indexed = index.get(known.file.path);
     if (indexed !== undefined) {
       const { source, content } = indexed.entry;
@@ -103,7 +103,7 @@ export async function listStoreEntries(
 ): Promise<StoreEntry[]> {
   const isOwn = store === "own";
   const entries: StoreEntry[] = isOwn ? [...index.directories.values()] : [];
-  const turns = new TimeSlicer(clock);
+  const slicer = new TimeSlicer(clock);
   // Keep the records of nested disks, because their folder may be shared again.
   const disks = isOwn ? index.orphans.filter(({ file }) => file.mounted) : [];
   for (const orphan of index.orphans) {
@@ -115,7 +115,7 @@ export async function listStoreEntries(
       ? isOwn
       : !isOwn && (state !== "gone" || keepsMissing(source.name));
     if (isWanted && content !== undefined) entries.push(toStoredRecord(indexed));
-    if (turns.isDue()) await turns.next();
+    if (slicer.isDue()) await slicer.next();
   }
   return entries.concat(tombstones.all().filter((each) => tombstones.isOwn(each) === isOwn));
 }

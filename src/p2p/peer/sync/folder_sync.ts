@@ -252,14 +252,14 @@ export class FolderSync implements AsyncDisposable {
   async #markLocalCopiesDirty(root: string): Promise<void> {
     const { ctx, sharedFiles } = this.#context;
     if (this.#seededPrefix === undefined) await this.#log?.recover(root);
-    const turns = new TimeSlicer(ctx.clock);
+    const slicer = new TimeSlicer(ctx.clock);
     for (
       const { entry: { source } } of this.#policy.mode === "keep-both"
         ? []
         : sharedFiles.index.values()
     ) {
       if (source !== undefined && this.view.contains(source.name)) this.#dirty.add(source.name);
-      await turns.yieldIfDue();
+      await slicer.yieldIfDue();
     }
     this.#seededPrefix = this.view.prefix;
   }
@@ -269,15 +269,15 @@ export class FolderSync implements AsyncDisposable {
   async #planAndApply(root: string, dirty: Set<string>): Promise<void> {
     const { view, differences, downloads, requested } = this;
     const policy = this.#policy;
-    const turns = new TimeSlicer(this.#context.ctx.clock);
+    const slicer = new TimeSlicer(this.#context.ctx.clock);
     const names = new Set(dirty);
     const isLocalFolder = (name: string): boolean =>
       this.#context.replicas.copiesOf(name)[0]?.kind === "folder";
-    await view.select(names, isLocalFolder, () => turns.yieldIfDue());
+    await view.select(names, isLocalFolder, () => slicer.yieldIfDue());
     this.#deferBusyNames(names, policy);
-    const { downloads: newFiles, rest } = await this.#planNewFiles(names, policy, turns);
-    const local = await this.#readLocalState(root, rest, turns);
-    const planned = await this.#plan(local, policy, turns);
+    const { downloads: newFiles, rest } = await this.#planNewFiles(names, policy, slicer);
+    const local = await this.#readLocalState(root, rest, slicer);
+    const planned = await this.#plan(local, policy, slicer);
     this.#isApplying = planned.length + newFiles.length > 0;
     const parents = await planMissingParents(
       this.#context,
@@ -330,7 +330,7 @@ export class FolderSync implements AsyncDisposable {
   async #planNewFiles(
     names: ReadonlySet<string>,
     { mode, holder }: SyncPolicy,
-    turns: TimeSlicer,
+    slicer: TimeSlicer,
   ): Promise<NewFilesPlan> {
     const { kept, failures } = this.differences;
     if (holder !== undefined || kept.size + failures.size > 0) {
@@ -344,7 +344,7 @@ export class FolderSync implements AsyncDisposable {
         isShared: (name) => sharedFiles.holder.named(name) !== undefined,
       },
       names,
-      turns,
+      slicer,
     );
   }
 
@@ -352,7 +352,7 @@ export class FolderSync implements AsyncDisposable {
   async #readLocalState(
     root: string,
     names: ReadonlySet<string>,
-    turns: TimeSlicer,
+    slicer: TimeSlicer,
   ): Promise<LocalState> {
     const { ctx: { disk }, sharedFiles, replicas } = this.#context;
     const { holder } = sharedFiles;
@@ -375,8 +375,8 @@ export class FolderSync implements AsyncDisposable {
           occupied.add(name);
         }
       }
-      const turn = turns.yieldIfDue();
-      if (turn !== undefined) await turn;
+      const nextSlice = slicer.yieldIfDue();
+      if (nextSlice !== undefined) await nextSlice;
     }
     const shares = (fileId: string, name: string): boolean =>
       holder.find(fileId, name) !== undefined && !vanished.has(name);
@@ -384,7 +384,7 @@ export class FolderSync implements AsyncDisposable {
   }
 
   /** Records which files stay out of sync, and returns the changes to make on disk. */
-  async #plan(local: LocalState, policy: SyncPolicy, turns: TimeSlicer): Promise<FolderChange[]> {
+  async #plan(local: LocalState, policy: SyncPolicy, slicer: TimeSlicer): Promise<FolderChange[]> {
     const { kept, failures } = this.differences;
     const now = this.#context.ctx.clock.now();
     const [keeps, changes]: [KeepAction[], FolderChange[]] = [[], []];
@@ -407,8 +407,8 @@ export class FolderSync implements AsyncDisposable {
         (!this.#follows || now < failure.retryAt)
       ) stillFailing.add(name);
       else changes.push(action);
-      const turn = turns.yieldIfDue();
-      if (turn !== undefined) await turn.then(() => this.#signal.throwIfAborted());
+      const nextSlice = slicer.yieldIfDue();
+      if (nextSlice !== undefined) await nextSlice.then(() => this.#signal.throwIfAborted());
     }
     for (const name of kept.size + failures.size === 0 ? [] : local.names) {
       if (!stillFailing.has(name)) this.#clearDifferences(name, replannedNames.has(name), policy);

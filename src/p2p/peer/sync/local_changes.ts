@@ -40,7 +40,7 @@ class LocalChanges {
   readonly #root: string;
   readonly #listener: ChangeListener;
   readonly #signal: AbortSignal;
-  readonly #turns: TimeSlicer;
+  readonly #slicer: TimeSlicer;
 
   constructor(
     context: DownloadContext,
@@ -52,7 +52,7 @@ class LocalChanges {
     this.#root = root;
     this.#listener = listener;
     this.#signal = signal;
-    this.#turns = new TimeSlicer(context.ctx.clock);
+    this.#slicer = new TimeSlicer(context.ctx.clock);
   }
 
   /**
@@ -182,7 +182,7 @@ class LocalChanges {
       for (const { name, version, held } of restored) {
         await replicas.register(held, provenanceOf(version));
         this.#listener.changed(name, { files: 1 });
-        await this.#turns.yieldIfDue();
+        await this.#slicer.yieldIfDue();
       }
     }
     return unrestored;
@@ -205,7 +205,7 @@ class LocalChanges {
   }
 
   async #yieldOrAbort(): Promise<void> {
-    await this.#turns.yieldIfDue();
+    await this.#slicer.yieldIfDue();
     this.#signal.throwIfAborted();
   }
 }

@@ -158,10 +158,10 @@ export class ReplicaStore {
       return [];
     }
     const folded = new Set(removed.map(({ name }) => name.toLowerCase()));
-    const turns = new TimeSlicer(clock);
+    const slicer = new TimeSlicer(clock);
     const twins: string[] = [];
     for (const indexed of index.values()) {
-      if (turns.isDue()) await turns.next();
+      if (slicer.isDue()) await slicer.next();
       const { source, file } = indexed.entry;
       if (
         source === undefined ||

@@ -35,9 +35,9 @@ async function trace(context: DownloadContext): Promise<void> {
   const { ctx, sharedFiles } = context;
   const root = await sharedFiles.downloads();
   const mirror = new FolderMirror(context, "");
-  const turns = new TimeSlicer(ctx.clock);
+  const slicer = new TimeSlicer(ctx.clock);
   for (const name of await mirror.refresh()) {
-    await turns.yieldIfDue();
+    await slicer.yieldIfDue();
     const indexed = sharedFiles.index.get(joinName(root, name));
     if (indexed === undefined || !isUntraced(indexed) || indexed.entry.state !== "known") continue;
     const { file, manifest } = indexed.entry.content!;

@@ -179,7 +179,7 @@ export class Announcer {
       }
     }
     this.#sending = state;
-    const turns = new TimeSlicer(this.#ctx.clock);
+    const slicer = new TimeSlicer(this.#ctx.clock);
     while (
       state.epoch !== tracker.epoch || state.pending.size + state.tombstones.length > 0 ||
       state.isComplete !== this.#shared.isComplete() ||
@@ -214,7 +214,7 @@ export class Announcer {
       // Stop here if another update was requested, because the tracker may have changed. The caller
       // then starts over.
       if (this.#needsRound) return;
-      await turns.yieldIfDue();
+      await slicer.yieldIfDue();
     }
   }
 

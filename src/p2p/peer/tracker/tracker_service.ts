@@ -5,7 +5,7 @@ import {
   type Announcement,
   type Applied,
   Catalogue,
-  nextTurn,
+  nextIteration,
   readAnnouncement,
 } from "../../sharing/mod.ts";
 import type { ElectionView, Voter } from "../../../distributed/voter/mod.ts";
@@ -134,7 +134,7 @@ export class TrackerService extends CatalogueQueries implements Disposable {
   #sweep(): void {
     if (this.#sweeping || !this.#catalogue.sweep()) return;
     this.#sweeping = true;
-    void nextTurn(this.#ctx.clock).then(() => {
+    void nextIteration(this.#ctx.clock).then(() => {
       this.#sweeping = false;
       if (!this.#closed) this.#sweep();
     });

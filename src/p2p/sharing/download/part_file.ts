@@ -17,7 +17,7 @@ import {
   matchesChunkHash,
 } from "../manifest/manifest.ts";
 import { findData, writeRanges } from "./sparse.ts";
-import { BYTES_PER_TURN, nextTurn, TimeSlicer } from "../time_slicer.ts";
+import { BYTES_PER_YIELD, nextIteration, TimeSlicer } from "../time_slicer.ts";
 import { setAttributes } from "./save_small.ts";
 
 /**
@@ -351,14 +351,14 @@ export class PartFile {
   /** Returns the `claimed` chunks whose hashes match the manifest. */
   async #verifyAll(claimed: readonly number[], signal: AbortSignal): Promise<number[]> {
     const verified: number[] = [];
-    let sinceTurn = 0;
+    let sinceYield = 0;
     for (const index of claimed) {
       signal.throwIfAborted();
       if (await this.#verify(index)) verified.push(index);
-      sinceTurn += this.manifest.chunkSize;
-      if (sinceTurn < BYTES_PER_TURN) continue;
-      sinceTurn = 0;
-      await nextTurn(this.#ports.clock);
+      sinceYield += this.manifest.chunkSize;
+      if (sinceYield < BYTES_PER_YIELD) continue;
+      sinceYield = 0;
+      await nextIteration(this.#ports.clock);
     }
     return verified;
   }

@@ -5,7 +5,7 @@ import { DiskError } from "../../../actors/mod.ts";
 import type { HashingPorts } from "../manifest/build_manifest.ts";
 import { ExistsError } from "../errors.ts";
 import { chunkCount, chunkLength, type Manifest, matchesChunkHash } from "../manifest/manifest.ts";
-import { BYTES_PER_TURN, nextTurn } from "../time_slicer.ts";
+import { BYTES_PER_YIELD, nextIteration } from "../time_slicer.ts";
 import { joinName, numberedName, parentFoldersOf } from "../safe_name.ts";
 
 /** The maximum number of names that are tried for one file: `name`, `name (2)` and so on. */
@@ -133,7 +133,7 @@ async function hasContent(
 ): Promise<boolean> {
   const { size, chunkSize } = manifest;
   const buffer = new Uint8Array(Math.min(size, chunkSize));
-  let sinceTurn = 0;
+  let sinceYield = 0;
   try {
     await using file = await ports.disk.open(path, "read");
     for (let index = 0; index < chunkCount(size, chunkSize); index++) {
@@ -141,10 +141,10 @@ async function hasContent(
       const bytes = buffer.subarray(0, chunkLength(size, chunkSize, index));
       if (await file.read(bytes, index * chunkSize) < bytes.length) return false;
       if (!matchesChunkHash(ports.hashing, manifest, index, bytes)) return false;
-      sinceTurn += bytes.length;
-      if (sinceTurn >= BYTES_PER_TURN) {
-        sinceTurn = 0;
-        await nextTurn(ports.clock);
+      sinceYield += bytes.length;
+      if (sinceYield >= BYTES_PER_YIELD) {
+        sinceYield = 0;
+        await nextIteration(ports.clock);
       }
     }
     return (await file.stat()).size === size;

@@ -21,7 +21,7 @@ import {
   fileIdOf,
   type Manifest,
 } from "./manifest.ts";
-import { BYTES_PER_TURN, TimeSlicer } from "../time_slicer.ts";
+import { BYTES_PER_YIELD, TimeSlicer } from "../time_slicer.ts";
 
 /** A snapshot of the metadata of a file, folder or symlink. */
 export interface FileVersion {
@@ -192,7 +192,7 @@ async function hashChunks(
   const buffer = new Uint8Array(Math.min(chunkSize, file.size));
   let done = 0;
   const slicer = new TimeSlicer(ports.clock);
-  let sinceTurn = 0;
+  let sinceYield = 0;
   for (let index = 0; index < count; index++) {
     const bytes = buffer.subarray(0, chunkLength(file.size, chunkSize, index));
     const read = await open.read(bytes, index * chunkSize);
@@ -205,11 +205,11 @@ async function hashChunks(
     chunks.set(hashOf(ports.hashing, bytes), index * HASH_BYTES);
     done += read;
     onProgress?.(done, file.size);
-    sinceTurn += read;
-    const turn = sinceTurn >= BYTES_PER_TURN ? slicer.next() : slicer.yieldIfDue();
-    if (turn !== undefined) {
-      sinceTurn = 0;
-      await turn;
+    sinceYield += read;
+    const nextSlice = sinceYield >= BYTES_PER_YIELD ? slicer.next() : slicer.yieldIfDue();
+    if (nextSlice !== undefined) {
+      sinceYield = 0;
+      await nextSlice;
       await pause?.();
       // Fail early, or a file that is still being copied would be read to its end on every attempt.
       await checkUnchanged(file, open);

@@ -96,7 +96,7 @@ interface ScanState extends Pick<ScanOptions, "signal" | "rules" | "excludes" | 
   readonly files: FileVersion[];
   readonly others: NonFileEntry[];
   readonly privateFolders: string[];
-  readonly turns: TimeSlicer;
+  readonly slicer: TimeSlicer;
   /** Reads small files in batches. Undefined if the files must be read one by one. */
   readonly reader: BatchReader | undefined;
   readonly omitted: string[];
@@ -196,7 +196,7 @@ function newWalk(
   const reader = takeContents && disk.readMany &&
     new BatchReader(disk, clock, slicer, takeContents);
   const found = { files: [], others: [], privateFolders: [], omitted: [], excess: 0 };
-  return { ...options, disk, root, maxFiles, known, turns: slicer, reader, ...found };
+  return { ...options, disk, root, maxFiles, known, slicer, reader, ...found };
 }
 
 /** Returns the number of shareable files that the scan has found so far. */
@@ -258,7 +258,7 @@ async function visitEntries(
   for (let start = 0; start < entries.length; start += READ_BATCH_FILES) {
     const slice = entries.slice(start, start + READ_BATCH_FILES);
     const { newFiles, knownFiles, rest } = groupEntries(walk, prefix, slice, isIgnored);
-    if (walk.turns.isDue(slice.length - rest.length)) await walk.turns.next();
+    if (walk.slicer.isDue(slice.length - rest.length)) await walk.slicer.next();
     walk.signal?.throwIfAborted();
     if (newFiles.length + knownFiles.length > 0) {
       const failed = [
@@ -268,7 +268,7 @@ async function visitEntries(
       for (const name of failed) rest.push({ name: name.slice(prefix.length), kind: "file" });
     }
     for (const entry of rest) {
-      if (walk.turns.isDue()) await walk.turns.next();
+      if (walk.slicer.isDue()) await walk.slicer.next();
       walk.signal?.throwIfAborted();
       const name = prefix + entry.name;
       const why = await scanEntry(walk, name, entry);

@@ -110,15 +110,15 @@ function Header({ stage }: { readonly stage: PageState }): JSX.Element {
   );
   // Only the copy of this page on the documentation site has a `rel=home` link.
   const siteUrl = document.querySelector("link[rel=home]")?.getAttribute("href");
-  const turn = (to: typeof view) => (): void => stage.switchView(view === to ? "scene" : to);
+  const toggle = (to: typeof view) => (): void => stage.switchView(view === to ? "scene" : to);
   return (
     <nav class="head" aria-label="Page">
       {!stage.isReport && (
         <b translate={false}>{siteUrl ? <a href={siteUrl}>troupe</a> : "troupe"}</b>
       )}
-      {stage.source.scenarios && button("Stories", turn("stories"), view === "stories")}
+      {stage.source.scenarios && button("Stories", toggle("stories"), view === "stories")}
       {stage.source.scenarios && button("Share", () => stage.dialog.value = "share")}
-      {button("More", turn("desk"), view === "desk")}
+      {button("More", toggle("desk"), view === "desk")}
       {button("Help", () => stage.dialog.value = "help")}
       {view === "desk" && (
         <>

@@ -133,7 +133,7 @@ export class RunHistory {
   #indexLine(line: TraceLine): void {
     const { kind, t, data = {} } = line;
     if (FILE_LIST_KINDS.test(kind)) this.files = line.seq;
-    if (MAJOR_EVENT_KINDS.test(kind)) insertByTime(this.majorEvents, line, (turn) => turn.t);
+    if (MAJOR_EVENT_KINDS.test(kind)) insertByTime(this.majorEvents, line, (event) => event.t);
     const peer = this.#peerIndexes.get(line.peer ?? "");
     if (/^(fault|lab)\./.test(kind)) return this.faults.add(line);
     if (peer === undefined) return;

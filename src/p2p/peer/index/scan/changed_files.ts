@@ -20,7 +20,7 @@ const NO_BYTES = new Uint8Array();
 export async function withoutUnchanged(
   disk: Disk,
   batch: readonly IndexedPath[],
-  turns: TimeSlicer,
+  slicer: TimeSlicer,
 ): Promise<readonly IndexedPath[]> {
   if (disk.readMany === undefined || batch.length < MIN_CHECK_BATCH_FILES) return batch;
   const files: IndexedPath[] = [];
@@ -33,7 +33,7 @@ export async function withoutUnchanged(
     } else rest.push(indexed);
   }
   for (let next = 0; next < files.length;) {
-    if (next > 0) await turns.next();
+    if (next > 0) await slicer.next();
     const results = await disk.readMany(paths.slice(next), NO_BYTES, 0).catch(ignoreDiskError);
     for (const result of results ?? [undefined]) {
       const indexed = files[next++]!;

@@ -4,7 +4,7 @@ import type { ActorContext } from "../../../../actors/mod.ts";
 import { toError } from "../../../../actors/mod.ts";
 import { sleep } from "../../../../actors/clock.ts";
 import type { RefusedEntry } from "../../../sharing/mod.ts";
-import { nextTurn, SortedNames, TimeSlicer } from "../../../sharing/mod.ts";
+import { nextIteration, SortedNames, TimeSlicer } from "../../../sharing/mod.ts";
 import type { Emit } from "../../download/download_context.ts";
 import type { UnsettledFile } from "./scan_recorder.ts";
 import type { SharedFiles } from "../shared_files.ts";
@@ -100,7 +100,7 @@ export class FolderWatch {
   async catchUp(name: string): Promise<void> {
     if (this.#folders().length === 0) return;
     // Yield first, so that file system events that arrived together with the request are handled.
-    await nextTurn(this.#ctx.clock);
+    await nextIteration(this.#ctx.clock);
     for (const path of await this.#files.stale(name)) this.markChanged(path);
     await this.#runningScan;
     if (this.#changedAt !== undefined) this.#startScan();
@@ -186,10 +186,10 @@ export class FolderWatch {
   /** Sorts incrementally, because sorting a large folder in one step would block the thread. */
   async #sortNames(names: readonly string[]): Promise<string[]> {
     const sorted = new SortedNames<{ readonly name: string }>();
-    const turns = new TimeSlicer(this.#ctx.clock);
+    const slicer = new TimeSlicer(this.#ctx.clock);
     for (const name of names) {
       sorted.add({ name });
-      if (turns.isDue()) await turns.next();
+      if (slicer.isDue()) await slicer.next();
     }
     return [...sorted.from("")].map(({ name }) => name);
   }

@@ -136,7 +136,7 @@ export class HashQueue {
   async #drainLane(lane: number): Promise<void> {
     this.#busy[lane] = true;
     const { clock, signal } = this.#ctx;
-    const turns = new TimeSlicer(clock);
+    const slicer = new TimeSlicer(clock);
     // Let the caller finish adding files, so that the smallest file is hashed first.
     await Promise.resolve();
     for (;;) {
@@ -144,7 +144,7 @@ export class HashQueue {
       if (job === undefined) break;
       if (signal?.aborted) break;
       await this.#hash(job, lane);
-      await turns.yieldIfDue();
+      await slicer.yieldIfDue();
     }
     this.#busy[lane] = false;
     if (!this.#busy.includes(true)) {

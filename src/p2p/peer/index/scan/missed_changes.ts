@@ -52,7 +52,7 @@ export class MissedChangeDetector {
     const { disk, clock, signal } = this.#ctx;
     const folders = this.#folders;
     const listed = new Map<string, FolderSnapshot>();
-    const turns = new TimeSlicer(clock);
+    const slicer = new TimeSlicer(clock);
     const listings = new Map<string, FolderListing>();
     const unchanged: string[] = [];
     let unwatched = false;
@@ -73,7 +73,7 @@ export class MissedChangeDetector {
         const below = pathBelow(path, name);
         const state = this.#index.get(below)?.entry.state;
         if (name !== PRIVATE_FOLDER && (state ?? "gone") === "gone") onChange(below);
-        if (turns.isDue()) await turns.next();
+        if (slicer.isDue()) await slicer.next();
       }
     };
     for (const folder of folders.numbers) {
@@ -89,7 +89,7 @@ export class MissedChangeDetector {
     }
     const checkPaths = async (batch: readonly IndexedPath[]): Promise<void> => {
       const changed = new Set<IndexedPath>();
-      for (const indexed of await withoutUnchanged(disk, batch, turns)) {
+      for (const indexed of await withoutUnchanged(disk, batch, slicer)) {
         if (signal.aborted) return;
         const { path, kind } = indexed.entry.file;
         const stat = await disk.stat(path).catch(ignoreDiskError);
@@ -101,7 +101,7 @@ export class MissedChangeDetector {
         }
         if (!isSame || stat === undefined) changed.add(indexed);
         if (isShared && kind === "folder") await checkFolder(path, stat);
-        if (turns.isDue()) await turns.next();
+        if (slicer.isDue()) await slicer.next();
       }
       for (const indexed of batch) {
         if (!changed.has(indexed) && isExplicitlyShared(indexed)) {
@@ -114,14 +114,14 @@ export class MissedChangeDetector {
       if (signal.aborted) break;
       if (batch.push(indexed) < CHECK_BATCH_FILES) continue;
       await checkPaths(batch.splice(0));
-      if (turns.isDue()) await turns.next();
+      if (slicer.isDue()) await slicer.next();
     }
     await checkPaths(batch);
     // After a rename that changes only case, a case-insensitive disk still finds the old name.
     for (const path of disk.ignoresCase === undefined || listings.size === 0 ? [] : unchanged) {
       const { folder, name } = splitPath(path);
       if (listings.get(folder)?.isMisspelled(name) === true) onChange(path);
-      if (turns.isDue()) await turns.next();
+      if (slicer.isDue()) await slicer.next();
     }
     this.#listed = listed;
     return unwatched;

@@ -23,15 +23,15 @@ export class OfflineCheck {
   readonly confirmed: ReadonlySet<string>;
   readonly #context: ScanContext;
   readonly #folder: number;
-  readonly #turns: TimeSlicer;
+  readonly #slicer: TimeSlicer;
   readonly #offline: Map<string, OfflineFolder>;
   /** Caches whether each subfolder is offline, for the rest of this scan. */
   readonly #verdicts = new Map<string, boolean>();
 
-  constructor(context: ScanContext, folder: number, turns: TimeSlicer) {
+  constructor(context: ScanContext, folder: number, slicer: TimeSlicer) {
     this.#context = context;
     this.#folder = folder;
-    this.#turns = turns;
+    this.#slicer = slicer;
     this.#offline = context.folders.offline(folder);
     this.confirmed = context.folders.takeConfirmed(folder);
   }
@@ -97,7 +97,7 @@ export class OfflineCheck {
       above.length > top.length && this.#indexed(above)?.mounted === true;
     let [known, missing, progress] = [0, 0, 0];
     for (const { names, entry: { content, source } } of index.values()) {
-      if (this.#turns.isDue()) await this.#turns.next();
+      if (this.#slicer.isDue()) await this.#slicer.next();
       if (content === undefined || content.file.kind === "folder") continue;
       // If shared folders overlap, an offline file keeps its name in only one of them.
       const name = names[folder] ??

@@ -20,7 +20,7 @@ import { isInScope, listCandidates, type Scope, WHOLE_FOLDER } from "./scan_scop
 interface RunningScan {
   readonly context: ScanContext;
   readonly recorder: ScanRecorder;
-  readonly turns: TimeSlicer;
+  readonly slicer: TimeSlicer;
   readonly signal: AbortSignal | undefined;
 }
 
@@ -29,12 +29,12 @@ interface RunningScan {
  * folder. A full scan recreates the download folder if it was deleted.
  */
 export async function scanDownloads(scan: RunningScan, scope: Scope): Promise<void> {
-  const { context: { ctx: { disk }, folders, index }, recorder: { scanTime }, turns } = scan;
+  const { context: { ctx: { disk }, folders, index }, recorder: { scanTime }, slicer } = scan;
   if (scope === WHOLE_FOLDER) await folders.ensureDownloadRoot(disk).catch(ignoreDiskError);
   if (!index.mayHaveNamesIn(DOWNLOAD_FOLDER_NUMBER)) return;
   const batch: IndexedPath[] = [];
   for (const indexed of listCandidates(index, folders, DOWNLOAD_FOLDER_NUMBER, scope)) {
-    if (turns.isDue()) await turns.next();
+    if (slicer.isDue()) await slicer.next();
     const name = indexed.names[DOWNLOAD_FOLDER_NUMBER];
     if (name === undefined || indexed.seenAt.includes(scanTime) || !isInScope(name, scope)) {
       continue;
@@ -45,13 +45,13 @@ export async function scanDownloads(scan: RunningScan, scope: Scope): Promise<vo
 }
 
 async function checkDownloads(
-  { context: { ctx: { disk }, index, queue }, recorder, turns, signal }: RunningScan,
+  { context: { ctx: { disk }, index, queue }, recorder, slicer, signal }: RunningScan,
   batch: readonly IndexedPath[],
 ): Promise<void> {
   signal?.throwIfAborted();
   // Most files are unchanged, because the watcher also reports each file that this peer saves.
-  for (const indexed of await withoutUnchanged(disk, batch, turns)) {
-    if (turns.isDue()) await turns.next();
+  for (const indexed of await withoutUnchanged(disk, batch, slicer)) {
+    if (slicer.isDue()) await slicer.next();
     signal?.throwIfAborted();
     const name = indexed.names[DOWNLOAD_FOLDER_NUMBER];
     if (name === undefined) continue;

@@ -150,7 +150,7 @@ export class ScanQueue {
   async #collectChanges(log: NameChangeLog): Promise<Omit<SharedFilesChange, "refused">> {
     const { ctx, holder } = this.#options;
     const { previousIds } = log;
-    const turns = new TimeSlicer(ctx.clock);
+    const slicer = new TimeSlicer(ctx.clock);
     const added: string[] = [];
     const removed: string[] = [];
     for (const name of log.added) {
@@ -163,7 +163,7 @@ export class ScanQueue {
     for (const name of previousIds.keys()) {
       const now = holder.named(name)?.manifest.fileId;
       if (now !== previousIds.get(name)) (now === undefined ? removed : added).push(name);
-      if (turns.isDue()) await turns.next();
+      if (slicer.isDue()) await slicer.next();
     }
     if (added.length + previousIds.size > 0) this.#options.requestAnnouncement();
     return { added, removed };

@@ -35,7 +35,7 @@ export class Scanner {
   readonly #context: ScanContext;
   readonly #recorder: ScanRecorder;
   readonly #signal: AbortSignal | undefined;
-  readonly #turns: TimeSlicer;
+  readonly #slicer: TimeSlicer;
   readonly #rules: IgnoreRules;
   readonly #spellings: NameCaseChecker;
 
@@ -43,7 +43,7 @@ export class Scanner {
     this.#context = context;
     this.#recorder = recorder;
     this.#signal = signal;
-    this.#turns = new TimeSlicer(context.ctx.clock);
+    this.#slicer = new TimeSlicer(context.ctx.clock);
     this.#rules = new IgnoreRules(context.ctx.disk, context.ignore, context.ruleHistory);
     this.#spellings = new NameCaseChecker(context.ctx.disk);
   }
@@ -52,12 +52,12 @@ export class Scanner {
   async run(paths: ReadonlySet<string> | undefined): Promise<void> {
     const [context, recorder] = [this.#context, this.#recorder];
     const { folders, index } = context;
-    for (const folder of folders.takeUnshared()) await index.unshare(folder, this.#turns);
+    for (const folder of folders.takeUnshared()) await index.unshare(folder, this.#slicer);
     for (const folder of folders.numbers) {
       const scope = paths === undefined ? WHOLE_FOLDER : toScope(folders, folder, paths);
       if (scope.size === 0) continue;
       await (folder === DOWNLOAD_FOLDER_NUMBER
-        ? scanDownloads({ context, recorder, turns: this.#turns, signal: this.#signal }, scope)
+        ? scanDownloads({ context, recorder, slicer: this.#slicer, signal: this.#signal }, scope)
         : this.#scanSharedFolder(folder, scope));
       this.#reportOffline(folder);
     }
@@ -87,11 +87,11 @@ export class Scanner {
     const { folders, index } = this.#context;
     for (const known of index.mayHaveNamesIn(folder) ? [] : index.orphans.splice(0)) {
       index.restore(known);
-      if (this.#turns.isDue()) await this.#turns.next();
+      if (this.#slicer.isDue()) await this.#slicer.next();
     }
     const stat = await this.#statOf(folder);
     const before = stat && identityOf(stat);
-    const check = new OfflineCheck(this.#context, folder, this.#turns);
+    const check = new OfflineCheck(this.#context, folder, this.#slicer);
     const offline = folders.offline(folder);
     const isUnchanged = before !== undefined && before === folders.availableIdentity(folder);
     const scope = isUnchanged && check.confirmed.size === 0
@@ -167,7 +167,7 @@ export class Scanner {
       // A bind mount shows one directory at two paths.
       const remaining = await disk.stat(from).catch(ignoreDiskError);
       if (file.target && remaining && isSameDirectory(remaining, stat)) continue;
-      await index.copyDisks(from, folder, this.#turns);
+      await index.copyDisks(from, folder, this.#slicer);
       index.setDirectory(path, stat, root);
     }
   }
@@ -225,14 +225,14 @@ export class Scanner {
       if (replacesDisk(file) && await check.isOfflineAfterScan(file.name)) continue;
       if (this.#recorder.needsOpenFiles(file)) await this.#recorder.loadOpenFiles();
       this.#recorder.recordFile(folder, file);
-      if (this.#turns.isDue()) await this.#turns.next();
+      if (this.#slicer.isDue()) await this.#slicer.next();
     }
     // Index folders only after their files. Otherwise, other peers could see a folder become
     // available while its files are not announced yet, and would treat those files as deleted.
     for (const other of others) {
       if (replacesDisk(other.file) && await check.isOfflineAfterScan(other.file.name)) continue;
       this.#recorder.recordNonFile(folder, other);
-      if (this.#turns.isDue()) await this.#turns.next();
+      if (this.#slicer.isDue()) await this.#slicer.next();
     }
     // If an already shared entry is unreadable, record it as unavailable so that it does not count
     // as deleted. Skip an unreadable entry that is not shared yet, because an ignore rule may
@@ -253,7 +253,7 @@ export class Scanner {
       const indexed = index.get(path);
       if (indexed !== undefined) index.setName(indexed, folder, undefined);
       if (index.get(path) === undefined) queue.drop(path);
-      if (this.#turns.isDue()) await this.#turns.next();
+      if (this.#slicer.isDue()) await this.#slicer.next();
     }
   }
 
@@ -267,7 +267,7 @@ export class Scanner {
     const { folders, index, queue } = this.#context;
     const checked = isAvailable ? scope : WHOLE_FOLDER;
     for (const indexed of listCandidates(index, folders, folder, checked)) {
-      if (this.#turns.isDue()) await this.#turns.next();
+      if (this.#slicer.isDue()) await this.#slicer.next();
       const name = indexed.names[folder];
       if (
         name === undefined || this.#isKnownToExist(indexed, folder) || !isInScope(name, checked)

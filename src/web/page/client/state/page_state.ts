@@ -356,10 +356,10 @@ export class PageState {
       this.card.value = undefined;
     });
     let before: PageLocation | undefined;
-    const turn = this.#queue.then(() => {
+    const earlierChanges = this.#queue.then(() => {
       before = source.scenarios && { ...this.location, t: at };
     });
-    this.#queue = player.injectFault(fault, at, turn).then(() => {
+    this.#queue = player.injectFault(fault, at, earlierChanges).then(() => {
       if (before === undefined || isSameRun(before.spec, this.spec.value!)) return;
       const runs = isOver || ran || player.guided.value || player.playing.value;
       // If playback is paused, stop slightly after the fault so that its effect is visible.

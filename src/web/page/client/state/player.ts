@@ -437,12 +437,11 @@ export class Player implements RunListener {
    * Injects a fault at run time `at`. Playback stops until the source has accepted the fault. A
    * failure is reported through `problems`.
    *
-   * @param turn resolves when all earlier changes to the scenario are done. The injection waits for
-   * it.
+   * @param earlierChanges the injection waits for these changes to the scenario
    */
-  async injectFault(fault: ManualFault, at: number, turn: Promise<void>): Promise<void> {
+  async injectFault(fault: ManualFault, at: number, earlierChanges: Promise<void>): Promise<void> {
     this.#pendingFaults.value++;
-    await turn;
+    await earlierChanges;
     try {
       this.#injectedAt = Math.min(this.#injectedAt ?? at, at);
       await this.source.inject(fault, at);
