@@ -184,6 +184,11 @@ export class Dispatcher {
     return this.#state.isPaused || Math.max(this.#state.heldUntil, record.heldUntil) > now;
   }
 
+  /** A pause says nothing about the key's speed, so it must not lengthen the next reservation. */
+  #returnPaused(job: ActiveJob, now: number): void {
+    this.#end(job, { ...job.ticket, reservationMs: undefined }, now);
+  }
+
   // ------------------------------------------------------------ reports of keys
 
   /** Returns whether the offer is late, so that the next step must schedule its check. */
@@ -202,7 +207,7 @@ export class Dispatcher {
     const job = this.#active.find(offer);
     if (job === undefined || hasSlot(job.state) || job.state === "orphaned") return false;
     if (this.#isPaused(job.group, now)) {
-      this.#end(job, job.ticket, now);
+      this.#returnPaused(job, now);
       return false;
     }
     if (job.state === "late" || job.state === "claimed") this.#makeReady(job, now);
@@ -372,7 +377,7 @@ export class Dispatcher {
     let usage: QueueUsage | undefined;
     for (const job of [...this.#active.ready].sort((a, b) => a.number - b.number)) {
       if (this.#isPaused(job.group, now)) {
-        this.#end(job, { ...job.ticket, reservationMs: undefined }, now);
+        this.#returnPaused(job, now);
         continue;
       }
       const candidate = toCandidate(job);

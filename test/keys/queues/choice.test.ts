@@ -443,6 +443,34 @@ test("a stored retryAfter pauses the queue, unless the queue has been resumed si
   }
 });
 
+test("a pause that takes back the offer of a slow key does not lengthen its next reservation", async () => {
+  for (const isPausedDuringAcquisition of [true, false]) {
+    const model = await new Model({}).restart();
+    const { dispatcher, state } = model;
+    await model.add({ key: "app/slow" });
+    const { offers: [{ number, offeredKey }] } = await dispatcher.step(model.now);
+    const offer = { place: number, idempotencyKey: offeredKey };
+    model.now += 100_000;
+    await dispatcher.step(model.now);
+    await model.add({ key: "app/other" });
+    await model.settle();
+    assert.equal(dispatcher.acquire(offer, model.now), null);
+
+    state.isPaused = true;
+    if (isPausedDuringAcquisition) assert.equal(dispatcher.acquire(offer, model.now), false);
+    model.release(model.running[0]);
+    await dispatcher.step(model.now);
+    state.isPaused = false;
+
+    await model.add({ key: "app/healthy" });
+    const invited = [];
+    for (const end = model.now + 1_000; model.now < end; model.now += 250) {
+      invited.push(...(await dispatcher.step(model.now)).offers.map(({ ticket }) => ticket.key));
+    }
+    assert.ok(invited.includes("app/slow") && invited.includes("app/healthy"), `${invited}`);
+  }
+});
+
 test("a new group takes a reserved slot, however far ahead it has joined", async () => {
   const model = await new Model({ concurrency: 3, reserved: 2 }).restart();
   await model.add({ group: "busy" });
