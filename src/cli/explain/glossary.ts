@@ -544,7 +544,7 @@ const ACTORS: readonly Row[] = [
   ],
   [
     "place",
-    "The name that identifies a thread as the target of an injected fault. The name stays the same when the thread restarts.",
+    "The name that identifies a thread as the target of an injected fault. The name stays the same when the thread restarts. The field `place` of a machine is unrelated, and holds its key and addresses.",
     "architecture",
   ],
   [

@@ -2,11 +2,13 @@
 //
 // A queue cannot know whether a key is able to run a job: the key may be slow to start, busy, or on a
 // replica that has died. An offer is therefore only an invitation. It reserves a slot and a part of
-// the rate for a moment, which is enough for most keys. A slower key loses the reservation but not
-// its turn: once it is ready, it gets the next reservation.
+// the rate for a moment, which is enough for most keys. A slower key loses the reservation, and gets
+// the next one once it is ready. If that takes too long, the job returns to the line, and its next
+// offer has a longer reservation.
 //
-// The invariant: the jobs whose state has a slot or a reservation never exceed the limits together,
-// and only a job with a reservation can begin to run.
+// The invariant: a job gets a reservation only if the limits allow it beside all slots and other
+// reservations, and only a job with a reservation can begin to run. A job that costs more than a
+// lowered budget runs alone.
 
 export type JobState =
   /** The job's ticket is in the line, or not yet due. */
@@ -17,7 +19,7 @@ export type JobState =
   | "late"
   /** The key has caught up, but the attempt waits for something else, as a suspect does. */
   | "claimed"
-  /** The attempt has asked for a slot, and waits for the limits. It precedes all waiting jobs. */
+  /** The attempt has asked for a slot, and waits for the limits. It is served before the line. */
   | "ready"
   /** The job has a reservation again, and the attempt is about to ask once more. */
   | "reserved"
