@@ -53,6 +53,11 @@ export function* checkLayering(source) {
     } else if (getLayerIndex(other) >= getLayerIndex(layer)) {
       yield violation(node, `imports ${target}: ${layer} may not depend on ${other}`);
     } else if (
+      layer.startsWith("src/keys") && layer !== "src/keys/replicas" &&
+      target.startsWith("src/distributed/")
+    ) {
+      yield violation(node, `imports ${target}: of all keys, only src/keys/replicas may do that`);
+    } else if (
       CLIENT_LAYERS.includes(layer) && target.startsWith("src/actors/") &&
       !CLIENT_IMPORTS.test(target)
     ) {

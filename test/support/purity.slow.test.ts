@@ -49,6 +49,7 @@ describe("scripts/purity.mjs rejects", () => {
     "src/distributed/election/a.ts": ['export { b } from "../../actors/b.ts";'],
     "src/actors/runtime/threads/a.ts": ['await import("../../simulation/b.ts");'],
     "src/p2p/peer/b.ts": ['import "../../../workers/peer.ts";', 'import "../../mod.ts";'],
+    "src/keys/router/a.ts": ['import "../../distributed/net/b.ts";'],
     "src/attic/a.ts": ["export {};"],
   }, [
     /^src\/actors\/a.ts:1: imports src\/actors\/registry\/mod.ts: .* may not depend on src\/actors\/registry/m,
@@ -56,6 +57,7 @@ describe("scripts/purity.mjs rejects", () => {
     /^src\/actors\/runtime\/threads\/a.ts:1: .*may not depend on src\/actors\/simulation/m,
     /^src\/p2p\/peer\/b.ts:1: imports workers\/peer.ts: src\/ may import only/m,
     /^src\/p2p\/peer\/b.ts:2: imports src\/mod.ts, but a layer may not import an entry/m,
+    /^src\/keys\/router\/a.ts:1: .*only src\/keys\/replicas may/m,
     /^src\/attic\/a.ts:1: is in a folder that scripts/m,
   ]);
 
