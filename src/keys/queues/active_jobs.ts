@@ -74,11 +74,15 @@ export class ActiveJobs {
 
   /** Does not store the job. */
   add(number: number, stored: StoredOffer, group: Group, state: JobState, now: number): ActiveJob {
-    const { key, idempotencyKey } = stored.ticket;
+    const { ticket, began, abortedAt, offeredKey = ticket.idempotencyKey } = stored;
+    const { key } = ticket;
+    // A spread would give each job its own hidden class, which slows down every later change.
     const job: ActiveJob = {
-      ...stored,
+      ticket,
+      began,
+      abortedAt,
       number,
-      offeredKey: stored.offeredKey ?? idempotencyKey,
+      offeredKey,
       offeredAt: now,
       group,
       state,

@@ -232,7 +232,8 @@ export class Dispatcher {
     const { group } = job;
     this.#active.move(job, "running", now);
     job.began = now;
-    job.ticket = { ...job.ticket, misses: undefined, reservationMs: undefined };
+    const { misses: _misses, reservationMs: _reservationMs, ...ticket } = job.ticket;
+    job.ticket = ticket;
     this.#setDeadline(job, now + CHECK_MS);
     this.#active.store(job);
     state.starts = spend(state.starts, rate, 1, now);
