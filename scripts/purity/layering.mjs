@@ -56,7 +56,10 @@ export function* checkLayering(source) {
       layer.startsWith("src/keys") && layer !== "src/keys/replicas" &&
       target.startsWith("src/distributed/")
     ) {
-      yield violation(node, `imports ${target}: of all keys, only src/keys/replicas may do that`);
+      yield violation(
+        node,
+        `imports ${target}: in src/keys, only src/keys/replicas may import src/distributed`,
+      );
     } else if (
       CLIENT_LAYERS.includes(layer) && target.startsWith("src/actors/") &&
       !CLIENT_IMPORTS.test(target)

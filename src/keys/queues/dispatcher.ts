@@ -185,7 +185,7 @@ export class Dispatcher {
   }
 
   /** A pause says nothing about the key's speed, so it must not lengthen the next reservation. */
-  #returnPaused(job: ActiveJob, now: number): void {
+  #takeBackForPause(job: ActiveJob, now: number): void {
     this.#end(job, { ...job.ticket, reservationMs: undefined }, now);
   }
 
@@ -207,7 +207,7 @@ export class Dispatcher {
     const job = this.#active.find(offer);
     if (job === undefined || hasSlot(job.state) || job.state === "orphaned") return false;
     if (this.#isPaused(job.group, now)) {
-      this.#returnPaused(job, now);
+      this.#takeBackForPause(job, now);
       return false;
     }
     if (job.state === "late" || job.state === "claimed") this.#makeReady(job, now);
@@ -232,8 +232,7 @@ export class Dispatcher {
     const { group } = job;
     this.#active.move(job, "running", now);
     job.began = now;
-    const { misses: _misses, reservationMs: _reservationMs, ...ticket } = job.ticket;
-    job.ticket = ticket;
+    job.ticket = { ...job.ticket, misses: undefined, reservationMs: undefined };
     this.#setDeadline(job, now + CHECK_MS);
     this.#active.store(job);
     state.starts = spend(state.starts, rate, 1, now);
@@ -378,7 +377,7 @@ export class Dispatcher {
     let usage: QueueUsage | undefined;
     for (const job of [...this.#active.ready].sort((a, b) => a.number - b.number)) {
       if (this.#isPaused(job.group, now)) {
-        this.#returnPaused(job, now);
+        this.#takeBackForPause(job, now);
         continue;
       }
       const candidate = toCandidate(job);

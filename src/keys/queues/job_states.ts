@@ -3,12 +3,12 @@
 // A queue cannot know whether a key is able to run a job: the key may be slow to start, busy, or on a
 // replica that has died. An offer is therefore only an invitation. It reserves a slot and a part of
 // the rate for a moment, which is enough for most keys. A slower key loses the reservation, and gets
-// the next one once it is ready. If that takes too long, the job returns to the line, and its next
-// offer has a longer reservation.
+// the next one once it is ready. If the limits keep a ready job waiting for too long, the job
+// returns to the line, and its next offer has a longer reservation.
 //
-// The invariant: a job gets a reservation only if the limits allow it beside all slots and other
-// reservations, and only a job with a reservation can begin to run. A job that costs more than a
-// lowered budget runs alone.
+// The invariant: only a job with a reservation can begin to run, and a new reservation must fit within
+// the limits, together with all slots and other reservations. The one exception is a job that costs
+// more than a lowered budget, which runs alone.
 
 export type JobState =
   /** The job's ticket is in the line, or not yet due. */

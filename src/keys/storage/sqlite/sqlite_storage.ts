@@ -72,7 +72,7 @@ export class SqliteStorage implements KeyedStorage {
       const table = await openSimulatedTable(ctx, source, settings.name);
       return await startDurableRouter(ctx, settings, table);
     }
-    // Import lazily, so that programs without a SQLite database do not load its tables.
+    // Import lazily, so that only programs that open a SQLite database load this code.
     const { startSqliteRouter } = await import("./sqlite_router.ts");
     return await startSqliteRouter(ctx, settings, this.source);
   }
