@@ -84,7 +84,7 @@ describe("troupe/testing", () => {
       await everySeed(1, async () => {});
       await everySeed(1, unless202).catch(() => {});
       assert.match(await readFile(done, "utf8"), /^\{"last":203,.*\}\n\{"failed":202\}\n$/);
-      process.env["TROUPE_SEEDS_UNTIL"] = `${Date.now() - 1}`;
+      process.env["TROUPE_SEEDS_UNTIL"] = `${Date.now() - 60_000}`;
       await everySeed(1, () => Promise.reject(new Error("too late")));
       assert.match(await readFile(done, "utf8"), /\n\{"last":200,.*\}\n$/);
       process.env["TROUPE_SEEDS"] = "1-x";
