@@ -1,7 +1,7 @@
 // Schedules a node's actors fairly, and yields to the event loop regularly.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
-import type { Scopes } from "../cell/async_context.ts";
+import { leaveScope, type Scopes } from "../cell/async_context.ts";
 import type { Clock } from "../clock.ts";
 import type { Meter } from "../meter.ts";
 
@@ -45,6 +45,8 @@ export class CellScheduler {
   #messagesLeft = MESSAGES_PER_ITERATION;
   /** The milliseconds of work since the scheduler last yielded. */
   #spentMs = 0;
+  /** The milliseconds that {@linkcode runOnSpareBudget} has used in this event loop iteration. */
+  #spareSpentMs = 0;
   #pausing = false;
   /** Whether the time budget will be reset in the next event loop iteration. */
   #resetScheduled = false;
@@ -102,6 +104,22 @@ export class CellScheduler {
   drain(): void {
     this.#messagesLeft = MESSAGES_PER_ITERATION;
     this.#work();
+  }
+
+  /**
+   * Runs `cell` now, even if other actors have used up the time budget. Such runs share a second
+   * budget of the same size, so that they cannot block the event loop either.
+   */
+  runOnSpareBudget(cell: ActorCell): void {
+    const leftMs = this.#budgetMs - this.#spareSpentMs;
+    if (!cell.runnable || leftMs <= 0) return;
+    if (this.#spareSpentMs === 0) this.#host.yield(() => (this.#spareSpentMs = 0));
+    const { clock, meter } = this.#host;
+    const startedAt = clock.now();
+    leaveScope(this.#scopes, () => cell.run(Infinity, startedAt, startedAt + leftMs));
+    const now = clock.now();
+    meter?.onReturned(now);
+    this.#spareSpentMs += now - startedAt;
   }
 
   #resume(): void {

@@ -10,6 +10,7 @@ import {
   type Placement,
   sqliteStorage,
   supervisor,
+  type SystemEvent,
 } from "../../../src/actor.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { COURIER, type Parcel } from "./fixtures/courier.ts";
@@ -78,10 +79,11 @@ const BOUNDARIES: Record<string, (attempt: Attempt) => Promise<Destination | voi
   "a stream's item": ({ sender, receiver, parcel }) => receiver.ask.fetchStream(parcel, sender),
   "a channel's item": ({ sender, receiver, parcel }) => receiver.ask.fetchPublished(parcel, sender),
   "an event's data": async ({ system, sender, parcel, name }) => {
-    let data: unknown;
-    using _listener = system.on(name, (event) => data = event.data);
+    let receive;
+    const event = new Promise<SystemEvent>((resolve) => receive = resolve);
+    using _listener = system.on(name, receive);
     await sender.ask.sendAsEvent(parcel, name);
-    return inTest(data);
+    return inTest((await event).data);
   },
   "a name's metadata": async ({ sender, receiver, parcel, name }) => {
     await sender.ask.sendToRegistry(parcel, `${name}.sender`);

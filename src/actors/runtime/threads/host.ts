@@ -143,6 +143,7 @@ export class ThreadHost implements MainHost {
   }
 
   send(to: NodeId, envelope: Envelope, transfer: readonly ArrayBuffer[]): void {
+    // A dead thread may still send the events that it emitted before it was declared dead.
     if (this.#heartbeat?.condemned && !isEventBatch(envelope)) return;
     this.#role.sending?.(to);
     this.#onSend?.(to, envelope);
@@ -283,6 +284,7 @@ export class ThreadHost implements MainHost {
         if (this.#faults?.isSlow && batch.some(({ kind }) => kind === "reply")) this.waitIfSlow();
         this.#node.scheduler.willDrain();
         this.#node.receiveAll(batch, to);
+        if (batch.some(isEventBatch)) this.#deliverEvents();
       },
       closed: () => this.#closed(to),
       undeliverable: (envelope, cause) => this.#undeliverable(to, envelope, cause),
@@ -295,6 +297,15 @@ export class ThreadHost implements MainHost {
       link.send(envelope, transfer as readonly TransferListItem[]);
     }
     this.#forgetQueue(to);
+  }
+
+  /**
+   * Events wait in the kernel's mailbox, whereas a reply settles its ask on arrival. If the kernel
+   * waited for busy actors, the caller would therefore see a reply before the events that led to it.
+   */
+  #deliverEvents(): void {
+    const kernel = this.#node.cell(kernelId(MAIN));
+    if (kernel !== undefined) this.#node.scheduler.runOnSpareBudget(kernel);
   }
 
   /** Returns `undefined` if the link has no latency, and either thread does not support faults. */
@@ -438,7 +449,6 @@ export class ThreadHost implements MainHost {
   }
 }
 
-/** A dead thread may still send the events that it emitted before it was declared dead. */
 function isEventBatch(envelope: Envelope): boolean {
   return envelope.kind === "tell" && envelope.method === "events" && envelope.to === kernelId(MAIN);
 }

@@ -1,5 +1,5 @@
 import process from "node:process";
-import { actor, type ActorDefinition } from "../../../../src/actor.ts";
+import { actor, type ActorDefinition, type ActorRef } from "../../../../src/actor.ts";
 
 export type NodeProtocol = {
   /** Returns the ID of this actor, which changes with each restart. */
@@ -15,6 +15,8 @@ export type NodeProtocol = {
   /** Emits the event `probe`, and then sets `emitted[0]` without sending any message. */
   emit(emitted: Int32Array): void;
   emitAndExit(): void;
+  /** Emits the event `probe` and sends a note to `receiver`, `count` times. */
+  emitAndSend(receiver: ActorRef<NodeProtocol>, count: number): void;
   /** Returns the milliseconds that two ticks of a timer with a delay of 1 ms take. */
   timeTicks(timer: "setInterval" | "sleep"): Promise<number>;
 };
@@ -47,6 +49,12 @@ const node: ActorDefinition<void, NodeProtocol> = actor((ctx): NodeProtocol => {
     emitAndExit() {
       ctx.emit("probe", {});
       process.exit(1);
+    },
+    emitAndSend(receiver, count) {
+      for (let n = 0; n < count; n++) {
+        ctx.emit("probe", {});
+        receiver.tell.note("probe");
+      }
     },
     async timeTicks(timer) {
       const start = ctx.clock.now();
