@@ -108,7 +108,7 @@ export class CellScheduler {
 
   /**
    * Runs `cell` now, even if other actors have used up the time budget. Such runs share a second
-   * budget of the same size, so that they cannot block the event loop either.
+   * budget of the same size, which is checked before each message.
    */
   runOnSpareBudget(cell: ActorCell): void {
     const leftMs = this.#budgetMs - this.#spareSpentMs;

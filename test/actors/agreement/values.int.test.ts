@@ -79,7 +79,7 @@ const BOUNDARIES: Record<string, (attempt: Attempt) => Promise<Destination | voi
   "a stream's item": ({ sender, receiver, parcel }) => receiver.ask.fetchStream(parcel, sender),
   "a channel's item": ({ sender, receiver, parcel }) => receiver.ask.fetchPublished(parcel, sender),
   "an event's data": async ({ system, sender, parcel, name }) => {
-    let receive;
+    let receive!: (event: SystemEvent) => void;
     const event = new Promise<SystemEvent>((resolve) => receive = resolve);
     using _listener = system.on(name, receive);
     await sender.ask.sendAsEvent(parcel, name);

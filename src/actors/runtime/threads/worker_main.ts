@@ -170,7 +170,7 @@ export class EventOutbox {
     this.#timer ??= this.#clock.setTimeout(() => this.flush(), EVENT_BATCH_MS);
   }
 
-  /** Called before any other message to the main thread, which must not overtake the events. */
+  /** Called before any other message to the main thread, so that the events are sent first. */
   flush(): void {
     this.#timer?.[Symbol.dispose]();
     this.#timer = undefined;

@@ -51,7 +51,7 @@ test("a fault can target an actor as soon as its spawn has resolved", async () =
   assert.deepEqual(run.system.faults.active().map(({ actors }) => actors), [["new"]]);
 });
 
-test("a slow listener receives every event without blocking the event loop", async () => {
+test("the event loop runs between the batches that a slow listener receives", async () => {
   await using run = await startBusySystem();
   const count = 60;
   let probes = 0;
@@ -60,7 +60,7 @@ test("a slow listener receives every event without blocking the event loop", asy
   await Promise.all([
     new Promise<void>((resolve) =>
       run.system.on("probe", () => {
-        // The first events can arrive separately. Only the rest are sure to share a batch.
+        // The first events often arrive earlier than the rest, which arrive together.
         if (++probes <= count / 2) return;
         exhaustBudget();
         mostInOneIteration = Math.max(mostInOneIteration, ++probesInOneIteration);
