@@ -84,7 +84,8 @@ export const PHASES: Readonly<Record<string, Phase>> = {
           "DELETE FROM troupe_members WHERE id = (SELECT min(owner) FROM troupe_shards)",
         );
         await trial.settle();
-        await sleep(300);
+        // An idempotent call fails after four lost leases, so no transfer may span all rounds.
+        await Promise.all([sleep(300), trial.finishOpenTransfers()]);
       }
     },
   },

@@ -51,6 +51,7 @@ export class Trial implements AsyncDisposable {
   readonly #bank: Bank | undefined;
   readonly #histories = new Map<string, CounterHistory>();
   readonly #transfers = new TransferHistory();
+  readonly #openTransfers = new Set<Promise<void>>();
   #current!: { readonly phase: Phase; readonly result: PhaseResult };
   #openCalls = 0;
 
@@ -85,6 +86,11 @@ export class Trial implements AsyncDisposable {
     return waitForOwners(this.database, this.serving.length);
   }
 
+  /** Waits for the transfers that are open now, but not for later ones. */
+  async finishOpenTransfers(): Promise<void> {
+    await Promise.all(this.#openTransfers);
+  }
+
   chooseKey(): string {
     return `k${randomBelow(Math.random() < 0.05 ? HOT_KEYS : this.options.keys)}`;
   }
@@ -108,7 +114,7 @@ export class Trial implements AsyncDisposable {
     result.problems.push(`${call.key} has ${violation}`);
   }
 
-  /** No fault may fail a transfer. Some transfers are repeated, both at once and afterwards. */
+  /** No single fault may fail a transfer. Some transfers are repeated, both at once and afterwards. */
   async #transfer(): Promise<void> {
     const call: Call = {
       key: `payer${randomBelow(1 + randomBelow(WALLETS))}`,
@@ -179,8 +185,13 @@ export class Trial implements AsyncDisposable {
     for (let sent = 0; sent < this.options.callsPerSecond * TICK_MS / 1_000; sent++) {
       const method = Math.random() < 0.8 ? "add" : "get";
       void this.call(replica, phase.chooseCall?.(this) ?? { key: this.chooseKey(), method });
-      if (Math.random() < 0.25) void this.#transfer();
+      if (Math.random() < 0.25) this.#startTransfer();
     }
+  }
+
+  #startTransfer(): void {
+    const transfer = this.#transfer().finally(() => this.#openTransfers.delete(transfer));
+    this.#openTransfers.add(transfer);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
