@@ -189,10 +189,15 @@ export class SendCredits {
     }
   }
 
-  /** Sends all held messages, even without credits. Called just before this node exits. */
+  /**
+   * Sends all held messages, even without credits, just before this node exits. The `ready()` calls
+   * are discarded, because the actors of an exited thread must not resume.
+   */
   flushAll(): void {
     for (const account of this.#blocked) {
-      for (const held of this.#takeAll(account)) this.#release(account, held);
+      for (const held of this.#takeAll(account)) {
+        if (held.envelope !== undefined) this.#release(account, held);
+      }
       this.#unblock(account);
     }
   }

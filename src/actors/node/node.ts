@@ -145,8 +145,12 @@ export class ActorNode {
     this.scheduler.drain();
   }
 
-  /** Rejects all running and queued asks on this node because its thread is crashing. */
-  rejectAllRequests(reason: ExitReason): void {
+  /**
+   * Sends the messages that wait for credits, and rejects all running and queued asks. Called when
+   * this node's thread crashes or calls `process.exit()`, but not when it is terminated.
+   */
+  prepareForExit(reason: ExitReason): void {
+    this.out.sendCredits.flushAll();
     for (const cell of this.cells) cell.rejectAllRequests(reason);
   }
 

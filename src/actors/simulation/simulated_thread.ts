@@ -84,8 +84,7 @@ export class SimulatedThread extends OwnedThread {
   /** `cause` is the thread's own exit error, or `undefined` if the system terminated it. */
   #exit(cause: Error | undefined): void {
     if (!this.loop.alive) return;
-    // As on real threads, callers learn which of their requests had not started.
-    if (cause) this.loop.actors?.rejectAllRequests({ kind: "nodedown", node: this.node, cause });
+    if (cause) this.loop.actors?.prepareForExit({ kind: "nodedown", node: this.node, cause });
     this.loop.end();
     this.#resources.leave(this.loop);
     const { world } = this.#resources;

@@ -202,6 +202,37 @@ for (const { method, expected } of PENDING_ASKS) {
   );
 }
 
+/** More than a sender has credits for. */
+const FLOOD = 10_000;
+
+for (const method of ["throwInMethod", "throwInSetTimeout", "exitInMethod"]) {
+  testInBothRuntimes(
+    `tells that wait for credits arrive in order after ${method}()`,
+    { count: FLOOD, isOrdered: true },
+    async ({ system, spawn }) => {
+      const [sender, target] = await Promise.all([spawn("thread"), spawn("local")]);
+      const down = system.down(sender);
+      sender.tell.floodAndCall(target, FLOOD, method);
+      await down;
+      const log = await target.ask.log();
+      return { count: log.length, isOrdered: log.every((entry, index) => entry === index) };
+    },
+  );
+}
+
+testInBothRuntimes(
+  "ready() does not resume an actor whose thread has crashed",
+  0,
+  async (stage) => {
+    const [sender, target] = await Promise.all([stage.spawn("thread"), stage.spawn("local")]);
+    const down = stage.system.down(sender);
+    const resumed = new Int32Array(new SharedArrayBuffer(4));
+    sender.tell.floodAndCrashWhileWaiting(target, FLOOD, resumed);
+    await down;
+    return Atomics.load(resumed, 0);
+  },
+);
+
 // ---------------------------------------------------------------- faults
 
 /** `during` is the result of an ask during the fault, and `log` lists the asks that ran. */

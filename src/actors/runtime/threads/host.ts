@@ -391,7 +391,7 @@ export class ThreadHost implements MainHost {
   /** Sends this thread's exit reason to all linked threads, as its last message. */
   sendExitNotice(cause?: Error): void {
     const reason: ExitReason = { kind: "nodedown", node: this.#node.id, ...(cause && { cause }) };
-    if (cause !== undefined) this.#node.rejectAllRequests(reason);
+    if (cause !== undefined) this.#node.prepareForExit(reason);
     this.flushWithEvents();
     const envelope = { kind: "farewell" as const, ...encodeReason(reason, this.#node.outside) };
     for (const link of this.#links.values()) link.send(envelope, []);

@@ -104,7 +104,6 @@ function becomeNode(data: ThreadData, runsOnlyBuiltInActors: boolean): void {
     isCrashing = true;
     try {
       main.tell.crashed(id, toError(error));
-      node.out.sendCredits.flushAll();
       host.sendExitNotice(toError(error));
     } finally {
       process.exit(1);
