@@ -51,7 +51,7 @@ export class Trial implements AsyncDisposable {
   readonly #bank: Bank | undefined;
   readonly #histories = new Map<string, CounterHistory>();
   readonly #transfers = new TransferHistory();
-  readonly #openTransfers = new Set<Promise<void>>();
+  readonly #openTransfers = new Set<Call>();
   #current!: { readonly phase: Phase; readonly result: PhaseResult };
   #openCalls = 0;
 
@@ -87,8 +87,9 @@ export class Trial implements AsyncDisposable {
   }
 
   /** Waits for the transfers that are open now, but not for later ones. */
-  async finishOpenTransfers(): Promise<void> {
-    await Promise.all(this.#openTransfers);
+  finishOpenTransfers(): Promise<void> {
+    const calls = [...this.#openTransfers];
+    return waitFor("transfers to end", () => !calls.some((call) => this.#openTransfers.has(call)));
   }
 
   chooseKey(): string {
@@ -114,7 +115,7 @@ export class Trial implements AsyncDisposable {
     result.problems.push(`${call.key} has ${violation}`);
   }
 
-  /** No single fault may fail a transfer. Some transfers are repeated, both at once and afterwards. */
+  /** No single fault may fail a transfer. Some are repeated, both at once and afterwards. */
   async #transfer(): Promise<void> {
     const call: Call = {
       key: `payer${randomBelow(1 + randomBelow(WALLETS))}`,
@@ -128,10 +129,12 @@ export class Trial implements AsyncDisposable {
       return replica.hasExited && !this.serving.includes(replica) ? attempt() : reply;
     };
     this.#openCalls++;
+    this.#openTransfers.add(call);
     const first = attempt();
     const repetitions = Math.random() < 0.1 ? [attempt(), first.then(attempt)] : [];
     const problem = this.#transfers.record(call, await Promise.all([first, ...repetitions]));
     if (problem !== undefined) this.#current.result.problems.push(problem);
+    this.#openTransfers.delete(call);
     this.#openCalls--;
   }
 
@@ -185,13 +188,8 @@ export class Trial implements AsyncDisposable {
     for (let sent = 0; sent < this.options.callsPerSecond * TICK_MS / 1_000; sent++) {
       const method = Math.random() < 0.8 ? "add" : "get";
       void this.call(replica, phase.chooseCall?.(this) ?? { key: this.chooseKey(), method });
-      if (Math.random() < 0.25) this.#startTransfer();
+      if (Math.random() < 0.25) void this.#transfer();
     }
-  }
-
-  #startTransfer(): void {
-    const transfer = this.#transfer().finally(() => this.#openTransfers.delete(transfer));
-    this.#openTransfers.add(transfer);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
