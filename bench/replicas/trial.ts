@@ -115,7 +115,10 @@ export class Trial implements AsyncDisposable {
     result.problems.push(`${call.key} has ${violation}`);
   }
 
-  /** No single fault may fail a transfer. Some are repeated, both at once and afterwards. */
+  /**
+   * A transfer must succeed despite any single fault. Some transfers are repeated, both at once and
+   * afterwards.
+   */
   async #transfer(): Promise<void> {
     const call: Call = {
       key: `payer${randomBelow(1 + randomBelow(WALLETS))}`,
