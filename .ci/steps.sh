@@ -43,11 +43,15 @@ step() {
 
 # tests NAME COMMAND...: runs a step and adds its test counts to the totals, even if it fails.
 tests() {
-  local name=$1 code=0 ok bad
+  local name=$1 code=0 ok bad known
   step "tests on $name" 1800 "${@:2}" || code=$?
   # The totals start in the first column. The output of individual files is indented.
-  read -r ok bad < <(awk '/^ℹ pass / { ok = $3 } /^ℹ (fail|cancelled) / { bad += $3 } END { print ok + 0, bad + 0 }' "$logs/last")
-  summary+="  $name: $ok passed, $bad failed"$'\n'
+  read -r ok bad known < <(awk '
+    /^ℹ pass / { ok = $3 }
+    /^ℹ (fail|cancelled) / { bad += $3 }
+    /^ℹ known_issues / { known = $3 }
+    END { print ok + 0, bad + 0, known + 0 }' "$logs/last")
+  summary+="  $name: $ok passed, $bad failed, $known known issues"$'\n'
   passed=$((passed + ok))
   failed=$((failed + bad))
   if [ "$code" -eq 0 ] && { [ "$ok" -eq 0 ] || [ "$bad" -ne 0 ]; }; then

@@ -48,7 +48,7 @@ if (!(timeoutMs > 0)) {
 
 const files = testFiles();
 const selected = select(files);
-const totals = { ...none };
+const totals = { ...none, known_issues: 0 };
 /** @type {string[]} */
 const failures = [];
 /** The file and the first line of each failure. @type {string[]} */
@@ -143,7 +143,10 @@ function report(paths, result) {
   const progress = `${Math.round(result.ms)} ms, ${finished} of ${selected.length}`;
   console.log(`${result.ok ? "✔" : "✖"} ${names} (${progress})`);
   console.log(indent(result.output));
-  for (const key of Object.keys(totals)) totals[key] += result.counts[key];
+  for (const key of Object.keys(none)) {
+    const failedAsExpected = key === "pass" && paths[0].startsWith("test/known_issues/");
+    totals[failedAsExpected ? "known_issues" : key] += result.counts[key];
+  }
   if (result.ok) return;
   failures.push(`${names}\n${indent(result.failures.join("\n"))}`);
   const place = paths.length > 1 ? dirname(paths[0]) : names;

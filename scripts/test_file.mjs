@@ -56,7 +56,7 @@ const UNCOUNTED_FAILURE =
 const FOCUSED_TEST = /^\s*(test|it|describe)\.only\(/m;
 
 /** Matches the definition of a test or suite outside a comment. */
-const TEST_DEFINITION = /^(?!\s*[/*]).*(?<![.\w])(test|it|describe)(\.\w+)?\(/m;
+const TEST_DEFINITION = /^(?!\s*[/*]).*(?<![.\w])(test|it|describe|knownIssue)(\.\w+)?\(/m;
 
 /** @type {Set<() => void>} */
 const running = new Set();

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { cpSync } from "node:fs";
-import { join } from "node:path";
+import { extname, join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import { root } from "../root.ts";
@@ -47,7 +47,7 @@ test("the runner passes files whose tests pass or are skipped", async () => {
 });
 
 test("the runner reads a colored report", async () => {
-  const { status, stdout } = await run([PASSES], undefined, { FORCE_COLOR: "1" });
+  const { status, stdout } = await run([PASSES], { variables: { FORCE_COLOR: "1" } });
   assert.equal(status, 0, stdout);
 });
 
@@ -98,6 +98,19 @@ test(
   () => assertFails([`${PASSES} process.exitCode = 3;`]),
 );
 
+test("the runner counts a known issue apart from the tests that pass", async () => {
+  const { status, stdout } = await runKnownIssues("fail", "async () => fail()");
+  assert.equal(status, 0, stdout);
+  assert.match(stdout, /^ℹ pass 0$[^]*^ℹ known_issues 2$/m);
+});
+
+test("the runner fails if the test of a known issue passes or fails for another reason", async () => {
+  const { status, stdout } = await runKnownIssues("() => {}", "() => misspelled()");
+  assert.equal(status, 1, stdout);
+  assert.match(stdout, /^ℹ fail 2$[^]*^ℹ known_issues 0$/m);
+  assert.match(stdout, /The test passed[^]*another reason.*misspelled/);
+});
+
 test("the runner prints its help, and --quick leaves out the slower tiers of a folder", () => {
   const runner = (...args: string[]) =>
     spawnSync(process.execPath, [...IS_DENO ? ["run", "-A"] : [], "scripts/test.mjs", ...args], {
@@ -109,22 +122,38 @@ test("the runner prints its help, and --quick leaves out the slower tiers of a f
 });
 
 async function assertFails(files: readonly string[], timeoutMs?: number): Promise<void> {
-  const { status, stdout } = await run(files, timeoutMs);
+  const { status, stdout } = await run(files, { timeoutMs });
   assert.equal(status, 1, stdout);
   assert.match(stdout, /^ℹ (fail|cancelled) [1-9]/m);
   assert.match(stdout, /^✖ summary:\n\ntest\/sample/m);
 }
 
+function runKnownIssues(...bodies: string[]) {
+  const helper = new URL(`known_issue${extname(import.meta.url)}`, import.meta.url);
+  const files = bodies.map((body) =>
+    `import { knownIssue } from "${helper}"; knownIssue("a", { failsWith: /planted/ }, ${body});`
+  );
+  return run(files, { pathOf: (index) => `known_issues/${index}` });
+}
+
+interface RunOptions {
+  readonly timeoutMs?: number | undefined;
+  readonly variables?: object;
+  /** Returns the path of a file below `test/`, without `.test.ts`. */
+  readonly pathOf?: (index: number) => string;
+}
+
 /** Runs a copy of the runner, on this runtime, in a project whose test files contain `files`. */
-async function run(files: readonly string[], timeoutMs = 60_000, variables: object = {}) {
+async function run(files: readonly string[], options: RunOptions = {}) {
+  const { timeoutMs = 60_000, variables, pathOf = (index) => `sample/${index}` } = options;
   await using project = await tempDir();
   for (const path of ["scripts", "test/support/settled.ts"]) {
     cpSync(join(root(), path), join(project.path, path), { recursive: true });
   }
   await project.write("package.json", '{ "type": "module" }');
   for (const [index, code] of files.entries()) {
-    await project.write(`test/sample/${index}.test.ts`, PREAMBLE + code);
-    await project.write(`dist/test/sample/${index}.test.js`, PREAMBLE + code);
+    await project.write(`test/${pathOf(index)}.test.ts`, PREAMBLE + code);
+    await project.write(`dist/test/${pathOf(index)}.test.js`, PREAMBLE + code);
   }
   // With this variable, Node would report to the outer test run.
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
