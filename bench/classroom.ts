@@ -8,9 +8,9 @@ import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import type { Cluster } from "../src/mod.ts";
 import { createCluster, moduleUrl, RUNTIME } from "../src/mod.ts";
-import { freePort } from "./free_port.ts";
+import { freePort } from "../test/support/free_port.ts";
 import type { Row, Section } from "./section.ts";
-import { median } from "./statistics.ts";
+import { median } from "../test/support/statistics.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 const MACHINES = 30;

@@ -12,7 +12,7 @@ import { measureLargeCluster } from "./election/large_cluster.ts";
 import { measureIdle } from "./election/idle.ts";
 import { measurePlatform, type PlatformCosts } from "./election/platform.ts";
 import { alignColumns, describeMachine } from "./report.ts";
-import { mean, quantile } from "./statistics.ts";
+import { mean, quantile } from "../test/support/statistics.ts";
 
 async function run(wanted: BenchArguments): Promise<void> {
   console.log(describeMachine());

@@ -1,7 +1,7 @@
 import { join } from "node:path";
 import pg from "pg";
 import { type KeyedStorage, postgresStorage, sqliteStorage } from "../src/mod.ts";
-import { type Database, startDatabase } from "./singleton/databases.ts";
+import { type Database, startDatabase } from "../test/support/databases/databases.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 export type StorageKind = "SQLite" | "PostgreSQL";

@@ -14,7 +14,7 @@ import type { StorageKind } from "./fresh_storage.ts";
 import type { ServiceOptions } from "./job_crashes/service.ts";
 import { runSelectedParts } from "./parts.ts";
 import type { Row, Section } from "./section.ts";
-import { type Database, startDatabase } from "./singleton/databases.ts";
+import { type Database, startDatabase } from "../test/support/databases/databases.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 const KEYS = Array.from({ length: 1_000 }, (_, n) => `k${n}`);

@@ -10,7 +10,7 @@ import { loadDriver } from "../src/keys/storage/sqlite/driver.ts";
 import type { KeyedStorage } from "../src/keys/router/storage.ts";
 import { actor, createSystem, keyed, postgresStorage, sqliteStorage } from "../src/mod.ts";
 import { storedKeys, supervisor } from "../src/mod.ts";
-import { startDatabase } from "./singleton/databases.ts";
+import { startDatabase } from "../test/support/databases/databases.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 const [kind, entries = "10000000"] = process.argv.slice(2);

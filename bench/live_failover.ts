@@ -4,7 +4,7 @@ import { parseScenario, readScenario, runMany, type RunResult, type Schedule } f
 import { LagProbe } from "./lag_probe.ts";
 import { runSelectedParts } from "./parts.ts";
 import type { Row, Section } from "./section.ts";
-import { median, quantile } from "./statistics.ts";
+import { median, quantile } from "../test/support/statistics.ts";
 
 const LIVE_RUNS = 40;
 /** Simulated runs are cheap, so their median adds little sampling error to the ratio. */

@@ -6,7 +6,7 @@ import { connectToProcess } from "../src/cli/control/discovery.ts";
 import counter, { type Counter } from "./fixtures/counter.ts";
 import { compare, runRounds, timed } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
-import { median } from "./statistics.ts";
+import { median } from "../test/support/statistics.ts";
 
 const ROUNDS = 151;
 const ASKS_IN_FLIGHT = 100;

@@ -8,7 +8,7 @@ import { moduleUrl, RUNTIME } from "../src/mod.ts";
 import type { Sample, ServiceOptions } from "./overload/service.ts";
 import { runSelectedParts } from "./parts.ts";
 import type { Row, Section } from "./section.ts";
-import { startDatabase } from "./singleton/databases.ts";
+import { startDatabase } from "../test/support/databases/databases.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 const LOAD_FACTOR = 3;

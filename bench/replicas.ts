@@ -1,13 +1,17 @@
 import { runSelectedParts } from "./parts.ts";
-import { Bank } from "./replicas/bank.ts";
-import { PHASES } from "./replicas/phases.ts";
+import { Bank } from "../test/support/replicas/bank.ts";
+import { PHASES } from "../test/support/replicas/phases.ts";
 import { runQueues } from "./replicas/queues.ts";
-import type { Load } from "./replicas/replica.ts";
-import { ReplicaProcess, waitForMessages, waitForOwners } from "./replicas/replica_process.ts";
-import { Trial } from "./replicas/trial.ts";
+import type { Load } from "../test/support/replicas/replica.ts";
+import {
+  ReplicaProcess,
+  waitForMessages,
+  waitForOwners,
+} from "../test/support/replicas/replica_process.ts";
+import { Trial } from "../test/support/replicas/trial.ts";
 import { compare, runRounds } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
-import { type Database, startDatabase } from "./singleton/databases.ts";
+import { type Database, startDatabase } from "../test/support/databases/databases.ts";
 import { killOnPostgres, killOnSqlite } from "./sql_transactions/kills.ts";
 
 const ROUNDS = 3;

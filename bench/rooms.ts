@@ -15,8 +15,8 @@ import {
 import { runSelectedParts } from "./parts.ts";
 import { compare, runRounds, timed } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
-import { startDatabase } from "./singleton/databases.ts";
-import { median } from "./statistics.ts";
+import { startDatabase } from "../test/support/databases/databases.ts";
+import { median } from "../test/support/statistics.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 const ROUNDS = 5;

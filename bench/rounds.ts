@@ -1,5 +1,5 @@
 import process from "node:process";
-import { median } from "./statistics.ts";
+import { median } from "../test/support/statistics.ts";
 
 /** Takes one measurement and returns its value. */
 export type Measure = () => Promise<number>;

@@ -1,8 +1,8 @@
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import type { Row, Section } from "./section.ts";
-import { runLoadTest, startService } from "./service/running.ts";
-import { median } from "./statistics.ts";
+import { runLoadTest, startService } from "../test/support/service/running.ts";
+import { median } from "../test/support/statistics.ts";
 
 /** The load that the benchmark applies to the service. */
 const REQUESTS_PER_SECOND = 1_000;

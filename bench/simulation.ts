@@ -9,7 +9,7 @@ import type { Row, Section } from "./section.ts";
 import { measureLargeElection } from "./simulation/crowd.ts";
 import { measureElections } from "./simulation/elections.ts";
 import { measureSmallSystems } from "./simulation/services.ts";
-import { median } from "./statistics.ts";
+import { median } from "../test/support/statistics.ts";
 
 const ROUNDS = 3;
 /** The virtual seconds per round for each case: fault-free, with crashes, and with 100 peers. */

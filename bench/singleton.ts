@@ -4,8 +4,8 @@ import { PROFILES } from "../src/distributed/election/mod.ts";
 import { computeFailoverFloor } from "./election/floor.ts";
 import { measurePlatform } from "./election/platform.ts";
 import type { Section } from "./section.ts";
-import { epochIn, MACHINES, Processes } from "./singleton/processes.ts";
-import { median } from "./statistics.ts";
+import { epochIn, MACHINES, Processes } from "../test/support/singleton/processes.ts";
+import { median } from "../test/support/statistics.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 /** The time for a restarted machine to finish loading before the next round. */

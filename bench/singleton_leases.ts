@@ -1,9 +1,9 @@
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import type { Row, Section } from "./section.ts";
-import { startDatabase, whyMissing } from "./singleton/databases.ts";
-import { Fleet } from "./singleton/fleet.ts";
-import { median } from "./statistics.ts";
+import { startDatabase, whyMissing } from "../test/support/databases/databases.ts";
+import { Fleet } from "../test/support/singleton/fleet.ts";
+import { median } from "../test/support/statistics.ts";
 
 const TTL_MS = 3_000;
 

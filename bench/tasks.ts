@@ -4,7 +4,7 @@ import { fileURLToPath } from "node:url";
 import { createPool, createSystem, fromModule, moduleUrl, transfer } from "../src/actor.ts";
 import { compare, runRounds } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
-import { median } from "./statistics.ts";
+import { median } from "../test/support/statistics.ts";
 import type workActor from "./tasks/actor.ts";
 
 const ROUNDS = 9;

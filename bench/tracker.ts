@@ -7,7 +7,7 @@ import { computeFailoverFloor } from "./election/floor.ts";
 import { measurePlatform } from "./election/platform.ts";
 import { LagProbe } from "./lag_probe.ts";
 import type { Section } from "./section.ts";
-import { mean, median, quantile } from "./statistics.ts";
+import { mean, median, quantile } from "../test/support/statistics.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 const PEERS = 5;

@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { setImmediate } from "node:timers/promises";
-import { median } from "../statistics.ts";
+import { median } from "../../test/support/statistics.ts";
 import { type Contestant, type WorkloadName, WORKLOADS } from "./workloads.ts";
 
 const WARM_UPS = 2;

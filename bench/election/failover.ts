@@ -5,7 +5,7 @@ import type { Cluster, ClusterOptions } from "../../src/p2p/cluster/mod.ts";
 import { createCluster } from "../../src/p2p/cluster/mod.ts";
 import { type Profile, PROFILES } from "../../src/distributed/election/mod.ts";
 import { LagProbe } from "../lag_probe.ts";
-import { quantile } from "../statistics.ts";
+import { quantile } from "../../test/support/statistics.ts";
 import { tempFolder } from "../temp_folder.ts";
 import type { FailoverPhases } from "./phases.ts";
 import { computeFailoverPhases } from "./phases.ts";

@@ -1,7 +1,7 @@
 import { once } from "node:events";
 import { setTimeout } from "node:timers/promises";
 import { startBareWorker } from "../bare_worker.ts";
-import { median } from "../statistics.ts";
+import { median } from "../../test/support/statistics.ts";
 import { tempFolder } from "../temp_folder.ts";
 
 /** The median costs of this machine that no election can avoid, in milliseconds. */

@@ -11,7 +11,7 @@ import { PROFILES } from "../../src/distributed/election/mod.ts";
 import { computeFailoverFloor } from "../election/floor.ts";
 import { measurePlatform } from "../election/platform.ts";
 import type { Row } from "../section.ts";
-import { median } from "../statistics.ts";
+import { median } from "../../test/support/statistics.ts";
 import { tempFolder } from "../temp_folder.ts";
 
 const MACHINES = ["a", "b", "c"] as const;

@@ -5,7 +5,7 @@ import { delimiter, join } from "node:path";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { promisify } from "node:util";
-import { freePort } from "../free_port.ts";
+import { freePort } from "../../test/support/free_port.ts";
 import { timed } from "../rounds.ts";
 
 const run = promisify(execFile);

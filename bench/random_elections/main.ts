@@ -6,7 +6,11 @@ import process from "node:process";
 import { parseArgs } from "node:util";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
 import { formatViolation } from "../../src/lab/invariants/mod.ts";
-import { Campaign, type CampaignReport, runChaos } from "./chaos.ts";
+import {
+  Campaign,
+  type CampaignReport,
+  runChaos,
+} from "../../test/support/random_elections/chaos.ts";
 
 /**
  * Size of each worker's young-generation heap. A large size lets a run's objects die before the

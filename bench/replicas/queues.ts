@@ -2,11 +2,11 @@
 
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Row } from "../section.ts";
-import { startDatabase } from "../singleton/databases.ts";
-import { Bank } from "./bank.ts";
-import { PHASES } from "./phases.ts";
-import { waitFor } from "./replica_process.ts";
-import { type Phase, Trial, type TrialOptions } from "./trial.ts";
+import { startDatabase } from "../../test/support/databases/databases.ts";
+import { Bank } from "../../test/support/replicas/bank.ts";
+import { PHASES } from "../../test/support/replicas/phases.ts";
+import { waitFor } from "../../test/support/replicas/replica_process.ts";
+import { type Phase, Trial, type TrialOptions } from "../../test/support/replicas/trial.ts";
 
 /** The load starts about 60 jobs a second, so both limits are reached. */
 const LIMITS = { concurrency: 8, rate: { max: 40, per: 1_000 } };

@@ -12,9 +12,9 @@ import {
   supervisor,
 } from "../../src/mod.ts";
 import { createFreshStorage, type FreshStorage, type StorageKind } from "../fresh_storage.ts";
-import { waitForOwners } from "../replicas/replica_process.ts";
-import { median } from "../statistics.ts";
-import type { Database } from "../singleton/databases.ts";
+import { waitForOwners } from "../../test/support/replicas/replica_process.ts";
+import { median } from "../../test/support/statistics.ts";
+import type { Database } from "../../test/support/databases/databases.ts";
 
 /** Messages that go to `keys` keys in turn. */
 export interface Backlog {

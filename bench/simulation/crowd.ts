@@ -1,5 +1,5 @@
 import process from "node:process";
-import { ElectionWorld } from "../random_elections/mod.ts";
+import { ElectionWorld } from "../../test/support/random_elections/mod.ts";
 import { uniform } from "../../src/actors/simulation/mod.ts";
 import type { Row } from "../section.ts";
 

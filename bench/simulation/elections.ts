@@ -1,7 +1,7 @@
 import process from "node:process";
-import { generateSwarm, runChaos, type Swarm } from "../random_elections/mod.ts";
+import { generateSwarm, runChaos, type Swarm } from "../../test/support/random_elections/mod.ts";
 import type { Row } from "../section.ts";
-import { median } from "../statistics.ts";
+import { median } from "../../test/support/statistics.ts";
 
 const ROUNDS = 5;
 const PEERS = 5;

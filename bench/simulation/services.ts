@@ -4,7 +4,7 @@ import { actor } from "../../src/actor.ts";
 import type { TestWorld } from "../../src/testing.ts";
 import { everySeed } from "../../src/testing.ts";
 import type { Row } from "../section.ts";
-import { median } from "../statistics.ts";
+import { median } from "../../test/support/statistics.ts";
 
 const WORLDS = 200;
 const ROUNDS = 5;

@@ -10,9 +10,9 @@ import { fileURLToPath } from "node:url";
 import { loadDriver } from "../../src/keys/storage/sqlite/driver.ts";
 import { CREATE_ADDITIONS, CREATE_TABLES } from "../../src/keys/replicas/database/schema.ts";
 import { moduleUrl, RUNTIME } from "../../src/mod.ts";
-import { waitFor } from "../replicas/replica_process.ts";
+import { waitFor } from "../../test/support/replicas/replica_process.ts";
 import type { Row } from "../section.ts";
-import { startDatabase } from "../singleton/databases.ts";
+import { startDatabase } from "../../test/support/databases/databases.ts";
 import { tempFolder } from "../temp_folder.ts";
 import type { BillerOptions } from "./biller.ts";
 

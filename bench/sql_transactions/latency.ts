@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import pg from "pg";
 import type { Row } from "../section.ts";
 import { Service } from "../sent_messages/service.ts";
-import { median } from "../statistics.ts";
+import { median } from "../../test/support/statistics.ts";
 
 const TRANSACTIONS = 200;
 const IDLE_MS = 5;

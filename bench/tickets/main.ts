@@ -8,9 +8,9 @@ import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { HOLD_MS, type SeatMap, SEATS } from "../../examples/tickets/show.ts";
 import type { Account } from "../../examples/tickets/wallet.ts";
-import { type ExampleServer, startExample } from "../example_server.ts";
-import { startDatabase } from "../singleton/databases.ts";
-import { audit } from "./audit.ts";
+import { type ExampleServer, startExample } from "../../test/support/example_server.ts";
+import { startDatabase } from "../../test/support/databases/databases.ts";
+import { audit } from "../../test/support/ticket_audit.ts";
 
 const [seconds = 300, rate = 50] = process.argv.slice(2).map(Number);
 assert.ok(seconds >= 60 && rate > 0, "Pass at least 60 seconds, and a positive rate");

@@ -5,7 +5,7 @@ import { createCluster } from "../../src/p2p/cluster/mod.ts";
 import type { Measure } from "../rounds.ts";
 import { compare, runRounds } from "../rounds.ts";
 import type { Row } from "../section.ts";
-import { median } from "../statistics.ts";
+import { median } from "../../test/support/statistics.ts";
 import { timePlainCopyLoop } from "./plain_loop.ts";
 import { measureDiskWriteRate } from "./disk_rate.ts";
 import type { ResourceCost } from "./tools.ts";

@@ -6,7 +6,7 @@ import {
   writeAnnouncement,
 } from "../../src/p2p/sharing/mod.ts";
 import type { Row } from "../section.ts";
-import { median } from "../statistics.ts";
+import { median } from "../../test/support/statistics.ts";
 
 const PEERS = 20;
 const FILES = 10_000;

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setTimeout } from "node:timers/promises";
 import { createCluster } from "../../src/p2p/cluster/mod.ts";
 import type { Row } from "../section.ts";
-import { median } from "../statistics.ts";
+import { median } from "../../test/support/statistics.ts";
 import { measureCost } from "./tools.ts";
 import { waitForHolders, writeSmallFiles } from "./test_files.ts";
 

@@ -5,7 +5,7 @@ import { promisify } from "node:util";
 import { createCluster } from "../../src/p2p/cluster/mod.ts";
 import { compare, runRounds } from "../rounds.ts";
 import type { Row } from "../section.ts";
-import { median } from "../statistics.ts";
+import { median } from "../../test/support/statistics.ts";
 import { cpuPerFile, hasRsync, measureCost, measureRate, measureRsyncRate } from "./tools.ts";
 import { waitForHolders, writeSmallFiles } from "./test_files.ts";
 

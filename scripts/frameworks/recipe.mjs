@@ -7,8 +7,8 @@ import { delimiter, dirname, join } from "node:path";
 import process from "node:process";
 import Sqlite from "libsql";
 import pg from "pg";
-import { freePort } from "../../dist/bench/free_port.js";
-import { startDatabase } from "../../dist/bench/singleton/databases.js";
+import { freePort } from "../../dist/test/support/free_port.js";
+import { startDatabase } from "../../dist/test/support/databases/databases.js";
 import { eventually } from "../../dist/test/support/eventually.js";
 import { root } from "../files.mjs";
 

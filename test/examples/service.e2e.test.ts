@@ -4,8 +4,8 @@ import type { ClientRequest, IncomingMessage } from "node:http";
 import { request } from "node:http";
 import { connect } from "node:net";
 import { test } from "node:test";
-import type { RunningService } from "../../bench/service/running.ts";
-import { createTestImage, runLoadTest, startService } from "../../bench/service/running.ts";
+import type { RunningService } from "../support/service/running.ts";
+import { createTestImage, runLoadTest, startService } from "../support/service/running.ts";
 import { eventually } from "../support/eventually.ts";
 
 async function statusOf({ url }: RunningService, path: string, body?: string): Promise<number> {

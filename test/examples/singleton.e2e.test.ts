@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
-import { epochIn, MACHINES, Processes } from "../../bench/singleton/processes.ts";
+import { epochIn, MACHINES, Processes } from "../support/singleton/processes.ts";
 import { tempDir } from "../support/temp_dir.ts";
 
 test("examples/singleton keeps one leader while its processes are paused, killed and restarted", {

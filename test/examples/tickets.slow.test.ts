@@ -1,7 +1,7 @@
 import { everySeed, simulate, type TestWorld } from "../../src/testing.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { audit } from "../../bench/tickets/audit.ts";
+import { audit } from "../support/ticket_audit.ts";
 import { type Bank, createBank } from "../../examples/tickets/bank.ts";
 import { HOLD_MS, type Show, show } from "../../examples/tickets/show.ts";
 import {

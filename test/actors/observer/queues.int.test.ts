@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startDatabase } from "../../../bench/singleton/databases.ts";
+import { startDatabase } from "../../support/databases/databases.ts";
 import { QueueReports } from "../../../src/actors/control/queue_reports.ts";
 import { QUEUE_META } from "../../../src/actors/key_protocol/queues.ts";
 import { listKeyProblems } from "../../../src/actors/observer/durable_keys.ts";

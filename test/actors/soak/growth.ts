@@ -1,4 +1,4 @@
-import { median } from "../../../bench/statistics.ts";
+import { median } from "../../support/statistics.ts";
 
 /**
  * By how much `looks` grew from the first to the last, by the median of the slopes between any two

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import pg from "pg";
-import { startDatabase } from "../../../bench/singleton/databases.ts";
-import { startProxy } from "../../../bench/singleton/proxy.ts";
+import { startDatabase } from "../../support/databases/databases.ts";
+import { startProxy } from "../../support/databases/proxy.ts";
 import { clockStart, threadClock } from "../../../src/actors/runtime/threads/mod.ts";
 import { PostgresLane } from "../../../src/distributed/database/postgres.ts";
 import { eventually } from "../../support/eventually.ts";

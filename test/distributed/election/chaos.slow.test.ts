@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Campaign, ElectionWorld, runChaos } from "../../../bench/random_elections/mod.ts";
+import { Campaign, ElectionWorld, runChaos } from "../../support/random_elections/mod.ts";
 import { constant } from "../../../src/actors/simulation/network/latency.ts";
 
 /** `npm run nightly` runs 200 000. */

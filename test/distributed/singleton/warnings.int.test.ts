@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startProxy } from "../../../bench/singleton/proxy.ts";
+import { startProxy } from "../../support/databases/proxy.ts";
 import { memoryLeases } from "../../../src/distributed/singleton/stores/memory.ts";
 import { connectMachines, createSystem } from "../../../src/mod.ts";
 import { startReplica } from "./replica.ts";

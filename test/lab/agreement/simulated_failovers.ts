@@ -1,5 +1,5 @@
 import { PROFILES } from "../../../src/distributed/election/mod.ts";
-import { ElectionWorld } from "../../../bench/random_elections/mod.ts";
+import { ElectionWorld } from "../../support/random_elections/mod.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
 import { empirical } from "../../../src/actors/simulation/network/latency.ts";
 import type { LiveFailovers } from "./live_failovers.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { describe, it } from "node:test";
-import { Campaign } from "../../../bench/random_elections/mod.ts";
+import { Campaign } from "../../support/random_elections/mod.ts";
 import { verify } from "../../../src/lab/model/mod.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { MUTANTS } from "./mutants.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { Campaign, generateSwarm, runChaos } from "../../../bench/random_elections/mod.ts";
+import { Campaign, generateSwarm, runChaos } from "../../support/random_elections/mod.ts";
 import { mutantOf, MUTANTS, stepWith } from "../../../src/lab/mutants/mod.ts";
 import { verify } from "../../../src/lab/model/mod.ts";
 import { uniform } from "../../../src/actors/simulation/network/latency.ts";

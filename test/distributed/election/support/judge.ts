@@ -9,7 +9,7 @@ import type {
   State,
   TraceEvent,
 } from "../../../../src/distributed/election/mod.ts";
-import type { Voter } from "../../../../bench/random_elections/voter.ts";
+import type { Voter } from "../../../support/random_elections/voter.ts";
 import type { ObservedEvent } from "../../../../src/lab/invariants/mod.ts";
 import type { Network } from "./network.ts";
 

@@ -10,8 +10,8 @@ import {
   type StepFunction,
   stepOf,
 } from "../../../../src/distributed/election/mod.ts";
-import type { Voter } from "../../../../bench/random_elections/voter.ts";
-import { ElectionWorld } from "../../../../bench/random_elections/world.ts";
+import type { Voter } from "../../../support/random_elections/voter.ts";
+import { ElectionWorld } from "../../../support/random_elections/world.ts";
 import type { ObservedEvent } from "../../../../src/lab/invariants/mod.ts";
 import { uniform } from "../../../../src/actors/simulation/network/latency.ts";
 import { Broken, type Judge, makeJudge, type Observer } from "./judge.ts";

@@ -1,7 +1,7 @@
 import { test } from "node:test";
-import { type ClientKind, connectClient } from "../../../../bench/singleton/clients.ts";
-import { type Database, startDatabase } from "../../../../bench/singleton/databases.ts";
-import { startProxy } from "../../../../bench/singleton/proxy.ts";
+import { type ClientKind, connectClient } from "../../../support/databases/clients.ts";
+import { type Database, startDatabase } from "../../../support/databases/databases.ts";
+import { startProxy } from "../../../support/databases/proxy.ts";
 import { connectMachines, createSystem, singleton, supervisor } from "../../../../src/mod.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { type Deploy, testConformance } from "../conformance.ts";

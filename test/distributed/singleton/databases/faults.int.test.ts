@@ -6,8 +6,8 @@ import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
-import { type Database, startDatabase } from "../../../../bench/singleton/databases.ts";
-import { type Entry, Fleet, type Replica, sendSignal } from "../../../../bench/singleton/fleet.ts";
+import { type Database, startDatabase } from "../../../support/databases/databases.ts";
+import { type Entry, Fleet, type Replica, sendSignal } from "../../../support/singleton/fleet.ts";
 import { keyedRandom } from "../../../../src/actors/random.ts";
 import { needs } from "./requirement.ts";
 

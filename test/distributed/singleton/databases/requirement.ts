@@ -1,7 +1,7 @@
 // Decides whether a test that needs a database server runs.
 
 import process from "node:process";
-import { type DatabaseKind, whyMissing } from "../../../../bench/singleton/databases.ts";
+import { type DatabaseKind, whyMissing } from "../../../support/databases/databases.ts";
 
 /**
  * Returns the options of a test that needs `kind`. If the server is not installed, the test is

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { startDatabase } from "../../../../bench/singleton/databases.ts";
-import { startProxy } from "../../../../bench/singleton/proxy.ts";
+import { startDatabase } from "../../../support/databases/databases.ts";
+import { startProxy } from "../../../support/databases/proxy.ts";
 import { PostgresLane } from "../../../../src/distributed/database/postgres.ts";
 import { DatabaseChanged } from "../../../../src/keys/replicas/database/database.ts";
 import { Primary } from "../../../../src/keys/replicas/database/primary.ts";

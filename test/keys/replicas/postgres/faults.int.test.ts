@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
 import pg from "pg";
-import { startProxy } from "../../../../bench/singleton/proxy.ts";
+import { startProxy } from "../../../support/databases/proxy.ts";
 import { keyed, postgresStorage, supervisor } from "../../../../src/mod.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { FORMAT_1_TABLES } from "./format_1.ts";

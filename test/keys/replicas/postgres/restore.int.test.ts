@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { it, test } from "node:test";
-import { startDatabase } from "../../../../bench/singleton/databases.ts";
-import { startProxy } from "../../../../bench/singleton/proxy.ts";
+import { startDatabase } from "../../../support/databases/databases.ts";
+import { startProxy } from "../../../support/databases/proxy.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { needs } from "../../../distributed/singleton/databases/requirement.ts";
 import { describeOnServer, openService, type Service, untilShared } from "./service.ts";

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { after, before, describe } from "node:test";
 import pg from "pg";
-import { type Database, startDatabase } from "../../../../bench/singleton/databases.ts";
+import { type Database, startDatabase } from "../../../support/databases/databases.ts";
 import {
   actor,
   child,

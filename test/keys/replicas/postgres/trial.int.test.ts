@@ -2,9 +2,9 @@
 
 import assert from "node:assert/strict";
 import { test, type TestContext } from "node:test";
-import { PHASES } from "../../../../bench/replicas/phases.ts";
-import { Trial } from "../../../../bench/replicas/trial.ts";
-import { startDatabase } from "../../../../bench/singleton/databases.ts";
+import { PHASES } from "../../../support/replicas/phases.ts";
+import { Trial } from "../../../support/replicas/trial.ts";
+import { startDatabase } from "../../../support/databases/databases.ts";
 import { needs } from "../../../distributed/singleton/databases/requirement.ts";
 
 const LOAD = { keys: 300, callsPerSecond: 100, timeout: 60_000 };

@@ -5,9 +5,9 @@ import { EventEmitter, once } from "node:events";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { moduleUrl, RUNTIME } from "../../src/mod.ts";
-import type { ClientKind } from "./clients.ts";
-import { type StallingProxy, startProxy } from "./proxy.ts";
+import { moduleUrl, RUNTIME } from "../../../src/mod.ts";
+import type { ClientKind } from "../databases/clients.ts";
+import { type StallingProxy, startProxy } from "../databases/proxy.ts";
 
 const REPORT_TIMEOUT_MS = 90_000;
 

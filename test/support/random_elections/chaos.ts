@@ -7,8 +7,8 @@ import {
   majority,
   type PeerId,
   type StepFunction,
-} from "../../src/distributed/election/mod.ts";
-import type { Violation } from "../../src/lab/invariants/mod.ts";
+} from "../../../src/distributed/election/mod.ts";
+import type { Violation } from "../../../src/lab/invariants/mod.ts";
 import {
   CHAOS_MS,
   generateSwarm,

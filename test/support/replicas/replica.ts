@@ -16,7 +16,7 @@ import {
   type QueueRate,
   refuse,
   supervisor,
-} from "../../src/mod.ts";
+} from "../../../src/mod.ts";
 import type { Ending } from "./bank.ts";
 
 export interface ReplicaOptions {

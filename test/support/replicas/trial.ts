@@ -1,8 +1,8 @@
 // Acts as the load balancer of three replica processes, and checks every reply during a phase.
 
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Database } from "../singleton/databases.ts";
-import { type StallingProxy, startProxy } from "../singleton/proxy.ts";
+import type { Database } from "../databases/databases.ts";
+import { type StallingProxy, startProxy } from "../databases/proxy.ts";
 import type { Bank } from "./bank.ts";
 import { CounterHistory } from "./counter_history.ts";
 import type { Call, Reply, TroupeOptions } from "./replica.ts";

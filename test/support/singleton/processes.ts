@@ -5,7 +5,7 @@ import { EventEmitter, once } from "node:events";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
-import { moduleUrl, RUNTIME } from "../../src/mod.ts";
+import { moduleUrl, RUNTIME } from "../../../src/mod.ts";
 import { freePort } from "../free_port.ts";
 
 export const MACHINES = ["a", "b", "c"] as const;
@@ -94,7 +94,7 @@ export class Processes implements AsyncDisposable {
   async #spawn(name: string, file: string, argument: string, ready: RegExp): Promise<void> {
     const child = spawn(process.execPath, [
       ...(RUNTIME === "deno" ? ["run", "-A", "--no-check"] : []),
-      fileURLToPath(moduleUrl(`../../examples/singleton/${file}`, import.meta.url)),
+      fileURLToPath(moduleUrl(`../../../examples/singleton/${file}`, import.meta.url)),
       argument,
     ], { env: { ...process.env, ...this.#env } });
     this.#running.set(name, child);

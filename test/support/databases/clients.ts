@@ -1,6 +1,6 @@
 // Connects the supported database clients, with their default options, as a user would.
 
-import { type LeaseStore, postgresLeases, redisLeases } from "../../src/mod.ts";
+import { type LeaseStore, postgresLeases, redisLeases } from "../../../src/mod.ts";
 
 export type ClientKind = "pg" | "redis" | "ioredis";
 

@@ -1,7 +1,7 @@
 // The environment of the election-only simulator: virtual time, links, disks and a registry. Used
 // by tests and benchmarks.
 
-import { FNV_BASIS, hash } from "../../src/actors/random.ts";
+import { FNV_BASIS, hash } from "../../../src/actors/random.ts";
 import {
   type ElectionOptions,
   firstRecord,
@@ -12,18 +12,22 @@ import {
   type Settings,
   step,
   type StepFunction,
-} from "../../src/distributed/election/mod.ts";
-import { Draws } from "../../src/actors/simulation/draws.ts";
-import { EventHeap } from "../../src/actors/simulation/heap.ts";
-import type { Latency } from "../../src/actors/simulation/network/latency.ts";
+} from "../../../src/distributed/election/mod.ts";
+import { Draws } from "../../../src/actors/simulation/draws.ts";
+import { EventHeap } from "../../../src/actors/simulation/heap.ts";
+import type { Latency } from "../../../src/actors/simulation/network/latency.ts";
 import {
   cleanRules,
   type LinkRules,
   mergeLinkRules,
   type ScheduleArrival,
   SimulatedLink,
-} from "../../src/actors/simulation/network/link.ts";
-import { type ObservedEvent, TraceChecker, type Violation } from "../../src/lab/invariants/mod.ts";
+} from "../../../src/actors/simulation/network/link.ts";
+import {
+  type ObservedEvent,
+  TraceChecker,
+  type Violation,
+} from "../../../src/lab/invariants/mod.ts";
 import {
   type ClockFault,
   deliver,

@@ -10,15 +10,15 @@ import type {
   Settings,
   State,
   StepFunction,
-} from "../../src/distributed/election/mod.ts";
+} from "../../../src/distributed/election/mod.ts";
 import {
   firstRecord,
   initialState,
   isServing,
   leaseUntil,
-} from "../../src/distributed/election/mod.ts";
-import { Draws } from "../../src/actors/simulation/draws.ts";
-import type { ObservedEvent } from "../../src/lab/invariants/mod.ts";
+} from "../../../src/distributed/election/mod.ts";
+import { Draws } from "../../../src/actors/simulation/draws.ts";
+import type { ObservedEvent } from "../../../src/lab/invariants/mod.ts";
 
 type Write = Effect & { readonly kind: "persist" };
 

@@ -1,6 +1,6 @@
 // Checks that the stored ledgers contain each acknowledged transfer once, and in order.
 
-import type { Database } from "../singleton/databases.ts";
+import type { Database } from "../databases/databases.ts";
 import type { Call, Reply } from "./replica.ts";
 
 const READ_LEDGERS = `SELECT key, value::json AS id FROM troupe_entries e

@@ -10,8 +10,8 @@ import {
   type ProtocolOf,
   singleton,
   supervisor,
-} from "../../src/mod.ts";
-import { connectClient } from "./clients.ts";
+} from "../../../src/mod.ts";
+import { connectClient } from "../databases/clients.ts";
 import type { ReplicaOptions, Report } from "./fleet.ts";
 
 const ACTION_INTERVAL_MS = 20;

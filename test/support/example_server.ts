@@ -5,7 +5,7 @@ import { once } from "node:events";
 import process from "node:process";
 import { setTimeout } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { moduleUrl, RUNTIME } from "../src/actor.ts";
+import { moduleUrl, RUNTIME } from "../../src/actor.ts";
 import { freePort } from "./free_port.ts";
 
 const START_TIMEOUT_MS = 60_000;
@@ -24,7 +24,7 @@ export async function startExample(
   name: "tickets" | "chat",
   { folder, databasePort }: { readonly folder?: string; readonly databasePort?: number },
 ): Promise<ExampleServer> {
-  const main = fileURLToPath(moduleUrl(`../examples/${name}/main.ts`, import.meta.url));
+  const main = fileURLToPath(moduleUrl(`../../examples/${name}/main.ts`, import.meta.url));
   const port = await freePort();
   const child = spawn(process.execPath, RUNTIME === "deno" ? ["run", "-A", main] : [main], {
     cwd: folder,

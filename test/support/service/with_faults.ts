@@ -4,7 +4,7 @@
  */
 import process from "node:process";
 import { createInterface } from "node:readline";
-import { system } from "../../examples/service/main.ts";
+import { system } from "../../../examples/service/main.ts";
 
 let crashes = 0;
 

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { Database } from "../singleton/databases.ts";
+import type { Database } from "../databases/databases.ts";
 
 const READ_ENDINGS = "SELECT value::json FROM troupe_entries WHERE collection = 'endings'";
 const MAX_REPLY_MS = 100;
