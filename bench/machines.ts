@@ -2,7 +2,6 @@ import type { ChildProcessByStdio } from "node:child_process";
 import { spawn } from "node:child_process";
 import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { rm } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import type { Readable, Writable } from "node:stream";
@@ -11,7 +10,6 @@ import { fileURLToPath } from "node:url";
 import { createCluster, moduleUrl, RUNTIME } from "../src/mod.ts";
 import type { PeerProtocol } from "../src/p2p/peer/mod.ts";
 import { measureMachineFailover } from "./machines/failover.ts";
-import { startSshServer } from "./machines/ssh.ts";
 import { PlainStreams } from "./fixtures/plain_stream.ts";
 import { runSelectedParts } from "./parts.ts";
 import { compare, runRounds } from "./rounds.ts";
@@ -67,7 +65,6 @@ export const machines: Section = {
       const { ask } = cluster.registry.via<PeerProtocol>("p2p.peer.far-1");
       const against = "bare stream";
       const threads = "a stream between threads";
-      const sshNotes: string[] = [];
       const measureAsks = async (): Promise<Row[]> => {
         const asks = async (atOnce: number) =>
           await runRounds(ROUNDS, {
@@ -127,16 +124,7 @@ export const machines: Section = {
           spent[who].push(took / mib * 100);
           return speed;
         };
-        await using ssh = await startSshServer(join(folder, "ssh"));
-        const copies = Object.entries(ssh.copies).map(([name, copy]) => {
-          const [from, to] = [join(folder, "shared", "far-1", "0.bin"), join(folder, "copy.bin")];
-          return [
-            name,
-            () => measureBytesPerSecond(bytes, () => copy(from, to)).finally(() => rm(to)),
-          ] as const;
-        });
-        const moved = await runRounds<string>(FILES - 1, {
-          ...Object.fromEntries(copies),
+        const moved = await runRounds(FILES - 1, {
           troupe: moving("troupe", () => peer.download(`${file++}.bin`)),
           bare: moving("bare", async () => {
             const hash = createHash("sha256");
@@ -146,7 +134,6 @@ export const machines: Section = {
         });
         // Discard the warm-up round.
         for (const list of Object.values(spent)) list.shift();
-        sshNotes.push(ssh.note);
         return [
           {
             name: `a file of ${mib} MiB, verified, to disk`,
@@ -154,12 +141,6 @@ export const machines: Section = {
             ...compare(moved, "troupe", "bare", `${against} and SHA-256`),
             aim: ">= 0.8",
           },
-          ...copies.map(([name]): Row => ({
-            name: "",
-            unit: "B/s",
-            ...compare(moved, "troupe", name, name),
-            aim: ">= 1",
-          })),
           {
             name: "  CPU time per 100 MiB",
             unit: "ms",
@@ -178,7 +159,6 @@ export const machines: Section = {
           "A bare stream is a js-libp2p stream with one write per message. An ask passes through two threads on each machine.",
           "The second reference therefore relays batches through troupe's stream in a dedicated thread on each machine.",
           "CPU time is the sum for both machines.",
-          ...sshNotes,
         ],
       };
     } finally {

@@ -8,8 +8,6 @@ import process from "node:process";
 import { describeMachine, formatTable } from "./report.ts";
 import type { Section } from "./section.ts";
 import { actors } from "./actors.ts";
-import { classroom } from "./classroom.ts";
-import { gateway } from "./gateway.ts";
 import { durableKeys } from "./durable_keys.ts";
 import { keys } from "./keyed.ts";
 import { liveFailover } from "./live_failover.ts";
@@ -19,7 +17,6 @@ import { memory } from "./memory.ts";
 import { messages } from "./messages.ts";
 import { observer } from "./observer.ts";
 import { overload } from "./overload.ts";
-import { frames, page } from "./page.ts";
 import { updatePerformancePage } from "./performance_page/update.ts";
 import { replicaFaults, replicas } from "./replicas.ts";
 import { restarts } from "./restarts.ts";
@@ -60,8 +57,6 @@ const SECTIONS: readonly Section[] = [
   start,
   tracker,
   liveFailover,
-  page,
-  frames,
   threads,
   restarts,
   machines,
@@ -69,9 +64,7 @@ const SECTIONS: readonly Section[] = [
   singletonLeases,
   replicas,
   replicaFaults,
-  gateway,
   remoteAsks,
-  classroom,
   memory,
   simulation,
 ];

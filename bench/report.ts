@@ -33,7 +33,7 @@ export function formatTable(rows: readonly Row[]): string[] {
 /**
  * Pads cells into aligned columns. The second column is left-aligned and the rest right-aligned.
  */
-export function alignColumns(lines: readonly (readonly string[])[]): string[] {
+function alignColumns(lines: readonly (readonly string[])[]): string[] {
   const widths = (lines[0] ?? []).map((_, column) =>
     Math.max(...lines.map((line) => line[column]?.length ?? 0))
   );

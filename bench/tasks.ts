@@ -42,15 +42,14 @@ const LOADS:
     ],
   ];
 
-/** Benchmarks tasks in a pool of two threads, against piscina and tinypool. */
+/** Benchmarks tasks in a pool of two threads, against piscina. */
 export const tasks: Section = {
   name: "tasks",
   title: `tasks in a pool of ${THREADS} threads`,
   async run() {
     await using troupe = await openTroupe(THREADS);
     await using piscina = await openPiscina(THREADS);
-    await using tinypool = await openTinypool(THREADS);
-    for (const pool of [troupe, piscina, tinypool]) {
+    for (const pool of [troupe, piscina]) {
       await warmUp(pool, Number(process.env["BENCH_WARM"] ?? 0));
     }
     const rows: Row[] = [];
@@ -58,11 +57,9 @@ export const tasks: Section = {
       const results = await runRounds(ROUNDS, {
         troupe: () => load(troupe),
         piscina: () => load(piscina),
-        tinypool: () => load(tinypool),
       }, 3);
       rows.push(
         { name, unit: "/s", ...compare(results, "troupe", "piscina", "piscina"), aim: `>= ${aim}` },
-        { name: "", unit: "/s", ...compare(results, "troupe", "tinypool", "tinypool") },
       );
     }
     return { rows, notes: ["A task that receives 1 MiB writes to every page of the buffer."] };
@@ -153,22 +150,7 @@ async function openTroupe(size: number): Promise<Contestant> {
 async function openPiscina(size: number): Promise<Contestant> {
   const { Piscina } = await import("piscina");
   const filename = fileURLToPath(moduleUrl("./tasks/piscina.ts", import.meta.url));
-  return adaptPool(new Piscina({ filename, minThreads: size, maxThreads: size }));
-}
-
-async function openTinypool(size: number): Promise<Contestant> {
-  const { Tinypool } = await import("tinypool");
-  const filename = moduleUrl("./tasks/tinypool.ts", import.meta.url).href;
-  return adaptPool(new Tinypool({ filename, minThreads: size, maxThreads: size }));
-}
-
-/** The part of the API that piscina and tinypool share. */
-interface ThirdPartyPool {
-  run(task: unknown, options: { name: string; transferList?: ArrayBuffer[] }): Promise<unknown>;
-  destroy(): Promise<void>;
-}
-
-function adaptPool(pool: ThirdPartyPool): Contestant {
+  const pool = new Piscina({ filename, minThreads: size, maxThreads: size });
   return {
     small: (n) => pool.run(n, { name: "small" }),
     large: (bytes) =>

@@ -30,8 +30,12 @@ notes:
   - { when: { event: win, nth: 2 }, say: the second }
 until: 2s
 `);
-  const later = history.trackerAt(1_000)!;
-  const first = history.trackerAt(400)!;
+  const trackerAt = (t: number) => {
+    const peer = history.peers.findIndex((_, index) => history.at(index, t)?.role === "tracker");
+    return { ...history.at(peer, t)!, peer };
+  };
+  const later = trackerAt(1_000);
+  const first = trackerAt(400);
   assert.equal(first.epoch, 1);
   assert.equal(later.epoch, 2);
   assert.notEqual(first.peer, later.peer);

@@ -32,8 +32,8 @@ describe("the trace of a running cluster", () => {
       ]),
       200,
     );
-    const tracker = history.trackerAt(0)!;
-    assert.deepEqual([tracker.peer, tracker.epoch], [0, 4]);
+    const tracker = history.at(0, 0)!;
+    assert.deepEqual([tracker.role, tracker.epoch], ["tracker", 4]);
     // It was tracker before the page looked.
     assert.ok(history.predatesTrace(tracker));
     assert.ok(!history.predatesTrace(history.at(1, 200)!));

@@ -1,7 +1,6 @@
 // Indexes the trace of a run, so that the web UI can look up the state at any time.
 
 import { type Narration, TraceNarrator } from "../../../p2p/cluster/events/narrate.ts";
-import { highestIn } from "../../../p2p/cluster/events/view.ts";
 import { matchesEventKind, matchesFields } from "../../../lab/run/triggers.ts";
 import type { TraceLine } from "../../../lab/run/mod.ts";
 import type { PlannedNote } from "../../../lab/scenario/mod.ts";
@@ -232,15 +231,6 @@ export class RunHistory {
   /** Whether a period was already open when the trace began, so that its real start is unknown. */
   predatesTrace({ from }: Pick<RolePeriod, "from">): boolean {
     return from <= this.start;
-  }
-
-  /** Returns the tracker with the highest epoch at time `t`, if there is a tracker. */
-  trackerAt(t: number): (RolePeriod & { readonly peer: number }) | undefined {
-    const all = [...this.peers.keys()].flatMap((peer) => {
-      const is = this.at(peer, t);
-      return is === undefined ? [] : [{ ...is, peer }];
-    });
-    return highestIn("tracker", all);
   }
 
   /** Returns all votes that `peer` counts in `epoch` during the whole run, in order. */
