@@ -30,20 +30,6 @@ export function formatTable(rows: readonly Row[]): string[] {
   );
 }
 
-/**
- * Pads cells into aligned columns. The second column is left-aligned and the rest right-aligned.
- */
-function alignColumns(lines: readonly (readonly string[])[]): string[] {
-  const widths = (lines[0] ?? []).map((_, column) =>
-    Math.max(...lines.map((line) => line[column]?.length ?? 0))
-  );
-  return lines.map((line) =>
-    line.map((cell, column) =>
-      column === 1 ? cell.padEnd(widths[column] ?? 0) : cell.padStart(widths[column] ?? 0)
-    ).join("  ").trimEnd()
-  );
-}
-
 function formatCells(row: Row): string[] {
   const { reference, ratios = [], samples = [] } = row;
   return [
