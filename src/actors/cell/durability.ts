@@ -30,6 +30,8 @@ export interface Durability
   whenPublishable(listener: SaveListener): void;
   /** If `transaction` belongs to another key, throws for a `send`, and warns of a `tell`. */
   checkOwner(transaction: OpenTransaction, kind: "tell" | "send"): void;
+  /** Throws if this key has an open transaction, but the code runs in another key's ended one. */
+  checkSendAlone(): void;
   /** Stores a message from code outside transactions. `askRouter` is the usual way to do that. */
   sendAlone(message: SentMessage, askRouter: () => Promise<void>): Promise<void>;
   /**

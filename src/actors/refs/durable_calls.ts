@@ -115,6 +115,7 @@ export function sendMessage(
     sender.checkOwner?.(transaction, "send");
     return transaction.send(createMessage(transaction.meta), sender.system);
   }
+  by?.durability?.checkSendAlone();
   return new Promise((resolve) => {
     const message = createMessage(by?.meta);
     const router = makeNameRef<Protocol>(sender, target as string, callOptions);

@@ -96,6 +96,10 @@ export class DurableKey implements Durability {
     this.#transactions.checkOwner(transaction as Transaction, kind);
   }
 
+  checkSendAlone(): void {
+    this.#transactions.checkSendAlone();
+  }
+
   async sendAlone(message: SentMessage, askRouter: () => Promise<void>): Promise<void> {
     const saved = this.#saved;
     const { cell, home } = saved;

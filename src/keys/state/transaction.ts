@@ -15,6 +15,8 @@ const MAX_SIZE = 16 * 2 ** 20;
 const RESOLVED = Promise.resolve();
 
 export const USE_ASSIGNMENT = "Assign state.value or state.alarm, or call state.clear(), instead.";
+export const BIND_TASKS =
+  "If keys share a queue, wrap each task in AsyncResource.bind(). Do not share refs between keys";
 
 /** Completes its changes after the user's code, and learns whether the transaction has finished. */
 export interface Participant {
@@ -29,6 +31,8 @@ export class Transaction implements OpenTransaction {
   hasOnlyRemovedJob = false;
   /** Whether the transaction has called `state.set()` or `state.delete()`. */
   hasSavedDirectly = false;
+  /** Whether the key has sent a message outside this transaction while it was open. */
+  hasOverlappedSend = false;
   /** Whether the transaction handles a sent or idempotent call. */
   runsOnce = false;
   /** The promises for which the transaction waits, and with which it fails. */
@@ -183,6 +187,13 @@ export class Transaction implements OpenTransaction {
 
   undo(): void {
     this.#hasLostChanges = this.hasChanges;
+    if (this.#hasLostChanges && this.hasOverlappedSend) {
+      this.saved.warn(
+        "send beside a failure",
+        "has discarded a failed transaction, but not a message that it sent meanwhile in another " +
+          `async context. That is correct for a timer or a job. ${BIND_TASKS}`,
+      );
+    }
     this.#close("undone")?.forEach((listener) => listener("the transaction failed"));
   }
 

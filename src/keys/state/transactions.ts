@@ -7,7 +7,7 @@ import { TransactionError } from "../../actors/errors.ts";
 import { isAbnormal, SHUTDOWN } from "../../actors/exit_reason.ts";
 import type { Changes } from "./changes.ts";
 import type { SavedData } from "./saved_data.ts";
-import { Transaction } from "./transaction.ts";
+import { BIND_TASKS, Transaction } from "./transaction.ts";
 
 /** Adds the runtime's own changes to a successful transaction, and returns the final result. */
 export type Completion = (transaction: Transaction, result: unknown) => unknown;
@@ -46,11 +46,9 @@ export class Transactions {
     if (found.saved === this.saved) return;
     const own = this.saved.cell.name;
     const other = found.saved.cell.name;
-    const fix =
-      "If keys share a queue, wrap each task in AsyncResource.bind(). Do not share refs between keys";
     if (kind === "send") {
       throw new TransactionError(
-        `A message of ${own} cannot join a transaction of ${other}. ${fix}.`,
+        `A message of ${own} cannot join a transaction of ${other}. ${BIND_TASKS}.`,
       );
     }
     // A tell belongs to a transaction only after a change. Released programs tell from the listeners
@@ -58,7 +56,16 @@ export class Transactions {
     if (!found.hasChanges && this.#latest?.changes === undefined) return;
     const problem =
       `tells or publishes inside a transaction of ${other}, which can lose the message`;
-    this.saved.warn("foreign transaction", `${problem}. ${fix}`);
+    this.saved.warn("foreign transaction", `${problem}. ${BIND_TASKS}`);
+  }
+
+  /** Implements `Durability.checkSendAlone()`. */
+  checkSendAlone(): void {
+    if (this.#latest?.status !== "open") return;
+    const scope = this.saved.node.base.contexts.scopes.getStore();
+    if (scope instanceof Transaction) this.checkOwner(scope, "send");
+    // Any other context can be that of a timer or a job, whose message is meant to leave at once.
+    this.#latest.hasOverlappedSend = true;
   }
 
   /** See {@linkcode Transaction.change}. */

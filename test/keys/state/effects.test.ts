@@ -113,6 +113,52 @@ test("an ask works in another key's transaction", async () => {
   assert.deepEqual(await payThroughQueue(ask), [undefined, ["debited"], ["paid"]]);
 });
 
+/** `occupy()` makes a limiter start its later tasks in the context of that call. */
+function openWithLimiter() {
+  let limit: (task: () => unknown) => unknown;
+  return open((ctx, log) => ({
+    occupy: () => void (limit = AsyncResource.bind((task) => task())),
+    sendLater: () => void setTimeout(() => limit(() => EFFECTS.send(ctx)), 50),
+    async pay(debitsFirst: boolean) {
+      if (debitsFirst) log.value = ["debited"];
+      await limit(() => EFFECTS.send(ctx));
+      log.value = ["debited"];
+      refuse("declined");
+    },
+    async work() {
+      log.value = ["worked"];
+      await ctx.sleep(100);
+    },
+  }));
+}
+
+test("a method's send throws in another key's ended transaction", async () => {
+  await using app = await openWithLimiter();
+  await app.via("k/eve").ask.occupy();
+  for (const debitsFirst of [true, false]) {
+    await assert.rejects(app.via("k/ada").ask.pay(debitsFirst), { code: "invalid_transaction" });
+  }
+  await app.world.advance(1_000);
+  assert.deepEqual(await app.via("k/shop").ask.read(), []);
+});
+
+test("a send that looks like a timer's is reported if the open transaction fails", async () => {
+  await using app = await openWithLimiter();
+  await app.via("k/ada").ask.occupy();
+  await assert.rejects(app.via("k/ada").ask.pay(true), /declined/);
+  await app.world.advance(1_000);
+  assert.match(app.warnings.join(), /k\/ada has discarded .* AsyncResource\.bind/);
+});
+
+test("a timer sends beside its key's method, and through a limiter while its key is idle", async () => {
+  await using app = await openWithLimiter();
+  await app.via("k/ada").ask.occupy();
+  for (const key of ["k/ada", "k/bob"]) await app.via(key).ask.sendLater();
+  await app.via("k/ada").ask.work();
+  await app.world.advance(1_000);
+  assert.deepEqual([await app.via("k/shop").ask.read(), app.warnings], [["paid", "paid"], []]);
+});
+
 test("a branch that outlives a refusal announces nothing if changes were lost", async () => {
   await using app = await open((ctx, log) => {
     const updates = ctx.channel();
