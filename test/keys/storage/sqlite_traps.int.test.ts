@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
-import { copyFileSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { copyFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import process from "node:process";
 import { test } from "node:test";
 import { loadDriver, type SqliteConnection } from "../../../src/keys/storage/sqlite/driver.ts";
+import { Handle } from "../../../src/keys/storage/sqlite/handle.ts";
+import { root } from "../../root.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { createDatabase, useTables } from "./sqlite_tables.ts";
 import { checkTable } from "./table_contract.ts";
@@ -135,6 +137,60 @@ test("the busy timeout of a connection applies only to the user's statements", a
   await table.save("k", set(1));
   await assert.rejects(table.save("k", { handled: [1] }));
   assert.deepEqual([...during, read()], [0, 7_000]);
+});
+
+test("a second connection cannot commit during the checkpoint that follows a commit", async () => {
+  await using db = await createDatabase();
+  let afterCommit = () => {};
+  using tables = useTables({
+    ...wrap(db.connection),
+    exec(sql) {
+      db.connection.exec(sql);
+      // SQLite has released its own lock, as it has during a checkpoint.
+      if (sql === "COMMIT") afterCommit();
+    },
+  });
+  const table = await tables.open("a");
+  const other = Handle.acquire(db.path);
+  using _other = { [Symbol.dispose]: () => other.release() };
+  const commit = () => other.commit(() => "committed");
+  let overlaps = 0;
+  afterCommit = () => {
+    assert.throws(commit, /database is locked/);
+    overlaps++;
+  };
+  await table.save("k", set(1));
+  assert.deepEqual([overlaps, commit()], [1, "committed"]);
+  await assert.rejects(table.save("k", { handled: [1] }));
+  assert.equal(commit(), "committed");
+});
+
+test("closing runs no checkpoint beside another connection", async () => {
+  await using db = await createDatabase();
+  using tables = useTables(db.path);
+  await (await tables.open("a")).save("k", set(1));
+  db.query("SELECT * FROM troupe_state");
+  tables[Symbol.dispose]();
+  assert.ok(statSync(`${db.path}-wal`).size > 0);
+});
+
+test("the manual's erasure recipe removes a deleted value from the files", async () => {
+  const guide = readFileSync(`${root()}/docs/how-to/durable_keys.md`, "utf8");
+  const [, recipe] = /## Erase a user's data[^]*?```sql\n([^`]*)/.exec(guide)!;
+  await using db = await createDatabase();
+  using tables = useTables(db.path);
+  const table = await tables.open("a");
+  await table.save("kept", set(1));
+  await table.save("ada", { row: { value: `"${"secret".repeat(5_000)}"`, alarm: null } });
+  await table.save("ada", { row: null });
+  db.query("SELECT * FROM troupe_state");
+  tables[Symbol.dispose]();
+  const isReadable = () =>
+    ["", "-wal"].some((end) => readFileSync(db.path + end).includes("secret"));
+  assert.equal(isReadable(), true);
+  db.connection.exec(recipe);
+  assert.equal(isReadable(), false);
+  assert.deepEqual(db.query("SELECT key FROM troupe_state"), [["kept"]]);
 });
 
 test("a write waits for an open iterator of better-sqlite3", async () => {

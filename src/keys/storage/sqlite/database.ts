@@ -3,7 +3,8 @@
 import { createHash } from "node:crypto";
 import { statSync } from "node:fs";
 import { type Clock, StoreError, toError } from "../../../actors/mod.ts";
-import { attempt, connectLike, isBusy, retryIfBusy, type SqliteConnection } from "./driver.ts";
+import { attempt, isBusy, retryIfBusy } from "./driver.ts";
+import { FileLock } from "./file_lock.ts";
 import { Handle, LOST_LOG, type SqliteSource } from "./handle.ts";
 import { findMissingParts, prepareTables } from "./schema.ts";
 
@@ -22,7 +23,7 @@ export class Database {
   readonly path: string;
   warn: (problem: string) => void = () => {};
   readonly #clock: Clock;
-  readonly #locks: SqliteConnection[] = [];
+  readonly #locks: FileLock[] = [];
   #claim: [name: string, epoch: number] | undefined;
   /** The operations that have waited for more than {@linkcode BUSY_WARNING_MS}. */
   readonly #blocked = new Set<object>();
@@ -159,17 +160,13 @@ export class Database {
     return `${this.handle.file}-lock-${hash}`;
   }
 
-  /**
-   * Locks the escaped `name` with an open transaction on an empty database. The operating system
-   * releases that lock when the process dies, and the main database stays available to others.
-   */
+  /** Locks the escaped `name` until the database is closed. */
   async lock(name: string): Promise<void> {
     const { file, attachment } = this.handle;
     if (file === "") return;
-    const lock = connectLike(attachment.connection, this.#lockFile(name));
+    const lock = new FileLock(attachment.connection, this.#lockFile(name));
     try {
-      const sql = "PRAGMA busy_timeout = 0; PRAGMA journal_mode = MEMORY; BEGIN IMMEDIATE";
-      await retryIfBusy(this.#clock, LOCK_TIMEOUT_MS, () => lock.exec(sql));
+      await retryIfBusy(this.#clock, LOCK_TIMEOUT_MS, () => lock.acquire());
       this.#locks.push(lock);
     } catch (error) {
       lock.close();
@@ -195,11 +192,7 @@ export class Database {
     });
     handle.forgetStatements();
     handle.release();
-    for (const lock of this.#locks) {
-      // libsql delays `close()` until its statements are collected.
-      attempt(() => lock.exec("ROLLBACK"));
-      lock.close();
-    }
+    for (const lock of this.#locks) lock.close();
   }
 }
 

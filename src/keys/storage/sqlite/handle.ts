@@ -12,6 +12,7 @@ import {
   type SqliteStatement,
   transact,
 } from "./driver.ts";
+import { FileLock } from "./file_lock.ts";
 
 /** An absolute path, or a connection that belongs to the user. */
 export type SqliteSource = string | SqliteConnection;
@@ -33,6 +34,7 @@ export class Handle {
   #attachment: Attachment | undefined;
   readonly #statements = new Map<string, SqliteStatement>();
   #inodes: { readonly file: bigint; readonly log: bigint | undefined } | undefined;
+  #writeLock: FileLock | undefined;
   #canReopen: boolean;
   #users = 0;
 
@@ -54,6 +56,7 @@ export class Handle {
   release(): void {
     if (--this.#users > 0) return;
     handles.delete(this.#source);
+    this.#writeLock?.close();
     if (typeof this.#source === "string") this.#disconnect();
   }
 
@@ -115,10 +118,28 @@ export class Handle {
   /** Runs `work` in a write transaction, and returns only if the commit has reached the files. */
   commit<T>(work: () => T): T {
     this.#checkFile();
-    const result = this.withoutBlocking(() => transact(this.attachment.connection, work));
+    const result = this.#withWriteLock(() =>
+      this.withoutBlocking(() => transact(this.attachment.connection, work))
+    );
     this.#checkFile();
     if (!this.#hasLog()) throw new LostFileError(LOST_LOG);
     return result;
+  }
+
+  /**
+   * SQLite releases its own lock before the checkpoint that can follow a commit. Before 3.51.3,
+   * another connection's commit during that checkpoint can corrupt the file. Later versions take
+   * this lock too, because the other process may have an older one.
+   */
+  #withWriteLock<T>(work: () => T): T {
+    if (this.file === "") return work();
+    this.#writeLock ??= new FileLock(this.attachment.connection, `${this.file}-lock-writes`);
+    this.#writeLock.acquire();
+    try {
+      return work();
+    } finally {
+      this.#writeLock.release();
+    }
   }
 
   /**
@@ -149,8 +170,12 @@ export class Handle {
     return !this.#inodes || findInode(`${this.file}-wal`) === this.#inodes.log;
   }
 
+  #hasFile(): boolean {
+    return !this.#inodes || findInode(this.file) === this.#inodes.file;
+  }
+
   #checkFile(): void {
-    if (!this.#inodes || findInode(this.file) === this.#inodes.file) return;
+    if (this.#hasFile()) return;
     throw new LostFileError("the database file was deleted or replaced. Restart the process.");
   }
 
@@ -159,8 +184,10 @@ export class Handle {
     if (old === undefined) return;
     this.#attachment = undefined;
     this.forgetStatements();
-    // This saves the commits of a deleted log. After a failure, the next start reads an intact log.
-    if (this.#inodes) attempt(() => old.connection.exec("PRAGMA wal_checkpoint(TRUNCATE)"));
+    // A checkpoint is unsafe beside another writer, so it only rescues a log that no start will read.
+    if (!this.#hasLog() || !this.#hasFile()) {
+      attempt(() => old.connection.exec("PRAGMA wal_checkpoint(TRUNCATE)"));
+    }
     disconnect(old);
   }
 }
