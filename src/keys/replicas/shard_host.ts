@@ -121,7 +121,9 @@ export class ShardHost {
     const { message: { key }, request } = call;
     this.keeper.offers.deliver(key, request.args as unknown[], request).then(
       (declined) => call.finish(held, declined, undefined),
-      (error) => call.finish(held, undefined, error),
+      // A draining shard still finishes its calls, but its offers already belong to the next owner.
+      (error) =>
+        call.finish({ isLeaving: held.isLeaving || held.phase === "draining" }, undefined, error),
     );
   }
 

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
 import { keyedRandom } from "../../../src/actors/mod.ts";
+import { actor, jobQueue, keyed, supervisor } from "../../../src/mod.ts";
 import { assertLinearizable, counter, everySeed, History } from "../../../src/testing.ts";
-import { counterTree } from "./simulated.ts";
+import { budget } from "../../support/budget.ts";
+import { counterTree, simulatedStorage } from "./simulated.ts";
 
 const SEEDS = 100;
 const KEYS = ["a", "b", "c"];
@@ -36,3 +38,44 @@ it("keys on replicas are linearizable and miss no alarm under random faults", ()
       assertLinearizable(history.operations, counter());
     }
   }, { root: counterTree(), faults: { maxDuration: 30_000 } }));
+
+function queuedTree() {
+  const storage = simulatedStorage(2);
+  const queue = jobQueue({ name: "mail", storage });
+  const start = actor(async (ctx) => {
+    const finished = await ctx.state(0);
+    const job = ctx.job("send", {
+      queue,
+      concurrency: Infinity,
+      run: (ms) => ctx.sleep(ms),
+      done: () => void finished.value++,
+    });
+    return {
+      submit: (ms) => job.start(ms),
+      work: (ms) => ctx.sleep(ms),
+      countFinished: () => finished.value,
+    };
+  });
+  // Each replica runs the jobs of two keys at a time, so the other offers wait.
+  return supervisor({}, [queue, keyed({ name: "user", start, storage, maxActive: 8 })]);
+}
+
+it("calls and queued jobs succeed after replicas stop while offers wait for maxActive", () =>
+  everySeed(budget(3, 40), async (world) => {
+    const random = keyedRandom(`${world.seed}/clients`);
+    const keys = Array.from({ length: 10 }, (_, n) => `k${n}`);
+    const askOf = (key, entry = "user") => world.registry.via(`${entry}/${key}`).ask;
+    for (const replica of ["user.1", "user.2"]) {
+      for (const key of keys) await askOf(key).submit(1_000 + random.below(2_000));
+      await world.advance(random.below(1_000));
+      // Slow calls keep the shards draining while the waiting offers are admitted.
+      const calls = keys.map((key) => askOf(key).work(random.below(4_000)).catch(() => {}));
+      await world.advance(random.below(200));
+      await Promise.all([world.faults.restart(replica), ...calls]);
+      await world.advance(20_000);
+    }
+    for (const entry of ["user", "user.1", "user.2"]) {
+      for (const key of keys) assert.equal(await askOf(key, entry).countFinished(), 2, key);
+      assert.equal(await askOf("new", entry).countFinished(), 0);
+    }
+  }, { root: queuedTree() }));
