@@ -34,9 +34,18 @@ function withoutKeys(actors: readonly ActorTree[]): ActorTree[] {
   return actors.flatMap((actor) => actor.keyed ? [] : [actor, ...withoutKeys(actor.children)]);
 }
 
+/** Omits the machine and the term from the name of a singleton's actor, because both keep changing. */
+function toStableName(name: string): string {
+  const [prefix, singleton, _machine, role] = name.split("/");
+  return prefix === "troupe.singleton" ? `${prefix}/${singleton}/${role}` : name;
+}
+
 function sumByName(samples: readonly (readonly [string | undefined, number])[]): Samples {
   const sums = new Map<string | undefined, number>();
-  for (const [name, n] of samples) sums.set(name, (sums.get(name) ?? 0) + n);
+  for (const [name, n] of samples) {
+    const label = name && toStableName(name);
+    sums.set(label, (sums.get(label) ?? 0) + n);
+  }
   return by("actor", sums);
 }
 
@@ -131,7 +140,7 @@ export function metrics(
   const named = withoutKeys(tree).filter(({ name, stale }) => name !== undefined && !stale);
   const byName = (
     read: (actor: ActorTree) => number,
-  ): Samples => by("actor", named.map((actor) => [actor.name, read(actor)]));
+  ): Samples => sumByName(named.map((actor) => [actor.name, read(actor)]));
   const queued = [...named, ...keys].map(({ keyed, name, mailbox }) =>
     [keyed ?? name, mailbox.size] as const
   );
@@ -154,7 +163,7 @@ export function metrics(
     metric("troupe_mailbox_messages", "Queued messages.", sumByName([...queued, ...unrouted])),
     metric("troupe_handled_total", "Requests started.", byName(({ handled }) => handled)),
     metric("troupe_failed_total", "Requests that threw an error.", byName(({ failed }) => failed)),
-    metric("troupe_restarts_total", "Restarts by a supervisor.", by("actor", restarts)),
+    metric("troupe_restarts_total", "Restarts by a supervisor.", sumByName(restarts)),
     ...durableMetrics(actors),
     ...queueMetrics(actors),
     ...attemptMetrics(actors),

@@ -12,6 +12,7 @@ import {
   sqliteStorage,
   supervisor,
 } from "../../src/actor.ts";
+import { singleton } from "../../src/mod.ts";
 import { simulate } from "../../src/testing.ts";
 
 const POOL = { state: { ready: 1 }, waiting: 0, running: 0 };
@@ -32,6 +33,24 @@ test("the example's metrics sum keys by group, and keep counting after keys stop
   assert.match(busy, /^troupe_mailbox_messages\{actor="cart"\} 98$/m);
   await world.advance(60_000);
   assert.match(await scrape(), /^troupe_handled_total\{actor="cart"\} 100$/m);
+});
+
+test("the example's metrics keep their series when a singleton gets a new term", async () => {
+  const start = actor((ctx) => ({ epoch: () => ctx.term.epoch }));
+  const cron = singleton({ name: "cron", start, voters: ["a", "b", "c"], folder: "state" });
+  await using world = await simulate({ seed: 1, root: supervisor({}, [cron]), onCrash: false });
+  async function scrape() {
+    await world.advance(30_000);
+    const text = metrics(await world.inspect(), POOL, new Map(), new Histogram());
+    const series = text.match(/^\w+{actor=.*}/gm).sort();
+    return { series, epoch: await world.registry.via("cron").ask.epoch() };
+  }
+  const before = await scrape();
+  await world.faults.crash(world.faults.actors().find(({ name }) => /instance/.test(name)).thread);
+  const after = await scrape();
+  assert.ok(after.epoch > before.epoch);
+  assert.deepEqual(after.series, [...new Set(before.series)]);
+  assert.ok(after.series.includes('troupe_handled_total{actor="troupe.singleton/cron/instance"}'));
 });
 
 test("the example's histogram has cumulative buckets", () => {
