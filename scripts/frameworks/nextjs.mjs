@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
 import { root } from "../files.mjs";
-import { ORDER_FILES, startOrder } from "./nextjs_orders.mjs";
+import { ORDER_FILES, startEndlessResponse, startOrder } from "./nextjs_orders.mjs";
 import { checkRecipe, readBlock } from "./recipe.mjs";
 
 const PACKAGES = [
@@ -34,7 +34,8 @@ try {
     ],
     extraFiles: ORDER_FILES,
     extraChild: "./orders",
-    startWork: startOrder,
+    startWork: (url, isDev) => startOrder(url, isDev, folder),
+    startEndlessResponse,
     scripts: { dev: `${dev} ${loopback}`, build, start: `${start} ${loopback}` },
   });
 } finally {

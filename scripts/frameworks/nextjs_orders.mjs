@@ -1,5 +1,7 @@
 // Adds a refusal, a job and a slow route to the recipe for Next.js, and checks them around a signal.
 import assert from "node:assert/strict";
+import { appendFileSync } from "node:fs";
+import { eventually } from "../../dist/test/support/eventually.js";
 
 const ORDERS = `
 import { once } from "node:events";
@@ -30,6 +32,7 @@ const order = actor((ctx) => {
     },
     ship: () => shipment.start(),
     ping: () => "pong",
+    logStop: () => void ctx.onTerminate(() => console.log("[stopped]", String(process.pid))),
   };
 });
 
@@ -63,6 +66,12 @@ export const ORDER_FILES = {
       await connection();
       return <p>{await buy()}</p>;
     }`,
+  "app/endless/route.ts": `
+    export const GET = () =>
+      new Response(new ReadableStream({ start: (controller) => controller.enqueue(Uint8Array.of(10)) }));`,
+  "app/pid/route.ts": `${importOrders("../../lib")}
+    export const GET = () => Response.json(process.pid);
+    export const POST = async () => (await getOrder()).logStop().then(GET);`,
   "app/order/route.ts": `${importOrders("../../lib")}
     import { once } from "node:events";
     import { setTimeout } from "node:timers/promises";
@@ -94,17 +103,33 @@ export const ORDER_FILES = {
 };
 
 /** Checks the refusal. In production, also starts a request and a job that outlast the signal. */
-export async function startOrder(url, isDev) {
+export async function startOrder(url, isDev, folder) {
   const get = async (path) => await (await fetch(url + path)).text();
   assert.equal(await get("/order"), "out of stock");
   assert.match(await get("/shop"), /<p>out of stock<\/p>/);
   assert.equal(await get("/order"), "out of stock");
   // `next dev` closes open connections on a signal.
-  if (isDev) return () => Promise.resolve();
+  if (isDev) return await editConfiguration(url, folder);
   const response = await fetch(`${url}/order`, { method: "POST" });
   const body = response.text().catch((error) => error);
   return async (output) => {
     assert.equal(await body, "slow pong");
     assert.match(output, /\[after finished\] pong[^]*\[job finished\]/);
   };
+}
+
+/** Opens a response that only the recipe's deadline ends. */
+export async function startEndlessResponse(url) {
+  const cut = assert.rejects((await fetch(`${url}/endless`)).text());
+  return () => cut;
+}
+
+/** Makes `next dev` exit without a signal, and checks that the key stops gracefully. */
+async function editConfiguration(url, folder) {
+  const readPid = async (method) => await (await fetch(`${url}/pid`, { method })).json();
+  const pid = await readPid("POST");
+  appendFileSync(`${folder}/next.config.ts`, "\n");
+  const patience = { timeoutMs: 120_000, intervalMs: 200 };
+  await eventually("a new server", async () => await readPid("GET") !== pid, patience);
+  return (output) => assert.ok(output.includes(`[stopped] ${pid}`));
 }

@@ -25,6 +25,7 @@ const KEYS = Array.from({ length: 12 }, (_, index) => `key${index}`);
  * @property {string} extraChild a module whose `createChild(storage)` returns another child of the
  * root, which `actors` exports as `extra`
  * @property {(url: string, isDev: boolean) => Promise<Check>} startWork runs before the signal
+ * @property {(url: string) => Promise<Check>} startEndlessResponse replaces `startWork` in one run
  * @property {{ dev: string, build: string, start: string }} scripts shell commands
  * @property {NodeJS.Signals} [devSignal] stops the development server. Default: SIGTERM.
  */
@@ -53,6 +54,7 @@ export async function checkRecipe(app) {
     assert.equal(await postgres.hasTables(), false, "The build has started a system");
     for (const storage of storages) await checkProduction(app, storage);
     for (const storage of storages) await checkDevelopment(app, storage);
+    await checkEndlessResponse(app, postgres);
   } finally {
     await server[Symbol.asyncDispose]();
   }
@@ -66,6 +68,14 @@ async function checkProduction(app, storage) {
     for (const key of KEYS) assert.equal(await add(key), 1);
   });
   console.log(`ok: production on ${storage.name}`);
+}
+
+async function checkEndlessResponse(app, storage) {
+  const endless = { ...app, startWork: app.startEndlessResponse };
+  await runServer(endless, storage, app.scripts.start, "SIGTERM", async (add) => {
+    await eventually("the first reply", () => add("first"), PATIENCE);
+  });
+  console.log(`ok: a shutdown during an endless response on ${storage.name}`);
 }
 
 async function checkDevelopment(app, storage) {
