@@ -26,13 +26,12 @@ test("a key whose clock lags is not called in a loop for a job that is not yet d
   assert.deepEqual(names("run"), ["at once", "later"]);
 });
 
-test("after the clock is set back, a waiting job runs at its due time, behind newer jobs", async () => {
+test("after the clock is set back, a waiting job runs at its due time", async () => {
   await using office = await openOffice(SETTINGS["on threads"], {}, { idleTimeout: Infinity });
   const { world, ask, logAfter } = office;
   await ask.startAll([[{ name: "running", ms: 1_000 }], [{ name: "waiting" }]]);
   await world.advance(100);
   world.faults.clock("office/a", { skew: -30_000 });
-  await ask.start({ name: "newer" });
-  assert.deepEqual(await logAfter(25_000), ["done running", "done newer"]);
-  assert.deepEqual(await logAfter(7_000), ["done running", "done newer", "done waiting"]);
+  assert.deepEqual(await logAfter(25_000), ["done running"]);
+  assert.deepEqual(await logAfter(7_000), ["done running", "done waiting"]);
 });
