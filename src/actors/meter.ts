@@ -28,6 +28,8 @@ export interface Meter {
   onLost(to: ActorId, loss: Loss, count: number, name?: string): void;
   /** Returns the label of the actor's group, if the actor is unnamed or keyed. */
   onExited(cell: ActorCell): string | undefined;
+  /** Returns the label of the group of a running actor, if it belongs to one. */
+  groupOf(cell: ActorCell): string | undefined;
 }
 
 /** The labels of troupe's own unnamed actors, such as `storage`. */

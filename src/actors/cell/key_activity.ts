@@ -9,9 +9,6 @@ import { type ActorId, nodeOf } from "../ids.ts";
 import type { KeyReport, KeyRoute } from "../key_protocol/routing.ts";
 import type { Request } from "./request.ts";
 
-/** A method or callback that blocks the mailbox for this long is reported. */
-const STUCK_AFTER_MS = 60_000;
-
 /** A stream that is not read within this time no longer keeps its key running. */
 const UNREAD_STREAM_MS = 60_000;
 
@@ -30,20 +27,17 @@ export class KeyActivity {
   readonly #node: CellHost;
   readonly #cell: ActorCell;
   readonly #key: string;
-  readonly #handlerTimeout: number | undefined;
   #reports = 0;
   /** The report that is due when the actor has no more work. */
   #owed: "used" | "free" | undefined;
   #holds = 0;
   /** The shortest delay of a timer whose loss is reported. Set when the actor stops as idle. */
   #longTimerMs: number | undefined;
-  #stuckTimer: Disposable | undefined;
 
-  constructor(node: CellHost, cell: ActorCell, { key, handlerTimeout }: KeyRoute) {
+  constructor(node: CellHost, cell: ActorCell, { key }: KeyRoute) {
     this.#node = node;
     this.#cell = cell;
     this.#key = key;
-    this.#handlerTimeout = handlerTimeout;
   }
 
   get #isBusy(): boolean {
@@ -82,7 +76,10 @@ export class KeyActivity {
   /** Like {@linkcode hold}, for a stream that its caller may never read. */
   holdUntilRead(): Disposable {
     const hold = this.hold();
-    const timer = this.#setTimeout(() => hold[Symbol.dispose](), UNREAD_STREAM_MS);
+    const { host } = this.#node;
+    const release = (): void => hold[Symbol.dispose]();
+    const timer = host.setUnrefTimeout?.(release, UNREAD_STREAM_MS) ??
+      host.clock.setTimeout(release, UNREAD_STREAM_MS);
     return {
       [Symbol.dispose]: () => {
         timer[Symbol.dispose]();
@@ -144,30 +141,5 @@ export class KeyActivity {
     const keyed = this.#cell.keyed as string;
     this.#reports++;
     this.#node.base.post(nodeOf(to), { kind: "activity", to, keyed, key: this.#key, state });
-  }
-
-  /** Starts timing `method`, which blocks the mailbox while it awaits. */
-  blocked(method: string, elapsed: number = 0): void {
-    const limit = this.#handlerTimeout ?? Infinity;
-    const ms = elapsed === 0 ? Math.min(limit, STUCK_AFTER_MS) : limit;
-    if (ms === Infinity || this.#cell.isStopped) return;
-    this.#stuckTimer = this.#setTimeout(() => {
-      const killed = ms === limit;
-      this.#node.base.event("key.stuck", this.#cell, { method, ms, killed });
-      if (killed) this.#cell.kill(KILLED);
-      else this.blocked(method, ms);
-    }, ms - elapsed);
-  }
-
-  unblocked(): void {
-    this.#stuckTimer?.[Symbol.dispose]();
-    this.#stuckTimer = undefined;
-  }
-
-  /** Sets a timer that keeps the process alive only if a caller may depend on `handlerTimeout`. */
-  #setTimeout(fn: () => void, ms: number): Disposable {
-    const { host } = this.#node;
-    const timer = this.#handlerTimeout === undefined ? host.setUnrefTimeout?.(fn, ms) : undefined;
-    return timer ?? host.clock.setTimeout(fn, ms);
   }
 }

@@ -208,7 +208,7 @@ export class OpenStreams {
     };
     this.#graceTimer?.[Symbol.dispose]();
     if (this.#open.size === 0) notify();
-    else this.#graceTimer = this.#node.host.clock.setTimeout(notify, UNREAD_STREAM_GRACE_MS);
+    else this.#graceTimer = this.#node.base.deadlines.setTimeout(notify, UNREAD_STREAM_GRACE_MS);
   }
 
   /** Closes a stream before its end, and cancels the request that opened it. */

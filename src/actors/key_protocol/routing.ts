@@ -18,8 +18,6 @@ export interface KeyedSpawnOptions {
 /** What the actor of a key needs to report to its router. */
 export interface KeyRoute {
   readonly key: string;
-  /** Undefined if there is no limit. */
-  readonly handlerTimeout: number | undefined;
 }
 
 /**

@@ -65,7 +65,7 @@ export class PendingAsks {
     clock: Clock,
     cancel: (id: number, ask: PendingAsk) => Delivered,
     onTimeout?: (ask: PendingAsk) => void,
-    afterHeldMessages: (fn: () => void) => void = (fn) => fn(),
+    afterPosted: (fn: () => void) => void = (fn) => fn(),
   ) {
     this.#onTimeout = onTimeout;
     this.#clock = clock;
@@ -75,7 +75,7 @@ export class PendingAsks {
       (id) => this.#find(id) !== undefined,
       // Apply the timeout one event loop iteration later. A reply that has arrived but is still
       // unprocessed then settles the ask first, as in Erlang.
-      (id) => void clock.setTimeout(() => afterHeldMessages(() => this.#expire(id)), 0),
+      (id) => void clock.setTimeout(() => afterPosted(() => this.#expire(id)), 0),
     );
   }
 

@@ -62,7 +62,7 @@ export class MessagesOut {
       ({ to, name = "", method }) => {
         if (method !== PROBE_METHOD) base.host.meter?.onLost(to, "timeouts", 1, name);
       },
-      base.host.afterHeldMessages?.bind(base.host),
+      base.host.afterPosted?.bind(base.host),
     );
     this.sendCredits = new SendCredits(clock, {
       post: (to, envelope, transfer, by) => base.post(to, envelope, transfer, by),

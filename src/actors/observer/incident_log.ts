@@ -28,6 +28,8 @@ export class IncidentLog {
    */
   readonly #threads = new Map<string, Map<string, string>>();
   #last = 0;
+  /** The thread of each actor whose crash is recorded, until the actor has exited. */
+  readonly #cleaningUp = new Map<string, string>();
   #crashes = 0;
 
   /** @param findLabel returns an actor's label in the table, or undefined if it is not listed */
@@ -53,11 +55,16 @@ export class IncidentLog {
         const actors = this.#threads.get(node) ?? new Map<string, string>();
         return void this.#threads.set(node, actors.set(actor, defaultLabel(event)));
       }
+      case "actor.crashed":
+        this.#threads.get(node)?.delete(actor);
+        this.#cleaningUp.set(actor, node);
+        return this.#addCrash(event, this.#labelExited(event));
       case "actor.exited":
         this.#threads.get(node)?.delete(actor);
-        if (data["declined"] === true) return;
+        if (this.#cleaningUp.delete(actor) || data["declined"] === true) return;
         return this.#addCrash(event, this.#labelExited(event));
       case "node.down":
+        for (const [id, home] of this.#cleaningUp) if (home === node) this.#cleaningUp.delete(id);
         return this.#addThreadCrash(event);
       case "fault.crash": {
         const target = String(data["peers"]);

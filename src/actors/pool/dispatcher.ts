@@ -376,7 +376,7 @@ export class TaskDispatcher {
 
   #armCancellation(task: Task): void {
     const { method, options: { signal, timeout = Infinity } } = task;
-    const { clock } = this.#inside.node.host;
+    const { deadlines } = this.#inside.node.base;
     const { label } = this.#settings;
     const abort = (): void =>
       this.#cancel(task, (begun) => new AskAbortedError(label, method, signal?.reason, begun));
@@ -384,11 +384,7 @@ export class TaskDispatcher {
       this.#countLoss("timeouts");
       this.#cancel(task, (begun) => taskTimeoutError(label, method, timeout, begun, this.outage));
     };
-    // When the timeout expires, delay the cancellation with a 0 ms timer. If the task's reply has
-    // already arrived, it is then handled first, and the task succeeds.
-    let timer = timeout === Infinity
-      ? undefined
-      : clock.setTimeout(() => void (timer = clock.setTimeout(expire, 0)), timeout);
+    const timer = timeout === Infinity ? undefined : deadlines.setTimeout(expire, timeout);
     onAbort(signal, abort);
     const cleanUp = (): void => {
       timer?.[Symbol.dispose]();

@@ -10,7 +10,7 @@ import {
   type Protocol,
   type SpawnOptions,
 } from "../mod.ts";
-import { checkKeys, checkNumber, checkSpelling, unknownOption } from "../validate.ts";
+import { checkKeys, checkNumber, checkSpelling, TIMEOUT, unknownOption } from "../validate.ts";
 
 /**
  * When a supervisor restarts a child.
@@ -44,8 +44,15 @@ export interface ChildOptions extends Omit<SpawnOptions, "signal"> {
    * Milliseconds that the child gets to stop before it is killed, or a keyword: `"infinity"` waits
    * without a limit, and `"brutal_kill"` kills the child immediately. Default: 5000 for a worker,
    * `"infinity"` for a supervisor.
+   *
+   * If you set this option, it also limits `onTerminate` after a crash, which otherwise has no limit.
    */
   readonly shutdown?: Shutdown;
+  /**
+   * Milliseconds for which a method or callback may block the mailbox while it awaits. The child is
+   * then killed. For code that blocks its thread, use `killUnresponsive`. Default: no limit.
+   */
+  readonly handlerTimeout?: number;
   /**
    * Whether the child's exit can shut down the supervisor; see `autoShutdown`. A child with
    * `restart: "permanent"` cannot be significant. Default: `false`.
@@ -118,6 +125,7 @@ const CHILD_SPEC_KEYS: readonly string[] = [
   "args",
   "restart",
   "shutdown",
+  "handlerTimeout",
   "significant",
   "type",
   "backoff",
@@ -222,6 +230,12 @@ function defaultShutdown(type: ChildType): Shutdown {
   return type === "supervisor" ? "infinity" : WORKER_SHUTDOWN_MS;
 }
 
+/** Returns the milliseconds that `shutdown` allows, or Infinity. */
+export function toShutdownMs(shutdown: Shutdown): number {
+  if (shutdown === "infinity") return Infinity;
+  return shutdown === "brutal_kill" ? 0 : shutdown;
+}
+
 function checkShutdown(field: string, value: unknown): void {
   if (value === "infinity" || value === "brutal_kill") return;
   if (typeof value === "number" && Number.isFinite(value) && value >= 0) return;
@@ -261,15 +275,18 @@ function spawnOptions(
   type: ChildType,
   field: (name: string) => string,
 ): SpawnOptions {
-  const { name } = spec;
+  const { name, shutdown, handlerTimeout } = spec;
   if (name !== undefined && (typeof name !== "string" || name === "")) {
     throw new InvalidOptionError(field("name"), name, "a non-empty string");
   }
   checkSpawnOptions(spec, field);
+  if (handlerTimeout !== undefined) checkNumber(handlerTimeout, field("handlerTimeout"), TIMEOUT);
   const options: Record<string, unknown> = {};
   // A child supervisor has no start timeout by default, because each of its children has its own.
   if (type === "supervisor") options["startTimeout"] = Infinity;
   for (const key of SPAWN_KEYS) if (spec[key] !== undefined) options[key] = spec[key];
+  if (handlerTimeout !== undefined) options["handlerTimeoutMs"] = handlerTimeout;
+  if (shutdown !== undefined) options["shutdownMs"] = toShutdownMs(shutdown);
   return options;
 }
 

@@ -9,6 +9,7 @@ import {
   type ExitReason,
   SHUTDOWN,
 } from "../../actors/mod.ts";
+import { toShutdownMs } from "../../actors/supervision/spec.ts";
 import { formatSingletonName } from "../net/singleton_names.ts";
 import type { CompleteSingleton } from "./spec.ts";
 
@@ -32,8 +33,7 @@ type ExitListener = (epoch: number, how: "exited" | "did not start", reason: Exi
 
 /** Returns how long an instance may take to stop, in milliseconds. */
 export function shutdownLimit({ instance: { shutdown } }: CompleteSingleton): number {
-  if (shutdown === "infinity") return Infinity;
-  return shutdown === "brutal_kill" ? 0 : shutdown;
+  return toShutdownMs(shutdown);
 }
 
 /** Runs at most one instance of a singleton at a time. */

@@ -11,6 +11,7 @@ const UNJOURNALED_KINDS: ReadonlySet<string> = new Set([
   "download.progress",
   "files.hashing",
   "actor.started",
+  "actor.crashed",
   "actor.exited",
   "deadletter",
   "message.sent",

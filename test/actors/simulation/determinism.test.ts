@@ -6,7 +6,7 @@ import { stormyRun } from "./stormy_run.ts";
  * The hash of the trace of seed 1. If the hash differs on only one runtime, a decision depends on
  * engine-specific behaviour. After an intended change of behaviour, update the hash.
  */
-const PINNED = "0be7eb9ffa428c92a51272692d79bcbb3562af3a1335f007821f84a881a1404b";
+const PINNED = "59389bc50bbb6c16f2027cc779ed0a2f0e9ff31786463d1c4b075e9d6163490b";
 
 /** The first line in which two traces differ, with those around it. */
 function difference(a: readonly string[], b: readonly string[]): string {

@@ -45,7 +45,7 @@ export class GracefulStop {
     this.#node = node;
     this.#manager = manager;
     this.#events = events;
-    this.#clock = node.host.clock;
+    this.#clock = node.base.deadlines;
     const now = this.#clock.now();
     this.#deadline = now + timeout;
     this.#backlogEnd = now + Math.min(BACKLOG_DRAIN_MS, timeout / 2);
@@ -133,6 +133,9 @@ export class GracefulStop {
     if (this.#over) return;
     const stop = (drain?: "tells"): Promise<unknown> =>
       this.#node.termination.stop(id, { timeout: Infinity }, drain);
+    // The previous actor's last tells may be in a new channel, which must precede the stop.
+    const { host } = this.#node;
+    if (host.afterArrivals) await new Promise<void>((resolve) => host.afterArrivals?.(resolve));
     const backlogTime = Math.max(0, this.#backlogEnd - this.#clock.now());
     using _hurry = this.#clock.setTimeout(() => void stop(), backlogTime);
     await this.#unlessSkipped(nodeOf(id), stop("tells"));

@@ -183,6 +183,10 @@ export class ThreadMeter implements Meter {
     return group.label;
   }
 
+  groupOf(cell: ActorCell): string | undefined {
+    return this.#accounts.get(cell)?.group?.label;
+  }
+
   /**
    * Returns the measurements, with the cells of the listed actors.
    *

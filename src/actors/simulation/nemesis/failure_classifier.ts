@@ -47,7 +47,7 @@ export class FailureClassifier {
     if (kind === "supervisor.gave_up") this.#gaveUp ||= isDisturbed;
     else if (kind === "supervisor.start_failed") {
       this.#hadOwnError ||= !stemsFromUnavailability(data["error"]);
-    } else if (kind === "actor.exited") {
+    } else if (kind === "actor.crashed" || kind === "actor.exited") {
       const reason = data["reason"] as ExitReason;
       if (reason.kind !== "error") return;
       if (!stemsFromUnavailability(reason.error)) this.#hadOwnError = true;

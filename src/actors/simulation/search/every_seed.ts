@@ -294,7 +294,8 @@ function failOnActorErrors(
   const { system, world } = testWorld;
   const { nemesis } = internalsOf(testWorld);
   let failed: Error | undefined;
-  system.on("actor.exited", ({ name, actor, data }) => {
+  system.on("*", ({ kind: event, name, actor, data }) => {
+    if (event !== "actor.crashed" && event !== "actor.exited") return;
     const { kind, error } = data["reason"] as Partial<ExitReason & { readonly kind: "error" }>;
     const actorName = name ?? String(actor);
     if (kind !== "error" || error === undefined) return;

@@ -306,7 +306,7 @@ export class TraceRecorder {
     const { kind: why } = (data["reason"] ?? {}) as { readonly kind?: string };
     if (kind === "actor.exited" && why === "error") this.count("errors");
     const who = actor && this.#label(actor);
-    if (who === undefined || kind === "actor.started") return;
+    if (who === undefined || kind === "actor.started" || kind === "actor.crashed") return;
     const text = escapeTraceText(`${kind} ${formatTraceValue(data)}`);
     this.#push({ kind: "event", at, came: at, by: who, to: undefined, method: undefined, text });
   }

@@ -220,7 +220,12 @@ describe("supervision core: administration", () => {
       "never",
     );
     assert.equal(complete.shutdown, "brutal_kill");
-    assert.deepEqual(complete.options, { name: "n", startTimeout: 5, placement: "local" });
+    assert.deepEqual(complete.options, {
+      name: "n",
+      shutdownMs: 0,
+      startTimeout: 5,
+      placement: "local",
+    });
     const inner = checkSpec(spec("s", { type: "supervisor" }), "never");
     assert.equal(inner.shutdown, "infinity");
     assert.deepEqual(inner.options, { startTimeout: Infinity });

@@ -23,9 +23,9 @@ export class RemoteActors {
   }
 
   /**
-   * Updates the list of running actors from `event`, and returns the event. For an
-   * `actor.stop_timeout` event, returns a copy that includes the actor's name or module. The
-   * original lacks them, because the thread that requested the stop knows only the actor's ID.
+   * Updates the list of running actors from `event`, and returns the event. If the event reports a
+   * slow exit, returns a copy that includes the actor's name or module. The original lacks them,
+   * because the thread that runs the timer knows only the actor's ID.
    */
   track(event: SystemEvent): SystemEvent {
     const { kind, node, actor, name, data } = event;
@@ -37,7 +37,7 @@ export class RemoteActors {
       this.#byNode.set(node, actors.set(actor, { name, module: data["module"], isWorker }));
     }
     if (kind === "actor.exited") this.#byNode.get(node)?.delete(actor);
-    if (kind !== "actor.stop_timeout") return event;
+    if (kind !== "actor.stop_timeout" && kind !== "actor.slow_cleanup") return event;
     const known = this.#byNode.get(node)?.get(actor);
     const module = known?.module;
     return { ...event, name: name ?? known?.name, data: module ? { ...data, module } : data };

@@ -9,6 +9,11 @@ export const RUNTIME: Rows = {
     when:
       "An actor started: its `init` returned. If the actor has no name and was loaded from a module, `module` identifies that module. `keyed` is the name of the `keyed()` child whose key the actor serves.",
   },
+  "actor.crashed": {
+    fields: { reason: "object", module: "text", group: "text" },
+    when:
+      "A running actor began to exit with the reason `error`. Its cleanup and `actor.exited` follow. If its whole thread crashes, `node.down` is emitted instead.",
+  },
   "actor.exited": {
     fields: {
       reason: "object",
@@ -26,6 +31,15 @@ export const RUNTIME: Rows = {
     fields: { timeout: "number", shutdown: "flag", module: "text" },
     when:
       "An actor did not stop within `timeout` milliseconds and is killed. `shutdown` is true if the whole system was shutting down and exceeded its timeout.",
+  },
+  "actor.slow_cleanup": {
+    fields: { ms: "number", module: "text" },
+    when:
+      "An actor's `onTerminate` has no time limit, and is still running `ms` milliseconds after a crash or `ctx.stop()`.",
+  },
+  "actor.stuck": {
+    fields: { method: "text", ms: "number", killed: "flag" },
+    when: "Like `key.stuck`, for a supervised child that has a `handlerTimeout`.",
   },
   "key.stuck": {
     fields: { method: "text", ms: "number", killed: "flag" },
