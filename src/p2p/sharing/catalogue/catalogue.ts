@@ -455,5 +455,7 @@ export function normalizeName(name: string): string {
 
 /** @internal Returns `text` normalized and in lowercase, for case-insensitive search. */
 export function foldName(text: string): string {
-  return normalizeName(text).toLowerCase();
+  if (!NOT_PRINTABLE_ASCII.test(text)) return text.toLowerCase();
+  // `toLowerCase()` turns İ into two characters, and Σ into ς or σ depending on the next letter.
+  return normalizeName(text).replaceAll("İ", "i").toLowerCase().replaceAll("ς", "σ");
 }

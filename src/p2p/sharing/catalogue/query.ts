@@ -30,6 +30,12 @@ const ID_PREFIX = /^[0-9a-f]{8,64}$/;
 const MAY_NEED_NORMALIZING = /[^!-~]/;
 
 /**
+ * Matches the punctuation that separates the words of a query. Slashes, apostrophes and the dots
+ * in abbreviations and numbers do not, because their fragments would match almost every name.
+ */
+const WORD_SEPARATOR = /[^\P{P}/'’.]|(?<=\p{L}{2})\./gu;
+
+/**
  * Searches for `text`. If it is an exact name in any Unicode normalization, or else a file ID
  * prefix, returns only those matches. An ID match includes only the versions with that ID.
  *
@@ -107,7 +113,7 @@ function searchWords(
   most: number,
   isListed: (named: IndexedName) => boolean,
 ): SearchResult {
-  const words = [...new Set(simplify(text).match(/\S+/g))];
+  const words = [...new Set(simplify(text.replace(WORD_SEPARATOR, " ")).match(/\S+/g))];
   const similar = words.length === 0 ? [] : findMatchingNames(catalogue, most, (named) => {
     const name = simplify(named.folded);
     return words.every((word) => name.includes(word)) && !isListed(named);
@@ -199,50 +205,64 @@ function toSearchResult(by: FoundBy, entries: CatalogueEntry[], most: number): S
   return { by, entries: entries.slice(0, most), more: entries.length > most };
 }
 
+/** Replaces a segment `**` and its slash in a compiled pattern. No name contains this character. */
+const ANY_FOLDERS = "\0";
+
 /** `*` matches any sequence of characters, including `/`, and `?` matches one character. */
 interface Glob {
-  /** Returns whether the pattern matches all of `text`. */
-  matches(text: string): boolean;
+  /** Returns whether the pattern matches the relative path `name`. */
+  matches(name: string): boolean;
   /** The character comparisons so far, which let the caller limit an expensive pattern. */
   readonly steps: number;
 }
 
 /**
- * Compiles a glob pattern. The matcher backtracks only to the last `*`, so its worst case is the
- * pattern length times the text length. A regular expression could take exponential time.
+ * Compiles a glob pattern, which must match a whole path. A pattern without a slash may match the
+ * file name instead. A path segment `**` stands for any number of folders, including none.
+ *
+ * The matcher backtracks only to the last wildcard, so its worst case is the pattern length times
+ * the text length. A regular expression could take exponential time.
  */
 export function compileGlob(pattern: string): Glob {
-  const wanted = pattern.replace(/\*+/g, "*");
+  const wanted = pattern.replace(/(?<=^|\/)(?:\*{2,}\/)+/g, ANY_FOLDERS).replace(/\*+/g, "*");
+  const mayMatchFileName = !pattern.includes("/") && !pattern.startsWith("*");
   let steps = 0;
+
+  function matchesFrom(text: string, start: number): boolean {
+    let w = 0;
+    let star = -1;
+    let starAt = 0;
+    for (let t = start; t < text.length;) {
+      steps++;
+      const char = wanted[w];
+      if (char === "*" || char === ANY_FOLDERS) {
+        star = w++;
+        starAt = t;
+      } else if (char === "?") {
+        w++;
+        t += widthAt(text, t);
+      } else if (char === text[t]) {
+        w++;
+        t++;
+      } else if (star >= 0) {
+        starAt = wanted[star] === "*"
+          ? starAt + widthAt(text, starAt)
+          : text.indexOf("/", starAt) + 1;
+        if (starAt === 0) return false;
+        w = star + 1;
+        t = starAt;
+      } else return false;
+    }
+    if (wanted[w] === "*") w++;
+    return w === wanted.length;
+  }
+
   return {
     get steps(): number {
       return steps;
     },
-    matches(text) {
-      let w = 0;
-      let star = -1;
-      let starAt = 0;
-      for (let t = 0; t < text.length;) {
-        steps++;
-        const char = wanted[w];
-        if (char === "*") {
-          star = w++;
-          starAt = t;
-        } else if (char === "?") {
-          w++;
-          t += widthAt(text, t);
-        } else if (char === text[t]) {
-          w++;
-          t++;
-        } else if (star >= 0) {
-          w = star + 1;
-          starAt += widthAt(text, starAt);
-          t = starAt;
-        } else return false;
-      }
-      if (wanted[w] === "*") w++;
-      return w === wanted.length;
-    },
+    matches: (name) =>
+      matchesFrom(name, 0) || mayMatchFileName && matchesFrom(name, name.lastIndexOf("/") + 1),
   };
 }
 

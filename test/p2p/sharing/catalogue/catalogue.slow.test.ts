@@ -225,7 +225,7 @@ describe("search()", () => {
     assert.deepEqual(found("1111111"), ["none"]);
     assert.deepEqual(found("song"), ["substring", "Song.mp3", "music/Song.mp3", "song.mp3.txt"]);
     assert.deepEqual(found("*.MP3"), ["glob", "Song.mp3", "music/Song.mp3"]);
-    assert.deepEqual(found("s?ng.mp3"), ["glob", "Song.mp3"]);
+    assert.deepEqual(found("s?ng.mp3"), ["glob", "Song.mp3", "music/Song.mp3"]);
     assert.deepEqual(found("x*"), ["substring", "x*y"]);
     assert.deepEqual(found("[1]"), ["substring", "a[1].txt"]);
     assert.deepEqual(found("."), [
