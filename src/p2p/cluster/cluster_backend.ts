@@ -17,6 +17,12 @@ export interface SystemOpenOptions {
 /** The absolute paths of one peer's folders and log file. */
 export interface PeerFolders {
   readonly shared: string;
+  /** Whether `shared` was a file when the cluster started. */
+  readonly isSingleFile?: boolean;
+  /** The parent of `shared`, if each peer shares one of its subfolders. */
+  readonly divided?: string;
+  /** The folder that contains the logs, votes and keys. */
+  readonly runFolder?: string;
   readonly downloads: string;
   /** Whether later runs of the cluster use the same `downloads` folder as this run. */
   readonly sameDownloads?: boolean;

@@ -336,6 +336,8 @@ class RunFolders {
   readonly #shared: string;
   /** The folders that individual peers share instead of the default, by peer ID. */
   readonly #sharedByPeer: Readonly<Record<string, string>>;
+  /** The paths in `#sharedByPeer` that were files at startup. */
+  readonly #singleFiles: readonly string[];
   /**
    * The user-specified shared folders whose file hashes are cached across runs. Empty if the user
    * set the `folder` option, because the hashes are then cached in that folder.
@@ -352,6 +354,9 @@ class RunFolders {
     const { shared, sharedBy = {} } = options;
     this.#shared = resolve(shared ?? join(this.root, "shared"));
     this.#sharedByPeer = sharedBy;
+    this.#singleFiles = Object.values(sharedBy).filter((path) =>
+      existsSync(path) && statSync(path).isFile()
+    );
     this.downloads = resolve(options.downloads ?? join(this.root, "downloads"));
     this.state = join(this.root, "state");
     this.#sameDownloads = options.downloads !== undefined || options.network !== undefined;
@@ -373,8 +378,8 @@ class RunFolders {
   /** Creates any missing folders of peer `id`, and returns their paths. */
   create(id: string): PeerFolders {
     const folders = this.paths(id);
-    for (const path of [folders.shared, folders.downloads, folders.state]) {
-      // Check for existence first, because a peer can share a single file instead of a folder.
+    const shared = folders.isSingleFile ? [] : [folders.shared];
+    for (const path of [...shared, folders.downloads, folders.state]) {
       if (!existsSync(path)) makeFolder(path);
     }
     return folders;
@@ -385,6 +390,10 @@ class RunFolders {
     const notes = hashCacheOf(own ?? this.#shared);
     return {
       shared: own === undefined ? join(this.#shared, id) : resolve(own),
+      ...(own === undefined
+        ? { divided: this.#shared }
+        : { isSingleFile: this.#singleFiles.includes(own) }),
+      runFolder: this.root,
       downloads: join(this.downloads, id),
       ...(this.#sameDownloads && { sameDownloads: true }),
       ...(this.formerDownloads && { formerDownloads: join(this.formerDownloads, id) }),

@@ -20,6 +20,12 @@ export interface PeerArgs {
   readonly shared: string;
   /** The absolute paths of all folders and files that the peer shares. Default: only `shared`. */
   readonly sharing?: readonly string[];
+  /** The paths in `sharing` that are single files, even while they are missing. */
+  readonly singleFiles?: readonly string[];
+  /** The folder that is divided among peers. Its `.troupeignore` applies to their subfolders. */
+  readonly divided?: string;
+  /** The run folder, whose logs, votes and keys are never shared. */
+  readonly runFolder?: string;
   /** Patterns of files to exclude from sharing, in `.troupeignore` syntax. */
   readonly ignore?: readonly string[];
   /** The folder in which the peer saves downloads. */
@@ -51,6 +57,9 @@ export interface PeerArgs {
   /** Whether to watch the shared folders for changes, if the file system supports it. */
   readonly watch?: boolean;
 }
+
+/** The arguments that change when a peer shares or unshares a path. */
+export type SharedPaths = Required<Pick<PeerArgs, "sharing" | "singleFiles">>;
 
 /** Bandwidth and concurrency limits for a peer's transfers. */
 export interface TransferLimits {

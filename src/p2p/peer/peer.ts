@@ -149,21 +149,20 @@ function createHandlers(ctx: ActorContext, peer: PeerComponents): PeerProtocol {
     share: (folder, confirmDeletions) => {
       const { signal } = ctx.request ?? {};
       return runCommand("share", async () => {
-        const isAdded = await files.addFolder(folder, confirmDeletions);
-        const change = await peer.refresh(signal);
-        return confirmDeletions && !isAdded ? { ...change, onlyConfirmed: true } : change;
+        await files.addFolder(folder, confirmDeletions);
+        return { ...await peer.refresh(signal), paths: files.folders.sharedPaths };
       }, folder);
     },
     unshare: (folder) => {
       const { signal } = ctx.request ?? {};
       return runCommand("unshare", async () => {
-        const removed = files.folders.remove(folder);
-        if (removed === undefined) {
+        if (!await files.folders.remove(ctx.disk, folder)) {
           throw new NotASharedFolderError(folder, files.folders.explicitPaths);
         }
-        return { ...await peer.refresh(signal), folder: removed };
+        return { ...await peer.refresh(signal), paths: files.folders.sharedPaths };
       }, folder);
     },
+    sharedPaths: () => files.folders.sharedPaths,
     verify: (repair) => {
       const signal = ctx.request?.signal ?? ctx.signal;
       const repairFile: Repair = (file, where) => transfers.repairs.run(file, where, signal);

@@ -28,6 +28,9 @@ import { TrackerRole, type TrackerService } from "./tracker/tracker_service.ts";
 import { Transfers } from "./download/transfers.ts";
 import { Uploads } from "./uploads.ts";
 
+/** The number of entries that cannot be shared that a status lists by name. */
+const MAX_REFUSED_IN_STATUS = 10;
+
 /** Leaves CPU time for other peers to learn the election result first. */
 const ANNOUNCE_DELAY_MS = 20;
 
@@ -123,6 +126,9 @@ export class PeerComponents {
       shared: args.sharing ?? [args.shared],
       downloads: args.downloads,
       ignore: args.ignore,
+      singleFiles: args.singleFiles,
+      divided: args.divided,
+      runFolder: args.runFolder,
       store: new ManifestStore(ctx, args.manifests ?? `${args.state}/manifests`, id),
       changed: (name) => {
         if (name === undefined) void this.#announcer.update();
@@ -292,6 +298,7 @@ export class PeerComponents {
     const askedDirectly = this.#direct?.peers;
     const { notes, folders } = this.files;
     const warnings = [...this.transfers.jobs.warnings, ...notes.warnings, ...folders.warnings];
+    const refused = folders.summarizeRefused(MAX_REFUSED_IN_STATUS);
     return {
       id: this.#args.id,
       uri: this.election.uri,
@@ -311,6 +318,7 @@ export class PeerComponents {
       ...(askedDirectly !== undefined && { askedDirectly }),
       transfers: this.transfers.list(),
       ...(warnings.length > 0 && { warnings }),
+      ...(refused.count > 0 && { refused }),
       incarnation: this.election.incarnation,
     };
   }

@@ -3,7 +3,7 @@
 import type { ActorRef, AnyRef } from "../../actors/mod.ts";
 import type { VoterSetChange } from "../../distributed/election/mod.ts";
 import type { Applied, CatalogueVersion, Changes, FoundBy, Manifest } from "../sharing/mod.ts";
-import type { TransferLimits } from "./args.ts";
+import type { SharedPaths, TransferLimits } from "./args.ts";
 import type {
   Downloaded,
   FolderDownloaded,
@@ -256,19 +256,12 @@ export type PeerProtocol = {
   status(): PeerStatus;
   /** Rescans the peer's shared folders and announces the changes to the tracker. */
   refresh(): Promise<Omit<RefreshResult, "files">>;
-  /**
-   * Shares an additional folder or file, given by its absolute path, and returns the changes.
-   * `onlyConfirmed` means that deletions were confirmed in a folder that was already shared.
-   */
-  share(
-    folder: string,
-    confirmDeletions?: boolean,
-  ): Promise<Omit<RefreshResult, "files"> & { readonly onlyConfirmed?: boolean }>;
-  /**
-   * Stops sharing a folder or file. The result's `folder` is the path as it was passed to `share`,
-   * which may contain symlinks.
-   */
-  unshare(folder: string): Promise<Omit<RefreshResult, "files"> & { readonly folder: string }>;
+  /** Shares an additional folder or file, given by its absolute path, and returns the changes. */
+  share(folder: string, confirmDeletions?: boolean): Promise<SharingChange>;
+  /** Stops sharing a folder or file, and returns the changes. */
+  unshare(folder: string): Promise<SharingChange>;
+  /** Returns the paths that the peer shares. */
+  sharedPaths(): SharedPaths;
   /**
    * Checks all shared files against their hashes. With `repair`, downloads damaged chunks again
    * from other peers.
@@ -314,3 +307,9 @@ export type PeerProtocol = {
 };
 
 export type PeerRef = ActorRef<PeerProtocol>;
+
+/** The result of sharing or unsharing a path. */
+export interface SharingChange extends Omit<RefreshResult, "files"> {
+  /** The paths that the peer shares afterwards. */
+  readonly paths: SharedPaths;
+}

@@ -63,6 +63,13 @@ export interface PeerStatus {
   readonly transfers: readonly TransferStatus[];
   /** Why syncing has stopped or the file index cannot be saved. Absent if there is no problem. */
   readonly warnings?: readonly string[];
+  /** The files and folders that the peer cannot share. Absent if there are none. */
+  readonly refused?: {
+    /** The number of such entries. A folder counts as one entry. */
+    readonly count: number;
+    /** Up to ten entries, each with its quoted name and the reason. */
+    readonly entries: readonly { readonly name: string; readonly why: string }[];
+  };
   /**
    * The number of times that the peer has started, as stored on its disk. It is 0 if the vote
    * record was lost.

@@ -69,6 +69,7 @@ export type {
 } from "./scan/index_entry.ts";
 export {
   absentEntry,
+  arrivalTimeOf,
   hasGrown,
   hasReliableTimestamps,
   isUnmodified,
@@ -84,7 +85,12 @@ export { escapeName } from "./errors.ts";
 export type { HeldFile } from "./upload/chunk_server.ts";
 export { ChunkServer } from "./upload/chunk_server.ts";
 export type { IsIgnored } from "./scan/ignore_rules.ts";
-export { compileIgnorePatterns, IGNORE_FILE, IgnoreRules } from "./scan/ignore_rules.ts";
+export {
+  compileIgnorePatterns,
+  type DividedFolder,
+  IGNORE_FILE,
+  IgnoreRules,
+} from "./scan/ignore_rules.ts";
 export { compileGlob, search, toWordsQuery } from "./catalogue/query.ts";
 export { LargeMap, SortedNames } from "../../actors/util/large_collections.ts";
 export * from "./limits.ts";

@@ -102,6 +102,7 @@ type LocalOnlyMethod =
   | "refresh"
   | "share"
   | "unshare"
+  | "sharedPaths"
   | "verify"
   | "download"
   | "downloadFolder"

@@ -4,6 +4,7 @@ import { InvalidOptionError, type NameRef } from "../../../actors/mod.ts";
 import type { PeerProtocol } from "../../peer/mod.ts";
 import { checkSpelling } from "../../../actors/validate.ts";
 import { checkLimits } from "../../peer/args.ts";
+import type { SharingChange } from "../../peer/protocol.ts";
 import { checkPatterns } from "../options.ts";
 import type {
   Downloaded,
@@ -36,18 +37,16 @@ export class NamedPeer implements PeerHandle {
   readonly #ref: NameRef<PeerProtocol>;
   readonly #cluster: ClusterContext;
   /**
-   * The transfer limits and shared folders in the peer's start arguments. They are changed in
-   * place, so that a restarted peer gets the current values.
+   * The transfer limits in the peer's start arguments. They are changed in place, so that a
+   * restarted peer gets the current values.
    */
   readonly #limits: TransferLimits;
-  readonly #sharing: string[];
 
   constructor(id: string, cluster: ClusterContext) {
     this.id = id;
     this.#cluster = cluster;
     this.#ref = cluster.peer(id);
     this.#limits = cluster.specs.limitsOf(id);
-    this.#sharing = cluster.specs.sharingOf(id);
   }
 
   search(query: string): Promise<FoundFile[]> {
@@ -98,15 +97,23 @@ export class NamedPeer implements PeerHandle {
     options: { readonly confirmDeletions?: boolean } = {},
   ): Promise<RefreshResult> {
     const { ask } = this.#refFor("share");
-    const { onlyConfirmed, ...change } = await ask.share(folder, options.confirmDeletions);
-    if (!onlyConfirmed && !this.#sharing.includes(folder)) this.#sharing.push(folder);
-    return { files: await this.files(), ...change };
+    return await this.#recordSharing(ask.share(folder, options.confirmDeletions));
   }
 
   async unshare(folder: string): Promise<RefreshResult> {
-    const { folder: unsharedFolder, ...change } = await this.#refFor("unshare").ask.unshare(folder);
-    const at = this.#sharing.indexOf(unsharedFolder);
-    if (at >= 0) this.#sharing.splice(at, 1);
+    return await this.#recordSharing(this.#refFor("unshare").ask.unshare(folder));
+  }
+
+  /** Waits for `request`, and copies the peer's list of shares to its arguments for a restart. */
+  async #recordSharing(request: Promise<SharingChange>): Promise<RefreshResult> {
+    const { specs } = this.#cluster;
+    const { paths, ...change } = await request.catch(async (error: unknown) => {
+      // The list has changed if only the scan failed, such as for another folder that is offline.
+      const current = await this.#refFor("status").ask.sharedPaths().catch(() => undefined);
+      if (current !== undefined) specs.setSharedPaths(this.id, current);
+      throw error;
+    });
+    specs.setSharedPaths(this.id, paths);
     return { files: await this.files(), ...change };
   }
 

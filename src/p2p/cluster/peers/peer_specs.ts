@@ -1,6 +1,7 @@
 // Builds the supervisor's child spec for each peer, and writes the initial vote records.
 
 import type { peer as peerActor, PeerArgs } from "../../peer/mod.ts";
+import type { SharedPaths } from "../../peer/args.ts";
 import { peerName } from "../../peer/directory.ts";
 import { provisionVoteRecords } from "../../../distributed/voter/vote_store.ts";
 import { child } from "../../../actors/supervision/mod.ts";
@@ -30,7 +31,7 @@ export class PeerSpecs {
   readonly #backend: ClusterBackend;
   readonly #inNetwork: boolean;
   readonly #limits = new Map<string, TransferLimits>();
-  readonly #sharing = new Map<string, string[]>();
+  readonly #sharedPaths = new Map<string, Record<keyof SharedPaths, string[]>>();
 
   constructor(
     peers: readonly string[],
@@ -79,14 +80,21 @@ export class PeerSpecs {
     return limits;
   }
 
-  /** Returns the peer's shared folders. Changes to the array apply to later restarts. */
-  sharingOf(id: string): string[] {
-    let sharing = this.#sharing.get(id);
-    if (sharing === undefined) {
-      sharing = [this.#backend.paths(id).shared];
-      this.#sharing.set(id, sharing);
+  /** Sets the paths that the peer shares after a restart. */
+  setSharedPaths(id: string, paths: SharedPaths): void {
+    const { sharing, singleFiles } = this.#sharedPathsOf(id);
+    sharing.splice(0, Infinity, ...paths.sharing);
+    singleFiles.splice(0, Infinity, ...paths.singleFiles);
+  }
+
+  #sharedPathsOf(id: string): Record<keyof SharedPaths, string[]> {
+    let paths = this.#sharedPaths.get(id);
+    if (paths === undefined) {
+      const { shared, isSingleFile } = this.#backend.paths(id);
+      paths = { sharing: [shared], singleFiles: isSingleFile ? [shared] : [] };
+      this.#sharedPaths.set(id, paths);
     }
-    return sharing;
+    return paths;
   }
 
   #args(id: string): PeerArgs {
@@ -96,7 +104,9 @@ export class PeerSpecs {
       id,
       electorate: this.#peers.slice(0, this.#options.voters),
       shared: folders.shared,
-      sharing: this.sharingOf(id),
+      ...this.#sharedPathsOf(id),
+      ...(folders.divided !== undefined && { divided: folders.divided }),
+      ...(folders.runFolder !== undefined && { runFolder: folders.runFolder }),
       ...(this.#options.ignore !== undefined && { ignore: this.#options.ignore }),
       downloads: folders.downloads,
       ...(reservations !== undefined && { room: reservations }),

@@ -299,12 +299,14 @@ async function owns(ctx: ActorContext, folders: SharedFolders, name: string): Pr
   for (const number of folders.numbers) {
     if (number === DOWNLOAD_FOLDER_NUMBER || (folders.only(number) ?? name) !== name) continue;
     const root = folders.root(number);
-    const path = joinName(root, name);
+    const isSingle = folders.only(number) !== undefined;
+    const path = isSingle ? folders.pathIn(number, name) : joinName(root, name);
     const existing = await ctx.disk.stat(path).catch(() => undefined);
     if (existing?.kind === "directory" && await ctx.disk.realPath(path).catch(() => "") === path) {
       return true;
     }
     if (existing?.kind !== "file") continue;
+    if (isSingle) return true;
     // The scan confirms that the path does not lead through a symlink.
     if ((await scanBelow(ctx, root, name)).files.length > 0) return true;
   }

@@ -30,7 +30,7 @@ import { matchesIndexEntry } from "./indexed_path.ts";
 import type { HashingProgress } from "./scan/hash_queue.ts";
 import { MissedChangeDetector } from "./scan/missed_changes.ts";
 import { type ScanFindings, ScanQueue, type StartScanOptions } from "./scan/scan_queue.ts";
-import { SharedFolders } from "./shared_folders.ts";
+import { type ShareBounds, SharedFolders } from "./shared_folders.ts";
 import { listStoreEntries, restoreIndex } from "./stored_index.ts";
 import { Tombstones } from "./tombstones.ts";
 
@@ -41,7 +41,7 @@ import { Tombstones } from "./tombstones.ts";
  */
 const ANNOUNCE_INTERVAL_MS = { scan: 100, download: 2_000 };
 
-interface SharedFilesOptions {
+interface SharedFilesOptions extends ShareBounds {
   readonly peer: string;
   /** Absolute paths. Their files take precedence over downloads with the same name. */
   readonly shared: readonly string[];
@@ -124,7 +124,7 @@ export class SharedFiles implements AsyncDisposable {
       },
       revoked: () => this.notes.invalidate(),
     });
-    this.folders = new SharedFolders(downloads, shared);
+    this.folders = new SharedFolders(downloads, shared, options);
     this.#onStale = options.stale ?? (() => {});
     this.#changed = changed;
     this.holder = new ChunkServer(ctx.disk, {
@@ -267,22 +267,21 @@ export class SharedFiles implements AsyncDisposable {
   // ------------------------------------------------------------ Folders
 
   /**
-   * Adds a folder or single file, which is shared from the next scan on. Returns `false` if the
-   * path was already shared. With `confirmDeletions`, a path inside a shared folder counts as shared.
+   * Adds a folder or single file, which is shared from the next scan on. Does nothing if the
+   * path is already shared. With `confirmDeletions`, a path inside a shared folder counts as shared.
    *
    * @throws MissingFolderError if the path is missing or unreadable
    */
-  async addFolder(path: string, confirmDeletions?: boolean): Promise<boolean> {
+  async addFolder(path: string, confirmDeletions?: boolean): Promise<void> {
     const { disk } = this.#ctx;
     // Following a symlink is safe here, because the user named the path explicitly.
     const real = await disk.realPath(path).catch(() => path);
     const stat = await disk.stat(real);
     const confirm = (each: string): boolean => this.folders.confirm(each, stat !== undefined);
-    if (confirmDeletions && (confirm(path) || confirm(real))) return false;
+    if (confirmDeletions && (confirm(path) || confirm(real))) return;
     if (stat?.kind !== "file") await checkFolder(disk, path);
-    const isAdded = await this.folders.add(disk, path);
+    await this.folders.add(disk, path);
     if (confirmDeletions) confirm(path);
-    return isAdded;
   }
 
   // ------------------------------------------------------------ Scans

@@ -3,7 +3,18 @@
 import type { Disk, FileStat } from "../../../actors/mod.ts";
 import { DiskError } from "../../../actors/mod.ts";
 import { ignoreDiskError } from "../../../actors/disk.ts";
-import { type FileVersion, pathBelow, splitPath } from "../../sharing/mod.ts";
+import {
+  type DividedFolder,
+  escapeName,
+  type FileVersion,
+  IGNORE_FILE,
+  pathBelow,
+  type RefusedEntry,
+  splitPath,
+  whyUnsafe,
+} from "../../sharing/mod.ts";
+import type { SharedPaths } from "../args.ts";
+import { isRunFile } from "./run_files.ts";
 
 export const DOWNLOAD_FOLDER_NUMBER = 0;
 
@@ -34,8 +45,21 @@ interface Folder {
   offline?: Map<string, OfflineFolder>;
   /** The relative names whose missing files the next scan must treat as deleted. */
   confirmed?: string[];
-  /** The name and real path of a single shared file. Nothing else in `root` is shared. */
-  readonly only?: { readonly name: string; readonly path: string };
+  refused?: Map<string, string>;
+  /** Whether the path of a single shared file contains a symlink, or has not been resolved yet. */
+  mayBeSymlink?: boolean;
+  /** The shared name and real path of a single shared file. Nothing else in `root` is shared. */
+  only?: { readonly name: string; readonly path: string };
+}
+
+/** The paths that limit what a peer's shares contain. All of them are absolute. */
+export interface ShareBounds {
+  /** The shared paths that are single files, even while they are missing. */
+  readonly singleFiles?: readonly string[] | undefined;
+  /** The folder that is divided among peers. Its `.troupeignore` applies to their subfolders. */
+  readonly divided?: string | undefined;
+  /** The run folder, whose logs, votes and keys are never shared. */
+  readonly runFolder?: string | undefined;
 }
 
 /** The directory that serves as the download folder. */
@@ -61,13 +85,21 @@ export class SharedFolders {
    */
   #mount: string | undefined;
   #downloadRoot: { readonly path: string; stat: FileStat } | undefined;
+  /** {@linkcode find} resolves the symlinks in the run folder and the divided folder. */
+  #runFolder: string | undefined;
+  #dividedRoot: string | undefined;
+  readonly #divided: string | undefined;
 
   /**
    * @param downloads the absolute path of the download folder
    * @param shared the absolute paths of the shared folders
    */
-  constructor(downloads: string, shared: readonly string[]) {
-    this.#all = [downloads, ...shared].map((path) => ({ path, root: path }));
+  constructor(downloads: string, shared: readonly string[], bounds: ShareBounds = {}) {
+    this.#all = [downloads, ...shared].map((path) =>
+      bounds.singleFiles?.includes(path) ? toSingleFile(path, undefined) : { path, root: path }
+    );
+    this.#runFolder = bounds.runFolder;
+    this.#divided = bounds.divided;
     this.#numbers = [...shared.map((_, i) => i + 1), DOWNLOAD_FOLDER_NUMBER];
   }
 
@@ -84,6 +116,25 @@ export class SharedFolders {
     return this.#numbers.filter((number) => number !== DOWNLOAD_FOLDER_NUMBER).map((number) =>
       this.path(number)
     );
+  }
+
+  /** The start arguments with which a restarted peer shares the same folders and files. */
+  get sharedPaths(): SharedPaths {
+    const sharing = this.explicitPaths;
+    return { sharing, singleFiles: sharing.filter((path) => this.isSingle(path)) };
+  }
+
+  /** The path of the `.troupeignore` of the folder that is divided among peers. */
+  get dividedRulesFile(): string | undefined {
+    return this.#divided && pathBelow(this.#divided, IGNORE_FILE);
+  }
+
+  /** Returns `undefined` unless the share is a subfolder of the folder that peers divide. */
+  dividedParentOf(number: number): DividedFolder | undefined {
+    if (number === DOWNLOAD_FOLDER_NUMBER) return undefined;
+    const subfolder = [trimTrailingSeparators(this.path(number)), this.root(number)].map(splitPath)
+      .find(({ folder }) => folder === this.#divided || folder === this.#dividedRoot);
+    return subfolder && { rulesFile: this.dividedRulesFile!, subfolder: subfolder.name };
   }
 
   /** Returns a folder's path as it was configured, with symlinks unresolved. */
@@ -111,6 +162,17 @@ export class SharedFolders {
     return this.#numbers.some((number) =>
       this.path(number) === path && this.only(number) !== undefined
     );
+  }
+
+  /** If a single file is shared through a symlink, follows it. Returns whether its target changed. */
+  async followSymlink(disk: Disk, number: number): Promise<boolean> {
+    const folder = this.#all[number]!;
+    if (!folder.mayBeSymlink) return false;
+    const real = await disk.realPath(folder.path).catch(ignoreDiskError);
+    if (real === undefined) return false;
+    const hasChanged = real !== realPathOf(folder);
+    Object.assign(folder, toSingleFile(folder.path, real));
+    return hasChanged;
   }
 
   /** Updates the folder's real path. */
@@ -157,6 +219,25 @@ export class SharedFolders {
   /** Returns the offline parts of a folder by relative name. `""` is the folder itself. */
   offline(number: number): Map<string, OfflineFolder> {
     return this.#all[number]!.offline ??= new Map();
+  }
+
+  /** Returns why entries of a folder cannot be shared, by relative name. */
+  refused(number: number): Map<string, string> {
+    return this.#all[number]!.refused ??= new Map();
+  }
+
+  /** Counts the entries of all folders that cannot be shared, and lists up to `limit` of them. */
+  summarizeRefused(limit: number): { count: number; entries: RefusedEntry[] } {
+    const entries: RefusedEntry[] = [];
+    let count = 0;
+    for (const number of this.#numbers) {
+      count += this.refused(number).size;
+      for (const [name, why] of this.refused(number)) {
+        if (entries.length === limit) break;
+        entries.push({ name: escapeName(name), why });
+      }
+    }
+    return { count, entries };
   }
 
   get warnings(): string[] {
@@ -255,8 +336,14 @@ export class SharedFolders {
 
   /** Resolves all real paths before the first scan. Returns whether the download folder exists. */
   async find(disk: Disk): Promise<boolean> {
+    this.#runFolder &&= await realPathOrSame(disk, this.#runFolder);
+    this.#dividedRoot = this.#divided && await realPathOrSame(disk, this.#divided);
     for (const number of this.#numbers) {
-      const { path } = this.#all[number]!;
+      const { path, only } = this.#all[number]!;
+      if (only !== undefined) {
+        await this.followSymlink(disk, number);
+        continue;
+      }
       const { folder, stat } = await resolveShare(disk, path).catch(() => undefined) ?? {};
       this.#all[number] = folder ?? { path, root: path };
       if (number === DOWNLOAD_FOLDER_NUMBER) {
@@ -267,25 +354,24 @@ export class SharedFolders {
   }
 
   /**
-   * Adds a folder or a single file. Returns `false` if the path was already shared.
+   * Adds a folder or a single file, unless it is already shared under any spelling of its path.
    *
    * @throws DiskError if the path does not exist
    */
-  async add(disk: Disk, path: string): Promise<boolean> {
+  async add(disk: Disk, path: string): Promise<void> {
     const { folder } = await resolveShare(disk, path);
     const known = this.#numberOf(path) ?? this.#numberOf(realPathOf(folder));
-    if (known !== undefined) return false;
+    if (known !== undefined) return;
     this.#numbers = this.#numbers.toSpliced(-1, 0, this.#all.push(folder) - 1);
-    return true;
   }
 
-  /** Returns the path as it was added, or `undefined` if it was not explicitly shared. */
-  remove(path: string): string | undefined {
-    const number = this.#numberOf(path);
-    if (number === undefined) return undefined;
+  /** Removes a share under any spelling of its path. Returns `false` if it was not shared. */
+  async remove(disk: Disk, path: string): Promise<boolean> {
+    const number = this.#numberOf(path) ?? this.#numberOf(await realPathOrSame(disk, path));
+    if (number === undefined) return false;
     this.#numbers = this.#numbers.filter((each) => each !== number);
     this.#unshared.push(number);
-    return this.path(number);
+    return true;
   }
 
   /** Returns the relative name of `path` in each folder that contains it, by folder number. */
@@ -308,16 +394,19 @@ export class SharedFolders {
     const { root, only } = this.#all[number]!;
     const name = nameBelow(root, path);
     if (name === undefined || this.excludes(number, path)) return undefined;
-    return only === undefined || only.name === name ? name : undefined;
+    if (only === undefined) return name;
+    return only.path === path ? only.name : undefined;
   }
 
   /**
-   * Returns whether `path` belongs to a download folder that lies inside the folder `number`.
-   * Sharing it would announce each download under a longer name, which followers download again.
+   * Returns whether the share `number` leaves out `path`, whatever its ignore rules say. That
+   * applies to troupe's own files, and to a download folder inside the share. Sharing that folder
+   * would announce each download under a longer name, which followers download again.
    */
   excludes(number: number, path: string): boolean {
-    return number !== DOWNLOAD_FOLDER_NUMBER && this.#isInDownloads(path) &&
-      !this.#isInDownloads(this.root(number));
+    if (number === DOWNLOAD_FOLDER_NUMBER) return false;
+    if (this.#isInDownloads(path)) return !this.#isInDownloads(this.root(number));
+    return isRunFile(path, this.#runFolder && nameBelow(this.#runFolder, path));
   }
 
   /** The download folders of one machine's peers differ only in the peer's number. */
@@ -330,15 +419,16 @@ export class SharedFolders {
 
   /** Returns the absolute path that `name` has in one folder. */
   pathIn(number: number, name: string): string {
-    return pathBelow(this.root(number), name);
+    const { root, only } = this.#all[number]!;
+    return name === only?.name ? only.path : pathBelow(root, name);
   }
 
   /** A path that is no longer shared is split at its parent directory. */
   splitAtRoot(path: string): { readonly folder: string; readonly name: string } {
     const names = this.namesOf(path);
     const number = this.#numbers.find((each) => names[each] !== undefined);
-    if (number !== undefined) return { folder: this.root(number), name: names[number]! };
-    return splitPath(path);
+    if (number === undefined || this.only(number) !== undefined) return splitPath(path);
+    return { folder: this.root(number), name: names[number]! };
   }
 
   /** Returns every path at which a file shared as `name` could be, in order of precedence. */
@@ -381,9 +471,28 @@ async function resolveShare(
 ): Promise<{ readonly folder: Folder; readonly stat: FileStat | undefined }> {
   const real = await disk.realPath(path);
   const stat = await disk.stat(real);
-  if (stat?.kind !== "file") return { folder: { path, root: real }, stat };
-  const { folder: root, name } = splitPath(real);
-  return { folder: { path, root, only: { name, path: real } }, stat };
+  return { folder: stat?.kind === "file" ? toSingleFile(path, real) : { path, root: real }, stat };
+}
+
+/**
+ * Describes a single shared file. A symlink is shared under its own name, if that name is safe.
+ *
+ * @param real the file's real path, if it is known
+ */
+function toSingleFile(path: string, real: string | undefined): Folder {
+  const target = splitPath(real ?? path);
+  const given = splitPath(path).name;
+  const name = whyUnsafe(given) === undefined ? given : target.name;
+  return {
+    path,
+    root: target.folder,
+    only: { name, path: real ?? path },
+    mayBeSymlink: real !== path,
+  };
+}
+
+async function realPathOrSame(disk: Disk, path: string): Promise<string> {
+  return await disk.realPath(path).catch(ignoreDiskError) ?? path;
 }
 
 /**

@@ -77,7 +77,7 @@ export function compileIgnorePatterns(
 
 /** The patterns that apply in one folder. */
 interface Rules {
-  /** The user's patterns, which are applied after the default patterns. */
+  /** The patterns of the rules files, which are applied after the default patterns. */
   readonly patterns: readonly string[];
   /**
    * The previous patterns, which are held over if a `.troupeignore` file has just changed. They
@@ -88,31 +88,47 @@ interface Rules {
   readonly compiled: Map<boolean, IsIgnored>;
 }
 
+/** A folder that is divided among peers, and the name of the subfolder that one peer shares. */
+export interface DividedFolder {
+  /** The absolute path of the divided folder's `.troupeignore`. */
+  readonly rulesFile: string;
+  readonly subfolder: string;
+}
+
 /**
- * Loads and caches the ignore rules for each folder of a share. The defaults apply first, then the
- * patterns passed to the constructor, and then the rules files from the top down. As in Git, the
- * rules ignore case if the disk does.
+ * Loads and caches the ignore rules for each folder of one share. Patterns are relative to the
+ * share, so each share needs its own instance. The defaults apply first, and then the rules files
+ * from the top down. As in Git, the rules ignore case if the disk does.
  */
 export class IgnoreRules {
   /** The milliseconds until each recently changed `.troupeignore` must be read again, by path. */
   readonly unsettled: Map<string, number> = new Map();
   readonly #history: RuleHistory | undefined;
   readonly #disk: Disk;
-  readonly #top: Rules;
+  readonly #patterns: readonly string[];
+  readonly #divided: DividedFolder | undefined;
   /** The rules that have been loaded, by the absolute path of their folder. */
   readonly #known = new Map<string, Rules>();
   /** Whether the disk ignores case in a folder, by the folder's absolute path. */
   readonly #caseByFolder = new Map<string, boolean>();
 
   /**
-   * @param patterns additional patterns that apply to the whole share
+   * @param patterns additional patterns for the whole share. No rules file can include a name that
+   * they exclude.
    * @param history keeps old rules in force while a rules file is being saved. Without it, changed
    * rules apply at once.
+   * @param divided the parent of the share, if its rules file applies too
    */
-  constructor(disk: Disk, patterns: readonly string[] = [], history?: RuleHistory) {
+  constructor(
+    disk: Disk,
+    patterns: readonly string[] = [],
+    history?: RuleHistory,
+    divided?: DividedFolder,
+  ) {
     this.#history = history;
     this.#disk = disk;
-    this.#top = { patterns, held: undefined, compiled: new Map() };
+    this.#patterns = patterns;
+    this.#divided = divided;
   }
 
   /**
@@ -131,11 +147,12 @@ export class IgnoreRules {
     const listing = names && `/${names.join("/")}/`;
     const mayHaveFile = listing?.toLowerCase().includes(`/${IGNORE_FILE}/`) ?? true;
     const rules = await this.#loadRules(root, folder, mayHaveFile);
-    const hasOnlyDefaults = rules.patterns.length === 0 && rules.held === undefined;
+    const hasOnlyDefaults = this.#patterns.length + rules.patterns.length === 0 &&
+      rules.held === undefined;
     if (hasOnlyDefaults && listing && !MAY_BE_IGNORED_BY_DEFAULT.test(folder + listing)) {
       return undefined;
     }
-    return compileRules(rules, await this.#ignoresCase(root, folder));
+    return this.#compile(rules, await this.#ignoresCase(root, folder));
   }
 
   /** If the folder is unreadable, uses the result for its parent. */
@@ -154,33 +171,71 @@ export class IgnoreRules {
     const path = folder === "" ? root : joinName(root, folder);
     const known = this.#known.get(path);
     if (known !== undefined) return known;
-    const above = folder === "" ? this.#top : await this.#loadRules(root, parentOf(folder), true);
+    const above = folder === ""
+      ? await this.#loadOuterRules()
+      : await this.#loadRules(root, parentOf(folder), true);
     const file = joinName(path, IGNORE_FILE);
-    if (mayHaveFile) await this.#history?.waitIfEmptied(file);
-    const lines = mayHaveFile ? await readPatterns(this.#disk, file) : [];
+    const rules = await this.#addRulesFile(above, file, this.#fromTop(folder), mayHaveFile);
+    this.#known.set(path, rules);
+    return rules;
+  }
+
+  /** Returns the rules that the share inherits. */
+  async #loadOuterRules(): Promise<Rules> {
+    const none: Rules = { patterns: [], held: undefined, compiled: new Map() };
+    if (this.#divided === undefined) return none;
+    return await this.#addRulesFile(none, this.#divided.rulesFile, "", true);
+  }
+
+  async #addRulesFile(
+    above: Rules,
+    file: string,
+    folder: string,
+    mayExist: boolean,
+  ): Promise<Rules> {
+    if (mayExist) await this.#history?.waitIfEmptied(file);
+    const lines = mayExist ? await readPatterns(this.#disk, file) : [];
     const held = await this.#history?.update(file, lines);
     if (held !== undefined) this.unsettled.set(file, held.waitMs);
     const extend = (base: readonly string[], own: readonly string[]): string[] =>
       base.concat(own.map((line) => rebasePattern(folder, line)));
-    const rules = lines.length === 0 && held === undefined ? above : {
+    return lines.length === 0 && held === undefined ? above : {
       patterns: extend(above.patterns, lines),
       held: (held ?? above.held) && extend(above.held ?? above.patterns, held?.patterns ?? lines),
       compiled: new Map(),
     };
-    this.#known.set(path, rules);
-    return rules;
   }
-}
 
-/** A name is ignored if the current `patterns` or the previous ones in `held` exclude it. */
-function compileRules({ patterns, held, compiled }: Rules, ignoresCase: boolean): IsIgnored {
-  let isIgnored = compiled.get(ignoresCase);
-  if (isIgnored !== undefined) return isIgnored;
-  const now = withDefaults(patterns, ignoresCase);
-  const before = held && withDefaults(held, ignoresCase);
-  isIgnored = before === undefined ? now : (name) => now(name) || before(name);
-  compiled.set(ignoresCase, isIgnored);
-  return isIgnored;
+  /** Makes a name in the share relative to the outermost folder whose rules file applies. */
+  #fromTop(name: string): string {
+    const subfolder = this.#divided?.subfolder;
+    if (subfolder === undefined) return name;
+    return name === "" ? subfolder : `${subfolder}/${name}`;
+  }
+
+  /** A name is ignored if the share's patterns, the current rules or the held rules exclude it. */
+  #compile({ patterns, held, compiled }: Rules, ignoresCase: boolean): IsIgnored {
+    let isIgnored = compiled.get(ignoresCase);
+    if (isIgnored !== undefined) return isIgnored;
+    const tests = [this.#withDefaults(patterns, ignoresCase)];
+    if (held !== undefined) tests.push(this.#withDefaults(held, ignoresCase));
+    if (this.#patterns.length > 0) tests.push(compileIgnorePatterns(this.#patterns, ignoresCase));
+    isIgnored = (name) => tests.some((test) => test(name));
+    compiled.set(ignoresCase, isIgnored);
+    return isIgnored;
+  }
+
+  #withDefaults(patterns: readonly string[], ignoresCase: boolean): IsIgnored {
+    // The share's patterns follow the defaults, so that they can cancel one with `!`.
+    const defaults = [...IGNORED_BY_DEFAULT, ...this.#patterns.filter(isPattern)]
+      .map((line) => rebasePattern(this.#fromTop(""), line));
+    const all = compileIgnorePatterns([...defaults, ...patterns], ignoresCase);
+    const own = patterns.length === 0 ? undefined : compileIgnorePatterns(patterns, ignoresCase);
+    return (name) => {
+      const test = MAY_BE_IGNORED_BY_DEFAULT.test(name) ? all : own;
+      return test?.(this.#fromTop(name)) ?? false;
+    };
+  }
 }
 
 /** Returns the parent of a relative path, or an empty string for the share's root. */
@@ -188,14 +243,13 @@ function parentOf(folder: string): string {
   return folder.slice(0, Math.max(0, folder.lastIndexOf("/")));
 }
 
-function withDefaults(patterns: readonly string[], ignoresCase: boolean): IsIgnored {
-  const all = compileIgnorePatterns([...IGNORED_BY_DEFAULT, ...patterns], ignoresCase);
-  const own = patterns.length === 0 ? undefined : compileIgnorePatterns(patterns, ignoresCase);
-  return (name) => MAY_BE_IGNORED_BY_DEFAULT.test(name) ? all(name) : own?.(name) ?? false;
+/** Returns `false` for a comment or a blank line. */
+function isPattern(line: string): boolean {
+  return !/^(?:#|!?\/?\s*$)/.test(line);
 }
 
 /**
- * Rewrites a pattern from the rules file in `folder` so that it is relative to the share's root. As
+ * Rewrites a pattern from the rules file in `folder` so that it is relative to the top folder. As
  * in Git, a pattern with a slash before its end is anchored to `folder`, and any other pattern
  * matches at any depth below it.
  */
@@ -219,7 +273,7 @@ async function readPatterns(disk: Disk, path: string): Promise<string[]> {
     throw new UnreadableRulesError(`its ${IGNORE_FILE} cannot be read: ${why}`, { cause: error });
   }
   const lines = new TextDecoder(detectEncoding(bytes)).decode(bytes).split(/\r\n?|\n/)
-    .filter((line) => !/^(?:#|!?\/?\s*$)/.test(line));
+    .filter(isPattern);
   const garbled = lines.find((line) => line.includes("\ufffd") || line.includes("\0"));
   if (garbled === undefined) return lines;
   throw new UnreadableRulesError(

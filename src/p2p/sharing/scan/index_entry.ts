@@ -235,6 +235,14 @@ function onSeen(entry: IndexEntry, seen: SeenFile, now: number, next: () => numb
   return hashWhenQuiet({ ...entry, state, file, why: undefined, quiet }, seen, now);
 }
 
+/**
+ * Returns when a new file was last written. A copy can have the modification time of its original,
+ * and must still wait for a `.troupeignore` that is copied after it.
+ */
+export function arrivalTimeOf({ mtime, ctime = mtime }: FileVersion): number {
+  return Math.max(mtime, ctime);
+}
+
 /** A log that never stops changing is hashed at its current length. */
 function hashWhenQuiet(
   entry: IndexEntry,
@@ -243,7 +251,8 @@ function hashWhenQuiet(
 ): EntryStep {
   const waited = entry.waiting !== undefined;
   const quiet = open ? MAX_QUIET_MS : postponeRecent || waited ? entry.quiet : 0;
-  const rest = file.mtime + quiet - now;
+  const isArriving = postponeRecent && entry.content === undefined;
+  const rest = (isArriving ? arrivalTimeOf(file) : file.mtime) + quiet - now;
   // Ignore a modification time far in the future, which another machine's clock may have set.
   if (rest <= 0 || rest > 2 * quiet) {
     return {

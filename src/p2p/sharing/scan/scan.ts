@@ -73,9 +73,9 @@ export interface ScanOptions {
   readonly maxFiles?: number | undefined;
   /** The rules for entries to skip without reporting them. Default: no entry is ignored. */
   readonly rules?: IgnoreRules | undefined;
-  /** Returns whether to skip the subfolder at `path` without reporting it. */
+  /** Returns whether to skip the entry at `path` without reporting it. */
   readonly excludes?: ((path: string) => boolean) | undefined;
-  /** Like `excludes`, but called with the subfolder's metadata just before it is listed. */
+  /** Like `excludes`, but called with a subfolder's metadata just before it is listed. */
   readonly skips?: ((folder: FileVersion) => Promise<boolean>) | undefined;
   /** Returns the version from an earlier scan, so that an unchanged file is not opened again. */
   readonly known?: ((path: string) => FileVersion | undefined) | undefined;
@@ -306,7 +306,7 @@ function groupEntries(
   for (const entry of entries) {
     const name = prefix + entry.name;
     if (entry.name === PRIVATE_FOLDER) walk.privateFolders.push(pathBelow(walk.root, name));
-    else if (entry.kind === "directory" && walk.excludes?.(folderPath + entry.name)) continue;
+    else if (walk.excludes?.(folderPath + entry.name)) continue;
     else if (isIgnored?.(entry.kind === "directory" ? `${name}/` : name) === true) continue;
     else if (room > 0 && entry.kind === "file" && whyUnsafe(name) === undefined) {
       room--;

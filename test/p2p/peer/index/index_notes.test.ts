@@ -119,7 +119,7 @@ test("an unshared or unavailable folder causes no tombstones", async () => {
   assert.deepEqual(deletedNames(await machine.start()), [], "an empty mount point");
   machine.write(`${SHARED}/a`, "a");
   const files = await machine.start();
-  files.folders.remove(SHARED);
+  await files.folders.remove(machine.disk, SHARED);
   await machine.scan();
   assert.deepEqual(sharedNames(files), []);
   assert.deepEqual(deletedNames(files), []);

@@ -12,6 +12,7 @@ import { virtualClock } from "../virtual_clock.ts";
 async function left(
   patterns: Readonly<Record<string, string | Uint8Array>>,
   names: readonly string[],
+  option: readonly string[] = [],
 ): Promise<string[]> {
   const clock = virtualClock();
   const disk = new MemoryDisk(clock);
@@ -19,7 +20,7 @@ async function left(
   for (const [folder, text] of Object.entries(patterns)) {
     disk.put(`/top/${folder}.troupeignore`, new Uint8Array(Buffer.from(text)));
   }
-  const rules = new IgnoreRules(disk, [".troupeignore"]);
+  const rules = new IgnoreRules(disk, [".troupeignore", ...option]);
   const { files, refused } = await clock.run(scanFolder({ disk, clock }, "/top", { rules }));
   return [...files.map(({ name }) => name), ...refused.map(({ name, why }) => `${name}: ${why}`)];
 }
@@ -75,4 +76,13 @@ test("a folder whose rules file cannot be decoded is not shared, and the reason 
     '"d": the line "priv\ufffd" of its .troupeignore is not UTF-8: save the file as UTF-8',
   ]);
   await assert.rejects(left({ "": latin }, ["a"]), /cannot be shared: the line .* is not UTF-8/);
+});
+
+test("a rules file cannot include a name that the ignore option excludes", async () => {
+  const names = ["a.md", "a.txt", "private/b.md"];
+  assert.deepEqual(await left({ "": "*\n!*/\n!*.md" }, names, ["private/"]), ["a.md"]);
+});
+
+test("a negated ignore option cancels a default, but no rule of a rules file", async () => {
+  assert.deepEqual(await left({ "": "b.*" }, ["a.part", "b.part"], ["!*.part"]), ["a.part"]);
 });

@@ -3,6 +3,7 @@
 import type { ActorContext } from "../../../../actors/mod.ts";
 import { toError } from "../../../../actors/mod.ts";
 import { sleep } from "../../../../actors/clock.ts";
+import { ignoreDiskError } from "../../../../actors/disk.ts";
 import type { RefusedEntry } from "../../../sharing/mod.ts";
 import { nextIteration, SortedNames, TimeSlicer } from "../../../sharing/mod.ts";
 import type { Emit } from "../../download/download_context.ts";
@@ -29,7 +30,7 @@ const POLL_INTERVAL = { ms: 10_000, times: 20 };
  */
 const MISSED_CHANGE_INTERVAL = { min: 10_000, max: 45_000, times: 100 };
 
-/** The polling interval for individually shared files, whose folders are not watched. */
+/** The polling interval for files outside the watched folders, such as single shared files. */
 const SINGLE_FILE_POLL_MS = 2_000;
 
 /** More changes cause a full scan. */
@@ -88,6 +89,7 @@ export class FolderWatch {
 
   start(): void {
     this.restartWatchers();
+    this.#pollDividedRulesForever().catch((error) => this.#reportFailure(error));
     this.#changed = undefined;
     this.#startScan();
     if (this.#folders().length > 0) void this.#checkMissedChangesForever();
@@ -222,6 +224,21 @@ export class FolderWatch {
       this.markChanged(undefined);
       this.#poll();
     }, wait);
+  }
+
+  /** The `.troupeignore` of a divided folder is above the folder that this peer watches. */
+  async #pollDividedRulesForever(): Promise<void> {
+    const { clock, disk, signal } = this.#ctx;
+    const path = this.#files.folders.dividedRulesFile;
+    if (path === undefined || this.#folders().length === 0) return;
+    let previous: string | undefined;
+    while (!signal.aborted) {
+      const stat = await disk.stat(path).catch(ignoreDiskError);
+      const version = [stat?.inode, stat?.size, stat?.mtime, stat?.ctime].join();
+      if (previous !== undefined && version !== previous) this.markChanged(path);
+      previous = version;
+      await sleep(clock, SINGLE_FILE_POLL_MS, signal);
+    }
   }
 
   #pollSingleFiles(): void {

@@ -2,6 +2,7 @@
 
 import type { ActorContext } from "../../../../actors/mod.ts";
 import {
+  arrivalTimeOf,
   type FileVersion,
   isSameVersion,
   isSmallFile,
@@ -84,7 +85,7 @@ export class ScanRecorder {
     for (let i = 0; i < files.length; i++) {
       const file = files[i]!;
       const mayBeIncomplete =
-        this.#postponeRecent && Math.abs(readAt - file.mtime) <= MIN_QUIET_MS ||
+        this.#postponeRecent && Math.abs(readAt - arrivalTimeOf(file)) <= MIN_QUIET_MS ||
         this.#openForWriting?.has(file.path) === true;
       if (mayBeIncomplete) rest.push(file);
       else hashed.push({ file, manifest: manifestOfSmall(hashing, contents[i]!) });
@@ -160,11 +161,11 @@ export class ScanRecorder {
 
   /** Returns `undefined` if a download saved the path after the scan started. */
   #markSeen(folder: number, file: FileVersion): IndexedPath | undefined {
-    const { index } = this.#context;
+    const { folders, index } = this.#context;
     const indexed = index.getOrCreate(file);
     if (indexed.savedAt > this.scanTime) return undefined;
     indexed.seenAt[folder] = this.scanTime;
-    index.setName(indexed, folder, file.name);
+    index.setName(indexed, folder, folders.only(folder) ?? file.name);
     return indexed;
   }
 }

@@ -15,6 +15,8 @@ export const WHOLE_FOLDER: Scope = new Set([""]);
 
 /** Converts absolute paths to relative names, and omits names that an ancestor covers. */
 export function toScope(folders: SharedFolders, folder: number, paths: ReadonlySet<string>): Scope {
+  const divided = folders.dividedParentOf(folder);
+  if (divided !== undefined && paths.has(divided.rulesFile)) return WHOLE_FOLDER;
   const scope = new Set<string>();
   for (const path of paths) {
     const name = path === folders.root(folder) ? "" : folders.nameIn(folder, path);
@@ -53,6 +55,16 @@ export function listCandidates(
 
 export function isInScope(name: string, scope: Scope): boolean {
   return scope === WHOLE_FOLDER || scope.has(name) || isBelow(name, scope);
+}
+
+/** Replaces the entries of `byName` that `scope` covers with the entries that a scan has `found`. */
+export function replaceInScope<T>(
+  byName: Map<string, T>,
+  scope: Scope,
+  found: ReadonlyMap<string, T>,
+): void {
+  for (const name of byName.keys()) if (isInScope(name, scope)) byName.delete(name);
+  for (const [name, value] of found) byName.set(name, value);
 }
 
 function isBelow(name: string, scope: Scope): boolean {

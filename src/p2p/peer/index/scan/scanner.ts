@@ -19,9 +19,18 @@ import {
 import type { IndexedPath } from "../indexed_path.ts";
 import { DOWNLOAD_FOLDER_NUMBER, identityOf, isSameDirectory } from "../shared_folders.ts";
 import { MAX_MISSING_FRACTION, OfflineCheck } from "./offline_check.ts";
+import { MOVED_REASON, RefusedMoves } from "./refused_moves.ts";
 import { scanDownloads } from "./scan_downloads.ts";
 import type { ScanContext, ScanRecorder } from "./scan_recorder.ts";
-import { isInScope, listCandidates, type Scope, toScope, WHOLE_FOLDER } from "./scan_scope.ts";
+import {
+  isInScope,
+  listCandidates,
+  replaceInScope,
+  type Scope,
+  toScope,
+  WHOLE_FOLDER,
+} from "./scan_scope.ts";
+import { scanSingleFile } from "./scan_single_file.ts";
 
 /** The reason reported for files whose disk was unmounted or whose shared folder is missing. */
 const UNAVAILABLE_REASON = "its disk or shared folder is unavailable";
@@ -36,7 +45,7 @@ export class Scanner {
   readonly #recorder: ScanRecorder;
   readonly #signal: AbortSignal | undefined;
   readonly #slicer: TimeSlicer;
-  readonly #rules: IgnoreRules;
+  readonly #rulesByFolder = new Map<number, IgnoreRules>();
   readonly #spellings: NameCaseChecker;
 
   constructor(context: ScanContext, recorder: ScanRecorder, signal: AbortSignal | undefined) {
@@ -44,7 +53,6 @@ export class Scanner {
     this.#recorder = recorder;
     this.#signal = signal;
     this.#slicer = new TimeSlicer(context.ctx.clock);
-    this.#rules = new IgnoreRules(context.ctx.disk, context.ignore, context.ruleHistory);
     this.#spellings = new NameCaseChecker(context.ctx.disk);
   }
 
@@ -54,20 +62,34 @@ export class Scanner {
     const { folders, index } = context;
     for (const folder of folders.takeUnshared()) await index.unshare(folder, this.#slicer);
     for (const folder of folders.numbers) {
-      const scope = paths === undefined ? WHOLE_FOLDER : toScope(folders, folder, paths);
+      const hasNewTarget = await folders.followSymlink(context.ctx.disk, folder);
+      const scope = paths === undefined || hasNewTarget
+        ? WHOLE_FOLDER
+        : toScope(folders, folder, paths);
       if (scope.size === 0) continue;
       await (folder === DOWNLOAD_FOLDER_NUMBER
         ? scanDownloads({ context, recorder, slicer: this.#slicer, signal: this.#signal }, scope)
         : this.#scanSharedFolder(folder, scope));
       this.#reportOffline(folder);
     }
-    for (const [path, wait] of this.#rules.unsettled) {
+    const unsettledRules = [...this.#rulesByFolder.values()].flatMap((
+      rules,
+    ) => [...rules.unsettled]);
+    for (const [path, wait] of unsettledRules) {
       const { name } = folders.splitAtRoot(path);
       recorder.unsettled.set(path, {
         name,
         wait: Math.max(wait, recorder.unsettled.get(path)?.wait ?? 0),
       });
     }
+  }
+
+  #rulesOf(folder: number): IgnoreRules {
+    const { ctx, folders, ignore, ruleHistory } = this.#context;
+    const rules = this.#rulesByFolder.get(folder) ??
+      new IgnoreRules(ctx.disk, ignore, ruleHistory, folders.dividedParentOf(folder));
+    this.#rulesByFolder.set(folder, rules);
+    return rules;
   }
 
   /** Reports the offline parts of a folder, and schedules a rescan of each pending restore. */
@@ -124,10 +146,12 @@ export class Scanner {
       hasAny = true;
       return check.isOffline(subfolder.name, subfolder);
     };
+    const refused = new Map<string, string>();
     try {
       for (const name of scope) {
         const scan = await this.#scan(folder, name, skips);
         await this.#indexScanResult(folder, scan, check);
+        for (const { file, why } of scan.others) if (why !== undefined) refused.set(file.name, why);
         hasAny ||= scan.files.length + scan.taken + scan.others.length > 0;
         isTruncated ||= scan.truncated;
         await this.#forgetOmitted(folder, scan.omitted);
@@ -141,6 +165,7 @@ export class Scanner {
         why: `${error.message}. Mount its disk or restore the folder, or unshare it`,
       });
     }
+    replaceInScope(folders.refused(folder), scope, refused);
     // Check that the directory is still the same after the scan. Unmounting a disk leaves a
     // different, empty directory at the path, which must not count as the deletion of all files.
     const after = await this.#statOf(folder);
@@ -172,12 +197,19 @@ export class Scanner {
     }
   }
 
-  /** Replaces each name that is on an offline or newly mounted disk with the mount point. */
+  /**
+   * Replaces each name that is on an offline or newly mounted disk with the mount point. If a
+   * refused entry may have changed, adds the former names of the files that were moved into one.
+   */
   async #widen(folder: number, scope: Scope, check: OfflineCheck): Promise<Scope> {
     const { folders } = this.#context;
     const names = [...scope];
     for (const above of new Set(names.flatMap(parentFoldersOf))) {
       if (await check.needsRescan(above)) names.push(above);
+    }
+    const refused = [...folders.refused(folder)];
+    if (refused.some(([name]) => isInScope(name, scope))) {
+      for (const [name, why] of refused) if (why === MOVED_REASON) names.push(name);
     }
     if (names.length === scope.size) return scope;
     return toScope(folders, folder, new Set(names.map((name) => folders.pathIn(folder, name))));
@@ -203,9 +235,8 @@ export class Scanner {
       takeContents: (files, contents, readAt) =>
         this.#recorder.recordSmallFiles(folder, files, contents, readAt),
     };
-    const only = folders.only(folder);
-    if (only !== undefined) return await scanBelow(ctx, folders.root(folder), only, options);
-    const rules = this.#rules;
+    if (folders.only(folder)) return await scanSingleFile(this.#context, folder, options);
+    const rules = this.#rulesOf(folder);
     if (name !== "") return await scanBelow(ctx, folders.root(folder), name, { ...options, rules });
     const scan = await scanFolder(ctx, folders.path(folder), { ...options, rules });
     folders.setRoot(folder, scan.root);
@@ -264,8 +295,12 @@ export class Scanner {
     isAvailable: boolean,
     check: OfflineCheck,
   ): Promise<void> {
-    const { folders, index, queue } = this.#context;
+    const { ctx, folders, index, queue } = this.#context;
     const checked = isAvailable ? scope : WHOLE_FOLDER;
+    const refusedPaths = [...folders.refused(folder).keys()].map((name) =>
+      folders.pathIn(folder, name)
+    );
+    const moves = new RefusedMoves(ctx.disk, this.#slicer, refusedPaths);
     for (const indexed of listCandidates(index, folders, folder, checked)) {
       if (this.#slicer.isDue()) await this.#slicer.next();
       const name = indexed.names[folder];
@@ -275,7 +310,7 @@ export class Scanner {
         continue;
       }
       const why = isAvailable
-        ? await this.#findUnavailableReason(folder, name, check)
+        ? await this.#findUnavailableReason(folder, name, check, moves)
         : UNAVAILABLE_REASON;
       if (this.#isKnownToExist(indexed, folder)) continue;
       const isElsewhere = indexed.names.some((other, at) => other !== undefined && at !== folder);
@@ -298,6 +333,7 @@ export class Scanner {
     folder: number,
     name: string,
     check: OfflineCheck,
+    moves: RefusedMoves,
   ): Promise<string | undefined> {
     const { ctx, folders, index } = this.#context;
     let isOnDisk = false;
@@ -306,13 +342,19 @@ export class Scanner {
       if (indexed?.names[folder] === undefined) continue;
       if (await check.isOfflineAfterScan(above)) return UNAVAILABLE_REASON;
       const { state, why, content } = indexed.entry;
-      if (above !== name && state === "refused" && why !== UNAVAILABLE_REASON) return why;
+      const isUnreadable = state === "refused" && why !== UNAVAILABLE_REASON &&
+        why !== MOVED_REASON;
+      if (above !== name && isUnreadable) return why;
+      if (content !== undefined && await moves.includes(content.file)) {
+        folders.refused(folder).set(above, MOVED_REASON);
+        return MOVED_REASON;
+      }
       isOnDisk ||= content?.file.mounted === true;
     }
     if (!isOnDisk) return undefined;
     // Look again, because the disk may have returned after the scan passed its mount point.
     const { files, others } = await scanBelow(ctx, folders.root(folder), name, {
-      rules: this.#rules,
+      rules: this.#rulesOf(folder),
       spellings: this.#spellings,
     });
     return files.length + others.length > 0 ? UNAVAILABLE_REASON : undefined;
