@@ -3,6 +3,7 @@
 import type { Random } from "../../actors/mod.ts";
 import type { FAULTS } from "../../p2p/cluster/faults/fault_table.ts";
 import { partitionedPairs } from "../../actors/runtime/core/faults/links.ts";
+import { shuffled } from "../run/randomness.ts";
 
 /** The layout of a network partition, such as `ring` or `bridge`. */
 export type PartitionShape = Exclude<
@@ -26,7 +27,7 @@ interface PartitionLayout {
 
 /** Returns the links to block. Peers that are not in `who` get random positions. */
 export function cutsForShape({ shape, peers, who }: PartitionLayout, random: Random): Cuts {
-  const rest = shuffle(peers.filter((peer) => !who.includes(peer)), random);
+  const rest = shuffled(peers.filter((peer) => !who.includes(peer)), random);
   const all = [...who, ...rest];
   const reach = (canReach: (from: string, to: string) => boolean): Cuts => {
     const cuts: [string, string[]][] = peers.map((from) => [
@@ -76,11 +77,4 @@ export function cutsBetween(
 function areAdjacent(order: readonly string[], a: string, b: string, isRing: boolean): boolean {
   const distance = Math.abs(order.indexOf(a) - order.indexOf(b));
   return distance === 1 || (isRing && distance === order.length - 1);
-}
-
-function shuffle(items: readonly string[], random: Random): string[] {
-  const left = [...items];
-  const result: string[] = [];
-  while (left.length > 0) result.push(...left.splice(random.below(left.length), 1));
-  return result;
 }
