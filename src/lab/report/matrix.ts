@@ -152,6 +152,18 @@ function insignificantColumnNotes(matrix: Matrix): string[] {
     : [];
 }
 
+/** Warns of significant differences between values whose runs are too few for an interval. */
+function fewRunsNotes(matrix: Matrix): string[] {
+  const titles = listColumns(matrix).filter((column) =>
+    differsSignificantly(matrix, column) &&
+    matrix.rows.some((row) => column.cell(row).noInterval === "too few runs")
+  ).map(({ title }) => title);
+  return titles.length === 0 ? [] : [
+    `The letters in ${titles.join(", ")} compare only the samples that occurred. So few runs can ` +
+    "miss a tail that would remove the difference.",
+  ];
+}
+
 /** Explains the marks of lower bounds and of unranked values, if the table has any. */
 function markNotes(matrix: Matrix): string[] {
   const cells = listColumns(matrix).flatMap(({ cell }) => matrix.rows.map(cell));
@@ -290,6 +302,7 @@ export function listReadingNotes(matrix: Matrix): string[] {
   return [
     significanceNote(matrix),
     ...insignificantColumnNotes(matrix),
+    ...fewRunsNotes(matrix),
     ...markNotes(matrix),
   ];
 }

@@ -83,7 +83,7 @@ export function fitAxis(
   const least = all.reduce((low, value) => Math.min(low, value), Infinity);
   const scale = isLog
     ? logScale(least, largest(all), from, to)
-    : linearScale(Math.min(0, least), largest(all), from, to);
+    : linearScale(Math.min(0, least), Math.max(0, largest(all)), from, to);
   return {
     scale,
     title: isLog ? `${title}, log scale` : title,
@@ -99,13 +99,14 @@ function logScale(least: number, most: number, from: number, to: number): Scale 
   return Object.assign(scale, { ticks });
 }
 
-/** `least` is 0 or negative. */
+/** The range from `least` to `most` includes 0, which is always a tick. */
 function linearScale(least: number, most: number, from: number, to: number): Scale {
   const step = scaleFromZero(most - least, from, to).ticks[1]!;
-  const start = Math.floor(least / step) * step;
-  const shifted = scaleFromZero(most - start, from, to);
-  const ticks = shifted.ticks.map((tick) => tick + start);
-  return Object.assign((value: number) => shifted(value - start), { ticks });
+  const first = Math.floor(least / step);
+  const steps = Math.max(1, Math.ceil(most / step) - first);
+  const scale = (value: number): number => from + (value / step - first) / steps * (to - from);
+  const ticks = Array.from({ length: steps + 1 }, (_, i) => (first + i) * step);
+  return Object.assign(scale, { ticks });
 }
 
 function formatTick(value: number): string {

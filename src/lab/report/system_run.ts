@@ -5,6 +5,7 @@ import { faultText } from "../../p2p/cluster/events/event_facts.ts";
 import { ROOT_NAME } from "../../actors/runtime/core/system_api.ts";
 import { type FiredFault, inOrder, type TraceLine } from "../results/run_result.ts";
 import { crashedBy } from "../run/reachability.ts";
+import type { Cuts } from "../scenario/shapes.ts";
 import { createLineDescriber } from "../system/describe_line.ts";
 import type { OperationData } from "../system/traced_history.ts";
 import { html, type Markup, section } from "./html.ts";
@@ -25,6 +26,8 @@ interface Span {
   readonly to: number;
   readonly style: "up" | "leads" | "fault" | "restart" | "culprit" | OperationData["outcome"];
   readonly title: string;
+  /** Default: the color of the style. */
+  readonly color?: string;
 }
 
 /** The vertical offset and height of each style within a lane in pixels, and its color. */
@@ -39,11 +42,14 @@ const STYLES: Readonly<Record<Span["style"], readonly [y: number, h: number, col
   culprit: [2, 24, "#d92d35"],
 };
 
+/** The colors of the sides of a partition. */
+const SIDE_COLORS = [STYLES.fault[2], "#1f66d633", "#a06bd866", "#7d859066", "#d92d3533"];
+
 const LEGEND: readonly (readonly [Span["style"], string])[] = [
   ["up", "running"],
   ["leads", "leader"],
   ["restart", "restart"],
-  ["fault", "fault"],
+  ["fault", "fault (one color for each side of a partition)"],
   ["ok", "operation"],
   ["error", "operation without a reply"],
   ["culprit", "operation that failed a check"],
@@ -138,12 +144,25 @@ function collectActorLanes(
   for (const { verb, peers, with: details, at, undoneAt = at, failed } of fired) {
     if (failed !== undefined) continue;
     const title = faultText(verb, peers, details);
-    const cut = [details["cuts"] ?? []].flat(3) as string[];
-    for (const actor of new Set([...peers, ...cut])) {
-      lanes.get(actor)?.unshift({ from: at, to: undoneAt, style: "fault", title });
+    for (const [i, side] of listSides(peers, details["cuts"] as Cuts | undefined).entries()) {
+      const color = SIDE_COLORS[i % SIDE_COLORS.length]!;
+      for (const actor of side) {
+        lanes.get(actor)?.unshift({ from: at, to: undoneAt, style: "fault", title, color });
+      }
     }
   }
   return lanes;
+}
+
+/** Groups the actors that a fault affects by the actors that they cannot reach, smallest group first. */
+function listSides(peers: readonly string[], cuts: Cuts = []): string[][] {
+  const unreachable = new Map(cuts);
+  const sides = new Map<string, string[]>();
+  for (const actor of new Set([...peers, ...cuts.flat(2)])) {
+    const key = JSON.stringify(unreachable.get(actor)?.toSorted() ?? []);
+    if (sides.get(key)?.push(actor) === undefined) sides.set(key, [actor]);
+  }
+  return [...sides.values()].sort((a, b) => a.length - b.length);
 }
 
 /** Returns the periods in which an actor named itself in its latest `leader` event. */
@@ -198,8 +217,8 @@ function drawLanes(lanes: readonly (readonly [string, readonly Span[]])[], end: 
       <text x="${at}" y="${height - 8}" text-anchor="middle">${i * step / 1_000} s</text>
     `;
   });
-  const drawSpan = ({ from, to, style, title }: Span): Markup => {
-    const [y, h, color] = STYLES[style];
+  const drawSpan = ({ from, to, style, title, color = STYLES[style][2] }: Span): Markup => {
+    const [y, h] = STYLES[style];
     const width = Math.max(style === "culprit" || style === "fault" ? 4 : 2, x(to) - x(from));
     const label = html`<title>${(from / 1_000).toFixed(3)} s: ${title}</title>`;
     return html`

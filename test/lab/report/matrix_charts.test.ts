@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { renderMatrixFigure } from "../../../src/lab/report/matrix_figure.ts";
+import { fitAxis } from "../../../src/lab/report/panel.ts";
 import { nameStat } from "../../../src/lab/report/titles.ts";
 import type { Matrix, MatrixRow } from "../../../src/lab/run_folder/matrix.ts";
 import type { MatrixCell, Unit } from "../../../src/lab/statistics/mod.ts";
@@ -112,4 +113,23 @@ test("a statistic has a name in words", () => {
       "99.9th percentile of event loop delay",
     ],
   );
+});
+
+test("a chart of negative values has round ticks and a line at zero", () => {
+  for (const values of [[-22, 2], [-24, -3], [-0.7, 0.25]]) {
+    const { ticks, scale } = fitAxis(values, "", 0, 100);
+    assert.equal(ticks.find(({ label }) => label === "0")?.at, scale(0));
+    assert.ok(values.map(scale).every((at) => at >= 0 && at <= 100));
+  }
+  assert.deepEqual(fitAxis([-22, 2], "", 0, 100).scale.ticks, [-25, -20, -15, -10, -5, 0, 5]);
+});
+
+test("a note qualifies the letters of a percentile that has too few runs for an interval", () => {
+  const withP90 = (cell: Cell): string =>
+    render(
+      ["a", "b"].map((letters) => createRow({ peers: letters }, { p90: { ...cell, letters } })),
+    );
+  const note = /The letters in p90 compare only the samples that occurred/;
+  assert.match(withP90({ value: 5, noInterval: "too few runs" }), note);
+  assert.doesNotMatch(withP90({ value: 5, ci: [4, 6] }), note);
 });

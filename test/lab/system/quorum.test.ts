@@ -70,3 +70,12 @@ test("the timeline shows each leader until it crashes or the run ends", async ()
   const titles = page.text.match(/\w leads [^<]*/g);
   assert.deepEqual(titles, ["a leads until 1.000 s", "d leads until 0.400 s"]);
 });
+
+test("the timeline gives each side of a partition its own color", async () => {
+  for (const sides of ["groups: [[a, b], [c, d, e]]", "who: [a, b]"]) {
+    const { result, lines } = await run(undefined, `[{ at: 200ms, do: partition, ${sides} }]`);
+    const { text } = renderSystemRun({ why: "the only run", result, lines });
+    const colors = [...text.matchAll(/class="fault"[^>]*fill="(.*?)"/g)].map(([, color]) => color);
+    assert.deepEqual(colors.map((color) => colors.indexOf(color)), [0, 0, 2, 2, 2], sides);
+  }
+});

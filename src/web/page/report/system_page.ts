@@ -16,7 +16,8 @@ const STYLE = `
 :root{--bg:#fff;--ink:#1c2024;--dim:#60686f;--rule:#d9dde1;--soft:#f3f5f7;--ok:#18714a;--fail:#b8232a;--maybe:#8a6a00}
 @media (prefers-color-scheme:dark){:root{--bg:#14171a;--ink:#e6e9ec;--dim:#98a1a9;--rule:#333a40;--soft:#1d2226;--ok:#5fd39a;--fail:#ff8a8f;--maybe:#e5c558}}
 body{margin:0 auto;max-width:76rem;padding:1.5rem;background:var(--bg);color:var(--ink);font:15px/1.5 system-ui,"DejaVu Sans",sans-serif}
-h1{display:inline;margin-left:.6rem;font-size:1.6rem}
+.figures+.verdict-of{margin-top:2.5rem;border-top:1px solid var(--rule);padding-top:1.5rem}
+h1,.verdict-of h2{display:inline;border:0;margin-left:.6rem;font-size:1.6rem}
 h2{margin-top:2rem;border-bottom:1px solid var(--rule);font-size:1.2rem}
 pre,code,.log{font:13px/1.45 ui-monospace,"DejaVu Sans Mono",monospace}
 pre,code{border-radius:.3rem;background:var(--soft)}code{padding:.15rem .4rem}pre{padding:.7rem;overflow-x:auto}
