@@ -215,12 +215,22 @@ export interface RunResult {
   /** IDs of the faults that were still active at the end of the run. */
   readonly undone: readonly string[];
   /**
+   * Time at which the faults in `undone` were undone, in milliseconds since the start of the run.
+   * Outages are measured until then. Absent if there were none, and in runs of earlier releases.
+   */
+  readonly healedAt?: number;
+  /**
    * Duration of the run on the cluster's clock, in milliseconds. In simulation, this is virtual
    * time.
    */
   readonly ms: number;
   /** Elapsed real time, in milliseconds. */
   readonly tookMs: number;
+}
+
+/** Returns the milliseconds during which a run measured outages and spurious elections. */
+export function measuredMs({ healedAt, ms }: Pick<RunResult, "healedAt" | "ms">): number {
+  return healedAt ?? ms;
 }
 
 /** One event in a run's trace, stored as one line of `events.ndjson`. */

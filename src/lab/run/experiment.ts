@@ -210,6 +210,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
       fired,
       stats,
       undone: this.#undone,
+      ...(this.#healedAt !== undefined && { healedAt: this.#healedAt }),
       ms: this.now(),
       tookMs: performance.now() - realStartTime,
     };

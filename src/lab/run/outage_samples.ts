@@ -36,16 +36,20 @@ export function isFinished({ cause, agreedAt }: FailoverOutage, end: RunEnd): bo
   return endsInTime({ from: cause.at, to: agreedAt }, end);
 }
 
-/** Counts the wins from time 0 that no crash or fault required. The first election is required. */
-export function countSpurious(outages: readonly Outage[]): number {
+/**
+ * Counts the wins that no crash or fault required, from time 0 until the run undid its faults. The
+ * first election is required.
+ */
+export function countSpurious(outages: readonly Outage[], { healedAt = Infinity }: RunEnd): number {
   const isUnforced = ({ cause, lost, wins }: Outage): boolean =>
     cause === undefined && (lost !== undefined || wins.some(({ since }) => since < 0));
   return outages.filter(isUnforced).flatMap(({ wins }) => wins)
-    .filter(({ since }) => since >= 0).length;
+    .filter(({ since }) => since >= 0 && since < healedAt).length;
 }
 
-/** Returns the milliseconds from time 0 to `end` that `periods` cover. */
-export function totalMs(periods: readonly Period[], end: number): number {
+/** Returns the milliseconds that `periods` cover, from time 0 until the run undid its faults. */
+export function totalMs(periods: readonly Period[], runEnd: RunEnd): number {
+  const end = runEnd.healedAt ?? runEnd.at;
   return periods.reduce(
     (sum, { at, until = end }) => sum + Math.max(0, Math.min(until, end) - Math.max(at, 0)),
     0,
@@ -63,7 +67,7 @@ export function outageSamples(
     failover: durationsOf(spans, end),
     "failover.messages": countMessages(failovers, end, messages),
     unavailable: measureTotal(outages, end),
-    spurious: oneSample("count", countSpurious(outages)),
+    spurious: oneSample("count", countSpurious(outages, end)),
   };
 }
 
@@ -83,8 +87,9 @@ export function overlapSamples(counts: readonly LeaderCount[], end: RunEnd): Nam
 
 /** The total is a lower bound if one of its periods did not finish. */
 function measureTotal(periods: readonly Period[], end: RunEnd): Samples {
-  const ms = totalMs(periods, end.at);
-  return periods.every(({ at, until }) => endsInTime({ from: at, to: until }, end))
+  const ms = totalMs(periods, end);
+  const measured = periods.filter(({ at }) => at < (end.healedAt ?? Infinity));
+  return measured.every(({ at, until }) => endsInTime({ from: at, to: until }, end))
     ? oneSample("ms", ms)
     : { unit: "ms", values: [], unfinished: [ms] };
 }

@@ -1,7 +1,7 @@
 // Finds the saved runs that belong to one `--matrix` command and computes their comparison table.
 
 import { dirname } from "node:path";
-import type { RunResult, Verdict } from "../results/run_result.ts";
+import { measuredMs, type RunResult, type Verdict } from "../results/run_result.ts";
 import {
   computeMatrixFigures,
   FAILOVER,
@@ -87,7 +87,9 @@ export async function compareMembers(members: readonly MatrixMember[]): Promise<
   const deadLetters: number[] = [];
   for (const { folder } of members) {
     const results = await folder.results();
-    settings.push(results.map(({ seed, stats, ms }) => ({ seed, stats, ms })));
+    settings.push(
+      results.map((run) => ({ seed: run.seed, stats: run.stats, ms: measuredMs(run) })),
+    );
     missingFault.push(results.filter(isMissingFault).length);
     deadLetters.push(results.filter(({ stats }) => stats.system?.deadLetters).length);
   }

@@ -4,18 +4,11 @@
 import { InvalidOptionError } from "../../actors/mod.ts";
 import { checkSpelling } from "../../actors/validate.ts";
 import type { RunResult } from "../results/run_result.ts";
-import { mean } from "./descriptive.ts";
+import { Difference } from "./difference.ts";
 import { type Distribution, distributionOf } from "./distribution.ts";
+import { type Evidence, meanEvidence } from "./evidence.ts";
 import { MIN_RUNS_FOR_INTERVAL } from "./intervals.ts";
-import {
-  estimateMean,
-  type Interval,
-  intervalAround,
-  isRoundingError,
-  type MeanEstimate,
-  subtractEstimates,
-  totalOf,
-} from "./mean_estimate.ts";
+import type { Interval } from "./mean_estimate.ts";
 import { atLowerBounds, findMetric, listRecorded } from "./metrics.ts";
 
 /** Options of {@linkcode compare}. */
@@ -44,7 +37,7 @@ export interface Comparison {
   readonly paired: boolean;
   /** Number of seeds that have samples in both sets. */
   readonly pairs: number;
-  /** The mean of B minus the mean of A. For paired runs, the mean of the per-seed differences. */
+  /** `b.mean` minus `a.mean`. */
   readonly difference: number;
   /**
    * Set if samples are unfinished, in which case `difference` uses their lower bounds. The true
@@ -75,11 +68,10 @@ export interface Comparison {
 }
 
 /**
- * Compares one metric between two sets of runs. If most runs of each set, and at least two, have a
- * run with the same seed in the other set, those runs are compared in pairs. A paired comparison
- * uses the mean of each run's samples. Otherwise, the means of all samples of each set are
- * compared. In both cases, the uncertainty comes from the variation between whole runs. A set with
- * unfinished samples is never found to be lower.
+ * Compares the means of one metric's pooled samples between two sets of runs. The uncertainty comes
+ * from the variation between whole runs. If most runs of each set, and at least two, have a run
+ * with the same seed in the other set, those runs are paired, which changes only the uncertainty. A
+ * set with unfinished samples is never found to be lower.
  *
  * @throws InvalidOptionError if the metric is unknown, or either set has no samples of it.
  */
@@ -98,7 +90,6 @@ export function compare(
     );
   }
   const metric = findMetric(name, listRecorded([...a, ...b]));
-  const samplesOf = (result: RunResult): number[] => atLowerBounds(metric.samples(result));
   const all = distributionOf(a.map(metric.samples), metric.unit);
   const others = distributionOf(b.map(metric.samples), metric.unit);
   if (all === undefined || others === undefined) {
@@ -109,29 +100,17 @@ export function compare(
       `a metric that has samples in ${where} set of runs`,
     );
   }
-  const pairs = pairBySeed(a, b, samplesOf);
-  const [runsOfA, runsOfB] = [all.sampledRuns!, others.sampledRuns!];
-  const paired = pairs.length >= 2 && 2 * pairs.length > Math.max(runsOfA, runsOfB);
-  // In a paired comparison, compute the means from the paired runs only. The means of all samples
-  // could contradict the paired result about which set is lower.
-  const ofA = paired ? mean(pairs.map(([one]) => one)) : all.mean;
-  const ofB = paired ? mean(pairs.map(([, one]) => one)) : others.mean;
-  const fewestRuns = paired ? pairs.length : Math.min(runsOfA, runsOfB);
-  const chance = paired ? minPairedPValue(pairs.length) : minUnpairedPValue(runsOfA, runsOfB);
-  const enough = fewestRuns >= 2 && chance <= 1 - confidence;
-  const estimateOf = (results: readonly RunResult[]): MeanEstimate =>
-    estimateMean(results.map(samplesOf).filter(({ length }) => length > 0).map(totalOf));
-  const estimateDifference = (): MeanEstimate =>
-    paired
-      ? estimateMean(pairs.map(([one, other]) => totalOf([other - one])))
-      : subtractEstimates(estimateOf(b), estimateOf(a));
-  const ci = enough ? intervalAround(estimateDifference(), confidence) : undefined;
-  const isALower = ci !== undefined && ci[0] > 0 && all.unfinished === undefined;
-  const isBLower = ci !== undefined && ci[1] < 0 && others.unfinished === undefined;
-  const same = !(isALower || isBLower) || isRoundingError(ofB - ofA, ofA);
+  const evidenceOf = (results: readonly RunResult[]): Evidence =>
+    meanEvidence(
+      results.map((run) => ({ seed: run.seed, samples: atLowerBounds(metric.samples(run)) })),
+      metric.unit,
+    );
+  const difference = new Difference(evidenceOf(a), evidenceOf(b));
+  const ci = difference.intervalAt(confidence);
+  const lower = difference.findLower(confidence);
+  const same = lower === undefined || (lower === "a" ? all : others).unfinished !== undefined;
   // Few runs are enough to detect a difference, but not to bound its size.
-  const isBounded = fewestRuns >= MIN_RUNS_FOR_INTERVAL ||
-    (paired && pairs.every(([one, other]) => one === other));
+  const isBounded = difference.runCount >= MIN_RUNS_FOR_INTERVAL || difference.isIdentical;
   const differenceIs = qualifyDifference(all, others);
   return {
     v: 1,
@@ -140,62 +119,20 @@ export function compare(
     confidence,
     a: all,
     b: others,
-    paired,
-    pairs: pairs.length,
-    difference: ofB - ofA,
+    paired: difference.isPaired,
+    pairs: difference.pairCount,
+    difference: others.mean - all.mean,
     ...(differenceIs ? { differenceIs } : ci && isBounded && { ci }),
     same,
-    enough,
-    needed: minSampleSize((n) =>
-      (paired ? minPairedPValue(n) : minUnpairedPValue(n, n)) <= 1 - confidence
-    ),
-    says: describeComparison(name, metric.unit, ofA, ofB, { same, differenceIs }),
+    enough: ci !== undefined,
+    needed: difference.countRunsNeeded(confidence),
+    says: describeComparison(name, metric.unit, all.mean, others.mean, { same, differenceIs }),
   };
 }
 
 function qualifyDifference(a: Distribution, b: Distribution): Comparison["differenceIs"] {
   if (a.unfinished === undefined) return b.unfinished === undefined ? undefined : "at least";
   return b.unfinished === undefined ? "at most" : "unknown";
-}
-
-/** Returns the means of A's and B's samples for each seed that has samples in both sets. */
-function pairBySeed(
-  a: readonly RunResult[],
-  b: readonly RunResult[],
-  samples: (result: RunResult) => readonly number[],
-): [a: number, b: number][] {
-  const bySeed = new Map(b.map((result) => [result.seed, samples(result)]));
-  return a.flatMap((result) => {
-    const ownSamples = samples(result);
-    const otherSamples = bySeed.get(result.seed) ?? [];
-    return ownSamples.length === 0 || otherSamples.length === 0
-      ? []
-      : [[mean(ownSamples), mean(otherSamples)]];
-  });
-}
-
-function minSampleSize(isEnough: (n: number) => boolean): number {
-  let n = 2;
-  while (!isEnough(n)) n++;
-  return n;
-}
-
-/**
- * Returns the smallest two-sided p-value that `n` pairs can reach: the probability that all pairs
- * differ in the same direction by chance.
- */
-function minPairedPValue(n: number): number {
-  return 2 ** (1 - n);
-}
-
-/**
- * Returns the smallest two-sided p-value that unpaired sets of `a` and `b` runs can reach: the
- * probability that one set lies entirely below the other by chance.
- */
-function minUnpairedPValue(a: number, b: number): number {
-  let chance = 2;
-  for (let i = 1; i <= Math.min(a, b); i++) chance *= i / (Math.max(a, b) + i);
-  return chance;
 }
 
 /** Says which of the means `a` and `b` is lower, by how much, and whether that may be chance. */

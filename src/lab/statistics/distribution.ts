@@ -2,7 +2,7 @@
 
 import { mean, quantile, sorted } from "./descriptive.ts";
 import { meanInterval, quantileInterval, type Uncertainty } from "./intervals.ts";
-import { type Interval, totalOf } from "./mean_estimate.ts";
+import type { Interval } from "./mean_estimate.ts";
 import {
   atLowerBounds,
   atUpperBounds,
@@ -64,7 +64,7 @@ export function distributionOf(runs: readonly SampleSet[], unit: Unit): Distribu
   };
   const unfinished = pooled.unfinished.length;
   if (unfinished === 0) {
-    return { ...common, ...meanInterval(sampled.map(({ values }) => totalOf(values)), unit) };
+    return { ...common, ...meanInterval(sampled.map(({ values }) => values), unit) };
   }
   const high = describeSamples(atUpperBounds(pooled));
   const lowerBounds = (Object.keys(low) as DistributionStat[]).filter((of) => low[of] !== high[of]);

@@ -2,9 +2,11 @@
 // Computes the statistics of each combination, and tests which differences are statistically
 // significant.
 
-import type { RunResult } from "../results/run_result.ts";
-import { mean, sorted, sum } from "./descriptive.ts";
-import { meanInterval, type Uncertainty } from "./intervals.ts";
+import { measuredMs, type RunResult } from "../results/run_result.ts";
+import { sum } from "./descriptive.ts";
+import { Difference } from "./difference.ts";
+import { type Evidence, rateEvidence } from "./evidence.ts";
+import { rateInterval, type Uncertainty } from "./intervals.ts";
 import {
   atLowerBounds,
   atUpperBounds,
@@ -15,8 +17,8 @@ import {
   type SampleSet,
   type Unit,
 } from "./metrics.ts";
-import { holm, signedRankOfIncrease } from "./significance.ts";
-import { measureStat, parseStat, type Stat } from "./stat.ts";
+import { assignLetters, createLikeness, holm } from "./significance.ts";
+import { boundsOf, isOpenEnded, measureStat, parseStat, type Stat } from "./stat.ts";
 
 /**
  * One cell of the table that compares combinations of settings. It holds a metric's value, and
@@ -34,7 +36,7 @@ export interface MatrixCell extends Uncertainty {
   readonly sampledRuns?: number;
   /**
    * Compact letter display: two values in a column differ significantly if they share no letter.
-   * `a` marks the lowest values. A lower bound that is not significantly above those has `?`
+   * `a` marks the lowest values. A value without an upper bound that may be among those has `?`
    * instead of letters. Empty if there is no value.
    */
   readonly letters: string;
@@ -56,7 +58,7 @@ export interface MatrixFigures {
 }
 
 /** The part of a run's result that a matrix needs. */
-export type MatrixRun = Pick<RunResult, "seed" | "stats" | "ms">;
+export type MatrixRun = Pick<RunResult, "seed" | "stats" | "ms" | "healedAt">;
 
 /**
  * The family-wise significance level: the maximum probability that a column shows any false
@@ -66,64 +68,49 @@ export const ALPHA = 0.05;
 /** Takes the place of the letters of a value that cannot be ranked. */
 export const UNRANKED = "?";
 const MINUTE_MS = 60_000;
-/** Number of samples around a quantile whose order the significance test considers. */
-const QUANTILE_WINDOW_SAMPLES = 20;
 
 type Runs = readonly MatrixRun[];
-
-/** Reduces the samples of a run to one number for the significance test, or NaN without data. */
-type Scorer = (samples: readonly number[], run: MatrixRun) => number;
 
 /** A cell before it is compared with the other cells of its column. */
 type Figure = Omit<MatrixCell, "letters">;
 
+/** A figure, and the evidence for comparing it with the other figures of its column. */
+interface Measurement {
+  readonly figure: Figure;
+  /** The evidence with unfinished samples at their lower bounds. */
+  readonly atLeast: Evidence;
+  /** The evidence with unfinished samples at their upper bounds. Absent if the value has none. */
+  readonly atMost?: Evidence;
+}
+
 /** One statistic in the table that compares combinations of settings. */
 interface Column {
   samples(run: MatrixRun): SampleSet;
-  /** Called only if a run has samples. */
-  measure(runs: Runs): Figure;
-  /** @param pooled the samples of both combinations that are compared */
-  createScorer(pooled: readonly number[]): Scorer;
+  /** Called only if a run has samples. Returns undefined if there is still no value. */
+  measure(runs: Runs): Measurement | undefined;
 }
 
 function statColumn(stat: Stat): Column {
-  const { metric: { samples }, quantile, of } = stat;
+  const { samples, unit } = stat.metric;
   return {
     samples,
     measure(runs) {
-      const { value, lowerBound, ci, noInterval } = measureStat(stat, runs);
-      return {
+      const { value, lowerBound, ci, noInterval, unfinished } = measureStat(stat, runs);
+      const figure = {
         value: value!,
         ...(lowerBound && { lowerBound }),
         ...(ci && { ci }),
         ...(noInterval && { noInterval }),
       };
+      const evidenceAt = (bound: typeof atUpperBounds): Evidence =>
+        stat.evidence(runs.map((run) => ({ seed: run.seed, samples: bound(samples(run), unit) })));
+      const atLeast = evidenceAt(atLowerBounds);
+      if (unfinished === 0) return { figure, atLeast, atMost: atLeast };
+      return isOpenEnded(stat, boundsOf(stat, poolSamples(runs.map(samples))))
+        ? { figure, atLeast }
+        : { figure, atLeast, atMost: evidenceAt(atUpperBounds) };
     },
-    createScorer: (pooled) => quantile === undefined ? of : createQuantileScorer(quantile, pooled),
   };
-}
-
-/**
- * Scores a run by the mean rank of its samples, with ranks clamped to a window around the `p`
- * quantile of `pooled`. With many samples, the test thus compares this quantile, and not the mean.
- * With few samples, the window covers all of them, because too few lie beyond the quantile to show
- * any difference.
- */
-function createQuantileScorer(p: number, pooled: readonly number[]): Scorer {
-  const ascending = sorted(pooled);
-  const n = ascending.length;
-  const width = Math.min(n, QUANTILE_WINDOW_SAMPLES);
-  const first = Math.min(n - width, Math.max(0, Math.round(p * n - width / 2)));
-  /** Equal samples share the mean of their ranks. */
-  const ranks = new Map<number, number>();
-  for (let from = 0, to = 0; from < n; from = to) {
-    let sum = 0;
-    do sum += Math.min(width - 1, Math.max(0, to - first)); while (
-      ascending[++to] === ascending[from]
-    );
-    ranks.set(ascending[from]!, sum / (to - from));
-  }
-  return (samples) => mean(samples.map((sample) => ranks.get(sample)!));
 }
 
 /**
@@ -137,19 +124,22 @@ function rateColumn(name: string, unit: Unit, perMs: number): Column {
     samples: (run) => ({ values: valuesOf(run), unfinished: [] }),
     measure(runs) {
       const totals = runs.filter((run) => valuesOf(run).length > 0)
-        .map((run) => ({ total: sum(valuesOf(run)), weight: run.ms / perMs }));
-      const value = sum(totals.map(({ total }) => total)) / sum(totals.map(({ weight }) => weight));
-      return Number.isFinite(value) ? { value, ...meanInterval(totals, unit) } : {};
+        .map((run) => ({
+          seed: run.seed,
+          total: sum(valuesOf(run)),
+          weight: measuredMs(run) / perMs,
+        }));
+      const evidence = rateEvidence(totals);
+      if (!Number.isFinite(evidence.value)) return undefined;
+      const figure = { value: evidence.value, ...rateInterval(totals, unit) };
+      return { figure, atLeast: evidence, atMost: evidence };
     },
-    createScorer: () => (values, run) => mean(values) / run.ms,
   };
 }
 
 /**
- * Computes the statistics of each setting from its runs. Settings are compared with Wilcoxon's
- * signed-rank test, with Holm's correction across all pairs in a column. Runs are paired by seed,
- * because the samples within a run are not independent and a seed generates the same faults in
- * every setting.
+ * Computes the statistics of each setting from its runs. Settings are compared with the same test
+ * as in `compare`, with Holm's correction across all pairs in a column.
  *
  * @param measure statistics to compute in addition to the four default ones
  */
@@ -194,70 +184,42 @@ function computeColumn(settings: readonly Runs[], column: Column): MatrixCell[] 
   const rows = settings.map((runs, i) => {
     const count = sampled[i]!;
     const isPartial = count > 0 && count < runs.length;
-    const figure: Figure = {
-      ...(count > 0 && column.measure(runs)),
-      ...(isPartial && { sampledRuns: count }),
-    };
-    const { value = NaN, lowerBound: isBound = false } = figure;
     const isSparse = isPartial && 2 * count <= Math.max(...sampled);
-    return { runs, figure, value, isBound, isSparse, letters: isSparse ? UNRANKED : "" };
+    return {
+      measurement: count > 0 ? column.measure(runs) : undefined,
+      count,
+      isPartial,
+      isSparse,
+    };
   });
-  const ranked = rows.filter(({ value, isSparse }) => Number.isFinite(value) && !isSparse);
-  const exact = ranked.filter(({ isBound }) => !isBound).sort((a, b) => a.value - b.value);
-  const bounded = ranked.filter(({ isBound }) => isBound);
-  // A lower bound may hide any higher value, so it can never be the lower row of a pair.
-  const pairs = exact.flatMap((low, i) =>
-    [...exact.slice(i + 1), ...bounded].map((high) => ({ low, high }))
-  );
-  const differ = holm(
-    pairs.map(({ low, high }) =>
-      low.value < high.value ? pairedPValue(low.runs, high.runs, column) : 1
-    ),
+  const letters = rank(rows.filter((row) => !row.isSparse).flatMap((row) => row.measurement ?? []));
+  return rows.map(({ measurement, count, isPartial }) => ({
+    ...measurement?.figure,
+    ...(isPartial && { sampledRuns: count }),
+    letters: measurement === undefined ? "" : letters.get(measurement) ?? UNRANKED,
+  }));
+}
+
+/** Returns the letters of the measurements that can be ranked. */
+function rank(measurements: readonly Measurement[]): Map<Measurement, string> {
+  const ascending = measurements.toSorted((a, b) => a.figure.value! - b.figure.value!);
+  const bounded = ascending.filter(({ atMost }) => atMost !== undefined);
+  const openEnded = ascending.filter(({ atMost }) => atMost === undefined);
+  const [lowest] = bounded;
+  if (lowest === undefined) return new Map();
+  const rows = [...bounded, ...openEnded];
+  // An open-ended value may hide any higher value, so it can never be the lower row of a pair.
+  const pairs = bounded.flatMap((low, i) => rows.slice(i + 1).map((high) => ({ low, high })));
+  const differences = holm(
+    pairs,
     ALPHA,
+    ({ low, high }, level) =>
+      low.figure.value! < high.figure.value! &&
+      new Difference(low.atMost!, high.atLeast).findLower(1 - level) === "a",
   );
-  const alike = pairs.filter((_, i) => !differ[i]);
-  // For each row, in order of value, find the last later row from which it does not differ
-  // significantly. All rows in that range get the same letter, and so are shown as equal. This can
-  // hide a real difference inside the range, but never shows a false one.
-  let [covered, letter] = [-1, 0];
-  const lastLetters = new Map<object, number>();
-  for (const [from, row] of exact.entries()) {
-    const last = alike.findLast(({ low, high }) => low === row && !high.isBound)?.high ?? row;
-    const to = exact.indexOf(last);
-    if (to <= covered) continue;
-    for (const one of exact.slice(from, to + 1)) {
-      one.letters += letterOf(letter);
-      lastLetters.set(one, letter);
-    }
-    [covered, letter] = [to, letter + 1];
-  }
-  for (const row of bounded) {
-    // Lower bounds share a letter with each other, and with each value that they may equal.
-    const shared = exact.filter((low) =>
-      alike.some((pair) => pair.low === low && pair.high === row)
-    )
-      .map((low) => lastLetters.get(low)!);
-    const isRanked = exact.length > 0 && !shared.includes(0);
-    row.letters = isRanked ? [...new Set([...shared, letter])].map(letterOf).join("") : UNRANKED;
-  }
-  return rows.map(({ figure, letters }) => ({ ...figure, letters }));
-}
-
-/**
- * Tests whether `high` is above `low`, using only the seeds that have a score in both settings.
- * Unfinished samples count against the difference: as infinite in `low`, and at their lower bounds
- * in `high`.
- */
-function pairedPValue(low: Runs, high: Runs, { samples, createScorer }: Column): number {
-  const lows = low.map((run) => atUpperBounds(samples(run)));
-  const highs = high.map((run) => atLowerBounds(samples(run)));
-  const score = createScorer([lows, highs].flat(2));
-  const bySeed = new Map(low.map((run, i) => [run.seed, score(lows[i]!, run)]));
-  const increases = high.map((run, i) => score(highs[i]!, run) - (bySeed.get(run.seed) ?? NaN));
-  return signedRankOfIncrease(increases.filter((one) => !Number.isNaN(one)));
-}
-
-/** Returns the significance letter with index `i`: `a` to `z`, then `a1`, `b1` and so on. */
-function letterOf(i: number): string {
-  return String.fromCharCode(97 + i % 26) + (i < 26 ? "" : Math.floor(i / 26));
+  const areAlike = createLikeness(rows, differences);
+  return assignLetters(
+    [...bounded, ...openEnded.filter((row) => !areAlike(lowest, row))],
+    areAlike,
+  );
 }

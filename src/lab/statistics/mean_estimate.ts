@@ -20,6 +20,15 @@ export interface MeanEstimate {
   readonly degreesOfFreedom: number;
 }
 
+/** An estimate that keeps each run's share of its error. */
+interface JackknifeEstimate extends MeanEstimate {
+  /** How far each run pulls the value, scaled so that the squares add up to `variance`. */
+  readonly errors: readonly number[];
+}
+
+/** The indexes of two runs with the same seed, in the sets A and B. */
+export type Pair = readonly [a: number, b: number];
+
 export function totalOf(samples: readonly number[]): RunTotal {
   return { total: sum(samples), weight: samples.length };
 }
@@ -30,20 +39,47 @@ export function totalOf(samples: readonly number[]): RunTotal {
  *
  * @param runs at least two runs, each with a positive weight
  */
-export function estimateMean(runs: readonly RunTotal[]): MeanEstimate {
+export function estimateMean(runs: readonly RunTotal[]): JackknifeEstimate {
   const n = runs.length;
   const allWeights = sum(runs.map(({ weight }) => weight));
   const value = sum(runs.map(({ total }) => total)) / allWeights;
-  // With equal weights, this is the distance of each run's mean from the overall mean.
-  const influences = runs.map(({ total, weight }) =>
-    (n - 1) * (total - value * weight) / (allWeights - weight)
+  const errors = runs.map(({ total, weight }) =>
+    Math.sqrt((n - 1) / n) * (total - value * weight) / (allWeights - weight)
   );
+  return estimateFromErrors(value, errors, n);
+}
+
+function estimateFromErrors(
+  value: number,
+  errors: readonly number[],
+  n: number,
+): JackknifeEstimate {
   return {
     value,
-    variance: sum(influences.map((one) => one ** 2)) / (n * (n - 1)),
-    thirdMoment: sum(influences.map((one) => one ** 3)) / (n * (n - 1) * Math.max(1, n - 2)),
+    errors,
+    variance: sum(errors.map((one) => one ** 2)),
+    thirdMoment: sum(errors.map((one) => one ** 3)) * Math.sqrt(n * (n - 1)) / Math.max(1, n - 2),
     degreesOfFreedom: n - 1,
   };
+}
+
+/**
+ * Estimates `b` minus `a` with a jackknife that omits one seed at a time. Runs without a partner
+ * count too, because they are part of the two means.
+ */
+export function subtractPairedEstimates(
+  b: JackknifeEstimate,
+  a: JackknifeEstimate,
+  pairs: readonly Pair[],
+): MeanEstimate {
+  const partners = new Map(pairs);
+  const errors = [...b.errors];
+  for (const [i, error] of a.errors.entries()) {
+    const partner = partners.get(i);
+    if (partner === undefined) errors.push(-error);
+    else errors[partner]! -= error;
+  }
+  return estimateFromErrors(b.value - a.value, errors, Math.min(a.errors.length, b.errors.length));
 }
 
 /**
@@ -64,25 +100,22 @@ export function subtractEstimates(b: MeanEstimate, a: MeanEstimate): MeanEstimat
 }
 
 /**
- * Returns Student's t interval, extended toward the long tail by Hall's skewness transformation.
- * Neither side is ever shortened, because a few runs can show a skew in the wrong direction.
+ * Returns Student's t interval, extended toward the long tail. As in Wilson's score interval, that
+ * end uses the variance that the estimate would have there, which grows by `thirdMoment / variance`
+ * per unit. The other side is not shortened, because a few runs can show a skew in the wrong
+ * direction.
  */
 export function intervalAround(
   { value, variance, thirdMoment, degreesOfFreedom }: MeanEstimate,
   confidence: number,
 ): Interval {
   if (variance === 0) return [value, value];
-  const error = Math.sqrt(variance);
   const t = studentCriticalValue(confidence, degreesOfFreedom);
-  const asymmetry = thirdMoment / (6 * error ** 3);
-  const untransform = (x: number): number => {
-    const root = Math.cbrt(1 + 6 * asymmetry * (x - asymmetry));
-    return 3 * (x - asymmetry) / (root ** 2 + root + 1);
+  const marginToward = (sign: number): number => {
+    const shift = Math.max(0, sign * t ** 2 * thirdMoment / (2 * variance));
+    return shift + Math.sqrt(shift ** 2 + t ** 2 * variance);
   };
-  return [
-    value - error * Math.max(t, untransform(t)),
-    value + error * Math.max(t, -untransform(-t)),
-  ];
+  return [value - marginToward(-1), value + marginToward(1)];
 }
 
 /** Returns whether `amount` is so small that rounding in sums of `magnitude` can explain it. */

@@ -1,57 +1,76 @@
-// Nonparametric significance tests, which assume no particular distribution.
-
-import { sorted } from "./descriptive.ts";
-import { normalTails } from "./student.ts";
-
-/** With more differences, the signed-rank test uses the normal approximation. */
-const MAX_EXACT_DIFFERENCES = 25;
+// Turns the tests of all pairs in a column of a matrix into significance letters.
 
 /**
- * Returns the two-sided p-value of Wilcoxon's signed-rank test for paired differences, or 1 if the
- * negative differences outweigh the positive ones. Zero differences are ignored, and tied
- * differences share their mean rank.
- *
- * @example
- * ```ts
- * signedRankOfIncrease([3, 1, 4, 1, 5, 9]); // 0.03125
- * ```
+ * Applies Holm's correction for multiple tests. Returns the significant tests, such that the
+ * probability of any false positive is at most `alpha`.
  */
-export function signedRankOfIncrease(differences: readonly number[]): number {
-  const bySize = differences.filter((one) => one !== 0).sort((a, b) => Math.abs(a) - Math.abs(b));
-  /** The ranks, doubled so that the mean ranks of ties are integers too. */
-  const ranks: number[] = [];
-  for (let from = 0, to = 0; from < bySize.length; from = to) {
-    while (to < bySize.length && Math.abs(bySize[to]!) === Math.abs(bySize[from]!)) to++;
-    for (let i = from; i < to; i++) ranks.push(from + to + 1);
+export function holm<T>(
+  tests: readonly T[],
+  alpha: number,
+  isSignificant: (test: T, level: number) => boolean,
+): T[] {
+  const remaining = new Set(tests);
+  for (let before = Infinity; remaining.size < before;) {
+    before = remaining.size;
+    for (const test of remaining) {
+      if (isSignificant(test, alpha / remaining.size)) remaining.delete(test);
+    }
   }
-  const sum = (of: (rank: number, i: number) => number): number =>
-    ranks.reduce((total, rank, i) => total + of(rank, i), 0);
-  const lean = sum((rank, i) => Math.sign(bySize[i]!) * rank);
-  if (lean <= 0) return 1;
-  if (ranks.length > MAX_EXACT_DIFFERENCES) {
-    return normalTails(Math.max(0, lean - ranks[0]!) / Math.sqrt(sum((rank) => rank ** 2)));
-  }
-  // Compute the exact distribution of the test statistic. For each rank sum up to the observed one
-  // (the smaller of the positive and negative sums), count the ways to assign signs to the ranks
-  // that produce this sum.
-  const counts = new Float64Array((sum((rank) => rank) - lean) / 2 + 1);
-  counts[0] = 1;
-  for (const rank of ranks) {
-    for (let at = counts.length - 1; at >= rank; at--) counts[at]! += counts[at - rank]!;
-  }
-  return Math.min(1, 2 * counts.reduce((total, one) => total + one) / 2 ** ranks.length);
+  return tests.filter((test) => !remaining.has(test));
+}
+
+/** Two rows, of which `low` has the lower value. */
+export interface OrderedPair<Row> {
+  readonly low: Row;
+  readonly high: Row;
 }
 
 /**
- * Applies Holm's correction for multiple tests. Returns whether each p-value is significant, such
- * that the probability of any false positive is at most `alpha`.
+ * Returns a function that says whether two rows may be equal. A row that is significantly below a
+ * second row is also below every row that is significantly above the second.
  *
- * @example
- * ```ts
- * holm([0.01, 0.04, 0.03], 0.05); // [true, false, false]
- * ```
+ * @param rows in ascending order
  */
-export function holm(pValues: readonly number[], alpha: number): boolean[] {
-  const firstKept = sorted(pValues).find((p, i) => p > alpha / (pValues.length - i)) ?? Infinity;
-  return pValues.map((p) => p < firstKept);
+export function createLikeness<Row>(
+  rows: readonly Row[],
+  differences: readonly OrderedPair<Row>[],
+): (one: Row, other: Row) => boolean {
+  const below = new Map(rows.map((row) => [row, new Set<Row>()]));
+  for (const { low, high } of differences) below.get(high)!.add(low);
+  for (const lows of below.values()) {
+    for (const low of [...lows]) {
+      for (const lower of below.get(low)!) lows.add(lower);
+    }
+  }
+  return (one, other) => !below.get(one)!.has(other) && !below.get(other)!.has(one);
+}
+
+/**
+ * Returns the compact letter display: two rows share a letter exactly if they are alike.
+ *
+ * @param rows in ascending order
+ */
+export function assignLetters<Row>(
+  rows: readonly Row[],
+  areAlike: (one: Row, other: Row) => boolean,
+): Map<Row, string> {
+  const groups: Set<Row>[] = [];
+  for (const [i, row] of rows.entries()) {
+    for (const other of rows.slice(i)) {
+      if (!areAlike(row, other) || groups.some((one) => one.has(row) && one.has(other))) continue;
+      const group = [row, other];
+      for (const candidate of rows) {
+        if (group.every((member) => areAlike(member, candidate))) group.push(candidate);
+      }
+      groups.push(new Set(group));
+    }
+  }
+  const lettersOf = (row: Row): string =>
+    groups.map((group, i) => group.has(row) ? letterOf(i) : "").join("");
+  return new Map(rows.map((row) => [row, lettersOf(row)]));
+}
+
+/** Returns the significance letter with index `i`: `a` to `z`, then `a1`, `b1` and so on. */
+function letterOf(i: number): string {
+  return String.fromCharCode(97 + i % 26) + (i < 26 ? "" : Math.floor(i / 26));
 }

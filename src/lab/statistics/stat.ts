@@ -3,8 +3,9 @@
 import { InvalidOptionError } from "../../actors/mod.ts";
 import { nearest } from "../../actors/util/text.ts";
 import { mean, quantile, sorted, sum } from "./descriptive.ts";
+import { type Evidence, meanEvidence, quantileEvidence, type SeededSamples } from "./evidence.ts";
 import { meanInterval, quantileInterval, type Uncertainty } from "./intervals.ts";
-import { totalOf } from "./mean_estimate.ts";
+import type { Interval } from "./mean_estimate.ts";
 import {
   atLowerBounds,
   atUpperBounds,
@@ -34,6 +35,8 @@ export interface Stat {
   of(samples: readonly number[]): number;
   /** Computes the interval from the samples of each run. A minimum or maximum has none. */
   interval?(runs: readonly SampleSet[]): Uncertainty;
+  /** Prepares the runs for the significance test. At least one run must have samples. */
+  evidence(runs: readonly SeededSamples[]): Evidence;
 }
 
 /**
@@ -61,28 +64,41 @@ function defineStat(metric: Metric, suffix: string): Stat {
   const stat = { name: `${metric.name}.${suffix}`, metric, unit: metric.unit };
   if (suffix === "mean") {
     const interval = (runs: readonly SampleSet[]): Uncertainty =>
-      meanInterval(withSamples(runs).map(({ values }) => totalOf(values)), metric.unit);
-    return { ...stat, of: mean, interval };
+      meanInterval(withSamples(runs).map(({ values }) => values), metric.unit);
+    return { ...stat, of: mean, interval, evidence: (runs) => meanEvidence(runs, metric.unit) };
   }
-  if (suffix === "sum") return { ...stat, ...defineTotal(sum) };
-  if (suffix === "n") return { ...stat, unit: "count", ...defineTotal((all) => all.length) };
+  if (suffix === "sum") return { ...stat, ...defineTotal(sum, metric.unit) };
+  if (suffix === "n") return { ...stat, ...defineTotal((all) => all.length, "count") };
   const p = { min: 0, max: 1 }[suffix] ?? Number(suffix.slice(1)) / 100;
   return {
     ...stat,
     quantile: p,
     of: (all) => quantile(sorted(all), p),
+    evidence: (runs) => quantileEvidence(runs, p),
     ...(p > 0 && p < 1 && { interval: (runs) => quantileInterval(p, withSamples(runs)) }),
   };
 }
 
-/** The interval of a total is that of its expected value in the same number of runs. */
-function defineTotal(of: Stat["of"]): Pick<Stat, "of" | "interval"> {
-  const interval = (runs: readonly SampleSet[]): Uncertainty =>
-    meanInterval(
-      runs.map((run) => ({ total: of(atLowerBounds(run)), weight: 1 / runs.length })),
-      "count",
-    );
-  return { of, interval };
+/**
+ * The interval of a total is that of its expected value in the same number of runs. Totals are
+ * compared per run, so that a setting does not differ only because it has more runs.
+ */
+function defineTotal(
+  of: Stat["of"],
+  unit: Unit,
+): Pick<Stat, "unit" | "of" | "interval" | "evidence"> {
+  // A sum of fractions can exceed 1.
+  const unitOfRun = unit === "part" ? "count" : unit;
+  return {
+    unit,
+    of,
+    interval(runs) {
+      const perRun = meanInterval(runs.map((run) => [of(atLowerBounds(run))]), unitOfRun);
+      return perRun.ci ? { ci: [perRun.ci[0] * runs.length, perRun.ci[1] * runs.length] } : perRun;
+    },
+    evidence: (runs) =>
+      meanEvidence(runs.map(({ seed, samples }) => ({ seed, samples: [of(samples)] })), unitOfRun),
+  };
 }
 
 /**
@@ -137,6 +153,14 @@ export function boundsOf(
   return [of(atLowerBounds(samples)), of(atUpperBounds(samples, metric.unit))];
 }
 
+/**
+ * Returns whether unfinished samples leave a statistic without an interval and without a rank. They
+ * can move a quantile only as far as another sample, unless they are the quantile's neighbors.
+ */
+export function isOpenEnded(stat: Stat, [low, high]: Interval): boolean {
+  return stat.quantile === undefined ? high > low : high === Infinity;
+}
+
 /** Computes a statistic from the pooled samples of `runs`. */
 export function measureStat(stat: Stat, runs: readonly MeasuredRun[]): StatValue {
   const ofRuns = runs.map(stat.metric.samples);
@@ -152,6 +176,6 @@ export function measureStat(stat: Stat, runs: readonly MeasuredRun[]): StatValue
     ...(n > 0 && { value: low }),
     ...(high > low && { lowerBound: true }),
     ...(n > 0 && stat.interval &&
-      (high > low ? { noInterval: "unfinished" } : stat.interval(ofRuns))),
+      (isOpenEnded(stat, [low, high]) ? { noInterval: "unfinished" } : stat.interval(ofRuns))),
   };
 }

@@ -1,4 +1,4 @@
-// Student's t distribution, and the normal distribution as its limit.
+// Student's t distribution.
 
 /**
  * Degrees of freedom from which Student's t distribution is treated as normal. The two then differ
@@ -40,16 +40,4 @@ function studentCentralProbability(angle: number, degrees: number): number {
     term *= (k - 1) / k * cosine ** 2;
   }
   return isOdd ? 2 / Math.PI * (angle + sine * sum) : sine * sum;
-}
-
-/** Returns the normal distribution's two-sided tail probability beyond `z` standard deviations. */
-export function normalTails(z: number): number {
-  return Math.max(
-    0,
-    1 -
-      studentCentralProbability(
-        Math.atan(z / Math.sqrt(NORMAL_DEGREES_OF_FREEDOM)),
-        NORMAL_DEGREES_OF_FREEDOM,
-      ),
-  );
 }

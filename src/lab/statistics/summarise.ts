@@ -3,14 +3,15 @@
 import { InvalidOptionError } from "../../actors/mod.ts";
 import { DEFAULT_PEERS } from "../../p2p/cluster/targets.ts";
 import { INVARIANT_NAMES } from "../checks/elections.ts";
-import type {
-  CheckResult,
-  FiredFault,
-  Mode,
-  RunResult,
-  RunStats,
-  SystemStats,
-  Verdict,
+import {
+  type CheckResult,
+  type FiredFault,
+  measuredMs,
+  type Mode,
+  type RunResult,
+  type RunStats,
+  type SystemStats,
+  type Verdict,
 } from "../results/run_result.ts";
 import type { ClusterPlan, Span } from "../scenario/schedule.ts";
 import { mean } from "./descriptive.ts";
@@ -174,6 +175,7 @@ export function summarise(
     );
   const spurious = results.reduce((total, { stats }) => total + stats.spurious, 0);
   const ms = results.reduce((total, result) => total + result.ms, 0);
+  const observedMs = results.reduce((total, result) => total + measuredMs(result), 0);
   const lag = results.reduce((most, { stats }) => Math.max(most, stats.lag ?? 0), 0);
   const system = first.stats.system && sumSystemStats(results);
   const unavailable = distribution("unavailable");
@@ -208,7 +210,7 @@ export function summarise(
       splitRate: mean(failovers.map(({ split }) => split ? 1 : 0)),
       epochs: mean(failovers.map(({ epochs }) => epochs)),
     }),
-    spurious: { count: spurious, perHour: ms > 0 ? spurious / ms * HOUR_MS : 0 },
+    spurious: { count: spurious, perHour: observedMs > 0 ? spurious / observedMs * HOUR_MS : 0 },
     messages: messagesByKind(results),
     ...(unavailable && { unavailable }),
     downloads: sumDownloads(results),

@@ -100,11 +100,14 @@ test("outages match a direct calculation from the trace, and every win is accoun
     const times = new Set([0, ...lines.map(({ t }) => t).filter((t) => t > 0), ms]);
     const states = [...times].map((t) => stateAt(t, result, lines));
 
-    const gaps = states.map(({ t, epoch }, i) => epoch ? 0 : (states[i + 1]?.t ?? ms) - t);
+    const healedAt = undone.length > 0 ? UNTIL : ms;
+    const measured = states.filter(({ t }) => t < healedAt);
+    const gaps = measured.map(({ t, epoch }, i) =>
+      epoch ? 0 : (measured[i + 1]?.t ?? healedAt) - t
+    );
     assertClose(unavailable, gaps.reduce((sum, gap) => sum + gap), `seed ${seed}, unavailable`);
 
     // Each fault that permanently ends a tracker's service starts a failover.
-    const healedAt = undone.length > 0 ? UNTIL : ms;
     const agreedAfter = (time: number): number =>
       states.find(({ t, isAgreed }) => t > time && isAgreed)?.t ?? Infinity;
     const bounds = samples!["failover"]!.unfinished;
@@ -134,7 +137,7 @@ test("outages match a direct calculation from the trace, and every win is accoun
 
     // A win belongs to a failover, or is spurious, or was too late to replace the serving tracker.
     const unexplained = lines.filter(({ kind, t, epoch }) =>
-      kind === "election.win" && t >= 0 &&
+      kind === "election.win" && t >= 0 && t < healedAt &&
       !periods.some(({ at, replacedAt }) => at <= t && t <= replacedAt) &&
       !(states.find((state) => state.t === t)!.epoch! > epoch!)
     );

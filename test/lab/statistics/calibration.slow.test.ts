@@ -4,14 +4,16 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
-import type { RunResult } from "../../../src/lab/run/mod.ts";
+import type { RunResult, Samples } from "../../../src/lab/results/run_result.ts";
 import {
   compare,
   computeMatrixFigures,
+  listRecorded,
   measureStat,
   parseStat,
 } from "../../../src/lab/statistics/mod.ts";
-import { systemResult } from "./results.ts";
+import { budget } from "../../support/budget.ts";
+import { differInLetters, systemResult } from "./results.ts";
 
 /** Returns the next uniform number from 0 to 1. */
 type Random = () => number;
@@ -63,7 +65,7 @@ const POPULATIONS = {
   },
 } satisfies Record<string, Population>;
 
-const TRIALS = 400;
+const TRIALS = budget(200, 1_000);
 const UNITS = new Map([["wait", "ms" as const]]);
 
 function createRandom(key: string): Random {
@@ -92,8 +94,14 @@ function shareOf(trial: () => boolean, trials = TRIALS): number {
   return repeat(trials, trial).filter(Boolean).length / trials;
 }
 
+/** Allows for two standard errors of a share of 5%, so that more trials make the limits stricter. */
+const TOLERANCE = 2 * Math.sqrt(0.05 * 0.95 / TRIALS);
+
 function assertWithin(share: number, least: number, most: number, what: string): void {
-  assert.ok(share >= least && share <= most, `${what}: ${share}, expected ${least} to ${most}`);
+  assert.ok(
+    share >= least - TOLERANCE && share <= most + TOLERANCE,
+    `${what}: ${share}, expected ${least} to ${most}`,
+  );
 }
 
 for (const [name, population] of Object.entries<Population>(POPULATIONS)) {
@@ -127,7 +135,7 @@ for (const [name, population] of Object.entries<Population>(POPULATIONS)) {
         const covered = cover(suffix, runs);
         assert.ok(covered.length > 0.85 * TRIALS, `${covered.length} intervals of ${suffix}`);
         const share = covered.filter(Boolean).length / covered.length;
-        assertWithin(share, 0.92, 0.995, `${suffix} of ${runs} runs`);
+        assertWithin(share, 0.94, 0.995, `${suffix} of ${runs} runs`);
       }
     });
 
@@ -140,7 +148,7 @@ for (const [name, population] of Object.entries<Population>(POPULATIONS)) {
       ] as const;
       for (const [suffix, runs, cutoff] of experiments) {
         const misses = cover(suffix, runs, cutoff).filter((isCovered) => !isCovered).length;
-        assertWithin(misses / TRIALS, 0, 0.08, `${suffix} of ${runs} runs up to ${cutoff}`);
+        assertWithin(misses / TRIALS, 0, 0.06, `${suffix} of ${runs} runs up to ${cutoff}`);
       }
     });
 
@@ -158,14 +166,14 @@ for (const [name, population] of Object.entries<Population>(POPULATIONS)) {
         const [ofA, ofB, least, options] of [
           [5, 5, 0, unpaired],
           [5, 40, 0, unpaired],
-          [20, 20, 0.015, unpaired],
+          [20, 20, 0.035, unpaired],
           [7, 7, 0, {}],
-          [20, 20, 0.015, {}],
+          [20, 20, 0.035, {}],
           [10, 10, 0, { ...unpaired, cutoff: 1.5 * population.p90 }],
         ] as const
       ) {
         const share = shareOf(() => differs(random, ofA, ofB, options));
-        assertWithin(share, least, 0.075, `${ofA} and ${ofB} runs, ${JSON.stringify(options)}`);
+        assertWithin(share, least, 0.055, `${ofA} and ${ofB} runs, ${JSON.stringify(options)}`);
       }
     });
 
@@ -182,7 +190,7 @@ for (const [name, population] of Object.entries<Population>(POPULATIONS)) {
         const found = comparisons.filter(({ same }) => !same).length;
         const covered = comparisons.filter(({ ci }) => ci![0] <= truth && truth <= ci![1]).length;
         assertWithin(found / TRIALS, 0.9, 1, "found");
-        assertWithin(covered / TRIALS, 0.92, 0.99, "covered");
+        assertWithin(covered / TRIALS, 0.94, 0.99, "covered");
       }
     });
 
@@ -195,12 +203,151 @@ for (const [name, population] of Object.entries<Population>(POPULATIONS)) {
             [stat],
           ).map(({ measured }) => measured![stat.name]!.letters);
         for (const cutoff of [Infinity, 1.5 * population.p90]) {
-          const share = shareOf(() => lettersOf([1, 1, 1], 15, cutoff).join().includes("b"), 200);
-          assertWithin(share, 0, 0.08, `${stat.name} up to ${cutoff}`);
+          const share = shareOf(() => lettersOf([1, 1, 1], 15, cutoff).join().includes("b"));
+          assertWithin(share, 0, 0.06, `${stat.name} up to ${cutoff}`);
         }
-        const found = shareOf(() => !lettersOf([1, 1, 4], 30)[2]!.includes("a"), 50);
+        const found = shareOf(() => !lettersOf([1, 1, 4], 30)[2]!.includes("a"), TRIALS / 5);
         assertWithin(found, 0.85, 1, `${stat.name} found`);
       }
     });
+  });
+}
+
+/** A setting, and the true value of the statistic that a case examines. */
+interface Setting {
+  readonly truth: number;
+  draw(random: Random): Samples;
+}
+
+interface HardCase {
+  readonly suffix: "mean" | "p50" | "p90";
+  readonly runs: number;
+  /** A setting, a setting with the same true value, and a setting with a higher one. */
+  readonly settings: readonly [base: Setting, equal: Setting, higher: Setting];
+}
+
+const times = (values: number[], unfinished: number[] = []): Samples => ({
+  unit: "ms",
+  values,
+  unfinished,
+});
+
+const steady = (ms: number): Setting => ({
+  truth: ms,
+  draw: (random) => times([ms + normal(random)]),
+});
+
+const skewed = (truth: number): Setting => ({
+  truth,
+  draw: (random) => times([exponential(random)]),
+});
+
+/** One run in five is slow. */
+const sometimesSlow = (mean: number): Setting => ({
+  truth: mean,
+  draw: (random) => times([normal(random) + (random() < 0.2 ? 5 * mean - 400 : 100)]),
+});
+
+const failing = (rate: number): Setting => ({
+  truth: rate,
+  draw: (random) => ({ unit: "part", values: [random() < rate ? 1 : 0], unfinished: [] }),
+});
+
+/**
+ * A client calls in a loop, so a run has 1 to 30 samples, in inverse proportion to its latency. The
+ * logarithm of the latency is uniform, and the latency is scaled so that the statistic is `truth`.
+ */
+const closedLoop = (suffix: "mean" | "p50", truth: number): Setting => ({
+  truth,
+  draw(random) {
+    const unscaled = { mean: 30 * Math.log(30) / 29, p50: 60 / 31 }[suffix];
+    const latency = 30 ** random();
+    return times(repeat(Math.floor(30 / latency + random()), () => latency * truth / unscaled));
+  },
+});
+
+const withOpenCall = (median: number): Setting => ({
+  truth: median,
+  draw(random) {
+    const [open, ...finished] = repeat(15, () => median * (0.5 + random()));
+    return times(finished, [open! * random()]);
+  },
+});
+
+const HARD_CASES: Record<string, HardCase> = {
+  "equal means and different shapes": {
+    suffix: "mean",
+    runs: 50,
+    settings: [sometimesSlow(150), steady(150), steady(230)],
+  },
+  "equal medians and different shapes": {
+    suffix: "p50",
+    runs: 30,
+    settings: [skewed(EXPONENTIAL.p50), steady(EXPONENTIAL.p50), steady(170)],
+  },
+  "equal tails and different medians": {
+    suffix: "p90",
+    runs: 40,
+    settings: [skewed(EXPONENTIAL.p90), steady(EXPONENTIAL.p90), steady(700)],
+  },
+  "means of very unequal numbers of samples": {
+    suffix: "mean",
+    runs: 30,
+    settings: [closedLoop("mean", 50), steady(50), closedLoop("mean", 150)],
+  },
+  "medians of very unequal numbers of samples": {
+    suffix: "p50",
+    runs: 20,
+    settings: [closedLoop("p50", 50), steady(50), closedLoop("p50", 400)],
+  },
+  "rare failures": {
+    suffix: "mean",
+    runs: 30,
+    settings: [failing(0.05), failing(0.05), failing(0.5)],
+  },
+  "one open call in each run": {
+    suffix: "p50",
+    runs: 12,
+    settings: [withOpenCall(10), withOpenCall(10), withOpenCall(15)],
+  },
+};
+
+const covers = (ci: readonly [number, number] | undefined, truth: number): boolean =>
+  ci !== undefined && ci[0] <= truth && truth <= ci[1];
+
+/** Compares two settings with `compare` and with a matrix, and checks that the two agree. */
+function runTrial({ suffix, runs, settings: [base] }: HardCase, other: Setting, random: Random) {
+  const firstSeed = random() < 0.5 ? 0 : runs;
+  const a = repeat(runs, (i) => systemResult(i, { wait: base.draw(random) }));
+  const b = repeat(runs, (i) => systemResult(firstSeed + i, { wait: other.draw(random) }));
+  const stat = parseStat(`wait.${suffix}`, listRecorded(a));
+  const [ofA, ofB] = computeMatrixFigures([a, b], [stat]).map((row) => row.measured![stat.name]!);
+  const comparison = compare(a, b, { metric: "wait" });
+  const differs = differInLetters(ofA!.letters, ofB!.letters);
+  assert.deepEqual({ ...comparison.a.intervals, mean: comparison.a.ci }[suffix], ofA!.ci);
+  if (suffix === "mean") assert.equal(comparison.same, !differs);
+  if (comparison.differenceIs === "unknown") assert.ok(comparison.same);
+  return {
+    differs,
+    coversValue: covers(ofA!.ci, base.truth),
+    coversDifference: covers(comparison.ci, other.truth - base.truth),
+  };
+}
+
+for (const [name, hardCase] of Object.entries(HARD_CASES)) {
+  it(`compare() and a matrix keep their coverage, error rate and power with ${name}`, () => {
+    const random = createRandom(name);
+    const [, equal, higher] = hardCase.settings;
+    const ofEqual = repeat(TRIALS, () => runTrial(hardCase, equal, random));
+    const ofHigher = repeat(TRIALS / 2, () => runTrial(hardCase, higher, random));
+    const all = [...ofEqual, ...ofHigher];
+    const rate = (trials: typeof all, outcome: keyof typeof all[number]): number =>
+      trials.filter((trial) => trial[outcome]).length / trials.length;
+    assertWithin(rate(ofEqual, "differs"), 0, 0.055, "false differences");
+    assertWithin(rate(ofHigher, "differs"), 0.85, 1, "power");
+    assertWithin(rate(all, "coversValue"), 0.94, 1, "coverage of the value");
+    if (hardCase.suffix === "mean") {
+      assertWithin(rate(all, "coversDifference"), 0.94, 1, "coverage of the difference");
+    }
   });
 }

@@ -50,10 +50,37 @@ describe("the interval of a mean", () => {
   });
 
   it("stays within the possible values", () => {
-    const rare = [1, ...Array(9).fill(0)];
+    const rare = [0.5, ...Array(9).fill(0)];
     assert.equal(measure("mean", oneEach(rare), "count").ci![0], 0);
     assert.equal(measure("mean", oneEach(rare.map((x) => 1 - x)), "part").ci![1], 1);
     assert.ok(measure("mean", oneEach(rare.map((x) => -x))).ci![0] < 0);
+  });
+
+  it("is exact for samples that are all 0 or 1, however often a run repeats its sample", () => {
+    for (
+      const [failures, runs, ...exact] of [
+        [0, 20, 0, 0.17],
+        [3, 20, 0.03, 0.38],
+        [2, 12, 0.02, 0.48],
+        [12, 12, 0.74, 1],
+        [5_000, 10_000, 0.49, 0.51],
+      ] as const
+    ) {
+      for (const [unit, copies] of [["count", 1], ["part", 5]] as const) {
+        const lists = upTo(runs).map((n) => Array(copies).fill(n <= failures ? 1 : 0));
+        assert.deepEqual(rounded(measure("mean", lists, unit).ci), exact);
+      }
+    }
+    const zeros = oneEach(Array(20).fill(0));
+    assert.deepEqual(rounded(measure("sum", zeros, "count").ci), [0, 3.37]);
+    assert.equal(measure("mean", zeros, "ms").noInterval, "no variation");
+  });
+
+  it("stays near the exact interval if a few runs are much slower", () => {
+    for (const [slow, exact] of [[2, 317], [3, 379], [4, 437]] as const) {
+      const [, high] = measure("mean", oneEach(upTo(20).map((n) => n <= slow ? 1_000 : 0))).ci!;
+      assert.ok(high > exact && high < 1.2 * exact, `${slow} slow runs: ${high}`);
+    }
   });
 
   it("needs ten runs with samples that differ", () => {

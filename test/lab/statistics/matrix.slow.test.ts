@@ -5,7 +5,7 @@ import {
   type MatrixRun,
   runsNeeded,
 } from "../../../src/lab/statistics/matrix.ts";
-import { holm, signedRankOfIncrease } from "../../../src/lab/statistics/significance.ts";
+import { holm } from "../../../src/lab/statistics/significance.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
 import { failover, result } from "./results.ts";
 
@@ -36,35 +36,10 @@ function runs(
   );
 }
 
-test("signedRankOfIncrease() matches an exhaustive enumeration of all sign assignments", () => {
-  const differences = [3, -1, 4, 1, 0, 5, -9, 2, 6, 5];
-  const ranks = [4, 1.5, 5, 1.5, 6.5, 9, 3, 8, 6.5];
-  const leans = Array.from(
-    { length: 2 ** 9 },
-    (_, signs) =>
-      Math.abs(ranks.reduce((sum, rank, i) => sum + (signs >> i & 1 ? rank : -rank), 0)),
-  );
-  assert.equal(
-    signedRankOfIncrease(differences),
-    leans.filter((lean) => lean >= 45 - 2 * 10.5).length / 2 ** 9,
-  );
-  assert.deepEqual([
-    signedRankOfIncrease([]),
-    signedRankOfIncrease([0, 0]),
-    signedRankOfIncrease([1, -1]),
-  ], [1, 1, 1]);
-});
-
-test("signedRankOfIncrease() approximates the binomial distribution for many differences of equal size", () => {
-  // 2 * P(at most 13 of 40)
-  const p = signedRankOfIncrease(Array.from({ length: 40 }, (_, i) => i < 13 ? -1 : 1));
-  assert.equal(signedRankOfIncrease(Array.from({ length: 40 }, () => -1)), 1);
-  assert.ok(p >= 0.03848 && p < 0.042, String(p));
-});
-
 test("holm() stops at the first p-value that is not significant", () => {
-  assert.deepEqual(holm([0.01, 0.04, 0.03], 0.05), [true, false, false]);
-  assert.deepEqual(holm([0.01, 0.04, 0.02], 0.05), [true, true, true]);
+  const significant = (...pValues: number[]) => holm(pValues, 0.05, (p, level) => p <= level);
+  assert.deepEqual(significant(0.01, 0.04, 0.03), [0.01]);
+  assert.deepEqual(significant(0.04, 0.02, 0.01), [0.04, 0.02, 0.01]);
 });
 
 test("the metrics of a matrix setting pool all of its runs", () => {

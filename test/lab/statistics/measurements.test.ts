@@ -268,9 +268,9 @@ describe("a significance test", () => {
     assert.deepEqual([paired, same], [false, false]);
   });
 
-  it("of a matrix ignores the seeds that only one setting ran", () => {
-    assert.deepEqual(letters(from(100, 5), from(900, 20), "median"), ["a", "a"]);
-    assert.deepEqual(letters(from(100, 6), from(900, 20), "median"), ["a", "b"]);
+  it("of a matrix includes the seeds that only one setting ran", () => {
+    assert.deepEqual(letters(from(100, 1), from(900, 20), "median"), ["a", "a"]);
+    assert.deepEqual(letters(from(100, 5), from(900, 20), "median"), ["a", "b"]);
   });
 
   it("numbers its letters after z", () => {

@@ -61,3 +61,9 @@ export function systemResult(seed: number, samples: NonNullable<RunStats["sample
   const system = { operations: 0, answered: 0, restarts: 0, digest: 0 };
   return result(seed, [], { stats: { epochs: 0, messages: {}, system, samples } });
 }
+
+/** Returns whether two cells of a matrix are ranked, and share no letter. */
+export function differInLetters(one: string, other: string): boolean {
+  return [one, other].every((letters) => /^[a-z]/.test(letters)) &&
+    ![...one].some((letter) => other.includes(letter));
+}

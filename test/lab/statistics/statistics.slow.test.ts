@@ -216,12 +216,12 @@ describe("compare()", () => {
     assert.match(unpaired.says, /not statistically significant/);
   });
 
-  it("ignores unpaired seeds when it reports which set was faster", () => {
+  it("includes unpaired seeds when it reports which set was faster", () => {
     const runs = (from: number): RunResult[] =>
       Array.from({ length: 6 }, (_, i) => result(i, [failover(from + i)]));
     const { difference, says } = compare(runs(200), [...runs(100), result(9, [failover(2_000)])]);
-    assert.equal(difference, -100);
-    assert.equal(says, "failover: B was 1.98 x faster.");
+    assert.equal(Math.round(difference), 171);
+    assert.equal(says, "failover: A was 1.84 x faster (not statistically significant).");
   });
 
   it("reports too few runs as not significant, however large the difference", () => {

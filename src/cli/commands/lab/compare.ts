@@ -131,7 +131,9 @@ function formatComparison(
     doubt =
       `Too little data to distinguish a difference from noise. The comparison needs ${needed} ${data}.`;
   } else if (differenceIs !== undefined) {
-    doubt = 'Unfinished samples are only lower bounds. Raise "until" to let more of them finish.';
+    doubt =
+      'Unfinished samples make a mean only a lower bound. Leave them time to finish before "until", ' +
+      "or compare the medians.";
   } else if (alike) {
     const percent = (rare * 100).toPrecision(2);
     doubt =

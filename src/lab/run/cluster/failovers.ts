@@ -60,8 +60,9 @@ interface Measured {
 export function failoversOf(lines: readonly TraceLine[], cluster: ClusterPlan = {}): Failovers {
   const ordered = inOrder(lines);
   const outages = clusterOutages(ordered, cluster);
-  const { failovers } = measurePhases(ordered, outages, { at: ordered.at(-1)?.t ?? 0 });
-  return { failovers, spurious: countSpurious(outages) };
+  const end = { at: ordered.at(-1)?.t ?? 0 };
+  const { failovers } = measurePhases(ordered, outages, end);
+  return { failovers, spurious: countSpurious(outages, end) };
 }
 
 /**

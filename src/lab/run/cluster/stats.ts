@@ -59,10 +59,10 @@ export function computeRunStats(run: ClusterRun): RunStats {
   }
   return {
     failovers: phases.failovers,
-    spurious: countSpurious(outages),
+    spurious: countSpurious(outages, end),
     epochs,
     messages: messages.byKind,
-    unavailable: totalMs(outages, end.at),
+    unavailable: totalMs(outages, end),
     downloads: { done, failed: downloads.length - done, bytes },
     ...(lag !== undefined && { lag }),
     samples: {
