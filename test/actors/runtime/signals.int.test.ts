@@ -82,6 +82,22 @@ describe("shutdownOnSignals", { concurrency: 2, skip: process.platform === "win3
     });
   }
 
+  test("ends the process after a listener from once() has only logged the signal", async () => {
+    const { end, output } = await signal("logging once");
+    assert.match(output, /slow stopped/);
+    assert.match(output, /still running 30 s after .* and exits now/);
+    assertEndedBy(end, "SIGTERM");
+  });
+
+  test("only warns if the listener that keeps the process running remains", async () => {
+    const { end, output } = await signal("logging", {
+      ready: "SIGTERM",
+      "still running": "SIGKILL",
+    });
+    assert.match(output, /the actor system\. End the process in your SIGTERM listener/);
+    assert.deepEqual([output.match(/signal received/g).length, end], [1, "SIGKILL"]);
+  });
+
   const skip = RUNTIME === "deno" && "Deno delivers signals to workers";
   test("warns in a worker thread", { skip }, async () => {
     const worker = new Worker(fixture("stops_on_signals.ts"), { argv: ["stopped"], stderr: true });

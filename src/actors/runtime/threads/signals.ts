@@ -2,6 +2,7 @@
 // system to stop does not end the process.
 
 import process from "node:process";
+import timers from "node:timers";
 import { isMainThread } from "node:worker_threads";
 import { sharedAcrossCopies } from "../../util/package_copies.ts";
 import { warnOnce } from "../../validate.ts";
@@ -16,6 +17,9 @@ const SIGNALS = Object.keys(EXIT_CODES) as Signal[];
 
 /** The time within which a repeated signal can be a copy. See {@linkcode mayBeCopied}. */
 const COPY_WINDOW_MS = 250;
+
+/** The time that another listener has to end the process after the shutdown. */
+const EXIT_TIMEOUT_MS = 30_000;
 
 const EARLY_EXIT = "The process exited before shutdownOnSignals had shut down the actor system. " +
   "A framework, a file watcher or another signal listener has ended the process. " +
@@ -91,7 +95,21 @@ class SignalListener {
     }
     this.#first = undefined;
     this.#stopListening();
-    if (!this.#isHandledElsewhere) endProcess(signal);
+    if (!this.#isHandledElsewhere) return endProcess(signal);
+    timers.setTimeout(() => this.#handleOverdueExit(signal), EXIT_TIMEOUT_MS).unref();
+  }
+
+  /** The other listener may only have logged the signal, which leaves a server without actors. */
+  #handleOverdueExit(signal: Signal): void {
+    // The program has started a new system, so it continues on purpose.
+    if (this.#isNeeded) return;
+    const hasListener = process.listenerCount(signal) > countPassiveListeners();
+    console.error(
+      `The process is still running ${EXIT_TIMEOUT_MS / 1_000} s after shutdownOnSignals shut ` +
+        `down the actor system${hasListener ? "" : ", and exits now"}. ` +
+        `End the process in your ${signal} listener. See docs/how-to/frameworks.md.`,
+    );
+    if (!hasListener) endProcess(signal);
   }
 
   async #shutDownAll(): Promise<void> {
