@@ -57,8 +57,11 @@ export interface StoreView {
   isAbstaining?: boolean;
 }
 
-/** Resolves if `instance` responds and holds its lease, and otherwise rejects. */
-export function checkHealth(instance: AnyRef): Promise<unknown> {
+/**
+ * Resolves to the milliseconds for which a handler has blocked the mailbox of `instance`. Rejects
+ * unless the instance responds and holds its lease.
+ */
+export function checkHealth(instance: AnyRef): Promise<number> {
   const options = { timeout: HEALTH_CHECK_TIMEOUT_MS, background: true };
   return instance.as<HealthProtocol>().with(options).ask[HEALTH_CHECK]();
 }

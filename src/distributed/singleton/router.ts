@@ -10,6 +10,7 @@ import {
   type ActorContext,
   type AnyRef,
   AskTimeoutError,
+  DeadlockError,
   NoProcError,
   type Protocol,
   SHUTDOWN,
@@ -32,6 +33,7 @@ const DRAIN_TIMEOUT_MS = 1_000;
 interface RoutedCall {
   /** The call's sequence number, which preserves the order of arrival when a call is retried. */
   readonly number: number;
+  readonly arrivedAt: number;
   readonly request: Request;
   readonly args: unknown[];
   resolve(value: unknown): void;
@@ -50,6 +52,11 @@ export class SingletonRouter {
   #nextCallNumber = 0;
   /** The instance that has a health check in progress. */
   #checking: AnyRef | undefined;
+  /**
+   * The waiting calls that the instance's running handler has caused. They are a deadlock only if
+   * the handler awaits them, so they wait for the handler's end until their timeout.
+   */
+  #cyclicCalls = new Set<RoutedCall>();
   #isClosed = false;
 
   constructor(ctx: ActorContext, name: string, leaders: Leaders) {
@@ -72,6 +79,7 @@ export class SingletonRouter {
     return new Promise((resolve, reject) => {
       const call: RoutedCall = {
         number: this.#nextCallNumber++,
+        arrivedAt: this.#ctx.clock.now(),
         request,
         args,
         resolve,
@@ -121,17 +129,23 @@ export class SingletonRouter {
   /** Returns false if `call` was not queued. */
   #remove(call: RoutedCall): boolean {
     if (!this.#waiting.delete(call)) return false;
+    this.#cyclicCalls.delete(call);
     this.#waitingCost -= call.request.cost;
     call.timer?.[Symbol.dispose]();
     return true;
   }
 
   #expire(call: RoutedCall, waitedMs: number): void {
-    const { method } = call.request;
+    const { method, chain } = call.request;
+    const isCyclic = this.#cyclicCalls.has(call);
+    this.#remove(call);
+    if (isCyclic) return call.reject(new DeadlockError(this.#name, method, chain));
+    const advice = this.#cyclicCalls.size > 0
+      ? "Check whether the instance awaits a call to its own name"
+      : this.#leaders.explainUnreachable();
     const message = `No instance of the singleton "${this.#name}" was reachable within ` +
       `${Math.round(waitedMs)} ms, so "${method}" was not sent. ` +
-      `${this.#leaders.explainUnreachable()}, or set a longer limit with .with({ timeout })`;
-    this.#remove(call);
+      `${advice}, or set a longer limit with .with({ timeout })`;
     call.reject(new AskTimeoutError(this.#name, method, waitedMs, "no", message));
   }
 
@@ -149,14 +163,24 @@ export class SingletonRouter {
       if (this.#checking === instance) this.#checking = undefined;
       this.#checkAndForward();
     };
-    checkHealth(instance).then(() => {
-      if (instance === this.#leaders.instance) {
-        for (const call of calls) if (this.#remove(call)) this.#forward(call, instance);
+    const retryLater = (): void => {
+      if (!this.#ctx.signal.aborted) this.#ctx.clock.setTimeout(finish, RETRY_DELAY_MS);
+    };
+    const checkedAt = this.#ctx.clock.now();
+    checkHealth(instance).then((busyMs) => {
+      if (instance !== this.#leaders.instance) return finish();
+      const isCyclic = (call: RoutedCall): boolean =>
+        call.request.chain.includes(instance.id) && busyMs > checkedAt - call.arrivedAt;
+      this.#cyclicCalls = new Set(
+        calls.filter((call) => this.#waiting.has(call) && isCyclic(call)),
+      );
+      for (const call of calls) {
+        // The later calls wait too, which preserves the order.
+        if (this.#cyclicCalls.has(call)) return retryLater();
+        if (this.#remove(call)) this.#forward(call, instance);
       }
       finish();
-    }, () => {
-      if (!this.#ctx.signal.aborted) this.#ctx.clock.setTimeout(finish, RETRY_DELAY_MS);
-    });
+    }, retryLater);
   }
 
   /** A request that fails and was certainly not delivered is queued for another attempt. */

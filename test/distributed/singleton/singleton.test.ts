@@ -304,3 +304,30 @@ test("an instance's children stop with it, so that the next instance can reuse t
   assert.equal(stoppedChildren, 1);
   assert.ok(await cron.ask.epoch() > first);
 });
+
+const callsItself = actor((ctx) => {
+  const self = ctx.registry.via("cron");
+  const notes: string[] = [];
+  return {
+    note: (text: string) => notes.push(text),
+    notes: () => notes,
+    awaitOwnCall: () => self.with({ timeout: 1_000 }).ask.note("never").catch(({ code }) => code),
+    async leaveOwnCalls() {
+      void self.ask.note("first");
+      self.tell.note("second");
+      await ctx.sleep(2_000);
+    },
+  };
+});
+
+test("an instance that awaits an ask to its own name gets a deadlock error", async () => {
+  await using t = await start({ start: callsItself });
+  assert.equal(await t.cron.ask.awaitOwnCall(), "deadlock");
+  assert.deepEqual(await t.cron.ask.notes(), []);
+});
+
+test("an instance handles the calls to its own name that it does not await, in order", async () => {
+  await using t = await start({ start: callsItself });
+  await t.cron.ask.leaveOwnCalls();
+  assert.deepEqual(await t.cron.ask.notes(), ["first", "second"]);
+});
