@@ -2,6 +2,7 @@
 
 import { decode } from "../codec/decode.ts";
 import { encode } from "../codec/encode.ts";
+import { isPort, transfersOf } from "../codec/transfer.ts";
 import { InvalidOptionError, SlowReaderError, TransactionError } from "../errors.ts";
 import { LinkedQueue } from "../util/linked_queue.ts";
 import type { ActorCell } from "./actor_cell.ts";
@@ -20,7 +21,8 @@ const MAX_BATCH_BYTES = 2 ** 16;
 export interface Channel<T> {
   /**
    * Delivers a copy of `item` to every reader. In a durable key, the item is delivered once its
-   * transaction is saved, and is dropped if the transaction fails.
+   * transaction is saved, and is dropped if the transaction fails. Buffers that are marked with
+   * `transfer()` are detached at once.
    *
    * @throws NotCloneableError if a message cannot carry `item`
    */
@@ -93,7 +95,9 @@ export class ActorChannel<T> implements Channel<T> {
   }
 
   #copy(value: T): Item {
-    const encoded = encode(value, "item", this.#cell.sender);
+    // A port cannot be copied for each reader, so the encoder must reject it.
+    const buffers = transfersOf(value).filter((buffer) => !isPort(buffer));
+    const encoded = encode(value, "item", this.#cell.sender, buffers);
     return { value: decode(encoded, this.#cell.sender), bytes: encoded.bytes };
   }
 }

@@ -126,6 +126,11 @@ export function registryView(client: RegistryClient, sender: Sender): Registry {
         await client.groups.ready(group, calls.closing);
         continue;
       }
+      const buffers = transfersOfCall(copy ?? args);
+      if (buffers.length > 0 && members.length > 1) {
+        // A buffer can move only once, so each member receives a copy of the moved buffer.
+        copy = decode(encode(args, "args", sender, buffers), sender) as unknown[];
+      }
       for (const member of members) sender.tell(member, method, copy ?? args, options);
       return members.length;
     }
