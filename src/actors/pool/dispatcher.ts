@@ -19,6 +19,7 @@ import { offAbort, onAbort } from "../cell/lifetime.ts";
 import type { Loss } from "../meter.ts";
 import type { Sender } from "../refs/make_ref.ts";
 import { RemoteStream } from "../refs/remote_stream.ts";
+import { warnOnce } from "../validate.ts";
 import { transfersOfCall } from "../codec/transfer.ts";
 import { formatMs } from "../util/text.ts";
 import type { Task, Thread } from "./assignments.ts";
@@ -288,6 +289,13 @@ export class TaskDispatcher {
   /** The pool's owner reads the stream, and `thread` counts as busy until the stream ends. */
   #addStream(thread: Thread, stream: RemoteStream): void {
     thread.streams.add(stream);
+    const { countStreams, tasksPerThread, label } = this.#settings;
+    if (countStreams === undefined && thread.streams.size > tasksPerThread) {
+      warnOnce(
+        `A thread of ${label} has more open streams than tasksPerThread (${tasksPerThread}). ` +
+          "Set countStreams to true to limit them, or to false to allow any number.",
+      );
+    }
     stream.handTo(this.#owner, () => {
       if (!thread.streams.delete(stream)) return;
       if (thread.tasks.length === 0) thread.lastActiveAt = this.#inside.node.host.clock.now();

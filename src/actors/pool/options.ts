@@ -46,7 +46,8 @@ export interface PoolOptions {
   readonly tasksPerThread?: number;
   /**
    * If true, a task that returns a stream, such as a generator, counts toward `tasksPerThread` until
-   * the stream ends. Other tasks then wait for it, so read or close every stream. Default: false.
+   * the stream ends. Other tasks then wait for it, so read or close every stream. Default: false,
+   * with a warning if a thread has more than `tasksPerThread` open streams.
    */
   readonly countStreams?: boolean;
   /**

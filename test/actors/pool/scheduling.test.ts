@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import process from "node:process";
 import { test } from "node:test";
 import { actor, createPool } from "../../../src/actor.ts";
 import { all, archive, HOUR, module } from "./support.ts";
@@ -82,4 +83,17 @@ test("with countStreams, a task starts when the stream before it is closed", asy
   assert.equal(pool.waiting, 1);
   for await (const _row of rows) break;
   assert.equal(await next, 1);
+});
+
+test("a pool warns of more streams than tasksPerThread, unless countStreams is set", async (t) => {
+  const emitWarning = t.mock.method(process, "emitWarning", () => {});
+  for (const options of [{ name: "unset" }, { name: "unlimited", countStreams: false }]) {
+    const { pool } = await archive(t, { size: 1, ...options });
+    const streams = [await pool.ask.rows(100), await pool.ask.rows(100)];
+    await Promise.all(streams.map(all));
+  }
+  const warnings = emitWarning.mock.calls.map((call) => call.arguments[0]);
+  emitWarning.mock.restore();
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0], /of unset has more open streams than tasksPerThread \(1\)/);
 });
