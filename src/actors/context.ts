@@ -334,7 +334,7 @@ export interface ActorContext {
   /**
    * Queues the function `fn` in this actor's mailbox, like a message. Use `post()` in external
    * callbacks, such as event listeners, to access the actor's state safely. If `fn` throws, the
-   * actor crashes.
+   * actor crashes. A function that `init` posts runs before the first call.
    */
   post(fn: () => unknown): void;
   /**
