@@ -1,32 +1,46 @@
-// The npm `prepare` script, which builds dist/. npm runs it after an install in this folder, from a
-// Git URL, or of this folder into another project. In the last case npm installs no dependencies,
-// and `--omit=dev` leaves out the build tools, so this script installs them first.
-import { execFileSync } from "node:child_process";
+// Builds dist/, and first installs the build tools if they are missing.
+//
+// `npm start` and `npm test` run this script through `npm run build`, so they work in a new clone.
+// It is also the `prepare` script, which npm runs after an install in this folder, from a Git URL, or
+// of this folder into another project. In the last case npm installs no dependencies, and
+// `--omit=dev` leaves out the build tools.
+import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { root } from "./files.mjs";
 
+const isPartOfInstall = process.env.npm_lifecycle_event !== "build";
+// npm sets this variable if it omits development dependencies.
+const omitsBuildTools = isPartOfInstall && process.env.NODE_ENV === "production";
+
 const hasBuildTools = existsSync(join(root, "node_modules", "esbuild"));
 if (!hasBuildTools) {
-  console.error("Installing troupe's build tools ...");
-  runNpm("ci", "--include=dev");
+  console.error("Installing troupe's dependencies ...");
+  install("--include=dev");
 }
 // Build in another process, because Windows cannot delete the files of a running build tool.
-execFileSync(process.execPath, [join(root, "scripts", "build.mjs")], { stdio: "inherit" });
-// npm sets this variable if it omits development dependencies.
-if (!hasBuildTools && process.env.NODE_ENV === "production") runNpm("ci", "--omit=dev");
+run(process.execPath, [join(root, "scripts", "build.mjs")]);
+if (!hasBuildTools && omitsBuildTools) install("--omit=dev");
 
-/** @param {string[]} args */
-function runNpm(...args) {
-  // Remove the `npm_*` variables, because they may describe another project.
-  const env = Object.fromEntries(
-    Object.entries(process.env).filter(([name]) => !name.toLowerCase().startsWith("npm_")),
-  );
-  execFileSync("npm", [...args, "--ignore-scripts"], {
-    cwd: root,
-    env,
-    stdio: "inherit",
-    shell: process.platform === "win32",
-  });
+/** @param {string} selection the option that selects the dependencies */
+function install(selection) {
+  // During an install, the `npm_*` variables may describe another project.
+  const env = isPartOfInstall
+    ? Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name)))
+    : process.env;
+  run("npm", ["ci", selection, "--ignore-scripts"], { env, shell: process.platform === "win32" });
+}
+
+/**
+ * Runs a program, which prints its own errors, and exits if it fails.
+ *
+ * @param {string} program
+ * @param {string[]} args
+ * @param {import("node:child_process").SpawnSyncOptions} [options]
+ */
+function run(program, args, options) {
+  const { error, status } = spawnSync(program, args, { cwd: root, stdio: "inherit", ...options });
+  if (error !== undefined) throw error;
+  if (status !== 0) process.exit(status ?? 1);
 }

@@ -102,10 +102,10 @@ test("the README's file-sharing commands download a file", { skip: NEEDS_BASH },
   assert.match(output, /^downloaded word_count\.ts: .* from peer-2 /im);
 });
 
-test("CI runs the README's install, start and test commands", async () => {
+test("CI runs the README's start and test commands", async () => {
   const [text, ci] = [await read("README.md"), await read(".ci/run")];
   const lines = linesOf(text, "npm").flatMap((words) => `npm ${words.join(" ")}`.split(" && "));
-  assert.deepEqual([...new Set(lines)], ["npm ci", "npm start", "npm test"]);
+  assert.deepEqual([...new Set(lines)], ["npm start", "npm test"]);
   for (const line of lines) assert.match(ci, new RegExp(`^ *(step|tests) .* ${line}$`, "m"));
 });
 
