@@ -13,6 +13,7 @@ import { runTestFiles, runtime } from "./test_file.mjs";
 import {
   ALL_TIERS,
   DEFAULT_TIERS,
+  runsAlone,
   RUNTIME_TESTS,
   testFiles,
   tierOf,
@@ -41,6 +42,9 @@ ${Object.entries(TIERS).map(([tier, text]) => `  ${tier.padEnd(18)}${text}`).rev
 /** One more process than there are cores, because many tests spend time waiting. */
 const CONCURRENCY = availableParallelism() + 1;
 
+const MAX_LISTED_DURATIONS = 20;
+const MIN_LISTED_DURATION_MS = 20_000;
+
 const timeoutMs = Number(process.env.TEST_FILE_TIMEOUT_MS ?? 300_000);
 if (!(timeoutMs > 0)) {
   exitWith(`TEST_FILE_TIMEOUT_MS must be a positive number: ${process.env.TEST_FILE_TIMEOUT_MS}`);
@@ -53,15 +57,16 @@ const totals = { ...none, known_issues: 0 };
 const failures = [];
 /** The file and the first line of each failure. @type {string[]} */
 const headlines = [];
+/** @type {{ place: string, ms: number }[]} */
+const durations = [];
 let finished = 0;
 
 console.log(`${runtime.name}: ${selected.length} test files`);
 const startedAt = performance.now();
-const queue = groupByProcess(selected).values();
-await Promise.all(Array.from({ length: CONCURRENCY }, async () => {
-  for (const paths of queue) report(paths, await runTestFiles(paths, timeoutMs));
-}));
+await runConcurrently(groupByProcess(selected.filter((path) => !runsAlone(path))));
+await runInTurn(groupByProcess(selected.filter(runsAlone)));
 
+printLongest();
 for (const [key, count] of Object.entries(totals)) console.log(`ℹ ${key} ${count}`);
 console.log(`ℹ duration_ms ${Math.round(performance.now() - startedAt)}`);
 printOmitted(files.filter((path) => !selected.includes(path)));
@@ -136,10 +141,34 @@ function groupByProcess(paths) {
   return [...groups.values()];
 }
 
+/**
+ * Files of the `slow` tier only compute, while most other files also wait. To keep the cores busy,
+ * one process at a time runs a `slow` file until the other files have all started.
+ *
+ * @param {readonly string[][]} groups
+ */
+async function runConcurrently(groups) {
+  const slow = groups.filter(([path]) => tierOf(path) === "slow").values();
+  const others = groups.filter(([path]) => tierOf(path) !== "slow").values();
+  await Promise.all([
+    runInTurn(slow, others),
+    ...Array.from({ length: CONCURRENCY - 1 }, () => runInTurn(others, slow)),
+  ]);
+}
+
+/** Runs one process at a time until all queues are empty. @param {Iterable<string[]>[]} queues */
+async function runInTurn(...queues) {
+  for (const queue of queues) {
+    for (const paths of queue) report(paths, await runTestFiles(paths, timeoutMs));
+  }
+}
+
 /** @param {readonly string[]} paths @param {import("./test_file.mjs").Result} result */
 function report(paths, result) {
   finished += paths.length;
   const names = paths.join(", ");
+  const place = paths.length > 1 ? dirname(paths[0]) : names;
+  durations.push({ place, ms: result.ms });
   const progress = `${Math.round(result.ms)} ms, ${finished} of ${selected.length}`;
   console.log(`${result.ok ? "✔" : "✖"} ${names} (${progress})`);
   console.log(indent(result.output));
@@ -149,9 +178,16 @@ function report(paths, result) {
   }
   if (result.ok) return;
   failures.push(`${names}\n${indent(result.failures.join("\n"))}`);
-  const place = paths.length > 1 ? dirname(paths[0]) : names;
   if (result.failures.length === 0) headlines.push(place);
   for (const failure of result.failures) headlines.push(`${place}: ${failure.split("\n")[0]}`);
+}
+
+function printLongest() {
+  const lines = durations.filter(({ ms }) => ms >= MIN_LISTED_DURATION_MS)
+    .sort((a, b) => b.ms - a.ms)
+    .slice(0, MAX_LISTED_DURATIONS)
+    .map(({ place, ms }) => `${(ms / 1_000).toFixed(0).padStart(5)} s  ${place}`);
+  if (lines.length > 0) console.log(`Longest:\n${lines.join("\n")}\n`);
 }
 
 /** Lists the files that did not run by tier, with the commands that run them. @param {string[]} paths */

@@ -63,6 +63,24 @@ export const RUNTIME_TESTS = [
 ];
 
 /**
+ * Parts of the paths of the tests that run without competing test processes, because a late timer
+ * changes their result. Each of them leaves cores idle, so prefer a test that waits for events.
+ */
+const TIMING_TESTS = [
+  // Measured durations
+  ".nightly.",
+  "/liveness/threads.int.",
+  // Short leases that real processes must renew in time
+  "/postgres/trial.int.",
+  "/singleton/databases/faults.int.",
+];
+
+/** Whether a test file must run without competing test processes. @param {string} path */
+export function runsAlone(path) {
+  return TIMING_TESTS.some((part) => path.includes(part));
+}
+
+/**
  * Returns the tier of a test file. Throws if the name states an unknown tier, because such a file
  * would never run.
  *

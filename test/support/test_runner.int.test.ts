@@ -111,6 +111,17 @@ test("the runner fails if the test of a known issue passes or fails for another 
   assert.match(stdout, /The test passed[^]*another reason.*misspelled/);
 });
 
+test("the runner starts a file that depends on real timers after the others have ended", async () => {
+  const imports = 'import { accessSync, writeFileSync } from "node:fs";';
+  const ends = (name: string) =>
+    `${imports} test("a", () => pause(500).then(() => writeFileSync("${name}", "")));`;
+  const checks = `${imports} test("a", () => { accessSync("slow"); accessSync("int"); });`;
+  const pathOf = (index: number) => `sample/a.${["nightly", "slow", "int"][index]}`;
+  const { status, stdout } = await run([checks, ends("slow"), ends("int")], { pathOf });
+  assert.equal(status, 0, stdout);
+  assert.match(stdout, /^ℹ pass 3$/m);
+});
+
 test("the runner prints its help, and --quick leaves out the slower tiers of a folder", () => {
   const runner = (...args: string[]) =>
     spawnSync(process.execPath, [...IS_DENO ? ["run", "-A"] : [], "scripts/test.mjs", ...args], {
@@ -157,9 +168,13 @@ async function run(files: readonly string[], options: RunOptions = {}) {
   }
   // With this variable, Node would report to the outer test run.
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-  return spawnSync(process.execPath, [...IS_DENO ? ["run", "-A"] : [], "scripts/test.mjs"], {
-    cwd: project.path,
-    env: { ...env, ...variables, TEST_FILE_TIMEOUT_MS: String(timeoutMs) },
-    encoding: "utf8",
-  });
+  return spawnSync(
+    process.execPath,
+    [...IS_DENO ? ["run", "-A"] : [], "scripts/test.mjs", "test/"],
+    {
+      cwd: project.path,
+      env: { ...env, ...variables, TEST_FILE_TIMEOUT_MS: String(timeoutMs) },
+      encoding: "utf8",
+    },
+  );
 }
