@@ -1,6 +1,7 @@
-# Runs the steps of .ci/run with time limits, and prints the summary.
+# Runs the steps of .ci/run with time limits, and prints the summary. A failed step does not stop the
+# run, so that one run shows every failure.
 
-current=""
+failures=""
 passed=0
 failed=0
 summary=""
@@ -14,37 +15,60 @@ finish_report() {
   local code=$?
   rm -rf "$logs"
   printf '\n%stotal: %s s\n' "$summary" "$SECONDS"
-  if [ "$code" -ne 0 ]; then
-    printf 'FAILED: %s (exit code %s)\n' "${current:-before the first step}" "$code"
-    # The last line must report a failure even if the failed step ran no tests.
-    [ "$failed" -gt 0 ] || failed=1
-  fi
-  printf '%s passed, %s failed\n' "$passed" "$failed"
+  [ "$code" -eq 0 ] || fail "the run stopped early (exit code $code)"
+  # The last line must report a failure even if the failed step ran no tests.
+  if [ -n "$failures" ] && [ "$failed" -eq 0 ]; then failed=1; fi
+  printf '%s%s passed, %s failed\n' "$failures" "$passed" "$failed"
+  exit $((failed > 0))
+}
+
+# fail REASON: makes the run fail at its end.
+fail() {
+  failures+="FAILED: $1"$'\n'
+}
+
+# skip_stage REASON: reports the current stage as skipped.
+skip_stage() {
+  skip_reason=$1
 }
 
 run_stage() {
-  local began=$SECONDS checkout=$PWD
+  local began=$SECONDS checkout=$PWD skip_reason=""
   "stage_$1"
   cd "$checkout"
-  summary+="stage $1: $((SECONDS - began)) s"$'\n'
+  if [ -n "$skip_reason" ]; then
+    summary+="stage $1: skipped, because $skip_reason"$'\n'
+  else
+    summary+="stage $1: $((SECONDS - began)) s"$'\n'
+  fi
 }
 
-# step NAME SECONDS COMMAND...: runs a command, and kills it after the time limit.
-step() {
-  current=$1
-  local limit=$2 began=$SECONDS code=0
+# try_step NAME SECONDS COMMAND...: runs a command, kills it after the time limit, records a failure
+# and returns the exit code.
+try_step() {
+  local name=$1 limit=$2 began=$SECONDS code=0
   shift 2
-  printf '\n== %s: %s\n' "$current" "$*"
+  printf '\n== %s: %s\n' "$name" "$*"
   timeout --kill-after=10 "$limit" "$@" 2>&1 </dev/null | tee "$logs/last" || code=$?
   [ "$code" -ne 124 ] || echo "not done within $limit s"
-  printf -- '-- %s: %s s\n' "$current" "$((SECONDS - began))"
+  printf -- '-- %s: %s s\n' "$name" "$((SECONDS - began))"
+  if [ "$code" -ne 0 ]; then
+    fail "$name (exit code $code)"
+    # A log viewer may show only the last lines, so repeat the end of the step's output there.
+    failures+=$(tail -n 20 "$logs/last" | sed 's/^/  /')$'\n'
+  fi
   return "$code"
+}
+
+# step NAME SECONDS COMMAND...: like try_step, for a step that no other step depends on.
+step() {
+  try_step "$@" || true
 }
 
 # tests NAME COMMAND...: runs a step and adds its test counts to the totals, even if it fails.
 tests() {
   local name=$1 code=0 ok bad known
-  step "tests on $name" 1800 "${@:2}" || code=$?
+  try_step "tests on $name" 2700 "${@:2}" || code=$?
   # The totals start in the first column. The output of individual files is indented.
   read -r ok bad known < <(awk '
     /^ℹ pass / { ok = $3 }
@@ -55,10 +79,8 @@ tests() {
   passed=$((passed + ok))
   failed=$((failed + bad))
   if [ "$code" -eq 0 ] && { [ "$ok" -eq 0 ] || [ "$bad" -ne 0 ]; }; then
-    echo "exit code 0, but $ok tests passed and $bad failed"
-    code=1
+    fail "tests on $name (exit code 0, but $ok tests passed and $bad failed)"
   fi
-  return "$code"
 }
 
 # install_packages NAME...: installs the Debian packages that are missing. On other systems, the

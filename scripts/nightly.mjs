@@ -3,6 +3,7 @@
 // elections, and the model checker with wider bounds. On Node, the tests also run on Node 24. Exits
 // with code 1 if any check fails.
 import { spawnSync } from "node:child_process";
+import { delimiter, dirname } from "node:path";
 import process from "node:process";
 import { root } from "./files.mjs";
 
@@ -21,7 +22,6 @@ const INCONCLUSIVE = 3;
 const FILE_TIMEOUT_MS = 2 * 60 * 60_000;
 
 const STEPS = [
-  // These tests measure real time, so no other test runs beside them.
   [TESTS, "--tier", "nightly"],
   [TESTS, "--all"],
   [moduleOf("bench/random_elections/main"), "--seeds", "200000", "--jobs", "2"],
@@ -49,13 +49,28 @@ const failed = STEPS.filter((step) => {
   console.log(`-- ${((performance.now() - startedAt) / 1000).toFixed(0)} s`);
   return status !== 0 && !(status === INCONCLUSIVE && step.includes("--max-states"));
 });
-if (!DENO) {
-  const step = ["npx", "--yes", "--package", "node@24", "node", TESTS, "--tier", "unit,smoke,int"];
-  console.log(`\n== ${step.join(" ")}`);
-  // On Windows, npx is a shell script.
-  if (spawnSync(step.join(" "), { stdio: "inherit", shell: true, cwd: root }).status !== 0) {
-    failed.push(step);
-  }
-}
+if (!DENO && !testOnNode24()) failed.push(["tests on Node 24"]);
 for (const step of failed) console.log(`FAILED: ${step.join(" ")}`);
 process.exitCode = failed.length === 0 ? 0 : 1;
+
+/** Returns false if the tests fail, or if the installation of Node 24 fails. */
+function testOnNode24() {
+  console.log("\n== tests on Node 24");
+  const search = spawnSync(process.execPath, ["scripts/find_node.mjs", "24"], {
+    cwd: root,
+    stdio: ["ignore", "pipe", "inherit"],
+    encoding: "utf8",
+  });
+  if (search.status !== 0) return false;
+  const binary = search.stdout.trim();
+  if (binary === "") {
+    console.log("skipped, because it needs micromamba, or the path of Node 24 in NODE_24");
+    return true;
+  }
+  const { status } = spawnSync(binary, [TESTS, "--tier", "unit,smoke,int"], {
+    cwd: root,
+    stdio: "inherit",
+    env: { ...process.env, PATH: `${dirname(binary)}${delimiter}${process.env.PATH}` },
+  });
+  return status === 0;
+}

@@ -23,6 +23,8 @@ jobs:
       - uses: actions/checkout@v5
         with:
           persist-credentials: false
+      - if: matrix.stage == 'node26'
+        uses: mamba-org/setup-micromamba@v2
       - uses: actions/setup-node@v5
         with:
           node-version: 20
@@ -60,6 +62,5 @@ jobs:
       - uses: actions/setup-node@v5
         with:
           node-version: ${{ matrix.node }}
-      - run: npm ci
       - run: npm test
       - run: npm start

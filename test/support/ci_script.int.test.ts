@@ -1,0 +1,74 @@
+// Runs a copy of .ci/run in a project whose build and tests are stubs.
+
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { chmodSync, cpSync } from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { describe, it } from "node:test";
+import { root } from "../root.ts";
+import { tempDir } from "./temp_dir.ts";
+
+const PASSING_TESTS = "printf 'ℹ pass 3\\nℹ fail 0\\nℹ known_issues 2\\n'";
+
+describe(".ci/run", { skip: process.platform !== "linux" }, () => {
+  it("counts known issues apart from the tests that pass", async () => {
+    const { status, stdout } = await run(["test", "slow"]);
+    assert.equal(status, 0, stdout);
+    assert.match(stdout, /slow: 3 passed, 0 failed, 2 known issues\n[^]*\n6 passed, 0 failed\n$/);
+  });
+
+  it("finishes all steps and stages before it reports the failures", async () => {
+    const { status, stdout } = await run(["static", "test", "slow"], {
+      "run lint": "echo unused variable; exit 1",
+      "run purity": "exit 3",
+      "test": "printf 'ℹ pass 1\\nℹ fail 2\\n'; exit 1",
+    });
+    assert.equal(status, 1, stdout);
+    assert.match(stdout, /FAILED: lint .*\n +unused variable\nFAILED: purity [^]*FAILED: tests/);
+    assert.match(stdout, /\n4 passed, 2 failed\n$/);
+  });
+
+  for (
+    const [fault, commands, passed] of [
+      ["the build fails", { "run build": "exit 1" }, 0],
+      ["the demo fails", { "start": "exit 1" }, 3],
+      ["a stage runs no test", { "test": "true" }, 0],
+      ["the installation of Node 26 fails", { "scripts/find_node.mjs 26": "exit 1" }, 3],
+    ] as const
+  ) {
+    it(`fails if ${fault}`, async () => {
+      const { status, stdout } = await run(["node26", "test"], commands);
+      assert.equal(status, 1, stdout);
+      assert.ok(stdout.endsWith(`\n${passed} passed, 1 failed\n`), stdout);
+    });
+  }
+
+  it("runs the stage node26 if it finds a binary, and otherwise reports it as skipped", async () => {
+    const found = await run(["node26"], { "scripts/find_node.mjs 26": 'echo "$0"' });
+    assert.match(found.stdout, /Node 26: 3 passed/);
+    const { status, stdout } = await run(["node26", "test"]);
+    assert.equal(status, 0, stdout);
+    assert.match(stdout, /^stage node26: skipped, because .*NODE_26$[^]*^stage test: \d+ s$/m);
+  });
+});
+
+/** `commands` maps the arguments of `npm` or `node` to the shell code that runs instead. */
+async function run(stages: readonly string[], commands: Record<string, string> = {}) {
+  await using project = await tempDir();
+  cpSync(join(root(), ".ci"), join(project.path, ".ci"), { recursive: true });
+  const stub = `#!/bin/sh
+    case "$*" in
+      ${Object.entries(commands).map(([args, code]) => `"${args}") ${code} ;;`).join("\n")}
+      test | scripts/test.mjs*) ${PASSING_TESTS} ;;
+    esac`;
+  for (const program of ["npm", "node"]) {
+    await project.write(program, stub);
+    chmodSync(join(project.path, program), 0o755);
+  }
+  return spawnSync("bash", [".ci/run", ...stages], {
+    cwd: project.path,
+    env: { ...process.env, PATH: `${project.path}:${process.env["PATH"]}` },
+    encoding: "utf8",
+  });
+}
