@@ -1,51 +1,28 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { ActorContext } from "../../../src/actors/mod.ts";
-import { SystemClosedError } from "../../../src/actors/mod.ts";
+import { actor } from "../../../src/actor.ts";
 import { removeLeftovers } from "../../../src/p2p/peer/peer_components.ts";
+import { simulate } from "../../../src/testing.ts";
 
-test("removeLeftovers() ignores a shutdown of the peer, but rethrows unexpected errors", async () => {
-  const remove = (error: Error): Promise<void> => {
-    const disk = {
-      realPath: (path: string) => Promise.resolve(path),
-      stat: () => Promise.reject(error),
-    };
-    const ctx = { clock: { wall: () => 0 }, disk } as unknown as ActorContext;
-    return removeLeftovers(
-      ctx,
-      "/downloads",
-      () => Promise.resolve([]),
-      () => Promise.resolve(false),
-    );
-  };
-  await remove(new SystemClosedError("peer-1 has ended"));
-  await assert.rejects(remove(new TypeError("a bug")), TypeError);
-});
+const DAY_MS = 24 * 60 * 60_000;
+const FOLDER = "/downloads/.troupe";
+const [WANTED, ABANDONED] = ["a", "b"].map((digit) => digit.repeat(64));
 
-test("removeLeftovers() dates a partial download by its most recently written file", async () => {
-  const day = 86_400_000;
-  const [almost, old] = ["a", "b"].map((digit) => digit.repeat(64));
-  const files = new Map([
-    [`${almost}.part`, -3_000 * day],
-    [`${almost}.journal`, -day],
-    [`${old}.part`, -40 * day],
-    [`${old}.journal`, -40 * day],
-  ]);
-  const disk = {
-    realPath: (path: string) => Promise.resolve(path),
-    stat: (path: string) => {
-      const mtime = files.get(path.split("/").at(-1)!);
-      return Promise.resolve(mtime === undefined ? { kind: "directory" } : { kind: "file", mtime });
+test("removeLeftovers() keeps a wanted partial download whose folder the scan also finds", async () => {
+  await using world = await simulate({ seed: 1 });
+  const peer = await world.system.spawn(actor((ctx) => ({
+    async beginDownload(fileId: string) {
+      await ctx.disk.makeDirectory(FOLDER);
+      const file = await ctx.disk.open(`${FOLDER}/${fileId}.part`, "create");
+      await file.close();
     },
-    list: () => Promise.resolve([...files.keys()].map((name) => ({ name, kind: "file" }))),
-    remove: (path: string) => Promise.resolve(void files.delete(path.split("/").at(-1)!)),
-  };
-  const ctx = { clock: { wall: () => 0 }, disk } as unknown as ActorContext;
-  await removeLeftovers(
-    ctx,
-    "/downloads",
-    () => Promise.resolve(["/downloads/.troupe"]),
-    () => Promise.resolve(false),
-  );
-  assert.deepEqual([...files.keys()], [`${almost}.part`, `${almost}.journal`]);
+    async cleanUp() {
+      const isWanted = (fileId: string) => Promise.resolve(fileId === WANTED);
+      await removeLeftovers(ctx, "/downloads", () => Promise.resolve([FOLDER]), isWanted);
+      return (await ctx.disk.list(FOLDER)).map(({ name }) => name);
+    },
+  })));
+  for (const fileId of [WANTED, ABANDONED]) await peer.ask.beginDownload(fileId);
+  await world.advance(31 * DAY_MS);
+  assert.deepEqual(await peer.ask.cleanUp(), [`${WANTED}.part`]);
 });

@@ -260,3 +260,8 @@ describe("the format of a simulated disk", () => {
     }
   });
 });
+
+it("watch() resolves at once if its signal is already aborted", async () => {
+  const { disk } = makeDisk();
+  await assert.doesNotReject(disk.watch("/", () => {}, AbortSignal.abort()));
+});
