@@ -2,12 +2,13 @@
 
 import assert from "node:assert/strict";
 import { type ActorDefinition, postgresStorage, sqliteStorage } from "../../src/mod.ts";
+import { budget } from "../support/budget.ts";
 
 export const STORAGES = [
-  { name: "SQLite", seeds: 100, storage: sqliteStorage("never_created.db") },
+  { name: "SQLite", seeds: budget(10, 100), storage: sqliteStorage("never_created.db") },
   {
     name: "replicas",
-    seeds: 25,
+    seeds: budget(3, 25),
     storage: postgresStorage({ query: () => assert.fail() }),
   },
 ];

@@ -4,10 +4,11 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { actor, child, dynamicSupervisor, keyed, supervisor } from "../../../src/actor.ts";
 import { everySeed, type TestWorld } from "../../../src/testing.ts";
+import { budget } from "../../support/budget.ts";
 
 const SEEDS = 200;
 /** Fewer, because a passing search runs every seed. `TROUPE_SEEDS=1-200` runs them all. */
-const SEEDS_AFTER_FIX = 40;
+const SEEDS_AFTER_FIX = budget(8, 40);
 
 /** An actor with a bug, and the check that exposes the bug. `database` survives crashes. */
 type Bug = (isFixed: boolean, database: string[]) => {

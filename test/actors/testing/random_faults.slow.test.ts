@@ -5,23 +5,24 @@ import process from "node:process";
 import { test } from "node:test";
 import { everySeed } from "../../../src/testing.ts";
 import * as services from "./services/faulty.ts";
+import { budget } from "../../support/budget.ts";
 
-const SEEDS = Number(process.env["TROUPE_FAULT_SEEDS"] ?? 50);
+const SEEDS = Number(process.env["TROUPE_FAULT_SEEDS"] ?? budget(20, 1_000));
 
 const BUGS: Readonly<
-  Record<keyof typeof services, [message: RegExp, foundWithin: number, fixedSeeds: number]>
+  Record<keyof typeof services, [message: RegExp, foundWithin: number]>
 > = {
-  retryWithoutKey: [/charged twice/, 300, Math.max(SEEDS, 1_000)],
-  leaseWithoutFencing: [/increment was lost/, 300, Math.max(SEEDS, 1_000)],
-  lostUpdate: [/update was lost/, 1_000, SEEDS],
-  aba: [/applied twice/, 1_000, SEEDS],
-  reorderedUpdates: [/back in time/, 1_000, SEEDS],
-  ackBeforeSync: [/not linearizable/, 1_000, SEEDS],
-  staleCacheAfterRestart: [/not linearizable/, 1_000, SEEDS],
-  orphanedLock: [/"work" .* timed out/, 1_000, SEEDS],
+  retryWithoutKey: [/charged twice/, 300],
+  leaseWithoutFencing: [/increment was lost/, 300],
+  lostUpdate: [/update was lost/, 1_000],
+  aba: [/applied twice/, 1_000],
+  reorderedUpdates: [/back in time/, 1_000],
+  ackBeforeSync: [/not linearizable/, 1_000],
+  staleCacheAfterRestart: [/not linearizable/, 1_000],
+  orphanedLock: [/"work" .* timed out/, 1_000],
 };
 
-for (const [name, [message, foundWithin, fixedSeeds]] of Object.entries(BUGS)) {
+for (const [name, [message, foundWithin]] of Object.entries(BUGS)) {
   const search = (seeds: number, isFixed: boolean): Promise<void> => {
     const { test, options } = services[name as keyof typeof services](isFixed);
     // Shrinking costs many runs, and random_faults.test.ts covers it.
@@ -36,5 +37,5 @@ for (const [name, [message, foundWithin, fixedSeeds]] of Object.entries(BUGS)) {
     });
   });
 
-  test(`the fixed ${name} passes ${fixedSeeds} seeds`, () => search(fixedSeeds, true));
+  test(`the fixed ${name} passes ${SEEDS} seeds`, () => search(SEEDS, true));
 }

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { Campaign, ElectionWorld, runChaos } from "../../support/random_elections/mod.ts";
 import { constant } from "../../../src/actors/simulation/network/latency.ts";
+import { budget } from "../../support/budget.ts";
 
 /** `npm run nightly` runs 200 000. */
-const SEEDS = 1_000;
+const SEEDS = budget(300, 1_000);
 
 /** What random runs must make happen, or they prove nothing. */
 const LIVELY = [

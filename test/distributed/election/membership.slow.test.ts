@@ -26,6 +26,7 @@ import {
 } from "./support/by_hand.ts";
 import { type Network, watchedNetwork } from "./support/network.ts";
 import { runRandomFaults } from "./support/random_faults.ts";
+import { budget } from "../../support/budget.ts";
 
 const ABC = ["a", "b", "c"];
 
@@ -449,7 +450,7 @@ test("46: a tracker in a minority partition completes no change, and its unfinis
 
 test("46: no two peers win one epoch while the voter set changes under partitions and crashes", () => {
   const faults = ["reconfigure", "split", "crash", "deafen", "crashTracker"];
-  for (let seed = 1; seed <= 1_000; seed++) {
+  for (let seed = 1; seed <= budget(200, 1_000); seed++) {
     try {
       runRandomFaults(seed, faults);
     } catch (error) {

@@ -3,14 +3,15 @@ import { test } from "node:test";
 import { actor, keyed, sqliteStorage, supervisor } from "../../../src/mod.ts";
 import { everySeed } from "../../../src/testing.ts";
 import { simulatedStorage } from "../replicas/simulated.ts";
+import { budget } from "../../support/budget.ts";
 
 const KEYS = ["a", "b"];
 const NUMBERS = [1, 2, 3];
 
 for (
   const [where, storage, seeds] of [
-    ["SQLite", sqliteStorage(":memory:"), 40],
-    ["replicas", simulatedStorage(), 12],
+    ["SQLite", sqliteStorage(":memory:"), budget(15, 40)],
+    ["replicas", simulatedStorage(), budget(4, 12)],
   ]
 ) {
   test(`each job on ${where} ends once and in order, even if a fault follows its effect`, async () => {

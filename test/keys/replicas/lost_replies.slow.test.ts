@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { MemoryData } from "../../../src/keys/replicas/database/memory_data.ts";
 import { actor, keyed, postgresStorage, supervisor } from "../../../src/mod.ts";
 import { everySeed } from "../../../src/testing.ts";
+import { budget } from "../../support/budget.ts";
 
 const start = actor(async (ctx) => {
   const seen = await ctx.state<number[]>([]);
@@ -13,9 +14,9 @@ const start = actor(async (ctx) => {
   };
 });
 
-function search() {
+function search(seeds: number) {
   const storage = postgresStorage({ query: () => assert.fail("a simulation has used the pool") });
-  return everySeed(30, async (world) => {
+  return everySeed(seeds, async (world) => {
     const ref = world.registry.via("log/k").with({ timeout: 60_000 });
     const sender = world.registry.via("log/sender");
     const stored: number[] = [];
@@ -32,7 +33,7 @@ function search() {
 }
 
 test("a key sends each message once although the database loses replies", async () =>
-  void await search());
+  void await search(budget(8, 30)));
 
 test("random faults lose the reply to a commit, which exposes a blind repetition", async (t) => {
   const { serve } = MemoryData.prototype;
@@ -41,5 +42,5 @@ test("random faults lose the reply to a commit, which exposes a blind repetition
     const served = serve.call(this, ownership);
     return { ...served, advance: (...args) => served.advance(...args) && 0 };
   };
-  await assert.rejects(search(), /a message ran twice/);
+  await assert.rejects(search(30), /a message ran twice/);
 });

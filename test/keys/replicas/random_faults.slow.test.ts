@@ -6,7 +6,7 @@ import { assertLinearizable, counter, everySeed, History } from "../../../src/te
 import { budget } from "../../support/budget.ts";
 import { counterTree, simulatedStorage } from "./simulated.ts";
 
-const SEEDS = 100;
+const SEEDS = budget(12, 100);
 const KEYS = ["a", "b", "c"];
 
 it("keys on replicas are linearizable and miss no alarm under random faults", () =>

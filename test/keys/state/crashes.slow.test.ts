@@ -4,6 +4,7 @@ import { OPENING_BALANCE, type Wallet, wallet } from "../../../examples/wallets/
 import { fromModule, keyed, moduleUrl, sqliteStorage, supervisor } from "../../../src/actor.ts";
 import { everyCrash, everySeed, simulate } from "../../../src/testing.ts";
 import { record, type RecordProtocol } from "./record.ts";
+import { budget } from "../../support/budget.ts";
 
 const storage = sqliteStorage("unused.db");
 const PLACEMENTS = {
@@ -34,7 +35,7 @@ test("a crash keeps an acknowledged write, and may keep or lose a write in fligh
 for (const [placement, options] of Object.entries(PLACEMENTS)) {
   test(`random faults can repeat an alarm but never lose it (${placement})`, async () => {
     let mostRuns = 0;
-    await everySeed(100, async (world) => {
+    await everySeed(budget(25, 100), async (world) => {
       let runs = 0;
       world.system.on("record.alarm", () => runs++);
       const { ask } = world.registry.via<RecordProtocol>("a/k");
