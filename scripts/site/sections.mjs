@@ -22,15 +22,12 @@ function toPlainText(html) {
     .replace(/ +/g, " ").replace(/\s*\n\s*/g, "\n").trim();
 }
 
-/** The search's name for each part of the manual's index. Other parts count as guides. */
-const KINDS = { Reference: "reference", Internals: "internals" };
-
 /** Returns the kind of each listed document, by its path in the site. */
 function documentKinds() {
   return new Map(
-    contents().map(({ path, part }) => [
+    contents().map(({ path, kind }) => [
       `manual/documents/${documentName(path).replaceAll("/", "_")}.html`,
-      KINDS[part],
+      kind,
     ]),
   );
 }

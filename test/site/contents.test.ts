@@ -18,3 +18,9 @@ test("the manual's index lists every page exactly once", () => {
 test("every entry in the manual's index exists", () => {
   assert.deepEqual(listed.filter((path) => !existsSync(join(root(), path))), []);
 });
+
+test("the manual's index distinguishes guides, reference pages and internals", () => {
+  const kinds = ["how-to/jobs", "job_guarantees", "cli", "decisions"]
+    .map((name) => contents()[listed.indexOf(`docs/${name}.md`)].kind);
+  assert.deepEqual(kinds, ["guide", "reference", "reference", "internals"]);
+});
