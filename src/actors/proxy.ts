@@ -12,12 +12,17 @@ export type { Forward };
  * Defines a proxy, which passes every message to the function that `init` returns. Messages
  * interleave. If that function throws, the caller receives the error unchanged, including its
  * `delivered` property, and the proxy keeps running.
+ *
+ * @param options `exitsWithTarget` lets refs by name treat the target's exit as the proxy's own
  */
 export function proxyActor(
   init: (ctx: ActorContext) => Awaitable<Forward>,
+  { exitsWithTarget = false }: { readonly exitsWithTarget?: boolean } = {},
 ): ActorDefinition<void, Protocol> {
   return actor(async (ctx: ActorContext): Promise<Protocol> => {
-    internalsOf(ctx).cell.work.forward = await init(ctx);
+    const { work } = internalsOf(ctx).cell;
+    work.exitsWithTarget = exitsWithTarget;
+    work.forward = await init(ctx);
     return {};
   });
 }

@@ -224,7 +224,7 @@ export class RemoteMachine {
         if (proxy !== undefined) this.#charge(id, proxy, request.cost);
         return this.#forward(actor, request, args);
       };
-    });
+    }, { exitsWithTarget: true });
     try {
       const ref = await this.#ctx.spawn(definition, undefined, { name, link: "with_parent" });
       proxy = { ref, ctx, refs: new Map(), sent: 0, probe: undefined };
