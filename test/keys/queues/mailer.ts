@@ -22,8 +22,9 @@ export const mailer = actor(async (ctx, { key, queue: name = "mail", budget, ...
     ...options.hasGroups && { group: ({ group }) => group },
     cost: ({ cost = 1 }) => cost,
   };
-  const { hasGroups: _groups, failsToStart: _fails, startMs: _ms, keepsFailed, ...rest } = options;
-  const job = ctx.job("deliver", {
+  const { hasGroups: _groups, failsToStart: _fails, startMs: _ms, keepsFailed, jobName, ...rest } =
+    options;
+  const job = ctx.job(jobName ?? "deliver", {
     ...queued,
     async run({ name, ms = 0, failures = 0, ...script }, { attempt, signal, meta }) {
       ctx.emit("mailer", { key, name, attempt, meta, time: ctx.clock.wall() });

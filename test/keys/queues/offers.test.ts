@@ -3,21 +3,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openMailer, SETTINGS } from "./open_mailer.ts";
+import { keepBusy, open } from "./slow_keys.ts";
 
-const open = (...options) => openMailer(SETTINGS["on SQLite"], ...options);
 const repeat = (length, job) => Array.from({ length }, () => job);
 const keys = (length) => Array.from({ length }, (_, n) => `k${n}`);
 const count = (names, name) => names.filter((each) => each === name).length;
-
-/** Keeps about `ms` milliseconds of calls in the mailbox of a key, until the result is disposed. */
-function keepBusy(app, key, ms, afterCall = () => {}) {
-  let isBusy = true;
-  const call = async () => {
-    while (isBusy) await app.keyOf(key).ask.block(ms / 4).then(afterCall);
-  };
-  for (let client = 0; client < 4; client++) call().catch(() => {});
-  return { [Symbol.dispose]: () => isBusy = false };
-}
 
 for (const [where, replicas] of [["on SQLite", 1], ["on replicas", 3]]) {
   test(`waiting jobs ${where} start no keys beyond their part of maxActive`, async () => {

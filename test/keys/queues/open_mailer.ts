@@ -28,12 +28,15 @@ export const SETTINGS = {
 export const named = (count, script) =>
   Array.from({ length: count }, (_, n) => ({ name: n, ...script }));
 
-/** Later changes to `jobOptions` apply to the keys that start afterward. */
+/** Later changes to `jobOptions` apply to the keys that start afterward. `byKey` overrides them. */
 export async function openMailer(setting, limits = {}, jobOptions = {}) {
   const options = setting();
   const queue = jobQueue({ name: "mail", storage: options.storage, ...limits });
   const spare = jobQueue({ name: "spare", storage: options.storage });
-  const args = (key) => ({ key, budget: limits.budget, ...jobOptions });
+  const args = (key) => {
+    const { byKey, ...shared } = jobOptions;
+    return { key, budget: limits.budget, ...shared, ...byKey?.[key] };
+  };
   const mailers = keyed({ name: "mailer", args, idleTimeout: 100, ...options });
   const world = await simulate({
     root: supervisor({ intensity: 100 }, [queue, spare, mailers]),
