@@ -1,0 +1,100 @@
+import assert from "node:assert/strict";
+import { named } from "../keys/queues/open_mailer.ts";
+import {
+  countColdStarts,
+  measureBytesPerJob,
+  measureWaitBesideSlowStarts,
+  measureWaitUnderMaxActive,
+  open,
+} from "../keys/queues/slow_keys.ts";
+import { knownIssue } from "../support/known_issue.ts";
+
+knownIssue(
+  "A blocked key's queued jobs can begin out of order",
+  { failsWith: /began as number/ },
+  async () => {
+    await using app = await open({ concurrency: 1 }, { hasGroups: true });
+    await app.ask.start(...named(300, { group: "acme", delay: 1_000 }));
+    await app.ask.block(15_000);
+    const names = await app.runsAfter(60_000);
+    assert.equal(names.length, 300);
+    for (const { name } of named(300)) {
+      assert.equal(names.indexOf(name), name, `job ${name} began as number ${names.indexOf(name)}`);
+    }
+  },
+);
+
+knownIssue(
+  "A change of queue can drop the IDs and attempts of jobs",
+  { failsWith: /lost its ID/ },
+  async () => {
+    const options = {};
+    await using app = await open({}, options);
+    const jobs = named(1_001, { failures: 1, error: { retryAfter: 600_000 } });
+    await app.ask.start(...jobs.map((job) => ({ ...job, id: job.name })));
+    assert.equal((await app.runsAfter(5_000)).length, jobs.length);
+    options.queue = null;
+    // Each transaction that changes the jobs moves a page of them.
+    for (let page = 0; page < 20; page++) await app.ask.start({ delay: 600_000 });
+    assert.ok(await app.ask.cancel(1_000, { abort: true }), "the last job has lost its ID");
+  },
+);
+
+knownIssue("A queue starts a deleted key again", { failsWith: /starts of the key/ }, async () => {
+  await using app = await open();
+  await app.control.pause();
+  await app.ask.start({ name: "deleted" });
+  await app.stored.delete("a");
+  let starts = 0;
+  app.world.system.on("actor.started", () => starts++);
+  await app.control.resume();
+  assert.deepEqual(await app.runsAfter(5_000), []);
+  assert.equal(starts, 0, "starts of the key");
+});
+
+knownIssue("Groups do not take turns while their keys wait for `maxActive`", {
+  failsWith: /quiet job waited/,
+}, async () => {
+  const ms = await measureWaitUnderMaxActive({});
+  assert.ok(ms <= 6_000, `the quiet job waited ${ms} ms`);
+});
+
+knownIssue("Without `group`, keys that start slowly delay other job names", {
+  failsWith: /quiet job waited/,
+}, async () => {
+  const ms = await measureWaitBesideSlowStarts(false);
+  assert.ok(ms <= 6_000, `the quiet job waited ${ms} ms`);
+});
+
+knownIssue("Without `group`, a job still waits for the turns of cancelled jobs", {
+  failsWith: /jobs went first/,
+}, async () => {
+  await using app = await open({ concurrency: 1 }, { byKey: { a: { jobName: "newsletter" } } });
+  const logins = named(20).map(({ name }) => app.keyOf(`login${name}`).ask);
+  await app.control.pause();
+  await app.ask.start(...named(30));
+  for (const login of logins) await login.start({ name: "code", id: 1 });
+  await app.world.advance(1_000);
+  for (const login of logins.slice(0, -1)) await login.cancel(1);
+  await app.world.advance(1_000);
+  await app.control.resume();
+  const position = (await app.runsAfter(5_000)).indexOf("code");
+  assert.notEqual(position, -1);
+  assert.ok(position <= 2, `${position} jobs went first`);
+});
+
+knownIssue(
+  "Keys that start slowly lower `perGroup.rate`",
+  { failsWith: /jobs began/ },
+  async () => {
+    const count = await countColdStarts({ perGroup: { rate: { max: 1, per: 120 } } });
+    assert.ok(count >= 20, `${count} jobs began`);
+  },
+);
+
+knownIssue("A blocked key with many groups causes excess writes", {
+  failsWith: /bytes per job grew/,
+}, async () => {
+  const [few, many] = [await measureBytesPerJob(30, 12_000), await measureBytesPerJob(300, 12_000)];
+  assert.ok(many <= 2 * few, `the bytes per job grew from ${few} to ${many}`);
+});
