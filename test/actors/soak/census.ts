@@ -46,6 +46,8 @@ export async function takeCensus(
   signal: AbortSignal,
   timers: boolean,
 ): Promise<Census> {
+  // A port that has just delivered a message has an immediate pending, which is no leak.
+  await new Promise((resolve) => setTimeout(resolve));
   // First: looking needs timers, too.
   const here = threadState(signal);
   const state = await asker.ask.state();

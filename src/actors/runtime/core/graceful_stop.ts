@@ -133,12 +133,14 @@ export class GracefulStop {
     if (this.#over) return;
     const stop = (drain?: "tells"): Promise<unknown> =>
       this.#node.termination.stop(id, { timeout: Infinity }, drain);
+    const isLocalLeaf = nodeOf(id) === this.#node.id && !this.#node.cell(id)?.children?.size;
     const backlogTime = Math.max(0, this.#backlogEnd - this.#clock.now());
     using _hurry = this.#clock.setTimeout(() => void stop(), backlogTime);
     await this.#unlessSkipped(nodeOf(id), stop("tells"));
     // The actor's last tells may be in a new channel, which must be forwarded before the next stop.
     const { host } = this.#node;
-    if (host.afterArrivals) await new Promise<void>((resolve) => host.afterArrivals?.(resolve));
+    if (isLocalLeaf || host.afterArrivals === undefined) return;
+    await new Promise<void>((resolve) => host.afterArrivals?.(resolve));
   }
 
   /**
