@@ -11,13 +11,14 @@ import {
 import { everySeed, simulate } from "../../../src/testing.ts";
 import { simulatedStorage } from "../replicas/simulated.ts";
 import { mailer } from "./mailer.ts";
+import { budget } from "../../support/budget.ts";
 
 const NUMBERS = [1, 2, 3, 4];
 const RATE = { max: 3, per: 500 };
 
 for (
   const [where, storage, seeds] of [
-    ["SQLite", sqliteStorage(":memory:"), 30],
+    ["SQLite", sqliteStorage(":memory:"), budget(10, 30)],
     ["replicas", simulatedStorage(), 4],
   ]
 ) {

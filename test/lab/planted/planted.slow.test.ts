@@ -10,10 +10,12 @@ import { uniform } from "../../../src/actors/simulation/network/latency.ts";
  */
 const MOST_SEEDS = 30_000;
 
-/** Where the search for the rarest begins, since each of them takes thousands of seeds. */
+/** Where the search for the rarest begins, since each of them takes hundreds or thousands of seeds. */
 const FROM: Readonly<Record<string, number>> = {
   "no-boot-stickiness": 13_700,
   "no-check-quorum": 6_600,
+  "lease-of-the-lost": 500,
+  "lease-outlasts-sleep": 2_400,
 };
 
 describe("each mutant that scenarios can enable", () => {

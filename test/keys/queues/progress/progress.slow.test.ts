@@ -8,6 +8,7 @@ import { keyedRandom, sqliteStorage } from "../../../../src/mod.ts";
 import { simulatedStorage } from "../../replicas/simulated.ts";
 import { NEIGHBORS } from "./neighbors.ts";
 import { startService } from "./service.ts";
+import { budget } from "../../../support/budget.ts";
 
 /** With the strictest limits below, about 40 neighboring keys get one attempt each in a minute. */
 const DEADLINE_MS = 150_000;
@@ -98,7 +99,7 @@ async function checkProgress(seed, storage, { neighbors, options }, random) {
 
 for (
   const [name, createStorage, seeds] of [
-    ["SQLite", () => sqliteStorage(":memory:"), "3-7"],
+    ["SQLite", () => sqliteStorage(":memory:"), `${budget(4, 3)}-7`],
     ["replicas", () => simulatedStorage(), "16"],
   ]
 ) {

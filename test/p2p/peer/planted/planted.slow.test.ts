@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import type { PeerUnderTest } from "./hunt.ts";
 import { hunt, run } from "./hunt.ts";
 import { carelessPeer, discouragedPeer, forgetfulPeer } from "./peers.ts";
+import { budget } from "../../../support/budget.ts";
 
 const SEEDS = Array.from({ length: 30 }, (_, i) => i + 1);
 
@@ -29,6 +30,6 @@ describe("a seed search on a mutated peer", () => {
   }
 
   it("finds no bug in the unmodified peer", async () => {
-    assert.equal((await hunt(undefined, SEEDS.slice(0, 12)))?.violation, undefined);
+    assert.equal((await hunt(undefined, SEEDS.slice(0, budget(3, 12))))?.violation, undefined);
   });
 });

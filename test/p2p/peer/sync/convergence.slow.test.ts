@@ -8,8 +8,9 @@ import type { Disk } from "../../../../src/actors/mod.ts";
 import type { DiskControls } from "../../../../src/actors/simulation/api.ts";
 import { withoutNumber } from "../../../../src/p2p/sharing/mod.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
+import { budget } from "../../../support/budget.ts";
 
-const SEEDS = Number(process.env["TROUPE_SEEDS"] ?? 20);
+const SEEDS = Number(process.env["TROUPE_SEEDS"] ?? budget(6, 20));
 const FIRST_SEED = Number(process.env["TROUPE_FIRST_SEED"] ?? 1);
 /** Seeds that have found a bug. They run unless `TROUPE_SEEDS` is set. */
 const REGRESSION_SEEDS = [
