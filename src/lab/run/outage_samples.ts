@@ -37,14 +37,22 @@ export function isFinished({ cause, agreedAt }: FailoverOutage, end: RunEnd): bo
 }
 
 /**
- * Counts the wins that no crash or fault required, from time 0 until the run undid its faults. The
- * first election is required.
+ * Counts the wins from time 0 that no crash or fault required, in the outages that began before the
+ * cleanup. The first election is required.
  */
-export function countSpurious(outages: readonly Outage[], { healedAt = Infinity }: RunEnd): number {
+export function countSpurious(outages: readonly Outage[], end: RunEnd): number {
   const isUnforced = ({ cause, lost, wins }: Outage): boolean =>
     cause === undefined && (lost !== undefined || wins.some(({ since }) => since < 0));
-  return outages.filter(isUnforced).flatMap(({ wins }) => wins)
-    .filter(({ since }) => since >= 0 && since < healedAt).length;
+  return beforeCleanup(outages, end).filter(isUnforced).flatMap(({ wins }) => wins)
+    .filter(({ since }) => since >= 0).length;
+}
+
+/** Returns the periods that began before the run undid its faults. */
+function beforeCleanup<T extends Period>(
+  periods: readonly T[],
+  { healedAt = Infinity }: RunEnd,
+): T[] {
+  return periods.filter(({ at }) => at < healedAt);
 }
 
 /** Returns the milliseconds that `periods` cover, from time 0 until the run undid its faults. */
@@ -88,8 +96,9 @@ export function overlapSamples(counts: readonly LeaderCount[], end: RunEnd): Nam
 /** The total is a lower bound if one of its periods did not finish. */
 function measureTotal(periods: readonly Period[], end: RunEnd): Samples {
   const ms = totalMs(periods, end);
-  const measured = periods.filter(({ at }) => at < (end.healedAt ?? Infinity));
-  return measured.every(({ at, until }) => endsInTime({ from: at, to: until }, end))
+  return beforeCleanup(periods, end).every(({ at, until }) =>
+      endsInTime({ from: at, to: until }, end)
+    )
     ? oneSample("ms", ms)
     : { unit: "ms", values: [], unfinished: [ms] };
 }

@@ -136,8 +136,9 @@ test("outages match a direct calculation from the trace, and every win is accoun
     });
 
     // A win belongs to a failover, or is spurious, or was too late to replace the serving tracker.
+    const lastOutageEnd = states.slice(measured.length - 1).find(({ epoch }) => epoch)?.t ?? ms;
     const unexplained = lines.filter(({ kind, t, epoch }) =>
-      kind === "election.win" && t >= 0 && t < healedAt &&
+      kind === "election.win" && t >= 0 && t <= lastOutageEnd &&
       !periods.some(({ at, replacedAt }) => at <= t && t <= replacedAt) &&
       !(states.find((state) => state.t === t)!.epoch! > epoch!)
     );
