@@ -1,5 +1,5 @@
-// Runs the commands of the guide "Run an experiment", prints their tables and saves their charts in
-// docs/pictures/: `npm run build && node scripts/picture_experiments.mjs`.
+// Runs the matrices of the lab's guides, and updates their tables and their charts in docs/pictures/:
+// `npm run build && node scripts/picture_experiments.mjs`. Check the guides' prose afterward.
 import { execSync } from "node:child_process";
 import {
   copyFileSync,
@@ -16,9 +16,10 @@ import process from "node:process";
 import { pathToFileURL } from "node:url";
 import { root } from "./files.mjs";
 
-const { tasksOf } = await import(pathToFileURL(join(root, "dist/test/docs/tutorial.js")).href);
-const guide = readFileSync(join(root, "docs/how-to/run_an_experiment.md"), "utf8");
-const pictures = [...guide.matchAll(/\(\.\.\/(pictures\/\w+\.svg)\)/g)].map(([, path]) => path);
+const { shapeOf, tasksOf } = await import(
+  pathToFileURL(join(root, "dist/test/docs/tutorial.js")).href
+);
+const GUIDES = ["docs/how-to/run_an_experiment.md", "docs/how-to/choose_timers.md"];
 const troupe = `"${process.execPath}" "${join(root, "dist/src/cli/main.js")}"`;
 
 const folder = mkdtempSync(join(tmpdir(), "troupe-picture-"));
@@ -26,19 +27,43 @@ try {
   mkdirSync(join(folder, "node_modules"));
   symlinkSync(root, join(folder, "node_modules", "troupe"), "junction");
   writeFileSync(join(folder, "package.json"), '{ "type": "module" }');
+  for (const guide of GUIDES) updateGuide(join(root, guide));
+} finally {
+  rmSync(folder, { recursive: true, force: true });
+}
+execSync("npm run -s fmt", { cwd: root, stdio: "inherit" });
+
+/** @param {string} path */
+function updateGuide(path) {
+  let guide = readFileSync(path, "utf8");
+  const pictures = [...guide.matchAll(/\(\.\.\/(pictures\/\w+\.svg)\)/g)].map(([, name]) => name);
   for (const task of tasksOf(guide)) {
     if ("file" in task) {
       writeFileSync(join(folder, task.file), task.text);
       continue;
     }
+    if (task.command.startsWith("npx troupe") && task.prints.length === 0) continue;
     const command = task.command.replace("npx troupe", troupe);
     const output = execSync(command, { cwd: folder, encoding: "utf8" });
     console.log(`$ ${task.command}\n${output}`);
     const [, chart] = /^ {2}figure +(.+)$/m.exec(output) ?? [];
-    const picture = chart && pictures.shift();
+    if (chart === undefined) continue;
+    guide = guide.replace(task.prints.join("\n"), () => findTable(output, task.prints));
+    const picture = pictures.shift();
     if (picture) copyFileSync(join(folder, chart), join(root, "docs", picture));
   }
-} finally {
-  rmSync(folder, { recursive: true, force: true });
+  writeFileSync(path, guide);
 }
-execSync("npm run -s fmt", { cwd: root, stdio: "inherit" });
+
+/**
+ * Returns the table in `output` that has the same columns and number of rows as `shown`.
+ *
+ * @param {string} output
+ * @param {string[]} shown
+ */
+function findTable(output, shown) {
+  const lines = output.split("\n");
+  const start = lines.findIndex((line) => shapeOf(line) === shapeOf(shown[0]));
+  if (start < 0) throw new Error(`The output has no table with the heading: ${shown[0]}`);
+  return lines.slice(start, start + shown.length).join("\n");
+}
