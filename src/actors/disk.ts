@@ -254,6 +254,11 @@ export interface Disk {
    */
   openForWriting?(folders: readonly string[]): Promise<ReadonlySet<string>>;
   /**
+   * Returns the mount points below the real path `folder`, including bind mounts. This method is
+   * absent if the platform cannot list them.
+   */
+  mountPoints?(folder: string): Promise<ReadonlySet<string>>;
+  /**
    * Returns whether names in `folder` are case-insensitive, which is the default on macOS and
    * Windows. A disk that is always case-sensitive omits this method.
    */

@@ -92,6 +92,7 @@ const DISK_OPERATIONS: Readonly<Record<keyof Disk, DiskOperation | undefined>> =
   freeSpace: { verb: "ask for free space", access: "looks" },
   watch: { verb: "watch" },
   openForWriting: { verb: "look for writers" },
+  mountPoints: { verb: "list mounts in" },
   ignoresCase: { verb: "list" },
 };
 

@@ -343,6 +343,11 @@ class RunFolders {
    * set the `folder` option, because the hashes are then cached in that folder.
    */
   readonly #cachedSharedFolders: readonly string[];
+  /**
+   * The folder that names the hash cache of the peers without `sharedBy`. Even a peer that calls
+   * only `share()` needs a cache, to report the files that were deleted between two runs.
+   */
+  readonly #defaultCacheKey: string | undefined;
   /** The hash cache folders that this run has locked. */
   readonly lockedHashCaches: Set<string> = new Set();
 
@@ -360,9 +365,10 @@ class RunFolders {
     this.downloads = resolve(options.downloads ?? join(this.root, "downloads"));
     this.state = join(this.root, "state");
     this.#sameDownloads = options.downloads !== undefined || options.network !== undefined;
+    this.#defaultCacheKey = shared ?? options.downloads;
     this.#cachedSharedFolders = options.folder !== undefined
       ? []
-      : [...Object.values(sharedBy), ...(shared === undefined ? [] : [shared])];
+      : [...Object.values(sharedBy), this.#defaultCacheKey ?? []].flat();
   }
 
   /** The hash cache folders that outlive the run, one for each shared folder. */
@@ -387,7 +393,7 @@ class RunFolders {
 
   paths(id: string): PeerFolders {
     const own = this.#sharedByPeer[id];
-    const notes = hashCacheOf(own ?? this.#shared);
+    const notes = hashCacheOf(own ?? this.#defaultCacheKey ?? this.#shared);
     return {
       shared: own === undefined ? join(this.#shared, id) : resolve(own),
       ...(own === undefined

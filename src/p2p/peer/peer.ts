@@ -14,6 +14,7 @@ import { checkLimits, type PeerArgs } from "./args.ts";
 import { FailedError, NotASharedFolderError } from "./errors.ts";
 import { PeerComponents } from "./peer_components.ts";
 import type { FindAnswer, NetworkPage, PageAnswer, PeerProtocol, PeerRef } from "./protocol.ts";
+import { confirmUnrecordedDeletions } from "./sync/confirm_deletions.ts";
 import { type Repair, verifyShared } from "./download/verify_shared.ts";
 import { toListedFiles } from "./download/resolve_version.ts";
 
@@ -149,8 +150,12 @@ function createHandlers(ctx: ActorContext, peer: PeerComponents): PeerProtocol {
     share: (folder, confirmDeletions) => {
       const { signal } = ctx.request ?? {};
       return runCommand("share", async () => {
-        await files.addFolder(folder, confirmDeletions);
-        return { ...await peer.refresh(signal), paths: files.folders.sharedPaths };
+        const confirmed = await files.addFolder(folder, confirmDeletions);
+        const change = await peer.refresh(signal);
+        for (const part of confirmed) {
+          await confirmUnrecordedDeletions({ ctx, finder: peer.finder, sharedFiles: files }, part);
+        }
+        return { ...change, paths: files.folders.sharedPaths };
       }, folder);
     },
     unshare: (folder) => {

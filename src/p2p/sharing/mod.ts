@@ -13,15 +13,18 @@ export type { KnownPath, StoreEntry } from "./manifest/store_entries.ts";
 export type { FileRecord, Origin, Tombstone } from "./catalogue/record.ts";
 export {
   isOwned,
+  isRefusedFolder,
   isSameRecord,
   isSameShare,
   isValidTime,
   NO_CONTENT,
+  OFFLINE_SHARE,
+  originalNameOf,
   tombstoneCovers,
 } from "./catalogue/record.ts";
 export { isExpired, TombstoneSet } from "./catalogue/tombstone_set.ts";
 export type { CatalogueVersion, CatalogueView, Holding } from "./catalogue/versions.ts";
-export { isDeleted, versionsOf } from "./catalogue/versions.ts";
+export { isDeleted, needsConfirmation, versionsOf } from "./catalogue/versions.ts";
 export {
   estimateBundleBytes,
   isSmallFile,

@@ -8,6 +8,8 @@ type Content = string | Uint8Array;
 /** The folders of simulated peers, as their people see them. */
 export class FoldersWorld implements AsyncDisposable {
   readonly cluster: SimulatedCluster;
+  /** Disposed together with the world. */
+  readonly patches: Disposable[] = [];
 
   private constructor(cluster: SimulatedCluster) {
     this.cluster = cluster;
@@ -72,6 +74,15 @@ export class FoldersWorld implements AsyncDisposable {
     disk.makeDirectory("/");
   }
 
+  /** Restarts a peer without its hash cache. `meanwhile` runs while the peer is stopped. */
+  async loseCache(peer: number = 1, meanwhile?: () => unknown): Promise<void> {
+    const { cluster } = this;
+    await cluster.stop(peer);
+    await cluster.disk(peer).direct.remove(`${cluster.folders(peer).state}/manifests`);
+    await meanwhile?.();
+    await cluster.restart(peer);
+  }
+
   /** The texts of the files among the downloads of a peer, by name. */
   downloads(peer: number = 2): Record<string, string> {
     return Object.fromEntries(
@@ -99,6 +110,7 @@ export class FoldersWorld implements AsyncDisposable {
   }
 
   [Symbol.asyncDispose](): Promise<void> {
+    for (const patch of this.patches) patch[Symbol.dispose]();
     return this.cluster.close();
   }
 }

@@ -210,7 +210,7 @@ test("an unmounted disk is reported, is not treated as empty, and is detected wh
       await world.pass(12_000);
       const { failed } = await cluster.peer(3).downloadFolder("d");
       assert.deepEqual(failed.map(({ name }) => name), [
-        ...(point === "" ? [] : [folder]),
+        folder,
         `${folder}/b`,
       ]);
       assert.match(

@@ -1,6 +1,6 @@
 // Chooses which version of a file to download if the tracker knows several with the same name.
 
-import { type FoundBy, NO_CONTENT, withoutNumber } from "../../sharing/mod.ts";
+import { type FoundBy, isSameShare, NO_CONTENT, withoutNumber } from "../../sharing/mod.ts";
 import type { DownloadContext } from "./download_context.ts";
 import { AmbiguousError, NotAHolderError, NotFoundError, UnavailableError } from "../errors.ts";
 import { OWNER_ANNOUNCE_TIMEOUT_MS } from "./holder_client.ts";
@@ -81,7 +81,7 @@ function selectNewestCopies(versions: readonly Found[], refused: Found | undefin
   const traced = copies.filter(({ origin }) => origin !== undefined);
   if (traced.length === 0) return copies;
   return traced.filter(({ origin }) =>
-    !traced.some((other) => other.origin!.by === origin!.by && other.origin!.n > origin!.n)
+    !traced.some((other) => isSameShare(other.origin, origin) && other.origin!.n > origin!.n)
   );
 }
 
@@ -102,6 +102,11 @@ export function filterByHolder(
 /** Returns whether the peer `holder` has all or part of the file. */
 function holds(holder: string, { holders, partial }: Found): boolean {
   return holders.includes(holder) || partial?.[holder] !== undefined;
+}
+
+/** Returns whether only `peer` owns the file, so that it is no part of another owner's folder. */
+export function isOwnedOnlyBy(peer: string, { owners = [], holders }: Found): boolean {
+  return owners.length === 1 && owners[0] === peer && holders.includes(peer);
 }
 
 /** Returns a phrase for an error message. */

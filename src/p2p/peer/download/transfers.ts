@@ -28,6 +28,7 @@ import { Repairs } from "./repairs.ts";
 import type { DownloadRequest, Found } from "../protocol.ts";
 import type { Downloaded, TransferStatus } from "../reports.ts";
 import type { SharedFiles } from "../index/shared_files.ts";
+import { DOWNLOAD_FOLDER_NUMBER } from "../index/shared_folders.ts";
 import type { ChosenVersion, ResolvedVersion } from "./resolve_version.ts";
 import { VersionLookup } from "./version_lookup.ts";
 import { FolderTransfers } from "../sync/folder_transfers.ts";
@@ -169,7 +170,7 @@ export class Transfers {
     options: FolderFileOptions,
   ): Promise<Downloaded> {
     const requester = this.#createRequester(request, signal, options);
-    return this.#downloadOrJoin({ ...request, name: version.name }, version, requester);
+    return this.#downloadOrJoin({ ...request, name: version.name }, version, requester, true);
   }
 
   #createRequester(
@@ -182,16 +183,25 @@ export class Transfers {
     return { controller, signal: stop, listener: { transfer, onDone }, followed };
   }
 
-  /** Does not download a file that exists locally, and joins a download of the same content. */
+  /**
+   * Does not download a file that exists locally, and joins a download of the same content.
+   *
+   * @param isPartOfFolder if set, an equal file outside the download folder is copied there
+   */
   async #downloadOrJoin(
     request: DownloadRequest,
     found: ResolvedVersion,
     requester: Requester,
+    isPartOfFolder: boolean = false,
   ): Promise<Downloaded> {
     const { name, holder } = request;
-    await this.#context.sharedFiles.loaded();
-    const path = await this.#context.sharedFiles.find(found.fileId, name);
-    if (path !== undefined) {
+    const { sharedFiles } = this.#context;
+    await sharedFiles.loaded();
+    const path = await sharedFiles.find(found.fileId, name);
+    if (
+      path !== undefined &&
+      (!isPartOfFolder || sharedFiles.folders.nameIn(DOWNLOAD_FOLDER_NUMBER, path))
+    ) {
       return createExistingResult({ ...found, name: name ?? found.name }, path);
     }
     for (;;) {
@@ -202,7 +212,9 @@ export class Transfers {
     }
     const repair = this.repairs.getRunning(found.fileId);
     if (repair !== undefined) {
-      return await repair.then(() => this.#downloadOrJoin(request, found, requester));
+      return await repair.then(() =>
+        this.#downloadOrJoin(request, found, requester, isPartOfFolder)
+      );
     }
     const onEnd = (): void => void this.#transfers.delete(request.transfer);
     const transfer = new FileTransfer(this.#context, request, found, requester, onEnd);

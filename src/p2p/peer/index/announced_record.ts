@@ -19,13 +19,14 @@ import { DOWNLOAD_FOLDER_NUMBER, type SharedFolders } from "./shared_folders.ts"
 /** `name` is the name under which other peers see the file. */
 export function toAnnouncedRecord(
   name: string,
-  { entry, names }: IndexedPath,
+  indexed: IndexedPath,
   folders: SharedFolders,
   origins: Origins,
 ): FileRecord {
+  const { entry, names } = indexed;
   const { state, content, source } = entry;
   if (state !== "known") return toUnavailableRecord(name, entry);
-  const folder = folders.numbers.find((each) => names[each] !== undefined) ??
+  const folder = folders.numbers.find((each) => isOfferedAs(indexed, each, name)) ??
     DOWNLOAD_FOLDER_NUMBER;
   // The user may share a part of the download folder. A downloaded file then has two names. It is
   // announced as a copy under its download name, and as an original under its name in the shared
@@ -37,7 +38,20 @@ export function toAnnouncedRecord(
   if (!isCopy) origin = origins.originOf(folder, content!.n);
   else if (isUnmodified(entry)) origin = source.origin;
 
-  return toHashedRecord(name, content!, origin, isCopy);
+  const record = toHashedRecord(name, content!, origin, isCopy);
+  const isNumbered = isCopy && record.kind === undefined && source.name.normalize("NFC") !== name;
+  return isNumbered ? { ...record, text: source.name } : record;
+}
+
+/** Returns whether other peers see the path as `name` because it is in the shared folder `folder`. */
+export function isOfferedAs(
+  { names, published }: IndexedPath,
+  folder: number,
+  name: string,
+): boolean {
+  const spelling = names[folder];
+  return spelling !== undefined &&
+    (spelling === name || spelling.normalize("NFC") === name || published?.get(spelling) === name);
 }
 
 /** Returns the record of a hashed file, a folder or a symlink. */
@@ -73,13 +87,14 @@ function toUnavailableRecord(name: string, { state, file, content, why }: IndexE
   }
   // If the file looks unmodified since it was last hashed, announce its last known file ID. This
   // peer cannot serve the file, but the ID lets a download fetch the same content from another
-  // peer. An absent disk gets no ID, because a copy of it may be incomplete.
-  const isUnmodifiedSinceHashing = content !== undefined && !file.mounted &&
+  // peer. A folder gets no ID, because a copy of it may be incomplete.
+  const isUnmodifiedSinceHashing = content !== undefined && file.kind !== "folder" &&
     !wasModified(content.file, file);
   return {
     ...(isUnmodifiedSinceHashing ? { name, size, fileId } : { name, size: 0, fileId: NO_CONTENT }),
     kind: "refused",
     text: why,
+    ...(file.kind === "folder" && { mode: 0 }),
     ...(whyUnsafe(file.name) !== undefined && { shown: escapeName(file.name).slice(1, -1) }),
   };
 }

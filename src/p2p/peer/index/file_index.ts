@@ -1,7 +1,7 @@
 // The index of a peer's shared and downloaded files. The index has one entry per path, and derives
 // the records that the peer announces.
 
-import type { ActorContext, FileStat } from "../../../actors/mod.ts";
+import type { ActorContext } from "../../../actors/mod.ts";
 import {
   absentEntry,
   type ChunkServer,
@@ -19,6 +19,7 @@ import {
   type KnownPath,
   LargeMap,
   type Manifest,
+  MAX_FILES_PER_PEER,
   type Provenance,
   stepEntry,
   type StoreEntry,
@@ -26,14 +27,25 @@ import {
   type Tombstone,
   whyUnsafe,
 } from "../../sharing/mod.ts";
-import { toAnnouncedRecord, toHashedRecord } from "./announced_record.ts";
+import { isOfferedAs, toAnnouncedRecord, toHashedRecord } from "./announced_record.ts";
+import { Directories } from "./directories.ts";
 import { DownloadNames } from "./download_names.ts";
 import type { StoreName } from "./index_notes.ts";
-import { type IndexedPath, isSameStoredRecord, toStoredRecord } from "./indexed_path.ts";
+import {
+  fromStoredRecord,
+  type IndexedPath,
+  isSameStoredRecord,
+  toStoredRecord,
+  toUnnamedPath,
+} from "./indexed_path.ts";
 import { Origins } from "./origins.ts";
+import { copyPublished, findNameIn, wasPublishedAs } from "./published_names.ts";
 import { RenameCache } from "./rename_cache.ts";
 import { DOWNLOAD_FOLDER_NUMBER, nameBelow, type SharedFolders } from "./shared_folders.ts";
 import { SharedNames } from "./shared_names.ts";
+
+/** The number of records of unshared paths that are kept: the most files and folders of a peer. */
+const MAX_ORPHANS = 2 * MAX_FILES_PER_PEER;
 
 /** A hashed regular file that is about to be indexed. */
 export interface NewFile extends HeldFile {
@@ -60,10 +72,12 @@ interface IndexListener {
 export class FileIndex {
   readonly names: SharedNames;
   readonly origins: Origins;
-  /** The directory whose files are indexed, by the configured path of each shared folder. */
-  readonly directories: Map<string, KnownPath> = new Map();
-  /** The stored records of paths outside all folders. The user may share their folder again. */
-  readonly orphans: KnownPath[] = [];
+  readonly directories: Directories;
+  /**
+   * The records of paths whose folder is not shared now, by path and oldest first. If it is shared
+   * again, they show which files were deleted in the meantime.
+   */
+  readonly orphans: Map<string, KnownPath> = new Map();
   readonly #ctx: Pick<ActorContext, "clock" | "hashing">;
   readonly #folders: SharedFolders;
   readonly #listener: IndexListener;
@@ -91,7 +105,14 @@ export class FileIndex {
       holder,
       folders,
       (path, acceptsName) => this.#offered(path, acceptsName),
-      listener.nameChanged,
+      {
+        changed: listener.nameChanged,
+        assigned: (path, name, suffixed) => this.#setSuffixedName(this.get(path)!, name, suffixed),
+      },
+    );
+    this.directories = new Directories(
+      (file) => this.createSyntheticManifest(file),
+      (record) => listener.note("own", record),
     );
   }
 
@@ -158,7 +179,9 @@ export class FileIndex {
   getOrCreate(file: FileVersion): IndexedPath {
     let indexed = this.#paths.get(file.path);
     if (indexed === undefined) {
-      indexed = { entry: absentEntry(file), names: [], seenAt: [], savedAt: 0, wasFolder: false };
+      const orphan = this.orphans.get(file.path);
+      this.orphans.delete(file.path);
+      indexed = orphan === undefined ? toUnnamedPath(absentEntry(file)) : fromStoredRecord(orphan);
       this.#paths.set(file.path, indexed);
     }
     return indexed;
@@ -195,7 +218,7 @@ export class FileIndex {
       // A download may reuse the path of an earlier download that was removed from disk.
       const isPathVacant = previous === undefined ||
         isDownload && previous.state === "gone" && previous.source?.name === name;
-      if (!isPathVacant || !this.names.isVacant(name)) {
+      if (!isPathVacant || this.orphans.has(path) || !this.names.isVacant(name)) {
         skipped.push(each);
         continue;
       }
@@ -223,8 +246,7 @@ export class FileIndex {
 
   /**
    * Sets the name of an indexed path relative to one top-level folder, or removes that name if it
-   * is `undefined`. A path has one name for each top-level folder that contains it, and leaves the
-   * index when its last name is removed.
+   * is `undefined`. A path has one name for each top-level folder that contains it.
    */
   setName(
     indexed: IndexedPath,
@@ -238,7 +260,7 @@ export class FileIndex {
     names[folder] = name;
     this.#usedFolders.add(folder);
     if (folder === DOWNLOAD_FOLDER_NUMBER && name !== undefined) this.#downloads.addParents(name);
-    if (names.every((each) => each === undefined)) this.#forget(indexed);
+    if (name === undefined) this.#releaseIfUnused(indexed);
     if (before !== undefined && !names.includes(before)) this.names.forgetSpelling(before, path);
     if (name !== undefined) this.names.noteSpelling(name, path);
     if (state === "gone") return;
@@ -257,9 +279,7 @@ export class FileIndex {
     const result = stepEntry(before, event, now, this.origins.nextSequence);
     const { state, content, source, why } = result.entry;
     this.#set(indexed, result.entry);
-    if (content !== undefined && !isSameStoredRecord(before, result.entry)) {
-      this.#listener.note(source === undefined ? "own" : "downloads", toStoredRecord(indexed));
-    }
+    if (!isSameStoredRecord(before, result.entry)) this.#store(indexed);
     if (
       state !== before.state || content !== before.content || source !== before.source ||
       why !== before.why
@@ -270,84 +290,113 @@ export class FileIndex {
     return result;
   }
 
-  /** Handles a path that a scan no longer finds. Records a tombstone if the name was shared. */
-  delete(indexed: IndexedPath, folder: number): void {
-    const { entry: { content, source }, names, seenAt } = indexed;
-    const spelling = names[folder]!;
-    // Check whether other peers have ever seen this name. A path that was only loaded from the
-    // stored index may never have been shared, and announcing its deletion would reveal a private
-    // file name.
-    const wasShared = seenAt[folder] !== undefined ||
-      source === undefined && content?.file.name === spelling;
+  /** Like {@linkcode setName}, for a name that a scan has found and that no rule ignores. */
+  publish(indexed: IndexedPath, folder: number, name: string): void {
+    if (folder !== DOWNLOAD_FOLDER_NUMBER && !wasPublishedAs(indexed, name)) {
+      indexed.published = copyPublished(indexed).set(name, null);
+      this.#store(indexed);
+    }
+    this.setName(indexed, folder, name);
+  }
+
+  /** Removes the path's name in a shared folder for good, without declaring a deletion. */
+  unpublish(indexed: IndexedPath, folder: number): void {
+    const name = findNameIn(this.#folders, folder, indexed);
+    if (name === undefined) return;
+    const published = copyPublished(indexed);
+    // A single shared file has the same name in its parent, which may also be shared.
+    if (!indexed.names.some((other, at) => other === name && at !== folder)) published.delete(name);
+    indexed.published = published;
     this.setName(indexed, folder, undefined);
-    if (!wasShared || content === undefined || whyUnsafe(spelling) !== undefined) return;
+    this.#releaseIfUnused(indexed);
+    if (published.size > 0 || this.#paths.has(indexed.entry.file.path)) this.#store(indexed);
+  }
+
+  /** Handles a path that was deleted from a shared folder, or is now ignored there. */
+  delete(indexed: IndexedPath, folder: number): void {
+    const spelling = findNameIn(this.#folders, folder, indexed);
+    if (spelling === undefined) return;
     const name = spelling.normalize("NFC");
-    // Do not announce a deletion if this folder still has a file whose name differs only in Unicode
-    // normalization. Other peers see both files under the same name.
-    if (this.#paths.get(this.names.pathOf(name) ?? "")?.names[folder] !== undefined) return;
+    const suffixed = indexed.published?.get(spelling);
+    if (suffixed) this.#declareDeleted(indexed, folder, suffixed);
+    // Another path can have the name, such as one that differs only in Unicode normalization.
+    const isNameInUse = this.#findNamesakes(name).some((other) =>
+      other !== indexed && isOfferedAs(other, folder, name)
+    );
+    if (indexed.entry.content !== undefined && whyUnsafe(spelling) === undefined && !isNameInUse) {
+      this.#declareDeleted(indexed, folder, name);
+    }
+    this.unpublish(indexed, folder);
+    if (indexed.entry.state === "gone") this.names.updateName(spelling);
+  }
+
+  /** Records a tombstone. The path gets a later sequence number, in case `name` returns. */
+  #declareDeleted(indexed: IndexedPath, folder: number, name: string): void {
     const origin = this.origins.originOf(folder, this.origins.nextSequence());
     this.#listener.deleted({ name, origin, deletedAt: Math.floor(this.#ctx.clock.wall()) });
+    if (indexed.published === undefined) return;
+    const content = { ...indexed.entry.content!, n: this.origins.nextSequence() };
+    this.#set(indexed, { ...indexed.entry, content });
   }
 
-  /**
-   * Removes a folder's names. Keeps the records of the disks inside it, so that an absent disk is
-   * still recognized in an overlapping folder, or if the folder is shared again.
-   */
+  /** A suffixed name counts as deleted when its file gets another suffix, or needs none. */
+  #setSuffixedName(indexed: IndexedPath, name: string, suffixed: string | null): void {
+    if (suffixed === null && indexed.published === undefined) return;
+    const folder = this.#folders.numbers.find((each) => isOfferedAs(indexed, each, name));
+    if (folder === undefined || folder === DOWNLOAD_FOLDER_NUMBER) return;
+    const spelling = indexed.names[folder]!;
+    const before = indexed.published?.get(spelling) ?? null;
+    if (before === suffixed) return;
+    // After a restart, a file has the plain name only until the scan reaches its namesake.
+    const isUnscanned = ({ entry, names }: IndexedPath): boolean =>
+      entry.state === "gone" && entry.source === undefined && names.some(Boolean);
+    if (suffixed === null && this.#findNamesakes(name).some(isUnscanned)) return;
+    indexed.published = copyPublished(indexed).set(spelling, suffixed);
+    if (before !== null) this.#declareDeleted(indexed, folder, before);
+    this.#store(indexed);
+  }
+
+  /** Removes a folder's names, and keeps its records as {@linkcode orphans}. */
   async unshare(folder: number, slicer: TimeSlicer): Promise<void> {
-    const disks: FileVersion[] = [];
-    const removed: KnownPath[] = [];
     for (const indexed of this.values()) {
-      const { content, source, file } = indexed.entry;
-      if (content?.file.mounted) disks.push(file);
       this.setName(indexed, folder, undefined);
-      if (content && !source && !this.get(file.path)) removed.push(toStoredRecord(indexed));
+      this.#releaseIfUnused(indexed);
       if (slicer.isDue()) await slicer.next();
     }
-    for (const known of removed) {
-      if (slicer.isDue()) await slicer.next();
-      if (!disks.some(({ path }) => known.file.path.startsWith(path))) continue;
-      this.restore(known);
-      this.#listener.note("own", known);
+    for (const path of this.orphans.keys()) {
+      if (this.orphans.size <= MAX_ORPHANS) break;
+      this.orphans.delete(path);
+      this.#listener.note("own", path);
     }
   }
 
-  hasNestedDisks(): boolean {
-    for (const { entry } of this.values()) if (entry.content?.file.mounted) return true;
-    return this.orphans.some(({ file }) => file.mounted);
+  /** Restores the records that a folder had when it was last shared. */
+  async reclaimOrphans(folder: number, slicer: TimeSlicer): Promise<void> {
+    for (const [path, known] of this.orphans) {
+      if (this.#folders.nameIn(folder, path) !== undefined) this.restore(known);
+      if (slicer.isDue()) await slicer.next();
+    }
   }
 
-  /** Copies the records of nested disks from the folder's former real path, `from`. */
-  async copyDisks(from: string, folder: number, slicer: TimeSlicer): Promise<void> {
+  /** Copies the records of a moved folder from its former real path, `from`. */
+  async copyRecords(from: string, folder: number, slicer: TimeSlicer): Promise<void> {
     const own = [...this.values()].filter(({ entry }) => entry.content && !entry.source);
-    const records = this.orphans.concat(own.map(toStoredRecord));
-    const disks = records.filter(({ file }) => file.mounted && nameBelow(from, file.path));
-    for (const known of records) {
+    for (const known of [...this.orphans.values(), ...own.map(toStoredRecord)]) {
       if (slicer.isDue()) await slicer.next();
-      if (!disks.some(({ file }) => known.file.path.startsWith(file.path))) continue;
-      const name = nameBelow(from, known.file.path)!;
-      const file = { ...known.file, name, path: this.#folders.pathIn(folder, name) };
-      this.restore({ ...known, file });
-      this.#listener.note("own", { ...known, file });
+      const name = nameBelow(from, known.file.path);
+      if (name === undefined) continue;
+      const moved = { ...known, file: { ...known.file, path: this.#folders.pathIn(folder, name) } };
+      if (this.orphans.delete(known.file.path)) this.#listener.note("own", known.file.path);
+      if (this.#paths.has(moved.file.path)) continue;
+      this.restore(moved);
+      this.#listener.note("own", moved);
     }
-  }
-
-  /** Records the directory of the shared folder `path` as the entry `.`. `target` is its real path. */
-  setDirectory(path: string, stat: FileStat, target: string): void {
-    const file: FileVersion = {
-      ...stat,
-      name: ".",
-      path: `${path}/.`,
-      size: 0,
-      kind: "folder",
-      target,
-    };
-    this.directories.set(path, { file, manifest: this.createSyntheticManifest(file) });
-    this.#listener.note("own", this.directories.get(path)!);
   }
 
   /** Removes a download from the index, including the record that it was ever downloaded. */
   remove(indexed: IndexedPath): void {
     this.apply(indexed, { kind: "missing" }, false);
+    indexed.published = new Map();
     for (const folder of indexed.names.keys()) this.setName(indexed, folder, undefined, false);
     this.#forget(indexed);
   }
@@ -364,6 +413,30 @@ export class FileIndex {
     }
     if (source === undefined || source.name === indexed.names[DOWNLOAD_FOLDER_NUMBER]) return;
     this.#downloads.addNumbered(source.name, file.path);
+  }
+
+  #store(indexed: IndexedPath): void {
+    const { content, source } = indexed.entry;
+    if (content === undefined) return;
+    this.#listener.note(source === undefined ? "own" : "downloads", toStoredRecord(indexed));
+  }
+
+  /** Removes a path that no folder needs. It becomes an orphan if a published name remains. */
+  #releaseIfUnused(indexed: IndexedPath): void {
+    const { names, published, entry: { content, source, file: { path } } } = indexed;
+    if (names.some((name) => name !== undefined) || this.get(path) !== indexed) return;
+    const folders = this.#folders;
+    const isInDownloads = source !== undefined ||
+      folders.nameIn(DOWNLOAD_FOLDER_NUMBER, path) !== undefined;
+    if (content === undefined || published?.size === 0 || isInDownloads) {
+      return this.#forget(indexed);
+    }
+    if (folders.numbers.some((folder) => findNameIn(folders, folder, indexed) !== undefined)) {
+      return;
+    }
+    this.#paths.delete(path);
+    this.#renames.retire(content);
+    this.orphans.set(path, toStoredRecord(indexed));
   }
 
   /** Also queues the path's removal from the stores on disk. */
@@ -397,6 +470,17 @@ export class FileIndex {
     return isOffered ? entry : undefined;
   }
 
+  /** Returns whether a shared folder has the entry `name`, even if a namesake hides it. */
+  offers(folder: number, name: string): boolean {
+    return this.#findNamesakes(name).some((indexed) => isOfferedAs(indexed, folder, name));
+  }
+
+  #findNamesakes(name: string): IndexedPath[] {
+    return [this.names.pathOf(name) ?? "", ...this.names.pathsOf(name)].flatMap((path) =>
+      this.get(path) ?? []
+    );
+  }
+
   /** Returns `undefined` if `name` is not shared. */
   announced(name: string): FileRecord | undefined {
     const indexed = this.#paths.get(this.names.pathOf(name) ?? "");
@@ -407,20 +491,25 @@ export class FileIndex {
 
   /** A stored entry is shared only after a scan finds the file unchanged. */
   restore(known: KnownPath): void {
-    const { file, manifest, damaged, n = 0, source } = known;
-    if (file.name === ".") return void this.directories.set(file.path.slice(0, -2), known);
-    const names = this.#folders.namesOf(file.path);
-    const content = { file, manifest, n, readAt: Infinity, damaged };
-    this.origins.continueAfter(n);
+    const { file, source } = known;
+    if (file.name === ".") return void this.directories.records.set(file.path.slice(0, -2), known);
+    const stored = fromStoredRecord(known);
+    const content = stored.entry.content!;
+    // A folder that has never published the path may ignore it, so only a scan can add that name.
+    const names = this.#folders.namesOf(file.path).map((name, folder) =>
+      folder === DOWNLOAD_FOLDER_NUMBER || name && wasPublishedAs(stored, name) ? name : undefined
+    );
+    this.origins.continueAfter(content.n);
     if (file.kind === undefined && file.inode !== "") this.#renames.add(content);
     if (names.every((name) => name === undefined)) {
-      if (source === undefined) this.orphans.push(known);
+      if (source === undefined) this.orphans.set(file.path, known);
       return this.#renames.retire(content);
     }
     const indexed = this.getOrCreate(file);
+    if (stored.published !== undefined) indexed.published = stored.published;
     for (const [folder, name] of names.entries()) {
       if (name !== undefined) this.setName(indexed, folder, name);
     }
-    this.#set(indexed, absentEntry(file, content, source));
+    this.#set(indexed, stored.entry);
   }
 }

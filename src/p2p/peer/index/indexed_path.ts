@@ -2,6 +2,7 @@
 
 import type { FileStat } from "../../../actors/mod.ts";
 import {
+  absentEntry,
   type HashedContent,
   hasReliableTimestamps,
   type IndexEntry,
@@ -28,17 +29,48 @@ export interface IndexedPath {
   savedAt: number;
   /** Whether the path is or was a folder, so that the index may have entries below it. */
   wasFolder: boolean;
+  /**
+   * The names that shared folders have published for the path and have not deleted, even if a
+   * folder is no longer shared. Each maps to its suffixed form if a namesake took precedence.
+   * Default: the name in `entry`, or no name for a download.
+   */
+  published?: ReadonlyMap<string, string | null> | undefined;
+}
+
+/** Returns a record that belongs to no folder yet. */
+export function toUnnamedPath(entry: IndexEntry): IndexedPath {
+  return { entry, names: [], seenAt: [], savedAt: 0, wasFolder: entry.file.kind === "folder" };
+}
+
+/** The path counts as absent until a scan finds it. */
+export function fromStoredRecord(
+  { file, manifest, damaged, n = 0, source, published }: KnownPath,
+): IndexedPath {
+  const indexed = toUnnamedPath(
+    absentEntry(file, { file, manifest, n, readAt: Infinity, damaged }, source),
+  );
+  if (published !== undefined) indexed.published = new Map(published);
+  return indexed;
 }
 
 /** The path must have been hashed, so that `entry.content` is set. */
-export function toStoredRecord({ entry: { content, source }, names }: IndexedPath): KnownPath {
+export function toStoredRecord(
+  { entry: { content, source }, names, published }: IndexedPath,
+): KnownPath {
   const { file, manifest, n, damaged } = content!;
   const name = source === undefined ? file.name : names[DOWNLOAD_FOLDER_NUMBER] ?? file.name;
   // If the timestamps are too recent to be reliable, store an empty inode. It matches no file,
   // which forces a rehash after a restart.
   const inode = isTrusted(content!) ? file.inode : "";
   const isExact = name === file.name && inode === file.inode;
-  return { file: isExact ? file : { ...file, name, inode }, manifest, n, damaged, source };
+  return {
+    file: isExact ? file : { ...file, name, inode },
+    manifest,
+    n,
+    damaged,
+    source,
+    published: published && [...published],
+  };
 }
 
 /**
@@ -58,7 +90,7 @@ export function isSameStoredRecord(before: IndexEntry, after: IndexEntry): boole
   if (a === b || a === undefined || b === undefined) return a === b;
   return a.n === b.n && a.damaged === b.damaged && isSameVersion(a.file, b.file) &&
     a.file.mounted === b.file.mounted && isTrusted(a) === isTrusted(b) &&
-    (!a.file.mounted || a.file.device === b.file.device && a.file.born === b.file.born);
+    a.file.device === b.file.device && a.file.born === b.file.born;
 }
 
 /** Returns whether a rescan would find no change. `currentStat` is unset for a missing path. */

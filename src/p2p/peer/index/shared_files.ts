@@ -13,6 +13,7 @@ import {
   type ManifestStore,
   MAX_RESULTS,
   NO_CONTENT,
+  OFFLINE_SHARE,
   type Provenance,
   type StoreEntry,
   toFileVersion,
@@ -30,7 +31,7 @@ import { matchesIndexEntry } from "./indexed_path.ts";
 import type { HashingProgress } from "./scan/hash_queue.ts";
 import { MissedChangeDetector } from "./scan/missed_changes.ts";
 import { type ScanFindings, ScanQueue, type StartScanOptions } from "./scan/scan_queue.ts";
-import { type ShareBounds, SharedFolders } from "./shared_folders.ts";
+import { type FolderPart, type ShareBounds, SharedFolders } from "./shared_folders.ts";
 import { listStoreEntries, restoreIndex } from "./stored_index.ts";
 import { Tombstones } from "./tombstones.ts";
 
@@ -207,19 +208,17 @@ export class SharedFiles implements AsyncDisposable {
   }
 
   /**
-   * Returns the IDs of the shared folders that are completely indexed. Other peers may treat a name
-   * that is missing from such a folder as deleted. Returns `undefined` until the first scan has
-   * listed every name.
+   * Returns the IDs of the shared folders that are completely indexed, and marked IDs of those that
+   * are offline. Returns `undefined` until the first scan has listed every name.
    */
   listedShares(): string[] | undefined {
     if (!this.#isListed) return undefined;
-    const { numbers } = this.folders;
-    return numbers.filter((number) => this.folders.isCompletelyIndexed(number)).flatMap(
-      (number) => {
-        const { by, dir } = this.index.origins.shareOf(number);
-        return dir === undefined ? [by] : [by, dir];
-      },
-    );
+    return this.folders.numbers.flatMap((number) => {
+      const { by, dir } = this.index.origins.shareOf(number);
+      if (this.folders.offline(number).has("")) return [OFFLINE_SHARE + by];
+      if (!this.folders.isCompletelyIndexed(number)) return [];
+      return dir === undefined ? [by] : [by, dir];
+    });
   }
 
   /**
@@ -269,19 +268,26 @@ export class SharedFiles implements AsyncDisposable {
   /**
    * Adds a folder or single file, which is shared from the next scan on. Does nothing if the
    * path is already shared. With `confirmDeletions`, a path inside a shared folder counts as shared.
+   * Returns the parts of shared folders whose deletions were confirmed.
    *
    * @throws MissingFolderError if the path is missing or unreadable
    */
-  async addFolder(path: string, confirmDeletions?: boolean): Promise<void> {
+  async addFolder(path: string, confirmDeletions?: boolean): Promise<FolderPart[]> {
     const { disk } = this.#ctx;
     // Following a symlink is safe here, because the user named the path explicitly.
     const real = await disk.realPath(path).catch(() => path);
     const stat = await disk.stat(real);
-    const confirm = (each: string): boolean => this.folders.confirm(each, stat !== undefined);
-    if (confirmDeletions && (confirm(path) || confirm(real))) return;
+    const confirm = (): FolderPart[] =>
+      confirmDeletions
+        ? [...new Set([path, real])].flatMap((each) =>
+          this.folders.confirm(each, stat !== undefined)
+        )
+        : [];
+    const parts = confirm();
+    if (parts.length > 0) return parts;
     if (stat?.kind !== "file") await checkFolder(disk, path);
     await this.folders.add(disk, path);
-    if (confirmDeletions) confirm(path);
+    return confirm();
   }
 
   // ------------------------------------------------------------ Scans

@@ -22,10 +22,16 @@ export const DOWNLOAD_FOLDER_NUMBER = 0;
 export interface OfflineFolder {
   /** The cause and the remedy. */
   readonly why: string;
-  /** A number that grows while the missing files are being restored. */
-  readonly progress?: number;
-  /** The time on the actor's clock at which the folder is shared again, unless `progress` grows. */
-  readonly until?: number;
+  /** See `Comparison.mismatch`. */
+  readonly mismatch?: FileVersion | undefined;
+  /** Set if the folder went offline because it was empty. */
+  readonly wasEmpty?: true;
+}
+
+/** A name in a shared folder, with everything below it. `""` is the folder itself. */
+export interface FolderPart {
+  readonly folder: number;
+  readonly name: string;
 }
 
 interface Folder {
@@ -38,7 +44,7 @@ interface Folder {
    * the directory becomes unavailable.
    */
   availableIdentity?: string | undefined;
-  /** The device, inode and creation time of the directory at the last scan that found it. */
+  /** The `lineageOf()` the directory at the last scan that accepted it. */
   identity?: string | undefined;
   /** Whether the last scan indexed the folder's entire contents. */
   isComplete?: boolean;
@@ -210,7 +216,7 @@ export class SharedFolders {
     Object.assign(this.#all[number]!, { availableIdentity, isComplete });
   }
 
-  /** If so, a name that is missing from the index counts as deleted. */
+  /** If so, a name that is missing from the index is also missing from the folder. */
   isCompletelyIndexed(number: number): boolean {
     const { availableIdentity, isComplete } = this.#all[number]!;
     return availableIdentity !== undefined && isComplete === true;
@@ -256,11 +262,11 @@ export class SharedFolders {
 
   /**
    * Makes the next scan treat files missing from `path` as deleted, except on nested disks.
-   * Returns whether `path` is shared or inside a shared folder. A missing path must be offline.
+   * Returns the parts of shared folders that `path` names. A missing path must be offline.
    */
-  confirm(path: string, exists: boolean): boolean {
+  confirm(path: string, exists: boolean): FolderPart[] {
     path = trimTrailingSeparators(path);
-    let isFound = false;
+    const parts: FolderPart[] = [];
     for (const number of this.#numbers.slice(0, -1)) {
       const name = number === this.#numberOf(path) ? "" : this.nameIn(number, path) ??
         nameBelow(trimTrailingSeparators(this.path(number)), path);
@@ -268,9 +274,9 @@ export class SharedFolders {
       const folder = this.#all[number]!;
       folder.confirmed ??= [];
       folder.confirmed.push(name);
-      isFound = true;
+      parts.push({ folder: number, name });
     }
-    return isFound;
+    return parts;
   }
 
   /** Returns the relative names that were confirmed since the last call. */
@@ -450,7 +456,9 @@ export class SharedFolders {
 }
 
 /** Distinguishes a directory from earlier ones at the same path, even if the inode was reused. */
-export function identityOf({ device, inode, born }: FileStat): string {
+export function identityOf(
+  { device, inode, born }: Pick<FileVersion, "device" | "inode" | "born">,
+): string {
   return `${device} ${inode} ${born}`;
 }
 

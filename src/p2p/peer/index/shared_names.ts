@@ -19,6 +19,13 @@ type OfferedEntryLookup = (
   acceptsName: (spelling: string) => boolean,
 ) => IndexEntry | undefined;
 
+interface NameListener {
+  /** Called with each name that may now refer to different content. */
+  changed(name: string): void;
+  /** Called with each file that has the name `name`, and its suffixed name if it needs one. */
+  assigned(path: string, name: string, suffixed: string | null): void;
+}
+
 /** The shared names that have changed since a scan started. */
 export interface NameChangeLog {
   /** The previously unused names that {@linkcode SharedNames.add} has shared. */
@@ -42,7 +49,7 @@ export class SharedNames {
    * symlink or a file that is being hashed.
    */
   readonly #nonFilePaths = new LargeMap<string>();
-  readonly #changed: (name: string) => void;
+  readonly #listener: NameListener;
   /** The names whose files are being scanned or hashed. */
   readonly #scanningNames = new Set<string>();
   /** The paths whose name on disk differs from the normalized shared name, by shared name. */
@@ -51,23 +58,32 @@ export class SharedNames {
   readonly #suffixedNames = new Map<string, readonly string[]>();
   readonly #logs = new Set<NameChangeLog>();
 
-  /** @param changed called with each name that may now refer to different content */
   constructor(
     hashing: Hashing,
     holder: ChunkServer,
     folders: SharedFolders,
     offered: OfferedEntryLookup,
-    changed: (name: string) => void,
+    listener: NameListener,
   ) {
     this.#holder = holder;
     this.#folders = folders;
     this.#hashing = hashing;
     this.#offered = offered;
-    this.#changed = changed;
+    this.#listener = listener;
   }
 
   pathOf(name: string): string | undefined {
     return this.#nonFilePaths.get(name) ?? this.#holder.named(name)?.file.path;
+  }
+
+  /** Returns every path that could have `name`, in order of precedence. */
+  pathsOf(name: string): string[] {
+    const paths = this.#folders.pathsOf(name);
+    const alternates = this.#alternateSpellings.get(name);
+    // Insert the alternate spellings before the last path. That path is in the download folder,
+    // which must keep the lowest precedence.
+    if (alternates !== undefined) paths.splice(-1, 0, ...alternates);
+    return paths;
   }
 
   /** Returns the shared names that are not servable files, such as folders and symlinks. */
@@ -138,13 +154,16 @@ export class SharedNames {
     if (entries[0]?.state === "looking") this.#scanningNames.add(name);
     else this.#scanningNames.delete(name);
     if (isFile) this.#nonFilePaths.delete(name);
-    else this.#nonFilePaths.set(name, entries[0]!.file.path);
+    else this.#nonFilePaths.set(name, chooseNonFile(entries).file.path);
     this.#share(name, isFile ? others.shift() : undefined, logged);
     const before = this.#suffixedNames.get(name) ?? [];
-    if (before.length + others.length === 0) return;
     const suffixed = others.map(({ manifest }) =>
       suffixedName(name, ` (${manifest.fileId.slice(0, 8)})`)
     );
+    for (const { content, file } of entries.filter(isServableFile)) {
+      const at = others.findIndex(({ manifest }) => manifest.fileId === content!.manifest.fileId);
+      this.#listener.assigned(file.path, name, suffixed[at] ?? null);
+    }
     for (const old of before) if (!suffixed.includes(old)) this.#share(old, undefined, logged);
     for (const [i, other] of others.entries()) this.#share(suffixed[i]!, other, logged);
     if (suffixed.length > 0) this.#suffixedNames.set(name, suffixed);
@@ -165,15 +184,10 @@ export class SharedNames {
 
   /** Returns the entries in order of precedence: shared folders first, then downloads. */
   #findEntries(name: string): IndexEntry[] {
-    const paths = this.#folders.pathsOf(name);
-    const alternates = this.#alternateSpellings.get(name);
-    // Insert the alternate spellings before the last path. That path is in the download folder,
-    // which must keep the lowest precedence.
-    if (alternates !== undefined) paths.splice(-1, 0, ...alternates);
     const acceptsName = (spelling: string): boolean =>
       spelling === name || this.#toSharedName(spelling) === name;
     const entries: IndexEntry[] = [];
-    for (const path of paths) {
+    for (const path of this.pathsOf(name)) {
       const entry = this.#offered(path, acceptsName);
       if (entry !== undefined && !entries.includes(entry)) entries.push(entry);
     }
@@ -183,7 +197,7 @@ export class SharedNames {
   /** Stops sharing the name if `shared` is `undefined`. */
   #share(name: string, shared: HeldFile | undefined, logged: boolean): void {
     const before = this.#holder.named(name);
-    this.#changed(name);
+    this.#listener.changed(name);
     if (before === undefined && shared === undefined) return;
     const fileId = before?.manifest.fileId;
     for (const { previousIds } of logged ? this.#logs : []) {
@@ -192,6 +206,14 @@ export class SharedNames {
     if (shared === undefined) this.#holder.unshare(name);
     else this.#holder.share({ file: { ...shared.file, name }, manifest: shared.manifest });
   }
+}
+
+/** Folders of one name are merged, so a readable folder must not hide that a part is missing. */
+function chooseNonFile(entries: readonly IndexEntry[]): IndexEntry {
+  const first = entries[0]!;
+  return first.file.kind === "folder"
+    ? entries.find(({ state }) => state === "refused") ?? first
+    : first;
 }
 
 /** Only a hashed regular file has chunks to serve. */

@@ -102,13 +102,10 @@ export async function listStoreEntries(
   keepsMissing: (name: string) => boolean,
 ): Promise<StoreEntry[]> {
   const isOwn = store === "own";
-  const entries: StoreEntry[] = isOwn ? [...index.directories.values()] : [];
+  const entries: StoreEntry[] = isOwn
+    ? [...index.directories.records.values(), ...index.orphans.values()]
+    : [];
   const slicer = new TimeSlicer(clock);
-  // Keep the records of nested disks, because their folder may be shared again.
-  const disks = isOwn ? index.orphans.filter(({ file }) => file.mounted) : [];
-  for (const orphan of index.orphans) {
-    if (disks.some(({ file }) => orphan.file.path.startsWith(file.path))) entries.push(orphan);
-  }
   for (const indexed of index.values()) {
     const { state, content, source } = indexed.entry;
     const isWanted = source === undefined

@@ -4,6 +4,7 @@ import { pluralize } from "../../../actors/util/text.ts";
 import type { Found } from "../protocol.ts";
 import type { Difference, DifferenceReason, FailedFile } from "../reports.ts";
 import { describeUnavailable } from "../download/resolve_version.ts";
+import type { LocalCopy } from "./local_copy.ts";
 import type { KeepAction } from "./plan.ts";
 
 /** For a failed download or deletion in a synced folder. It doubles with each failure. */
@@ -88,6 +89,20 @@ export class Differences {
     return [...this.kept.values()].flat().filter(({ reason }) =>
       reason !== "current" && reasons.includes(reason)
     );
+  }
+
+  /**
+   * Returns a test for whether a copy may have the content of a file that has yet to arrive. A file
+   * that its owner is hashing has no ID, but a rename preserves its modification time.
+   */
+  createAwaitedTest(): (copy: LocalCopy) => boolean {
+    const retried = [...this.failures.values()].filter(({ retryAt }) => retryAt !== undefined);
+    const fileIds = new Set(retried.map(({ version }) => version?.fileId));
+    const times = new Set(
+      this.withReason("waiting").map(({ version }) => Math.round(version?.mtime ?? NaN)),
+    );
+    return ({ kind, source, mtime }) =>
+      kind === undefined && (fileIds.has(source.fileId) || times.has(Math.round(mtime)));
   }
 
   /** Returns the files that were not downloaded, including those that are still being scanned. */

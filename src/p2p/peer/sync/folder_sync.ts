@@ -5,6 +5,7 @@ import { sleep } from "../../../actors/clock.ts";
 import { DiskError, Refusal } from "../../../actors/mod.ts";
 import { joinName, TimeSlicer } from "../../sharing/mod.ts";
 import type { DownloadContext } from "../download/download_context.ts";
+import { isOwnedOnlyBy } from "../download/resolve_version.ts";
 import type { FolderRequest, Found } from "../protocol.ts";
 import { Differences, nextFailure, type SyncFailure, wouldRepeatFailure } from "./differences.ts";
 import { DownloadQueue } from "./download_queue.ts";
@@ -277,7 +278,7 @@ export class FolderSync implements AsyncDisposable {
     this.#deferBusyNames(names, policy);
     const { downloads: newFiles, rest } = await this.#planNewFiles(names, policy, slicer);
     const local = await this.#readLocalState(root, rest, slicer);
-    const planned = await this.#plan(local, policy, slicer);
+    const planned = this.#postponeRenames(await this.#plan(local, policy, slicer));
     this.#isApplying = planned.length + newFiles.length > 0;
     const parents = await planMissingParents(
       this.#context,
@@ -354,7 +355,7 @@ export class FolderSync implements AsyncDisposable {
     names: ReadonlySet<string>,
     slicer: TimeSlicer,
   ): Promise<LocalState> {
-    const { ctx: { disk }, sharedFiles, replicas } = this.#context;
+    const { ctx: { disk }, args, sharedFiles, replicas } = this.#context;
     const { holder } = sharedFiles;
     const readsCopies = this.#policy.mode !== "keep-both";
     const copies = new Map<string, LocalCopy[]>();
@@ -380,7 +381,11 @@ export class FolderSync implements AsyncDisposable {
     }
     const shares = (fileId: string, name: string): boolean =>
       holder.find(fileId, name) !== undefined && !vanished.has(name);
-    return { names, copies, occupied, shares };
+    const needsNoDownload = (version: Found): boolean =>
+      version.kind === undefined && shares(version.fileId, version.name) &&
+      (holder.named(version.name)?.file.path === joinName(root, version.name) ||
+        isOwnedOnlyBy(args.id, version));
+    return { names, copies, occupied, shares, needsNoDownload };
   }
 
   /** Records which files stay out of sync, and returns the changes to make on disk. */
@@ -445,6 +450,22 @@ export class FolderSync implements AsyncDisposable {
     ) {
       this.#fail(name, "its owner went offline", awaited);
     }
+  }
+
+  /**
+   * Postpones the deletion of each file that may have been renamed, while its new name is being
+   * hashed or cannot be saved. Returns the other changes.
+   */
+  #postponeRenames(changes: FolderChange[]): FolderChange[] {
+    if (!this.#follows || !changes.some(({ type }) => type === "delete")) return changes;
+    const isAwaited = this.differences.createAwaitedTest();
+    return changes.filter((change) => {
+      if (change.type !== "delete" || !isAwaited(change.copy)) return true;
+      const { name, origin } = change.copy.source;
+      if (origin === undefined || !this.view.isDeleted(name, origin)) return true;
+      this.#dirty.add(name);
+      return false;
+    });
   }
 
   /** Returns the changes that may proceed, which excludes all saves if writing the log fails. */

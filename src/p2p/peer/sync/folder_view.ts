@@ -5,6 +5,7 @@ import {
   compileIgnorePatterns,
   foldName,
   type IsIgnored,
+  isRefusedFolder,
   MAX_FILES_PER_PEER,
   normalizeName,
   type Origin,
@@ -66,6 +67,9 @@ export class FolderView implements RemoteState {
 
   /** Why the folder may have files that no peer lists, if it may. */
   get whyIncomplete(): string | undefined {
+    const { holder } = this.#request;
+    const owner = this.#mirror.ownersOfOfflineShares.find((id) => id === (holder ?? id));
+    if (owner !== undefined && this.prefix === "") return `a shared folder of ${owner} is offline`;
     if (!this.#mirror.isTruncated) return undefined;
     return `an owner is still scanning, or has more than ${MAX_FILES_PER_PEER} files`;
   }
@@ -85,6 +89,10 @@ export class FolderView implements RemoteState {
 
   isDeleted(name: string, origin: Origin): boolean {
     return this.#mirror.isDeleted(name, origin);
+  }
+
+  needsConfirmation(name: string, origin: Origin): boolean {
+    return this.#mirror.needsConfirmation(name, origin);
   }
 
   isOnline(origin: Origin): boolean {
@@ -143,11 +151,14 @@ export class FolderView implements RemoteState {
         ? isLocalFolder(name)
         : versions.every(({ kind, gone }) => kind === "folder" || gone === true) &&
           versions.some(({ kind }) => kind === "folder");
-      const relative = `${name.slice(this.prefix.length)}${isFolder ? "/" : ""}`;
+      const realName = versions[0]?.shown ?? name;
+      // The files in a folder that its owner cannot share are unknown, so any of them may match.
+      const hidesFiles = versions.some(isRefusedFolder);
+      const relative = `${realName.slice(this.prefix.length)}${isFolder || hidesFiles ? "/" : ""}`;
       if (name.startsWith(this.prefix) && isIgnored?.(relative)) names.delete(name);
-      else if (glob === undefined) continue;
+      else if (glob === undefined || hidesFiles && this.#mayMatchBelow(realName)) continue;
       else if (isFolder) folders.push(name);
-      else if (!glob.matches(foldName(versions[0]?.shown ?? name))) names.delete(name);
+      else if (!glob.matches(foldName(realName))) names.delete(name);
       else {
         for (const folder of parentFoldersOf(name)) {
           if (!this.#matchedFolders.has(folder)) names.add(folder);
@@ -156,6 +167,14 @@ export class FolderView implements RemoteState {
       }
     }
     for (const folder of folders) if (!this.#matchedFolders.has(folder)) names.delete(folder);
+  }
+
+  /** Returns `false` if the pattern begins with a path that leads away from `folder`. */
+  #mayMatchBelow(folder: string): boolean {
+    const pattern = foldName(this.#request.matching!);
+    if (!pattern.includes("/")) return true;
+    const [start, path] = [pattern.split(/[*?[{\\]/, 1)[0]!, `${foldName(folder)}/`];
+    return start.startsWith(path) || path.startsWith(start);
   }
 
   /**

@@ -7,6 +7,7 @@ import type { DownloadContext } from "../download/download_context.ts";
 import type { FolderRequest } from "../protocol.ts";
 import type { TransferStatus } from "../reports.ts";
 import type { FolderSync } from "./folder_sync.ts";
+import { UNCONFIRMED } from "./plan.ts";
 
 const POLL_INTERVAL_MS = 1_000;
 
@@ -28,12 +29,28 @@ export class Follower {
   /** Why the folder cannot be synced at the moment. `undefined` after a successful round. */
   #obstacle: string | undefined = "searching";
   /** Why syncing has stopped, and the remedy. A change of tracker does not count. */
-  warning: string | undefined;
+  #whyStopped: string | undefined;
 
   constructor(context: DownloadContext, request: FolderRequest, sync: FolderSync) {
     this.#context = context;
     this.#request = request;
     this.#sync = sync;
+  }
+
+  /** The problems that only a user can solve, each with its remedy. */
+  get warnings(): string[] {
+    const { view, differences } = this.#sync;
+    const folder = view.prefix || "/";
+    const warnings = this.#whyStopped === undefined
+      ? []
+      : [`is not syncing ${folder}: ${this.#whyStopped}`];
+    if (differences.withReason("no-owner").some(({ why }) => why === UNCONFIRMED)) {
+      warnings.push(
+        `is keeping files in ${folder} that their owner lacks but has no record of deleting. ` +
+          "Mount the owner's disk, or confirm on the owner with: share --confirm-deletions <folder>",
+      );
+    }
+    return warnings;
   }
 
   /** Polls the tracker and syncs the folder until `stop` is aborted. */
@@ -46,7 +63,7 @@ export class Follower {
         await sync.refresh();
         await sync.runRound();
         this.#obstacle = undefined;
-        this.warning = sync.view.hasSource() || !sync.view.listed
+        this.#whyStopped = sync.view.hasSource() || !sync.view.listed
           ? undefined
           : `${this.#noSource}. Check the owner's status, or unfollow the folder`;
         this.#emitEvents();
@@ -54,7 +71,7 @@ export class Follower {
         if (stop.aborted || !(error instanceof Refusal || error instanceof ActorError)) throw error;
         if (error.code !== "no_tracker") {
           delay = ERROR_DELAY_MS;
-          this.warning = `${error.message}. Syncing resumes once the error is fixed`;
+          this.#whyStopped = `${error.message}. Syncing resumes once the error is fixed`;
           const name = sync.view.prefix;
           if (this.#obstacle !== error.message) emit("file.left_out", { name, why: error.message });
         }

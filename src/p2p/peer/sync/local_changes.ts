@@ -2,7 +2,7 @@
 
 import { Refusal } from "../../../actors/mod.ts";
 import { type HeldFile, TimeSlicer } from "../../sharing/mod.ts";
-import type { DownloadContext } from "../download/download_context.ts";
+import { type DownloadContext, ignoreRefusal } from "../download/download_context.ts";
 import type { Found } from "../protocol.ts";
 import type { ResolvedVersion } from "../download/resolve_version.ts";
 import { type LocalCopy, provenanceOf } from "./local_copy.ts";
@@ -10,6 +10,12 @@ import type { DownloadAction, KeepAction, SyncAction } from "./plan.ts";
 
 /** An action that changes the download folder. */
 export type FolderChange = Exclude<SyncAction, KeepAction>;
+
+/** A version to take from the trash. `copy` is set if the file was moved there only to rename it. */
+interface Restoration {
+  readonly version: ResolvedVersion;
+  readonly copy?: LocalCopy;
+}
 
 interface ChangeListener {
   /** Called after `name` was changed on disk or in the index, or turned out to be edited. */
@@ -66,11 +72,8 @@ class LocalChanges {
     const { replicas } = this.#context;
     const removals: (FolderChange & { copy: LocalCopy })[] = [];
     const updates: { copy: LocalCopy; version: ResolvedVersion }[] = [];
-    const [folders, links, reusable]: [ResolvedVersion[], ResolvedVersion[], ResolvedVersion[]] = [
-      [],
-      [],
-      [],
-    ];
+    const [folders, links]: [ResolvedVersion[], ResolvedVersion[]] = [[], []];
+    const reusable: Restoration[] = [];
     const downloads: DownloadAction[] = [];
     for (const change of changes) {
       if ("copy" in change) {
@@ -79,7 +82,7 @@ class LocalChanges {
       } else if (change.version.kind !== undefined) {
         (change.version.kind === "folder" ? folders : links).push(change.version);
       } else if (change.type === "fetch" && replicas.hasTrashed(change.version.fileId)) {
-        reusable.push(change.version);
+        reusable.push(change);
       } else downloads.push(change);
     }
     const renamed = await this.#remove(removals);
@@ -91,11 +94,11 @@ class LocalChanges {
     return downloads.concat(unrestored.map((version) => ({ type: "fetch", version })));
   }
 
-  /** Moves files to the trash. Returns the renamed files' versions, which the caller restores. */
-  async #remove(removals: (FolderChange & { copy: LocalCopy })[]): Promise<ResolvedVersion[]> {
+  /** Moves files to the trash. Returns the renamed files, which the caller restores. */
+  async #remove(removals: (FolderChange & { copy: LocalCopy })[]): Promise<Restoration[]> {
     const { replicas } = this.#context;
     const removed: LocalCopy[] = [];
-    const renamed: ResolvedVersion[] = [];
+    const renamed: Restoration[] = [];
     // Descending order removes a folder's contents before the folder itself.
     removals.sort((a, b) => a.copy.name < b.copy.name ? 1 : -1);
     try {
@@ -112,7 +115,7 @@ class LocalChanges {
           replicas.markMissing(this.#root, copy);
         } else if (isGone) removed.push(copy);
         if (removal.type === "rename" && (isGone || removal.version.name !== name)) {
-          renamed.push(removal.version);
+          renamed.push(isGone ? removal : { version: removal.version });
         }
         if (result === "not-empty") this.#listener.notEmpty(name);
         else if (result !== undefined) {
@@ -162,20 +165,23 @@ class LocalChanges {
   }
 
   /** Takes files back from the trash. Returns the versions that must be downloaded instead. */
-  async #restore(versions: readonly ResolvedVersion[]): Promise<ResolvedVersion[]> {
+  async #restore(restorations: readonly Restoration[]): Promise<ResolvedVersion[]> {
     const { replicas } = this.#context;
     const restored: { name: string; version: ResolvedVersion; held: HeldFile }[] = [];
     const unrestored: ResolvedVersion[] = [];
     try {
-      for (const version of versions) {
+      for (const { version, copy } of restorations) {
         await this.#yieldOrAbort();
-        const held = await replicas.restore(this.#root, version).catch((error: unknown) => {
-          // Fall back to a download, which reports the error if it persists.
+        try {
+          const held = await replicas.restore(this.#root, version);
+          if (held === undefined) unrestored.push(version);
+          else restored.push({ name: version.name, version, held });
+        } catch (error) {
           if (!(error instanceof Refusal)) throw error;
-          return undefined;
-        });
-        if (held === undefined) unrestored.push(version);
-        else restored.push({ name: version.name, version, held });
+          const isUndone = copy !== undefined && await this.#undoRename(copy, version);
+          if (isUndone) this.#listener.failed(version.name, error, version);
+          else unrestored.push(version);
+        }
       }
     } finally {
       await replicas.syncFolders(this.#root, restored);
@@ -186,6 +192,18 @@ class LocalChanges {
       }
     }
     return unrestored;
+  }
+
+  /** Gives a file its old name back if the disk rejects the new name. Returns whether it could. */
+  async #undoRename({ name, mtime, mode, source }: LocalCopy, version: Found): Promise<boolean> {
+    const { replicas } = this.#context;
+    const held = await replicas.restore(this.#root, { ...version, name, mtime, mode }).catch(
+      ignoreRefusal,
+    );
+    if (held === undefined) return false;
+    await replicas.syncFolders(this.#root, [{ name }]);
+    await replicas.register(held, source);
+    return true;
   }
 
   /** After an expected error, notifies the listener and returns `undefined`. */

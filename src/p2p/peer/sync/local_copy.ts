@@ -76,29 +76,33 @@ export function localModeOf({ kind, mode }: Found): number | undefined {
 }
 
 /**
- * Returns the previously downloaded file that a download of `version` should replace, if any. Never
- * chooses a file that another peer still shares as an original. If `version` is itself only a
- * downloaded copy, it may replace only an older file from the same shared folder.
+ * Returns the previously downloaded file that a download of `version` should replace, if any. Only
+ * the shared folder that supplied a file may replace it, and only if no other owner still shares it.
+ * If `version` is itself only a downloaded copy, it must also be newer.
  */
 export function findPredecessor(
   version: ResolvedVersion,
   copies: readonly LocalCopy[],
 ): LocalCopy | undefined {
   const rank = ({ source, state, kind }: LocalCopy): number =>
-    (isFromSameShare(source.origin, version.origin) ? 8 : 0) + (state === "unmodified" ? 4 : 0) +
+    (isOfferedBy(version, source.origin) ? 8 : 0) + (state === "unmodified" ? 4 : 0) +
     (state === "missing" ? 0 : 2) + (kind === version.kind ? 1 : 0);
+  // Early releases did not record the origin of a download.
+  const isReplaceable = ({ source: { origin }, state }: LocalCopy): boolean =>
+    origin === undefined || state === "missing" || isOfferedBy(version, origin);
   return copies
+    .filter(isReplaceable)
     .filter(({ source }) => version.rivals?.includes(source.fileId) !== true)
     .filter(({ source }) => version.copy !== true || isLater(version.origin, source.origin))
     .sort((a, b) => rank(b) - rank(a))[0];
 }
 
-/** Returns whether both origins are known and name the same shared folder. */
-export function isFromSameShare(a: Origin | undefined, b: Origin | undefined): boolean {
-  return a !== undefined && b !== undefined && isSameShare(a, b);
+/** Returns whether `version` comes from the shared folder of `origin`, possibly among others. */
+export function isOfferedBy(version: Found, origin: Origin | undefined): boolean {
+  return (version.origins ?? [version.origin]).some((each) => isSameShare(each, origin));
 }
 
 /** Returns whether `a` is a later version than `b` from the same shared folder. */
 export function isLater(a: Origin | undefined, b: Origin | undefined): boolean {
-  return isFromSameShare(a, b) && a!.n > b!.n;
+  return isSameShare(a, b) && a!.n > b!.n;
 }

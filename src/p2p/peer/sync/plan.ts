@@ -1,10 +1,11 @@
 // Decides what a folder download has to do. Pure: no disk, clock or messages.
 
 import {
+  isSameShare,
   type Origin,
+  originalNameOf,
   parentFoldersOf,
   whyUnsafeSymlink,
-  withoutNumber,
 } from "../../sharing/mod.ts";
 import { AmbiguousError } from "../errors.ts";
 import type { Found } from "../protocol.ts";
@@ -17,14 +18,17 @@ import {
 } from "../download/resolve_version.ts";
 import {
   findPredecessor,
-  isFromSameShare,
   isLater,
+  isOfferedBy,
   type LocalCopy,
   localModeOf,
 } from "./local_copy.ts";
 
 /** The coarsest resolution of modification times, that of FAT. */
 const MAX_ROUNDING_MS = 2_000;
+
+/** Why a copy is kept although its owner is online and lacks the file. */
+export const UNCONFIRMED = "its owner lacks it, but has no record of deleting it";
 
 /** The tracker's view of a folder. */
 export interface RemoteState {
@@ -34,6 +38,8 @@ export interface RemoteState {
   versions(name: string): readonly Found[];
   /** Returns whether this version of `name` was deleted from the shared folder in `origin`. */
   isDeleted(name: string, origin: Origin): boolean;
+  /** Returns whether that folder is online and lacks `name`, but has not declared it deleted. */
+  needsConfirmation(name: string, origin: Origin): boolean;
   /** Returns whether the shared folder is online, and all of its names have been announced. */
   isOnline(origin: Origin): boolean;
   /** Returns whether an owner, or the user's chosen source, offers any part of the folder. */
@@ -48,6 +54,8 @@ export interface LocalState {
   readonly occupied: ReadonlySet<string>;
   /** Returns whether this peer shares `fileId` under `name`, as its own file or as a download. */
   shares(fileId: string, name: string): boolean;
+  /** Returns whether the file is in the download folder, or is only this peer's own file. */
+  needsNoDownload(version: Found): boolean;
 }
 
 /** How a folder download treats earlier downloads. */
@@ -76,7 +84,7 @@ export interface KeepAction {
   readonly reason: "current" | Exclude<DifferenceReason, "downloading">;
   /** The remote version of the file, if it is relevant to `reason`. */
   readonly version?: Found;
-  /** Why the version is `unavailable` or has `failed`. */
+  /** Why the version is `unavailable`, has `failed` or has `no-owner`. */
   readonly why?: string;
 }
 
@@ -172,7 +180,7 @@ export function isSuperseded(version: Found, remote: RemoteState, policy: SyncPo
     other.fileId === fileId || other.kind === "looking" || other.kind === "refused";
   if (origin === undefined || offered.some(mayStillOffer)) return false;
   return remote.isDeleted(name, origin) ||
-    offered.some((other) => isFromSameShare(other.origin, origin));
+    offered.some((other) => isOfferedBy(other, origin));
 }
 
 /**
@@ -239,22 +247,40 @@ class NamePlanner {
 
   /** Also returns an `orphan` item for each of the `copies` whose original was deleted. */
   plan(name: string, copies: readonly LocalCopy[]): (SyncAction | Orphan)[] {
-    const resolved = this.#resolve(name, copies);
+    const versions = filterByHolder(this.#policy.holder, this.#remote.versions(name))
+      .filter((version) => !this.#isNumberedCopy(version));
+    const resolved = this.#resolve(name, versions, copies);
     if (resolved === undefined) return this.#planOthers(name, copies, []);
     if ("type" in resolved) return [resolved, ...this.#planOthers(name, copies, [])];
+    const refusals = this.#planHiddenRefusals(resolved, versions);
     if (copies.length === 0 || this.#policy.mode === "keep-both") {
-      return [this.#isShared(resolved) ? keep(name, "current", resolved) : fetchVersion(resolved)];
+      const isCurrent = this.#local.needsNoDownload(resolved);
+      return [isCurrent ? keep(name, "current", resolved) : fetchVersion(resolved), ...refusals];
     }
     const actions = this.#planVersion(this.#withRivals(resolved), copies);
-    return [...actions, ...this.#planOthers(name, copies, actions, resolved)];
+    return [...actions, ...refusals, ...this.#planOthers(name, copies, actions, resolved)];
+  }
+
+  /** Reports a namesake of `version` that its owner cannot share, such as an unreadable folder. */
+  #planHiddenRefusals({ name, fileId, kind }: Found, versions: readonly Found[]): KeepAction[] {
+    const found = versions
+      .find((other) => other.kind === "refused" && (kind === "folder" || other.fileId !== fileId));
+    if (found === undefined) return [];
+    return [{
+      ...keep(name, "unavailable", found),
+      why: describeUnavailable({ is: "refused", found }),
+    }];
   }
 
   /** Returns a `keep` action if no version can be downloaded, or `undefined` for a deleted file. */
-  #resolve(name: string, copies: readonly LocalCopy[]): ResolvedVersion | KeepAction | undefined {
-    const versions = filterByHolder(this.#policy.holder, this.#remote.versions(name));
+  #resolve(
+    name: string,
+    versions: readonly Found[],
+    copies: readonly LocalCopy[],
+  ): ResolvedVersion | KeepAction | undefined {
     const only = findSoleOriginal(versions);
     if (only !== undefined) return only;
-    if (versions.every((version) => this.#isNumberedDuplicate(version))) return undefined;
+    if (versions.length === 0) return undefined;
     const meaning = resolveName(versions, (version) => this.#isPresent(version, copies));
     const version = meaning.found;
     if (meaning.is === "gone") return undefined;
@@ -271,14 +297,14 @@ class NamePlanner {
   }
 
   /**
-   * Returns whether the version is only another peer's numbered copy, such as `a (2)`, of a file
-   * that is also offered under its original name.
+   * Returns whether the version is only another peer's numbered copy, such as `a (2)`, and is not
+   * part of the folder. The numbered copies of a chosen holder are part of it, except duplicates.
    */
-  #isNumberedDuplicate({ name, fileId, copy }: Found): boolean {
-    if (copy !== true) return false;
-    const original = withoutNumber(name);
-    return original !== name &&
-      this.#remote.versions(original).some((other) => other.fileId === fileId);
+  #isNumberedCopy(version: Found): boolean {
+    const original = originalNameOf(version);
+    if (original === version.name) return false;
+    return this.#policy.holder === undefined ||
+      this.#remote.versions(original).some(({ fileId }) => fileId === version.fileId);
   }
 
   /**
@@ -293,14 +319,10 @@ class NamePlanner {
     return { ...version, rivals: [...version.rivals ?? [], ...owned.map(({ fileId }) => fileId)] };
   }
 
-  /** Returns whether this peer already offers this regular file with the same name and content. */
-  #isShared({ kind, fileId, name }: Found): boolean {
-    return kind === undefined && this.#local.shares(fileId, name);
-  }
-
   /** Returns whether the content is shared under the version's name, or is one of `copies`. */
-  #isPresent(version: Found, copies: readonly LocalCopy[]): boolean {
-    return this.#isShared(version) || copies.some(({ fileId }) => fileId === version.fileId);
+  #isPresent({ kind, fileId, name }: Found, copies: readonly LocalCopy[]): boolean {
+    return kind === undefined && this.#local.shares(fileId, name) ||
+      copies.some((copy) => copy.fileId === fileId);
   }
 
   /** Brings `copies` up to date. A continuous sync also deletes duplicates such as `a (2).txt`. */
@@ -309,11 +331,11 @@ class NamePlanner {
     const equal = copies.filter(({ fileId }) => fileId === version.fileId);
     const best = equal.find((copy) => copy.name === name) ?? equal[0];
     if (best === undefined) {
-      if (this.#isShared(version)) return [keep(name, "current", version)];
+      if (this.#local.needsNoDownload(version)) return [keep(name, "current", version)];
       return this.#planUpdate(version, copies);
     }
     const actions = best.name === name
-      ? [planMetadata(version, best)]
+      ? [this.#planEqual(version, best)]
       : this.#planNumbered(version, best, copies);
     if (this.#policy.mode !== "follow") return actions;
     const isObsolete = (copy: LocalCopy): boolean =>
@@ -321,6 +343,28 @@ class NamePlanner {
       (copy.fileId === version.fileId ||
         isLater(version.origin, copy.source.origin) && findPredecessor(version, [copy]) === copy);
     return [...actions, ...copies.filter(isObsolete).map(remove)];
+  }
+
+  /** For a copy that has the content of `version`. */
+  #planEqual(version: ResolvedVersion, copy: LocalCopy): SyncAction {
+    return this.#mayAdopt(version, copy)
+      ? planMetadata(version, copy)
+      : keep(version.name, "current", version);
+  }
+
+  /**
+   * Returns whether the shared folder of `version` may become the supplier of an equal copy. Equal
+   * content is not enough, because that folder could then delete the file of an offline owner.
+   */
+  #mayAdopt(version: Found, { source: { name, origin }, kind, state, mtime }: LocalCopy): boolean {
+    if (origin === undefined || kind === "folder" || state !== "unmodified") return true;
+    if (origin.by === version.origin?.by || isSameShare(origin, version.origin)) return true;
+    if (isOfferedBy(version, origin)) return false;
+    // Overlapping shared folders offer the very same file under different origins.
+    const isSameFile = origin.n === version.origin?.n &&
+      Math.abs(mtime - (version.mtime ?? mtime)) < 1;
+    return isSameFile || this.#policy.requested?.has(name) === true ||
+      this.#remote.isDeleted(name, origin);
   }
 
   #planUpdate(version: ResolvedVersion, copies: readonly LocalCopy[]): SyncAction[] {
@@ -345,7 +389,7 @@ class NamePlanner {
     // it. If it came from another shared folder, keep it, and let the fetch report that the name is
     // taken.
     const isOutside = !name.startsWith(this.#policy.prefix) && earlier.kind !== "folder";
-    if (isOutside && !isFromSameShare(earlier.source.origin, origin)) {
+    if (isOutside && !isOfferedBy(version, earlier.source.origin)) {
       return [fetchVersion(version)];
     }
     if (version.kind === undefined && earlier.kind !== "folder") {
@@ -366,14 +410,17 @@ class NamePlanner {
     copies: readonly LocalCopy[],
   ): SyncAction[] {
     const { name } = version;
-    if (numbered.state !== "unmodified") return [planMetadata(version, numbered)];
-    if (!this.#local.occupied.has(name)) return [{ type: "rename", copy: numbered, version }];
+    if (numbered.state !== "unmodified") return [this.#planEqual(version, numbered)];
+    if (!this.#local.occupied.has(name)) {
+      const { origin } = this.#mayAdopt(version, numbered) ? version : numbered.source;
+      return [{ type: "rename", copy: numbered, version: { ...version, origin } }];
+    }
     const occupant = findPredecessor(version, copies.filter((copy) => copy.name === name));
     const isOutdated = occupant?.state === "unmodified" &&
-      isFromSameShare(occupant.source.origin, version.origin);
-    if (!isOutdated) return [planMetadata(version, numbered)];
+      isOfferedBy(version, occupant.source.origin);
+    if (!isOutdated) return [this.#planEqual(version, numbered)];
     return occupant.kind === "folder"
-      ? [remove(occupant), planMetadata(version, numbered)]
+      ? [remove(occupant), this.#planEqual(version, numbered)]
       : [remove(numbered), { type: "replace", version }];
   }
 
@@ -399,20 +446,35 @@ class NamePlanner {
       if (copy.state === "edited" || copy.state === "unverified") {
         return follows || version !== undefined ? keep(name, copy.state, version) : [];
       }
-      if (this.#isOrphan(copy, copies)) return { type: "orphan", copy };
+      if (this.#isOrphan(copy)) return { type: "orphan", copy };
       if (!follows || copy.state === "missing") return [];
       const offered = filterByHolder(this.#policy.holder, this.#remote.versions(name));
       if (copy.name !== name && offered.some(({ fileId }) => fileId === copy.fileId)) {
         return keep(name, "numbered");
       }
-      const hasSource = this.#policy.holder !== undefined && offered.length > 0 ||
-        this.#remote.versions(name).some((other) => other.copy !== true);
-      return hasSource ? [] : keep(name, "no-owner");
+      if (this.#policy.holder !== undefined && offered.length > 0) return [];
+      return this.#planOwnerless(copy, version !== undefined);
     });
   }
 
+  /** Reports a copy that no available owner accounts for. */
+  #planOwnerless(
+    { source: { name, fileId, origin } }: LocalCopy,
+    isResolved: boolean,
+  ): KeepAction | [] {
+    const accountsForCopy = (other: Found): boolean => {
+      if (other.copy === true) return false;
+      // A name that could not be resolved is already reported as `waiting` or `unavailable`.
+      if (other.origin === undefined) return !isResolved;
+      return other.fileId === fileId || isOfferedBy(other, origin);
+    };
+    if (this.#remote.versions(name).some(accountsForCopy)) return [];
+    const isUnconfirmed = origin !== undefined && this.#remote.needsConfirmation(name, origin);
+    return { ...keep(name, "no-owner"), ...(isUnconfirmed && { why: UNCONFIRMED }) };
+  }
+
   /** An orphan was deleted by its owner, and is certainly not offered by any other source. */
-  #isOrphan({ source }: LocalCopy, copies: readonly LocalCopy[]): boolean {
+  #isOrphan({ source }: LocalCopy): boolean {
     const [remote, { holder, prefix }] = [this.#remote, this.#policy];
     const { name, fileId, origin } = source;
     if (!`${name}/`.startsWith(prefix)) return false;
@@ -424,16 +486,7 @@ class NamePlanner {
       if (!remote.listed || !remote.hasSource()) return false;
       if (filterByHolder(holder, versions).some((held) => held.fileId === fileId)) return false;
     }
-    return !versions.some((other) => {
-      if (other.gone === true) return false;
-      if (other.fileId === fileId) return true;
-      const owners = other.owners?.length ?? 0;
-      // Check whether `other` could be a newer version of the local file, in which case the file
-      // was updated and not deleted. That cannot be ruled out if the version's origin is unknown,
-      // or if several peers own it, because the tracker reports only one owner's origin.
-      const isUntraced = owners > 1 || owners === 1 && other.origin === undefined;
-      return isUntraced && !this.#isPresent(other, copies);
-    });
+    return !versions.some((other) => other.gone !== true && other.fileId === fileId);
   }
 }
 

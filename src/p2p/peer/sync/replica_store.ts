@@ -13,6 +13,7 @@ import {
   hasReliableTimestamps,
   type HeldFile,
   isSameVersion,
+  isSmallFile,
   joinName,
   type LocalChunkSource,
   makeParentFolders,
@@ -41,6 +42,9 @@ import {
 import { TrashedContents } from "./trashed_contents.ts";
 
 const CONCURRENT_FOLDER_SYNCS = 16;
+
+/** How long after its download a small file may be durable only in the write-ahead log. */
+const UNSYNCED_WINDOW_MS = 60_000;
 
 /**
  * The result of {@linkcode ReplicaStore.discard}. `trashed` is a file that moved to
@@ -116,6 +120,7 @@ export class ReplicaStore {
       await disk.removeDirectory?.(path);
     } else if (held.file.kind === "link") await disk.remove(path);
     if (held.file.kind !== undefined) return "removed";
+    await this.#syncIfRecent(held.file);
     const move = (to: string): Promise<boolean> => this.#moveIfUnmodified(held.file, to);
     const backup = await this.trash.keep(root, name, held.file.size, move);
     if (backup !== undefined) {
@@ -210,6 +215,7 @@ export class ReplicaStore {
     const held = await this.#verify(root, name, copy.source.fileId);
     if (held === undefined || written === undefined) return undefined;
     const { path, size } = held.file;
+    await this.#syncIfRecent(held.file);
     const swap = (to: string): Promise<boolean> => disk.replace!(staged, path, to, held.file);
     const backup = await this.trash.keep(root, name, size, swap);
     if (backup !== undefined) {
@@ -223,6 +229,17 @@ export class ReplicaStore {
     }
     await this.#rescan(path);
     return undefined;
+  }
+
+  /** After a power failure, the write-ahead log cannot restore a file that has been moved. */
+  async #syncIfRecent({ path, size, ctime = Infinity }: FileVersion): Promise<void> {
+    const { disk, clock } = this.#ctx;
+    if (!isSmallFile(size) || clock.wall() - ctime > UNSYNCED_WINDOW_MS) return;
+    // Windows needs write access. Elsewhere, a read-only file can be opened only for reading.
+    await using file = await disk.open(path, "write").catch(() => disk.open(path, "read")).catch(
+      ignoreDiskError,
+    );
+    await file?.sync().catch(ignoreDiskError);
   }
 
   /**
@@ -308,7 +325,10 @@ export class ReplicaStore {
     }
     await this.#writeMetadata(version, toFileVersion(name, from, before));
     const stat = await disk.stat(from) ?? before;
-    await disk.renameNew(from, path);
+    await disk.renameNew(from, path).catch((error: unknown) => {
+      this.#trashed.push({ ...trashed, file: toFileVersion(name, from, stat) });
+      throw error;
+    });
     await this.trash.prune(root, from);
     return { file: toFileVersion(name, path, stat), manifest: trashed.manifest };
   }

@@ -164,10 +164,7 @@ export class SyncJobs {
   /** The reasons why jobs that the user has requested are lost or have stopped. */
   get warnings(): string[] {
     const warnings = [...this.#losses].map((loss) => `${loss}. Repeat the get command`);
-    for (const { request, follower } of this.#jobs.values()) {
-      if (!isFollow(request) || follower?.warning === undefined) continue;
-      warnings.push(`is not syncing ${prefixOf(request.folder) || "/"}: ${follower.warning}`);
-    }
+    for (const { follower } of this.#jobs.values()) warnings.push(...follower?.warnings ?? []);
     return this.#readError === undefined ? warnings : [...warnings, whyStalled(this.#readError)];
   }
 

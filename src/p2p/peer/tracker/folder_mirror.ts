@@ -3,10 +3,13 @@
 import type { Clock } from "../../../actors/mod.ts";
 import {
   type CatalogueView,
+  type FileRecord,
   type Holding,
   isDeleted,
   isOwned,
   isSameRecord,
+  needsConfirmation,
+  OFFLINE_SHARE,
   type Origin,
   readChanges,
   TimeSlicer,
@@ -100,6 +103,11 @@ export class FolderMirror {
     return this.listed && [...this.#originals].some(([by, n]) => n > 0 && !this.#shares.has(by));
   }
 
+  /** The online peers that cannot read one of their shared folders at all. */
+  get ownersOfOfflineShares(): string[] {
+    return [...this.#shares].flatMap(([id, owner]) => id.startsWith(OFFLINE_SHARE) ? owner : []);
+  }
+
   /** Returns the names that an online peer has, in no particular order. */
   names(): Iterable<string> {
     return this.#holdings.keys();
@@ -115,16 +123,25 @@ export class FolderMirror {
     return origin !== undefined && this.#view.ownerOf(origin) !== undefined;
   }
 
-  /**
-   * Returns whether the owner has deleted this version of `name`, or now excludes it with an ignore
-   * rule. If the option `remember` is set, the deletion is also written to disk the next time that
-   * the index is saved.
-   */
+  /** Returns whether the owner has deleted this version of `name`, or has begun to ignore it. */
   isDeleted(name: string, origin: Origin | undefined): boolean {
-    const isMirrored = name.startsWith(this.#prefix) || this.#prefix.startsWith(`${name}/`);
-    if (origin === undefined || !isMirrored || !isDeleted(this.#view, name, origin)) return false;
-    this.#addTombstone({ name, origin, deletedAt: this.#context.ctx.clock.wall() });
-    return true;
+    return origin !== undefined && this.#isMirrored(name) && isDeleted(this.#view, name, origin);
+  }
+
+  /** Returns whether the online owner lacks `name`, but has not declared it deleted. */
+  needsConfirmation(name: string, origin: Origin): boolean {
+    return this.#isMirrored(name) && needsConfirmation(this.#view, name, origin);
+  }
+
+  /** Yields the records of all downloaded copies. */
+  *copies(): Generator<FileRecord, void, undefined> {
+    for (const holdings of this.#holdings.values()) {
+      for (const { record } of holdings) if (record.copy === true) yield record;
+    }
+  }
+
+  #isMirrored(name: string): boolean {
+    return name.startsWith(this.#prefix) || this.#prefix.startsWith(`${name}/`);
   }
 
   /**
@@ -191,7 +208,6 @@ export class FolderMirror {
     });
     if (affectsOrphans) { for (const name of this.#orphans) changed.add(name); }
     this.#last = last;
-    if (this.#remember) this.#storeDeletions(changed);
     return changed;
   }
 
@@ -226,17 +242,6 @@ export class FolderMirror {
     for (const { record } of holdings) {
       const by = isOwned(record) ? record.origin?.by : undefined;
       if (by !== undefined) this.#originals.set(by, (this.#originals.get(by) ?? 0) + step);
-    }
-  }
-
-  /**
-   * Creates tombstones for files that count as deleted only because their owner's file list lacks
-   * them. Without a tombstone, such a deletion would be forgotten when the owner goes offline.
-   */
-  #storeDeletions(changed: ReadonlySet<string>): void {
-    for (const name of this.#orphans.size === 0 ? [] : changed) {
-      if (!this.#orphans.has(name)) continue;
-      for (const { record } of this.#holdings.get(name)!) this.isDeleted(name, record.origin);
     }
   }
 

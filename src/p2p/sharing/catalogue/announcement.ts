@@ -34,7 +34,7 @@ export interface Announcement {
   /**
    * The IDs (`Origin.by` and `Origin.dir`) of the peer's available shared folders. Set only once
    * the peer has announced every file name, including files that it is still hashing. From then on,
-   * a file that is not announced for one of these folders counts as deleted.
+   * copies of a file that is not announced for one of these folders are listed as `gone`.
    */
   readonly listedShares?: readonly string[] | undefined;
   /** New and changed records. */

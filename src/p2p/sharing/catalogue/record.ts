@@ -17,6 +17,9 @@ export const NO_CONTENT: string = "0".repeat(64);
 /** The maximum length of a share identifier, in characters. */
 export const MAX_SHARE_ID_LENGTH = 64;
 
+/** The prefix of the ID under which a peer lists a shared folder that is offline as a whole. */
+export const OFFLINE_SHARE = "offline:";
+
 /** The range of a JavaScript date, in milliseconds on either side of the Unix epoch. */
 const MAX_TIME_MS = 8.64e15;
 
@@ -34,7 +37,7 @@ export interface Origin {
   readonly n: number;
   /**
    * A second ID of the shared folder, derived from its peer's ID and the directory's inode. It
-   * stays the same if the folder is moved.
+   * stays the same if the folder is moved, or if its owner accepts another directory in its place.
    */
   readonly dir?: string | undefined;
 }
@@ -46,7 +49,10 @@ export interface Facts {
    * or cannot be shared (`refused`) keeps its last known file ID and size, if any.
    */
   readonly kind?: typeof ENTRY_KINDS[number] | undefined;
-  /** The target of a symlink, or the reason why a `refused` file cannot be shared. */
+  /**
+   * The target of a symlink, or the reason why a `refused` file cannot be shared. For a downloaded
+   * file that is offered under another name, such as `a (2).txt`, the name that its owner uses.
+   */
   readonly text?: string | undefined;
   /**
    * The name to show to users: the file's real name with unsafe characters escaped. Set only if the
@@ -55,7 +61,7 @@ export interface Facts {
   readonly shown?: string | undefined;
   /** The modification time, in milliseconds since the Unix epoch. */
   readonly mtime?: number | undefined;
-  /** The permission bits, from 0 to 0o777. */
+  /** The permission bits, from 0 to 0o777. A `refused` entry has 0 if it is a folder, else none. */
   readonly mode?: number | undefined;
   /** The shared folder in which this version originated. */
   readonly origin?: Origin | undefined;
@@ -97,10 +103,10 @@ const MAX_COLUMNS = 13;
 /** The value of the kind column in the row of a tombstone. */
 const DELETED = "deleted";
 
-/** A shared folder stays the same even if it was moved in the meantime. */
+/** The directory decides, wherever it was moved. The path decides if a directory has no ID. */
 export function isSameShare(a: Origin | undefined, b: Origin | undefined): boolean {
   if (a === undefined || b === undefined) return false;
-  return a.by === b.by || a.dir !== undefined && a.dir === b.dir;
+  return a.dir === undefined || b.dir === undefined ? a.by === b.by : a.dir === b.dir;
 }
 
 /** Returns whether `tombstone` marks the file version that `origin` identifies as deleted. */
@@ -111,6 +117,16 @@ export function tombstoneCovers(tombstone: Tombstone, origin: Origin | undefined
 /** Returns whether the file is in one of the peer's own shared folders, and is not a download. */
 export function isOwned({ copy, have }: FileRecord): boolean {
   return copy !== true && have === undefined;
+}
+
+/** Returns whether an entry is a folder that its owner cannot share, so its contents are unknown. */
+export function isRefusedFolder({ kind, mode }: Facts): boolean {
+  return kind === "refused" && mode === 0;
+}
+
+/** Returns the owner's name for a file, which differs from `name` for a numbered copy. */
+export function originalNameOf({ name, kind, text }: Facts & { readonly name: string }): string {
+  return kind === undefined ? text ?? name : name;
 }
 
 /** Returns whether two records for the same file name are equal in all other fields. */

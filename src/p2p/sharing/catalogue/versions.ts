@@ -35,6 +35,8 @@ export interface CatalogueVersion extends Facts {
    * The holders that share the file from their own folders. Absent if only downloaded copies exist.
    */
   readonly owners?: readonly string[];
+  /** If several owners have this content, the origins of all of them. `origin` is the first. */
+  readonly origins?: readonly Origin[];
   /**
    * Set if the peer that originally shared the file has removed or renamed it, so that only
    * downloaded copies remain. Such a copy can be downloaded only by file ID.
@@ -62,26 +64,56 @@ export interface CatalogueView {
 }
 
 /**
- * Returns whether a file version was deleted from the shared folder that it came from (`origin`).
- *
- * The result is false while the folder's owner shares any version of `name`. Otherwise, it is true
- * if a tombstone records the deletion, or if the owner's complete file list lacks `name`.
+ * Returns whether the shared folder that supplied a version (`origin`) has declared it deleted, and
+ * has no file of that name now. Nothing else permits a follower to delete its copy.
  */
 export function isDeleted(view: CatalogueView, name: string, origin: Origin): boolean {
-  const owner = view.ownerOf(origin);
-  const isOfOwner = ({ record, peers }: Holding): boolean =>
-    isOwned(record) && (isSameShare(record.origin, origin) || peers.some((id) => id === owner));
-  if (view.holdings(name).some(isOfOwner)) return false;
+  // An owner numbers a deletion after the version that it deletes. A tombstone with the version's
+  // own number comes from a follower of release 0.2.0, which inferred it from the file's absence.
+  const isDeclared = (tombstone: Tombstone): boolean =>
+    tombstoneCovers(tombstone, origin) && tombstone.origin.n !== origin.n;
+  return view.tombstones(name).some(isDeclared) && !findOriginal(view, name, origin);
+}
+
+/**
+ * Returns whether the owner no longer offers a file, because it was deleted or is missing from the
+ * owner's complete list. Copies of such a file do not spread to further peers.
+ */
+function isGone(view: CatalogueView, name: string, origin: Origin): boolean {
+  if (findOriginal(view, name, origin) !== undefined) return false;
   if (view.tombstones(name).some((tombstone) => tombstoneCovers(tombstone, origin))) return true;
   // The list of another directory at the same path, such as a bare mount point, proves nothing.
   if (view.ownerOf({ by: origin.dir ?? origin.by, n: origin.n }) === undefined) return false;
-  // If the owner cannot read a parent folder, the file may still exist although the owner does not
-  // list it.
-  const isUnreadable = (folder: string): boolean =>
-    view.holdings(folder).some((holding) =>
-      holding.record.kind === "refused" && isOfOwner(holding)
-    );
-  return !parentFoldersOf(name).some(isUnreadable);
+  return !isInRefusedFolder(view, name, origin);
+}
+
+/**
+ * Returns whether the shared folder of `origin` is online and lacks `name`, but has not declared it
+ * deleted. Followers keep such a file until the owner confirms its deletion.
+ */
+export function needsConfirmation(view: CatalogueView, name: string, origin: Origin): boolean {
+  return view.ownerOf(origin) !== undefined && findOriginal(view, name, origin) === undefined &&
+    !isInRefusedFolder(view, name, origin) && !isDeleted(view, name, origin);
+}
+
+function isInRefusedFolder(view: CatalogueView, name: string, origin: Origin): boolean {
+  return parentFoldersOf(name).some((folder) =>
+    findOriginal(view, folder, origin)?.kind === "refused"
+  );
+}
+
+/**
+ * Returns the record of `name` in the shared folder of `origin`. An entry that is refused or being
+ * hashed has no origin, so it counts for every folder of its owner.
+ */
+function findOriginal(view: CatalogueView, name: string, origin: Origin): FileRecord | undefined {
+  const owner = view.ownerOf(origin);
+  return view.holdings(name).find(({ record, peers }) =>
+    isOwned(record) &&
+    (record.origin === undefined
+      ? peers.some((id) => id === owner)
+      : isSameShare(record.origin, origin))
+  )?.record;
 }
 
 /** The versions that the most peers have come first. */
@@ -111,7 +143,7 @@ function merge(view: CatalogueView, group: readonly Holding[]): NamedVersion {
   const owned = complete.filter(({ record }) => record.copy !== true);
   const traced = owned.length > 0 ? [] : complete.filter(({ record }) => record.origin)
     .sort((a, b) => b.record.origin!.n - a.record.origin!.n);
-  const current = traced.find(({ record }) => !isDeleted(view, name, record.origin!));
+  const current = traced.find(({ record }) => !isGone(view, name, record.origin!));
   // Take the metadata from a peer that owns the file. If there is none, prefer the newest
   // downloaded copy whose original was not deleted.
   const source = owned[0] ?? current ?? traced[0] ?? complete[0];
@@ -120,6 +152,7 @@ function merge(view: CatalogueView, group: readonly Holding[]): NamedVersion {
     complete.flatMap(({ peers }) => peers).sort(),
     owned.flatMap(({ peers }) => peers).sort(),
   );
+  if (owned.length > 1) version.origins = owned.flatMap(({ record }) => record.origin ?? []);
   if (complete.length < group.length) {
     version.partial = Object.fromEntries(
       group.flatMap(({ record: { have }, peers }) =>

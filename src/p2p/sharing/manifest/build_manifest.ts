@@ -44,10 +44,14 @@ export interface FileVersion {
   readonly kind?: "folder" | "link";
   /**
    * For a folder, the ID of the device that it is on. The next field, `mounted`, is set if the
-   * folder is a mount point, that is, if its parent is on another device.
+   * folder is a mount point.
    */
   readonly device?: string | undefined;
   readonly mounted?: true;
+  /** For a folder, when a scan found this directory here, in milliseconds since the Unix epoch. */
+  readonly foundAt?: number | undefined;
+  /** For a shared folder itself, the identity of the first directory that supplied its files. */
+  readonly lineage?: string | undefined;
   /** The target of a symlink. */
   readonly target?: string;
   /**

@@ -27,6 +27,8 @@ export interface KnownPath {
   readonly n?: number | undefined;
   /** The version that was downloaded to this path, if any. */
   readonly source?: Provenance | undefined;
+  /** The entries of `IndexedPath.published`. Releases up to 0.2.0 did not store them. */
+  readonly published?: readonly (readonly [name: string, suffixed: string | null])[] | undefined;
 }
 
 /** An entry of the index on disk. A plain path removes the earlier record for that path. */
@@ -34,8 +36,8 @@ export type StoreEntry = KnownPath | Tombstone | string;
 
 /** Optional fields that few entries have. They share one trailing column to keep rows short. */
 type RareFields =
-  & Pick<FileVersion, "device" | "mounted" | "growing">
-  & Pick<KnownPath, "damaged">
+  & Pick<FileVersion, "device" | "mounted" | "growing" | "foundAt" | "lineage">
+  & Pick<KnownPath, "damaged" | "published">
   & Pick<Provenance, "rounded">;
 
 type KnownColumns = readonly [
@@ -60,11 +62,20 @@ type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 export function encodeStoreEntry(storeEntry: StoreEntry): EncodedStoreEntry {
   if (typeof storeEntry === "string") return storeEntry;
   if ("deletedAt" in storeEntry) return [tombstoneToRow(storeEntry)];
-  const { file, manifest: { fileId, chunkSize, chunks }, damaged, n, source: provenance } =
-    storeEntry;
-  const { name, size, kind, mtime, mode, target, device, mounted, growing } = file;
+  const {
+    file,
+    manifest: { fileId, chunkSize, chunks },
+    damaged,
+    n,
+    source: provenance,
+    published,
+  } = storeEntry;
+  const { name, size, kind, mtime, mode, target, device, mounted, growing, foundAt, lineage } =
+    file;
   const rounded = provenance?.rounded;
-  const isRare = (device ?? mounted ?? growing ?? damaged ?? rounded) !== undefined;
+  const isRare =
+    (device ?? mounted ?? growing ?? damaged ?? rounded ?? foundAt ?? lineage ?? published) !==
+      undefined;
   return [
     toRow({ name, size, fileId, kind, mtime, mode, text: target }),
     file.path,
@@ -83,7 +94,9 @@ export function encodeStoreEntry(storeEntry: StoreEntry): EncodedStoreEntry {
       mode: provenance.mode,
       origin: provenance.origin,
     }),
-    isRare ? { device, mounted, growing, damaged, rounded } as RareFields : undefined,
+    isRare
+      ? { device, mounted, growing, damaged, rounded, foundAt, lineage, published } as RareFields
+      : undefined,
   ];
 }
 
@@ -108,9 +121,10 @@ export function decodeStoreEntry(stored: EncodedStoreEntry): StoreEntry {
   if (typeof n === "number") known.n = n;
   if (provenance) known.source = toProvenance(provenance);
   if (rare) {
-    const { damaged, rounded, ...fields } = rare;
+    const { damaged, rounded, published, ...fields } = rare;
     Object.assign(file, fields);
     if (damaged !== undefined) known.damaged = damaged;
+    if (published !== undefined) known.published = published;
     if (rounded !== undefined) known.source = { ...known.source!, rounded };
   }
   return known;

@@ -272,7 +272,7 @@ async function visitEntries(
       walk.signal?.throwIfAborted();
       const name = prefix + entry.name;
       const why = await scanEntry(walk, name, entry);
-      if (why !== undefined) walk.others.push(toRefusedEntry(walk.root, name, why));
+      if (why !== undefined) walk.others.push(toRefusedEntry(walk.root, name, why, entry.kind));
     }
   }
 }
@@ -320,8 +320,9 @@ function groupEntries(
 }
 
 /** Describes an entry that cannot be shared. Its metadata fields are placeholders. */
-function toRefusedEntry(root: string, name: string, why: string): NonFileEntry {
-  return { file: { name, path: pathBelow(root, name), size: 0, mtime: 0, inode: "" }, why };
+function toRefusedEntry(root: string, name: string, why: string, kind?: EntryKind): NonFileEntry {
+  const file = { name, path: pathBelow(root, name), size: 0, mtime: 0, inode: "" };
+  return { file: kind === "directory" ? { ...file, kind: "folder" } : file, why };
 }
 
 /** Returns the reason for a disk error or an unreadable rules file. Rethrows any other error. */

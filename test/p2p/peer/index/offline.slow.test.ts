@@ -79,7 +79,7 @@ test("a disk stays offline if its parent folder disappears, but ordinary files a
   assert.deepEqual(world.deleted(), ["media/b: media/b"]);
 });
 
-test("a restore stays offline until files stop arriving", async () => {
+test("an incomplete restore stays offline until the user confirms", async () => {
   const names = [..."abcdefgh"];
   await using world = await follow(names);
   const { cluster } = world;
@@ -91,8 +91,9 @@ test("a restore stays offline until files stop arriving", async () => {
     await world.pass(20_000);
   }
   assert.deepEqual(world.deleted(), []);
-  assert.equal(reports, 2);
-  await world.pass(60_000);
+  assert.equal(reports, 1);
+  await world.cluster.peer(1).share(world.cluster.folders(1).shared, { confirmDeletions: true });
+  await world.pass(5_000);
   assert.deepEqual(world.deleted(), ["a: a"]);
 });
 
@@ -103,7 +104,7 @@ test("the owner, the follower and a download report a share that is empty at sta
   for (const name of "abc") await cluster.disk(1).direct.remove(world.own(name));
   await cluster.restart(1);
   await world.pass(25_000);
-  assert.match(await warnings(world), /offline, because it is empty.*--confirm-deletions/);
+  assert.match(await warnings(world), /offline, because it was found empty.*--confirm-deletions/);
   assert.match(await warnings(world, 2), /is not syncing \/: no peer that shares/);
   assert.equal((await cluster.peer(3).downloadFolder("")).noOwner, true);
   for (const name of "abc") {
@@ -131,7 +132,8 @@ for (const first of ["d/a", ".a.partial"]) {
     await world.pass(40_000);
     assert.deepEqual(world.deleted(), []);
     world.save("d/a", "d/a");
-    await world.pass(80_000);
+    await world.cluster.peer(1).share(world.cluster.folders(1).shared, { confirmDeletions: true });
+    await world.pass(5_000);
     assert.deepEqual(world.deleted(), ["d/b: d/b", "d/c: d/c"]);
   });
 }

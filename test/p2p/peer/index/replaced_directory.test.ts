@@ -20,7 +20,7 @@ async function replaceShare(world: FoldersWorld, files: Record<string, string>):
   for (const [name, text] of Object.entries(files)) world.save(name, text);
 }
 
-test("a replaced directory that lacks most files is offline until the user confirms", async () => {
+test("a replaced directory that lacks files is offline until the user confirms", async () => {
   await using world = await follow();
   const { cluster } = world;
   const { shared } = cluster.folders(1);
@@ -32,7 +32,7 @@ test("a replaced directory that lacks most files is offline until the user confi
     await world.pass(15_000);
     assert.deepEqual(world.downloads(), FILES);
     assert.equal(reasons.length, 1);
-    assert.match(reasons.pop()!, /offline.*lacks 2 of 3 files.*share --confirm-deletions \//);
+    assert.match(reasons.pop()!, /offline.*lacks 3 of 3 files.*share --confirm-deletions \//);
   }
   const options = { cluster, print() {}, printError() {} } as unknown as SessionOptions;
   const refresh = (): Promise<boolean> =>
@@ -64,8 +64,11 @@ test("an offline folder resumes when its directory returns", async () => {
 test("a folder that was copied to a new directory keeps syncing", async () => {
   await using world = await follow();
   await world.cluster.stop(1);
-  await replaceShare(world, { "d/a": "a", "d/b": "new" });
+  await replaceShare(world, FILES);
   await world.cluster.restart(1);
+  await world.pass(5_000);
+  world.save("d/b", "new");
+  await world.cluster.disk(1).direct.remove(world.own("d/c"));
   await world.pass(15_000);
   assert.deepEqual(world.downloads(), { "d/a": "a", "d/b": "new" });
 });

@@ -17,6 +17,7 @@ test("planning a large folder yields the thread", async () => {
   const resolveEmpty = (): Promise<never[]> => Promise.resolve([]);
   const context = {
     ctx: { clock },
+    args: { id: "peer-2" },
     sharedFiles: {
       downloads: () => Promise.resolve("/downloads"),
       flush: resolveEmpty,
@@ -30,7 +31,7 @@ test("planning a large folder yields the thread", async () => {
   sync.view.refresh = () => Promise.resolve(new Set(names));
   sync.view.versions = (name) => {
     countStep();
-    return [{ name, size: 1, fileId: name, holders: ["peer-2"] }];
+    return [{ name, size: 1, fileId: name, holders: ["peer-2"], owners: ["peer-2"] }];
   };
   await sync.refresh(true);
   await clock.run(sync.runRound());

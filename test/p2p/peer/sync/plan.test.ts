@@ -64,6 +64,7 @@ function remoteOf({ remote = [], deleted = [], listed = true }: Situation): Remo
     listed,
     versions: (name) => remote.filter((version) => version.name === name),
     isDeleted: (name, { by }) => by === "A" && deleted.includes(name),
+    needsConfirmation: () => false,
     isOnline: () => listed,
     hasSource: () => true,
   };
@@ -81,6 +82,7 @@ function plan(situation: Situation, names?: ReadonlySet<string>): string[] {
     names: names ?? new Set([...remote.map(({ name }) => name), ...copies.keys()]),
     copies,
     occupied: new Set([...taken, ...present.map(({ name }) => name)]),
+    needsNoDownload: () => false,
     shares: (fileId, name) =>
       here.some((copy) =>
         copy.state === "unmodified" && copy.name === name && copy.fileId === fileId
@@ -142,7 +144,7 @@ const TABLE: readonly [behaviour: string, Situation, actions: readonly string[]]
   ["does not fetch a stale copy", { remote: [copied("a", "v1", { gone: true })] }, []],
   ["does not fall back to an older copy", { remote: [copied("a", "v1")], local: [local("a", "v2")] }, ["keep a: no-owner"]],
   ["takes a newer copy while the owner is offline", { remote: [copied("a", "v2")], local: [HERE] }, ["replace a v2"]],
-  ["ignores the numbered copy of another peer", { remote: [A1, copied("a (2)", "v1")], local: [HERE] }, []],
+  ["ignores the numbered copy of another peer", { remote: [A1, copied("a (2)", "v1", { text: "a" })], local: [HERE] }, []],
   ["waits for a file that the owner is scanning", { remote: [owned("a", "v1", { kind: "looking" })], local: [HERE] }, ["keep a: waiting"]],
   ["reports a file that the owner cannot read", { remote: [owned("a", "v1", { kind: "refused" })] }, ["keep a: unavailable"]],
   ["reports an ambiguous name", { remote: [A1, rival("a", "x")] }, ["keep a: unavailable"]],

@@ -136,26 +136,21 @@ test("FolderMirror lists again if the tracker's log no longer reaches its cursor
   assert.deepEqual(await network.refresh(mirror), ["a"]);
 });
 
-for (const evidence of ["a tombstone", "the owner's list"]) {
-  test(`a deleted file's copy stays marked as gone after the owner and tracker leave (evidence: ${evidence})`, async () => {
-    const network = new Network();
-    const tombstones = evidence === "a tombstone" ? [network.tombstone("a", 2)] : [];
-    network.announce("owner", { add: [original("b")], tombstones });
-    // A tombstone also covers a copy that the follower has never seen.
-    if (tombstones.length === 0) network.announce("stale", { add: [copy("a")] });
-    await network.refresh(network.mirror(""));
-    network.electNewTracker();
-    network.announce("stale", { add: [copy("a"), copy("b")] });
-    const restarted = network.mirror("");
-    await network.refresh(restarted);
-    assert.equal(isGone(restarted, "a"), true);
-    assert.equal(isGone(restarted, "b"), false);
-    network.announce("fresh", { add: [copy("a", 3)] });
-    await network.refresh(restarted);
-    const usable = restarted.versions("a").filter(({ gone }) => gone !== true);
-    assert.deepEqual(usable.map(({ holders }) => holders), [["fresh"]]);
-  });
-}
+test("a deleted file's copy stays marked as gone after the owner and tracker leave", async () => {
+  const network = new Network();
+  network.announce("owner", { add: [original("b")], tombstones: [network.tombstone("a", 2)] });
+  await network.refresh(network.mirror(""));
+  network.electNewTracker();
+  network.announce("stale", { add: [copy("a"), copy("b")] });
+  const restarted = network.mirror("");
+  await network.refresh(restarted);
+  assert.equal(isGone(restarted, "a"), true);
+  assert.equal(isGone(restarted, "b"), false);
+  network.announce("fresh", { add: [copy("a", 3)] });
+  await network.refresh(restarted);
+  const usable = restarted.versions("a").filter(({ gone }) => gone !== true);
+  assert.deepEqual(usable.map(({ holders }) => holders), [["fresh"]]);
+});
 
 test("the tracker keeps a tombstone after its owner has left", () => {
   const network = new Network();
@@ -180,7 +175,7 @@ test("an owner that shares a version revokes the tombstones that cover it", asyn
   assert.deepEqual(network.stored.all(), []);
 });
 
-test("isDeleted() needs a complete list from the same share, which may have moved", async () => {
+test("needsConfirmation() needs a complete list from the same share, which may have moved", async () => {
   const network = new Network();
   const origin = { by: "old path", n: 1, dir: "directory" };
   const unreadable: FileRecord = { name: "d", size: 0, fileId: "0".repeat(64), kind: "refused" };
@@ -188,11 +183,15 @@ test("isDeleted() needs a complete list from the same share, which may have move
   const decide = async (changes: Partial<Announcement>, name: string): Promise<boolean> => {
     network.announce("owner", changes);
     await network.refresh(mirror);
-    return mirror.isDeleted(name, origin);
+    assert.equal(mirror.isDeleted(name, origin), false);
+    return mirror.needsConfirmation(name, origin);
   };
   assert.equal(await decide({ listedShares: undefined, more: true }, "a"), false);
   assert.equal(await decide({ listedShares: ["other path", "other directory"] }, "a"), false);
-  const moved = { listedShares: ["new path", "directory"], add: [unreadable, original("b")] };
+  const moved = {
+    listedShares: ["new path", "directory"],
+    add: [unreadable, { ...original("b"), origin }],
+  };
   assert.equal(await decide(moved, "a"), true);
   assert.equal(await decide(moved, "b"), false);
   assert.equal(await decide(moved, "d/a"), false);

@@ -2,19 +2,25 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { type CatalogueView, isDeleted } from "../../../../src/p2p/sharing/catalogue/versions.ts";
 
-/** A view in which an online owner has announced these folder IDs, and no files or tombstones. */
-function viewOf(...ids: string[]): CatalogueView {
-  return {
+const ORIGIN = { by: "path", dir: "disk", n: 5 };
+
+/** Asks about a file that its online owner lacks, given the origins of its tombstones. */
+function isDeletedBy(...origins): boolean {
+  const view: CatalogueView = {
     holdings: () => [],
-    tombstones: () => [],
-    ownerOf: ({ by, dir = by }) => ids.includes(by) || ids.includes(dir) ? "peer-1" : undefined,
+    tombstones: (name) => origins.map((origin) => ({ name, origin, deletedAt: 0 })),
+    ownerOf: () => "peer-1",
   };
+  return isDeleted(view, "a", ORIGIN);
 }
 
-test("isDeleted() trusts only the file list of the directory that a copy came from", () => {
-  const origin = { by: "path", dir: "disk", n: 1 };
-  assert.equal(isDeleted(viewOf("path", "disk"), "a", origin), true);
-  assert.equal(isDeleted(viewOf("moved", "disk"), "a", origin), true);
-  assert.equal(isDeleted(viewOf("path", "mount point"), "a", origin), false);
-  assert.equal(isDeleted(viewOf("path"), "a", { by: "path", n: 1 }), true);
+test("isDeleted() needs a tombstone of the directory that a copy came from", () => {
+  assert.equal(isDeletedBy(), false);
+  assert.equal(isDeletedBy({ by: "moved", dir: "disk", n: 6 }), true);
+  assert.equal(isDeletedBy({ by: "path", dir: "mount point", n: 6 }), false);
+  assert.equal(isDeletedBy({ by: "path", n: 6 }), true);
+});
+
+test("isDeleted() ignores a tombstone that a follower of 0.2.0 inferred from absence", () => {
+  assert.equal(isDeletedBy(ORIGIN), false);
 });

@@ -1,21 +1,19 @@
-// Decides whether files that are missing from a shared folder or a nested disk count as deleted.
+// Decides whether a directory is the one that supplied the files indexed for its path. Any other
+// directory is offline, so it can neither delete nor replace the followers' copies.
 
+import type { FileStat } from "../../../../actors/mod.ts";
 import { ignoreDiskError } from "../../../../actors/disk.ts";
 import {
   describeNonFile,
   type FileVersion,
   parentFoldersOf,
-  pathBelow,
+  splitPath,
   type TimeSlicer,
 } from "../../../sharing/mod.ts";
-import type { OfflineFolder } from "../shared_folders.ts";
+import { hasSameIdentity } from "../directories.ts";
+import { identityOf, type OfflineFolder } from "../shared_folders.ts";
+import { compareDirectory } from "./compare_directory.ts";
 import type { ScanContext } from "./scan_recorder.ts";
-
-/** A new directory is a copy of the old directory if it lacks at most this fraction of the files. */
-export const MAX_MISSING_FRACTION = 0.5;
-
-/** How long an incomplete copy stays offline after it first appears, and after each growth. */
-const RESTORE_WAIT_MS = { appeared: 5_000, grew: 60_000 };
 
 /** Checks one shared folder during one scan. Names are relative, and `""` is the folder itself. */
 export class OfflineCheck {
@@ -24,32 +22,69 @@ export class OfflineCheck {
   readonly #context: ScanContext;
   readonly #folder: number;
   readonly #slicer: TimeSlicer;
+  readonly #mountPoints: ReadonlySet<string> | undefined;
+  readonly #startedAt: number;
   readonly #offline: Map<string, OfflineFolder>;
   /** Caches whether each subfolder is offline, for the rest of this scan. */
   readonly #verdicts = new Map<string, boolean>();
+  /** The names whose new directory was accepted, together with its subfolders on the same disk. */
+  readonly #accepted: Set<string>;
+  #indexedIdentities: Set<string> | undefined;
 
-  constructor(context: ScanContext, folder: number, slicer: TimeSlicer) {
+  /** @param mountPoints the mount points in the folder, if the platform can list them */
+  constructor(
+    context: ScanContext,
+    folder: number,
+    slicer: TimeSlicer,
+    mountPoints?: ReadonlySet<string>,
+  ) {
     this.#context = context;
     this.#folder = folder;
     this.#slicer = slicer;
+    this.#mountPoints = mountPoints;
+    this.#startedAt = context.ctx.clock.wall();
     this.#offline = context.folders.offline(folder);
     this.confirmed = context.folders.takeConfirmed(folder);
+    this.#accepted = new Set(this.confirmed);
   }
 
-  /** Returns whether the subfolder is offline, or a disk was mounted or unmounted there. */
+  /** Adds the facts that later checks need to the metadata of a folder. */
+  annotate(file: FileVersion): FileVersion {
+    if (file.kind !== "folder") return file;
+    return {
+      ...file,
+      foundAt: this.#startedAt,
+      ...(this.#mountPoints?.has(file.path) && { mounted: true }),
+    };
+  }
+
+  /** Returns whether the subfolder is offline, or another directory has taken its place. */
   async needsRescan(name: string): Promise<boolean> {
-    return this.#offline.has(name) || hasDiskChanged(this.#indexed(name), await this.#read(name));
+    return this.#offline.has(name) || isReplaced(this.#indexed(name), await this.#read(name));
+  }
+
+  /** Returns whether the shared folder itself is offline. `was` is its recorded directory. */
+  async isRootOffline(was: FileVersion | undefined, now: FileStat): Promise<boolean> {
+    if (was !== undefined && !await this.#isSameDirectory(was, now)) {
+      return await this.#lacksFiles("", "its directory was replaced");
+    }
+    // The first file that arrives in an emptied folder does not prove that the others were deleted.
+    return this.#offline.get("")?.wasEmpty === true && await this.isEmptied();
+  }
+
+  /** For an empty shared folder whose directory cannot be identified. */
+  async isEmptied(): Promise<boolean> {
+    if (!await this.#lacksFiles("", "it was found empty")) return false;
+    this.#offline.set("", { ...this.#offline.get("")!, wasEmpty: true });
+    return true;
   }
 
   /** Returns whether a subfolder is offline. `now` is undefined if the subfolder is missing. */
   async isOffline(name: string, now: FileVersion | undefined): Promise<boolean> {
-    const was = this.#indexed(name);
-    const maxFraction = was?.mounted && now?.mounted ? MAX_MISSING_FRACTION : 0;
-    const cause = now?.mounted ? "another disk is mounted there" : "its disk is not mounted";
-    // If the disk returns during the count, its files must not be credited to the bare mount point.
-    const isOffline = hasDiskChanged(was, now) &&
-      (await this.lacksFiles(name, maxFraction, cause) ||
-        hasDiskChanged(now, await this.#read(name)));
+    const cause = await this.#whyForeign(name, now);
+    // If a disk returns during the comparison, its files must not be credited to the mount point.
+    const isOffline = cause !== undefined &&
+      (await this.#lacksFiles(name, cause) || isReplaced(now, await this.#read(name)));
     if (isOffline) this.#verdicts.set(name, true);
     else this.#offline.delete(name);
     return isOffline;
@@ -64,54 +99,68 @@ export class OfflineCheck {
     return this.#verdicts.get(name)!;
   }
 
-  /**
-   * Returns whether `name` lacks more than `maxFraction` of its indexed files, or may be in the
-   * middle of a restore. If so, records the folder as offline.
-   */
-  async lacksFiles(name: string, maxFraction: number, cause: string): Promise<boolean> {
-    if (this.confirmed.has(name)) return false;
-    const { known, missing, progress } = await this.#count(name);
-    if (missing === 0) return false;
-    const { ctx: { clock }, folders, index } = this.#context;
-    const [now, last] = [clock.now(), this.#offline.get(name)];
-    // Earlier releases did not record the directory, so assume that it is unchanged.
-    const isUpgrade = last === undefined && !index.directories.has(folders.path(this.#folder));
-    let until = last?.until ?? now;
-    if (last?.progress === undefined) until += isUpgrade ? 0 : RESTORE_WAIT_MS.appeared;
-    else if (progress > last.progress) until = now + RESTORE_WAIT_MS.grew;
-    const isCopy = missing <= known * maxFraction;
-    if (isCopy && now >= until) return false;
-    const path = quotePath(folders.configuredPath(this.#folder, name));
-    const why = `it is offline, because ${cause} and it lacks ${missing} of ${known} files. ` +
-      (isCopy ? "Wait until files stop arriving" : "Mount its disk or restore the files") +
-      `, or delete the missing files from all followers with: share --confirm-deletions ${path}`;
-    this.#offline.set(name, { why, progress, ...(isCopy && { until }) });
+  /** Returns why the directory `now` does not speak for the indexed one, if it does not. */
+  async #whyForeign(name: string, now: FileVersion | undefined): Promise<string | undefined> {
+    const was = this.#indexed(name);
+    if (!isReplaced(was, now) || now && await this.#isSameDirectory(was!, now)) return undefined;
+    if (now?.mounted) return "another disk is mounted there";
+    if (was!.mounted) return "its disk is not mounted";
+    if (["", ...parentFoldersOf(name)].some((above) => this.#accepted.has(above))) return undefined;
+    if (!await this.#isOwnersWork(now!)) return "its directory was replaced";
+    this.#accepted.add(name);
+    return undefined;
+  }
+
+  /** Returns whether the owner has created the directory anew, or moved it within the share. */
+  async #isOwnersWork(now: FileVersion): Promise<boolean> {
+    // Such file systems, often network drives, may not even keep their inode numbers.
+    if (now.born === undefined) return true;
+    const { ctx: { disk }, index } = this.#context;
+    // The top of a FAT disk has no creation time, so only its subfolders reveal another disk.
+    const parent = await disk.stat(splitPath(now.path).folder).catch(ignoreDiskError);
+    const { file, n } = index.get(now.path)!.entry.content!;
+    // Earlier releases did not record `foundAt`, but sequence numbers follow the clock.
+    if (parent?.born !== undefined && now.born >= (file.foundAt ?? n)) return true;
+    this.#indexedIdentities ??= new Set(
+      [...index.values()].flatMap(({ entry: { content } }) =>
+        content?.file.kind === "folder" ? identityOf(content.file) : []
+      ),
+    );
+    return this.#indexedIdentities.has(identityOf(now));
+  }
+
+  /** If the system has no creation times, Node.js reports the time of the last change instead. */
+  async #isSameDirectory(was: FileVersion, now: FileVersion | FileStat): Promise<boolean> {
+    if (hasSameIdentity(was, now)) return true;
+    if (was.device !== now.device || was.inode !== now.inode) return false;
+    const { ctx: { disk }, folders } = this.#context;
+    const root = folders.root(this.#folder);
+    for (const path of [root, ...parentFoldersOf(root)]) {
+      const stat = await disk.stat(path || "/").catch(ignoreDiskError);
+      if (stat?.born !== stat?.ctime) return false;
+    }
     return true;
   }
 
-  /** Counts the indexed files below `top`, except those on other disks, which have their own check. */
-  async #count(top: string): Promise<{ known: number; missing: number; progress: number }> {
-    const { ctx: { disk }, folders, index } = this.#context;
-    const [folder, prefix] = [this.#folder, top && `${top}/`];
-    const isOtherDisk = (above: string): boolean =>
-      above.length > top.length && this.#indexed(above)?.mounted === true;
-    let [known, missing, progress] = [0, 0, 0];
-    for (const { names, entry: { content, source } } of index.values()) {
-      if (this.#slicer.isDue()) await this.#slicer.next();
-      if (content === undefined || content.file.kind === "folder") continue;
-      // If shared folders overlap, an offline file keeps its name in only one of them.
-      const name = names[folder] ??
-        (source || top === "" ? undefined : folders.nameIn(folder, content.file.path));
-      if (!name?.startsWith(prefix) || parentFoldersOf(name).some(isOtherDisk)) continue;
-      known++;
-      const stat = await disk.stat(pathBelow(folders.path(folder), name)).catch(ignoreDiskError);
-      if (stat === undefined) missing++;
-      else progress += 1 + Math.min(stat.size, content.file.size);
+  /** Returns whether sharing `name` would delete or replace a file. If so, it is now offline. */
+  async #lacksFiles(name: string, cause: string): Promise<boolean> {
+    if (this.confirmed.has(name)) return false;
+    const { known, lacking, mismatch } = await compareDirectory(
+      this.#context,
+      this.#folder,
+      name,
+      this.#slicer,
+    );
+    if (lacking === 0) {
+      this.#accepted.add(name);
+      return false;
     }
-    if (missing === 0) return { known, missing, progress };
-    // A restore can begin with a folder or a temporary file.
-    const entries = await disk.list(folders.configuredPath(folder, top)).catch(ignoreDiskError);
-    return { known, missing, progress: progress + Math.min(entries?.length ?? 0, known) };
+    const path = quotePath(this.#context.folders.configuredPath(this.#folder, name));
+    const why = `it is offline, because ${cause} and it lacks ${lacking} of ${known} files. ` +
+      "Mount its disk or restore the files, or let all followers delete or replace their copies " +
+      `with: share --confirm-deletions ${path}`;
+    this.#offline.set(name, { why, mismatch });
+    return true;
   }
 
   #indexed(name: string): FileVersion | undefined {
@@ -123,14 +172,15 @@ export class OfflineCheck {
     const { ctx: { disk }, folders } = this.#context;
     const path = folders.pathIn(this.#folder, name);
     const stat = await disk.stat(path).catch(ignoreDiskError);
-    return stat && (await describeNonFile(disk, name, path, stat).catch(ignoreDiskError))?.file;
+    const found = stat && await describeNonFile(disk, name, path, stat).catch(ignoreDiskError);
+    return found && this.annotate(found.file);
   }
 }
 
-/** Returns whether a disk was mounted, unmounted or exchanged. Disks can reuse a device number. */
-function hasDiskChanged(was: FileVersion | undefined, now: FileVersion | undefined): boolean {
-  if (was?.kind !== "folder" || !was.mounted && !now?.mounted) return false;
-  return (["mounted", "device", "inode", "born"] as const).some((key) => was[key] !== now?.[key]);
+/** A folder that is simply missing was deleted by its parent, unless it was a mount point. */
+function isReplaced(was: FileVersion | undefined, now: FileVersion | undefined): boolean {
+  if (was?.kind !== "folder") return false;
+  return now?.kind === "folder" ? !hasSameIdentity(was, now) : was.mounted === true;
 }
 
 /** Quotes an absolute path if the console would otherwise parse it incorrectly. */

@@ -102,9 +102,8 @@ export class ScanRecorder {
     queue.drop(file.path);
     if (why !== undefined) return void index.apply(indexed, { kind: "refused", file, why });
     const { state, file: was } = indexed.entry;
-    const same = ["kind", "inode", "device", "mounted", "mode", "target"] as const;
-    const isSameDisk = !file.mounted || was.born === file.born;
-    if (state === "known" && isSameDisk && same.every((fact) => was[fact] === file[fact])) return;
+    const same = ["kind", "inode", "device", "born", "mounted", "mode", "target"] as const;
+    if (state === "known" && same.every((fact) => was[fact] === file[fact])) return;
     index.apply(indexed, {
       kind: "read",
       file,
@@ -165,7 +164,7 @@ export class ScanRecorder {
     const indexed = index.getOrCreate(file);
     if (indexed.savedAt > this.scanTime) return undefined;
     indexed.seenAt[folder] = this.scanTime;
-    index.setName(indexed, folder, folders.only(folder) ?? file.name);
+    index.publish(indexed, folder, folders.only(folder) ?? file.name);
     return indexed;
   }
 }

@@ -16,9 +16,11 @@ import {
   type ScanResult,
   TimeSlicer,
 } from "../../../sharing/mod.ts";
+import { lineageOf } from "../directories.ts";
 import type { IndexedPath } from "../indexed_path.ts";
+import { findNameIn } from "../published_names.ts";
 import { DOWNLOAD_FOLDER_NUMBER, identityOf, isSameDirectory } from "../shared_folders.ts";
-import { MAX_MISSING_FRACTION, OfflineCheck } from "./offline_check.ts";
+import { OfflineCheck } from "./offline_check.ts";
 import { MOVED_REASON, RefusedMoves } from "./refused_moves.ts";
 import { scanDownloads } from "./scan_downloads.ts";
 import type { ScanContext, ScanRecorder } from "./scan_recorder.ts";
@@ -92,59 +94,44 @@ export class Scanner {
     return rules;
   }
 
-  /** Reports the offline parts of a folder, and schedules a rescan of each pending restore. */
   #reportOffline(folder: number): void {
-    const { ctx: { clock }, folders } = this.#context;
-    for (const [part, { why, until }] of folders.offline(folder)) {
-      const name = folders.configuredPath(folder, part);
-      this.#recorder.refused.push({ name, why });
-      const path = part === "" ? folders.root(folder) : folders.pathIn(folder, part);
-      const wait = (until ?? -Infinity) - clock.now();
-      if (wait > 0) this.#recorder.unsettled.set(path, { name, wait });
+    const { folders } = this.#context;
+    for (const [part, { why }] of folders.offline(folder)) {
+      this.#recorder.refused.push({ name: folders.configuredPath(folder, part), why });
     }
   }
 
   /** Scans the names in `wanted`, or the whole folder if its directory was replaced. */
   async #scanSharedFolder(folder: number, wanted: Scope): Promise<void> {
-    const { folders, index } = this.#context;
-    for (const known of index.mayHaveNamesIn(folder) ? [] : index.orphans.splice(0)) {
-      index.restore(known);
-      if (this.#slicer.isDue()) await this.#slicer.next();
+    const { ctx: { disk }, folders, index } = this.#context;
+    if (!index.mayHaveNamesIn(folder)) {
+      await this.#resolveRoot(folder);
+      await index.reclaimOrphans(folder, this.#slicer);
     }
     const stat = await this.#statOf(folder);
     const before = stat && identityOf(stat);
-    const check = new OfflineCheck(this.#context, folder, this.#slicer);
+    const mountPoints = await disk.mountPoints?.(folders.root(folder)).catch(ignoreDiskError);
+    const check = new OfflineCheck(this.#context, folder, this.#slicer, mountPoints);
     const offline = folders.offline(folder);
     const isUnchanged = before !== undefined && before === folders.availableIdentity(folder);
     const scope = isUnchanged && check.confirmed.size === 0
       ? await this.#widen(folder, wanted, check)
       : WHOLE_FOLDER;
-    const stored = index.directories.get(folders.path(folder))?.file;
-    const isNew = stat !== undefined && folders.only(folder) === undefined &&
-      (stored === undefined || !isSameDirectory(stored, stat));
+    const directory = folders.only(folder) === undefined ? stat : undefined;
+    const stored = index.directories.findAt(folders.path(folder), folders.root(folder));
+    const expected = stored ?? index.get(folders.root(folder))?.entry.content?.file;
     // Do not scan a replaced directory, because its files would overwrite the followers' copies.
-    const isIncomplete = isNew
-      ? await check.lacksFiles("", MAX_MISSING_FRACTION, "its directory was replaced")
-      : offline.get("")?.progress !== undefined &&
-        await check.lacksFiles("", 1, "it is being restored");
-    if (isIncomplete) {
+    if (directory && await check.isRootOffline(expected, directory)) {
       folders.recordScan(folder, undefined, false);
       return await this.#handleMissingPaths(folder, scope, false, check);
     }
-    if (stat && scope === WHOLE_FOLDER && !folders.only(folder) && index.hasNestedDisks()) {
-      await this.#detectMove(folder, stat);
-    }
-    const wasIndexed = index.mayHaveNamesIn(folder);
+    if (directory && !isUnchanged) await this.#identify(folder, directory, stored);
     let isAvailable = before !== undefined;
-    // Record the directory's identity (device, inode and creation time) only if the disk reports a
-    // creation time. Without it, a new directory that reuses an inode could be mistaken for the
-    // deleted directory.
-    if (isAvailable) folders.setIdentity(folder, stat!.born === undefined ? undefined : before);
     let isTruncated = scope !== WHOLE_FOLDER && !folders.isCompletelyIndexed(folder);
     let hasAny = false;
     const skips: ScanOptions["skips"] = (subfolder) => {
       hasAny = true;
-      return check.isOffline(subfolder.name, subfolder);
+      return check.isOffline(subfolder.name, check.annotate(subfolder));
     };
     const refused = new Map<string, string>();
     try {
@@ -171,34 +158,55 @@ export class Scanner {
     const after = await this.#statOf(folder);
     isAvailable &&= before === (after && identityOf(after));
     const isEmpty = !hasAny && !isUnchanged && !check.confirmed.has("");
-    if (isAvailable && isEmpty) isAvailable = !await check.lacksFiles("", 0, "it is empty");
+    const isIdentified = stored !== undefined && directory?.born !== undefined;
+    if (isAvailable && isEmpty && !isIdentified) isAvailable = !await check.isEmptied();
     if (isAvailable) offline.delete("");
-    if (isAvailable && isNew && !isEmpty) {
-      index.setDirectory(folders.path(folder), stat, folders.root(folder));
+    if (isAvailable && directory && !isEmpty) {
+      index.directories.set(
+        folders.path(folder),
+        directory,
+        folders.root(folder),
+        folders.identity(folder),
+      );
     }
-    if (wasIndexed) await this.#handleMissingPaths(folder, scope, isAvailable, check);
+    if (!isEmpty || index.mayHaveNamesIn(folder)) {
+      await this.#handleMissingPaths(folder, scope, isAvailable, check);
+    }
     // The index may be lost, so an empty directory does not prove that unknown files were deleted.
     folders.recordScan(folder, isAvailable && !isEmpty ? before : undefined, !isTruncated);
   }
 
-  /** If the directory was shared under another real path, recognizes its disks at the new path. */
-  async #detectMove(folder: number, stat: FileStat): Promise<void> {
+  async #resolveRoot(folder: number): Promise<void> {
+    const { ctx: { disk }, folders } = this.#context;
+    if (folders.only(folder) !== undefined) return;
+    const root = await disk.realPath(folders.path(folder)).catch(ignoreDiskError);
+    if (root !== undefined) folders.setRoot(folder, root);
+  }
+
+  /**
+   * Gives an accepted directory the origin of the directory that it succeeds (`stored`). If it was
+   * shared under another real path, it keeps the origin and the records that it had there.
+   */
+  async #identify(folder: number, stat: FileStat, stored: FileVersion | undefined): Promise<void> {
     const { ctx: { disk }, folders, index } = this.#context;
-    const root = await disk.realPath(folders.path(folder)).catch(() => folders.root(folder));
-    folders.setRoot(folder, root);
-    for (const [path, { file }] of index.directories) {
+    const earlier = index.directories.findAll(stat);
+    const predecessor = index.mayHaveNamesIn(folder) ? stored : undefined;
+    folders.setIdentity(folder, lineageOf(predecessor ?? earlier[0]?.[1] ?? stat));
+    await this.#resolveRoot(folder);
+    const root = folders.root(folder);
+    for (const [path, file] of earlier) {
       const from = file.target ?? path;
-      if (from === root || !isSameDirectory(file, stat)) continue;
+      if (from === root) continue;
       // A bind mount shows one directory at two paths.
       const remaining = await disk.stat(from).catch(ignoreDiskError);
       if (file.target && remaining && isSameDirectory(remaining, stat)) continue;
-      await index.copyDisks(from, folder, this.#slicer);
-      index.setDirectory(path, stat, root);
+      await index.copyRecords(from, folder, this.#slicer);
+      index.directories.set(path, stat, root, lineageOf(file));
     }
   }
 
   /**
-   * Replaces each name that is on an offline or newly mounted disk with the mount point. If a
+   * Replaces each name that is in an offline or replaced subfolder with that subfolder. If a
    * refused entry may have changed, adds the former names of the files that were moved into one.
    */
   async #widen(folder: number, scope: Scope, check: OfflineCheck): Promise<Scope> {
@@ -262,14 +270,14 @@ export class Scanner {
     // available while its files are not announced yet, and would treat those files as deleted.
     for (const other of others) {
       if (replacesDisk(other.file) && await check.isOfflineAfterScan(other.file.name)) continue;
-      this.#recorder.recordNonFile(folder, other);
+      this.#recorder.recordNonFile(folder, { ...other, file: check.annotate(other.file) });
       if (this.#slicer.isDue()) await this.#slicer.next();
     }
     // If an already shared entry is unreadable, record it as unavailable so that it does not count
     // as deleted. Skip an unreadable entry that is not shared yet, because an ignore rule may
     // require its name to stay private.
     const indexed = unreadable && this.#context.index.get(unreadable.file.path);
-    if (indexed?.names[folder] === undefined) return;
+    if (!indexed || findNameIn(this.#context.folders, folder, indexed) === undefined) return;
     this.#recorder.recordNonFile(folder, unreadable!);
     this.#recorder.refused.push({ name: escapeName(unreadable!.file.name), why: unreadable!.why! });
   }
@@ -282,7 +290,7 @@ export class Scanner {
     folders.recordScan(folder, folders.availableIdentity(folder), false);
     for (const path of paths) {
       const indexed = index.get(path);
-      if (indexed !== undefined) index.setName(indexed, folder, undefined);
+      if (indexed !== undefined) index.unpublish(indexed, folder);
       if (index.get(path) === undefined) queue.drop(path);
       if (this.#slicer.isDue()) await this.#slicer.next();
     }
@@ -303,12 +311,9 @@ export class Scanner {
     const moves = new RefusedMoves(ctx.disk, this.#slicer, refusedPaths);
     for (const indexed of listCandidates(index, folders, folder, checked)) {
       if (this.#slicer.isDue()) await this.#slicer.next();
-      const name = indexed.names[folder];
-      if (
-        name === undefined || this.#isKnownToExist(indexed, folder) || !isInScope(name, checked)
-      ) {
-        continue;
-      }
+      if (this.#isKnownToExist(indexed, folder)) continue;
+      const name = findNameIn(folders, folder, indexed);
+      if (name === undefined || !isInScope(name, checked)) continue;
       const why = isAvailable
         ? await this.#findUnavailableReason(folder, name, check, moves)
         : UNAVAILABLE_REASON;
@@ -318,7 +323,10 @@ export class Scanner {
       if (why === undefined) index.delete(indexed, folder);
       else if (isElsewhere && !folders.offline(folder).has(name)) {
         index.setName(indexed, folder, undefined);
-      } else index.apply(indexed, { kind: "refused", file: indexed.entry.file, why });
+      } else {
+        index.apply(indexed, { kind: "refused", file: indexed.entry.file, why });
+        index.setName(indexed, folder, name);
+      }
     }
   }
 
@@ -339,11 +347,12 @@ export class Scanner {
     let isOnDisk = false;
     for (const above of [...parentFoldersOf(name), name]) {
       const indexed = index.get(folders.pathIn(folder, above));
-      if (indexed?.names[folder] === undefined) continue;
+      if (!indexed || findNameIn(folders, folder, indexed) === undefined) continue;
       if (await check.isOfflineAfterScan(above)) return UNAVAILABLE_REASON;
       const { state, why, content } = indexed.entry;
       const isUnreadable = state === "refused" && why !== UNAVAILABLE_REASON &&
-        why !== MOVED_REASON;
+        why !== MOVED_REASON &&
+        (this.#isKnownToExist(indexed, folder) || folders.refused(folder).has(above));
       if (above !== name && isUnreadable) return why;
       if (content !== undefined && await moves.includes(content.file)) {
         folders.refused(folder).set(above, MOVED_REASON);
