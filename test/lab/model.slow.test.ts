@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { verify } from "../../src/lab/model/mod.ts";
+import { budget } from "../support/budget.ts";
 
 /** What three peers must be able to show, or the check proves nothing. */
 const LIVELY = ["win", "cede", "grant", "stepdown", "lease_lost", "follow", "forget", "persisted"];
@@ -9,7 +10,7 @@ describe("the model checker", () => {
   for (
     const bounds of [
       { peers: 1, epochs: 3, restarts: 2 },
-      { peers: 2, epochs: 3, restarts: 1 },
+      { peers: 2, epochs: budget(2, 3), restarts: 1 },
       { peers: 3, epochs: 2, restarts: 1 },
       { peers: 3, epochs: 2, writes: 3 },
       { peers: 3, epochs: 2, wipes: 1 },
