@@ -13,6 +13,7 @@ import { keys } from "./keyed.ts";
 import { liveFailover } from "./live_failover.ts";
 import { machines } from "./machines.ts";
 import { remoteAsks } from "./machines/remote_asks.ts";
+import { idleMachine } from "./idle_machine.ts";
 import { memory } from "./memory.ts";
 import { messages } from "./messages.ts";
 import { observer } from "./observer.ts";
@@ -55,6 +56,7 @@ const SECTIONS: readonly Section[] = [
   indexSection,
   growthSection,
   start,
+  idleMachine,
   tracker,
   liveFailover,
   threads,

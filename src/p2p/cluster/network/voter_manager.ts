@@ -13,6 +13,8 @@ import { type Candidate, type MachineFacts, nextVoterChange } from "./voter_plan
 
 /** The interval at which the voter set is checked for voters to add or remove. */
 const REVIEW_INTERVAL_MS = 1_000;
+/** The interval while the tracker is the only voter, so that no voter can fall silent. */
+const SOLE_VOTER_REVIEW_INTERVAL_MS = 10_000;
 /** Delays the check after an event, so that one check covers a burst of events. */
 const EVENT_DELAY_MS = 20;
 /** How long a peer may take to report its state. */
@@ -37,6 +39,8 @@ export class VoterManager implements Disposable {
   #connectivity: Connectivity = new Map();
   #timer: { readonly delay: number; readonly handle: Disposable } | undefined;
   #reviewing = false;
+  /** Whether anything but a later event can call for a change of voters. */
+  #needsPolling = false;
   #stopped = false;
 
   constructor(cluster: ClusterContext, network: ClusterNetwork) {
@@ -54,6 +58,7 @@ export class VoterManager implements Disposable {
     } else if (kind === "peer.up" || kind === "peer.down") {
       this.#voterIds.delete(String(data["peer"]));
     } else if (kind !== "peer.role" && kind !== "network.known") return;
+    this.#needsPolling = true;
     this.#schedule(EVENT_DELAY_MS);
   }
 
@@ -76,11 +81,16 @@ export class VoterManager implements Disposable {
     const tracker = this.#ownTracker;
     if (tracker === undefined) return this.#silentSince.clear();
     this.#reviewing = true;
+    this.#needsPolling = false;
     // Ignore errors, because a change of leader or a lost connection can interrupt the update at
     // any point. The next periodic check tries again.
-    const changed = await this.#applyNextChange(tracker).catch(() => false);
+    const changed = await this.#applyNextChange(tracker).catch(() => {
+      this.#needsPolling = true;
+      return false;
+    });
     this.#reviewing = false;
-    this.#schedule(changed ? 0 : REVIEW_INTERVAL_MS);
+    const interval = this.#needsPolling ? REVIEW_INTERVAL_MS : SOLE_VOTER_REVIEW_INTERVAL_MS;
+    this.#schedule(changed ? 0 : interval);
   }
 
   /** Applies the next change to the voter set, if any. Returns whether the set was changed. */
@@ -110,6 +120,7 @@ export class VoterManager implements Disposable {
     const now = cluster.system.now();
     this.#silentSince = new Map(missing.map((id) => [id, this.#silentSince.get(id) ?? now]));
     const newcomers = followers().flatMap(({ id }) => this.#voterIds.get(id) ?? []);
+    this.#needsPolling ||= voters.length > 1 || newcomers.length < followers().length;
     const banned = bannedMachines(roster.bans).map(({ name }) => name);
     return [...new Set([...voters, ...newcomers])].map((id): Candidate => {
       const peer = peerOf(id);

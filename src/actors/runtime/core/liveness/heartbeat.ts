@@ -49,6 +49,11 @@ export interface Heartbeat {
   /** The number of methods, `init` functions and callbacks begun. Wraps around on overflow. */
   readonly begun: number;
   /**
+   * When the last heartbeat was sent or the last method began, in milliseconds on the system's
+   * clock. If it is absent, the main thread needs frequent checks to know when a silence began.
+   */
+  readonly activeAt?: number;
+  /**
    * An idle ("dozing") thread sends heartbeats less often. This is the number of milliseconds that
    * it currently adds to its heartbeat interval, or 0 if it is active. Absent if the thread always
    * uses the normal interval.
@@ -190,6 +195,10 @@ export class HeartbeatReader implements Heartbeat {
 
   get begun(): number {
     return this.#words[STARTED_WORK_INDEX] as number;
+  }
+
+  get activeAt(): number {
+    return Math.max(this.beatAt, this.#numbers[SINCE] as number);
   }
 
   get dozeMs(): number {

@@ -73,8 +73,8 @@ export class Liveness {
   /** The total milliseconds for which the main thread has been running rather than suspended. */
   #runningMs = 0;
   #checkedAt: number | undefined;
-  /** Added to the interval between checks while all threads are idle. Otherwise 0. */
-  #idleSlackMs = 0;
+  /** Added to the interval between checks while all threads are idle or punctual. Otherwise 0. */
+  #slackMs = 0;
 
   constructor(options: Required<LivenessOptions>, events: LivenessEvents) {
     this.#options = options;
@@ -115,38 +115,54 @@ export class Liveness {
 
   /**
    * Checks every thread's heartbeat. Returns the milliseconds until the next check, which is later
-   * if all threads are idle.
+   * if all threads are idle or no heartbeat is late.
    *
-   * @param now milliseconds on a monotonic clock
+   * @param now milliseconds on the system's clock
    */
   check(now: number): number {
     const passed = now - (this.#checkedAt ?? now);
     this.#checkedAt = now;
-    const slept = passed > 2 * (this.checkIntervalMs + this.#idleSlackMs);
+    const slept = passed > 2 * (this.checkIntervalMs + this.#slackMs);
     this.#runningMs += slept ? this.checkIntervalMs : passed;
     let allDoze = true;
+    let allPunctual = true;
     for (const [node, watched] of this.#watched) {
       watched.skipInterval ||= slept;
       // `dozeMs` is the extra silence that an idle thread is allowed. Read it before checking the
       // thread for activity. A waking thread records its activity first and clears `dozeMs`
       // afterward, so if this reads 0, the check below is sure to see that activity.
       watched.dozeMs = watched.heartbeat.dozeMs ?? 0;
-      this.#checkThread(node, watched);
+      this.#checkThread(node, watched, now, slept ? 0 : passed);
+      allPunctual &&= this.#isPunctual(watched);
       if (watched.dozeMs > 0) watched.skipInterval = true;
       else allDoze = false;
     }
-    this.#idleSlackMs = allDoze ? Math.floor(idleDelayMs(this.#options.intervalMs) / 3) : 0;
-    return this.checkIntervalMs + this.#idleSlackMs;
+    const idleSlackMs = Math.floor(idleDelayMs(this.#options.intervalMs) / 3);
+    // A suspension of up to two check intervals goes unnoticed, so it must be an acceptable pause.
+    const safeSlackMs = Math.max(0, this.#options.acceptablePauseMs / 2 - this.checkIntervalMs);
+    if (allDoze) this.#slackMs = idleSlackMs;
+    else this.#slackMs = allPunctual ? Math.min(idleSlackMs, safeSlackMs) : 0;
+    return this.checkIntervalMs + this.#slackMs;
   }
 
-  /** Reports if the thread has become unresponsive or has recovered. */
-  #checkThread(node: NodeId, watched: WatchedThread): void {
-    const { beats, begun } = watched.heartbeat;
+  /** A punctual thread cannot become suspect before the acceptable pause has passed. */
+  #isPunctual({ heartbeat, seen, dozeMs }: WatchedThread): boolean {
+    return heartbeat.activeAt !== undefined &&
+      this.#runningMs - seen <= this.#options.intervalMs + dozeMs + this.checkIntervalMs;
+  }
+
+  /**
+   * Reports if the thread has become unresponsive or has recovered.
+   *
+   * @param awakeMs the time since the previous check, or 0 if the main thread was suspended
+   */
+  #checkThread(node: NodeId, watched: WatchedThread, now: number, awakeMs: number): void {
+    const { beats, begun, activeAt = now } = watched.heartbeat;
     const silentMs = this.#runningMs - watched.seen;
     if (beats !== watched.beats || begun !== watched.begun) {
       if (beats !== watched.beats) this.#recordBeats(watched, beats);
       watched.begun = begun;
-      watched.seen = this.#runningMs;
+      watched.seen = this.#runningMs - Math.min(Math.max(0, now - activeAt), awakeMs);
       if (watched.suspicion === undefined) return;
       watched.suspicion = undefined;
       return this.#events.responsive(node, silentMs);

@@ -171,7 +171,7 @@ test("createSystem() rejects invalid liveness options with their name and value"
   }
 });
 
-test("an idle thread is checked rarely and not suspected, and its hang is detected at most 2 s later", () => {
+test("healthy threads are checked rarely, and the hang of an idle thread is detected at most 2 s later", () => {
   const options = checkLiveness();
   const doze = idleDelayMs(options.intervalMs);
   /** Milliseconds from the hang until it is seen, and looks a second before it. */
@@ -193,7 +193,10 @@ test("an idle thread is checked rarely and not suspected, and its hang is detect
     return [seen - at, looks / at * 1_000];
   };
   for (let at = 30_000; at < 31_500; at += 100) {
-    const [awake] = hang(false, at, false);
+    const [awake, awakeLooks] = hang(false, at, false);
+    const [awakeInMessage] = hang(false, at, true);
+    assert.ok(awakeInMessage >= 1_380 && awakeInMessage <= 1_380 + 63, `${awakeInMessage} ms`);
+    assert.ok(awakeLooks < 2.5, `${awakeLooks} looks a second at an active thread`);
     const [[inTimer, looks], [inMessage]] = [hang(true, at, false), hang(true, at, true)];
     assert.ok(inTimer > 1_000 && inTimer <= awake + 2_000, `${inTimer} ms, awake ${awake}`);
     assert.ok(inMessage > 1_000 && inMessage <= awake + 1_200, `${inMessage} ms, awake ${awake}`);
