@@ -166,9 +166,18 @@ export class ConsoleSession {
       return `${this.peer} is down. Run "restart" to start it, or "use <peer>" to switch to ` +
         "another peer";
     }
+    if (codeOf(error) === "no_tracker") return this.#stoppedPeersHint();
     return codeOf(error) === "ambiguous"
       ? "Search for the file and get it by result number, or use its file ID"
       : undefined;
+  }
+
+  #stoppedPeersHint(): string | undefined {
+    const stopped = this.cluster.view().filter(({ up }) => !up);
+    if (stopped.length === 0) return undefined;
+    const local = stopped.find(({ machine }) => machine === undefined);
+    const remedy = local === undefined ? "" : `. Run "restart ${local.id}"`;
+    return `Not running: ${stopped.map(({ id }) => id).join(", ")}${remedy}`;
   }
 }
 

@@ -1,7 +1,13 @@
 // Formats file listings and download progress.
 
 import { printable } from "../../actors/util/text.ts";
-import type { Downloaded, FoundFile, SharedFile, TransferStatus } from "../../p2p/cluster/api.ts";
+import type {
+  Downloaded,
+  FoundFile,
+  PeerStatus,
+  SharedFile,
+  TransferStatus,
+} from "../../p2p/cluster/api.ts";
 import { uriOf } from "../../p2p/peer/args.ts";
 import type { LiveRegion } from "../terminal/live_region.ts";
 import { formatTable, padEnd, padStart, truncateToWidth } from "./columns.ts";
@@ -179,4 +185,12 @@ export class DownloadProgress {
   end(): void {
     this.#region.remove(this.#id);
   }
+}
+
+/** Returns a line for each file or folder that a peer cannot share. */
+export function formatRefused({ refused }: Pick<PeerStatus, "refused">): string[] {
+  if (refused === undefined) return [];
+  const lines = refused.entries.map(({ name, why }) => printable(`not shared: ${name}: ${why}`));
+  const rest = refused.count - lines.length;
+  return rest === 0 ? lines : [...lines, `not shared: ${rest} more, which "refresh" lists`];
 }

@@ -33,7 +33,7 @@ export class NoTrackerError extends PeerError {
   constructor(what: string, ms: number, last?: unknown) {
     super(
       `"${what}" requires a tracker, but no tracker responded within ${ms} ms. Check that ` +
-        'a quorum of voters is up. If the voters are lost, run "troupe voters force --unsafe"',
+        'a quorum of voters is up. "troupe voters" lists them',
       last === undefined ? undefined : { cause: last },
     );
   }

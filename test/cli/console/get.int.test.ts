@@ -112,3 +112,23 @@ test("get suggests a folder whose name looks like the number of a search result"
   const { stderr } = await script("get 2024", "get 2025");
   assert.match(stderr, /result 2024.*did you mean "2024\/"\?\n.*result 2025. Run "search" first$/m);
 });
+
+test("get accepts a range of result numbers", async () => {
+  const { code, stdout } = await script("search unique_to", "get 1-3");
+  for (const peer of [1, 3]) assert.match(stdout, new RegExp(`downloaded unique_to_peer${peer}`));
+  assert.equal(code, 0);
+});
+
+test("get accepts several names and reports the name that failed", async () => {
+  const { code, stdout, stderr } = await script(
+    "get unique_to_peer1.txt typo.txt unique_to_peer3.txt",
+  );
+  assert.equal(stdout.match(/downloaded unique_to/g)?.length, 2);
+  assert.match(stderr, /1 of 3 downloads failed: typo.txt/);
+  assert.equal(code, 1);
+});
+
+test("get does not download the last word of a missing name with spaces", async () => {
+  const { stdout } = await script("get old unique_to_peer1.txt");
+  assert.doesNotMatch(stdout, /downloaded/);
+});

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { formatRefused } from "../../../src/cli/text/files.ts";
 import { eventually } from "../../support/eventually.ts";
 import { testCluster } from "./support.ts";
 
@@ -82,6 +83,18 @@ test("the files that a peer serves", async (t) => {
     rmSync(at("latest.pdf"));
     assert.deepEqual(await sizes(), []);
     await peer.unshare(at("latest.pdf"));
+  });
+
+  await t.test("exclude names that are not portable, with one notice and a list in the status", async () => {
+    running.events.length = 0;
+    for (let i = 0; i < 12; i++) write({ [`music/${i} R.E.M./song`]: "" });
+    await peer.share(at("music"));
+    assert.deepEqual(await served(), []);
+    const notices = running.events.filter(({ kind }) => kind === "files.refused");
+    assert.deepEqual(notices.map(({ data }) => data["count"]), [12]);
+    assert.match(formatRefused(await peer.status()).join(), /"0 R.E.M.": .*ends in a dot.*2 more/);
+    await peer.unshare(at("music"));
+    assert.equal((await peer.status()).refused, undefined);
   });
 
   await t.test("follow the changing rules of a divided folder", async () => {

@@ -16,7 +16,7 @@ import { printable } from "../../../actors/util/text.ts";
 import type { RemoteCluster } from "../../control/remote_cluster.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { jsonLine } from "../../text/json.ts";
-import { progressLine } from "../../text/files.ts";
+import { formatRefused, progressLine } from "../../text/files.ts";
 import { formatTable } from "../../text/columns.ts";
 import type { WatchOption } from "../../terminal/watch.ts";
 import { addWatchOption, watch } from "../../terminal/watch.ts";
@@ -162,7 +162,9 @@ function formatStatusTable(
     )
   );
   const warnings = peers.flatMap(({ id, status }) =>
-    (status?.warnings ?? []).map((warning) => `WARNING  ${id}: ${printable(warning)}`)
+    [...status?.warnings ?? [], ...formatRefused(status ?? {})].map((warning) =>
+      `WARNING  ${id}: ${printable(warning)}`
+    )
   );
   const broken = faults.map((fault) => `  fault  ${formatActiveFault(fault)}`);
   return [

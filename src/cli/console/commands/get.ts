@@ -24,7 +24,7 @@ export const get: ConsoleCommand = {
   usage: "<name|id|number|folder/> [from <peer>]",
   summary: "download a file, a folder/ or a search result",
   more:
-    `"get 1 3 5" downloads several search results, "get *.jpg" all matching files, and "get /" everything. ` +
+    `"get 1 3-5" downloads several search results, "get a.txt b.txt" several files, "get *.jpg" all matching files, and "get /" everything. ` +
     "An earlier download is replaced unless you edited it.\n" +
     `"get docs/ --follow" keeps a folder in sync until you run "unfollow docs/". ` +
     `"--ignore <pattern>" skips matching files.`,
@@ -135,13 +135,57 @@ function parseGet(session: ConsoleSession, args: readonly TypedWord[]): GetArgum
   return { words, holder, follow, ignore };
 }
 
+type GetOptions = Omit<GetArguments, "words">;
+
+/** Several words are result numbers, or else one name with spaces, or else several names. */
 async function runGet(
   session: ConsoleSession,
   { words, ...options }: GetArguments,
   signal: AbortSignal,
 ): Promise<void> {
-  const typed = joinWords(words);
-  const numbers = [...new Set(words.map(({ value }) => value))];
+  const values = words.map(({ value }) => value);
+  const numbers = values.flatMap((value) => expandRange(value, session.choices.length));
+  const mayBeResults = session.choices.length > 0 && !options.follow && options.ignore.length === 0;
+  if (mayBeResults && numbers.length > 1 && numbers.every(isNumber)) {
+    return await getEach(session, numbers, options, signal);
+  }
+  await getOne(session, joinWords(words), options, signal).catch(async (error) => {
+    const isMissing = codeOf(error instanceof ConsoleError ? error.cause : error) === "not_found";
+    if (!isMissing || !await areSeparateNames(session, values)) throw error;
+    await getEach(session, values, options, signal);
+  });
+}
+
+/** Expands a range of result numbers, such as `3-5`. Returns any other word by itself. */
+function expandRange(word: string, resultCount: number): string[] {
+  const [first = 0, last = 0] = /^\d+-\d+$/.test(word) ? word.split("-").map(Number) : [];
+  if (first < 1 || first >= last || last > resultCount) return [word];
+  return Array.from({ length: last - first + 1 }, (_, i) => String(first + i));
+}
+
+/**
+ * Returns whether there are several words, and each is a listed file or looks like a whole name:
+ * a pattern, a folder with its slash, or a name with an extension.
+ */
+async function areSeparateNames(
+  session: ConsoleSession,
+  words: readonly string[],
+): Promise<boolean> {
+  if (words.length < 2) return false;
+  const files = await session.handle.network().catch(() => []);
+  return words.every((word) =>
+    /[^*./]/.test(word) && (isGlob(word) || /\/$|\.\w+$/.test(word)) ||
+    files.some(({ name }) => name === word)
+  );
+}
+
+/** Downloads one file, search result, folder or pattern. */
+async function getOne(
+  session: ConsoleSession,
+  typed: string,
+  options: GetOptions,
+  signal: AbortSignal,
+): Promise<void> {
   const needsFolder = options.follow || options.ignore.length > 0;
   const folder = parseFolderName(typed);
   if (folder !== undefined || needsFolder) {
@@ -162,27 +206,34 @@ async function runGet(
       );
     });
   }
-  if (words.length === 1 || session.choices.length === 0 || !numbers.every(isNumber)) {
-    return await getFile(session, toFileRequest(session, typed, options.holder), signal);
-  }
-  const failed = await Promise.all(
-    numbers.map((number) =>
-      getFile(session, toFileRequest(session, number, options.holder), signal).then(
+  await getFile(session, toFileRequest(session, typed, options.holder), signal);
+}
+
+/** Downloads all `words` concurrently, and prints each error. */
+async function getEach(
+  session: ConsoleSession,
+  words: readonly string[],
+  options: GetOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const outcomes = await Promise.all(
+    [...new Set(words)].map((word) =>
+      getOne(session, word, options, signal).then(
         () => [],
         (error) => {
           if (!signal.aborted) printCommandError(session, error);
-          return [number];
+          return [word];
         },
       )
     ),
   );
   signal.throwIfAborted();
-  if (failed.flat().length > 0) {
-    throw new ConsoleError(
-      `${failed.flat().length} of ${pluralize(numbers.length, "download")} failed: number ` +
-        `${failed.flat().join(", ")}`,
-    );
-  }
+  const failed = outcomes.flat();
+  if (failed.length === 0) return;
+  throw new ConsoleError(
+    `${failed.length} of ${pluralize(outcomes.length, "download")} failed: ` +
+      `${failed.every(isNumber) ? "number " : ""}${printable(failed.join(", "))}`,
+  );
 }
 
 /** Returns false if the lookup fails. */

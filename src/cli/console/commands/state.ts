@@ -6,7 +6,12 @@ import { codeOf, ConsoleError } from "../../errors.ts";
 import { formatBytes } from "../../../actors/util/units.ts";
 import { pluralize, printable } from "../../../actors/util/text.ts";
 import { formatTable } from "../../text/columns.ts";
-import { completedFraction, formatPercent, formatTransferName } from "../../text/files.ts";
+import {
+  completedFraction,
+  formatPercent,
+  formatRefused,
+  formatTransferName,
+} from "../../text/files.ts";
 import { formatRelaySuffix } from "../../machines.ts";
 import { unlessAborted } from "../../waiting.ts";
 import type { ConsoleCommand, ConsoleSession } from "../session.ts";
@@ -29,6 +34,7 @@ export const status: ConsoleCommand = {
     });
     session.setResult({ status: now, ...now.tracker && { trackerUri: uriOf(now.tracker) } });
     session.print(formatPeerStatus(now));
+    for (const line of formatRefused(now)) session.printError(line);
     reportWarnings(session, now);
   },
 };

@@ -44,7 +44,7 @@ export interface ClusterSettings extends ElectionChoices {
   readonly watch?: boolean;
   /**
    * Patterns of files to exclude from sharing, such as `["node_modules/", "*.tmp"]`. They work like
-   * a `.troupeignore` file at the top of each shared folder.
+   * a `.troupeignore` file at the top of each shared folder, but no `!` rule can override them.
    */
   readonly ignore?: readonly string[];
   /**

@@ -29,7 +29,10 @@ export interface DownloadOptions extends Omit<DownloadRequest, "file" | "transfe
 
 /** Options for {@linkcode PeerHandle.downloadFolder}. */
 export interface FolderOptions extends DownloadOptions {
-  /** Downloads only files whose names match this glob pattern. The pattern can use `*` and `?`. */
+  /**
+   * Downloads only files whose names match this glob pattern. The pattern can use `*` and `?`.
+   * Without a slash, it matches file names in every folder.
+   */
   readonly matching?: string;
   /** Patterns of files to skip. They work like a `.troupeignore` file in the downloaded folder. */
   readonly ignore?: readonly string[];

@@ -44,3 +44,10 @@ test("a renamed file is hashed again if it was modified, or may have been modifi
   assert.equal(stateOf({ mtime: old.mtime + 1 }), "looking");
   assert.equal(stateOf({}, old.mtime + 10), "looking");
 });
+
+test("a file that was just copied with an old modification time waits like any new file", () => {
+  const file = { ...old, ctime: NOW - 100 };
+  const seen = { kind: "seen", file, postponeRecent: true, open: false } as const;
+  const { hash, wait } = stepEntry(absentEntry(file), seen, NOW, () => 2);
+  assert.deepEqual([hash, wait], [undefined, 1_400]);
+});

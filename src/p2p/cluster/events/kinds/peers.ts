@@ -145,6 +145,17 @@ export const PEERS: Rows = {
     fields: { files: "number", added: "number", removed: "number", refused: "number" },
     when: "A peer scanned its shared folders, at startup or after a change.",
   },
+  "files.refused": {
+    fields: { count: "number", name: "text", why: "text" },
+    when:
+      "A peer has files or folders that it cannot share, after it had none. `name` and `why` describe the first.",
+    message: ({ peer, number, text }) =>
+      `${peer} does not share ${number("count")} of its files and folders, such as ${
+        text("name")
+      }; status lists the reasons`,
+    level: "headline",
+    tone: "bad",
+  },
   "files.failed": {
     fields: { error: "object" },
     when: "A peer could not scan its shared folders.",

@@ -45,6 +45,8 @@ export class FolderWatch {
   readonly #announce: () => Promise<void>;
   /** The entries that cannot be shared and were already reported in a `file.refused` event. */
   #reportedRefusals = new Set<string>();
+  /** Whether the previous scan left any entry that cannot be shared. */
+  #hadRefused = false;
   #timer: Disposable | undefined;
   /** The paths that have changed since the last scan, or `undefined` if a full scan is needed. */
   #changed: Set<string> | undefined = new Set();
@@ -143,6 +145,7 @@ export class FolderWatch {
   async refresh(signal: AbortSignal | undefined): Promise<SharedFilesChange> {
     this.restartWatchers();
     const scan = await this.#files.startScan({ signal });
+    this.#summarizeRefused();
     this.#pollSingleFiles();
     // This method waits for the files that are still being modified, and scans them again below.
     // Also schedule a later scan of those files, in case the caller cancels that wait.
@@ -308,6 +311,7 @@ export class FolderWatch {
         : { postponeRecent: true, paths };
       const scan = await this.#files.startScan({ signal, ...options });
       if (paths === undefined) this.#lastFullScanMs = clock.now() - began;
+      this.#summarizeRefused();
       this.#scheduleRescans(scan.unsettled);
       void this.#reportScan(scan, first, paths === undefined);
     } catch (error) {
@@ -370,6 +374,13 @@ export class FolderWatch {
       this.#scheduleScan();
       this.#scheduleRescans(new Map());
     }, next - now);
+  }
+
+  /** Emits one `files.refused` event, however many entries cannot be shared. */
+  #summarizeRefused(): void {
+    const { count, entries } = this.#files.folders.summarizeRefused(1);
+    if (count > 0 && !this.#hadRefused) this.#emit("files.refused", { count, ...entries[0] });
+    this.#hadRefused = count > 0;
   }
 
   /**
