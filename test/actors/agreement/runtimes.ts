@@ -17,8 +17,8 @@ export async function startThreads(options: Options): Promise<Runtime> {
   return { system, sleep, [Symbol.asyncDispose]: () => system.shutdown() };
 }
 
-export async function startSimulation(options: Options): Promise<Runtime> {
-  const world = await simulate({ ...options, seed: 1 });
+export async function startSimulation(options: Options, seed = 1): Promise<Runtime> {
+  const world = await simulate({ ...options, seed });
   return { system: world.system, sleep: world.advance, [Symbol.asyncDispose]: world.close };
 }
 
