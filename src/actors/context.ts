@@ -350,7 +350,8 @@ export interface ActorContext {
   stop(reason?: ExitReason): never;
   /**
    * Emits a custom event to the system's event listeners. `data` is copied at once, like a
-   * message. If it cannot be cloned, an actor in a worker thread emits `{}` instead.
+   * message. If it cannot be cloned, an actor in a worker thread emits `{}` instead. An actor on the
+   * main thread passes class instances, including errors, without copying them.
    */
   emit(kind: string, data: Readonly<Record<string, unknown>>): void;
 }

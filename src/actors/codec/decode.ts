@@ -86,6 +86,8 @@ function restoreTagged(
       const kind = tagged["kind"] as "worker" | "supervisor";
       return keep({ ...fromModule(source.url, source.export), kind });
     }
+    case "instance":
+      return keep(tagged["value"]);
     case "error":
       return decodeError(tagged, keep, part);
     case "plain": {

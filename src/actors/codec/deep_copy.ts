@@ -79,12 +79,24 @@ export function checkPrimitive(value: unknown, where: string): void {
   }
 }
 
+/** Names also identify the classes of another `vm` context, such as under Jest. */
+const DATA_CLASSES = ["Object", "Array", "Map", "Set", "Date", "RegExp", "ArrayBuffer"];
+
+/** Returns whether a copy of `value` could lack its class. */
+function isClassInstance(value: object): boolean {
+  const className = Object.getPrototypeOf(value)?.constructor?.name ?? "Object";
+  if (DATA_CLASSES.includes(className)) return false;
+  return !ArrayBuffer.isView(value) && !isRef(value) && !isNameRef(value);
+}
+
 /** Deep-copies one value, preserving shared references and cycles. */
 export class Encoder {
   coded = false;
   bytes = 0;
   /** Whether to pass inline actor definitions by reference instead of rejecting them. */
   acceptsInline = false;
+  /** Whether to pass class instances by reference. The result then cannot leave its thread. */
+  keepsInstances = false;
   /** The path of the first inline actor definition. Such a value cannot leave its thread. */
   inlineAt: string | undefined;
   readonly #where: string;
@@ -124,6 +136,9 @@ export class Encoder {
     for (let i = 0; i < first.length; i += 2) if (first[i] === value) return first[i + 1];
     const known = this.#laterCopies?.get(value);
     if (known !== undefined) return known;
+    if (this.keepsInstances && isClassInstance(value)) {
+      return this.#tag(value, "instance", { value });
+    }
     if (Array.isArray(value)) return this.#list(value);
     const prototype = Object.getPrototypeOf(value);
     if (prototype === Object.prototype || prototype === null) return this.#plain(value);

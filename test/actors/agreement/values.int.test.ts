@@ -185,16 +185,23 @@ after(() => folder[Symbol.asyncDispose]());
 
 const JSON_BOUNDARIES = ["a store's value", "a durable key's state"];
 
+/** Listeners receive the class instances of an actor on the main thread as they are. */
+function isPassedByReference(boundary: string, route: Route, value: string): boolean {
+  return boundary === "an event's data" && route.from === "local" &&
+    /class instance|error|handle/.test(value);
+}
+
 for (const boundary of Object.keys(BOUNDARIES)) {
   test(`${boundary} is the same copy on real threads and in simulation`, async () => {
     const accepted = JSON_BOUNDARIES.includes(boundary) ? JSON_VALUES : CLONEABLE;
-    const unchanged = await sendAll(simulation, boundary, ROUTES["within the main thread"], false);
+    const unchanged = await sendAll(simulation, boundary, ROUTES["from a worker thread"], false);
     for (const [routeName, route] of Object.entries(ROUTES)) {
       const real = await sendAll(threads, boundary, route, true);
       const simulated = await sendAll(simulation, boundary, route, true);
       assert.deepEqual({ [routeName]: simulated }, { [routeName]: real });
       // The runtimes could agree on a wrong result.
       for (const value of Object.keys(accepted)) {
+        if (isPassedByReference(boundary, route, value)) continue;
         const message = `${value}, ${routeName}: ${real[value]}`;
         assert.match(real[value], /^copied: .*value: /, message);
         assert.equal(real[value], unchanged[value], message);
