@@ -88,6 +88,11 @@ export class ThreadLoop {
     } else this.#handle(event);
   }
 
+  /** Crashes the thread because of an error outside its events, such as an unhandled rejection. */
+  crash(error: unknown): void {
+    this.#onCrash(error);
+  }
+
   /** Crashes the thread if the event throws. */
   #handle(event: WorldEvent): void {
     if (this.busyMs > 0) this.#freeAt = this.world.now + this.busyMs;

@@ -24,3 +24,8 @@ test("a simulation warns about each option that it ignores", async () => {
   const names = [...output.matchAll(/ignores the option "(\w+)"/g)].map(([, name]) => name);
   assert.deepEqual([code, names], [0, ["steps", "shutdownOnSignals", "worker", "heap"]]);
 });
+
+test("an unhandled rejection crashes a simulated thread, and is reported to the process", async () => {
+  const { output } = await runCase("rejectionInWorker");
+  assert.deepEqual(output.trim().split("\n").sort(), ["exited failed", "reported failed"]);
+});

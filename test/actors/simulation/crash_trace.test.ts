@@ -25,3 +25,21 @@ test("a trace shows what a crashed key did next, and omits routine internal call
   assert.doesNotMatch(story, /order\/10: cancel/);
   assert.doesNotMatch(story, /troupe\.load|troupe\.outcome|holdRestart|releaseRestart/);
 });
+
+test("a trace distinguishes a posted callback from an exit notification", async () => {
+  await using world = await simulate({ seed: 1 });
+  const start = actor((ctx) => ({
+    post: () => ctx.post(() => {}),
+    watch: (ref) => void ctx.monitor(ref, () => {}),
+    ping() {},
+  }));
+  const watcher = await world.spawn(start, undefined, { name: "watcher" });
+  const other = await world.spawn(start);
+  await watcher.ask.post();
+  await watcher.ask.watch(other);
+  await world.system.stop(other);
+  await world.advance(10);
+  await watcher.ask.ping();
+  const labels = world.story().join("\n").match(/runs a callback|exit notification/g);
+  assert.deepEqual(labels, ["runs a callback", "exit notification"]);
+});
