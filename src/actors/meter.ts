@@ -35,6 +35,9 @@ export interface Meter {
 /** The labels of troupe's own unnamed actors, such as `storage`. */
 export const ACTOR_ROLES: CellSlot<string> = new CellSlot();
 
+/** The names by which faults address the workers of named pools, such as `mappers/0`. */
+export const POOL_WORKER_NAMES: CellSlot<string> = new CellSlot();
+
 /** The call of `actor()` that defined each `init` function, as a stack trace with one frame. */
 export const DEFINITION_SITES: WeakMap<object, { readonly stack?: string }> = new WeakMap();
 

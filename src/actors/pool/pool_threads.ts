@@ -149,11 +149,22 @@ export class PoolThreads {
     const mayFail = new Int32Array(new SharedArrayBuffer(4)).fill(required ? 1 : 0);
     const pool = this.#ctx.selfAs<PoolProtocol>();
     const overlap = tasksPerThread > 1;
+    const id = `${name}/${index}`;
+    const workerName = this.#settings.name === undefined ? undefined : id;
     const definition = supervisor({ intensity: 1_000_000, periodMs: 1_000, backoff: BACKOFF }, [
       child({
-        id: `${name}/${index}`,
+        id,
         start,
-        args: { index, offers: thread.offers.memory, mayFail, overlap, pool, source, args },
+        args: {
+          index,
+          workerName,
+          offers: thread.offers.memory,
+          mayFail,
+          overlap,
+          pool,
+          source,
+          args,
+        },
         placement: "thread",
         ...(heap && { heap }),
         ...(worker && { worker }),

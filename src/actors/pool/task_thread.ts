@@ -8,6 +8,7 @@ import { methodsOf } from "../cell/intercept.ts";
 import type { NodeId } from "../ids.ts";
 import { StopSignal } from "../cell/lifetime.ts";
 import type { Request } from "../cell/request.ts";
+import { POOL_WORKER_NAMES } from "../meter.ts";
 import { Offers } from "./offers.ts";
 
 /**
@@ -25,6 +26,8 @@ export type PoolProtocol = {
 
 export interface TaskThreadArgs {
   readonly index: number;
+  /** The name by which faults address this worker. Undefined if the pool has no name. */
+  readonly workerName: string | undefined;
   readonly offers: SharedArrayBuffer;
   /**
    * A flag in shared memory that says whether the thread's start may fail if the user's `init`
@@ -58,10 +61,11 @@ const REPLY_BATCH_MS = 1;
 export const taskThread: ActorDefinition<TaskThreadArgs, Protocol> = actor(
   async (
     ctx,
-    { index, offers: memory, mayFail, overlap, pool, source, args }: TaskThreadArgs,
+    { index, workerName, offers: memory, mayFail, overlap, pool, source, args }: TaskThreadArgs,
   ) => {
     const inside = internalsOf(ctx);
     const { cell, node: { host } } = inside;
+    if (workerName !== undefined) POOL_WORKER_NAMES.set(cell, workerName);
     const offers = new Offers(memory);
     const sendReplies = overlap ? () => host.flush?.() : replyBatcher(inside, offers, pool.node);
     /** The async tasks that are running concurrently, by request ID. The promises never reject. */

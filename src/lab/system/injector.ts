@@ -32,7 +32,7 @@ const NO_LEADER = "no actor is the leader at this time. The leader must call " +
  * @throws FaultError if a name is unknown or no actor matches
  */
 export function resolveSystemFault(
-  actors: readonly FaultTarget[],
+  targets: readonly FaultTarget[],
   leader: string | undefined,
   planned: UntimedFault,
   event: SystemEvent | undefined,
@@ -41,6 +41,7 @@ export function resolveSystemFault(
   const fault = pickFromMix(planned, random);
   const { verb, who, with: { to, groups, cuts, oneWay } = {} } = fault;
   const words = [who, to, groups, cuts].flat(3).filter((word) => typeof word === "string");
+  const actors = targets.map((target) => ({ ...target, name: nameAmong(words, target) }));
   const names = actors.map(({ name }) => name);
   for (const word of words) {
     if (names.includes(word) || SELECTORS.includes(word) || word.startsWith("@event.")) continue;
@@ -140,6 +141,12 @@ async function applySystemFault(
  * that the injection fails with an error.
  */
 function selectRunning(faults: SystemFaults, names: readonly string[]): readonly string[] {
-  const up = faults.actors().filter(({ up, name }) => up && names.includes(name));
-  return up.length === 0 ? names : up.map(({ name }) => name);
+  const running = faults.actors().filter(({ up }) => up)
+    .map((target) => nameAmong(names, target)).filter((name) => names.includes(name));
+  return running.length === 0 ? names : running;
+}
+
+/** Returns the actor's alias if the scenario's `words` use it, and otherwise its name. */
+function nameAmong(words: readonly string[], { name, alias }: FaultTarget): string {
+  return alias !== undefined && words.includes(alias) ? alias : name;
 }

@@ -276,8 +276,8 @@ export class SystemSubject implements Subject {
   async #awaitRecovery(deadline: number): Promise<void> {
     const isRecovered = (): boolean =>
       this.#work !== "running" &&
-      this.host.system.faults.actors().every(({ name, up, supervised }) =>
-        up || !supervised || this.#run.faults.dead.has(name)
+      this.host.system.faults.actors().every(({ name, alias = name, up, supervised }) =>
+        up || !supervised || [name, alias].some((each) => this.#run.faults.dead.has(each))
       );
     while (!this.#isHalted && !isRecovered() && this.#run.now() < deadline) {
       await this.#pauseUntil(deadline);

@@ -7,13 +7,16 @@ import { after, test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
 import { MessageChannel } from "node:worker_threads";
 import {
+  actor,
   type ActorDefinition,
   type AnyRef,
   child,
+  createPool,
   type Placement,
   supervisor,
 } from "../../../src/actor.ts";
 import { tempDir } from "../../support/temp_dir.ts";
+import { NEWCOMER } from "./fixtures/newcomer.ts";
 import { SUBJECT } from "./fixtures/subject.ts";
 import {
   describeFailure,
@@ -395,7 +398,7 @@ testInBothRuntimes(
 testInBothRuntimes(
   "a ref in an event is usable after the emitting actor has exited",
   ["local", "worker"],
-  async ({ system, spawn, sleep, waitMs }) => {
+  async ({ system, spawn }) => {
     const target = await spawn();
     for (const [entry, placement] of [["local", "local"], ["worker", RIGHT]] as const) {
       const emitter = await spawn(placement);
@@ -403,7 +406,7 @@ testInBothRuntimes(
       using _listener = system.on("ref", ({ data }) => emitted = data.ref);
       await emitter.ask.emitRef(target);
       await system.stop(emitter);
-      await Promise.all([patient(emitted).ask.record(entry), sleep(waitMs)]);
+      await patient(emitted).ask.record(entry);
     }
     return await target.ask.log();
   },
@@ -433,3 +436,63 @@ testInBothRuntimes(
 testInBothRuntimes("a reply can hold a timer that was cleared", ["timer"], async ({ spawn }) => {
   return Object.keys(await (await spawn()).ask.returnClearedTimer());
 });
+
+testInBothRuntimes(
+  "an event from the main thread keeps its class instances, and copies its plain data",
+  { total: 5, isSoldOut: true, items: ["tea"] },
+  async ({ system, spawn }) => {
+    class SoldOut extends Error {}
+    class Order {
+      #total = 5;
+      total(): number {
+        return this.#total;
+      }
+    }
+    const shop = actor((ctx) => {
+      const items = ["tea"];
+      ctx.emit("placed", { orders: [new Order()], error: new SoldOut(), items });
+      items.push("milk");
+      return {};
+    });
+    const events = [];
+    using _listener = system.on("placed", ({ data }) => events.push(data));
+    await spawn("local", shop);
+    const [{ orders, error, items }] = events;
+    return { total: orders[0].total(), isSoldOut: error instanceof SoldOut, items };
+  },
+);
+
+// ---------------------------------------------------------------- starts
+
+const IN_NEW_THREAD = { placement: "thread", startTimeout: Infinity } as const;
+
+testInBothRuntimes(
+  "a start succeeds although a waiting message ends the thread at once",
+  "noproc",
+  async ({ system }) => {
+    const ref = await system.spawn(NEWCOMER, { exits: true }, IN_NEW_THREAD);
+    return await patient(ref).ask.exit().catch(({ code }) => code);
+  },
+);
+
+test("faults can target a new actor although a slow listener delays its events", async () => {
+  const { system } = threads;
+  const gate = new Int32Array(new SharedArrayBuffer(4));
+  using _listener = system.on("progress", () => Atomics.wait(gate, 0, 0, 10));
+  const ref = await system.spawn(NEWCOMER, { eventCount: 30 }, IN_NEW_THREAD);
+  await assert.doesNotReject(system.faults.crash(ref));
+});
+
+testInBothRuntimes(
+  "faults address a pool's worker by the pool's name, and by the name of its thread",
+  { names: ["mappers/0"], paused: ["mappers/0", "mappers/0"] },
+  async ({ system }) => {
+    const { faults } = system;
+    await using _pool = await createPool(system, SUBJECT, undefined, { name: "mappers", size: 1 });
+    const workers = faults.actors().filter(({ name }) => name.startsWith("mappers/"));
+    await using _byName = faults.pause("mappers/0");
+    await using _byThread = faults.pause(workers[0].thread);
+    const paused = faults.active().flatMap(({ actors }) => actors);
+    return { names: workers.map(({ name }) => name), paused };
+  },
+);

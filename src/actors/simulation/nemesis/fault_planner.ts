@@ -3,6 +3,7 @@
 
 import { keyedRandom, type Random } from "../../mod.ts";
 import { DEFAULT_ASK_TIMEOUT } from "../../options.ts";
+import { hasName } from "../../runtime/core/faults/actor_directory.ts";
 import type { FaultTarget } from "../../runtime/core/faults/api.ts";
 import { REAL_RESULT } from "../loop/real_work.ts";
 import { type Latency, stragglers, uniform } from "../network/latency.ts";
@@ -164,7 +165,7 @@ export class FaultPlanner {
     const { actors } = this.#candidates.get(kind)!;
     const { thread, actor } = this.#profile.moments[position] ?? {};
     const neighbors = actors.filter((each) => each.thread === thread);
-    const stepping = neighbors.filter(({ name }) => name === actor);
+    const stepping = neighbors.filter(({ name, alias = name }) => alias === actor);
     const active = stepping.length > 0 && random.next() < 0.7 ? stepping : neighbors;
     const target = pick(random, active.length > 0 && random.next() < 0.9 ? active : actors);
     const who = target.name;
@@ -212,8 +213,8 @@ export class FaultPlanner {
   #targetsOf(kind: RandomFaultKind): FaultTarget[] {
     const { actors, moments } = this.#profile;
     if (kind === "crash") {
-      return actors.filter(({ name, supervised }) =>
-        supervised && !this.#options.neverCrash.includes(name)
+      return actors.filter((target) =>
+        target.supervised && !this.#options.neverCrash.some((name) => hasName(target, name))
       );
     }
     const threads = new Set(

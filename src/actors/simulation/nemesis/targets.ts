@@ -3,8 +3,10 @@
 
 import type { ActorCell } from "../../cell/actor_cell.ts";
 import { type ActorId, kernelId, nodeOf } from "../../ids.ts";
+import { POOL_WORKER_NAMES } from "../../meter.ts";
 import { REGISTRY_NAME } from "../../registry/mod.ts";
 import { SUPERVISOR_READERS } from "../../supervision/child_readers.ts";
+import { hasName } from "../../runtime/core/faults/actor_directory.ts";
 import type { FaultTarget } from "../../runtime/core/faults/api.ts";
 import type { HostedFaults } from "../../runtime/core/faults/system_faults.ts";
 import { MAIN } from "../../runtime/core/kernel.ts";
@@ -135,25 +137,28 @@ export class Targets {
         memberNames.add(loop.threadName);
       }
     }
-    const others = this.#faults.actors().filter(({ name }) => !memberNames.has(name));
+    const others = this.#faults.actors().filter(({ name, alias }) =>
+      !memberNames.has(alias ?? name)
+    );
     return [...others, ...groups.values()];
   }
 
   /** Returns the running actors of the actor or group `name`, most recently active last. */
   find(name: string): Victim[] {
     const workers = [...this.#workers.values()].flatMap((actor) => {
-      const target = actor.name === name && this.#faults.findRunning(actor.cell.id);
+      const matches = actor.name === name || POOL_WORKER_NAMES.get(actor.cell) === name;
+      const target = matches && this.#faults.findRunning(actor.cell.id);
       return target ? [{ ...target, actor }] : [];
     });
     if (workers.length > 0) return workers;
-    return this.#faults.actors().filter((target) => target.up && target.name === name);
+    return this.#faults.actors().filter((target) => target.up && hasName(target, name));
   }
 
   /** Returns the actors at the other end of a network fault, which need not be running. */
   findPeers(peer: string | undefined): Victim[] {
     if (peer?.endsWith("/*")) return this.find(peer);
-    return this.#faults.actors().filter(({ name, kind }) =>
-      peer === undefined ? kind === "worker" : name === peer
+    return this.#faults.actors().filter((target) =>
+      peer === undefined ? target.kind === "worker" : hasName(target, peer)
     );
   }
 

@@ -14,6 +14,8 @@ const MAX_EXITED_ACTORS = 1_000;
 export interface DirectoryEntry {
   /** The name by which faults target the actor, or its ID if it has no name. */
   readonly name: string;
+  /** See {@linkcode FaultTarget.alias}. */
+  readonly alias: string | undefined;
   readonly id: ActorId;
   readonly node: NodeId;
   readonly parent: ActorId | undefined;
@@ -34,8 +36,10 @@ export class ActorDirectory {
     const { node, parent } = event;
     const id = event.actor as ActorId;
     const kind = event.data["kind"] === "supervisor" ? "supervisor" : "worker";
-    const name = event.name ?? this.#borrowName(event, thread) ?? id;
-    const entry: DirectoryEntry = { name, id, node, parent, kind, thread };
+    const poolWorker = event.data["poolWorker"] as string | undefined;
+    const name = event.name ?? poolWorker ?? this.#borrowName(event, thread) ?? id;
+    const alias = poolWorker === undefined ? undefined : thread;
+    const entry: DirectoryEntry = { name, alias, id, node, parent, kind, thread };
     this.#running.set(id, entry);
     if (name !== id) this.#entries.set(name, entry);
     this.#exited.delete(name);
@@ -95,6 +99,7 @@ export class ActorDirectory {
   #toTarget(entry: DirectoryEntry): FaultTarget {
     return {
       name: entry.name,
+      ...(entry.alias !== undefined && { alias: entry.alias }),
       kind: entry.kind,
       up: this.isUp(entry),
       supervised: this.supervisorOf(entry) !== undefined,
@@ -102,8 +107,16 @@ export class ActorDirectory {
     };
   }
 
+  /** Prefers a running actor, because the name of an exited thread can pass to another thread. */
+  #findByName(name: string): DirectoryEntry | undefined {
+    const named = this.#entries.get(name);
+    if (named !== undefined && this.isUp(named)) return named;
+    const aliased = [...this.#entries.values()].filter(({ alias }) => alias && alias === name);
+    return aliased.find((entry) => this.isUp(entry)) ?? named ?? aliased[0];
+  }
+
   /**
-   * Accepts a name, ID or ref.
+   * Accepts a name, alias, ID or ref.
    *
    * @throws InvalidOptionError if no such actor has started
    */
@@ -111,7 +124,7 @@ export class ActorDirectory {
     const { id, name = id }: { id?: ActorId; name?: string } = typeof actor === "string"
       ? { id: actor as ActorId }
       : Object(actor);
-    const entry = this.#running.get(id as ActorId) ?? this.#entries.get(name as string);
+    const entry = this.#running.get(id as ActorId) ?? this.#findByName(name as string);
     if (entry !== undefined) return entry;
     const names = this.list().map(({ name }) => name);
     throw new InvalidOptionError(
@@ -122,4 +135,8 @@ export class ActorDirectory {
         : "the name of an actor, but no named actor has started. Set `name` when you spawn it",
     );
   }
+}
+
+export function hasName(target: FaultTarget, name: string): boolean {
+  return target.name === name || target.alias === name;
 }

@@ -72,9 +72,12 @@ export interface Undo extends AsyncDisposable {
 export interface FaultTarget {
   /**
    * The name by which faults address the actor. An unnamed actor that was spawned into another
-   * thread is addressed by the name of that thread.
+   * thread is addressed by the name of that thread. The workers of a named pool are numbered, such
+   * as `mappers/0`.
    */
   readonly name: string;
+  /** For a worker of a named pool, the name of its thread, which addresses the worker too. */
+  readonly alias?: string;
   /** Whether the actor is a worker or a supervisor. */
   readonly kind: "worker" | "supervisor";
   /** Whether the actor is running. */

@@ -132,7 +132,7 @@ export class HostedFaults implements SystemFaults {
     const entry = this.#directory.find(actor);
     const home = threadOf(entry, verb);
     if (NEEDS_RUNNING[verb]) this.#checkUp(entry);
-    const thread = verb === "disk" && this.#backend.diskPerActor ? entry.name : home;
+    const thread = verb === "disk" && this.#backend.diskPerActor ? entry.alias ?? entry.name : home;
     const parameters = { ...fault };
     return this.#ledger.begin(verb, [entry.name], parameters, { thread, parameters });
   }

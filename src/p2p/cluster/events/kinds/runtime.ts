@@ -5,9 +5,9 @@ import type { Rows } from "../event_row.ts";
 /** The events that every actor system emits. */
 export const RUNTIME: Rows = {
   "actor.started": {
-    fields: { kind: "text", module: "text", keyed: "text" },
+    fields: { kind: "text", module: "text", keyed: "text", poolWorker: "text" },
     when:
-      "An actor started: its `init` returned. If the actor has no name and was loaded from a module, `module` identifies that module. `keyed` is the name of the `keyed()` child whose key the actor serves.",
+      "An actor started: its `init` returned. If the actor has no name and was loaded from a module, `module` identifies that module. `keyed` is the name of the `keyed()` child whose key the actor serves. `poolWorker` identifies a worker of a named pool, such as `mappers/0`.",
   },
   "actor.crashed": {
     fields: { reason: "object", module: "text", group: "text" },
