@@ -282,8 +282,11 @@ function spawnOptions(
   checkSpawnOptions(spec, field);
   if (handlerTimeout !== undefined) checkNumber(handlerTimeout, field("handlerTimeout"), TIMEOUT);
   const options: Record<string, unknown> = {};
-  // A child supervisor has no start timeout by default, because each of its children has its own.
-  if (type === "supervisor") options["startTimeout"] = Infinity;
+  // A child supervisor has no time limits by default, because each of its children has its own.
+  if (type === "supervisor") {
+    options["startTimeout"] = Infinity;
+    options["shutdownMs"] = Infinity;
+  }
   for (const key of SPAWN_KEYS) if (spec[key] !== undefined) options[key] = spec[key];
   if (handlerTimeout !== undefined) options["handlerTimeoutMs"] = handlerTimeout;
   if (shutdown !== undefined) options["shutdownMs"] = toShutdownMs(shutdown);
