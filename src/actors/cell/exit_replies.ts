@@ -11,7 +11,7 @@ const MAX_DELAY_FRACTION = 0.9;
 
 interface DelayedReply {
   readonly request: Request;
-  readonly send: () => void;
+  readonly send: (releasedName?: string) => void;
   readonly timer: Disposable;
 }
 
@@ -37,10 +37,10 @@ export class ExitReplies {
   /** Replies now, or after the actor's names are released. Does nothing for a tell. */
   reply(request: Request, outcome: Outcome): void {
     if (request.replyTo === undefined) return;
-    const { out, names, termination, host: { clock } } = this.#node;
+    const { out, names, host: { clock } } = this.#node;
     const cell = this.#cell;
     const send = out.replying(request, outcome);
-    if (cell.state === "dead") return termination.afterRelease(cell, send);
+    if (cell.state === "dead") return this.#sendAfterRelease(send);
     if (!names.holds(cell.id) || this.#mayBlockExit(request)) return send();
     // Limit how long the reply is delayed, even if the ask has no timeout. The exiting actor's
     // cleanup could itself be waiting for the caller. Without a limit, both would wait forever.
@@ -66,7 +66,7 @@ export class ExitReplies {
   flush(): void {
     for (const { send, timer } of this.#delayed) {
       timer[Symbol.dispose]();
-      this.#node.termination.afterRelease(this.#cell, send);
+      this.#sendAfterRelease(send);
     }
     this.#delayed.clear();
   }
@@ -74,6 +74,12 @@ export class ExitReplies {
   /** Sends all delayed replies immediately. Called when the thread is about to crash. */
   sendNow(): void {
     for (const delayed of this.#delayed) this.#sendEarly(delayed);
+  }
+
+  #sendAfterRelease(send: DelayedReply["send"]): void {
+    const { name, keyed } = this.#cell;
+    const releasedName = keyed === undefined ? name : undefined;
+    this.#node.termination.afterRelease(this.#cell, () => send(releasedName));
   }
 
   #sendEarly(delayed: DelayedReply): void {

@@ -310,10 +310,10 @@ export class MessagesOut {
   }
 
   /** Encodes the reply now. The result sends it, even if `request` is cancelled meanwhile. */
-  replying(request: Request, outcome: Outcome): () => void {
+  replying(request: Request, outcome: Outcome): (releasedName?: string) => void {
     const encoded = this.#encodeOutcome(request, outcome);
-    return () => {
-      if (encoded !== undefined) this.#postReply(request, encoded, outcome);
+    return (releasedName) => {
+      if (encoded !== undefined) this.#postReply(request, encoded, outcome, releasedName);
     };
   }
 
@@ -332,8 +332,14 @@ export class MessagesOut {
       : encode(outcome.error, "error", outside);
   }
 
-  #postReply({ replyTo, ask, method, once }: Request, encoded: Encoded, outcome: Outcome): void {
-    const reply = replyEnvelope(ask, encoded, "error" in outcome);
+  #postReply(
+    { replyTo, ask, method, once }: Request,
+    encoded: Encoded,
+    outcome: Outcome,
+    releasedName?: string,
+  ): void {
+    let reply = replyEnvelope(ask, encoded, "error" in outcome);
+    if (releasedName !== undefined && replyTo !== this.#base.id) reply = { ...reply, releasedName };
     this.#base.post(
       replyTo as NodeId,
       replyTo !== this.#base.id && (isStateMethod(method) || once?.id !== undefined)

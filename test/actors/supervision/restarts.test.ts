@@ -90,3 +90,17 @@ it("troupe's own notifications to exiting threads are not dead letters", async (
   }
   assert.deepEqual(letters, []);
 });
+
+it("a tell by name that follows a crash in another thread reaches the restarted actor", async () => {
+  const start = actor(() => {
+    let notes = 0;
+    return { note: () => ++notes, fail: () => Promise.reject(new Error("a bug")) };
+  });
+  const spec = child({ id: "a", name: "a", start, placement: "thread" });
+  await using world = await simulate({ seed: 1, root: supervisor({ intensity: 100 }, [spec]) });
+  const ref = world.system.registry.via("a");
+  for (let round = 0; round < 40; round++) {
+    await ref.ask.fail().catch(() => ref.tell.note());
+    assert.equal(await ref.ask.note(), 2);
+  }
+});

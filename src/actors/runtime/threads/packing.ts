@@ -99,6 +99,7 @@ export class Packer {
         this.#packed.push(envelope.indirect ? INDIRECT_TELL : TELL);
         return this.#writeArguments(envelope);
       case "reply": {
+        if (envelope.releasedName !== undefined) return void this.#packed.push(OTHER, envelope);
         const { id, value, coded, failed, reliable } = envelope;
         const nothing = value === undefined;
         const state = (reliable ? 8 : 0) + (nothing ? 4 : 0) + (failed ? 2 : 0) + (coded ? 1 : 0);

@@ -64,6 +64,7 @@ export class FakeSystem {
         return Promise.resolve();
       },
       threadLost() {},
+      changed: () => {},
       isRegistry: () => false,
       release(id) {
         for (const [name, owner] of names) if (owner === id) names.delete(name);
