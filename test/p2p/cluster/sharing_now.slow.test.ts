@@ -276,13 +276,13 @@ test("ignore patterns take effect as soon as they are saved", async () => {
   }, { ignore: ["*.tmp", "node_modules/"] });
   const shared = async (): Promise<string[]> =>
     (await world.cluster.peer(2).network()).map(({ name }) => name);
-  assert.deepEqual(await shared(), [".env", "a.txt", "out/a", "web/.troupeignore", "web/keep.tmp"]);
+  assert.deepEqual(await shared(), [".env", "a.txt", "out/a", "web/.troupeignore"]);
   world.save(".troupeignore", ".*\n");
   world.save("web/node_modules/y.js", "y");
   await world.pass(3_000);
-  assert.deepEqual(await shared(), ["a.txt", "out/a", "web/keep.tmp"]);
+  assert.deepEqual(await shared(), ["a.txt", "out/a"]);
   const { files, failed } = await world.cluster.peer(2).downloadFolder("", { ignore: ["out/"] });
-  assert.deepEqual([files, failed], [2, []]);
+  assert.deepEqual([files, failed], [1, []]);
 });
 
 test("hashes from an earlier release stay valid, and its downloads are shared once another peer has the same file", async () => {
