@@ -1,0 +1,27 @@
+import assert from "node:assert/strict";
+import { actor, singleton, supervisor } from "../../src/mod.ts";
+import { simulate } from "../../src/testing.ts";
+import { knownIssue } from "../support/known_issue.ts";
+
+knownIssue("`ready()` does not slow down tells to a singleton", {
+  failsWith: /tells were dropped/,
+}, async () => {
+  const count = 80;
+  const mebibyte = "x".repeat(2 ** 20);
+  let handled = 0;
+  const start = actor(() => ({ ping() {}, note: () => void handled++ }));
+  const root = supervisor({}, [
+    singleton({ name: "sink", start, voters: ["a"], folder: "/votes" }),
+  ]);
+  await using world = await simulate({ seed: 1, root });
+  const sink = world.registry.via("sink");
+  await sink.ask.ping();
+  world.faults.pause("sink/a").after(100);
+  for (let sent = 0; sent < count; sent++) {
+    await sink.ready();
+    sink.tell.note(mebibyte);
+  }
+  await world.advance(5_000);
+  assert.ok(handled > 0);
+  assert.equal(handled, count, `${count - handled} tells were dropped`);
+});
