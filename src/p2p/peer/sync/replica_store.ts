@@ -133,11 +133,16 @@ export class ReplicaStore {
 
   /** Makes the removal of `copies` durable, and then removes them from the index. */
   async forget(root: string, copies: readonly LocalCopy[]): Promise<void> {
-    const { index } = this.#sharedFiles;
+    const { folders, index } = this.#sharedFiles;
     await this.syncFolders(root, copies);
     for (const { name, source } of copies) {
       const indexed = index.get(joinName(root, name));
-      if (indexed?.entry.source?.fileId === source.fileId) index.remove(indexed);
+      if (indexed?.entry.source?.fileId !== source.fileId) continue;
+      // If the user shares a part of the download folder, its followers need a tombstone.
+      for (const folder of folders.numbers) {
+        if (folder !== DOWNLOAD_FOLDER_NUMBER) index.delete(indexed, folder);
+      }
+      index.remove(indexed);
     }
   }
 

@@ -119,13 +119,14 @@ export class OfflineCheck {
     // The top of a FAT disk has no creation time, so only its subfolders reveal another disk.
     const parent = await disk.stat(splitPath(now.path).folder).catch(ignoreDiskError);
     const { file, n } = index.get(now.path)!.entry.content!;
-    // Earlier releases did not record `foundAt`, but sequence numbers follow the clock.
-    if (parent?.born !== undefined && now.born >= (file.foundAt ?? n)) return true;
+    // Collect these even for a new directory, whose predecessor may turn up later in this scan.
     this.#indexedIdentities ??= new Set(
       [...index.values()].flatMap(({ entry: { content } }) =>
         content?.file.kind === "folder" ? identityOf(content.file) : []
       ),
     );
+    // Earlier releases did not record `foundAt`, but sequence numbers follow the clock.
+    if (parent?.born !== undefined && now.born >= (file.foundAt ?? n)) return true;
     return this.#indexedIdentities.has(identityOf(now));
   }
 
