@@ -42,7 +42,7 @@ import { Origins } from "./origins.ts";
 import { copyPublished, findNameIn, wasPublishedAs } from "./published_names.ts";
 import { RenameCache } from "./rename_cache.ts";
 import { DOWNLOAD_FOLDER_NUMBER, nameBelow, type SharedFolders } from "./shared_folders.ts";
-import { SharedNames } from "./shared_names.ts";
+import { SharedNames, withIdSuffix } from "./shared_names.ts";
 
 /** The number of records of unshared paths that are kept: the most files and folders of a peer. */
 const MAX_ORPHANS = 2 * MAX_FILES_PER_PEER;
@@ -327,7 +327,6 @@ export class FileIndex {
       this.#declareDeleted(indexed, folder, name);
     }
     this.unpublish(indexed, folder);
-    if (indexed.entry.state === "gone") this.names.updateName(spelling);
   }
 
   /** Records a tombstone. The path gets a later sequence number, in case `name` returns. */
@@ -339,18 +338,15 @@ export class FileIndex {
     this.#set(indexed, { ...indexed.entry, content });
   }
 
-  /** A suffixed name counts as deleted when its file gets another suffix, or needs none. */
+  /** A suffixed name counts as deleted if its file changes, but not if the namesake disappears. */
   #setSuffixedName(indexed: IndexedPath, name: string, suffixed: string | null): void {
     if (suffixed === null && indexed.published === undefined) return;
     const folder = this.#folders.numbers.find((each) => isOfferedAs(indexed, each, name));
     if (folder === undefined || folder === DOWNLOAD_FOLDER_NUMBER) return;
     const spelling = indexed.names[folder]!;
     const before = indexed.published?.get(spelling) ?? null;
-    if (before === suffixed) return;
-    // After a restart, a file has the plain name only until the scan reaches its namesake.
-    const isUnscanned = ({ entry, names }: IndexedPath): boolean =>
-      entry.state === "gone" && entry.source === undefined && names.some(Boolean);
-    if (suffixed === null && this.#findNamesakes(name).some(isUnscanned)) return;
+    const { fileId } = indexed.entry.content!.manifest;
+    if (before === suffixed || before === withIdSuffix(name, fileId)) return;
     indexed.published = copyPublished(indexed).set(spelling, suffixed);
     if (before !== null) this.#declareDeleted(indexed, folder, before);
     this.#store(indexed);

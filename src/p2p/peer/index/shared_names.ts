@@ -157,9 +157,7 @@ export class SharedNames {
     else this.#nonFilePaths.set(name, chooseNonFile(entries).file.path);
     this.#share(name, isFile ? others.shift() : undefined, logged);
     const before = this.#suffixedNames.get(name) ?? [];
-    const suffixed = others.map(({ manifest }) =>
-      suffixedName(name, ` (${manifest.fileId.slice(0, 8)})`)
-    );
+    const suffixed = others.map(({ manifest }) => withIdSuffix(name, manifest.fileId));
     for (const { content, file } of entries.filter(isServableFile)) {
       const at = others.findIndex(({ manifest }) => manifest.fileId === content!.manifest.fileId);
       this.#listener.assigned(file.path, name, suffixed[at] ?? null);
@@ -206,6 +204,19 @@ export class SharedNames {
     if (shared === undefined) this.#holder.unshare(name);
     else this.#holder.share({ file: { ...shared.file, name }, manifest: shared.manifest });
   }
+}
+
+/** Returns the name under which a file is shared while a namesake takes precedence. */
+export function withIdSuffix(name: string, fileId: string): string {
+  return suffixedName(name, idSuffixOf(fileId));
+}
+
+export function withoutIdSuffix(name: string, fileId: string): string {
+  return name.replace(idSuffixOf(fileId), "");
+}
+
+function idSuffixOf(fileId: string): string {
+  return ` (${fileId.slice(0, 8)})`;
 }
 
 /** Folders of one name are merged, so a readable folder must not hide that a part is missing. */

@@ -6,6 +6,7 @@ import { DiskError, Refusal } from "../../../actors/mod.ts";
 import { joinName, TimeSlicer } from "../../sharing/mod.ts";
 import type { DownloadContext } from "../download/download_context.ts";
 import { isOwnedOnlyBy } from "../download/resolve_version.ts";
+import { withIdSuffix } from "../index/shared_names.ts";
 import type { FolderRequest, Found } from "../protocol.ts";
 import { Differences, nextFailure, type SyncFailure, wouldRepeatFailure } from "./differences.ts";
 import { DownloadQueue } from "./download_queue.ts";
@@ -112,7 +113,7 @@ export class FolderSync implements AsyncDisposable {
     }, this.#signal);
     this.#localChanges = this.#follows
       ? context.sharedFiles.onDownloadChange((name) => {
-        if (this.view.contains(name)) this.#dirty.add(name);
+        if (this.view.contains(name)) this.#onCopyChanged(name);
       })
       : undefined;
   }
@@ -224,6 +225,16 @@ export class FolderSync implements AsyncDisposable {
 
   #hasLocalCopy(name: string): boolean {
     return this.#context.sharedFiles.index.findDownloads(name).length > 0;
+  }
+
+  /** A new copy can make a copy of the same file under its former, suffixed name redundant. */
+  #onCopyChanged(name: string): void {
+    const { kept } = this.differences;
+    this.#dirty.add(name);
+    for (const { source } of kept.size === 0 ? [] : this.#context.replicas.copiesOf(name)) {
+      const suffixed = withIdSuffix(name, source.fileId);
+      if (kept.has(suffixed)) this.#dirty.add(suffixed);
+    }
   }
 
   #markDirty(name: string): void {
@@ -385,7 +396,9 @@ export class FolderSync implements AsyncDisposable {
       version.kind === undefined && shares(version.fileId, version.name) &&
       (holder.named(version.name)?.file.path === joinName(root, version.name) ||
         isOwnedOnlyBy(args.id, version));
-    return { names, copies, occupied, shares, needsNoDownload };
+    const hasCopy = (name: string, fileId: string): boolean =>
+      replicas.copiesOf(name).some((copy) => copy.fileId === fileId);
+    return { names, copies, occupied, shares, needsNoDownload, hasCopy };
   }
 
   /** Records which files stay out of sync, and returns the changes to make on disk. */

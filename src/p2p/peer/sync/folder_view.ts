@@ -173,7 +173,7 @@ export class FolderView implements RemoteState {
   #mayMatchBelow(folder: string): boolean {
     const pattern = foldName(this.#request.matching!);
     if (!pattern.includes("/")) return true;
-    const [start, path] = [pattern.split(/[*?[{\\]/, 1)[0]!, `${foldName(folder)}/`];
+    const [start, path] = [pattern.split(/[*?]/, 1)[0]!, `${foldName(folder)}/`];
     return start.startsWith(path) || path.startsWith(start);
   }
 

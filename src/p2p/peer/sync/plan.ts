@@ -8,6 +8,7 @@ import {
   whyUnsafeSymlink,
 } from "../../sharing/mod.ts";
 import { AmbiguousError } from "../errors.ts";
+import { withoutIdSuffix } from "../index/shared_names.ts";
 import type { Found } from "../protocol.ts";
 import type { DifferenceReason } from "../reports.ts";
 import {
@@ -56,6 +57,8 @@ export interface LocalState {
   shares(fileId: string, name: string): boolean;
   /** Returns whether the file is in the download folder, or is only this peer's own file. */
   needsNoDownload(version: Found): boolean;
+  /** Returns whether this peer has a download of `name` with this content, possibly numbered. */
+  hasCopy(name: string, fileId: string): boolean;
 }
 
 /** How a folder download treats earlier downloads. */
@@ -448,6 +451,7 @@ class NamePlanner {
       }
       if (this.#isOrphan(copy)) return { type: "orphan", copy };
       if (!follows || copy.state === "missing") return [];
+      if (this.#hasLostSuffix(copy)) return { type: "orphan", copy };
       const offered = filterByHolder(this.#policy.holder, this.#remote.versions(name));
       if (copy.name !== name && offered.some(({ fileId }) => fileId === copy.fileId)) {
         return keep(name, "numbered");
@@ -455,6 +459,13 @@ class NamePlanner {
       if (this.#policy.holder !== undefined && offered.length > 0) return [];
       return this.#planOwnerless(copy, version !== undefined);
     });
+  }
+
+  /** Returns whether a file such as `a (3fa91c02)` is now shared as `a`, and has arrived as `a`. */
+  #hasLostSuffix({ source: { name, fileId, origin } }: LocalCopy): boolean {
+    const plain = withoutIdSuffix(name, fileId);
+    return plain !== name && origin !== undefined && this.#remote.needsConfirmation(name, origin) &&
+      this.#local.hasCopy(plain, fileId);
   }
 
   /** Reports a copy that no available owner accounts for. */

@@ -123,3 +123,21 @@ test("small files that were just downloaded survive a power failure in the trash
   cluster.disk(2).crash({ unsynced: "lost" });
   assert.deepEqual(world.deleted(), ["d/1: d/1", "d/2: d/2"]);
 });
+
+test("a file that loses its suffix is kept until it has arrived under its plain name", async () => {
+  await using world = await follow();
+  const { cluster } = world;
+  cluster.disk(1).put("/second/d/a", new TextEncoder().encode("second"));
+  await cluster.peer(1).share("/second");
+  await world.pass(5_000);
+  await cluster.stop(2);
+  await cluster.disk(1).direct.remove(world.own("d/a"));
+  await world.pass(5_000);
+  await cluster.peer(1).unshare("/second");
+  await cluster.restart(2);
+  await world.pass(8_000);
+  assert.deepEqual(Object.values(world.downloads()), ["second", "b"]);
+  await cluster.peer(1).share("/second");
+  await world.pass(8_000);
+  assert.deepEqual(world.downloads(), { ...FILES, "d/a": "second" });
+});
