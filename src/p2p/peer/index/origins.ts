@@ -2,7 +2,7 @@
 // sequence number.
 
 import type { ActorContext } from "../../../actors/mod.ts";
-import { hexHashOf, type Origin } from "../../sharing/mod.ts";
+import { hexHashOf, isSameShare, type Origin } from "../../sharing/mod.ts";
 import type { SharedFolders } from "./shared_folders.ts";
 
 /**
@@ -48,6 +48,11 @@ export class Origins {
   originOf(folder: number, n: number): Origin {
     const { by, dir } = this.shareOf(folder);
     return dir === undefined ? { by, n } : { by, n, dir };
+  }
+
+  /** Returns whether a version came from one of the folders that this peer shares now. */
+  isOwn(origin: Origin | undefined): boolean {
+    return this.#folders.numbers.some((folder) => isSameShare(origin, this.originOf(folder, 0)));
   }
 
   /**

@@ -3,14 +3,13 @@
 
 import { isSameShare, originalNameOf, parentFoldersOf, TimeSlicer } from "../../sharing/mod.ts";
 import type { DownloadContext } from "../download/download_context.ts";
+import { NoTrackerError } from "../errors.ts";
 import type { FolderPart } from "../index/shared_folders.ts";
 import { FolderMirror } from "../tracker/folder_mirror.ts";
 
 /**
  * Records a tombstone for each copy on an online peer that came from `part` and has no original
- * there now. Call this function after a scan of the folder.
- *
- * @throws NoTrackerError
+ * there now. Call this function after a scan of the folder. Without a tracker, no copy is known.
  */
 export async function confirmUnrecordedDeletions(
   context: Pick<DownloadContext, "ctx" | "finder" | "sharedFiles">,
@@ -20,7 +19,9 @@ export async function confirmUnrecordedDeletions(
   const { folders, index, tombstones } = sharedFiles;
   const prefix = top && `${top}/`;
   const mirror = new FolderMirror(context, prefix);
-  await mirror.refresh();
+  await mirror.refresh().catch((error: unknown) => {
+    if (!(error instanceof NoTrackerError)) throw error;
+  });
   const share = index.origins.originOf(folder, 0);
   const isRefused = (name: string): boolean => index.announced(name)?.kind === "refused";
   const slicer = new TimeSlicer(clock);

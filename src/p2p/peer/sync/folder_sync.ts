@@ -392,10 +392,15 @@ export class FolderSync implements AsyncDisposable {
     }
     const shares = (fileId: string, name: string): boolean =>
       holder.find(fileId, name) !== undefined && !vanished.has(name);
+    // Until this peer has announced a file, the tracker lists only the followers' copies of it.
+    const isOwnFile = (version: Found): boolean =>
+      version.copy === true
+        ? sharedFiles.index.origins.isOwn(version.origin)
+        : isOwnedOnlyBy(args.id, version);
     const needsNoDownload = (version: Found): boolean =>
       version.kind === undefined && shares(version.fileId, version.name) &&
       (holder.named(version.name)?.file.path === joinName(root, version.name) ||
-        isOwnedOnlyBy(args.id, version));
+        isOwnFile(version));
     const hasCopy = (name: string, fileId: string): boolean =>
       replicas.copiesOf(name).some((copy) => copy.fileId === fileId);
     return { names, copies, occupied, shares, needsNoDownload, hasCopy };

@@ -141,3 +141,15 @@ test("a file that loses its suffix is kept until it has arrived under its plain 
   await world.pass(8_000);
   assert.deepEqual(world.downloads(), { ...FILES, "d/a": "second" });
 });
+
+test("an owner can confirm another disk while there is no tracker", async () => {
+  await using world = await follow();
+  for (const peer of [2, 3]) await world.cluster.stop(peer);
+  world.cluster.disk(1).mount(world.cluster.folders(1).shared, "card");
+  world.save("d/a", "other");
+  await world.pass(9_000);
+  await confirm(world);
+  await world.cluster.restart(2);
+  await world.pass(20_000);
+  assert.deepEqual(world.downloads(), { "d/a": "other" });
+});

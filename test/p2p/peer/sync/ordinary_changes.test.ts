@@ -37,3 +37,14 @@ test("a follower that shares its copy of a folder passes on deletions and rename
   await world.pass(12_000);
   assert.deepEqual(world.downloads(3), { "e/c": "b" });
 });
+
+test("an owner that also follows its folder does not copy its own files after a restart", async () => {
+  await using world = await FoldersWorld.start({ "d/a": "a" });
+  for (const peer of [2, 1]) await world.cluster.peer(peer).downloadFolder("d", { follow: true });
+  await world.pass(5_000);
+  await world.cluster.restart(1);
+  await world.pass(9_000);
+  world.save("d/a", "new");
+  await world.pass(9_000);
+  assert.deepEqual([world.downloads(1), world.downloads(2)], [{}, { "d/a": "new" }]);
+});
