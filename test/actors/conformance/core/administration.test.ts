@@ -228,7 +228,7 @@ describe("supervision core: administration", () => {
     });
     const inner = checkSpec(spec("s", { type: "supervisor" }), "never");
     assert.equal(inner.shutdown, "infinity");
-    assert.deepEqual(inner.options, { startTimeout: Infinity });
+    assert.deepEqual(inner.options, { startTimeout: Infinity, shutdownMs: Infinity });
     const nested = checkSpec({ id: "n", start: supervisor({}, []) }, "never");
     assert.equal(nested.type, "supervisor");
   });
