@@ -78,7 +78,7 @@ export class FoldersWorld implements AsyncDisposable {
   async loseCache(peer: number = 1, meanwhile?: () => unknown): Promise<void> {
     const { cluster } = this;
     await cluster.stop(peer);
-    await cluster.disk(peer).direct.remove(`${cluster.folders(peer).state}/manifests`);
+    await cluster.disk(peer).direct.remove(`/troupe/state/peer-${peer}/manifests`);
     await meanwhile?.();
     await cluster.restart(peer);
   }
