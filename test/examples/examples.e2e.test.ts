@@ -110,7 +110,7 @@ test("libraries.ts runs third-party libraries deterministically on every runtime
   );
   assert.match(
     output,
-    /\ncareful: exactly two emails in each of 50 seeds\nTrace hash: 9192f336f41ec6c2\n$/,
+    /\ncareful: exactly two emails in each of 50 seeds\nTrace hash: 06e618ebed97fa08\n$/,
   );
 });
 
