@@ -90,8 +90,11 @@ export function findPredecessor(
   // Early releases did not record the origin of a download.
   const isReplaceable = ({ source: { origin }, state }: LocalCopy): boolean =>
     origin === undefined || state === "missing" || isOfferedBy(version, origin);
+  // An edited or unverified copy of this very content needs no second download from a moved folder.
+  const cameFromVersion = ({ source, state }: LocalCopy): boolean =>
+    state !== "unmodified" && source.fileId === version.fileId;
   return copies
-    .filter(isReplaceable)
+    .filter((copy) => isReplaceable(copy) || cameFromVersion(copy))
     .filter(({ source }) => version.rivals?.includes(source.fileId) !== true)
     .filter(({ source }) => version.copy !== true || isLater(version.origin, source.origin))
     .sort((a, b) => rank(b) - rank(a))[0];
