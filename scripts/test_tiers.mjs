@@ -29,6 +29,7 @@ export const RUNTIME_TESTS = [
   // Threads
   "/agreement/",
   "/async_context.int.",
+  "/busy_threads.int.",
   "/late_import.int.",
   "/signals.int.",
   "/odd_values.int.",
@@ -70,6 +71,9 @@ const TIMING_TESTS = [
   // Measured durations
   ".nightly.",
   "/liveness/threads.int.",
+  "/queue_under_load.int.",
+  // Deadlines that another thread must meet
+  "/busy_threads.int.",
   // Short leases that real processes must renew in time
   "/postgres/trial.int.",
   "/singleton/databases/faults.int.",
