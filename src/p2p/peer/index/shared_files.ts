@@ -286,6 +286,8 @@ export class SharedFiles implements AsyncDisposable {
     const parts = confirm();
     if (parts.length > 0) return parts;
     if (stat?.kind !== "file") await checkFolder(disk, path);
+    // A folder that is added in the middle of the load would get only some of its stored records.
+    await this.loaded();
     await this.folders.add(disk, path);
     return confirm();
   }

@@ -332,3 +332,22 @@ test("a replaced folder is offline if it is shared again only after the start", 
   machine.write("/extra/stray", "stray");
   assert.deepEqual(await shareExtra(), ["/extra"]);
 });
+
+test("a folder that is shared while the index loads reports its earlier deletions", async () => {
+  const names = Array.from({ length: 1_200 }, (_, n) => `${1_000 + n}`);
+  const machine = await Machine.with(Object.fromEntries(names.map((name) => [name, name])));
+  await machine.start();
+  await machine.disk.makeDirectory("/other");
+  const files = await machine.create("/other", DOWNLOADS);
+  await machine.disk.remove(`${SHARED}/1000`);
+  let shared;
+  const restore = files.index.restore.bind(files.index);
+  files.index.restore = (known) => {
+    shared ??= files.addFolder(SHARED);
+    restore(known);
+  };
+  await machine.scan();
+  await machine.clock.run(shared);
+  await machine.scan();
+  assert.deepEqual(deletedNames(files), ["1000"]);
+});
