@@ -22,7 +22,7 @@ import {
 import { ownsAny } from "../download/holder_client.ts";
 import type { SharedPage } from "../protocol.ts";
 import type * as reports from "../reports.ts";
-import { SharedParts } from "../uploads.ts";
+import { SharedParts } from "../shared_parts.ts";
 import { addDownloads } from "./add_downloads.ts";
 import { FileIndex, type NewFile } from "./file_index.ts";
 import { IndexLoader } from "./index_loader.ts";
