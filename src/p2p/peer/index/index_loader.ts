@@ -1,11 +1,16 @@
 // Loads a peer's stored index at startup, and again whenever the download folder is replaced.
 
 import { ignoreDiskError } from "../../../actors/disk.ts";
-import type { ActorContext } from "../../../actors/mod.ts";
+import { type ActorContext, DiskError } from "../../../actors/mod.ts";
 import { type KnownPath, restoreFromLogs, type StoreContents } from "../../sharing/mod.ts";
 import type { FileIndex } from "./file_index.ts";
-import type { IndexNotes, StoreName } from "./index_notes.ts";
-import { DOWNLOAD_FOLDER_NUMBER, type DownloadRoot, type SharedFolders } from "./shared_folders.ts";
+import type { IndexNotes, StateWriter, StoreName } from "./index_notes.ts";
+import {
+  DOWNLOAD_FOLDER_NUMBER,
+  type DownloadRoot,
+  isSameDirectory,
+  type SharedFolders,
+} from "./shared_folders.ts";
 import { forgetHiddenDownloads, resolveConflicts } from "./stored_index.ts";
 
 interface IndexLoaderOptions {
@@ -60,6 +65,30 @@ export class IndexLoader {
     }
     await this.#lateLoading;
     return root;
+  }
+
+  /**
+   * Saves state in the download folder. If a disk is mounted there meanwhile, loads that disk's
+   * state and calls `write` once more.
+   *
+   * @throws DiskError
+   */
+  async saveInDownloads(write: StateWriter): Promise<void> {
+    for (let isRetry = false;; isRetry = true) {
+      const root = await this.downloads();
+      const loaded = this.#loadedRoot!;
+      const isReplaced = async (): Promise<boolean> => {
+        const stat = await this.#options.ctx.disk.stat(root);
+        return stat === undefined || !isSameDirectory(loaded.stat, stat);
+      };
+      try {
+        return await write(root, async () => {
+          if (await isReplaced()) throw new DiskError("ENODEV", "save to", root);
+        });
+      } catch (error) {
+        if (isRetry || !(error instanceof DiskError) || !await isReplaced()) throw error;
+      }
+    }
   }
 
   /**

@@ -26,7 +26,7 @@ import { SharedParts } from "../shared_parts.ts";
 import { addDownloads } from "./add_downloads.ts";
 import { FileIndex, type NewFile } from "./file_index.ts";
 import { IndexLoader } from "./index_loader.ts";
-import { IndexNotes, type StoreName } from "./index_notes.ts";
+import { IndexNotes, type StateWriter, type StoreName } from "./index_notes.ts";
 import { matchesIndexEntry } from "./indexed_path.ts";
 import type { HashingProgress } from "./scan/hash_queue.ts";
 import { MissedChangeDetector } from "./scan/missed_changes.ts";
@@ -116,7 +116,7 @@ export class SharedFiles implements AsyncDisposable {
       ctx,
       store,
       (name) => this.#listStoreEntries(name),
-      () => this.downloads(),
+      (write) => this.saveInDownloads(write),
     );
     this.tombstones = new Tombstones(ctx.clock, {
       added: (tombstone, isOwn) => {
@@ -328,6 +328,11 @@ export class SharedFiles implements AsyncDisposable {
    */
   downloads(): Promise<string> {
     return this.#loader.downloads();
+  }
+
+  /** See {@linkcode IndexLoader.saveInDownloads}. */
+  saveInDownloads(write: StateWriter): Promise<void> {
+    return this.#loader.saveInDownloads(write);
   }
 
   /** See {@linkcode IndexLoader.checkDownloadFolder}. */

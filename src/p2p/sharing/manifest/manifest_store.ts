@@ -42,6 +42,13 @@ const LINE_END = "\n".charCodeAt(0);
 
 const encoder = new TextEncoder();
 
+/**
+ * Rejects with a `DiskError` if the folder that is being written is no longer the folder that was
+ * read, such as after a mount. Call it after opening the file. A later mount is harmless: the open
+ * file stays on its disk, and the rename of a temporary file fails.
+ */
+export type DiskCheck = () => Promise<void>;
+
 /** The current entries of a store. */
 export interface StoreContents {
   readonly known: readonly KnownPath[];
@@ -150,25 +157,29 @@ export class ManifestStore {
   async save(
     changes: readonly StoreEntry[],
     all: () => Promise<readonly StoreEntry[]>,
+    checkDisk?: DiskCheck,
   ): Promise<void> {
-    if (!await this.#isAppendable()) return await this.rewrite(await all());
-    await this.#append(changes);
+    if (!await this.#isAppendable()) return await this.rewrite(await all(), checkDisk);
+    await this.#append(changes, checkDisk);
     if (this.#entries <= this.#maxEntries) return;
     const current = await all();
     this.#maxEntries = 2 * current.length + SLACK_ENTRIES;
     // Rewrite the store only if many entries are outdated. A store that has only grown cannot be
     // compacted.
-    if (this.#entries > 1.5 * current.length + SLACK_ENTRIES / 2) await this.rewrite(current);
+    if (this.#entries > 1.5 * current.length + SLACK_ENTRIES / 2) {
+      await this.rewrite(current, checkDisk);
+    }
   }
 
   /** Atomically replaces the store's whole content with the given entries. @throws DiskError */
-  async rewrite(entries: readonly StoreEntry[]): Promise<void> {
+  async rewrite(entries: readonly StoreEntry[], checkDisk?: DiskCheck): Promise<void> {
     const header = encoder.encode(encodeChecksummedLine(this.#hashing, this.#header(FORMAT)));
     const temporary = `${this.#path}.new`;
     const folder = this.#path.replace(/[/\\][^/\\]*$/, "") || "/";
     let end = 0;
     try {
       await replaceFile(this.#disk, { folder, path: this.#path, temporary }, async (file) => {
+        await checkDisk?.();
         await file.write(header, 0);
         end = await this.#write(file, entries, header.length);
       });
@@ -219,9 +230,10 @@ export class ManifestStore {
     return stat !== undefined && stat.inode === this.#inode && stat.size >= this.#length;
   }
 
-  async #append(notes: readonly StoreEntry[]): Promise<void> {
+  async #append(notes: readonly StoreEntry[], checkDisk?: DiskCheck): Promise<void> {
     if (notes.length === 0) return;
     await using file = await this.#disk.open(this.#path, "write");
+    await checkDisk?.();
     // Cut off any data that a failed append left behind. If the new lines were shorter than that
     // data, its end would otherwise remain in the file.
     if ((await file.stat()).size > this.#length) await file.truncate(this.#length);
