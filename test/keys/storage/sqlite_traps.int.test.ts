@@ -3,6 +3,8 @@ import { copyFileSync, existsSync, readFileSync, rmSync, statSync, writeFileSync
 import process from "node:process";
 import { test } from "node:test";
 import { loadDriver, type SqliteConnection } from "../../../src/keys/storage/sqlite/driver.ts";
+import { actor, createSystem, keyed, sqliteStorage, supervisor } from "../../../src/actor.ts";
+import { FileLock } from "../../../src/keys/storage/sqlite/file_lock.ts";
 import { Handle } from "../../../src/keys/storage/sqlite/handle.ts";
 import { root } from "../../root.ts";
 import { tempDir } from "../../support/temp_dir.ts";
@@ -165,13 +167,47 @@ test("a second connection cannot commit during the checkpoint that follows a com
   assert.equal(commit(), "committed");
 });
 
-test("closing runs no checkpoint beside another connection", async () => {
+test("closing leaves all saves in the file, although another connection is open", async () => {
   await using db = await createDatabase();
   using tables = useTables(db.path);
   await (await tables.open("a")).save("k", set(1));
   db.query("SELECT * FROM troupe_state");
   tables[Symbol.dispose]();
+  copyFileSync(db.path, `${db.path}.copy`);
+  using copy = useTables(`${db.path}.copy`);
+  assert.equal((await (await copy.open("a")).load("k"))?.value, "1");
+  assert.deepEqual(tables.warnings, []);
+});
+
+test("closing leaves the checkpoint to a connection that holds the write lock", async () => {
+  await using db = await createDatabase();
+  using tables = useTables(db.path);
+  await (await tables.open("a")).save("k", set(1));
+  db.query("SELECT * FROM troupe_state");
+  const lock = new FileLock(db.connection, `${db.path}-lock-writes`);
+  lock.acquire();
+  tables[Symbol.dispose]();
+  lock.close();
   assert.ok(statSync(`${db.path}-wal`).size > 0);
+  assert.deepEqual(tables.warnings, []);
+});
+
+test("a shutdown warns if a reader keeps saves out of the file", async () => {
+  await using db = await createDatabase();
+  const start = actor(async (ctx) => {
+    const count = await ctx.state(0);
+    return { add: () => ++count.value };
+  });
+  const counters = keyed({ name: "counter", start, storage: sqliteStorage(db.path) });
+  await using system = await createSystem({ root: supervisor({}, [counters]) });
+  const warnings = [];
+  system.on("storage.warning", ({ data }) => warnings.push(data.message));
+  db.connection.exec("BEGIN");
+  db.query("SELECT * FROM troupe_state");
+  await system.registry.via(counters, "a").with({ timeout: 60_000 }).ask.add();
+  await system.shutdown();
+  db.connection.exec("ROLLBACK");
+  assert.match(warnings.join(), /latest saves remain in .*state\.db-wal.*VACUUM INTO/);
 });
 
 test("the manual's erasure recipe removes a deleted value from the files", async () => {

@@ -191,7 +191,12 @@ export class Database {
       this.commit(() => handle.prepare("DELETE FROM troupe_running WHERE name = ?").run(name));
     });
     handle.forgetStatements();
-    handle.release();
+    handle.release((cause) =>
+      this.warn(
+        `the latest saves remain in ${this.path}-wal (${toError(cause).message}). ` +
+          "Keep that file with the database, and make backups with VACUUM INTO.",
+      )
+    );
     for (const lock of this.#locks) lock.close();
   }
 }
