@@ -3,19 +3,6 @@ import { actor } from "../../src/actor.ts";
 import { simulate } from "../../src/testing.ts";
 import { knownIssue } from "../support/known_issue.ts";
 
-knownIssue("An interleaving method stops passing on `meta` after an `await`", {
-  failsWith: /the call after the await/,
-}, async () => {
-  await using world = await simulate({ seed: 1 });
-  const target = await world.spawn(actor((ctx) => ({ traceId: () => ctx.request.meta.traceId })));
-  const relay = await world.spawn(actor(() => ({
-    askTwice: async (ref) => [await ref.ask.traceId(), await ref.ask.traceId()],
-  }), { interleaving: ["askTwice"] }));
-  const [first, second] = await relay.with({ meta: { traceId: "7" } }).ask.askTwice(target);
-  assert.equal(first, "7");
-  assert.equal(second, "7", "the call after the await");
-});
-
 knownIssue("A paused simulated thread loses tells if a test makes it exit", {
   failsWith: /tells were neither handled nor reported/,
 }, async () => {
