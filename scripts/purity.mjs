@@ -9,6 +9,7 @@ import { checkImportGraph } from "./purity/graph.mjs";
 import { checkLayering } from "./purity/layering.mjs";
 import { checkRetainedFunctions } from "./purity/retained_functions.mjs";
 import { checkDeterminism } from "./purity/determinism.mjs";
+import { checkSideEffectImports } from "./purity/side_effects.mjs";
 import { parse } from "./purity/source.mjs";
 import { checkFileHeader, checkLocalNames, checkVersions } from "./purity/texts.mjs";
 
@@ -41,6 +42,7 @@ for (const file of files) {
       checkLayering,
       checkDeterminism,
       checkFacades,
+      checkSideEffectImports,
       checkComments,
       checkRetainedFunctions,
     ]

@@ -72,6 +72,14 @@ describe("scripts/purity.mjs rejects", () => {
     );
   }
 
+  refuses("imports for side effects that a compiler may drop", {
+    "src/lab/setup.ts": [
+      'export {} from "./b.ts";',
+      'import {} from "./b.ts";',
+      'import { type B } from "./b.ts";',
+    ],
+  }, [1, 2, 3].map((line) => RegExp(`^src/lab/setup.ts:${line}: names no value`, "m")));
+
   refuses("imports of actor internals from the file-sharing peers", {
     "src/p2p/peer/c.ts": ['import "../../actors/cell/actor_cell.ts";'],
     "src/p2p/sharing/c.ts": ['import "../../actors/host.ts";'],

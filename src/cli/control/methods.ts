@@ -15,7 +15,7 @@ import {
   type Params,
   type RpcCallContext,
 } from "../../actors/control/connection.ts";
-import { type EventFilter, type WireEvent } from "../../actors/control/event_wire.ts";
+import type { EventFilter, WireEvent } from "../../actors/control/event_wire.ts";
 import { checkParams, type ParamTypes } from "../../actors/control/params.ts";
 import type { CliCluster, ClusterInfo, RegistryReader } from "./cli_cluster.ts";
 
