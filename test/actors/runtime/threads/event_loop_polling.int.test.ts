@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
 import { Worker } from "node:worker_threads";
-import { afterNextPoll } from "../../../../src/actors/runtime/threads/platform.ts";
+import { afterNextPoll } from "../../../../src/actors/runtime/threads/event_loop.ts";
 import { fixture } from "../support.ts";
 
 /** A loop that keeps others waiting does so for some thirty rounds, or a hundred. */
