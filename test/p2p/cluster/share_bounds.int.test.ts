@@ -2,13 +2,14 @@
 import assert from "node:assert/strict";
 import { mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { test } from "node:test";
+import { describe, it } from "node:test";
 import { formatRefused } from "../../../src/cli/text/files.ts";
 import { eventually } from "../../support/eventually.ts";
 import { testCluster } from "./support.ts";
 
-test("the files that a peer serves", async (t) => {
-  await using running = await testCluster({}, { peers: 1, profile: "crowd", watch: true });
+/** Starts a peer that shares an empty folder. Names are relative to its temporary folder. */
+async function startPeer() {
+  const running = await testCluster({}, { peers: 1, profile: "crowd", watch: true });
   const { cluster } = running;
   const peer = cluster.peer(1);
   const top = dirname(dirname(cluster.folders(1).shared));
@@ -21,8 +22,13 @@ test("the files that a peer serves", async (t) => {
       writeFileSync(at(name), text);
     }
   }
+  return { ...running, peer, at, served, write };
+}
 
-  await t.test("exclude the logs and keys of every run", async () => {
+describe("the files that a peer serves", () => {
+  it("exclude the logs and keys of every run", async () => {
+    await using running = await startPeer();
+    const { peer, at, served, write } = running;
     write({ "run/machine": "key", "run/notes": "", ".troupe/machines/desk/machine": "key" });
     const shares = { "": ["run/notes"], "run": ["notes"], "run/logs": [], ".troupe": [] };
     for (const [share, names] of Object.entries(shares)) {
@@ -32,7 +38,9 @@ test("the files that a peer serves", async (t) => {
     }
   });
 
-  await t.test("follow the rules of each nested share, in either order", async () => {
+  it("follow the rules of each nested share, in either order", async () => {
+    await using running = await startPeer();
+    const { peer, at, served, write } = running;
     write({ "work/.troupeignore": ".troupeignore\nsite/draft", "work/site/.troupeignore": ".*" });
     write({ "work/site/.env": "", "work/site/draft": "", "work/site/page": "" });
     for (const shares of [["work", "work/site"], ["work/site", "work"]]) {
@@ -42,7 +50,9 @@ test("the files that a peer serves", async (t) => {
     }
   });
 
-  await t.test("stay unshared after a restart, whatever the spelling, even if the scan failed", async () => {
+  it("stay unshared after a restart, whatever the spelling, even if the scan failed", async () => {
+    await using running = await startPeer();
+    const { cluster, peer, at, served, write } = running;
     write({ "photos/a.jpg": "", "films/b.mp4": "" });
     symlinkSync("photos", at("link"));
     for (const share of ["photos", "link", "photos/", "films"]) await peer.share(at(share));
@@ -54,7 +64,9 @@ test("the files that a peer serves", async (t) => {
     assert.deepEqual(await served(), []);
   });
 
-  await t.test("include a single file that returns, but never a folder in its place", async () => {
+  it("include a single file that returns, but never a folder in its place", async () => {
+    await using running = await startPeer();
+    const { cluster, peer, at, served, write } = running;
     write({ "report": "" });
     await peer.share(at("report"));
     rmSync(at("report"));
@@ -68,10 +80,11 @@ test("the files that a peer serves", async (t) => {
     assert.deepEqual(await served(), []);
     write({ "report": "" });
     assert.deepEqual(await served(), ["report"]);
-    await peer.unshare(at("report"));
   });
 
-  await t.test("include the current target of a shared symlink, under the symlink's name", async () => {
+  it("include the current target of a shared symlink, under the symlink's name", async () => {
+    await using running = await startPeer();
+    const { peer, at, write } = running;
     write({ "v1.pdf": "1", "new/v2.pdf": "22" });
     const sizes = async () => (await peer.refresh()).files.map(({ name, size }) => [name, size]);
     symlinkSync("v1.pdf", at("latest.pdf"));
@@ -82,11 +95,11 @@ test("the files that a peer serves", async (t) => {
     assert.deepEqual(await sizes(), [["latest.pdf", 2]]);
     rmSync(at("latest.pdf"));
     assert.deepEqual(await sizes(), []);
-    await peer.unshare(at("latest.pdf"));
   });
 
-  await t.test("exclude names that are not portable, with one notice and a list in the status", async () => {
-    running.events.length = 0;
+  it("exclude names that are not portable, with one notice and a list in the status", async () => {
+    await using running = await startPeer();
+    const { peer, at, served, write } = running;
     for (let i = 0; i < 12; i++) write({ [`music/${i} R.E.M./song`]: "" });
     await peer.share(at("music"));
     assert.deepEqual(await served(), []);
@@ -97,7 +110,9 @@ test("the files that a peer serves", async (t) => {
     assert.equal((await peer.status()).refused, undefined);
   });
 
-  await t.test("follow the changing rules of a divided folder", async () => {
+  it("follow the changing rules of a divided folder", async () => {
+    await using running = await startPeer();
+    const { peer, served, write } = running;
     write({ "shared/.troupeignore": ".env\n/peer-1/a\n/b" });
     for (const name of [".env", "a", "b", "lost+found/c"]) running.share("peer-1", name, "");
     assert.deepEqual(await served(), ["b"]);
