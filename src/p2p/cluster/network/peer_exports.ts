@@ -94,6 +94,7 @@ const linksFault = z.discriminatedUnion("verb", [
  */
 type LocalOnlyMethod =
   | "bypassTracker"
+  | "openRequests"
   | "renew"
   | "force"
   | "search"
