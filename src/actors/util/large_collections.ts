@@ -1,5 +1,7 @@
 // A map and a sorted list that hold very many names without blocking the thread for long.
 
+import { bisect } from "./bisect.ts";
+
 /** The capacity of a {@linkcode LargeMap}'s first map. Further entries go to its overflow maps. */
 const FIRST_PART_ENTRIES = 32_768;
 
@@ -155,25 +157,12 @@ export class SortedNames<T extends { readonly name: string }> {
 
   /** Returns the index of the block in which `name` belongs, by binary search. */
   #blockOf(name: string): number {
-    let low = 0;
-    let high = this.#blocks.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.#blocks[middle]![0]!.name > name) high = middle;
-      else low = middle + 1;
-    }
-    return Math.max(0, low - 1);
+    const after = bisect(this.#blocks.length, (index) => this.#blocks[index]![0]!.name <= name);
+    return Math.max(0, after - 1);
   }
 }
 
 /** Returns the index of the first entry in `block` whose name is not less than `name`. */
 function lowerBound(block: readonly { readonly name: string }[], name: string): number {
-  let low = 0;
-  let high = block.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (block[middle]!.name < name) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return bisect(block.length, (index) => block[index]!.name < name);
 }

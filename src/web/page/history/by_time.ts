@@ -1,5 +1,7 @@
 // Insertion and binary search for arrays that are sorted by time.
 
+import { bisect } from "../../../actors/util/bisect.ts";
+
 /** The resolution of the times in a page link, in milliseconds. */
 export const TICK_MS = 0.001;
 
@@ -14,13 +16,7 @@ export function insertByTime<T>(items: T[], item: T, timeOf: (item: T) => number
 
 /** Returns the index of the first item later than `t`, or the array's length if there is none. */
 export function indexAfter<T>(items: readonly T[], t: number, timeOf: (item: T) => number): number {
-  let [low, high] = [0, items.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (timeOf(items[middle]!) > t) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return bisect(items.length, (index) => timeOf(items[index]!) <= t);
 }
 
 /** Returns the index of the last item earlier than `t`, or -1 if there is none. */
@@ -29,11 +25,5 @@ export function indexBefore<T>(
   t: number,
   timeOf: (item: T) => number,
 ): number {
-  let [low, high] = [0, items.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (timeOf(items[middle]!) < t) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
+  return bisect(items.length, (index) => timeOf(items[index]!) < t) - 1;
 }

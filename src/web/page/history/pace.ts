@@ -1,5 +1,7 @@
 // Converts between run time and real playback time.
 
+import { indexAfter } from "./by_time.ts";
+
 /** A time range, in milliseconds of run time. */
 export interface Span {
   readonly from: number;
@@ -83,12 +85,6 @@ export class Pace {
 
   /** Returns the index of the first slowed period that starts after `t`. */
   #indexAfter(t: number): number {
-    let [low, high] = [0, this.#slowed.length];
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if (this.#slowed[middle]!.from > t) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return indexAfter(this.#slowed, t, ({ from }) => from);
   }
 }
