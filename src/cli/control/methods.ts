@@ -95,8 +95,8 @@ const TABLE: {
     tracker: {
       name: "tracker",
       description:
-        "Waits until all running peers agree on a tracker. If `above` is set, also waits until the tracker's epoch is greater than `above`.",
-      options: { above: "number?", timeoutMs: "number?" },
+        "Waits until the running peers agree on a tracker. Peers that an injected fault cuts off count only if `all` is set. If `above` is set, also waits until the tracker's epoch is greater than `above`.",
+      options: { above: "number?", all: "flag", timeoutMs: "number?" },
       serve: ({ cluster }, { timeoutMs, ...rest }, { signal }) =>
         cluster.tracker({
           ...rest,

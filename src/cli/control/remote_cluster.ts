@@ -192,8 +192,10 @@ export class RemoteCluster implements CliCluster, AsyncDisposable {
   }
 
   tracker(options: Parameters<Cluster["tracker"]>[0] = {}): Promise<Agreement> {
-    const { above, timeout, signal } = options;
-    return this.ask("tracker", { above, timeoutMs: timeout }, { signal }) as Promise<Agreement>;
+    const { above, all, timeout, signal } = options;
+    return this.ask("tracker", { above, all, timeoutMs: timeout }, { signal }) as Promise<
+      Agreement
+    >;
   }
 
   /** Stops one peer gracefully, without restarting it. */

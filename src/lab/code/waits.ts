@@ -91,6 +91,7 @@ export class Waits {
     try {
       return await this.#experiment.subject.cluster.tracker({
         timeout,
+        all: true,
         ...(above !== undefined && { above }),
         ...(this.#signal && { signal: this.#signal }),
       });

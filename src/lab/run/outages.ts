@@ -5,7 +5,7 @@
 // each side of a partition. Outages then describe the largest side.
 
 import type { TraceLine } from "../results/run_result.ts";
-import { crashedBy, Reachability } from "./reachability.ts";
+import { crashedBy, Reachability } from "../../p2p/cluster/faults/reachability.ts";
 
 /** A change in one member of a group. `follows` without a `leader` means that it has no leader. */
 export type MemberChange =

@@ -30,7 +30,7 @@ export interface Findings {
 /** A running system under test: the built-in cluster, or a user's supervision tree. */
 export interface Subject extends FaultInjector, AsyncDisposable {
   /** The system's clock, which is real on threads and virtual in simulation. */
-  readonly time: ClusterTime;
+  readonly time: Omit<ClusterTime, "sleep">;
   /** Resolves if the system shuts down by itself, which ends the run early. */
   readonly halted?: Promise<void>;
   /** Returns the reason why `verb` is not supported, or `undefined` if it is. */

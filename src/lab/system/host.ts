@@ -32,7 +32,7 @@ export interface SystemHost extends AsyncDisposable {
   readonly setup: SystemSetup;
   /** The quorum that the module states for this run, if any. */
   readonly quorum: number | undefined;
-  readonly time: ClusterTime;
+  readonly time: Omit<ClusterTime, "sleep">;
   /** Absent in a live run. */
   readonly simulated?: SimulatedWorld;
   /** Absent in simulation. */

@@ -82,7 +82,7 @@ async function startRun(
 
 /** A user's system as the subject of a run. */
 export class SystemSubject implements Subject {
-  readonly time: ClusterTime;
+  readonly time: Omit<ClusterTime, "sleep">;
   readonly halted: Promise<void>;
   readonly host: SystemHost;
   readonly #module: SystemModule;

@@ -92,7 +92,8 @@ export class ClusterSimulationBackend implements ClusterBackend {
     for (const folder of [shared, downloads, state]) disk.makeDirectory(folder);
     if (this.#preparedPeers.has(id)) return disk.direct;
     this.#preparedPeers.add(id);
-    for (const [name, bytes] of Object.entries(this.#options.files?.[id] ?? {})) {
+    for (const [name, content] of Object.entries(this.#options.files?.[id] ?? {})) {
+      const bytes = typeof content === "string" ? new TextEncoder().encode(content) : content;
       disk.put(`${shared}/${name}`, bytes);
     }
     return disk.direct;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { runSchedule } from "../../../src/lab.ts";
-import { Reachability } from "../../../src/lab/run/reachability.ts";
+import { Reachability } from "../../../src/p2p/cluster/faults/reachability.ts";
 import { scheduleOf } from "./support.ts";
 
 describe("a link fault", () => {

@@ -82,7 +82,7 @@ export class KnownMachines implements Machines {
       const voters = await this.#voters();
       if (!voters.some((peer) => machineNameOf(peer) === machine)) return;
       if (waited >= HANDOVER_TIMEOUT_MS) throw new VotesNeededError(machine);
-      await this.#cluster.pause(POLL_INTERVAL_MS);
+      await this.#cluster.sleep(POLL_INTERVAL_MS);
     }
   }
 

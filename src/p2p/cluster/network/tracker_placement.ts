@@ -1,6 +1,7 @@
 // Moves the tracker (leader) role to a peer that has direct, unrelayed connections to a majority of
 // the voters.
 
+import { TroupeError } from "../../../actors/mod.ts";
 import { majority } from "../../../distributed/election/mod.ts";
 import type { Connectivity } from "../../../distributed/net/gateway_api.ts";
 import { peerOf } from "../../../distributed/voter/mod.ts";
@@ -54,11 +55,9 @@ export class TrackerPlacement implements Disposable {
       length >= connectivity.size - 1
     );
     if (allSeeAll) return;
-    // Ignore errors of the scheduled check. Whatever makes it fail, such as a lost connection, also
-    // triggers another check.
     this.#timer ??= this.#cluster.backend.after(
       SETTLE_DELAY_MS,
-      () => void this.#checkPlacement().catch(() => {}),
+      () => void this.#checkPlacement().catch(ignoreFailedRequest),
     );
   }
 
@@ -76,4 +75,12 @@ export class TrackerPlacement implements Disposable {
     this.#connectivity = new Map();
     this.#timer?.[Symbol.dispose]();
   }
+}
+
+/**
+ * Whatever makes a request fail, such as a lost connection, also triggers another check. Any other
+ * error is a bug, and is rethrown.
+ */
+function ignoreFailedRequest(error: unknown): void {
+  if (!(error instanceof TroupeError)) throw error;
 }

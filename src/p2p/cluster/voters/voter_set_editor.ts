@@ -222,7 +222,7 @@ export class VoterSetEditor {
         const isBusy = error instanceof ElectorateError && error.refusal === "busy";
         if (!isBusy || waited >= CHANGE_TIMEOUT_MS) throw error;
       }
-      await this.#cluster.pause(BUSY_RETRY_MS);
+      await this.#cluster.sleep(BUSY_RETRY_MS);
     }
   }
 
