@@ -6,17 +6,19 @@ import { copyFile, mkdir, writeFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
 import { pipeline } from "node:stream/promises";
 import { pluralize } from "../actors/util/text.ts";
-import { formatDuration } from "../actors/util/units.ts";
+import { formatBytes, formatDuration } from "../actors/util/units.ts";
 import type { Agreement, Cluster, Downloaded, FoundFile } from "../p2p/cluster/api.ts";
 import type { ElectionLog } from "./event_analysis.ts";
 import type { LiveRegion } from "./terminal/live_region.ts";
 import { writeRandomFile } from "./sample_files.ts";
 import {
   DownloadProgress,
-  formatNetworkFiles,
   formatTransferSpeed,
   MIN_PROGRESS_BYTES,
+  shortId,
+  sortByName,
 } from "./text/files.ts";
+import { formatTable } from "./text/columns.ts";
 import { pause, unlessAborted } from "./waiting.ts";
 import { isError } from "../actors/util/is_error.ts";
 
@@ -55,7 +57,7 @@ export async function runDemoSteps(stage: DemoContext): Promise<void> {
   );
   await pauseForReader();
   const files = await waitForFullCatalogue(stage, "peer-1");
-  show(formatNetworkFiles(files));
+  show(formatFiles(files, cluster.peers.length));
   await pauseForReader();
   await searchNotes(stage);
   await pauseForReader();
@@ -83,6 +85,19 @@ export async function runDemoSteps(stage: DemoContext): Promise<void> {
     `no epoch had two trackers (${pluralize(stage.elections.epochs.length, "epoch")} seen)`,
     conflicts.length === 0 && stage.elections.epochs.length >= 2,
     conflicts.join(", ") || "the events show fewer than two epochs",
+  );
+}
+
+/** A narrower table than that of `list net`, so that it fits into 80 columns. */
+function formatFiles(files: readonly FoundFile[], peerCount: number): string {
+  return formatTable(
+    ["name", { title: "size", align: "right" }, "file id", "holders"],
+    sortByName(files).map(({ name, size, fileId, holders }) => [
+      name,
+      formatBytes(size),
+      shortId(fileId),
+      holders.length === peerCount ? "all peers" : holders.join(", "),
+    ]),
   );
 }
 
@@ -196,12 +211,42 @@ async function verifyDownload(
 }
 
 async function crashTracker(stage: DemoContext, old: Agreement): Promise<Agreement> {
-  const { cluster, checks, elections, signal, print, reportProgress } = stage;
+  const { cluster, signal } = stage;
   const from = performance.now();
   await unlessAborted(cluster.crash(old.tracker, "terminate"), signal);
+  const [next] = await Promise.all([
+    reportFailover(stage, old, from),
+    searchDuringFailover(stage, old.tracker, from),
+  ]);
+  return next;
+}
+
+/** Two peers share the album, so one holder survives the crash. */
+async function searchDuringFailover(
+  { cluster, checks, signal, print }: DemoContext,
+  crashed: string,
+  crashedAt: number,
+): Promise<void> {
+  const peer = crashed === "peer-1" ? "peer-3" : "peer-1";
+  print(`${peer} searches for ${ALBUM} during the failover`);
+  const found = await unlessAborted(cluster.peer(peer).search(ALBUM), signal);
+  const took = formatDuration(performance.now() - crashedAt);
+  checks.check(
+    `the search finds ${ALBUM}, ${took} after the crash`,
+    found.length === 1,
+    `${found.length} found`,
+  );
+}
+
+async function reportFailover(
+  stage: DemoContext,
+  old: Agreement,
+  crashedAt: number,
+): Promise<Agreement> {
+  const { cluster, checks, elections, signal, print, reportProgress } = stage;
   const next = await cluster.tracker({ above: old.epoch, signal });
   reportProgress();
-  const agreed = performance.now() - from;
+  const agreed = performance.now() - crashedAt;
   const failover = elections.failover();
   print(
     failover === undefined

@@ -58,7 +58,7 @@ export function formatNetworkFiles(files: readonly FoundFile[]): string {
   );
 }
 
-function sortByName<F extends SharedFile>(files: readonly F[]): F[] {
+export function sortByName<F extends SharedFile>(files: readonly F[]): F[] {
   return [...files].sort((a, b) => compare(a.name, b.name) || compare(a.fileId, b.fileId));
 }
 
