@@ -33,6 +33,28 @@ for (const [mode, within] of [["sim", "2s"], ["live", "60s"]] as const) {
   });
 }
 
+test("after crash(), a program sees the peer's exit, and tracker() returns the successor", async () => {
+  const twice = scenario("twice", async (c) => {
+    await c.start({ peers: 5 });
+    const first = await c.tracker();
+    await c.crash(first);
+    const [next, down] = await Promise.all([c.tracker(), c.until.event("peer.down")]);
+    c.expect(next !== first && down.peer === first ? 1 : 0, "the successor").above(0);
+  });
+  const { result } = await twice.run({ seed: 1, mode: "sim" });
+  assert.equal(result.verdict, "pass", JSON.stringify(result.checks));
+});
+
+test("eventually.agreed() fails while the old tracker is paused", async () => {
+  const paused = scenario("paused", async (c) => {
+    await c.start({ peers: 3 });
+    await c.fault("pause", { who: "tracker" });
+    await c.sleep("1s");
+    await c.eventually.agreed({ within: "300ms" });
+  });
+  assert.equal((await paused.run({ seed: 1, mode: "sim" })).result.verdict, "fail");
+});
+
 test("measure.failover() returns a failover once, even after a later fault on a follower", async () => {
   const late = scenario("late", async (c) => {
     await c.start({ peers: 5 });
