@@ -45,8 +45,9 @@ export function renderVotesSection(run: TracedRun): Markup {
   );
 }
 
+/** A run begins once it has a tracker, so the first election has a negative time. */
 function formatSeconds(ms: number): string {
-  return `${(ms / 1000).toFixed(3)} s`;
+  return ms < 0 ? "before the start" : `${(ms / 1000).toFixed(3)} s`;
 }
 
 function votesByEpoch(lines: readonly TraceLine[]): Map<number, EpochVotes> {
