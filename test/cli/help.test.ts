@@ -67,6 +67,7 @@ describe("an unknown command", () => {
     [["start"], "up"],
     [["start", "--peers", "3"], "up"],
     [["help", "start"], "up"],
+    [["start", "2"], "restart"],
     [["stop"], "down"],
     [["kill", "3"], "crash"],
     [["Validate", "x.yaml"], "check"],

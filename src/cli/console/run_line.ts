@@ -91,6 +91,7 @@ const COMMAND_SYNONYMS: ReadonlyMap<string, string> = new Map([
   ["files", "list my"],
   ["add", "share"],
   ["leave", "detach"],
+  ["start", "restart"],
   ["nodes", "peers"],
 ]);
 

@@ -3,6 +3,10 @@
 import type { ActiveFault, CrashKind, LinkFault, PeerView } from "../../p2p/cluster/api.ts";
 import { durationSuffix, groupsText } from "../../p2p/cluster/events/event_facts.ts";
 import { partitionedPairs } from "../../actors/runtime/core/faults/links.ts";
+import { FAULT_ROWS, wordOf } from "../../p2p/cluster/faults/fault_table.ts";
+import { WHO_WORDS } from "../../lab/scenario/schedule.ts";
+import type { CliCluster } from "../control/cli_cluster.ts";
+import { parseFaultArguments } from "./arguments.ts";
 import { UsageError } from "../errors.ts";
 import type { CrashDuration, FaultCommands, FaultDuration } from "./fault_commands.ts";
 
@@ -41,6 +45,88 @@ export async function crashRegistry(
     text: formatRegistryCrash(options),
     fields: { crashed: "registry", how: "terminate", ...options },
   };
+}
+
+/** `isLast` says that no peer is left, so the cluster shuts down. */
+export async function stopPeer(
+  faultCommands: FaultCommands,
+  id: string,
+): Promise<CommandReport & { readonly isLast: boolean }> {
+  const isLast = await faultCommands.stop(id);
+  const text = `stopped ${id}${isLast ? "; it was the last peer, so the cluster stops" : ""}`;
+  return { text, fields: { stopped: id, last: isLast }, isLast };
+}
+
+interface RestartReport extends CommandReport {
+  /** The epoch that a rolling restart ended, and the `performance.now()` time at which it did so. */
+  readonly failover?: { readonly epoch: number; readonly startedAt: number };
+}
+
+export async function restartPeer(cluster: CliCluster, id: string): Promise<RestartReport> {
+  await cluster.restart(id);
+  return { text: `restarted ${id}`, fields: { restarted: [id] } };
+}
+
+/** Restarts this machine's peers one at a time. */
+export async function restartAll(
+  cluster: CliCluster,
+  signal?: AbortSignal,
+): Promise<RestartReport> {
+  const ids = orderForRestart(cluster.peers, cluster.view());
+  let failover: RestartReport["failover"];
+  for (const id of ids) {
+    signal?.throwIfAborted();
+    const before = cluster.view().find((peer) => peer.id === id);
+    if (before?.role === "tracker") {
+      failover = { epoch: before.epoch, startedAt: performance.now() };
+    }
+    await cluster.restart(id);
+  }
+  return {
+    text: `restarted ${ids.join(", ")}`,
+    fields: { restarted: ids },
+    ...(failover && { failover }),
+  };
+}
+
+/**
+ * Orders peers for a rolling restart. Peers that are down come first, because their votes may be
+ * needed. The tracker comes last, so that only one failover occurs.
+ */
+function orderForRestart(peers: readonly string[], view: readonly PeerView[]): readonly string[] {
+  const rank = (id: string): number => {
+    const role = view.find((peer) => peer.id === id)?.role;
+    if (role === "down") return 0;
+    return role === "tracker" ? 2 : 1;
+  };
+  return peers.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/**
+ * Injects the fault that `words` describe, such as `slow 2 by 5ms for 10s`.
+ *
+ * @param defaultPeer the target if `words` name no peer and the fault has no default target
+ */
+export async function injectFault(
+  faultCommands: FaultCommands,
+  words: readonly string[],
+  defaultPeer: string,
+  resolvePeer: (word: string) => string,
+): Promise<CommandReport> {
+  const parsed = parseFaultArguments(
+    words,
+    (word) => WHO_WORDS.some((one) => one === word) ? word : resolvePeer(word),
+  );
+  const { defaultTarget, impact } = FAULT_ROWS[parsed.verb];
+  const who = impact === "demote" ? "tracker" : defaultPeer;
+  // Imported lazily, because no other fault command needs the scenario writer.
+  const { untimedFaultToFile } = await import("../../lab/scenario/to_file.ts");
+  const { peers } = await faultCommands.carryOut(
+    untimedFaultToFile({ ...(defaultTarget === undefined && { who }), ...parsed }),
+  );
+  const [fault, forMs] = [wordOf(parsed.verb), parsed.for as number | undefined];
+  const targets = peers.length === 0 ? "" : ` of ${peers.join(" ")}`;
+  return { text: `${fault}${targets}${durationSuffix(forMs)}`, fields: { fault, peers, forMs } };
 }
 
 /** `view` is the state of all peers. */

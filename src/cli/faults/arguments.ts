@@ -54,6 +54,19 @@ export function isRegistryAlias(text: string): boolean {
   return /^(registry|names|name[ -]?server)$/i.test(text);
 }
 
+/** Parses the arguments of `partition`, such as `1,2 / rest one-way for 3s`. */
+export function parsePartitionArguments(
+  args: readonly string[],
+  view: readonly PeerView[],
+  unit?: UnitRequirement,
+): { readonly groups: string[][]; readonly oneWay: boolean; readonly forMs: number | undefined } {
+  const { words, forMs } = splitDurationSuffix(args, unit);
+  const oneWay = words.at(-1)?.toLowerCase() === "one-way";
+  return { groups: parsePeerGroups(oneWay ? words.slice(0, -1) : words, view), oneWay, forMs };
+}
+
+const SLASH_ADVICE = "Separate groups of peers with a slash, such as 1,2 / 3,4,5";
+
 /**
  * Parses slash-separated groups of peers or machines, such as `1,2 / 3 4`. If there is only one
  * group, the remaining peers form a second group.
@@ -61,14 +74,17 @@ export function isRegistryAlias(text: string): boolean {
  * The word `rest` stands for all peers that are not listed. It includes peers on other machines
  * only if at least one such peer is listed.
  *
- * @throws UsageError if a group is empty, or InvalidOptionError if a peer is unknown
+ * @throws UsageError if a group is empty or the grouping is ambiguous
+ * @throws InvalidOptionError if a peer is unknown
  */
 export function parsePeerGroups(words: readonly string[], view: readonly PeerView[]): string[][] {
-  const parts = words.join(" ").split(/[/|]/).map((part) => part.split(/[\s,]+/).filter(Boolean));
-  if (parts.some((part) => part.length === 0)) {
+  const text = words.join(" ");
+  const parts = text.split(/[/|]/).map((part) => part.split(/[\s,]+/).filter(Boolean));
+  // In `1,2 3,4`, the space could separate either peers or groups.
+  const isAmbiguous = parts.length === 1 && text.includes(",") && /[^\s,]\s+[^\s,]/.test(text);
+  if (isAmbiguous || parts.some((part) => part.length === 0)) {
     throw new UsageError(
-      `Invalid groups "${words.join(" ")}". Separate groups of peers with a slash, such as ` +
-        "1,2 / 3,4,5",
+      `Invalid groups "${text}". ${SLASH_ADVICE}`,
     );
   }
   const called = (word: string): string[] =>
@@ -87,7 +103,7 @@ export function parsePeerGroups(words: readonly string[], view: readonly PeerVie
   const all = others.length > 0 ? groups : [first, rest.filter((id) => !first.includes(id))];
   if (all.some((group) => group.length === 0)) {
     throw new UsageError(
-      "One of the groups is empty because every peer is already in another group",
+      `One of the groups is empty because every peer is already in another group. ${SLASH_ADVICE}`,
     );
   }
   return all;
@@ -187,7 +203,10 @@ const VALUE_SYNTAX: Readonly<Partial<Record<ParameterType, ValueSyntax>>> = {
 };
 
 /** Parses a comma-separated list. Returns `undefined` for an empty list. */
-function parsePeerList(text: string, resolvePeer: (word: string) => string): string[] | undefined {
+export function parsePeerList(
+  text: string,
+  resolvePeer: (word: string) => string,
+): string[] | undefined {
   const words = text.split(",").filter(Boolean);
   return words.length === 0 ? undefined : words.map(resolvePeer);
 }

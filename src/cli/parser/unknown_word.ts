@@ -13,7 +13,10 @@ import { UsageError } from "../errors.ts";
 export async function createUnknownWordError(word: string, program: Command): Promise<UsageError> {
   if (word.startsWith("-")) return createUnknownOptionError(word, program);
   const unknown = `Unknown command ${show(word)}`;
-  const synonym = COMMANDS.find(({ synonyms }) => synonyms?.includes(word.toLowerCase()));
+  const startsPeer = /^start ((\S+[-/])?\d+|all)( |$)/i.test(program.args.join(" "));
+  const synonym = COMMANDS.find(({ name, synonyms }) =>
+    startsPeer ? name === "restart" : synonyms?.includes(word.toLowerCase())
+  );
   if (synonym !== undefined) {
     return new UsageError(unknown + didYouMean(synonym.name), {
       hint: `Use troupe ${synonym.name} to ${synonym.summary}.`,

@@ -2,13 +2,15 @@
 
 import { type Command, Option } from "commander";
 import { formatDuration } from "../../../actors/util/units.ts";
-import type { CrashKind, PeerView } from "../../../p2p/cluster/api.ts";
+import type { CrashKind } from "../../../p2p/cluster/api.ts";
 import { CRASH_KINDS } from "../../../p2p/cluster/faults/fault_table.ts";
 import {
+  FAULT_WORDS,
   isRegistryAlias,
   parseCrashArguments,
   parseLinkFault,
-  parsePeerGroups,
+  parsePartitionArguments,
+  parsePeerList,
   resolvePeerArgument,
   splitDurationSuffix,
 } from "../../faults/arguments.ts";
@@ -16,6 +18,7 @@ import * as verbs from "../../faults/actions.ts";
 import { type CommandReport, crashPeer, crashRegistry } from "../../faults/actions.ts";
 import { assessVoters, formatVoterWarnings, queryPeerStatuses } from "../../faults/voters.ts";
 import type { RemoteCluster } from "../../control/remote_cluster.ts";
+import { socketNames } from "../../control/discovery.ts";
 import { UsageError } from "../../errors.ts";
 import type { CliCommand } from "../command.ts";
 import { crashActorOr } from "./crash_actor.ts";
@@ -142,32 +145,39 @@ export const restart: CliCommand = {
     );
   },
   run: peerAction(async (cluster, peer) => {
-    const view = cluster.view();
-    const all = peer.toLowerCase() === "all";
-    const ids = all ? orderForRestart(cluster.peers, view) : [resolvePeerArgument(peer, view)];
-    for (const id of ids.slice(0, -1)) await cluster.restart(id);
-    const last = cluster.view().find(({ id }) => id === ids.at(-1));
-    const from = performance.now();
-    await cluster.restart(ids.at(-1)!);
-    const done = { text: `restarted ${ids.join(", ")}`, fields: { restarted: ids } };
-    return all && last?.role === "tracker"
-      ? await appendNextTracker(cluster, done, last.epoch, from)
-      : done;
+    if (peer.toLowerCase() !== "all") {
+      return await verbs.restartPeer(cluster, resolvePeerArgument(peer, cluster.view()));
+    }
+    const { failover, ...done } = await verbs.restartAll(cluster);
+    return failover === undefined
+      ? done
+      : await appendNextTracker(cluster, done, failover.epoch, failover.startedAt);
   }),
 };
 
-/**
- * Orders peers for a rolling restart. Peers that are down come first, because their votes may be
- * needed. The tracker comes last, so that only one failover occurs.
- */
-function orderForRestart(peers: readonly string[], view: readonly PeerView[]): readonly string[] {
-  const rank = (id: string): number => {
-    const role = view.find((peer) => peer.id === id)?.role;
-    if (role === "down") return 0;
-    return role === "tracker" ? 2 : 1;
-  };
-  return peers.toSorted((a, b) => rank(a) - rank(b));
-}
+export const stop: CliCommand = {
+  examples: [
+    ["troupe stop 2", "stop peer-2 until you run troupe restart"],
+    ["troupe stop tracker", "stop the leader, which notifies the other peers first"],
+  ],
+  completes: ["peer"],
+  configure(command: Command): void {
+    addClusterOption(
+      command.argument("[[cluster/]peer]", "peer to stop, such as peer-3, 3, tracker or random"),
+    );
+  },
+  async run(options, context) {
+    const [operand] = context.args;
+    if (operand === undefined || socketNames(context.io.env).includes(operand)) {
+      throw new UsageError('troupe stop needs a peer; did you mean "down"?', {
+        hint: "Use troupe down to shut down a cluster gracefully.",
+      });
+    }
+    return await peerAction((cluster, peer) =>
+      verbs.stopPeer(cluster.faultCommands, resolvePeerArgument(peer, cluster.view()))
+    )(options, context);
+  },
+};
 
 /** The options of `troupe link` that take a value. */
 const LINK_VALUE_OPTIONS = ["delay", "jitter", "drop", "dup", "reorder"] as const;
@@ -247,11 +257,13 @@ export const partition: CliCommand = {
       );
   },
   run: clusterAction<DurationOption & { readonly oneWay?: boolean }>(
-    async (cluster, { oneWay = false, for: duration }, args) => {
-      const { words, forMs = duration } = splitDurationSuffix(args, "needed");
+    async (cluster, options, args) => {
       const view = cluster.view();
-      const groups = parsePeerGroups(words, view);
-      return await verbs.partition(cluster.faultCommands, groups, view, { oneWay, forMs });
+      const { groups, oneWay, forMs = options.for } = parsePartitionArguments(args, view, "needed");
+      return await verbs.partition(cluster.faultCommands, groups, view, {
+        oneWay: oneWay || options.oneWay === true,
+        forMs,
+      });
     },
   ),
 };
@@ -281,8 +293,38 @@ export const timers: CliCommand = {
     );
   },
   run: clusterAction(async (cluster, _options, [how = "", ...words]) => {
-    const peers = words.map((word) => resolvePeerArgument(word, cluster.view()));
+    const peers = parsePeerList(words.join(), (word) =>
+      resolvePeerArgument(word, cluster.view())) ?? [];
     // The cast is safe, because the cluster validates `how` and reports an invalid value.
-    return await verbs.setTimers(cluster.faultCommands, how as "align" | "spread", peers);
+    return await verbs.setTimers(
+      cluster.faultCommands,
+      how.toLowerCase() as "align" | "spread",
+      peers,
+    );
   }),
+};
+
+export const fault: CliCommand = {
+  examples: [
+    ["troupe fault pause tracker for 2s", "suspend the leader for two seconds"],
+    ["troupe fault slow 2 by 5ms for 10s", "slow down peer-2 for ten seconds"],
+  ],
+  completes: [FAULT_WORDS, "peer"],
+  configure(command: Command): void {
+    addDurationOptions(
+      command.argument("<fault>", `kind of fault: ${FAULT_WORDS.join(", ")}`).argument(
+        "[how...]",
+        "peers and parameters, as in the console of the first peer, such as '2 by 5ms for 10s'",
+      ),
+      FAULT_DURATION_HELP,
+    );
+  },
+  run: clusterAction<DurationOption>((cluster, { for: forMs }, args) =>
+    verbs.injectFault(
+      cluster.faultCommands,
+      forMs === undefined ? args : [...args, "for", `${forMs}ms`],
+      cluster.peers[0]!,
+      (word) => resolvePeerArgument(word, cluster.view()),
+    )
+  ),
 };

@@ -7,7 +7,7 @@ import { listMy, listNet, names, refresh, search, share, unshare, verify } from 
 import { cancel, get, unfollow } from "./get.ts";
 import { makeHelp } from "./help.ts";
 import { detach, quit, stop, use } from "./lifecycle.ts";
-import { history, log, peers, status, transfers } from "./state.ts";
+import { history, log, peers, status, transfers, tree } from "./state.ts";
 
 /** The commands that plain `help` lists. */
 const COMMON: readonly ConsoleCommand[] = [
@@ -42,6 +42,7 @@ export const CONSOLE_COMMANDS: readonly ConsoleCommand[] = [
   verify,
   use,
   peers,
+  tree,
   net,
   crash,
   restart,

@@ -1,6 +1,7 @@
 // The console commands that switch to another peer, stop a peer, or exit the console.
 
 import { ConsoleError } from "../../errors.ts";
+import * as verbs from "../../faults/actions.ts";
 import { pluralize } from "../../../actors/util/text.ts";
 import { unlessAborted } from "../../waiting.ts";
 import type { AttachTarget, ConsoleCommand, ConsoleSession } from "../session.ts";
@@ -101,7 +102,7 @@ async function quitPeer(
 
 /** Stops `peer`. If it was the last running peer, the cluster shuts down and the console exits. */
 async function stopPeer(session: ConsoleSession, peer: string, signal: AbortSignal): Promise<void> {
-  const isLast = await unlessAborted(session.faultCommands.stop(peer), signal);
-  session.print(`stopped ${peer}${isLast ? "; it was the last peer, so the cluster stops" : ""}`);
+  const { text, isLast } = await unlessAborted(verbs.stopPeer(session.faultCommands, peer), signal);
+  session.print(text);
   if (isLast) session.quitting = true;
 }

@@ -1,4 +1,4 @@
-// The console commands that show state: `status`, `peers`, `transfers`, `log` and `history`.
+// The console commands that show state: `status`, `peers`, `tree`, `transfers`, `log` and `history`.
 
 import type { PeerStatus } from "../../../p2p/cluster/api.ts";
 import { uriOf } from "../../../p2p/peer/args.ts";
@@ -12,6 +12,7 @@ import {
   formatRefused,
   formatTransferName,
 } from "../../text/files.ts";
+import { formatInspection } from "../../text/tree.ts";
 import { formatRelaySuffix } from "../../machines.ts";
 import { unlessAborted } from "../../waiting.ts";
 import type { ConsoleCommand, ConsoleSession } from "../session.ts";
@@ -36,6 +37,20 @@ export const status: ConsoleCommand = {
     session.print(formatPeerStatus(now));
     for (const line of formatRefused(now)) session.printError(line);
     reportWarnings(session, now);
+  },
+};
+
+export const tree: ConsoleCommand = {
+  name: "tree",
+  aliases: [],
+  usage: "",
+  summary: "show the supervision tree",
+  needsNoTracker: true,
+  arity: [0, 0],
+  async run(session, _args, signal) {
+    const info = await unlessAborted(session.cluster.inspect(), signal);
+    session.setResult({ ...info });
+    session.print(formatInspection(info));
   },
 };
 

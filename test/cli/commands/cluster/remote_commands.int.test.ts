@@ -444,6 +444,9 @@ describe("commands on a running cluster", () => {
     [["voters", "--unsafe"], /--unsafe applies only to voters force/],
     [["voters", "force"], /two trackers can be elected/],
     [["partition", "1", "/"], /with a slash, such as 1,2 \/ 3,4,5/],
+    [["partition", "1,2", "3,4"], /with a slash/],
+    [["partition", "1,2", "3,4,5"], /with a slash/],
+    [["stop", "brisk-otter"], /did you mean "down"/],
     [["partition", "1,2,3,4,5"], /One of the groups is empty/],
     [
       ["partition", "rest"],
