@@ -24,6 +24,7 @@ test("with allowFaults, other machines can crash, restart and stop peers, and ev
   const { machines, laptop, told, down } = place;
   for (const how of ["terminate", "throw", "hang", "exit", "memory"] as const) {
     assert.equal(await laptop.crash("desk-1", how), "desk-1");
+    assert.equal(laptop.view().find(({ id }) => id === "desk-1")?.up, how === "hang", how);
     await machines.advance(5_000);
     assert.deepEqual(down(), []);
   }
@@ -181,4 +182,18 @@ test("the web UI injects faults by peer name, including on other machines", asyn
   await page.carryOut({ do: "undo" });
   await place.machines.advance(1_000);
   assert.deepEqual([desk.faults.active(), down()], [[], []]);
+});
+
+test("tracker() returns the successor of a crashed, hanging or isolated tracker on another machine", async () => {
+  using machines = new SimulatedMachines(1);
+  await machines.start("desk", { peers: 3, allowsFaults: true });
+  const laptop = await machines.start("laptop", { join: ["desk"], learner: true });
+  for (const how of ["terminate", "hang", "isolate"] as const) {
+    await machines.advance(5_000);
+    const old = await laptop.tracker();
+    const others = laptop.view().map(({ id }) => id).filter((id) => id !== old.tracker);
+    if (how === "isolate") laptop.faults.partition([[old.tracker], others]);
+    else await laptop.crash(old.tracker, how);
+    assert.ok((await laptop.tracker({ timeout: 1_900 })).epoch > old.epoch, how);
+  }
 });
