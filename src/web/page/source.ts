@@ -75,6 +75,8 @@ export interface RunInfo {
    * report, and how the scenario differs from it.
    */
   readonly after?: { readonly what: string; readonly report: string; readonly differs?: string };
+  /** The earliest time on the timeline. Older events appear only in the log. Default: no limit. */
+  readonly earliest?: number;
 }
 
 /** The election settings of a run. Times are in milliseconds. */

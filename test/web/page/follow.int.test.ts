@@ -75,6 +75,9 @@ test("the live page discards old history and keeps following the cluster", {
       return peers.join() === "peer-1,hall-1";
     });
     assert.deepEqual(source.own, ["peer-1"], "who gets files for the page");
+    const { history } = player.loaded.value;
+    assert.match(history.latest(0, 1)[0]?.text, /hall-1/, "the log lists an old event");
+    assert.equal(history.start, 0, "an old event does not stretch the timeline");
 
     // Nobody looks at the page any more, and browsers draw no frames then.
     isHidden = true;

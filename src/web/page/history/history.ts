@@ -86,8 +86,14 @@ export class RunHistory {
   readonly #bySeq = new Map<number, TraceLine>();
   readonly #eventsBySeq = new Map<number, DescribedEvent>();
   #known = -Infinity;
+  readonly #earliest: number;
 
-  constructor(peers: readonly string[], notes: readonly PlannedNote[] = []) {
+  constructor(
+    peers: readonly string[],
+    notes: readonly PlannedNote[] = [],
+    earliest: number = -Infinity,
+  ) {
+    this.#earliest = earliest;
     this.peers = peers;
     this.#notes = notes.map((note) => ({ note, seen: 0 }));
     for (const { when, say } of notes) {
@@ -103,9 +109,9 @@ export class RunHistory {
     this.faults = new FaultIndex(this.#peerIndexes);
   }
 
-  /** The time of the first event if that is negative (cluster startup), and 0 otherwise. */
+  /** The start of the timeline. It is negative if it includes the cluster's startup, or else 0. */
   get start(): number {
-    return Math.min(0, this.lines[0]?.t ?? 0);
+    return Math.max(this.#earliest, Math.min(0, this.lines[0]?.t ?? 0));
   }
 
   /** The time up to which all events of the run are known. */

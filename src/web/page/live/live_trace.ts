@@ -18,10 +18,11 @@ export class LiveTraceBuilder {
   #messageCount = 0;
 
   /**
-   * @param peers the state of the peers at `start`
-   * @param start the cluster time at which the trace begins, in milliseconds
+   * @param peers the state of the peers at `since`
+   * @param start the cluster time that becomes time 0 of the trace, in milliseconds
+   * @param since the cluster time of the first event
    */
-  constructor(peers: readonly PeerView[], start: number) {
+  constructor(peers: readonly PeerView[], start: number, since: number = start) {
     this.#view = new Map(peers.map((peer) => [peer.id, peer]));
     this.#recorder = new Recorder((line) => this.#lines.push(line));
     this.#recorder.startAt(start);
@@ -29,7 +30,7 @@ export class LiveTraceBuilder {
       // Record each peer's initial role. `before: true` means that the peer already had this role
       // when the trace began, so the role's real start time is unknown.
       const data = { peer, role, epoch, tracker, before: true };
-      if (up) this.#record({ kind: "peer.role", at: start, node: "", data });
+      if (up) this.#record({ kind: "peer.role", at: since, node: "", data });
     }
   }
 

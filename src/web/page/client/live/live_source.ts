@@ -20,6 +20,8 @@ const RETRY_DELAY_MS = 1_000;
 /** How much history the page loads initially, in milliseconds and in events. */
 const INITIAL_HISTORY_MS = 60_000;
 const MAX_INITIAL_EVENTS = 5_000;
+/** This many events are loaded whatever their age, so that a quiet cluster has an event log. */
+const MIN_INITIAL_EVENTS = 500;
 
 /** Connects the page to a running cluster through the server that served the page. */
 export class LiveSource implements Source {
@@ -104,7 +106,8 @@ export class LiveSource implements Source {
       if (begin !== undefined) {
         const recent = events.findIndex(({ at }) => at >= now - INITIAL_HISTORY_MS);
         const first = Math.max(
-          recent < 0 ? events.length : recent,
+          0,
+          Math.min(recent < 0 ? events.length : recent, events.length - MIN_INITIAL_EVENTS),
           events.length - MAX_INITIAL_EVENTS,
         );
         pending = events.slice(first);
@@ -117,6 +120,7 @@ export class LiveSource implements Source {
         lines = new LiveTraceBuilder(
           applyEventsToPeers(begin.peers, events.slice(0, first)),
           start,
+          pending[0]?.at,
         );
       }
       this.#recordWallTimes(pending, start);
@@ -131,7 +135,7 @@ export class LiveSource implements Source {
         this.#localPeers = lines.peers.flatMap(({ id, machine }) =>
           machine === undefined ? id : []
         );
-        listener.begin({ name: this.#name, peers });
+        listener.begin({ name: this.#name, peers, earliest: 0 });
       }
       this.#outdated = peers.join("\n") !== known;
       // The second argument is the time up to which the trace is complete. That is normally the

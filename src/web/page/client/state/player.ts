@@ -207,7 +207,7 @@ export class Player implements RunListener {
     if (this.#pendingFaults.value === 0) this.#injectedAt = undefined;
     this.#incomingRun = {
       run,
-      history: new RunHistory(run.peers, run.notes),
+      history: new RunHistory(run.peers, run.notes, run.earliest),
       ...(shown !== undefined && from !== undefined &&
         { before: { history: shown.history, from } }),
     };
