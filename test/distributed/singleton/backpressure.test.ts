@@ -1,12 +1,10 @@
 import assert from "node:assert/strict";
-import { actor, singleton, supervisor } from "../../src/mod.ts";
-import { simulate } from "../../src/testing.ts";
-import { knownIssue } from "../support/known_issue.ts";
+import { test } from "node:test";
+import { actor, singleton, supervisor } from "../../../src/mod.ts";
+import { simulate } from "../../../src/testing.ts";
 
-knownIssue("`ready()` does not slow down tells to a singleton", {
-  failsWith: /tells were dropped/,
-}, async () => {
-  const count = 80;
+test("ready() slows down tells to an unresponsive singleton", async () => {
+  const count = 150;
   const mebibyte = "x".repeat(2 ** 20);
   let handled = 0;
   const start = actor(() => ({ ping() {}, note: () => void handled++ }));
