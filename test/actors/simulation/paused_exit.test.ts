@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
-import { actor } from "../../src/actor.ts";
-import { simulate } from "../../src/testing.ts";
-import { knownIssue } from "../support/known_issue.ts";
+import { test } from "node:test";
+import { actor } from "../../../src/actor.ts";
+import { simulate } from "../../../src/testing.ts";
 
-knownIssue("A paused simulated thread loses tells if a test makes it exit", {
-  failsWith: /tells were neither handled nor reported/,
-}, async () => {
+test("a paused thread that exits still sends the tells that it holds", async () => {
   const count = 5_000;
   let accountedFor = 0;
   await using world = await simulate({ seed: 1 });
