@@ -1,12 +1,9 @@
 import assert from "node:assert/strict";
 import { MemoryStore } from "../../src/keys/storage/memory_rows.ts";
-import { actor, keyed, storedKeys, supervisor } from "../../src/mod.ts";
-import { simulate } from "../../src/testing.ts";
+import { storedKeys } from "../../src/mod.ts";
 import { openOffice, SETTINGS } from "../keys/jobs/open_office.ts";
 import { storageWith } from "../keys/keeper/fake_storage.ts";
 import { openInboxes } from "../keys/keeper/inbox.ts";
-import { simulatedStorage } from "../keys/replicas/simulated.ts";
-import { shardOf } from "../../src/keys/replicas/table.ts";
 import { knownIssue } from "../support/known_issue.ts";
 
 knownIssue("A new job can overtake waiting jobs after the clock is set back", {
@@ -65,28 +62,4 @@ knownIssue("Deleting a key with millions of messages blocks other keys", {
   await storedKeys(app.world.registry, "inbox").delete("a");
   assert.equal(countStored(), 0);
   assert.ok(Math.max(...removals) < count, "one commit removed all messages");
-});
-
-knownIssue("An ask from onTerminate can time out while its key moves", {
-  failsWith: /the ask waited for the move/,
-}, async () => {
-  const outcomes = [];
-  const start = actor((ctx) => ({
-    ping() {},
-    askAtStop(other) {
-      ctx.onTerminate(async () => {
-        const { ask } = ctx.registry.via(`c/${other}`).with({ timeout: 2_000 });
-        outcomes.push(await ask.ping().catch(({ code }) => code));
-      });
-    },
-  }));
-  const root = supervisor({}, [keyed({ name: "c", start, storage: simulatedStorage(2) })]);
-  await using world = await simulate({ root, seed: 1 });
-  let neighbor = 0;
-  while (shardOf(`${neighbor}`, 256) !== shardOf("a", 256)) neighbor++;
-  await world.registry.via("c/a").ask.askAtStop(neighbor);
-  await world.faults.restart(world.faults.actors().find(({ name }) => name === "c/a").thread);
-  await world.advance(10_000);
-  assert.equal(outcomes.length, 1);
-  assert.notEqual(outcomes[0], "timeout", "the ask waited for the move");
 });

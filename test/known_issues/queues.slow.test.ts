@@ -4,7 +4,6 @@ import {
   countColdStarts,
   measureBytesPerJob,
   measureWaitBesideSlowStarts,
-  measureWaitUnderMaxActive,
   open,
 } from "../keys/queues/slow_keys.ts";
 import { knownIssue } from "../support/known_issue.ts";
@@ -39,25 +38,6 @@ knownIssue(
     assert.ok(await app.ask.cancel(1_000, { abort: true }), "the last job has lost its ID");
   },
 );
-
-knownIssue("A queue starts a deleted key again", { failsWith: /starts of the key/ }, async () => {
-  await using app = await open();
-  await app.control.pause();
-  await app.ask.start({ name: "deleted" });
-  await app.stored.delete("a");
-  let starts = 0;
-  app.world.system.on("actor.started", () => starts++);
-  await app.control.resume();
-  assert.deepEqual(await app.runsAfter(5_000), []);
-  assert.equal(starts, 0, "starts of the key");
-});
-
-knownIssue("Groups do not take turns while their keys wait for `maxActive`", {
-  failsWith: /quiet job waited/,
-}, async () => {
-  const ms = await measureWaitUnderMaxActive({});
-  assert.ok(ms <= 6_000, `the quiet job waited ${ms} ms`);
-});
 
 knownIssue("Without `group`, keys that start slowly delay other job names", {
   failsWith: /quiet job waited/,

@@ -10,11 +10,16 @@ import {
   open,
 } from "./slow_keys.ts";
 
-test("job names and queues take turns while their keys wait for maxActive", async () => {
-  for (const options of [{ jobName: "reset" }, { queue: "spare" }]) {
+test("groups, job names and queues take turns while their keys wait for maxActive", async () => {
+  for (const options of [{}, { jobName: "reset" }, { queue: "spare" }]) {
     const ms = await measureWaitUnderMaxActive(options);
     assert.ok(ms <= 6_000, `the quiet job waited ${ms} ms`);
   }
+});
+
+test("a queue with many groups gets no extra turns while its keys wait for maxActive", async () => {
+  const ms = await measureWaitUnderMaxActive({ queue: "spare" }, (n) => `tenant ${n}`);
+  assert.ok(ms <= 6_000, `the quiet job waited ${ms} ms`);
 });
 
 test("a group whose keys start slowly does not overtake a quiet group", async () => {

@@ -16,10 +16,10 @@ export function keepBusy(app, key, ms, afterCall = () => {}) {
 }
 
 /** Gives `count` keys one job each, and lets the keys stop. Leaves the queue paused. */
-async function fillColdKeys(app, count, script) {
+async function fillColdKeys(app, count, script, groupOf = () => "bulk") {
   await app.control.pause();
-  for (const job of named(count, { group: "bulk", ...script })) {
-    await app.keyOf(`k${job.name}`).ask.start(job);
+  for (const job of named(count, script)) {
+    await app.keyOf(`k${job.name}`).ask.start({ ...job, group: groupOf(job.name) });
   }
   await app.world.advance(500);
 }
@@ -33,11 +33,11 @@ async function measureQuietWait({ keyOf, runs, world }) {
 }
 
 /** Returns how long a job with `quietOptions` waits beside 20 jobs of 2 s that wait for `maxActive`. */
-export async function measureWaitUnderMaxActive(quietOptions) {
+export async function measureWaitUnderMaxActive(quietOptions, groupOf) {
   const options = { hasGroups: true };
   const setting = () => ({ ...SETTINGS["on SQLite"](), maxActive: 8 });
   await using app = await openMailer(setting, {}, options);
-  await fillColdKeys(app, 20, { ms: 2_000 });
+  await fillColdKeys(app, 20, { ms: 2_000 }, groupOf);
   await app.control.resume();
   await app.world.advance(1_000);
   options.byKey = { quiet: quietOptions };

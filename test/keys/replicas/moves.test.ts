@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { OwnerLostError } from "../../../src/mod.ts";
-import { simulateCounters } from "./simulated.ts";
+import { actor, keyed, OwnerLostError, supervisor } from "../../../src/mod.ts";
+import { shardOf } from "../../../src/keys/replicas/table.ts";
+import { simulate } from "../../../src/testing.ts";
+import { simulateCounters, simulatedStorage } from "./simulated.ts";
 
 test("a call that a move has interrupted is not repeated", async () => {
   await using counters = await simulateCounters();
@@ -12,4 +14,31 @@ test("a call that a move has interrupted is not repeated", async () => {
   await world.faults.restart(owner);
   assert.ok(await outcome instanceof OwnerLostError);
   assert.equal(await via("a").ask.read(), 0);
+});
+
+test("an ask from onTerminate fails at once only if its target moves with the caller", async () => {
+  const outcomes = [];
+  const start = actor((ctx) => ({
+    ping: () => "pong",
+    askAtStop(other) {
+      ctx.onTerminate(async () => {
+        const { ask } = ctx.registry.via(`c/${other}`).with({ timeout: 2_000 });
+        outcomes.push(await ask.ping().catch(({ code }) => code));
+      });
+    },
+  }));
+  const root = supervisor({}, [keyed({ name: "c", start, storage: simulatedStorage(2) })]);
+  await using world = await simulate({ root, seed: 1 });
+  const threadOf = (key) => world.faults.actors().find(({ name }) => name === `c/${key}`).thread;
+  await world.advance(10_000);
+  const keys = [..."abcdefgh"];
+  for (const key of keys) await world.registry.via(`c/${key}`).ask.ping();
+  const remote = keys.find((key) => threadOf(key) !== threadOf("a"));
+  let neighbor = 0;
+  while (shardOf(`${neighbor}`, 256) !== shardOf("a", 256)) neighbor++;
+  await world.registry.via("c/a").ask.askAtStop(neighbor);
+  await world.registry.via("c/a").ask.askAtStop(remote);
+  await world.faults.restart(threadOf("a"));
+  await world.advance(10_000);
+  assert.deepEqual(outcomes, ["deadlock", "pong"]);
 });

@@ -3,9 +3,21 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { join } from "node:path";
 import { it } from "node:test";
 import { shardOf } from "../../../../src/keys/replicas/table.ts";
-import { copyStorage, postgresStorage, sqliteStorage } from "../../../../src/mod.ts";
+import {
+  actor,
+  copyStorage,
+  createSystem,
+  jobQueue,
+  keyed,
+  postgresStorage,
+  queueControl,
+  sqliteStorage,
+  storedKeys,
+  supervisor,
+} from "../../../../src/mod.ts";
 import { SAMPLE_ENTRIES, SAMPLE_FAILED } from "../../jobs/sample_1.ts";
 import { COUNT_ROWS, describeJobs, ODD_KEY, startOffice } from "../../jobs/storage_contract.ts";
+import { eventually } from "../../../support/eventually.ts";
 import { tempDir } from "../../../support/temp_dir.ts";
 import { FORMAT_1_TABLES } from "./format_1.ts";
 import { describeOnServer } from "./service.ts";
@@ -44,6 +56,37 @@ describeOnServer("jobs on PostgreSQL", (open) => {
     await request.run("traced", () => app.ask.start({ name: "x" }));
     await request.run("traced", () => app.logOf(1));
     assert.deepEqual([...seen], [undefined]);
+  });
+
+  it("starts a stopped key for its queued job, but not a deleted key", async () => {
+    await using service = await openStorage();
+    const { storage } = service;
+    const queue = jobQueue({ name: "mail", storage });
+    const mailed = [];
+    const start = actor(async (ctx, key) => {
+      const starts = await ctx.state(0);
+      starts.value++;
+      const run = () => void mailed.push(key);
+      const mail = ctx.job("mail", { queue, concurrency: Infinity, group: () => key, run });
+      return { signUp: () => mail.start(null) };
+    });
+    const users = keyed({ name: "user", start, storage });
+    await using system = await createSystem({ root: supervisor({}, [queue, users]) });
+    const control = queueControl(system.registry, queue);
+    const stored = storedKeys(system.registry, users);
+    await control.pause();
+    for (const key of ["deleted", "stopped"]) {
+      await system.registry.via(users, key).with({ timeout: 60_000 }).ask.signUp();
+    }
+    await eventually("both tickets", async () => (await control.status()).waiting === 2);
+    await stored.delete("deleted");
+    await stored.set("stopped", 0);
+    await control.resume();
+    await eventually("an empty queue", async () => {
+      const { waiting, running } = await control.status();
+      return waiting + running === 0;
+    });
+    assert.deepEqual([mailed, await stored.list()], [["stopped"], ["stopped"]]);
   });
 
   it("receives the jobs from copyStorage()", async () => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { it } from "node:test";
+import { shardOf } from "../../../../src/keys/replicas/table.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { describeOnServer, KEYS, type Replica, type Service, untilShared } from "./service.ts";
 
@@ -25,6 +26,18 @@ describeOnServer("connected replicas", (open) => {
     await untilShared(pair);
     await pair[0]!.addAll(1);
     await pair[1]!.addAll(2);
+  });
+
+  it("reject an ask from onTerminate to a key that moves with the caller", async () => {
+    await using service = await open();
+    const [leaving, staying] = await startPair(service);
+    await leaving.addAll(1);
+    const name = await findLocalKey(leaving);
+    let neighbor = 0;
+    while (shardOf(`${neighbor}`, 256) !== shardOf(name.slice("a/".length), 256)) neighbor++;
+    await leaving.key(name).askAtStop(`a/${neighbor}`);
+    await leaving.system.shutdown();
+    assert.equal(await staying.key(name).get(), "deadlock");
   });
 
   it("fail no call between two children of one lease during a rolling update", async () => {

@@ -43,6 +43,12 @@ export const counter = actor(async (ctx) => {
       if (next) await ctx.registry.via(next).with({ timeout: 30_000 }).ask.addAlong(rest);
       return await add();
     },
+    askAtStop(name: string) {
+      ctx.onTerminate(async () => {
+        const outcome = await ctx.registry.via(name).ask.get().catch(({ code }) => code);
+        await count.set(outcome);
+      });
+    },
     async *numbers() {
       while (true) yield produced++;
     },
