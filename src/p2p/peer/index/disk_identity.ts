@@ -1,0 +1,39 @@
+// Recognizes a disk, whichever device number it gets when it is mounted.
+
+import type { Disk } from "../../../actors/mod.ts";
+import { ignoreDiskError } from "../../../actors/disk.ts";
+import { findMountPoint } from "./shared_folders.ts";
+
+/** The root file system needs no further identity, because it cannot be absent. */
+const SYSTEM_DISK = "/";
+
+/** Earlier times are placeholders that many disks have in common, such as FAT's year 1980. */
+const MIN_CREATION_TIME_MS = Date.UTC(1981, 0);
+
+/**
+ * Identifies the disk or bind mount of the real path `path` by its top directory. Returns
+ * `undefined` if that directory is unreadable or has no creation time.
+ */
+export async function identifyDisk(disk: Disk, path: string): Promise<string | undefined> {
+  try {
+    const top = await findTopDirectory(disk, path);
+    if (top === undefined || top === SYSTEM_DISK) return top;
+    const { inode, born = 0 } = await disk.stat(top) ?? {};
+    return born < MIN_CREATION_TIME_MS ? undefined : `${top} ${inode} ${born}`;
+  } catch (error) {
+    return ignoreDiskError(error);
+  }
+}
+
+async function findTopDirectory(disk: Disk, path: string): Promise<string | undefined> {
+  const stat = await disk.stat(path);
+  if (stat === undefined) return undefined;
+  const rootOrDrive = /^(?:\/|\w:\\)/.exec(path)?.[0];
+  let top = await findMountPoint(disk, path, stat) || rootOrDrive;
+  if (top === undefined) return undefined;
+  // A bind mount can have the same device number as its parent.
+  for (const point of await disk.mountPoints?.(top) ?? []) {
+    if (point.length > top.length && `${path}/`.startsWith(`${point}/`)) top = point;
+  }
+  return top;
+}
