@@ -42,10 +42,10 @@ export function processIo(): Io {
     },
     async createCluster(options) {
       // Imported lazily, so that help and usage errors appear quickly.
-      const { createCluster } = await import("../p2p/cluster/mod.ts");
+      const { startCluster } = await import("../p2p/cluster/start_cluster.ts");
       // Disable the `observe` option, which would open a second control socket. The CLI's clusters
       // have their own socket or are too short-lived to need one.
-      return await createCluster({ ...options, observe: false });
+      return await startCluster({ ...options, observe: false });
     },
     launch,
     self,

@@ -31,6 +31,8 @@ export interface PeerFolders {
   readonly state: string;
   /** Caches the manifests (content hashes) of the shared files. Default: `state`. */
   readonly manifests?: string;
+  /** Whether the cluster is new, and has neither a network nor earlier downloads. */
+  readonly startsWithoutCopies?: boolean;
   readonly log: string;
 }
 

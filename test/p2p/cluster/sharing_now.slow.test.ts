@@ -215,7 +215,7 @@ test("an unmounted disk is reported, is not treated as empty, and is detected wh
       ]);
       assert.match(
         failed[0]!.why,
-        /^peer-1 cannot share it: its disk or shared folder is unavailable$/,
+        /^peer-1 cannot share it: its disk or shared folder is unavailable\. Run status on the owner/,
       );
       assert.deepEqual(world.downloads(3), { [`${folder}/a`]: "a" });
     }

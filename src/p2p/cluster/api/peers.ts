@@ -48,6 +48,13 @@ export interface FolderOptions extends DownloadOptions {
    * ```
    */
   readonly follow?: boolean;
+  /**
+   * Whether the current owners take over the copies from shared folders that no running peer
+   * shares, such as after a move to another machine. Unedited copies that differ are replaced, and
+   * move to `.troupe/deleted`. Applies once, even with `follow`, and implies `replace`.
+   * Default: `false`.
+   */
+  readonly takeOver?: boolean;
 }
 
 /**

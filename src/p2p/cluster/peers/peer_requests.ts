@@ -31,7 +31,7 @@ type Options<Without extends keyof FolderOptions = never> = Readonly<
   Record<Exclude<keyof FolderOptions, "signal" | "onProgress" | Without>, ParamType>
 >;
 
-const DOWNLOAD: Options<"matching" | "ignore" | "follow"> = {
+const DOWNLOAD: Options<"matching" | "ignore" | "follow" | "takeOver"> = {
   holder: "text?",
   name: "text?",
   priority: "number?",
@@ -39,7 +39,13 @@ const DOWNLOAD: Options<"matching" | "ignore" | "follow"> = {
   resume: "flag",
 };
 
-const FOLDER: Options = { ...DOWNLOAD, matching: "text?", ignore: "texts", follow: "flag" };
+const FOLDER: Options = {
+  ...DOWNLOAD,
+  matching: "text?",
+  ignore: "texts",
+  follow: "flag",
+  takeOver: "flag",
+};
 
 /**
  * The requests that programs, consoles and the web UI can send to a peer. Requests between peers

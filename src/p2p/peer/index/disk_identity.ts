@@ -1,22 +1,28 @@
 // Recognizes a disk, whichever device number it gets when it is mounted.
 
-import type { Disk } from "../../../actors/mod.ts";
+import type { Disk, FileStat } from "../../../actors/mod.ts";
 import { ignoreDiskError } from "../../../actors/disk.ts";
 import { findMountPoint } from "./shared_folders.ts";
 
 /** The root file system needs no further identity, because it cannot be absent. */
 const SYSTEM_DISK = "/";
 
-/** Earlier times are placeholders that many disks have in common, such as FAT's year 1980. */
-const MIN_CREATION_TIME_MS = Date.UTC(1981, 0);
+/** The start of 1981. Earlier times are placeholders that many disks have, such as 1980 on FAT. */
+const MIN_CREATION_TIME_MS = 347_155_200_000;
 
 /**
  * Identifies the disk or bind mount of the real path `path` by its top directory. Returns
  * `undefined` if that directory is unreadable or has no creation time.
+ *
+ * @param stat the metadata of `path`
  */
-export async function identifyDisk(disk: Disk, path: string): Promise<string | undefined> {
+export async function identifyDisk(
+  disk: Disk,
+  path: string,
+  stat: FileStat,
+): Promise<string | undefined> {
   try {
-    const top = await findTopDirectory(disk, path);
+    const top = await findTopDirectory(disk, path, stat);
     if (top === undefined || top === SYSTEM_DISK) return top;
     const { inode, born = 0 } = await disk.stat(top) ?? {};
     return born < MIN_CREATION_TIME_MS ? undefined : `${top} ${inode} ${born}`;
@@ -25,9 +31,11 @@ export async function identifyDisk(disk: Disk, path: string): Promise<string | u
   }
 }
 
-async function findTopDirectory(disk: Disk, path: string): Promise<string | undefined> {
-  const stat = await disk.stat(path);
-  if (stat === undefined) return undefined;
+async function findTopDirectory(
+  disk: Disk,
+  path: string,
+  stat: FileStat,
+): Promise<string | undefined> {
   const rootOrDrive = /^(?:\/|\w:\\)/.exec(path)?.[0];
   let top = await findMountPoint(disk, path, stat) || rootOrDrive;
   if (top === undefined) return undefined;

@@ -290,6 +290,14 @@ export class FileIndex {
     return result;
   }
 
+  /** Changes the record of where a download came from. The file itself is not examined. */
+  setSource(indexed: IndexedPath, source: Provenance): void {
+    this.#set(indexed, { ...indexed.entry, source });
+    this.#store(indexed);
+    for (const name of indexed.names) if (name !== undefined) this.names.updateName(name, false);
+    this.#listener.downloadChanged(source.name);
+  }
+
   /** Like {@linkcode setName}, for a name that a scan has found and that no rule ignores. */
   publish(indexed: IndexedPath, folder: number, name: string): void {
     if (folder !== DOWNLOAD_FOLDER_NUMBER && !wasPublishedAs(indexed, name)) {

@@ -10,7 +10,6 @@ import {
   hasReliableTimestamps,
   type HeldFile,
   type Manifest,
-  type ManifestStore,
   MAX_RESULTS,
   NO_CONTENT,
   OFFLINE_SHARE,
@@ -25,9 +24,11 @@ import type * as reports from "../reports.ts";
 import { SharedParts } from "../shared_parts.ts";
 import { addDownloads } from "./add_downloads.ts";
 import { FileIndex, type NewFile } from "./file_index.ts";
+import { FreshStart } from "./fresh_start.ts";
 import { IndexLoader } from "./index_loader.ts";
 import { IndexNotes, type StateWriter, type StoreName } from "./index_notes.ts";
 import { matchesIndexEntry } from "./indexed_path.ts";
+import type { OwnStores } from "./own_stores.ts";
 import type { HashingProgress } from "./scan/hash_queue.ts";
 import { MissedChangeDetector } from "./scan/missed_changes.ts";
 import { type ScanFindings, ScanQueue, type StartScanOptions } from "./scan/scan_queue.ts";
@@ -42,7 +43,7 @@ import { Tombstones } from "./tombstones.ts";
  */
 const ANNOUNCE_INTERVAL_MS = { scan: 100, download: 2_000 };
 
-interface SharedFilesOptions extends ShareBounds {
+interface SharedFilesOptions extends ShareBounds, OwnStores {
   readonly peer: string;
   /** Absolute paths. Their files take precedence over downloads with the same name. */
   readonly shared: readonly string[];
@@ -52,8 +53,6 @@ interface SharedFilesOptions extends ShareBounds {
   readonly ignore?: readonly string[] | undefined;
   /** The maximum number of files in one shared folder. Default: 100,000. */
   readonly maxFiles?: number;
-  /** The store that persists file hashes across restarts. */
-  readonly store: ManifestStore;
   /**
    * Called with a file's name when that file must be announced to the tracker again. Called without
    * an argument when the accumulated changes should be sent.
@@ -164,6 +163,7 @@ export class SharedFiles implements AsyncDisposable {
       holder: this.holder,
       ignore: options.ignore ?? [],
       maxFiles: options.maxFiles,
+      freshStart: options.runStore && new FreshStart(this, options.runStore),
       loaded: () => this.loaded(),
       flush: () => void this.flush(),
       requestAnnouncement: () => this.requestAnnouncement(),

@@ -5,7 +5,7 @@ import type { Found } from "../protocol.ts";
 import type { Difference, DifferenceReason, FailedFile } from "../reports.ts";
 import { describeUnavailable } from "../download/resolve_version.ts";
 import type { LocalCopy } from "./local_copy.ts";
-import type { KeepAction } from "./plan.ts";
+import { type KeepAction, WITHDRAWN } from "./plan.ts";
 
 /** For a failed download or deletion in a synced folder. It doubles with each failure. */
 const RETRY_DELAY_MS = { min: 2_000, max: 30_000 };
@@ -169,6 +169,12 @@ export class Differences {
         .flatMap(([noun, count]) => count === 0 ? [] : pluralize(count, noun));
       return amounts.length === 0 ? [] : `${amounts.join(" and ")} ${PHRASES[reason]}`;
     });
+    // This is no warning, because one of several owners may just be switched off.
+    if (
+      counts.has("no-owner") && this.withReason("no-owner").some(({ why }) => why === WITHDRAWN)
+    ) {
+      phrases.push(`${phrases.pop()} (if the folder has moved, repeat get with --take-over)`);
+    }
     return { phrases, listed };
   }
 }

@@ -16,6 +16,7 @@ import type { FolderRequest, Found } from "../protocol.ts";
 import { FolderMirror } from "../tracker/folder_mirror.ts";
 import { filterByHolder } from "../download/resolve_version.ts";
 import type { RemoteState } from "./plan.ts";
+import type { Suppliers } from "./suppliers.ts";
 
 /**
  * The interval between searches for a folder whose name differs only in whitespace characters. The
@@ -30,7 +31,7 @@ export function prefixOf(folder: string): string {
 }
 
 /** The files that a {@linkcode FolderRequest} selects, as the tracker knows them. */
-export class FolderView implements RemoteState {
+export class FolderView implements RemoteState, Suppliers {
   /**
    * The folder's name with a trailing slash, in the exact spelling of the peer that shares it. An
    * empty string selects all files.
@@ -97,6 +98,24 @@ export class FolderView implements RemoteState {
 
   isOnline(origin: Origin): boolean {
     return this.#mirror.isOnline(origin);
+  }
+
+  ownerOf(origin: Origin): string | undefined {
+    return this.#mirror.ownerOf(origin);
+  }
+
+  isWithdrawn(origin: Origin): boolean {
+    return this.#mirror.isWithdrawn(origin);
+  }
+
+  originals(name: string): readonly Found[] {
+    return filterByHolder(this.#request.holder, this.contains(name) ? this.versions(name) : [])
+      .filter(({ copy, origin }) => copy !== true && origin !== undefined);
+  }
+
+  findAnyOrigin(): Origin | undefined {
+    const name = this.#findName((each) => this.originals(each).length > 0);
+    return name === undefined ? undefined : this.originals(name)[0]!.origin;
   }
 
   hasSource(): boolean {

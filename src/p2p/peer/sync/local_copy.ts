@@ -54,8 +54,8 @@ function stateOf({ state, file, content, source: provenance }: IndexEntry): Loca
 }
 
 /** Returns the record that the index keeps about a downloaded version. */
-export function provenanceOf({ name, fileId, origin, mode }: Found): Provenance {
-  return { name, fileId, origin, mode };
+export function provenanceOf({ name, fileId, origin, mode, owners }: Found): Provenance {
+  return { name, fileId, origin, mode, owner: owners?.[0] };
 }
 
 /**

@@ -79,13 +79,13 @@ test("a disk stays offline if its parent folder disappears, but ordinary files a
   assert.deepEqual(world.deleted(), ["media/b: media/b"]);
 });
 
-test("an incomplete restore stays offline until the user confirms", async () => {
+test("an incomplete restore to another disk stays offline until the user confirms", async () => {
   const names = [..."abcdefgh"];
   await using world = await follow(names);
   const { cluster } = world;
   let reports = 0;
   cluster.on("file.refused", () => void reports++);
-  await cluster.disk(1).direct.rename(cluster.folders(1).shared, "/backup");
+  cluster.disk(1).mount(cluster.folders(1).shared, "new");
   for (const name of names.slice(1)) {
     world.save(name, name);
     await world.pass(20_000);

@@ -15,7 +15,6 @@ test("a bare mount point stays offline if its disk returns before the files are 
   };
   const context = {
     ctx: {
-      clock: { wall: () => 0 },
       disk: { stat: (path) => Promise.resolve(stats[path]), list: () => Promise.resolve([]) },
     },
     index: new Map([indexed("usb", mounted), indexed("usb/photo", { size: 1 })]),

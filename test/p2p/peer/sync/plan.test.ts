@@ -65,6 +65,7 @@ function remoteOf({ remote = [], deleted = [], listed = true }: Situation): Remo
     versions: (name) => remote.filter((version) => version.name === name),
     isDeleted: (name, { by }) => by === "A" && deleted.includes(name),
     needsConfirmation: () => false,
+    isWithdrawn: () => false,
     isOnline: () => listed,
     hasSource: () => true,
   };

@@ -173,6 +173,10 @@ export const PEERS: Rows = {
     level: "headline",
     tone: "bad",
   },
+  "files.offline": {
+    fields: { folder: "text", why: "text" },
+    when: "A shared folder, or a disk inside it, went offline. `why` has the cause and the remedy.",
+  },
   "files.unwatched": {
     fields: { folder: "text", error: "object" },
     when: "A shared folder cannot be watched for changes, so the peer rescans it periodically.",

@@ -6,6 +6,7 @@ import type { FoldersWorld } from "../../../cluster/folders_world.ts";
 export const ROOTS = ["/s", "/s/d", "/t"];
 export const FOLDERS = ["/s/d", "/s/d/d", "/s/d/d/e", "/t/d"];
 export const RULES = ".troupeignore";
+const RULES_TEXT = new TextEncoder().encode(`*.key\n${RULES}\n`);
 
 /** Identifies a file as `name size`, without the number or suffix that namesakes get. */
 export function keyOf(name: string, size: number): string {
@@ -20,11 +21,12 @@ export class Owner {
   /** The folders whose rules ignore `*.key`. */
   readonly #ignoring = new Set<string>();
   readonly #world: FoldersWorld;
+  #builds = 0;
 
   constructor(world: FoldersWorld, peer: number) {
     this.#world = world;
     this.peer = peer;
-    for (const folder of [...FOLDERS, "/older"]) this.disk.makeDirectory(folder);
+    for (const folder of FOLDERS) this.disk.makeDirectory(folder);
   }
 
   get disk() {
@@ -70,11 +72,22 @@ export class Owner {
     this.files.delete(from);
   }
 
+  /** Replaces `folder` with a new directory that has the model's files and rules. */
+  async rebuild(folder: string): Promise<void> {
+    const staged = `/build ${++this.#builds}`;
+    const stage = (path: string): string => `${staged}${path}`;
+    for (const each of FOLDERS) this.disk.makeDirectory(stage(each));
+    for (const [path, size] of this.files) this.disk.put(stage(path), new Uint8Array(size));
+    for (const each of this.#ignoring) this.disk.put(stage(`${each}/${RULES}`), RULES_TEXT);
+    await this.disk.direct.rename(folder, stage("/old"));
+    await this.disk.direct.rename(stage(folder), folder);
+  }
+
   async toggleRules(folder: string): Promise<void> {
     const path = `${folder}/${RULES}`;
     if (this.#ignoring.delete(folder)) return await this.disk.direct.remove(path);
     this.#ignoring.add(folder);
-    this.disk.put(path, new TextEncoder().encode(`*.key\n${RULES}\n`));
+    this.disk.put(path, RULES_TEXT);
   }
 
   async toggleShare(root: string): Promise<void> {

@@ -1,8 +1,9 @@
-// A model-based test of three rules, with two owners, a follower and a peer that downloads:
+// A model-based test of four rules, with two owners, a follower and a peer that downloads:
 //
 // 1. A peer serves only what its owner shares now.
 // 2. A follower loses a copy if, and only if, its owner has deleted or changed the file.
 // 3. A download or follow reports success only if it is complete.
+// 4. A directory that is replaced on the same disk converges without a confirmation.
 //
 // `TROUPE_SEEDS` sets the number of seeds, and `TROUPE_FIRST_SEED` the first one.
 
@@ -59,6 +60,10 @@ class Scenario {
     for (const owner of this.#owners) {
       await this.#world.cluster.restart(owner.peer);
       for (let i = 0; i < 5; i++) owner.save(this.#pickPath(owner), ++this.#size);
+      // A rebuilt share is recognized by a former file, so these files are never removed.
+      for (const folder of ["/s/d", "/t/d"]) {
+        owner.save(`${folder}/lasting${++this.#size}`, this.#size);
+      }
       await owner.toggleRules(this.#pick(FOLDERS));
       for (const root of new Set([this.#pick(ROOTS), this.#pick(ROOTS)])) {
         await owner.toggleShare(root);
@@ -78,7 +83,9 @@ class Scenario {
     const { cluster } = this.#world;
     const owner = this.#pick(this.#owners);
     const [root, folder, path] = [this.#pick(ROOTS), this.#pick(FOLDERS), this.#pickPath(owner)];
-    const file = this.#pick([...owner.files.keys(), path]);
+    const file = this.#pick(
+      [...owner.files.keys(), path].filter((each) => !each.includes("lasting")),
+    );
     const deleteWhileStopped = async (): Promise<void> => {
       await cluster.stop(owner.peer);
       await owner.delete(file);
@@ -101,7 +108,9 @@ class Scenario {
       "sees the follower restart": () => cluster.restart(FOLLOWER),
       [`cannot read ${folder}`]: () => this.#makeUnreadable(owner, folder),
       [`mounts a disk with the same names on ${folder}`]: () => this.#swapDisk(owner, folder),
-      [`has an older directory at ${folder}`]: () => this.#swapDirectory(owner, folder),
+      [`rebuilds ${folder}`]: () => this.#rebuild(owner, folder, file),
+      [`rebuilds the root ${root}`]: () => this.#rebuild(owner, root, file),
+      "has an empty directory at /t": () => this.#swapRoot(owner, "/t"),
       "renames a folder to a refused name": () => this.#renameToRefused(owner),
     });
     await this.#check();
@@ -140,12 +149,33 @@ class Scenario {
     await owner.handle.refresh();
   }
 
-  async #swapDirectory(owner: Owner, folder: string): Promise<void> {
+  async #rebuild(owner: Owner, folder: string, dropped: string): Promise<void> {
+    const { cluster } = this.#world;
+    await this.#expectDeletions(owner, async () => {
+      for (const path of owner.files.keys()) {
+        if (!path.startsWith(`${folder}/`)) continue;
+        if (path === dropped) owner.files.delete(path);
+        else if (this.#pick([true, false])) owner.files.set(path, ++this.#size);
+      }
+      await this.#runOneOf({
+        "while running": () => owner.rebuild(folder),
+        "while stopped": async () => {
+          await cluster.stop(owner.peer);
+          await owner.rebuild(folder);
+          await cluster.restart(owner.peer);
+        },
+      });
+      await this.#world.pass(SETTLE_MS);
+    });
+    assert.equal((await owner.handle.status()).warnings, undefined, "rule 4: offline");
+  }
+
+  async #swapRoot(owner: Owner, folder: string): Promise<void> {
     const { direct } = owner.disk;
     await direct.rename(folder, "/away");
-    await direct.rename("/older", folder);
+    await direct.makeDirectory(folder);
     await this.#endure(owner, { mayLoseCache: true });
-    await direct.rename(folder, "/older");
+    await direct.removeDirectory!(folder);
     await direct.rename("/away", folder);
     await owner.handle.refresh();
   }
