@@ -11,7 +11,7 @@ import {
   describeReason,
 } from "../../actors/mod.ts";
 import { MEMBER_GROUP } from "../net/singleton_names.ts";
-import { backoffDelay, backoffResets } from "../../actors/supervision/spec.ts";
+import { backoffDelay, backoffResets } from "../../actors/supervision/backoff.ts";
 import { InstanceRunner } from "./instance_runner.ts";
 import type { CompleteSingleton } from "./spec.ts";
 import { emitWarning } from "./warnings.ts";

@@ -12,11 +12,9 @@ import { type Profile, PROFILES } from "../election/options.ts";
 import {
   type Backoff,
   checkBackoff,
-  checkSpec,
-  type ChildOptions,
   type CompleteBackoff,
-  type CompleteSpec,
-} from "../../actors/supervision/spec.ts";
+} from "../../actors/supervision/backoff.ts";
+import { checkSpec, type ChildOptions, type CompleteSpec } from "../../actors/supervision/spec.ts";
 import { DEFAULT_TTL_MS, type LeaseStore } from "./stores/lease_store.ts";
 
 /**

@@ -4,7 +4,7 @@ import {
   backoffDelay,
   checkBackoff,
   restartsWithinPeriod,
-} from "../../../../src/actors/supervision/spec.ts";
+} from "../../../../src/actors/supervision/backoff.ts";
 import { CRASH, spec, World } from "./world.ts";
 
 const BOOM = new Error("boom");
