@@ -57,6 +57,15 @@ for (const placement of ["local", "thread", { pool: "shared" }]) {
       assert.equal(t.count(/killed before onTerminate/), 1);
     });
 
+    it("gets five seconds for its cleanup after a crash, despite brutal_kill", async () => {
+      await using t = await start(spec({ shutdown: "brutal_kill" }));
+      t.ref.tell.fail();
+      await t.world.advance(4_500);
+      assert.equal(await t.isReplaced(), false);
+      await t.world.advance(1_500);
+      assert.equal(await t.isReplaced(), true);
+    });
+
     for (const [how, options] of [["fail", {}], ["stop", { shutdown: 1_000 }]]) {
       it(`finishes its cleanup after ${how}() with ${JSON.stringify(options)}`, async () => {
         await using t = await start(spec(options));
