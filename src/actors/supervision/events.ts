@@ -43,6 +43,8 @@ export type SupervisorEvent =
      */
     readonly held?: boolean;
   }
+  /** The child supervisor `actor` has reported the names that its restart would register again. */
+  | { readonly kind: "nested_names"; readonly actor: ActorId; readonly names: readonly string[] }
   /** The actor that a `stop` effect targeted has exited. */
   | { readonly kind: "stopped"; readonly actor: ActorId; readonly reason: ExitReason }
   /** Scheduled by a `try_again` effect, to retry the failed start of the child `key`. */

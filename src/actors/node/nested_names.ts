@@ -1,0 +1,10 @@
+// Lets a supervisor learn the names below a child supervisor, so that calls wait for their restart.
+
+import { CellSlot } from "../cell/cell_slot.ts";
+import type { ActorId } from "../ids.ts";
+
+/** Called with all names that a restart of the child `of` would register again, if they change. */
+type NestedNamesListener = (of: ActorId, names: readonly string[]) => void;
+
+/** The listener of each supervisor on this thread. */
+export const NESTED_NAMES_LISTENERS: CellSlot<NestedNamesListener> = new CellSlot();
