@@ -189,6 +189,14 @@ export class SendCredits {
     }
   }
 
+  /** Sends all held messages, even without credits, and resolves the `ready()` calls. */
+  releaseAll(): void {
+    for (const account of this.#blocked) {
+      for (const held of this.#takeAll(account)) this.#release(account, held);
+      this.#unblock(account);
+    }
+  }
+
   /**
    * Sends all held messages, even without credits, just before this node exits. The `ready()` calls
    * are discarded, because the actors of an exited thread must not resume.

@@ -3,19 +3,16 @@
 import { settledWithin } from "../../clock.ts";
 import { type ActorId, type AnyRef, type Clock, kernelId, nodeOf } from "../../mod.ts";
 import { type NodeId, NOWHERE } from "../../ids.ts";
+import { BACKLOG_BUDGET_MS } from "../../node/backlogs.ts";
 import type { ActorNode } from "../../node/node.ts";
 import { rootActorsOf } from "../../node/termination.ts";
 import type { SupervisorProtocol } from "../../supervision/mod.ts";
+import { BacklogBudget } from "./backlog_budget.ts";
 import { ROOT_CHILD } from "./events/crash_reports.ts";
 import type { Listeners } from "./events/listeners.ts";
 import type { ThreadManager } from "./thread_management/thread_manager.ts";
 import type { ActorInfo } from "./wire.ts";
 
-/**
- * During a shutdown, actors keep handling the one-way messages in their mailboxes for this long, or
- * for half of the shutdown timeout if that is shorter.
- */
-const BACKLOG_DRAIN_MS = 1_000;
 /**
  * The fraction of the shutdown timeout after which the shutdown stops waiting for an unresponsive
  * thread. Actors stop one by one, and a thread that is merely busy may still need other actors for
@@ -36,7 +33,9 @@ export class GracefulStop {
   readonly #events: Listeners;
   readonly #clock: Clock;
   #deadline: number;
-  readonly #backlogEnd: number;
+  readonly #backlogMs: number;
+  /** Until this time, the shutdown waits for name lookups and for unsupervised actors' methods. */
+  readonly #graceEnd: number;
   readonly #inOrderEnd: number;
   #over = false;
 
@@ -48,7 +47,8 @@ export class GracefulStop {
     this.#clock = node.base.deadlines;
     const now = this.#clock.now();
     this.#deadline = now + timeout;
-    this.#backlogEnd = now + Math.min(BACKLOG_DRAIN_MS, timeout / 2);
+    this.#backlogMs = Math.min(BACKLOG_BUDGET_MS, timeout / 2);
+    this.#graceEnd = now + this.#backlogMs;
     node.base.shutdownAt = now;
     node.base.drainDeadline = now + timeout / 2;
     this.#inOrderEnd = now + timeout * ORDERED_STOP_FRACTION;
@@ -78,12 +78,17 @@ export class GracefulStop {
       this.#node.base.drainDeadline = this.#deadline - extensionMs / 2;
     });
     using _lateTells = this.#countLateTells();
+    using budget = new BacklogBudget(this.#node, this.#backlogMs);
+    const { backlogs } = this.#node.termination;
+    backlogs.budget = budget;
+    backlogs.childDrain = "backlog";
     const stopped = this.#stopAll(spawned, top);
     let awaited = -Infinity;
     while (awaited < this.#deadline) {
       awaited = this.#deadline;
       await this.wait(stopped);
     }
+    backlogs.budget = undefined;
     this.#over = true;
   }
 
@@ -116,6 +121,12 @@ export class GracefulStop {
    * `top` together with the name registry.
    */
   async #stopAll(spawned: readonly ActorId[], top: AnyRef | undefined): Promise<void> {
+    // No stop may overtake the tells that still wait in this thread for a lookup or for credits.
+    const { tellLookups, out, termination } = this.#node;
+    if (tellLookups.size > 0) {
+      await settledWithin(this.#clock, Promise.all(tellLookups), this.#backlogMs);
+    }
+    out.sendCredits.releaseAll();
     // Stop the newest actors first and the supervision tree last, because an actor may depend on
     // anything that started before it.
     for (const id of spawned.toReversed()) await this.#stop(id);
@@ -125,22 +136,19 @@ export class GracefulStop {
     await top.as<SupervisorProtocol>().with({ timeout: Infinity }).ask.terminateChild(ROOT_CHILD)
       .catch(() => {});
     await this.#stopRest(top.id);
-    if (!this.#over) await this.#node.termination.stop(top.id, { timeout: Infinity });
+    // The registry's queued tells no longer matter.
+    termination.backlogs.childDrain = undefined;
+    if (!this.#over) await termination.stop(top.id, { timeout: Infinity });
   }
 
   /** The actor gets a limited time to handle the tells that are still in its mailbox. */
   async #stop(id: ActorId): Promise<void> {
     if (this.#over) return;
-    const stop = (drain?: "tells"): Promise<unknown> =>
+    const stop = (drain: "tells" | "backlog"): Promise<unknown> =>
       this.#node.termination.stop(id, { timeout: Infinity }, drain);
-    const isLocalLeaf = nodeOf(id) === this.#node.id && !this.#node.cell(id)?.children?.size;
-    const backlogTime = Math.max(0, this.#backlogEnd - this.#clock.now());
-    using _hurry = this.#clock.setTimeout(() => void stop(), backlogTime);
+    const graceMs = Math.max(0, this.#graceEnd - this.#clock.now());
+    using _hurry = this.#clock.setTimeout(() => void stop("backlog"), graceMs);
     await this.#unlessSkipped(nodeOf(id), stop("tells"));
-    // The actor's last tells may be in a new channel, which must be forwarded before the next stop.
-    const { host } = this.#node;
-    if (isLocalLeaf || host.afterArrivals === undefined) return;
-    await new Promise<void>((resolve) => host.afterArrivals?.(resolve));
   }
 
   /**

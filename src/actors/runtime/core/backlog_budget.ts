@@ -1,0 +1,58 @@
+// Limits the total time that a shutdown spends on queued tells.
+
+import type { BacklogEnvelope } from "../../codec/envelope.ts";
+import type { ActorId } from "../../mod.ts";
+import type { ActorNode } from "../../node/node.ts";
+
+/** The time counts only while an actor has a backlog, so slow cleanup does not use it up. */
+export class BacklogBudget implements Disposable {
+  readonly #node: ActorNode;
+  readonly #draining = new Set<ActorId>();
+  /** The number of dropped tells, by receiver. */
+  readonly #dropped = new Map<ActorId, number>();
+  #leftMs: number;
+  #resumedAt = 0;
+  #timer: Disposable | undefined;
+
+  constructor(node: ActorNode, ms: number) {
+    this.#node = node;
+    this.#leftMs = ms;
+  }
+
+  record({ of, isOver, tells }: BacklogEnvelope): void {
+    if (isOver) {
+      if (tells > 0) this.#dropped.set(of, tells);
+      if (this.#draining.delete(of) && this.#draining.size === 0) this.#pause();
+    } else {
+      if (this.#draining.size === 0) this.#resume();
+      this.#draining.add(of);
+    }
+  }
+
+  /** Reports all dropped tells in one event. */
+  [Symbol.dispose](): void {
+    this.#timer?.[Symbol.dispose]();
+    if (this.#dropped.size === 0) return;
+    const actors = [...this.#dropped.keys()];
+    const count = [...this.#dropped.values()].reduce((sum, tells) => sum + tells);
+    this.#node.base.event("tell.undelivered", undefined, { actors, count });
+  }
+
+  #resume(): void {
+    const { deadlines } = this.#node.base;
+    this.#resumedAt = deadlines.now();
+    this.#timer = deadlines.setTimeout(() => this.#expire(), Math.max(0, this.#leftMs));
+  }
+
+  #pause(): void {
+    this.#timer?.[Symbol.dispose]();
+    this.#leftMs -= this.#node.base.deadlines.now() - this.#resumedAt;
+  }
+
+  #expire(): void {
+    const late = [...this.#draining];
+    this.#draining.clear();
+    this.#leftMs = 0;
+    for (const id of late) void this.#node.termination.stop(id, { timeout: Infinity });
+  }
+}
