@@ -20,6 +20,7 @@ export const SAFETY: readonly Guarantee[] = [
 export const LIVENESS: readonly Guarantee[] = [
   tellsArriveOrBecomeDeadLetters,
   callsSettle,
+  asksByNameWaitForRestarts,
   timersAndEventsArrive,
   monitorsMatchExits,
   linksSpreadCrashes,
@@ -117,6 +118,14 @@ function* callsSettle(history: History): Iterable<string> {
   for (const call of history.actions("ask", "hasty ask", "stream")) {
     if (history.first("settled", { id: call.action.id })) continue;
     if (history.isRunning(call.actor)) yield `${describe(call)} did not settle`;
+  }
+}
+
+function* asksByNameWaitForRestarts(history: History): Iterable<string> {
+  for (const ask of history.actions("ask")) {
+    const { id, isByName } = ask.action;
+    if (!isByName || !history.isRunning(ask.actor)) continue;
+    if (history.first("settled", { id, delivered: "no" })) yield `${describe(ask)} did not wait`;
   }
 }
 

@@ -9,6 +9,7 @@ export const PERFORMER: ActorDefinition = fromModule(new URL(import.meta.url));
 
 export const BLOCK_MS = 1_100;
 const SLOW_CLEANUP_MS = 400;
+const PAUSE_MS = 100;
 const STREAM_LENGTH = 40;
 
 /** Each action calls its own method, because a dead letter names only the method. */
@@ -147,6 +148,7 @@ export default actor(async (ctx, args: Args) => {
     ...Object.fromEntries(messageMethods),
     identify: () => ctx.self,
     block: blockThread,
+    pause: () => sleep(PAUSE_MS),
     async *stream() {
       for (let item = 0; item < STREAM_LENGTH; item++) yield item;
     },

@@ -4,15 +4,37 @@ import { keyedRandom, type Placement, type Random } from "../../../../src/actor.
 
 const NAMES = ["a", "b", "c", "d"];
 const ROUNDS = 4;
+const LAST_TELLS_PER_MEMBER = 3;
 const SHARED: Placement = { pool: "shared" };
 
 export interface Program {
   readonly strategy: "one_for_one" | "one_for_all" | "rest_for_one";
-  /** The permanent children of one supervisor. */
+  /** Permanent children, in start order. */
   readonly members: readonly Member[];
+  readonly nested: NestedSupervisor;
   readonly rounds: readonly Round[];
+  /** The restart that follows each round. */
+  readonly restarts: readonly Restart[];
+  /** The tells that are queued when the system shuts down. */
+  readonly lastTells: readonly Action[];
   /** The actions have IDs from 0 to this number, exclusive. */
   readonly actionCount: number;
+}
+
+export const NESTED_NAME = "nested";
+
+/** Supervises the last `size` members. */
+export interface NestedSupervisor {
+  readonly size: number;
+  readonly placement: Placement;
+  /** The reaction to a member's exit. */
+  readonly onExit: "givesUp" | "restarts";
+}
+
+export interface Restart {
+  /** The name of a member or of the nested supervisor. */
+  readonly target: string;
+  readonly by: "system.stop" | "faults.restart";
 }
 
 export interface Member {
@@ -62,7 +84,22 @@ export function generateProgram(seed: number): Program {
   const nextId = (): number => actionCount++;
   const rounds = Array.from({ length: ROUNDS }, () => generateRound(random, members, nextId));
   const strategy = pick(random, ["one_for_one", "one_for_one", "one_for_all", "rest_for_one"]);
-  return { strategy, members, rounds, actionCount };
+  const nested: NestedSupervisor = {
+    size: 1 + random.below(3),
+    placement: pick(random, ["local", "thread"]),
+    onExit: pick(random, ["givesUp", "restarts"]),
+  };
+  const restarts = rounds.map((): Restart => ({
+    target: pick(random, [NESTED_NAME, pick(random, NAMES)]),
+    by: pick(random, ["system.stop", "faults.restart"]),
+  }));
+  const lastTells = NAMES.flatMap((target) =>
+    Array.from(
+      { length: LAST_TELLS_PER_MEMBER },
+      (): Action => ({ id: nextId(), kind: "tell", target, isByName: true }),
+    )
+  );
+  return { strategy, members, nested, rounds, restarts, lastTells, actionCount };
 }
 
 function generateMember(random: Random, name: string): Member {

@@ -1,17 +1,16 @@
 // Runs a random program in one runtime, and checks the guarantees after each round.
 
-import { type ActorSystem, type AnyRef, child, supervisor } from "../../../../src/actor.ts";
+import type { ActorSystem, AnyRef } from "../../../../src/actor.ts";
 import { patient, type Runtime, startSimulation, startThreads } from "../runtimes.ts";
 import { type Guarantee, LIVENESS, SAFETY } from "./guarantees.ts";
 import { History } from "./history.ts";
 import { Journal } from "./journal.ts";
-import { BLOCK_MS, blockThread, METHOD_PREFIX, PERFORMER } from "./performer.ts";
-import { generateProgram, type Program, type Round, type Script } from "./program.ts";
+import { BLOCK_MS, blockThread, METHOD_PREFIX } from "./performer.ts";
+import { generateProgram, type Program, type Restart, type Round, type Script } from "./program.ts";
+import { defineTree } from "./tree.ts";
 
-const OPTIONS = { threads: { shared: { size: 1 } } };
+const OPTIONS = { threads: { shared: { size: 1 } }, faults: true };
 
-/** The `shutdown` option of a member whose cleanup hangs. */
-const SHUTDOWN_MS = 600;
 const POLL_INTERVAL_MS = 200;
 /** Only a failing run waits this long. */
 const LIVENESS_TIMEOUT_MS = 60_000;
@@ -32,10 +31,21 @@ export async function runProgram(seed: number, where: "threads" | "simulation"):
   const run: Run = { ...runtime, program, journal, isSimulated };
   recordEvents(runtime.system, journal);
   try {
-    await startMembers(run);
-    for (const round of program.rounds) await playRound(run, round);
+    const tree = defineTree({ program, memory: journal.memory, isSimulated });
+    await runtime.system.spawn(tree, undefined, { startTimeout: Infinity });
+    for (const [index, round] of program.rounds.entries()) {
+      await playRound(run, round);
+      await playRestart(run, program.restarts[index]);
+    }
+    await shutDown(run);
   } catch (error) {
-    const details = [program.strategy, ...program.members, ...journal.read()]
+    const details = [
+      program.strategy,
+      program.nested,
+      ...program.restarts,
+      ...program.members,
+      ...journal.read(),
+    ]
       .map((each) => JSON.stringify(each)).join("\n");
     throw new Error(`Seed ${seed} (${where}): ${error.message}\n${details}`, { cause: error });
   }
@@ -57,23 +67,6 @@ function recordEvents(system: ActorSystem, journal: Journal): void {
     if (!method.startsWith(METHOD_PREFIX)) return;
     journal.write({ kind: "dead letter", id: Number(method.slice(METHOD_PREFIX.length)) });
   });
-}
-
-async function startMembers({ system, program, journal, isSimulated }: Run): Promise<void> {
-  const { members, strategy, actionCount } = program;
-  const children = members.map((member) =>
-    child({
-      id: member.name,
-      name: member.name,
-      start: PERFORMER,
-      args: { member, memory: journal.memory, actionCount, isSimulated },
-      placement: member.placement,
-      startTimeout: Infinity,
-      ...(member.cleanup === "hangs" && { shutdown: SHUTDOWN_MS }),
-    })
-  );
-  const definition = supervisor({ strategy, intensity: 1_000 }, children);
-  await system.spawn(definition, undefined, { startTimeout: Infinity });
 }
 
 async function playRound(run: Run, round: Round): Promise<void> {
@@ -107,6 +100,46 @@ async function playScript(
   await ref.with({ timeout: LIVENESS_TIMEOUT_MS }).ask.perform(script, refs).catch(() => {});
   if (script.ending === "system.stop") await system.stop(ref);
   if (script.ending === "system.kill") await system.kill(ref);
+}
+
+/** Calls every member by name throughout the restart. Each call must be answered. */
+async function playRestart(run: Run, { target, by }: Restart): Promise<void> {
+  const { system, program } = run;
+  const ref = await system.registry.whereis(target);
+  let isOver = false;
+  const restart = by === "system.stop"
+    ? system.stop(ref, { timeout: Infinity })
+    : system.faults.restart(target);
+  const callMembers = async (): Promise<void> => {
+    while (!isOver) {
+      await run.sleep(POLL_INTERVAL_MS);
+      await Promise.all(program.members.map(({ name }) => identify(system, name)));
+    }
+  };
+  await Promise.all([restart.finally(() => isOver = true), callMembers()]);
+  await waitForGuarantees(run);
+}
+
+/** A call that was in transit to an exiting thread may have run, so troupe cannot repeat it. */
+function identify(system: ActorSystem, name: string): Promise<AnyRef> {
+  return patient(system.registry.via(name)).ask.identify()
+    .catch((error) => error.delivered === "maybe" ? identify(system, name) : Promise.reject(error));
+}
+
+async function shutDown({ system, program, journal, isSimulated }: Run): Promise<void> {
+  const { members, lastTells } = program;
+  let reported = 0;
+  system.on("tell.undelivered", ({ data }) => reported = data.count);
+  for (const { name } of members) await identify(system, name);
+  for (const { name } of members) system.registry.via(name).tell.pause();
+  for (const { target, id } of lastTells) system.registry.via(target).tell[METHOD_PREFIX + id]();
+  await system.shutdown({ timeout: LIVENESS_TIMEOUT_MS });
+  const history = new History(journal.read());
+  const lost = lastTells.filter(({ id }) => !history.first("handled", { id }));
+  // A busy machine can use up the time for the tells.
+  if (lost.length > (isSimulated ? 0 : reported)) {
+    throw new Error(`the shutdown lost the tells ${lost.map(({ id }) => id)}`);
+  }
 }
 
 async function waitForGuarantees({ journal, program, sleep }: Run): Promise<void> {
