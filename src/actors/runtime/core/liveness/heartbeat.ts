@@ -13,7 +13,9 @@ const CONDEMNED = 4;
 const TID = 5;
 const IDLE_DELAY = 6;
 const UNSENT_EVENTS = 7;
-const INT_COUNT = 8;
+const HAS_CLEANUP = 8;
+// An even number, so that the float fields are aligned.
+const INT_COUNT = 10;
 // The indexes of the 64-bit float fields, which follow the integer fields.
 const BEAT_TIME_INDEX = 0;
 const SINCE = 1;
@@ -63,6 +65,8 @@ export interface Heartbeat {
   readonly heapUsed: number;
   /** The most recently started method that has not finished. */
   readonly current: CurrentWork | undefined;
+  /** Whether any actor of the thread has ever registered code that reacts to its exit. */
+  readonly hasCleanup: boolean;
   /** Declares the thread dead, so that anything it still does is ignored. */
   condemn(): void;
 }
@@ -140,6 +144,10 @@ export class HeartbeatWriter {
     this.#words[UNSENT_EVENTS] = hasEvents ? 1 : 0;
   }
 
+  recordCleanup(): void {
+    this.#words[HAS_CLEANUP] = 1;
+  }
+
   recordFinish(): void {
     this.#words[METHOD] = 0;
   }
@@ -183,6 +191,10 @@ export class HeartbeatReader implements Heartbeat {
 
   get hasUnsentEvents(): boolean {
     return Atomics.load(this.#words, UNSENT_EVENTS) !== 0;
+  }
+
+  get hasCleanup(): boolean {
+    return Atomics.load(this.#words, HAS_CLEANUP) !== 0;
   }
 
   get beats(): number {
