@@ -75,6 +75,7 @@ export class FakeSystem {
       resolve: (name) => Promise.resolve(names.get(name)),
       view: () =>
         ({
+          join: () => Promise.resolve({ [Symbol.dispose]() {} }),
           expect: (name: string) => {
             expected.add(name);
             return Promise.resolve({ [Symbol.dispose]: () => void expected.delete(name) });
