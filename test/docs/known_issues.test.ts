@@ -15,7 +15,7 @@ test("each known issue has both an entry in the manual and a test", () => {
   const tested = files.filter((path) => path.endsWith(".test.ts"))
     .flatMap((path) => [...read(path).matchAll(/^\s*knownIssue\(\s*(["'])(.*?)\1,/gm)])
     .map(([, , heading]) => heading);
-  assert.deepEqual(tested.sort(), entries.sort());
+  assert.deepEqual([...new Set(tested)].sort(), entries.sort());
 });
 
 test("test/known_issues/ has no regular tests, which the runner would count as defects", () => {

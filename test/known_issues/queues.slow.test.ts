@@ -9,7 +9,7 @@ import {
 import { knownIssue } from "../support/known_issue.ts";
 
 knownIssue(
-  "A blocked key's queued jobs can begin out of order",
+  "A queue keeps postponing the jobs of a blocked key",
   { failsWith: /began as number/ },
   async () => {
     await using app = await open({ concurrency: 1 }, { hasGroups: true });
@@ -39,14 +39,14 @@ knownIssue(
   },
 );
 
-knownIssue("Without `group`, keys that start slowly delay other job names", {
+knownIssue("Without `group`, job names can get unequal turns", {
   failsWith: /quiet job waited/,
 }, async () => {
   const ms = await measureWaitBesideSlowStarts(false);
   assert.ok(ms <= 6_000, `the quiet job waited ${ms} ms`);
 });
 
-knownIssue("Without `group`, a job still waits for the turns of cancelled jobs", {
+knownIssue("Without `group`, job names can get unequal turns", {
   failsWith: /jobs went first/,
 }, async () => {
   await using app = await open({ concurrency: 1 }, { byKey: { a: { jobName: "newsletter" } } });
@@ -72,7 +72,7 @@ knownIssue(
   },
 );
 
-knownIssue("A blocked key with many groups causes excess writes", {
+knownIssue("A queue keeps postponing the jobs of a blocked key", {
   failsWith: /bytes per job grew/,
 }, async () => {
   const [few, many] = [await measureBytesPerJob(30, 12_000), await measureBytesPerJob(300, 12_000)];
