@@ -145,11 +145,10 @@ export function faultsConform(runtime: string, make: MakeBed): void {
     });
 
     await it("slow and pause faults on a peer that just exited can be started and undone", async () => {
-      await cluster.crash(3, "terminate");
+      const crash = cluster.crash(3, "terminate");
       cluster.faults.slow(3, 1);
-      // On a busy machine it may be known to be down by now, or be back: then a pause is refused,
-      // or lasts.
-      if (role(cluster, "peer-3") !== "down") cluster.faults.pause(3);
+      cluster.faults.pause(3);
+      await crash;
       await bed.until("its return", () => count(bed, "peer.up", "peer-3") > 0);
       assert.equal(cluster.faults.active()[0]?.verb, "slow");
       await cluster.faults.undoAll();
