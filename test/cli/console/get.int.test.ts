@@ -109,6 +109,7 @@ test("get does not start a duplicate of a running download", async () => {
 test("get suggests a folder whose name looks like the number of a search result", async (t) => {
   const file = { name: "2024/a.jpg", fileId: "a".repeat(64), size: 1, holders: ["peer-1"] };
   t.mock.method(FakeCluster.prototype, "network", () => Promise.resolve([file]));
+  t.after(() => t.mock.restoreAll());
   const { stderr } = await script("get 2024", "get 2025");
   assert.match(stderr, /result 2024.*did you mean "2024\/"\?\n.*result 2025. Run "search" first$/m);
 });

@@ -54,6 +54,7 @@ test("a replaced folder is shared by a run without copies, and offline in a run 
   await using dir = await tempDir();
   using _cwd = enter(dir.path);
   const { mock: warnings } = t.mock.method(process, "emitWarning", () => {});
+  t.after(() => t.mock.restoreAll());
   await dir.write("own/a", "a");
   {
     await using first = await start({ downloads: "got" });
