@@ -6,6 +6,7 @@
  */
 import process from "node:process";
 import { describeMachine, formatTable } from "./report.ts";
+import { searchFailover } from "./search_failover.ts";
 import type { Section } from "./section.ts";
 import { actors } from "./actors.ts";
 import { durableKeys } from "./durable_keys.ts";
@@ -59,6 +60,7 @@ const SECTIONS: readonly Section[] = [
   idleMachine,
   tracker,
   liveFailover,
+  searchFailover,
   threads,
   restarts,
   machines,
