@@ -8,3 +8,8 @@ type NestedNamesListener = (of: ActorId, names: readonly string[]) => void;
 
 /** The listener of each supervisor on this thread. */
 export const NESTED_NAMES_LISTENERS: CellSlot<NestedNamesListener> = new CellSlot();
+
+/** The internal group of the supervisors that expect `name` and are above its direct supervisor. */
+export function ancestorsGroup(name: string): string {
+  return `troupe.ancestors/${name}`;
+}

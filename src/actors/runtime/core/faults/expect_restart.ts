@@ -1,7 +1,7 @@
 // Makes calls by name wait during a restart that was requested from outside the supervisor.
 
 import type { AnyRef, Membership, Registry } from "../../../mod.ts";
-import { ancestorsGroup } from "../../../registry/stash.ts";
+import { ancestorsGroup } from "../../../node/nested_names.ts";
 
 /**
  * Keeps `name` expected until the result is disposed of. A supervisor stops expecting the name at
