@@ -147,7 +147,7 @@ export interface PeerHandle {
   cancel(transfer: string): Promise<boolean>;
 }
 
-/** The tracker (leader) and epoch (term) that all running peers agree on. */
+/** The tracker (leader) and epoch (term) that the peers agree on. */
 export interface Agreement {
   /** The tracker's peer ID. */
   readonly tracker: string;
