@@ -179,7 +179,7 @@ test("closing leaves all saves in the file, although another connection is open"
   assert.deepEqual(tables.warnings, []);
 });
 
-test("closing leaves the checkpoint to a connection that holds the write lock", async () => {
+test("closing skips the checkpoint and warns if another connection keeps the write lock", async () => {
   await using db = await createDatabase();
   using tables = useTables(db.path);
   await (await tables.open("a")).save("k", set(1));
@@ -189,7 +189,7 @@ test("closing leaves the checkpoint to a connection that holds the write lock", 
   tables[Symbol.dispose]();
   lock.close();
   assert.ok(statSync(`${db.path}-wal`).size > 0);
-  assert.deepEqual(tables.warnings, []);
+  assert.match(tables.warnings.join(), /latest saves remain/);
 });
 
 test("a shutdown warns if a reader keeps saves out of the file", async () => {

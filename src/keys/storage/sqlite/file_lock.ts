@@ -8,18 +8,18 @@ import { attempt, connectLike, type SqliteConnection } from "./driver.ts";
  */
 export class FileLock {
   readonly #connection: SqliteConnection;
-  #isConfigured = false;
+  #timeoutMs: number | undefined;
 
   /** Opens or creates the file `path` with the driver of `model`. */
   constructor(model: SqliteConnection, path: string) {
     this.#connection = connectLike(model, path);
   }
 
-  /** Throws a busy error if the lock is held. */
-  acquire(): void {
-    if (!this.#isConfigured) {
-      this.#connection.exec("PRAGMA busy_timeout = 0; PRAGMA journal_mode = MEMORY");
-      this.#isConfigured = true;
+  /** Throws a busy error if the lock is still held after `timeoutMs`. Waiting blocks the thread. */
+  acquire(timeoutMs: number = 0): void {
+    if (this.#timeoutMs !== timeoutMs) {
+      this.#connection.exec(`PRAGMA busy_timeout = ${timeoutMs}; PRAGMA journal_mode = MEMORY`);
+      this.#timeoutMs = timeoutMs;
     }
     this.#connection.exec("BEGIN IMMEDIATE");
   }
