@@ -9,6 +9,9 @@ const CLIENT_LAYERS = ["src/p2p/sharing", "src/p2p/peer"];
 const CLIENT_IMPORTS =
   /^src\/actors\/(mod|clock|disk|replace_file|validate|codec\/error_codec|util\/\w+)\.ts$/;
 
+/** The folders of the actor core on which `node/` builds. They share its layer and its bundle. */
+const BELOW_NODE = /^src\/actors\/(cell|codec|refs)\//;
+
 /** @param {string} layer */
 const getLayerIndex = (layer) => LAYERS.findIndex((row) => row.includes(layer));
 
@@ -41,6 +44,9 @@ export function* checkLayering(source) {
       continue;
     }
     if (layer === undefined) continue;
+    if (BELOW_NODE.test(file) && target.startsWith("src/actors/node/")) {
+      yield violation(node, `imports ${target}: cell/, codec/ and refs/ may not depend on node/`);
+    }
     const other = findLayer(target);
     if (other === layer) continue;
     if (layer === "src/distributed/election") {

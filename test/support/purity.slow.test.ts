@@ -72,6 +72,12 @@ describe("scripts/purity.mjs rejects", () => {
     );
   }
 
+  for (const folder of ["cell", "codec", "refs"]) {
+    refuses(`imports of node/ from ${folder}/, including types`, {
+      [`src/actors/${folder}/up.ts`]: ['export type { B } from "../node/b.ts";'],
+    }, [RegExp(`^src/actors/${folder}/up.ts:1: .* may not depend on node/`, "m")]);
+  }
+
   refuses("imports for side effects that a compiler may drop", {
     "src/lab/setup.ts": [
       'export {} from "./b.ts";',
