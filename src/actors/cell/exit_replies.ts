@@ -1,7 +1,7 @@
 // Delays the replies that announce an actor's exit until the actor's names can be released.
 
 import type { ActorCell } from "./actor_cell.ts";
-import type { CellHost, Outcome } from "./cell_host.ts";
+import type { CellNode, Outcome } from "./cell_node.ts";
 import type { ActorId } from "../ids.ts";
 import { DEFAULT_ASK_TIMEOUT } from "../options.ts";
 import type { Request } from "./request.ts";
@@ -25,11 +25,11 @@ interface DelayedReply {
  * waiting for the caller, or the caller is about to time out.
  */
 export class ExitReplies {
-  readonly #node: CellHost;
+  readonly #node: CellNode;
   readonly #cell: ActorCell;
   readonly #delayed = new Set<DelayedReply>();
 
-  constructor(node: CellHost, cell: ActorCell) {
+  constructor(node: CellNode, cell: ActorCell) {
     this.#node = node;
     this.#cell = cell;
   }

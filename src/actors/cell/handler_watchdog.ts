@@ -2,20 +2,20 @@
 
 import { KILLED } from "../exit_reason.ts";
 import type { ActorCell } from "./actor_cell.ts";
-import type { CellHost } from "./cell_host.ts";
+import type { CellNode } from "./cell_node.ts";
 
 /** A method or callback that blocks the mailbox for this long is reported. */
 const STUCK_AFTER_MS = 60_000;
 
 /** Times the methods and callbacks of one actor while they await. */
 export class HandlerWatchdog {
-  readonly #node: CellHost;
+  readonly #node: CellNode;
   readonly #cell: ActorCell;
   readonly #limit: number;
   #timer: Disposable | undefined;
 
   /** @param limit milliseconds after which the actor is killed, or Infinity */
-  constructor(node: CellHost, cell: ActorCell, limit: number) {
+  constructor(node: CellNode, cell: ActorCell, limit: number) {
     this.#node = node;
     this.#cell = cell;
     this.#limit = limit;

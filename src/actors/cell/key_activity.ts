@@ -2,7 +2,7 @@
 
 import type { ActorCell } from "./actor_cell.ts";
 import type { ActorTimers } from "./actor_timers.ts";
-import type { CellHost } from "./cell_host.ts";
+import type { CellNode } from "./cell_node.ts";
 import type { RetireEnvelope } from "../codec/envelope.ts";
 import { KILLED, SHUTDOWN } from "../exit_reason.ts";
 import { type ActorId, nodeOf } from "../ids.ts";
@@ -24,7 +24,7 @@ export class KeyActivity {
   isSealed = false;
   /** Whether the actor was killed because it was idle and has `shutdown: "brutal_kill"`. */
   wasKilledAsIdle = false;
-  readonly #node: CellHost;
+  readonly #node: CellNode;
   readonly #cell: ActorCell;
   readonly #key: string;
   #reports = 0;
@@ -34,7 +34,7 @@ export class KeyActivity {
   /** The shortest delay of a timer whose loss is reported. Set when the actor stops as idle. */
   #longTimerMs: number | undefined;
 
-  constructor(node: CellHost, cell: ActorCell, { key }: KeyRoute) {
+  constructor(node: CellNode, cell: ActorCell, { key }: KeyRoute) {
     this.#node = node;
     this.#cell = cell;
     this.#key = key;

@@ -2,7 +2,7 @@
 // `keys/setup/install.ts` installs these features.
 
 import type { ActorCell } from "../cell/actor_cell.ts";
-import type { CellHost } from "../cell/cell_host.ts";
+import type { CellNode } from "../cell/cell_node.ts";
 import type { Durability } from "../cell/durability.ts";
 import type { LoadShedding } from "../cell/load_shedding.ts";
 import type { StateHome } from "../key_protocol/storage.ts";
@@ -10,7 +10,7 @@ import type { NodeBase } from "./node_base.ts";
 
 export interface KeyFeatures {
   createShedder(base: NodeBase): LoadShedding;
-  createDurability(node: CellHost, cell: ActorCell, home: StateHome): Durability;
+  createDurability(node: CellNode, cell: ActorCell, home: StateHome): Durability;
 }
 
 let installed: KeyFeatures | undefined;

@@ -7,7 +7,7 @@ import type { ObserveSettings, StartObserved } from "../control/system_server.ts
 import { checkSpelling } from "../validate.ts";
 import { importModule } from "./core/import_module.ts";
 import type { SystemOptions } from "./threads/mod.ts";
-import { moduleUrl } from "./threads/platform.ts";
+import { moduleUrl } from "./threads/portability.ts";
 import { explainStartError } from "./threads/thread_entry.ts";
 
 /**

@@ -1,6 +1,6 @@
 // Lets the generators of a stopping key run their `finally` blocks while the key can still save.
 
-import type { CellHost } from "../../actors/cell/cell_host.ts";
+import type { CellNode } from "../../actors/cell/cell_node.ts";
 import { settledWithin } from "../../actors/clock.ts";
 import type { SavedData } from "./saved_data.ts";
 
@@ -14,7 +14,7 @@ const POLL_MS = 10;
 const NO_WAIT_MS = 60_000;
 
 /** For each thread, when a wait last failed, by the name of the `keyed()` child. */
-const failedWaits = new WeakMap<CellHost, Map<string | undefined, number>>();
+const failedWaits = new WeakMap<CellNode, Map<string | undefined, number>>();
 
 /** The cancelled streams of one key. A generator closes only after its pending step. */
 export class ClosingStreams {

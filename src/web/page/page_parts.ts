@@ -10,7 +10,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { TroupeError } from "../../actors/mod.ts";
 import { RUNTIME } from "../../actors/runtime/core/platform.ts";
-import { moduleUrl } from "../../actors/runtime/threads/platform.ts";
+import { moduleUrl } from "../../actors/runtime/threads/portability.ts";
 
 const FROM_SOURCES = import.meta.url.endsWith(".ts");
 const ROOT = new URL("../../../", import.meta.url);

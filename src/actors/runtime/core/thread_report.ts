@@ -11,7 +11,7 @@ import { STATUS_READERS } from "../../key_protocol/status.ts";
 import { listSupervised, SUPERVISOR_READERS } from "../../supervision/child_readers.ts";
 import { heapState } from "./platform.ts";
 import { POOL_READERS, REPLICA_READERS } from "./pool_info.ts";
-import type { MainHost } from "./thread_management/thread_backend.ts";
+import type { LinkedHost } from "./thread_management/thread_backend.ts";
 import { ThreadMeter } from "./thread_meter.ts";
 import type { ActorInfo, ThreadReport } from "./wire.ts";
 
@@ -21,7 +21,7 @@ import type { ActorInfo, ThreadReport } from "./wire.ts";
  */
 export function reportThread(
   node: ActorNode,
-  host: MainHost,
+  host: LinkedHost,
   searches?: readonly string[],
 ): ThreadReport {
   const { cells, measurements } = searches !== undefined && host.meter instanceof ThreadMeter

@@ -4,7 +4,7 @@
  * @module
  */
 export { clockStart, threadClock } from "./clock.ts";
-export { moduleUrl } from "./platform.ts";
+export { moduleUrl } from "./portability.ts";
 export { RUNTIME, RUNTIME_VERSION } from "../core/platform.ts";
 export type { ActorSystem, Pools, SystemOptions } from "../core/system_api.ts";
 export { createThreadSystem } from "./create_thread_system.ts";

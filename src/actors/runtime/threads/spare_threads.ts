@@ -5,7 +5,7 @@ import { isDeepStrictEqual } from "node:util";
 import { Worker } from "node:worker_threads";
 import type { ThreadNeeds } from "../../definition.ts";
 import { RUNTIME } from "../core/platform.ts";
-import { CORES, environmentSnapshot, moduleUrl, workerEntry } from "./platform.ts";
+import { CORES, environmentSnapshot, moduleUrl, workerEntry } from "./portability.ts";
 import { THREAD_ENTRY } from "./thread_entry.ts";
 import type { ThreadStart } from "./thread_script.ts";
 import { collectCodeCache, scriptOf } from "./thread_script.ts";

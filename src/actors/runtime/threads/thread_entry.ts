@@ -1,7 +1,7 @@
 // Locates the default entry module of worker threads, and explains why a bundle lacks it.
 
 import { existsSync } from "node:fs";
-import { moduleUrl } from "./platform.ts";
+import { moduleUrl } from "./portability.ts";
 
 /** The default entry module of a worker thread. */
 export const THREAD_ENTRY: URL = moduleUrl("../../../../workers/thread.ts", import.meta.url);

@@ -2,7 +2,7 @@
 // request, even if they belong to different keys.
 
 import { leaveScope } from "../../../actors/cell/async_context.ts";
-import type { CellHost } from "../../../actors/cell/cell_host.ts";
+import type { CellNode } from "../../../actors/cell/cell_node.ts";
 import {
   type OfferId,
   QUEUE_KEY,
@@ -26,11 +26,11 @@ interface Batch {
 const MAX_ITEMS = 1_000;
 
 /** For each thread, the batches that have not been sent, by method and queue. */
-const OPEN_BATCHES = new WeakMap<CellHost, Map<string, Batch>>();
+const OPEN_BATCHES = new WeakMap<CellNode, Map<string, Batch>>();
 
 /** Resolves with the result of `QueueProtocol.acquire()`, or with false if the call fails. */
 export function sendAcquisition(
-  node: CellHost,
+  node: CellNode,
   queue: string,
   offer: OfferId,
 ): Promise<boolean | null> {
@@ -40,17 +40,17 @@ export function sendAcquisition(
 }
 
 /** Never rejects. If the call fails, the next acquisition shows what has become of the offer. */
-export function waitForReservation(node: CellHost, queue: string, offer: OfferId): Promise<void> {
+export function waitForReservation(node: CellNode, queue: string, offer: OfferId): Promise<void> {
   const ask = askQueue(node, queue, REPLY_MS);
   return leaveScope(node.base.contexts.scopes, () => ask.waitForReservation(offer).catch(() => {}));
 }
 
 /** If the release is lost, the queue's next check frees the slot. */
-export function sendRelease(node: CellHost, queue: string, release: Release): void {
+export function sendRelease(node: CellNode, queue: string, release: Release): void {
   openBatch(node, queue, "release").items.push(release);
 }
 
-function openBatch(node: CellHost, queue: string, method: Method): Batch {
+function openBatch(node: CellNode, queue: string, method: Method): Batch {
   const batches = OPEN_BATCHES.get(node) ?? new Map<string, Batch>();
   OPEN_BATCHES.set(node, batches);
   const name = `${method} ${queue}`;
@@ -70,7 +70,7 @@ function openBatch(node: CellHost, queue: string, method: Method): Batch {
   return batch;
 }
 
-function askQueue({ base }: CellHost, queue: string, timeout: number): Ask<QueueProtocol> {
+function askQueue({ base }: CellNode, queue: string, timeout: number): Ask<QueueProtocol> {
   const options = { timeout, background: true };
   // If a key made the call, its exit would cancel the call for all keys.
   return makeNameRef<QueueProtocol>(base.kernelSender, `${queue}/${QUEUE_KEY}`, options).ask;

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { pathToFileURL } from "node:url";
 import { Worker } from "node:worker_threads";
 import { RUNTIME } from "../../../../src/actors/runtime/core/platform.ts";
-import { moduleUrl } from "../../../../src/actors/runtime/threads/platform.ts";
+import { moduleUrl } from "../../../../src/actors/runtime/threads/portability.ts";
 import type { ThreadScript } from "../../../../src/actors/runtime/threads/thread_script.ts";
 import {
   collectCodeCache,

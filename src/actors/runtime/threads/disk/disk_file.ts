@@ -12,7 +12,7 @@ import {
   type Peeked,
 } from "../../../mod.ts";
 import { hasSystemCode, kindOf, toStat, withDiskErrors } from "./fs_adapters.ts";
-import { WRITES_IN_BACKGROUND } from "../platform.ts";
+import { WRITES_IN_BACKGROUND } from "../portability.ts";
 
 const { O_RDONLY, O_RDWR, O_CREAT, O_EXCL } = fs.constants;
 

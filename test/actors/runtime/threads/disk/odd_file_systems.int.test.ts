@@ -8,7 +8,7 @@ import type { TestContext } from "node:test";
 import { describe, it } from "node:test";
 import { RUNTIME } from "../../../../../src/actor.ts";
 import { threadDisk } from "../../../../../src/actors/runtime/threads/disk/disk.ts";
-import { watchTree } from "../../../../../src/actors/runtime/threads/platform.ts";
+import { watchTree } from "../../../../../src/actors/runtime/threads/portability.ts";
 import { tempDir } from "../../../../support/temp_dir.ts";
 
 /** Has the system answer `name` as `answer` does, for one test. */
