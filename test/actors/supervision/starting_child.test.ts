@@ -33,3 +33,18 @@ for (const home of PLACEMENTS) {
     });
   }
 }
+
+it("a spawn that its parent's exit interrupts rejects with aborted", async () => {
+  for (const placement of PLACEMENTS) {
+    let spawn;
+    const start = actor((ctx) => {
+      spawn = ctx.spawn(helper, undefined, { placement });
+      return {};
+    });
+    await using world = await simulate({ seed: 1, threads: { shared: { size: 2 } } });
+    const ref = await world.system.spawn(start);
+    await world.advance(500);
+    await world.system.stop(ref);
+    await assert.rejects(spawn, { code: "aborted" });
+  }
+});
