@@ -21,12 +21,23 @@ describe("sends at a replica without a lease", () => {
     assert.deepEqual(await app.readLog(), [1, 3]);
   });
 
-  it("fail when the replica stops, and are never stored", async () => {
+  it("wait for a restart of the replica, and are stored once", async () => {
     await using app = await open();
     const sent = app.send(1, 9 * TTL);
     await app.world.advance(100);
     await app.world.faults.restart("c.1");
+    assert.equal(await sent, "stored");
+    assert.deepEqual(await app.readLog(), [1]);
+  });
+
+  it("fail when the replica stops, and are never stored", async () => {
+    await using app = await open();
+    const sent = app.send(1, 9 * TTL);
+    await app.world.advance(100);
+    const root = app.world.registry.via("troupe.root").with({ timeout: Infinity });
+    await root.ask.terminateChild("c");
     assert.equal(await sent, "noproc");
+    await root.ask.restartChild("c");
     assert.deepEqual(await app.readLog(), []);
   });
 });
