@@ -24,7 +24,7 @@ for (
           await ctx.sleep(5);
           if (effects.has(idempotencyKey)) repeats++;
           effects.set(idempotencyKey, `${key}${n}`);
-          await ctx.sleep(5);
+          await ctx.sleep(100);
           return n;
         },
         done: (n) => recorded.value = [...recorded.value, n],
