@@ -2,7 +2,7 @@
 
 /** The groups in reading order. The first pattern that matches a source path wins. */
 const TASKS = /** @type {const} */ ([
-  ["Define an actor", /^src\/actors\/(definition|context|options|store|cell\/channel)\.ts/],
+  ["Define an actor", /^src\/actors\/(definition|context|options|store|channel)\.ts/],
   ["Call an actor", /^src\/actors\/(ref|protocol|codec\/transfer|ids)\.ts/],
   [
     "Start a system",
