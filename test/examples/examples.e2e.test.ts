@@ -110,7 +110,7 @@ test("libraries.ts runs third-party libraries deterministically on every runtime
   );
   assert.match(
     output,
-    /\ncareful: exactly two emails in each of 50 seeds\nTrace hash: 06e618ebed97fa08\n$/,
+    /\ncareful: exactly two emails in each of 50 seeds\nTrace hash: bf0c272d2d6656b6\n$/,
   );
 });
 
