@@ -122,12 +122,11 @@ export class GracefulStop {
    */
   async #stopAll(spawned: readonly ActorId[], top: AnyRef | undefined): Promise<void> {
     // No stop may overtake the tells that still wait in this thread for a lookup or for credits.
-    const { tellLookups, host, out, termination } = this.#node;
+    const { tellLookups, out, termination } = this.#node;
     if (tellLookups.size > 0) {
       await settledWithin(this.#clock, Promise.all(tellLookups), this.#backlogMs);
     }
     out.sendCredits.releaseAll();
-    host.flush?.();
     // Stop the newest actors first and the supervision tree last, because an actor may depend on
     // anything that started before it.
     for (const id of spawned.toReversed()) await this.#stop(id);
