@@ -92,7 +92,7 @@ test("elections caused by lossy links are spurious, but a tracker crash among th
     { id: "f1", when: { at: 500 }, verb: "link", who: "all", with: { loss: 0.5 } },
   ] as const;
   let wins = 0;
-  const { stats } = await runSchedule(scheduleOf({ faults }), {
+  const { stats } = await runSchedule(scheduleOf({ faults, until: 15_000 }), {
     seed: 1,
     mode: "sim",
     onLine: ({ kind, t }) => void (kind === "election.win" && t > 0 && wins++),
