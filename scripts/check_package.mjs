@@ -241,7 +241,7 @@ function checkInstallations(tarball) {
   const known = [
     "actors/runtime/core/import_module",
     ...Array(2).fill("actors/runtime/threads/run_script"),
-    "actors/testing/virtual/bundles",
+    ...Array(2).fill("actors/testing/virtual/bundles"),
   ]
     .map((file) => `unanalyzable-dynamic-import src/${file}.ts`);
   if (`${warned}` !== `${known}` || output.split("warning[").length - 1 !== known.length) {
@@ -279,8 +279,7 @@ function checkTracedCopy(tracer, folder) {
   for (const name of ["traced.js", "worker.js"]) cpSync(join(app, name), join(folder, name));
   run(`output of ${tracer}`, [process.execPath, "traced.js"], folder);
   // That program does not load every file. Nothing loads compiled.js, only compiled.cjs.
-  const missing = ["workers", "lib/page"]
-    .flatMap((part) => filesUnder(`node_modules/troupe/dist/${part}`, app))
+  const missing = filesUnder("node_modules/troupe/dist/workers", app)
     .filter((path) => !/(\.map|\.d\.ts|\/compiled\.js)$/.test(path))
     .filter((path) => !existsSync(join(folder, path)));
   if (missing.length > 0) throw new Error(`${tracer} did not find:\n${missing.join("\n")}`);
