@@ -41,8 +41,8 @@ interface DemoContext {
 
 /** The interval between queries while the tracker's file index is filling. */
 const CATALOGUE_POLL_MS = 25;
-/** The demo stops waiting for the file index if the index has not grown for this long. */
-const CATALOGUE_IDLE_TIMEOUT_MS = 5_000;
+/** How long the file index may stop growing. On a busy machine, hashing the film takes seconds. */
+const CATALOGUE_IDLE_TIMEOUT_MS = 20_000;
 
 export async function runDemoSteps(stage: DemoContext): Promise<void> {
   const { cluster, signal, print, show, pauseForReader } = stage;
@@ -113,7 +113,7 @@ function formatVotes({ elections, cluster }: DemoContext, epoch: number): string
  * index and fills it as the peers report their files.
  */
 async function waitForFullCatalogue(
-  { cluster, files, checks, signal }: DemoContext,
+  { cluster, files, checks, signal, reportProgress }: DemoContext,
   peerId: string,
 ): Promise<FoundFile[]> {
   const wanted = [...files.versions.values()].reduce((sum, versions) => sum + versions, 0);
@@ -124,7 +124,10 @@ async function waitForFullCatalogue(
     try {
       const before = seen.length;
       seen = await unlessAborted(cluster.peer(peerId).network(), signal);
-      if (seen.length > before) from = performance.now();
+      if (seen.length > before) {
+        from = performance.now();
+        reportProgress();
+      }
       if (seen.length === wanted) break;
     } catch (error) {
       // The query fails while there is no tracker, so retry.
