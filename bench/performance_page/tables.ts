@@ -33,6 +33,7 @@ export const TABLES: readonly Table[] = [
   { section: "singleton", options: { "--rounds": "7" } },
   { section: "singleton-leases", rows: ["postgres", "redis"] },
   { section: "tracker", rows: ["mean", "longest failover"] },
+  { section: "search-failover" },
   { section: "live-failover", options: { "--rounds": "20" }, rows: ["median"] },
   {
     section: "machines",
