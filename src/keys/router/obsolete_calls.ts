@@ -23,7 +23,7 @@ export function hasOnlyJobCalls(messages: KeyQueue): boolean {
 
 /**
  * Settles the calls that wait now, unless the key has jobs, and returns whether it did. The key must
- * have neither an actor nor a running repair meanwhile. Never rejects.
+ * have neither an actor nor a running repair during the call. Never rejects.
  */
 export async function settleObsoleteCalls(
   messages: KeyQueue,

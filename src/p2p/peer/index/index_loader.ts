@@ -68,7 +68,7 @@ export class IndexLoader {
   }
 
   /**
-   * Saves state in the download folder. If a disk is mounted there meanwhile, loads that disk's
+   * Saves state in the download folder. If a disk is mounted during the save, loads that disk's
    * state and calls `write` once more.
    *
    * @throws DiskError

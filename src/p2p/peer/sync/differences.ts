@@ -169,7 +169,7 @@ export class Differences {
         .flatMap(([noun, count]) => count === 0 ? [] : pluralize(count, noun));
       return amounts.length === 0 ? [] : `${amounts.join(" and ")} ${PHRASES[reason]}`;
     });
-    // This is no warning, because one of several owners may just be switched off.
+    // This is not a warning, because one of several owners may just be switched off.
     if (
       counts.has("no-owner") && this.withReason("no-owner").some(({ why }) => why === WITHDRAWN)
     ) {
