@@ -431,7 +431,10 @@ test("an ask adds no property to its signal, and accepts a frozen one", {
   const properties = Reflect.ownKeys(signal);
   await target.with({ signal }).ask.say("x");
   assert.deepEqual(Reflect.ownKeys(signal), properties);
-  const frozen = Object.freeze(new AbortController().signal);
+  // Node 26 cannot add a listener to a frozen signal that has never had one.
+  const frozen = new AbortController().signal;
+  frozen.addEventListener("other", () => {});
+  Object.freeze(frozen);
   await target.with({ signal: frozen }).ask.say("x");
   assert.deepEqual(getEventListeners(frozen, "abort"), []);
 });
