@@ -148,6 +148,29 @@ export async function retryIfBusy<T>(clock: Clock, ms: number, work: () => T): P
   }
 }
 
+/**
+ * `run()` returns the connection's last row ID, which the application may have set. In Node 26,
+ * `node:sqlite` throws if that ID exceeds the safe integers, unless it may return a `bigint`.
+ */
+export function prepareStatement(connection: SqliteConnection, sql: string): SqliteStatement {
+  const statement: SqliteStatement & { setReadBigInts?(enabled: boolean): void } = connection
+    .prepare(sql);
+  const setReadBigInts = statement.setReadBigInts?.bind(statement);
+  if (setReadBigInts === undefined) return statement;
+  return {
+    get: (...values) => statement.get(...values),
+    all: (...values) => statement.all(...values),
+    run(...values) {
+      setReadBigInts(true);
+      try {
+        statement.run(...values);
+      } finally {
+        setReadBigInts(false);
+      }
+    },
+  };
+}
+
 /** Returns whether `connection` has an open transaction. */
 export function isInTransaction(connection: SqliteConnection): boolean {
   const { inTransaction, isTransaction } = connection as unknown as Record<string, unknown>;
