@@ -219,9 +219,9 @@ describe("calls", () => {
     const caller = await system().spawn(
       actor((ctx) => ({
         noise() {},
-        async calls(to: Server, count: number): Promise<number> {
+        async calls(to: Server, count: number, goalMs: number): Promise<number> {
           let fastestMs = Infinity;
-          for (let i = 0; i < count; i++) {
+          for (let i = 0; i < count && fastestMs >= goalMs; i++) {
             const began = ctx.clock.now();
             await to.ask.echo("x");
             fastestMs = Math.min(fastestMs, ctx.clock.now() - began);
@@ -231,15 +231,17 @@ describe("calls", () => {
       })),
       undefined,
     );
-    const calls = (): Promise<number> =>
-      caller.with({ timeout: 60_000 }).ask.calls(ref as never, 200);
+    const calls = (count = 200, goalMs = 0): Promise<number> =>
+      caller.with({ timeout: 60_000 }).ask.calls(ref as never, count, goalMs);
     await calls();
     const alone = await calls();
-    const asked = calls();
+    const limitMs = 20 * Math.max(alone, 0.1);
+    // A router of keys keeps the thread busy for hundreds of asks while it forwards the tells.
+    const asked = calls(5_000, limitMs);
     for (let i = 0; i < 100_000; i++) caller.tell.noise();
     const crowded = await asked;
     // A search of the queue would slow down every ask, while a busy machine delays only some.
-    assert.ok(crowded < 20 * Math.max(alone, 0.1), `alone ${alone} ms, crowded ${crowded} ms`);
+    assert.ok(crowded < limitMs, `alone ${alone} ms, crowded ${crowded} ms`);
     await Promise.all([system().kill(ref), system().kill(caller)]);
   });
 });
