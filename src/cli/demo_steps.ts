@@ -41,7 +41,10 @@ interface DemoContext {
 
 /** The interval between queries while the tracker's file index is filling. */
 const CATALOGUE_POLL_MS = 25;
-/** How long the file index may stop growing. On a busy machine, hashing the film takes seconds. */
+/**
+ * The demo stops waiting for the file index if the index has not grown for this long. On a busy
+ * machine, hashing the film takes several seconds.
+ */
 const CATALOGUE_IDLE_TIMEOUT_MS = 20_000;
 
 export async function runDemoSteps(stage: DemoContext): Promise<void> {
