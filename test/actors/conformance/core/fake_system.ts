@@ -73,6 +73,7 @@ export class FakeSystem {
       holds: (id) => [...names.values()].includes(id),
       known: () => undefined,
       resolve: (name) => Promise.resolve(names.get(name)),
+      listRestartingAncestors: () => Promise.resolve([]),
       view: () =>
         ({
           join: () => Promise.resolve({ [Symbol.dispose]() {} }),

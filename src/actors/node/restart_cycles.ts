@@ -1,0 +1,114 @@
+// A call waits for a nested restart, unless that restart waits for the call. This file detects the
+// exception, and fails the call with `noproc`, as at the first start of the nested supervisor.
+
+import type { ActorCell } from "../cell/actor_cell.ts";
+import type { Request } from "../cell/request.ts";
+import { timerHandle } from "../clock.ts";
+import { DeadlockError, NoProcError } from "../errors.ts";
+import { NOPROC } from "../exit_reason.ts";
+import type { ActorId } from "../ids.ts";
+import type { RestartWatch } from "../refs/make_ref.ts";
+import { markRelayed } from "../refs/relayed_errors.ts";
+import type { MessagesOut } from "./messages_out.ts";
+import type { NodeBase } from "./node_base.ts";
+import { callerOf, type Waiter, Waiters, type WaitGraph } from "./waiters.ts";
+
+/** The delay before a call's first search. It doubles for each later search. */
+const FIRST_SEARCH_MS = 100;
+const MAX_SEARCH_INTERVAL_MS = 800;
+
+/** An ask that waits for the restart of the actor called `name`. */
+interface WaitingCall {
+  readonly caller: Waiter;
+  readonly name: string;
+  readonly method: string;
+  /** The new actor, if the ask is already queued in its mailbox while its `init` runs. */
+  readonly target?: ActorCell;
+  reject(error: NoProcError): void;
+}
+
+/** Watches the asks of actors that wait for a restart, and rejects those that block the restart. */
+export class RestartCycles {
+  readonly waiters: Waiters;
+  readonly #base: NodeBase;
+  readonly #out: MessagesOut;
+  /** The caller of the latest rejected ask. */
+  #lastCycle: { readonly id: ActorId; readonly at: number } | undefined;
+
+  constructor(base: NodeBase, out: MessagesOut) {
+    this.waiters = new Waiters(base);
+    this.#base = base;
+    this.#out = out;
+  }
+
+  /** Returns the watch for an ask that `cell` makes now, unless no actor can be waiting for it. */
+  createWatch({ id, work: { isBlocked, current } }: ActorCell): RestartWatch | undefined {
+    // Before its first `await`, an interleaving method is known to make the call for its caller.
+    const caller = isBlocked || current === undefined ? { id, isBlocked } : callerOf(current);
+    return caller && ((name, method, reject) => this.#watch({ caller, name, method, reject }));
+  }
+
+  /** Watches `request` if it blocks its caller, and has to wait for the `init` of `target`. */
+  watchQueued(target: ActorCell, request: Request): void {
+    if (target.state !== "starting" || target.name === undefined) return;
+    const caller = callerOf(request);
+    if (!caller?.isBlocked) return;
+    const reject = (error: NoProcError): void => {
+      if (target.inbox.withdraw(request.origin, request.ask)) this.#out.reply(request, { error });
+    };
+    this.#watch({ caller, name: target.name, method: request.method, target, reject });
+  }
+
+  /** Searches repeatedly, because the restart may begin to wait for the call at any time. */
+  #watch(call: WaitingCall): Disposable {
+    const { clock } = this.#base.host;
+    let isDisposed = false;
+    const isWaiting = (): boolean =>
+      !isDisposed && (call.target === undefined || call.target.state === "starting");
+    const search = async (delayMs: number): Promise<void> => {
+      const cycle = isWaiting() ? await this.#findCycle(call) : undefined;
+      if (!isWaiting()) return;
+      if (cycle !== undefined) return this.#reject(call, cycle);
+      timer = searchAfter(Math.min(Math.max(1, 2 * delayMs), MAX_SEARCH_INTERVAL_MS));
+    };
+    const searchAfter = (ms: number): Disposable => clock.setTimeout(() => void search(ms), ms);
+    let timer = searchAfter(this.#getFirstDelayMs(call.caller));
+    return timerHandle(() => {
+      isDisposed = true;
+      timer[Symbol.dispose]();
+    });
+  }
+
+  #getFirstDelayMs({ id, isBlocked }: Waiter): number {
+    const last = this.#lastCycle;
+    // More requests may be queued in the same caller, and must not each delay the restart.
+    if (last?.id === id && this.#base.host.clock.now() - last.at < FIRST_SEARCH_MS) return 0;
+    // The call of an interleaving method may belong to another request than the one in the cycle.
+    return isBlocked ? FIRST_SEARCH_MS : MAX_SEARCH_INTERVAL_MS;
+  }
+
+  /** Returns the actors that wait for each other, from the restarting supervisor to the caller. */
+  async #findCycle({ caller, name, target }: WaitingCall): Promise<ActorId[] | undefined> {
+    const graph = await this.waiters.search(caller);
+    if (graph.size === 1 || target !== undefined && !graph.has(target.id)) return undefined;
+    // If the registry is down, the call keeps waiting.
+    const restarting = await this.#base.names.listRestartingAncestors(name).catch(() => []);
+    const supervisor = restarting.find((id) => graph.has(id));
+    return supervisor && listPathFrom(supervisor, graph);
+  }
+
+  #reject({ caller, name, method, reject }: WaitingCall, cycle: readonly ActorId[]): void {
+    this.#lastCycle = { id: caller.id, at: this.#base.host.clock.now() };
+    const error = new NoProcError(name, method, NOPROC, "no");
+    error.cause = new DeadlockError(name, method, cycle);
+    // Otherwise, an ask by name would now wait for the successor of a starting actor.
+    markRelayed(error);
+    reject(error);
+  }
+}
+
+function listPathFrom(start: ActorId, graph: WaitGraph): ActorId[] {
+  const path: ActorId[] = [];
+  for (let id: ActorId | undefined = start; id !== undefined; id = graph.get(id)) path.push(id);
+  return path;
+}

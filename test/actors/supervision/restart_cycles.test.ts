@@ -1,0 +1,150 @@
+// A call waits for a nested restart, unless that restart waits for the call.
+
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { actor, child, keyed, supervisor } from "../../../src/actor.ts";
+import { simulate } from "../../../src/testing.ts";
+
+/** Far less than the timeout of an ask, which would also end a stall. */
+const RESTART_MS = 2_500;
+
+function named(name, start, options = {}) {
+  return child({ id: name, name, start, ...options });
+}
+
+function defineHub(options = {}) {
+  return actor((ctx) => {
+    const route = (name) => ctx.registry.via(name).ask.work().catch(({ code }) => code);
+    return {
+      greet() {},
+      route,
+      explain: (name) => ctx.registry.via(name).ask.work().catch((e) => e),
+    };
+  }, options);
+}
+
+const database = actor(async (ctx) => {
+  await ctx.sleep(300);
+  return { fail: () => Promise.reject(new Error("a bug")) };
+});
+
+/** `greet` runs in `init`. */
+function defineWorker(greet = (ctx) => ctx.registry.via("hub").ask.greet()) {
+  return actor(async (ctx) => {
+    await greet(ctx);
+    return { work: () => "done" };
+  });
+}
+
+/** Starts `others`, and then a nested supervisor that gives up and restarts its two workers. */
+async function startRestart(others, worker = defineWorker(), placement = "local") {
+  const workers = ["first", "second"].map((name) => named(name, worker, { placement }));
+  const inner = supervisor({ intensity: 0 }, [named("database", database), ...workers]);
+  const root = supervisor({}, [...others, named("inner", inner)]);
+  const world = await simulate({ seed: 1, root });
+  await world.advance(100);
+  const crashes = [];
+  await assert.rejects(world.registry.via("database").ask.fail());
+  await world.advance(100);
+  world.system.on("actor.crashed", ({ name }) => crashes.push(name));
+  world.system.on("supervisor.start_failed", ({ data }) => crashes.push(data.id));
+  const restartEnd = world.system.now() + RESTART_MS;
+  return {
+    world,
+    hub: world.registry.via("hub"),
+    async assertRestarted() {
+      assert.equal(await world.registry.via("second").ask.work(), "done");
+      assert.ok(world.system.now() < restartEnd, "the restart stalled");
+      assert.deepEqual(crashes, []);
+    },
+    [Symbol.asyncDispose]: world.close,
+  };
+}
+
+for (const hubPlacement of ["local", "thread"]) {
+  for (const placement of ["local", "thread"]) {
+    describe(`a nested restart with a ${hubPlacement} hub and ${placement} workers`, () => {
+      const hub = (options) => named("hub", defineHub(options), { placement: hubPlacement });
+
+      for (const target of ["first", "second"]) {
+        it(`finishes if init is queued behind the hub's call to the ${target} worker`, async () => {
+          await using t = await startRestart([hub()], defineWorker(), placement);
+          assert.equal(await t.hub.ask.route(target), "noproc");
+          await t.assertRestarted();
+        });
+      }
+
+      it("lets the hub's call wait if no init asks the hub", async () => {
+        const worker = defineWorker((ctx) => ctx.registry.via("hub").tell.greet());
+        await using t = await startRestart([hub()], worker, placement);
+        assert.equal(await t.hub.ask.route("second"), "done");
+      });
+
+      it("lets the hub's call wait if that call does not block the hub", async () => {
+        const hubs = [hub({ interleaving: ["route"] })];
+        await using t = await startRestart(hubs, defineWorker(), placement);
+        assert.equal(await t.hub.ask.route("second"), "done");
+      });
+
+      it("finishes if init asks an interleaving method that calls a later worker", async () => {
+        const worker = defineWorker((ctx) => ctx.registry.via("hub").ask.route("last"));
+        const last = named("last", defineWorker(() => {}), { placement });
+        const children = [named("database", database), named("first", worker, { placement }), last];
+        const inner = named("inner", supervisor({ intensity: 0 }, children));
+        const root = supervisor({}, [hub({ interleaving: ["route"] }), inner]);
+        await using world = await simulate({ seed: 1, root });
+        await assert.rejects(world.registry.via("database").ask.fail());
+        await world.advance(RESTART_MS);
+        assert.equal(await world.registry.via("last").with({ timeout: 50 }).ask.work(), "done");
+      });
+    });
+  }
+}
+
+it("a nested restart finishes if init waits for the caller through another actor", async () => {
+  const relay = actor((ctx) => ({ greet: () => ctx.registry.via("hub").ask.greet() }));
+  const others = [named("hub", defineHub()), named("relay", relay, { placement: "thread" })];
+  const worker = defineWorker((ctx) => ctx.registry.via("relay").ask.greet());
+  await using t = await startRestart(others, worker);
+  assert.equal(await t.hub.ask.route("second"), "noproc");
+  await t.assertRestarted();
+});
+
+it("the error of a call that blocks a nested restart lists the waiting actors", async () => {
+  await using t = await startRestart([named("hub", defineHub())]);
+  const { code, delivered, cause } = await t.hub.ask.explain("second");
+  assert.deepEqual([code, delivered, cause.code], ["noproc", "no", "deadlock"]);
+  assert.equal(cause.chain.at(-1), (await t.world.registry.whereis("hub")).id);
+});
+
+it("rejected calls do not fill the buffer for a restarting name", async () => {
+  await using t = await startRestart([named("hub", defineHub())]);
+  const { ask } = t.hub.with({ timeout: 60_000 });
+  const outcomes = await Promise.all(Array.from({ length: 1_010 }, () => ask.route("second")));
+  assert.deepEqual([...new Set(outcomes)], ["noproc"]);
+  assert.equal(await t.hub.ask.route("second").then(() => t.hub.ask.route("first")), "done");
+});
+
+it("an init waits for a nested restart that does not wait for that init", async () => {
+  const start = actor(async (ctx) => {
+    const outcome = await ctx.registry.via("second").ask.work();
+    return { outcome: () => outcome };
+  });
+  await using t = await startRestart([named("hub", defineHub()), keyed({ name: "user", start })]);
+  assert.equal(await t.world.registry.via("user/1").ask.outcome(), "done");
+});
+
+it("a nested restart recovers after a timeout if its wait for a call is invisible", async () => {
+  let hub = undefined;
+  // This ref belongs to no actor, so the ask has no known caller.
+  const worker = defineWorker(() => hub?.ask.route("second"));
+  const second = defineWorker(() => {});
+  const children = [named("database", database), named("first", worker), named("second", second)];
+  const inner = named("inner", supervisor({ intensity: 0 }, children));
+  const root = supervisor({}, [named("hub", defineHub()), inner]);
+  await using world = await simulate({ seed: 1, root });
+  hub = world.registry.via("hub");
+  await assert.rejects(world.registry.via("database").ask.fail());
+  await world.advance(7_000);
+  assert.equal(await world.registry.via("second").with({ timeout: 50 }).ask.work(), "done");
+});
