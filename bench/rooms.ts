@@ -136,7 +136,11 @@ async function compareStreams(): Promise<Row[]> {
     generator: async () => (await broadcast("generator", READERS, WRITERS)).rate,
   });
   return [
-    { name: "most posts that a reader is behind 100 writers", unit: "", value: Math.max(...lag) },
+    {
+      name: "largest lag of a reader in posts, with 100 writers",
+      unit: "",
+      value: Math.max(...lag),
+    },
     {
       name: "deliveries to 1,000 readers",
       unit: "/s",
