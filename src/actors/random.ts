@@ -73,6 +73,10 @@ class KeyedRandom implements Random {
   }
 }
 
+// The results of `hash()` and `mix()` must never change. They decide the stored shard of each durable
+// key, and the replica that owns each shard, on which all releases must agree.
+// `test/keys/replicas/table.test.ts` pins them.
+
 /** The offset basis of the 32-bit FNV-1a hash. */
 export const FNV_BASIS = 0x811c9dc5;
 

@@ -1,5 +1,7 @@
 // The members and shards as the database records them, and the hashes that assign keys to members.
 
+import { FNV_BASIS, hash, mix } from "../../actors/random.ts";
+
 /** Version 2 adds sent messages and idempotent calls. */
 export const PROTOCOL_VERSION = 2;
 
@@ -69,23 +71,9 @@ export interface Move extends ShardEpoch {
   readonly to: string | null;
 }
 
-function hashText(text: string): number {
-  let value = 0x811c9dc5;
-  for (let at = 0; at < text.length; at++) {
-    value = Math.imul(value ^ text.charCodeAt(at), 0x1000193);
-  }
-  return value;
-}
-
-function mixBits(value: number): number {
-  value = Math.imul(value ^ value >>> 16, 0x85ebca6b);
-  value = Math.imul(value ^ value >>> 13, 0xc2b2ae35);
-  return (value ^ value >>> 16) >>> 0;
-}
-
 /** Returns the shard of `key`. The result is stored, so this function is part of the format. */
 export function shardOf(key: string, shards: number): number {
-  return mixBits(hashText(key)) % shards;
+  return hash(key, FNV_BASIS) % shards;
 }
 
 export function replicaOf(member: string): string {
@@ -97,9 +85,9 @@ export function replicaOf(member: string): string {
  * A shard moves only to a higher score, so members whose views differ cannot pass it back and forth.
  */
 export function assignAmong(members: readonly string[]): (shard: number) => string | null {
-  const hashes = members.map((id) => mixBits(hashText(replicaOf(id))));
+  const hashes = members.map((id) => hash(replicaOf(id), FNV_BASIS));
   return (shard) => {
-    const scores = hashes.map((hash) => mixBits(hash ^ Math.imul(shard + 1, 0x9e3779b1)));
+    const scores = hashes.map((value) => mix(value ^ Math.imul(shard + 1, 0x9e3779b1)));
     return members[scores.indexOf(Math.max(...scores))] ?? null;
   };
 }
