@@ -1,10 +1,11 @@
-// Generates src/cli/explain/codes.ts and the parts of docs/ that derive from tables in src/: `npm
-// run docs`. With `--check`, it only lists the outdated files. A generated part lies between `<!--
-// name -->` and `<!-- /name -->`, and `PARTS` maps each name to its generator.
+// Generates the tables of error codes and events in src/, and the parts of docs/ that derive from
+// src/: `npm run docs`. With `--check`, it only lists the outdated files. A generated part lies
+// between `<!-- name -->` and `<!-- /name -->`, and `PARTS` maps each name to its generator.
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { codesModule, errorCodes } from "./error_codes.mjs";
+import { definitionsModule, eventsIn, systemKindsModule } from "./event_definitions.mjs";
 import { filesUnder, root } from "./files.mjs";
 
 /** Imports a module of src/: the source on Deno, or the build on Node. @param {string} path */
@@ -123,16 +124,12 @@ async function methods() {
 /**
  * Returns the Markdown table of the events in one group. @param {string} group the group's heading
  */
-async function events(group) {
-  /** @type {typeof import("../src/p2p/cluster/events/event_table.ts")} */
-  const { EVENT_GROUPS } = await load("p2p/cluster/events/event_table");
+function events(group) {
   // The page describes the fields that all fault events share only once, so omit them here.
-  const commonFields = group === "Faults" ? ["id", "peers", "by"] : [];
+  const commonFields = group === "Faults" ? ["id", "peers", "peer", "by"] : [];
   return table(
     ["Kind", "Fields", "Description"],
-    Object.entries(new Map(Object.entries(EVENT_GROUPS)).get(group) ?? {}).map((
-      [kind, { fields, when }],
-    ) => [
+    eventsIn(group).map(({ kind, fields, when }) => [
       code(kind),
       Object.keys(fields).filter((field) => !commonFields.includes(field)).map(code).join(", "),
       when,
@@ -232,6 +229,8 @@ for (const page of filesUnder("docs").filter((path) => path.endsWith(".md"))) {
   update(page, text);
 }
 update("src/cli/explain/codes.ts", codesModule());
+update("src/p2p/cluster/events/definitions.ts", definitionsModule());
+update("src/actors/runtime/core/events/system_kinds.ts", systemKindsModule());
 for (const name of unused) fail(`No page contains the marker <!-- ${name} -->`);
 
 /** Writes a file, or with `--check` reports that it is stale. @param {string} path @param {string} text */

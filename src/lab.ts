@@ -70,5 +70,6 @@ export {
   type MachinesFuzzRun,
 } from "./lab/fuzz/mod.ts";
 export { faultActionText, type MachineFaultAction } from "./lab/machines/fault_actions.ts";
+export type { LabEventMap } from "./p2p/cluster/events/fault_events.ts";
 export { storyPage } from "./web/page/story_page.ts";
 export * from "./lab/deprecated.ts";

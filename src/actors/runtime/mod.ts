@@ -4,6 +4,7 @@
  * @module
  */
 export * from "./threads/mod.ts";
+export type { SystemEventMap } from "./core/events/event_map.ts";
 export { createSystem } from "./create_system.ts";
 export { lazySystem } from "./lazy_system.ts";
 export type * from "../simulation/mod.ts";

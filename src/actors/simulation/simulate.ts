@@ -25,6 +25,8 @@ import type { Happened, TraceEntry, TraceRecorder } from "./trace/trace_recorder
 import { formatTrace, selectCausalEntries } from "./trace/failure_trace.ts";
 import type { SimulatedWorld } from "./system.ts";
 import { createUserWorld, startSystem, WORLD_OPTIONS } from "./system.ts";
+import type { EventOf } from "../event_types.ts";
+import type { SystemEventMap } from "../runtime/core/events/event_map.ts";
 
 /** A simulated actor system for tests, with shortcuts for the most common operations. */
 export interface TestWorld extends AsyncDisposable {
@@ -90,13 +92,18 @@ export interface TestWorld extends AsyncDisposable {
    */
   always(holds: () => boolean | void, description?: string): Disposable;
   /**
-   * Advances virtual time until the system emits an event of this kind, such as `actor.down`, and
+   * Advances virtual time until the system emits an event of this kind, such as `actor.exited`, and
    * returns the event.
    *
    * @param options `within` is the timeout in virtual milliseconds. Default: 60,000.
    * @throws NotReachedError if the timeout expires.
    * @throws StalledError if no events remain.
    */
+  event<K extends keyof SystemEventMap>(
+    kind: K,
+    options?: { readonly within?: number },
+  ): Promise<EventOf<SystemEventMap, K>>;
+  /** Advances virtual time until the system emits an event of a kind that has no declared type. */
   event(kind: string, options?: { readonly within?: number }): Promise<SystemEvent>;
   /**
    * Runs the function `act` as a named test step, such as injecting a fault or performing an
@@ -216,11 +223,11 @@ export async function createTestWorld(
     advance: (ms) => world.advance(ms),
     until: (description, holds, within) => world.until(description, holds, within),
     always: (holds, description) => world.always(holds, description),
-    event: async (kind, within) => {
+    event: async (kind: string, within?: { readonly within?: number }) => {
       let seen: SystemEvent | undefined;
       using _listening = system.on(kind, (event) => void (seen ??= event));
       await world.until(`the event "${kind}"`, () => seen !== undefined, within);
-      return seen as unknown as SystemEvent;
+      return seen as never;
     },
     step: (description, act) => steps.take(description, act),
     calm: () => calm(simulated.resources, system.faults, nemesis),

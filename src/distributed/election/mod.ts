@@ -60,5 +60,5 @@ export { countsForVoter, step, stepOf } from "./step.ts";
 export type { Step, StepFunction } from "./draft.ts";
 export { successorsOf } from "./rules/succession.ts";
 export { FOREVER, lagAllowance, NEVER } from "./timers.ts";
-export type { ChangeRefusal, Role, TraceEvent } from "./trace.ts";
+export type { ChangeRefusal, ElectionSteps, Role, TraceEvent } from "./trace.ts";
 export type * from "./wire.ts";

@@ -3,7 +3,7 @@
 import { ALARM_METHOD, type AlarmReply } from "../../actors/key_protocol/storage.ts";
 import { findCrash } from "./failures.ts";
 import type { StateKeeper } from "./keeper.ts";
-import type { Next, Work, WorkSource } from "./scheduler.ts";
+import type { Next, Work, WorkFailure, WorkSource } from "./scheduler.ts";
 
 const ALARM_ID = "alarm";
 /** A call that starts the key ends the wait of an alarm with up to this many interruptions. */
@@ -89,7 +89,7 @@ export class AlarmSource implements WorkSource {
     alarms.replace(key, alarm);
   }
 
-  report(failure: object): void {
+  report(failure: WorkFailure): void {
     this.#keeper.emit("alarm.failed", failure);
   }
 

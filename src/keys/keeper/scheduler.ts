@@ -63,8 +63,11 @@ export interface WorkSource {
    */
   run(work: Work, releasePermit: () => void): Promise<Next>;
   /** Without `key`, a scan has failed. */
-  report(failure: { key?: string; error: Error; failures: number; delay: number }): void;
+  report(failure: WorkFailure): void;
 }
+
+/** A failed attempt, or a failed scan if `key` is absent. */
+export type WorkFailure = { key?: string; error: Error; failures: number; delay: number };
 
 /** Work that is running, or waits for a retry. */
 interface Task {

@@ -1,13 +1,14 @@
 // Lets a scenario program wait for an event, for agreement on a tracker, or for a failover.
 
 import { type SystemEvent, TroupeError } from "../../actors/mod.ts";
-import type { Agreement } from "../../p2p/cluster/mod.ts";
+import type { Agreement, ClusterEventMap } from "../../p2p/cluster/mod.ts";
 import type { Failover } from "../results/run_result.ts";
 import { matchesEventKind, matchesFields } from "../run/triggers.ts";
 import type { ClusterSubject } from "../run/cluster/cluster_subject.ts";
 import type { Experiment } from "../run/experiment.ts";
 import { failoversOf } from "../run/cluster/failovers.ts";
 import { readDuration } from "../scenario/quantities.ts";
+import type { ReceivedData } from "../../actors/event_types.ts";
 
 /** A duration: a string such as `"200ms"` or `"1.5s"`, or a number of milliseconds. */
 export type Duration = string | number;
@@ -19,7 +20,7 @@ export interface Within {
 }
 
 /** An event that a scenario program waited for. */
-export interface Happened {
+export interface Happened<Data = unknown> {
   /** The event kind, such as `election.win`. */
   readonly kind: string;
   /** Time of the event, in milliseconds since the start of the run. */
@@ -27,8 +28,13 @@ export interface Happened {
   /** ID of the peer that emitted the event, or an empty string for a cluster-wide event. */
   readonly peer: string;
   /** The event's fields, as listed in docs/events.md. */
-  readonly data: Readonly<Record<string, unknown>>;
+  readonly data: Readonly<Record<string, unknown>> & Data;
 }
+
+/** An event of the kind `K` that a scenario program waited for. */
+export type HappenedOf<K extends keyof ClusterEventMap> = {
+  [P in K]: Happened<ReceivedData<ClusterEventMap[P]>> & { readonly kind: P };
+}[K];
 
 /** Timeout of a wait that has no `within` option. */
 const DEFAULT_WAIT_TIMEOUT_MS = 10_000;

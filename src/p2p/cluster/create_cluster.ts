@@ -1,6 +1,12 @@
 // `createCluster`, which loads the cluster only when it is called.
 
-import type { Cluster, ClusterOptions, SimulatedCluster, SimulatedClusterOptions } from "./api.ts";
+import type {
+  Cluster,
+  ClusterOptions,
+  ClusterSettings,
+  SimulatedCluster,
+  SimulatedClusterOptions,
+} from "./api.ts";
 
 /**
  * Starts a cluster in deterministic simulation. Threads, network links and disks are simulated, and
@@ -16,6 +22,10 @@ import type { Cluster, ClusterOptions, SimulatedCluster, SimulatedClusterOptions
  * ```
  */
 export function createCluster(options: SimulatedClusterOptions): Promise<SimulatedCluster>;
+/** Starts a cluster on a runtime that is chosen at run time, such as in a test of both runtimes. */
+export function createCluster(
+  options: ClusterSettings & { readonly runtime: "threads" | "simulation" },
+): Promise<Cluster>;
 /**
  * Starts a cluster in this process: a registry, a supervision tree and one worker thread per peer.
  * Resolves when every peer is up. The tracker (leader) may be elected slightly later, so use

@@ -4,4 +4,5 @@
  * @module
  */
 export type * from "./api.ts";
+export type { ClusterEventMap } from "./events/event_map.ts";
 export { createCluster } from "./create_cluster.ts";

@@ -12,7 +12,7 @@ import { WatchedJobs } from "../blame/watched_jobs.ts";
 import { classifyFailure, findCrash } from "../failures.ts";
 import { JobMonitor } from "./job_monitor.ts";
 import type { StateKeeper } from "../keeper.ts";
-import type { Next, Work, WorkSource } from "../scheduler.ts";
+import type { Next, Work, WorkFailure, WorkSource } from "../scheduler.ts";
 
 /** The first exits of a key are retried soon and quietly, because its jobs are rarely the cause. */
 const UNREPORTED_EXITS = 3;
@@ -49,7 +49,7 @@ export class TimeSlices implements WorkSource {
     return heads.map(({ key, due, id }) => ({ ...createWake(key, due), message: id }));
   }
 
-  report(failure: object): void {
+  report(failure: WorkFailure): void {
     this.#keeper.emit("job.failed", failure);
   }
 

@@ -15,12 +15,16 @@ export type EventLevel = "headline" | "detail";
 
 export type EventTone = "good" | "bad" | "plain";
 
-/** The definition of one kind of event. */
-export interface EventRow<F extends Fields = Fields> {
+/** The part of an event kind's type and doc comment that troupe needs at run time. */
+export interface EventDefinition {
   /** The fields of the event's `data`, apart from the {@linkcode COMMON_EVENT_FIELDS}. */
-  readonly fields: F;
+  readonly fields: Fields;
   /** Markdown that documents when the event is emitted and what its fields mean. */
   readonly when: string;
+}
+
+/** How consoles, logs and replays show one kind of event. */
+export interface EventRow extends Partial<EventDefinition> {
   /** If the event needs no log message, omit this function or return undefined. */
   readonly message?: (facts: EventFacts) => string | undefined;
   /** Without a level, the event is shown only if the user asks for all events. */
@@ -33,7 +37,8 @@ export interface EventRow<F extends Fields = Fields> {
   readonly story?: true;
 }
 
-export type Rows = Readonly<Record<string, EventRow>>;
+/** The rows for the kinds in the map `M`. A kind that has no message needs no row. */
+export type Rows<M = Record<string, unknown>> = { readonly [K in keyof M]?: EventRow };
 
 /** Returns `headline` for a tracker's events, and `detail` for the events of other peers. */
 export const headlineIfTracker = ({ role }: EventFacts): EventLevel =>

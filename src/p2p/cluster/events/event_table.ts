@@ -1,13 +1,15 @@
-// The table of all event kinds, assembled from the definitions in `kinds/`. It is the source for
-// docs/events.md, `troupe explain`, `where` filters in scenarios, consoles, logs, replays and the
-// web UI.
+// The table of all event kinds. It joins the definitions, which are generated from the events'
+// types, with the messages in `kinds/`. It is the source for `troupe explain`, `where` filters in
+// scenarios, consoles, logs, replays and the web UI.
 
-import type { EventRow, Fields, Rows } from "./event_row.ts";
-import { MESSAGES, RUNTIME } from "./kinds/runtime.ts";
+import { EVENT_GROUPS } from "./definitions.ts";
+import type { EventDefinition, EventRow, Fields } from "./event_row.ts";
 import { MACHINES } from "./kinds/machines.ts";
 import { PEERS } from "./kinds/peers.ts";
 import { ELECTIONS } from "./kinds/elections.ts";
 import { FAULTS, LAB } from "./kinds/faults.ts";
+
+export { EVENT_GROUPS };
 
 /**
  * Fields that any event may have: the peer, its voter ID, its machine (if remote) and the causing
@@ -20,28 +22,17 @@ export const COMMON_EVENT_FIELDS: Fields = {
   cause: "text",
 };
 
-/** The headings of docs/events.md. */
-type EventGroup =
-  | "Runtime"
-  | "Machines"
-  | "Peers"
-  | "Elections"
-  | "Messages"
-  | "Faults"
-  | "The lab";
-
-export const EVENT_GROUPS: Readonly<Record<EventGroup, Rows>> = {
-  "Runtime": RUNTIME,
-  "Machines": MACHINES,
-  "Peers": PEERS,
-  "Elections": ELECTIONS,
-  "Messages": MESSAGES,
-  "Faults": FAULTS,
-  "The lab": LAB,
+const ROWS: Readonly<Record<string, EventRow>> = {
+  ...MACHINES,
+  ...PEERS,
+  ...ELECTIONS,
+  ...FAULTS,
+  ...LAB,
 };
 
-export const EVENTS: ReadonlyMap<string, EventRow> = new Map(
-  Object.values(EVENT_GROUPS).flatMap((rows) => Object.entries(rows)),
+export const EVENTS: ReadonlyMap<string, EventDefinition & EventRow> = new Map(
+  Object.values(EVENT_GROUPS).flatMap((group) => Object.entries(group))
+    .map(([kind, definition]) => [kind, { ...definition, ...ROWS[kind] }]),
 );
 
 /** Returns the event kind that a user means by `word`. The prefix `election.` is optional. */

@@ -1,0 +1,65 @@
+// Derives the types of events from maps that give the `data` of each kind.
+
+import type { SystemEvent } from "./host.ts";
+
+/**
+ * The `data` of your own event kinds, by kind. Add a kind to this interface to have `ctx.emit()`
+ * checked and listeners typed. Kinds that are not listed work too, with fields of type `unknown`.
+ *
+ * @example
+ * ```ts
+ * declare module "troupe" {
+ *   interface CustomEventMap {
+ *     "order.paid": { id: string; cents: number };
+ *   }
+ * }
+ * ```
+ */
+// deno-lint-ignore no-empty-interface
+export interface CustomEventMap {}
+
+/**
+ * An event of the kind `K`, with the `data` that the map `M` gives it. Fields that the map does not
+ * list are `unknown`. Without `K`, this is the union of all kinds, which a test of `kind` narrows.
+ *
+ * @example
+ * ```ts
+ * function onEvent(event: EventOf<SystemEventMap>) {
+ *   if (event.kind === "supervisor.restart") console.log(event.data.attempt);
+ * }
+ * ```
+ */
+export type EventOf<M, K extends keyof M = keyof M> = {
+  [P in K]: SystemEvent & { readonly kind: P; readonly data: ReceivedData<M[P]> };
+}[K];
+
+/** The lists are mutable, because a cast of `data` to a type with a mutable list must compile. */
+export type ReceivedData<D> = { readonly [F in keyof D]: MutableList<D[F]> };
+
+type MutableList<T> = T extends readonly (infer Item)[] ? Item[] extends T ? MutableList<Item>[] : T
+  : T;
+
+/** Like {@linkcode EventOf}, but reading a field that the map does not list is an error. */
+export type StrictEventOf<M, K extends keyof M = keyof M> = {
+  [P in K]: Omit<SystemEvent, "kind" | "data"> & { readonly kind: P; readonly data: M[P] };
+}[K];
+
+/**
+ * A listener for events of every kind. To narrow by `kind`, annotate its parameter with
+ * {@linkcode EventOf}. That union cannot be the default, because it lacks undeclared kinds.
+ */
+// The parameter of a method, unlike that of a function type, may be annotated with a subtype.
+export type AnyEventListener = { listen(event: SystemEvent): void }["listen"];
+
+/** The `data` that `ctx.emit()` accepts for the kind `K`. */
+// The first test keeps callers with a generic kind compiling while no kind is declared.
+export type EmittedData<K extends string> = [keyof CustomEventMap] extends [never]
+  ? SystemEvent["data"]
+  : K extends keyof CustomEventMap ? Readonly<CustomEventMap[K]>
+  : SystemEvent["data"];
+
+/** A function that emits the events of the map `M`. */
+export type Emitter<M> = <K extends keyof M>(kind: K, data: M[K]) => void;
+
+/** An error in an event. troupe's errors and those of the operating system have a `code`. */
+export type EventError = Error & { readonly code?: unknown };

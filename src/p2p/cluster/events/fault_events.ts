@@ -1,0 +1,108 @@
+// Defines the events of the faults that only clusters support, and the events of scenarios.
+
+import type { InjectedFault } from "../../../actors/runtime/core/events/fault_events.ts";
+import type { PeerId } from "../../../distributed/election/mod.ts";
+import type { FaultVerb } from "../faults/fault_table.ts";
+
+/**
+ * The events of the faults that only clusters support. The faults `campaign`, `addVoter` and
+ * `removeVoter` have none, because election events report them.
+ */
+export interface ClusterFaultEvents {
+  /**
+   * A fault crashed a peer and erased its vote record. The peer restarts as a learner, which cannot
+   * vote.
+   */
+  "fault.wipe": InjectedFault;
+  /**
+   * A fault crashed a peer while it wrote its vote record (a torn write). The peer restarts as a
+   * learner, which cannot vote.
+   */
+  "fault.tear": InjectedFault;
+  /** A fault makes the tracker step down and notify its followers. */
+  "fault.resign": InjectedFault;
+  /** A fault crashed the name registry. */
+  "fault.registry": InjectedFault;
+  /** A fault killed the peers' supervisor, and with it every peer. */
+  "fault.supervisor": InjectedFault;
+  /** A fault makes the election timers of peers expire at the same time, or far apart. */
+  "fault.timers": InjectedFault & {
+    /** Whether the timers expire at the same time or far apart. */
+    readonly how: "align" | "spread";
+  };
+}
+
+/** The `data` of the `lab.*` lines that a scenario adds to the trace of a run, by kind. */
+export interface LabEventMap {
+  /** A scenario injected a fault. `peers` lists the affected peers. */
+  "lab.fault": {
+    /** The ID of this injection, such as `f3` or `f3.2`. */
+    readonly id: string;
+    /** The ID of the planned fault. */
+    readonly planned: string;
+    /** The kind of fault, such as `crash`. */
+    readonly verb: FaultVerb;
+    /** The affected peers. */
+    readonly peers: readonly string[];
+    /** The fault's parameters, with all random choices resolved. */
+    readonly with: Readonly<Record<string, unknown>>;
+    /** The planned duration, in milliseconds. */
+    readonly for?: number;
+  };
+  /** A scenario undid the fault `id`. */
+  "lab.undone": {
+    /** The ID of the injection. */
+    readonly id: string;
+  };
+  /** A scenario could not inject the fault `id`. */
+  "lab.failed": {
+    /** The ID of the injection. */
+    readonly id: string;
+    /** The reason why the fault could not be injected. */
+    readonly why: string;
+  };
+  /**
+   * An operation in the history of a scenario with `system` ended. `begin` is its start time.
+   * `outcome` is `ok`, `error`, or `pending` if the run ended first. `result` is the reply or the
+   * error.
+   */
+  "lab.operation": {
+    /** The client that made the call. */
+    readonly client: string;
+    /** The method and its arguments. */
+    readonly call: string;
+    /** The start time, in milliseconds since the start of the run. */
+    readonly begin: number;
+    /** How the operation ended. */
+    readonly outcome: "ok" | "error" | "pending";
+    /** The reply or the error. */
+    readonly result: string;
+  };
+  /**
+   * In a simulated scenario with `system`, a message was handled, lost, or still undelivered at the
+   * end. `kind` is `ask`, `tell`, `answer` or `refusal`.
+   */
+  "lab.message": {
+    /** `ask`, `tell`, `answer` or `refusal`. */
+    readonly kind: string;
+    /** The sender. */
+    readonly from: string;
+    /** The receiver. */
+    readonly to: string | undefined;
+    /** The method that the message called. */
+    readonly method: string | undefined;
+    /** A description of the message and of what happened to it. */
+    readonly text: string;
+  };
+  /** A peer could not complete a task from the scenario's workload. */
+  "lab.work_failed": {
+    /** The ID of the task. */
+    readonly id: string;
+    /** The kind of task. */
+    readonly work: string;
+    /** The peer that ran the task. */
+    readonly peer: PeerId | undefined;
+    /** The error message. */
+    readonly why: string;
+  };
+}
