@@ -8,7 +8,8 @@ import type { TestContext } from "node:test";
 import { describe, it } from "node:test";
 import { RUNTIME } from "../../../../../src/actor.ts";
 import { threadDisk } from "../../../../../src/actors/runtime/threads/disk/disk.ts";
-import { watchTree } from "../../../../../src/actors/runtime/threads/portability.ts";
+import { FOLDER_EVENTS, watchTree } from "../../../../../src/actors/runtime/threads/portability.ts";
+import { eventually } from "../../../../support/eventually.ts";
 import { tempDir } from "../../../../support/temp_dir.ts";
 
 /** Has the system answer `name` as `answer` does, for one test. */
@@ -95,6 +96,28 @@ describe("the real disk on unusual file systems", { skip: RUNTIME === "deno" }, 
       assert.deepEqual(changed, [join(folder, "a")]);
     }
     assert.equal(watcher.close.mock.callCount(), 2);
+  });
+
+  it("closes only the watchers in and below a folder that is moved away", {
+    skip: FOLDER_EVENTS === "tree",
+  }, async (t) => {
+    await using dir = await tempDir();
+    const top = join(fs.realpathSync(dir.path), "shared");
+    for (const name of ["a/b/c", "a/d", "ab"]) fs.mkdirSync(join(top, name), { recursive: true });
+    const watch = fs.watch;
+    const watched = new Set<unknown>();
+    answers(t, "watch", (...args: Parameters<typeof watch>) => {
+      watched.add(args[0]);
+      return watch(...args).on("close", () => watched.delete(args[0]));
+    });
+    const stop = new AbortController();
+    const watching = disk.watch!(top, () => {}, stop.signal);
+    await eventually("a watcher for each folder", () => watched.size === 6);
+    fs.renameSync(join(top, "a"), join(dir.path, "away"));
+    await eventually("closed watchers", () => watched.size <= 2);
+    assert.deepEqual(watched, new Set([top, join(top, "ab")]));
+    stop.abort();
+    await watching;
   });
 
   it("retries opening a file that is under a lease", async (t) => {
