@@ -200,6 +200,11 @@ export class SharedFiles implements AsyncDisposable {
       : record;
   }
 
+  /** Whether the index may have the new name of a renamed file, but not yet its deletion. */
+  get isRecordingRenames(): boolean {
+    return this.#scans.isRecordingRenames;
+  }
+
   /** Yields all names that may have a record to announce. */
   *names(): Generator<string, void, undefined> {
     yield* this.holder.names();
@@ -209,10 +214,11 @@ export class SharedFiles implements AsyncDisposable {
 
   /**
    * Returns the IDs of the shared folders that are completely indexed, and marked IDs of those that
-   * are offline. Returns `undefined` until the first scan has listed every name.
+   * are offline. Returns `undefined` until the first scan has listed every name, and while a scan
+   * is recording renames.
    */
   listedShares(): string[] | undefined {
-    if (!this.#isListed) return undefined;
+    if (!this.#isListed || this.isRecordingRenames) return undefined;
     return this.folders.numbers.flatMap((number) => {
       const { by, dir } = this.index.origins.shareOf(number);
       if (this.folders.offline(number).has("")) return [OFFLINE_SHARE + by];

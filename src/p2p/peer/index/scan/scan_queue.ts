@@ -76,6 +76,8 @@ export class ScanQueue {
   #privateFolders: readonly string[] = [];
   /** Resolves when the most recently queued scan has read its folders. */
   #lastScan: Promise<unknown> = Promise.resolve();
+  /** The recorder of the scan that is reading its folders. */
+  #recorder: ScanRecorder | undefined;
 
   constructor(options: ScanQueueOptions) {
     this.#options = options;
@@ -86,6 +88,11 @@ export class ScanQueue {
       idle: options.flush,
     });
     this.#context = { ...options, queue, ruleHistory: new RuleHistory(options.ctx) };
+  }
+
+  /** Whether the running scan has found renamed files. It records their deletions at its end. */
+  get isRecordingRenames(): boolean {
+    return this.#recorder !== undefined && this.#recorder.formerPaths.length > 0;
   }
 
   /** Resolves when the folders have been read, which may be before hashing has finished. */
@@ -119,12 +126,20 @@ export class ScanQueue {
     const recorder = new ScanRecorder(this.#context, batch, postponeRecent);
     const scanner = new Scanner(this.#context, recorder, signal);
     const log = index.names.beginLog();
+    this.#recorder = recorder;
     try {
       await scanner.run(paths);
+      // A file that was moved after the scan had started has its former path outside of `paths`.
+      const unchecked = recorder.listUncheckedFormerPaths();
+      if (paths !== undefined && unchecked.size > 0) await scanner.run(unchecked);
     } catch (error) {
       index.names.endLog(log);
+      // Otherwise, the tracker would keep waiting for the rest of a rename.
+      this.#recorder = undefined;
+      this.#options.requestAnnouncement();
       throw error;
     } finally {
+      this.#recorder = undefined;
       batch.done();
     }
     if (paths === undefined) {
