@@ -19,6 +19,8 @@ export const IGNORE_FILE = ".troupeignore";
 const IGNORED_BY_DEFAULT: readonly string[] = [
   ".DS_Store",
   "._*",
+  // The brackets keep the carriage return from being trimmed as trailing whitespace.
+  "Icon[\r]",
   "[Tt]humbs.db",
   "[Dd]esktop.ini",
   "/lost+found/",

@@ -86,3 +86,8 @@ test("a rules file cannot include a name that the ignore option excludes", async
 test("a negated ignore option cancels a default, but no rule of a rules file", async () => {
   assert.deepEqual(await left({ "": "b.*" }, ["a.part", "b.part"], ["!*.part"]), ["a.part"]);
 });
+
+test("the icon file of a macOS folder is ignored by default, but no similar name", async () => {
+  const names = ["Icon", "Icon\r", "Icons", "d/Icon\r", "d/Icon.png"];
+  assert.deepEqual(await left({}, names), ["Icon", "Icons", "d/Icon.png"]);
+});
