@@ -10,6 +10,9 @@ const SYSTEM_DISK = "/";
 /** The start of 1981. Earlier times are placeholders that many disks have, such as 1980 on FAT. */
 const MIN_CREATION_TIME_MS = 347_155_200_000;
 
+/** Splits a disk's ID into the path and inode of its top directory, and its creation time. */
+const DISK_ID = /^(.*) (\S+)$/s;
+
 /**
  * Identifies the disk or bind mount of the real path `path` by its top directory. Returns
  * `undefined` if that directory is unreadable or has no creation time.
@@ -29,6 +32,20 @@ export async function identifyDisk(
   } catch (error) {
     return ignoreDiskError(error);
   }
+}
+
+/** Compares two results of {@linkcode identifyDisk}. An unidentified disk equals no disk. */
+export function isSameDisk(a: string | undefined, b: string | undefined): boolean {
+  if (a === undefined || b === undefined) return false;
+  const [, topA, bornA] = DISK_ID.exec(a) ?? [];
+  const [, topB, bornB] = DISK_ID.exec(b) ?? [];
+  return a === b || topA === topB && isSameCreationTime(Number(bornA), Number(bornB));
+}
+
+/** Deno reports whole milliseconds and Node.js fractions, and either may have stored a time. */
+export function isSameCreationTime(a: number | undefined, b: number | undefined): boolean {
+  if (a === undefined || b === undefined) return a === b;
+  return Number.isInteger(a) || Number.isInteger(b) ? Math.abs(a - b) < 1 : a === b;
 }
 
 async function findTopDirectory(

@@ -3,6 +3,7 @@
 import type { Disk, FileStat } from "../../../../actors/mod.ts";
 import { ignoreDiskError } from "../../../../actors/disk.ts";
 import { type FileVersion, pathBelow, type TimeSlicer } from "../../../sharing/mod.ts";
+import { isSameCreationTime } from "../disk_identity.ts";
 
 /** The reason reported for the former name of such a file or folder. */
 export const MOVED_REASON = "it was moved to a name or folder that cannot be shared";
@@ -27,7 +28,7 @@ export class RefusedMoves {
     while (this.#pending.length > 0) await this.#read(this.#pending.pop()!);
     const stat = this.#statsByInode.get(file.inode);
     // The creation time distinguishes the file from a new one that reuses its inode.
-    return stat !== undefined && stat.born === file.born;
+    return stat !== undefined && isSameCreationTime(stat.born, file.born);
   }
 
   async #read(path: string): Promise<void> {
