@@ -44,7 +44,8 @@ function updatePath(
   );
   const { fileId } = manifest;
   const previous = indexed.entry.source;
-  const source = given ??
+  const { formerSuppliers } = previous ?? {};
+  const source = (given && formerSuppliers ? { ...given, formerSuppliers } : given) ??
     (isInShare || previous?.fileId === fileId ? previous : { name: file.name, fileId });
   const name = source === undefined ? undefined : names[DOWNLOAD_FOLDER_NUMBER];
   indexed.savedAt = index.nextTime();

@@ -16,7 +16,7 @@ import type { FolderRequest, Found } from "../protocol.ts";
 import { FolderMirror } from "../tracker/folder_mirror.ts";
 import { filterByHolder } from "../download/resolve_version.ts";
 import type { RemoteState } from "./plan.ts";
-import type { Suppliers } from "./suppliers.ts";
+import { type Suppliers, TAKEN_OVER } from "./suppliers.ts";
 
 /**
  * The interval between searches for a folder whose name differs only in whitespace characters. The
@@ -43,6 +43,8 @@ export class FolderView implements RemoteState, Suppliers {
   readonly #glob: ReturnType<typeof compileGlob> | undefined;
   /** The ancestor folders of the files that match the request's glob pattern. */
   readonly #matchedFolders = new Set<string>();
+  /** The shared folders that have taken over copies, by the former and the new `Origin.by`. */
+  readonly #successors = new Map<string, Map<string, Origin>>();
   #mirror: FolderMirror;
   #respelledAt = -Infinity;
   /**
@@ -81,11 +83,26 @@ export class FolderView implements RemoteState, Suppliers {
   }
 
   versions(name: string): readonly Found[] {
-    const versions = this.#mirror.versions(name);
+    const listed = this.#mirror.versions(name);
+    const versions = this.#successors.size === 0
+      ? listed
+      : listed.map((each): Found => this.#isLeftBehind(each) ? { ...each, gone: true } : each);
     if (name.startsWith(this.prefix)) return versions;
     // Here, `name` is the synced folder itself or one of its ancestors. Ignore any regular file
     // with that name, because it is not part of the folder.
     return versions.filter(({ kind }) => kind === "folder" || kind === "refused");
+  }
+
+  /** Returns whether a copy came from a former supplier, and the successor has deleted the file. */
+  #isLeftBehind({ name, copy, origin }: Found): boolean {
+    if (copy !== true || origin === undefined) return false;
+    const successors = [...this.#successors.get(origin.by)?.values() ?? []];
+    return successors.some((successor) => this.isDeleted(name, { ...successor, n: TAKEN_OVER }));
+  }
+
+  noteSuccessor(former: string, successor: Origin): void {
+    const known = this.#successors.get(former) ?? new Map<string, Origin>();
+    this.#successors.set(former, known.set(successor.by, successor));
   }
 
   isDeleted(name: string, origin: Origin): boolean {

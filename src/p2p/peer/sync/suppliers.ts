@@ -18,6 +18,8 @@ export interface Suppliers {
   ownerOf(origin: Origin): string | undefined;
   /** Returns whether no running peer shares the folder, not even as an offline folder. */
   isWithdrawn(origin: Origin): boolean;
+  /** Lets the deletions of `successor` apply to other peers' copies from the folder `former`. */
+  noteSuccessor(former: string, successor: Origin): void;
 }
 
 /** Returns the new record of a copy, or `undefined` if its record stays. */
@@ -38,7 +40,7 @@ export function followMove(suppliers: Suppliers, copy: LocalCopy): Provenance | 
     )
     .flatMap((version) => version.origins ?? version.origin ?? [])
     .find((each) => suppliers.ownerOf(each) === source.owner);
-  return origin && { ...source, origin, movedFrom: source.origin.by };
+  return origin && { ...withSupplier(source, origin), movedFrom: source.origin.by };
 }
 
 /**
@@ -82,5 +84,10 @@ function handOver(
   if (!source.origin || !successor || !suppliers.isWithdrawn(source.origin)) return undefined;
   const owner = suppliers.ownerOf(successor);
   if (owner === undefined) return undefined;
-  return { ...source, owner, origin: { ...successor, n: TAKEN_OVER } };
+  return { ...withSupplier(source, { ...successor, n: TAKEN_OVER }), owner };
+}
+
+function withSupplier(source: Provenance, origin: Origin): Provenance {
+  const formerSuppliers = [...new Set(source.formerSuppliers).add(source.origin!.by)];
+  return { ...source, origin, formerSuppliers };
 }

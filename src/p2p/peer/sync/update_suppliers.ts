@@ -29,6 +29,10 @@ export async function updateSuppliers(
         const source = reassign(copy);
         if (source !== undefined) index.setSource(indexed, source);
         hasChanged ||= source !== undefined;
+        const { formerSuppliers = [], origin } = source ?? copy.source;
+        for (const former of origin ? formerSuppliers : []) {
+          suppliers.noteSuccessor(former, origin!);
+        }
         copies.push(source === undefined ? copy : { ...copy, source });
       }
       if (slicer.isDue()) await slicer.next();
