@@ -1,6 +1,12 @@
 // Chooses which version of a file to download if the tracker knows several with the same name.
 
-import { type FoundBy, isSameShare, NO_CONTENT, withoutNumber } from "../../sharing/mod.ts";
+import {
+  type FoundBy,
+  isOffline,
+  isSameShare,
+  NO_CONTENT,
+  withoutNumber,
+} from "../../sharing/mod.ts";
 import type { DownloadContext } from "./download_context.ts";
 import { AmbiguousError, NotAHolderError, NotFoundError, UnavailableError } from "../errors.ts";
 import { OWNER_ANNOUNCE_TIMEOUT_MS } from "./holder_client.ts";
@@ -109,6 +115,23 @@ export function isOwnedOnlyBy(peer: string, { owners = [], holders }: Found): bo
   return owners.length === 1 && owners[0] === peer && holders.includes(peer);
 }
 
+/**
+ * Returns those of the `restoring` peers whose restored folder may have a current version of a
+ * name. If the tracker does not know the name, it may be new in any of those folders.
+ *
+ * @param holder the only peer to download from, if any
+ */
+export function selectAwaitedOwners(
+  restoring: readonly string[],
+  versions: readonly Found[],
+  holder: string | undefined,
+): string[] {
+  const owners = versions.filter(isOffline).flatMap(({ owners = [] }) => owners);
+  return restoring.filter((id) =>
+    id === (holder ?? id) && (versions.length === 0 || owners.includes(id))
+  );
+}
+
 /** Returns a phrase for an error message. */
 export function describeUnavailable({ is, found }: NameResolution): string {
   const owner = found.owners?.join(", ");
@@ -152,7 +175,7 @@ export function toListedFiles(found: readonly Found[]): FoundFile[] {
 
 /**
  * The file version chosen for a download request, and how the request matched it, such as by name
- * or by file ID. The file's owner may still be hashing it.
+ * or by file ID. The file's owner may still be hashing it, or restoring its folder.
  */
 export interface ChosenVersion {
   readonly found: ResolvedVersion;
@@ -163,7 +186,7 @@ export interface ChosenVersion {
  * Resolves a download request to one version and its holders. If the tracker knows no version or
  * only copies, and an owner has just started, waits for that owner's announcement.
  *
- * @throws NotFoundError, NotAHolderError; AmbiguousError if the request matches several versions
+ * @throws NotFoundError, NotAHolderError, UnavailableError; AmbiguousError if the request matches several versions
  */
 export async function chooseVersion(
   { ctx: { clock }, finder, holders, sharedFiles }: DownloadContext,
@@ -191,14 +214,18 @@ export async function chooseVersion(
     if (clock.now() >= end) throw new NotFoundError(file, false);
     answer = await ask();
   }
-  if (
-    answer.by !== "id" &&
-    await holders.catchUp(candidates(answer)[0]?.name ?? file, candidates(answer), signal)
-  ) {
-    answer = await ask();
-  }
+  const restoring = answer.by === "id"
+    ? undefined
+    : await holders.catchUp(candidates(answer)[0]?.name ?? file, candidates(answer), signal);
+  if (restoring !== undefined) answer = await ask();
   const { by, found } = answer;
   const all = candidates(answer);
+  const hasOriginal = all.some(({ copy, kind }) => copy !== true && kind !== "refused");
+  const owners = hasOriginal ? [] : selectAwaitedOwners(restoring ?? [], all, holder);
+  if (owners.length > 0) {
+    const unknown = { name: file, size: 0, fileId: NO_CONTENT, holders: owners, owners };
+    return { found: { ...unknown, kind: "looking" }, by: "name" };
+  }
   if (all.length === 0) {
     if (holder === undefined || by !== "name" && by !== "id") {
       throw new NotFoundError(file, answer.listed);
@@ -213,7 +240,7 @@ export async function chooseVersion(
     const ids = [...new Set(all.map(({ fileId }) => fileId))];
     if (ids.length > 1) throw new AmbiguousError(file, ids);
     // Several names can have the same content. Prefer the name that was requested.
-    const present = all.filter(({ gone }) => gone !== true);
+    const present = all.filter(({ gone, kind }) => gone !== true && kind !== "refused");
     const chosen = present.find((version) => version.name === name) ?? present[0] ?? all[0]!;
     // A file that was requested by ID may be an old version. Mark it with `copy`, because a version
     // with that flag never replaces a newer local file of the same name.
@@ -224,6 +251,12 @@ export async function chooseVersion(
     ({ fileId, name }) => sharedFiles.holder.find(fileId, name) !== undefined,
   );
   if (meaning.is === "ambiguous") throw new AmbiguousError(file, meaning.fileIds);
+  const offline = hasOriginal ? undefined : all.find(isOffline);
+  if (offline !== undefined && meaning.is === "wanted") {
+    const why = describeUnavailable({ is: "refused", found: offline });
+    const id = meaning.found.fileId.slice(0, 12);
+    throw new UnavailableError(file, `${why}. A possibly outdated copy has the file ID ${id}`);
+  }
   const isFile = meaning.is === "wanted" && meaning.found.kind === undefined;
   if (!isFile && meaning.is !== "looking") {
     throw new UnavailableError(file, describeUnavailable(meaning));

@@ -20,6 +20,13 @@ export const MAX_SHARE_ID_LENGTH = 64;
 /** The prefix of the ID under which a peer lists a shared folder that is offline as a whole. */
 export const OFFLINE_SHARE = "offline:";
 
+/**
+ * The reason announced for an entry whose disk or shared folder is offline. Machines of other
+ * releases recognize such entries by this text, so it must not change.
+ */
+export const OFFLINE_REASON =
+  "its disk or shared folder is unavailable. Run status on the owner for the remedy";
+
 /** The range of a JavaScript date, in milliseconds on either side of the Unix epoch. */
 const MAX_TIME_MS = 8.64e15;
 
@@ -122,6 +129,11 @@ export function isOwned({ copy, have }: FileRecord): boolean {
 /** Returns whether an entry is a folder that its owner cannot share, so its contents are unknown. */
 export function isRefusedFolder({ kind, mode }: Facts): boolean {
   return kind === "refused" && mode === 0;
+}
+
+/** Returns whether an entry is in an offline folder, so its owner may have a newer version. */
+export function isOffline({ kind, text }: Facts): boolean {
+  return kind === "refused" && text === OFFLINE_REASON;
 }
 
 /** Returns the owner's name for a file, which differs from `name` for a numbered copy. */

@@ -1,0 +1,97 @@
+// A download returns the owner's current file, or says that it could not.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { FoldersWorld } from "../../cluster/folders_world.ts";
+import { addCreationTimes } from "../sync/patch_disk.ts";
+
+const FIRST_BUILD = { "site/index": "first", "site/first.js": "1" };
+const SECOND_BUILD = { "site/index": "second", "site/second.js": "2" };
+
+/** Lets the second peer download the first build, and then removes the owner's shared folder. */
+async function removeBuild(): Promise<FoldersWorld> {
+  const world = await FoldersWorld.start({});
+  const { cluster } = world;
+  world.patches.push(addCreationTimes(world));
+  build(world, FIRST_BUILD);
+  await cluster.restart(1);
+  await world.pass(10_000);
+  await cluster.peer(2).downloadFolder("site");
+  await world.pass(3_000);
+  const { shared } = cluster.folders(1);
+  await cluster.disk(1).direct.rename(shared, `${shared}.old`);
+  return world;
+}
+
+function build(world: FoldersWorld, files: Record<string, string>): void {
+  for (const [name, text] of Object.entries(files)) world.save(name, text);
+}
+
+for (const [name, text] of Object.entries(SECOND_BUILD)) {
+  test(`download() of ${name} waits for a rebuilt folder, and reports the wait`, async () => {
+    await using world = await removeBuild();
+    build(world, SECOND_BUILD);
+    const notes: unknown[] = [];
+    await world.cluster.peer(3).download(name, { onProgress: ({ note }) => notes.push(note) });
+    assert.deepEqual(world.downloads(3), { [name]: text });
+    assert.match(String(notes[0]), /^waiting for .* peer-1/);
+  });
+}
+
+for (const folder of ["site", ""]) {
+  test(`downloadFolder("${folder}") waits for a rebuilt folder`, async () => {
+    await using world = await removeBuild();
+    build(world, SECOND_BUILD);
+    const { failed } = await world.cluster.peer(3).downloadFolder(folder);
+    assert.deepEqual([world.downloads(3), failed], [SECOND_BUILD, []]);
+  });
+
+  test(`downloadFolder("${folder}") reports a missing shared folder`, async () => {
+    await using world = await removeBuild();
+    const { failed } = await world.cluster.peer(3).downloadFolder(folder);
+    assert.match(failed.map(({ why }) => why).join(), /unavailable|offline/);
+  });
+}
+
+for (const [method, name] of [["download", "site/index"], ["downloadFolder", "site"]] as const) {
+  test(`${method}() can be cancelled while it waits for a rebuilt folder`, async () => {
+    await using world = await removeBuild();
+    build(world, SECOND_BUILD);
+    const peer = world.cluster.peer(3);
+    const rejected = assert.rejects(peer[method](name), /cancelled/);
+    await world.pass(1_000);
+    const [{ id, note } = assert.fail("no transfer")] = (await peer.status()).transfers;
+    assert.match(note!, /^waiting for .*peer-1/);
+    assert.equal(await peer.cancel(id), true);
+    await rejected;
+    assert.deepEqual(world.downloads(3), {});
+  });
+}
+
+test("download() names a copy's ID instead of returning it while the folder is missing", async () => {
+  await using world = await removeBuild();
+  let id = "";
+  for (const peer of [2, 3]) {
+    await assert.rejects(world.cluster.peer(peer).download("site/index"), (error: Error) => {
+      id = /is unavailable: .* outdated copy has the file ID (\w+)/.exec(error.message)![1]!;
+      return true;
+    });
+  }
+  await world.cluster.peer(3).download(id);
+  assert.deepEqual(world.downloads(3), { "site/index": "first" });
+});
+
+test("download() returns the copy of a chosen holder while the owner rebuilds", async () => {
+  await using world = await removeBuild();
+  build(world, SECOND_BUILD);
+  await world.cluster.peer(3).download("site/index", { holder: "peer-2" });
+  assert.deepEqual(world.downloads(3), { "site/index": "first" });
+});
+
+test("download() returns a copy if the owner is switched off", async () => {
+  await using world = await removeBuild();
+  await world.cluster.stop(1);
+  await world.pass(10_000);
+  await world.cluster.peer(3).download("site/index");
+  assert.deepEqual(world.downloads(3), { "site/index": "first" });
+});
