@@ -4,7 +4,7 @@
 // file leaks a thread or a port, and its arguments differ between versions.
 import { existsSync } from "node:fs";
 import { availableParallelism } from "node:os";
-import { dirname, join } from "node:path";
+import { join } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { root } from "./files.mjs";
@@ -41,6 +41,9 @@ ${Object.entries(TIERS).map(([tier, text]) => `  ${tier.padEnd(18)}${text}`).rev
 
 /** One more process than there are cores, because many tests spend time waiting. */
 const CONCURRENCY = availableParallelism() + 1;
+
+/** A shared process reports its progress at most this often. */
+const PROGRESS_INTERVAL_MS = 10_000;
 
 const MAX_LISTED_DURATIONS = 20;
 const MIN_LISTED_DURATION_MS = 20_000;
@@ -126,8 +129,8 @@ function parseCommandLine() {
 }
 
 /**
- * Unit tests of one folder share a process, because loading the library takes longer than most of
- * these tests. Every other file has its own process.
+ * The unit tests below one folder of test/ share a process, because loading and optimizing the
+ * library takes longer than most of these tests. Every other file has its own process.
  *
  * @param {readonly string[]} paths
  */
@@ -135,10 +138,16 @@ function groupByProcess(paths) {
   /** @type {Map<string, string[]>} */
   const groups = new Map();
   for (const path of paths) {
-    const key = tierOf(path) === "unit" ? dirname(path) : path;
+    const key = runtime.sharesProcesses && tierOf(path) === "unit" ? topFolderOf(path) : path;
     groups.set(key, [...groups.get(key) ?? [], path]);
   }
-  return [...groups.values()];
+  // The largest groups start first, so that no core is idle at the end.
+  return [...groups.values()].sort((a, b) => b.length - a.length);
+}
+
+/** Returns a folder such as `test/keys`. @param {string} path */
+function topFolderOf(path) {
+  return path.split("/", 2).join("/");
 }
 
 /**
@@ -159,27 +168,39 @@ async function runConcurrently(groups) {
 /** Runs one process at a time until all queues are empty. @param {Iterable<string[]>[]} queues */
 async function runInTurn(...queues) {
   for (const queue of queues) {
-    for (const paths of queue) report(paths, await runTestFiles(paths, timeoutMs));
+    for (const paths of queue) {
+      report(paths, await runTestFiles(paths, timeoutMs, createProgressPrinter(paths)));
+    }
   }
+}
+
+/** @param {readonly string[]} paths @returns {(index: number) => void} */
+function createProgressPrinter(paths) {
+  let printedAt = performance.now();
+  return (index) => {
+    if (performance.now() - printedAt < PROGRESS_INTERVAL_MS) return;
+    printedAt = performance.now();
+    console.log(`… ${paths[index]} (file ${index + 1} of ${paths.length} in its process)`);
+  };
 }
 
 /** @param {readonly string[]} paths @param {import("./test_file.mjs").Result} result */
 function report(paths, result) {
   finished += paths.length;
-  const names = paths.join(", ");
-  const place = paths.length > 1 ? dirname(paths[0]) : names;
+  const place = paths.length > 1 ? `${topFolderOf(paths[0])}, ${paths.length} files` : paths[0];
   durations.push({ place, ms: result.ms });
   const progress = `${Math.round(result.ms)} ms, ${finished} of ${selected.length}`;
-  console.log(`${result.ok ? "✔" : "✖"} ${names} (${progress})`);
+  console.log(`${result.ok ? "✔" : "✖"} ${place} (${progress})`);
   console.log(indent(result.output));
   for (const key of Object.keys(none)) {
     const failedAsExpected = key === "pass" && paths[0].startsWith("test/known_issues/");
     totals[failedAsExpected ? "known_issues" : key] += result.counts[key];
   }
   if (result.ok) return;
+  const names = result.failedFiles.join(", ");
   failures.push(`${names}\n${indent(result.failures.join("\n"))}`);
-  if (result.failures.length === 0) headlines.push(place);
-  for (const failure of result.failures) headlines.push(`${place}: ${failure.split("\n")[0]}`);
+  if (result.failures.length === 0) headlines.push(names);
+  for (const failure of result.failures) headlines.push(`${names}: ${failure.split("\n")[0]}`);
 }
 
 function printLongest() {

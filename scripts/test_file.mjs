@@ -2,10 +2,12 @@ import { spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
+import { stripVTControlCharacters } from "node:util";
 import { root } from "./files.mjs";
 import { mapStackTraces } from "./source_places.mjs";
 import { none, withoutBunSummary, withoutDenoSummary, withoutNodeSummary } from "./test_counts.mjs";
 import { failuresIn } from "./test_failures.mjs";
+import { findLastNotice, splitByFile, withoutNotices } from "./test_sections.mjs";
 
 /**
  * The settings for running test files on this runtime. Deno runs the sources, and the others run the
@@ -23,7 +25,11 @@ export const runtime = "deno" in process.versions
       "--preload=test/support/settled.ts",
       // scripts/coverage.mjs writes one report for all processes.
       ...process.env.DENO_COVERAGE_DIR ? ["--coverage-raw-data-only"] : [],
+      // Given several files, Deno would load and optimize the library again for each.
+      "scripts/test_together.mjs",
+      "--",
     ],
+    sharesProcesses: true,
     withoutSummary: withoutDenoSummary,
     /** @param {string} text */
     withSourcePlaces: (text) => text,
@@ -35,6 +41,7 @@ export const runtime = "deno" in process.versions
     moduleOf: (path) => `./dist/${path.slice(0, -".ts".length)}.js`,
     // As on Node, only the deadline of the process limits a test.
     args: ["test", "--timeout=0"],
+    sharesProcesses: false,
     withoutSummary: withoutBunSummary,
     /** @param {string} text */
     withSourcePlaces: (text) => text,
@@ -44,6 +51,7 @@ export const runtime = "deno" in process.versions
     /** @param {string} path */
     moduleOf: (path) => `dist/${path.slice(0, -".ts".length)}.js`,
     args: ["--test-reporter=spec", "scripts/test_together.mjs"],
+    sharesProcesses: true,
     withoutSummary: withoutNodeSummary,
     withSourcePlaces: mapStackTraces,
   };
@@ -54,9 +62,6 @@ const UNCOUNTED_FAILURE =
 
 /** Newer runtimes silently omit the other tests of a process that has such a test. */
 const FOCUSED_TEST = /^\s*(test|it|describe)\.only\(/m;
-
-/** Matches the definition of a test or suite outside a comment. */
-const TEST_DEFINITION = /^(?!\s*[/*]).*(?<![.\w])(test|it|describe|knownIssue)(\.\w+)?\(/m;
 
 /** @type {Set<() => void>} */
 const running = new Set();
@@ -76,18 +81,61 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
  * @property {number} ms
  * @property {string} output
  * @property {readonly string[]} failures A short description of each failure.
+ * @property {readonly string[]} failedFiles
  * @property {import("./test_counts.mjs").Counts} counts
  */
 
 /**
- * Runs test files in a new process. After `timeoutMs`, kills the process and all its descendants.
+ * Runs test files in a new process. If one file takes longer than `timeoutMs`, kills the process
+ * and all its descendants.
  *
  * @param {readonly string[]} files paths relative to the repository root
  * @param {number} timeoutMs
+ * @param {(index: number) => void} [onFile] called when a shared process begins a file's tests
  * @returns {Promise<Result>}
  */
-export async function runTestFiles(files, timeoutMs) {
+export async function runTestFiles(files, timeoutMs, onFile = () => {}) {
   const startedAt = performance.now();
+  const { output, exit, late } = await runProcess(files, timeoutMs, onFile);
+  const summary = runtime.withoutSummary(withoutNotices(output));
+  const { sections, text } = splitByFile(summary.text, files);
+  const counts = summary.counts && withoutHeadings(summary.counts, sections.length);
+
+  // A process that ran to its end may have failed because of any file.
+  const notice = findLastNotice(output);
+  const stoppedEarly = late || counts === undefined || notice?.phase === "loading";
+  const suspects = stoppedEarly && notice !== undefined ? [files[notice.index]] : files;
+  const reason = late
+    ? describeTimeout(files, timeoutMs)
+    : findUncountedFailure(text, counts, exit);
+  const failure = reason === undefined
+    ? findMissingTests(files, sections)
+    : { paths: suspects, reason };
+  const total = withFailure(counts, failure === undefined ? 0 : 1);
+  const ok = total.fail + total.cancelled === 0;
+  const shown = ok ? text : runtime.withSourcePlaces(text);
+  const failures = failure === undefined ? [] : [`✖ ${failure.paths.join(", ")} ${failure.reason}`];
+  const failedFiles = new Set([
+    ...sections.filter((section) => section.failed).map((section) => section.path),
+    ...failure?.paths ?? [],
+  ]);
+  return {
+    ok,
+    ms: performance.now() - startedAt,
+    output: [shown, ...failures.map((line) => `${line}\n`)].join(""),
+    failures: ok ? [] : [...failuresIn(shown), ...failures],
+    failedFiles: ok ? [] : failedFiles.size > 0 ? [...failedFiles] : suspects,
+    counts: total,
+  };
+}
+
+/**
+ * @param {readonly string[]} files
+ * @param {number} timeoutMs
+ * @param {(index: number) => void} onFile
+ * @returns {Promise<{ output: string, exit: number | string, late: boolean }>}
+ */
+async function runProcess(files, timeoutMs, onFile) {
   const grouped = process.platform !== "win32";
   const args = [...runtime.args, ...files.map(runtime.moduleOf)];
   const child = spawn(process.execPath, args, {
@@ -95,10 +143,6 @@ export async function runTestFiles(files, timeoutMs) {
     stdio: ["ignore", "pipe", "pipe"],
     detached: grouped,
   });
-  let output = "";
-  for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding("utf8").on("data", (text) => output += text);
-  }
 
   let late = false;
   const kill = () => {
@@ -112,51 +156,64 @@ export async function runTestFiles(files, timeoutMs) {
     child.stdout.destroy();
     child.stderr.destroy();
   };
-  const deadline = setTimeout(() => {
-    late = true;
-    kill();
-  }, timeoutMs);
+  const startDeadline = () =>
+    setTimeout(() => {
+      late = true;
+      kill();
+    }, timeoutMs);
+  let deadline = startDeadline();
+
+  let output = "";
+  for (const stream of [child.stdout, child.stderr]) {
+    stream.setEncoding("utf8").on("data", (text) => {
+      output += text;
+      const notice = findLastNotice(text);
+      if (notice?.phase !== "running") return;
+      clearTimeout(deadline);
+      deadline = startDeadline();
+      onFile(notice.index);
+    });
+  }
+
   running.add(kill);
-  const { code, signal } = await new Promise((resolve, reject) => {
+  const exit = await new Promise((resolve, reject) => {
     child.once("error", reject);
-    child.once("close", (code, signal) => resolve({ code, signal }));
+    child.once("close", (code, signal) => resolve(signal ?? code));
   });
   running.delete(kill);
   clearTimeout(deadline);
+  return { output: stripVTControlCharacters(output), exit, late };
+}
 
-  const { text, counts } = runtime.withoutSummary(output);
-  const failure = late
-    ? `did not end within ${timeoutMs} ms: a test hangs, something it opened was never closed, or the machine is too busy (TEST_FILE_TIMEOUT_MS gives it longer)`
-    : findMissingTests(files, text) ?? findUncountedFailure(text, counts, signal ?? code);
-  const total = withFailure(counts, failure === undefined ? 0 : 1);
-  const ok = total.fail + total.cancelled === 0;
-  const shown = ok ? text : runtime.withSourcePlaces(text);
-  const failures = failure === undefined ? [] : [`✖ ${files.join(", ")} ${failure}`];
-  return {
-    ok,
-    ms: performance.now() - startedAt,
-    output: [shown, ...failures.map((line) => `${line}\n`)].join(""),
-    failures: ok ? [] : [...failuresIn(shown), ...failures],
-    counts: total,
-  };
+/** @param {readonly string[]} files @param {number} timeoutMs */
+function describeTimeout(files, timeoutMs) {
+  const opener = files.length > 1 ? "it or an earlier file of its process" : "it";
+  return `did not end within ${timeoutMs} ms: a test hangs, something that ${opener} opened was never closed, or the machine is too busy (TEST_FILE_TIMEOUT_MS gives it longer)`;
 }
 
 /**
- * Describes a file that hides tests or has none. Only Deno counts the tests of each file in a shared
- * process, so such a file must call `test`, `it` or `describe` itself.
+ * Returns a file that hides tests or has none.
  *
  * @param {readonly string[]} files
- * @param {string} report
+ * @param {readonly { path: string, hasTests: boolean }[]} sections
  */
-function findMissingTests(files, report) {
-  for (const path of files) {
-    const source = readFileSync(join(root, path), "utf8");
-    if (FOCUSED_TEST.test(source)) return "uses .only(), which can hide other tests";
-    const isEmpty = !TEST_DEFINITION.test(source) ||
-      report.includes(`running 0 tests from ./${path}`);
-    if (isEmpty && files.length > 1) return `has no test(), it() or describe() in ${path}`;
+function findMissingTests(files, sections) {
+  const focused = files.find((path) => FOCUSED_TEST.test(readFileSync(join(root, path), "utf8")));
+  if (focused !== undefined) {
+    return { paths: [focused], reason: "uses .only(), which can hide other tests" };
   }
-  return undefined;
+  const empty = sections.find((section) => !section.hasTests);
+  return empty && { paths: [empty.path], reason: "has no tests" };
+}
+
+/**
+ * Subtracts the tests that only mark the beginning of a file.
+ *
+ * @param {import("./test_counts.mjs").Counts} counts
+ * @param {number} headings
+ */
+function withoutHeadings(counts, headings) {
+  return { ...counts, tests: counts.tests - headings, pass: counts.pass - headings };
 }
 
 /**

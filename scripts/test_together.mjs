@@ -1,14 +1,38 @@
 // Runs test files sequentially in this process: `node scripts/test_together.mjs MODULE...`.
-// Unit tests share a process, because they take less time than loading the library once per file.
+// Unit tests share a process, because loading and optimizing the library takes longer than most of
+// these tests.
 import { writeSync } from "node:fs";
 import process from "node:process";
+import { test } from "node:test";
+import { formatHeading, formatNotice } from "./test_sections.mjs";
 
-for (const module of process.argv.splice(2)) {
-  // A system derives its default name from this path.
-  process.argv[1] = module;
+const modules = process.argv.splice(2);
+const isShared = modules.length > 1;
+// Deno listens for unhandled rejections from the first definition of a test. troupe's listener must
+// precede that one, as it does if a file runs alone, to hide the rejections that troupe handles.
+if (isShared && "deno" in process.versions) await import("../src/testing.ts");
+
+let finishLoading = () => {};
+const loaded = new Promise((resolve) => finishLoading = () => resolve(undefined));
+
+for (const [index, module] of modules.entries()) {
+  enter("loading", index);
+  // Tests run in the order of their definition, so this test runs directly before those of the file.
+  if (isShared) test(formatHeading(index), () => loaded.then(() => enter("running", index)));
   // Node 20 reports an unsettled top-level `await` only in the exit code, which a test can reset.
   const report = () => writeSync(process.stderr.fd, `\n✖ did not finish loading: ${module}\n`);
   process.on("exit", report);
-  await import(new URL(`../${module}`, import.meta.url));
+  await import(new URL(`../${module}`, import.meta.url)).catch((error) => {
+    test("the file loads", () => Promise.reject(error));
+  });
   process.off("exit", report);
+}
+finishLoading();
+
+/** @param {import("./test_sections.mjs").Phase} phase @param {number} index */
+function enter(phase, index) {
+  // A system derives its default name from this path.
+  process.argv[1] = modules[index];
+  // The write is synchronous, so that the runner knows the file even if it blocks the thread.
+  if (isShared) writeSync(process.stderr.fd, formatNotice(phase, index));
 }

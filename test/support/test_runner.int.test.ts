@@ -8,7 +8,8 @@ import { root } from "../root.ts";
 import { tempDir } from "./temp_dir.ts";
 
 const IS_DENO = "deno" in process.versions;
-const IS_NODE = !IS_DENO && !("bun" in process.versions);
+const IS_BUN = "bun" in process.versions;
+const IS_NODE = !IS_DENO && !IS_BUN;
 
 const PREAMBLE = `import process from "node:process";
 import { after, before, describe, it, test } from "node:test";
@@ -60,11 +61,38 @@ test("the runner fails if a file has no tests", () => assertFails([""]));
 test("the runner fails if a file without tests shares a process", () =>
   assertFails([PASSES, `// ${PASSES}`]));
 
-test(
-  "the runner fails if a file's loop generates no tests",
-  { skip: !IS_DENO },
-  () => assertFails([PASSES, `for (const _ of []) ${PASSES}`]),
-);
+test("the runner fails if a file's loop generates no tests", () =>
+  assertFails([PASSES, `for (const _ of []) ${PASSES}`]));
+
+const FAULTS_AMONG_FILES = {
+  "has a failing test": 'describe("a", () => { it("b", fail); });',
+  "does not load": "fail();",
+  "has no tests": "",
+  "exits": 'test("a", () => process.exit(0));',
+  "waits forever": 'test("a", () => pause(60_000));',
+  "blocks the thread": 'test("a", () => { for (;;); });',
+  "blocks the thread while it loads": "for (;;);",
+};
+
+for (const [fault, code] of Object.entries(FAULTS_AMONG_FILES)) {
+  test(`the runner names the file of a shared process that ${fault}`, async () => {
+    const timeoutMs = /forever|blocks/.test(fault) ? 5_000 : undefined;
+    const { status, stdout } = await run([PASSES, code, PASSES], { timeoutMs });
+    assert.equal(status, 1, stdout);
+    const [, summary = ""] = stdout.split("✖ summary:");
+    assert.deepEqual([...new Set(summary.match(/sample\/\d/g))], ["sample/1"], stdout);
+  });
+}
+
+test("the runner lists the results of a shared process by file, and counts only their tests", {
+  skip: IS_BUN,
+}, async () => {
+  const { status, stdout } = await run([PASSES, PASSES]);
+  assert.equal(status, 0, stdout);
+  assert.match(stdout, /sample\/0.test.ts\n.*passes[^]*sample\/1.test.ts\n.*passes/);
+  assert.match(stdout, /^ℹ tests 2\nℹ suites 0\nℹ pass 2$/m);
+  assert.doesNotMatch(stdout, /\[troupe/);
+});
 
 test("the runner fails if a top-level await never settles", { skip: !IS_NODE }, async () => {
   const unsettled = `${RESETS_EXIT_CODE}${PASSES} await new Promise(() => {});`;
@@ -162,6 +190,7 @@ async function run(files: readonly string[], options: RunOptions = {}) {
     cpSync(join(root(), path), join(project.path, path), { recursive: true });
   }
   await project.write("package.json", '{ "type": "module" }');
+  await project.write("src/testing.ts", "");
   for (const [index, code] of files.entries()) {
     await project.write(`test/${pathOf(index)}.test.ts`, PREAMBLE + code);
     await project.write(`dist/test/${pathOf(index)}.test.js`, PREAMBLE + code);

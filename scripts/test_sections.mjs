@@ -1,0 +1,65 @@
+// Attributes the output of a shared test process to its files. test_together.mjs adds two kinds of
+// line for that purpose. A notice states at once which file the process has turned to. A heading is
+// the result of an added test, which precedes the results of a file in the report.
+
+/** @typedef {"loading" | "running"} Phase */
+
+const NOTICE = /\[troupe test\] (loading|running) (\d+)\n/g;
+
+/** Deno encloses what a test prints, and repeats the test's name afterwards. */
+const EMPTY_DENO_OUTPUT =
+  /^(?:\[troupe file\] \d+ \.\.\.\n)?-+ (?:pre-test )?output -+\n-+ (?:pre-test )?output end -+\n/gm;
+
+/** Matches only a heading that passed. After a test that never settles, the others are canceled. */
+const HEADING = /^(?:✔ )?\[troupe file\] (\d+) (?:\.\.\. ok)? ?\(.*\n/m;
+
+/** Matches the result of a test or suite in the report of Node or Deno. */
+const RESULT = /^ *[✔✖﹣⚠] | \.\.\. (ok|FAILED|ignored|cancelled)( \(.*\))?$/m;
+const FAILED_RESULT = /^ *✖ | \.\.\. (FAILED|cancelled)( \(.*\))?$/m;
+
+/** Matches the beginning of the list of failures that ends a report. */
+const FAILURE_LIST = /^(?=✖ failing tests:$| ERRORS ?$| FAILURES ?$)/m;
+
+/** @param {Phase} phase @param {number} index the position of the file in its process */
+export function formatNotice(phase, index) {
+  return `[troupe test] ${phase} ${index}\n`;
+}
+
+/** @param {number} index the position of the file in its process */
+export function formatHeading(index) {
+  return `[troupe file] ${index}`;
+}
+
+/**
+ * Returns the last notice in `output`.
+ *
+ * @param {string} output
+ * @returns {{ phase: Phase, index: number } | undefined}
+ */
+export function findLastNotice(output) {
+  const [, phase, index] = [...output.matchAll(NOTICE)].at(-1) ?? [];
+  return phase === undefined ? undefined : { phase, index: Number(index) };
+}
+
+/** Removes the notices from `output`. @param {string} output without color codes */
+export function withoutNotices(output) {
+  return output.replace(NOTICE, "").replace(EMPTY_DENO_OUTPUT, "");
+}
+
+/**
+ * Splits a report at its headings. In the returned `text`, each heading is the path of its file.
+ *
+ * @param {string} report
+ * @param {readonly string[]} files
+ */
+export function splitByFile(report, files) {
+  const [results, ...failureList] = report.split(FAILURE_LIST);
+  const [preamble, ...parts] = results.split(HEADING);
+  const sections = [];
+  for (let at = 0; at < parts.length; at += 2) {
+    const [path, text] = [files[Number(parts[at])], parts[at + 1]];
+    sections.push({ path, text, hasTests: RESULT.test(text), failed: FAILED_RESULT.test(text) });
+  }
+  const body = sections.map(({ path, text }) => `# ${path}\n${text}`);
+  return { sections, text: [preamble, ...body, ...failureList].join("") };
+}
