@@ -1,0 +1,66 @@
+// A backoff stops the siblings of a crashed child. They must return, whatever happens to that child.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { actor, child, type Strategy, supervisor } from "../../../src/mod.ts";
+import type { SupervisorProtocol } from "../../../src/mod.ts";
+import { simulate } from "../../../src/testing.ts";
+
+const NAMES = ["first", "second", "third", "fourth"];
+const BACKOFF_MS = 800;
+
+/** Starts four children, and crashes the second. Returns during its backoff. */
+async function crashSecond(strategy: Strategy) {
+  const starts: string[] = [];
+  const start = actor((_ctx, name: string) => {
+    starts.push(name);
+    return {};
+  });
+  const root = supervisor(
+    { strategy, intensity: 10, backoff: { min: BACKOFF_MS, max: BACKOFF_MS, randomFactor: 0 } },
+    NAMES.map((id) => child({ id, name: id, start, args: id })),
+  );
+  const world = await simulate({ root, seed: 3 });
+  await world.faults.crash("second");
+  await world.advance(50);
+  starts.length = 0;
+  const { ask } = world.registry.via<SupervisorProtocol>("troupe.root");
+  return { world, ask, starts, [Symbol.asyncDispose]: () => world.close() };
+}
+
+const SIBLINGS = { one_for_all: ["first", "third", "fourth"], rest_for_one: ["third", "fourth"] };
+
+for (const strategy of ["one_for_all", "rest_for_one"] as const) {
+  test(`${strategy} starts the siblings of a terminated child when its backoff ends`, async () => {
+    await using tree = await crashSecond(strategy);
+    await tree.ask.terminateChild("second");
+    await tree.world.advance(BACKOFF_MS / 2);
+    assert.deepEqual(tree.starts, []);
+    await tree.world.advance(BACKOFF_MS);
+    assert.deepEqual(tree.starts, SIBLINGS[strategy]);
+  });
+
+  test(`${strategy} does not revive a sibling that was terminated too`, async () => {
+    await using tree = await crashSecond(strategy);
+    for (const id of ["third", "second"]) await tree.ask.terminateChild(id);
+    await tree.world.advance(2 * BACKOFF_MS);
+    assert.deepEqual(tree.starts, SIBLINGS[strategy].filter((id) => id !== "third"));
+  });
+
+  test(`${strategy} starts the siblings of a deleted child`, async () => {
+    await using tree = await crashSecond(strategy);
+    await tree.ask.terminateChild("second");
+    await tree.ask.deleteChild("second");
+    await tree.world.advance(2 * BACKOFF_MS);
+    assert.deepEqual(tree.starts, SIBLINGS[strategy]);
+  });
+
+  test(`${strategy} starts the siblings once, after a child that is restarted early`, async () => {
+    await using tree = await crashSecond(strategy);
+    await tree.world.faults.restart("second");
+    await tree.world.advance(10);
+    assert.deepEqual(tree.starts, ["second", ...SIBLINGS[strategy]]);
+    await tree.world.advance(2 * BACKOFF_MS);
+    assert.equal(tree.starts.length, 1 + SIBLINGS[strategy].length);
+  });
+}
