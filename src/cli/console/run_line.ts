@@ -3,6 +3,7 @@
 import process from "node:process";
 import { nearest } from "../../actors/util/text.ts";
 import { ConsoleError } from "../errors.ts";
+import { FAULT_WORDS } from "../faults/arguments.ts";
 import { CONSOLE_COMMANDS } from "./commands/console_commands.ts";
 import {
   type ConsoleCommand,
@@ -73,7 +74,7 @@ export function findCommand(words: readonly string[]): MatchedCommand {
     );
     if (command !== undefined) return { command, args };
   }
-  throw new ConsoleError(formatUnknownCommand(first, second));
+  throw new ConsoleError(formatUnknownCommand(words));
 }
 
 function getCommand(name: string): ConsoleCommand {
@@ -95,14 +96,15 @@ const COMMAND_SYNONYMS: ReadonlyMap<string, string> = new Map([
   ["nodes", "peers"],
 ]);
 
-/** `first` and `second` are the first two words of the line. */
-function formatUnknownCommand(first: string, second: string): string {
+function formatUnknownCommand(words: readonly string[]): string {
+  const [first = "", second = ""] = words.map((word) => word.toLowerCase());
   const longer = CONSOLE_COMMANDS.map(({ name }) => name).filter((name) =>
     name.startsWith(`${first} `)
   );
   if (longer.length > 0) return `"${first}" needs another word: ${longer.join(" or ")}`;
   const names = CONSOLE_COMMANDS.map(({ name }) => name);
   const suggestion = COMMAND_SYNONYMS.get(first) ??
+    (FAULT_WORDS.includes(first) ? ["fault", ...words].join(" ") : undefined) ??
     (second === "" ? undefined : nearest(`${first} ${second}`, names)) ??
     nearest(first, names);
   return `Unknown command "${first}"` +

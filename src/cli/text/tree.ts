@@ -8,40 +8,56 @@ import { findNotableMembers } from "../../actors/observer/notable_members.ts";
 import type { ActorRow, Snapshot } from "../../actors/observer/protocol.ts";
 import { formatDuration } from "../../actors/util/units.ts";
 import { pluralize, printable } from "../../actors/util/text.ts";
-import { formatTable } from "./columns.ts";
+import { displayWidth, formatTable, truncateToWidth } from "./columns.ts";
 
-/** Formats the result of `inspect()`. Pass the same `table` for repeated inspections. */
-export function formatInspection(info: SystemInfo, table: ActorTable = new ActorTable()): string {
-  return formatTree({ actors: table.update(info), threads: listThreads(info), time: Date.now() });
+const COLUMNS = [
+  { title: "actor" },
+  { title: "kind" },
+  { title: "state" },
+  { title: "mailbox", align: "right" },
+  { title: "peak", align: "right" },
+  { title: "handled", align: "right" },
+  { title: "failed", align: "right" },
+  { title: "restarts", align: "right" },
+  { title: "age", align: "right" },
+  { title: "busy", align: "right" },
+  { title: "thread" },
+  { title: "doing" },
+] as const;
+
+/** The columns that a narrow terminal omits, the least useful first. */
+const OPTIONAL_COLUMNS = ["peak", "busy", "kind", "handled", "thread", "age", "failed"] as const;
+
+/** The width that is reserved for the last column, whose text can have any length. */
+const DOING_WIDTH = 16;
+
+/**
+ * Formats the result of `inspect()`.
+ *
+ * @param width see {@linkcode formatTree}
+ * @param table pass the same table for repeated inspections
+ */
+export function formatInspection(
+  info: SystemInfo,
+  width?: number,
+  table: ActorTable = new ActorTable(),
+): string {
+  const snapshot = { actors: table.update(info), threads: listThreads(info), time: Date.now() };
+  return formatTree(snapshot, width);
 }
 
+/** @param width the width of the terminal, if the output is one */
 export function formatTree(
   snapshot: Pick<Snapshot, "actors" | "threads" | "queues" | "time">,
+  width: number = Infinity,
 ): string {
   const { actors, threads } = snapshot;
-  const right = "right" as const;
   // The row of a group stands for its members, unless a member is notable or has children.
   const notable = findNotableMembers(actors);
   const rows = actors.filter((row, index) =>
     !row.isMember || notable.has(row) || (actors[index + 1]?.depth ?? 0) > row.depth
   );
-  const table = formatTable(
-    [
-      "actor",
-      "kind",
-      "state",
-      { title: "mailbox", align: right },
-      { title: "peak", align: right },
-      { title: "handled", align: right },
-      { title: "failed", align: right },
-      { title: "restarts", align: right },
-      { title: "age", align: right },
-      { title: "busy", align: right },
-      "thread",
-      "doing",
-    ],
-    rows.map(listCells),
-  );
+  const table = formatToFit(rows.map(listCells), width);
   const zombies = threads.filter(({ state }) => state === "zombie").length;
   const sick = threads.filter(({ state }) => state !== "running");
   const notes = sick.map(({ id, state, silentMs }) =>
@@ -57,6 +73,24 @@ export function formatTree(
     `${pluralize(threads.length, "thread")}${zombies > 0 ? `, ${zombies} of them zombies` : ""}`,
     ...notes,
   ].join("\n");
+}
+
+/** Omits optional columns until the rows fit `width`. A long text in the last column may wrap. */
+function formatToFit(rows: readonly (readonly string[])[], width: number): string {
+  const omitted = new Set<string>();
+  const keep = <T>(cells: readonly T[]): T[] =>
+    cells.filter((_, index) => !omitted.has(COLUMNS[index]!.title));
+  const shortened = rows.map((cells) =>
+    cells.with(-1, truncateToWidth(cells.at(-1)!, DOING_WIDTH))
+  );
+  const fits = (): boolean =>
+    formatTable(keep(COLUMNS), shortened.map(keep)).split("\n")
+      .every((line) => displayWidth(line) <= width);
+  for (const title of OPTIONAL_COLUMNS) {
+    if (width === Infinity || fits()) break;
+    omitted.add(title);
+  }
+  return formatTable(keep(COLUMNS), rows.map(keep));
 }
 
 function listCells(row: ActorRow): string[] {

@@ -4,6 +4,7 @@ import type { Command } from "commander";
 import { ActorTable } from "../../../actors/observer/actor_table.ts";
 import { RemoteSystem } from "../../control/remote_system.ts";
 import { EXIT } from "../../exit_codes.ts";
+import { terminalWidth } from "../../io.ts";
 import { jsonLine } from "../../text/json.ts";
 import { formatInspection, formatTree } from "../../text/tree.ts";
 import type { WatchOption } from "../../terminal/watch.ts";
@@ -30,11 +31,14 @@ export const tree: CliCommand = {
     return await withProcess(context, typed, async (remote) => {
       const table = new ActorTable();
       const render = async (): Promise<string> => {
-        if (!json && remote instanceof RemoteSystem) return formatTree(await remote.snapshot());
+        const width = io.stdout.isTTY ? terminalWidth(io.stdout, io.env) : undefined;
+        if (!json && remote instanceof RemoteSystem) {
+          return formatTree(await remote.snapshot(), width);
+        }
         const info = await remote.inspect();
         return json
           ? jsonLine({ cluster: remote.info.name, ...info })
-          : formatInspection(info, table);
+          : formatInspection(info, width, table);
       };
       if ((options as WatchOption).watch === true) {
         await watch({

@@ -50,7 +50,8 @@ export const tree: ConsoleCommand = {
   async run(session, _args, signal) {
     const info = await unlessAborted(session.cluster.inspect(), signal);
     session.setResult({ ...info });
-    session.print(formatInspection(info));
+    const { live, columns } = session.region;
+    session.print(formatInspection(info, live ? columns : undefined));
   },
 };
 
