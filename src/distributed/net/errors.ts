@@ -72,10 +72,12 @@ export class FarError extends Refusal {
   }
 }
 
-export function notSharedError(method: string): Error {
+export function notSharedError(
+  method: string,
+  advice: string = "Add the method to share.methods on both machines",
+): Error {
   const error = new NoSuchMethodError("", method, []);
-  error.message = `The remote machine does not allow calls to the method ${method}. ` +
-    "Add the method to share.methods on both machines";
+  error.message = `The remote machine does not allow calls to the method ${method}. ${advice}`;
   return error;
 }
 

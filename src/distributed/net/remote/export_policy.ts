@@ -51,6 +51,8 @@ export interface ExportPolicy {
   /** Returns whether `machine` may export an actor with this name. */
   owns(machine: string, name: string): boolean;
   readonly methods: Readonly<Record<string, RemoteMethod>>;
+  /** The advice in the error for a method that is not listed. Default: to share the method. */
+  readonly adviceIfNotShared?: string;
   /** The name prefix of cluster peers, if any. Their events are forwarded between machines. */
   readonly peers?: string;
   /**
@@ -77,7 +79,7 @@ export function methodOf(
   const acceptsAll = target === undefined || target.startsWith(SINGLETON_PREFIX);
   if (policy.transparent && acceptsAll) return ANY_CALL;
   const rule = Object.hasOwn(policy.methods, method) ? policy.methods[method] : undefined;
-  if (rule === undefined) throw notSharedError(method);
+  if (rule === undefined) throw notSharedError(method, policy.adviceIfNotShared);
   return rule;
 }
 

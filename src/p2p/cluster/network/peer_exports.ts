@@ -126,6 +126,7 @@ type Methods =
 export const PEER_EXPORT_POLICY: ExportPolicy = {
   prefix: "p2p.",
   peers: PEER_PREFIX,
+  adviceIfNotShared: "Use a peer of this machine, or make the call on the machine of that peer",
   owns(machine, name) {
     if (name === faultAgentName(machine)) return true;
     if (!name.startsWith(PEER_PREFIX)) return false;
