@@ -3,10 +3,12 @@
 import type { Registry } from "../../actors/mod.ts";
 import type { DiskControls, WorldControls } from "../../actors/runtime/mod.ts";
 import { advanceTimeWhileWatching } from "../../actors/simulation/time_advancing_system.ts";
+import { warnOnce } from "../../actors/validate.ts";
 import type { SimulatedCluster, SimulatedClusterOptions, Target } from "./api.ts";
 import { LocalCluster, startOrClose } from "./cluster.ts";
 import { ClusterSimulationBackend } from "./simulation_backend.ts";
 import { checkNames, validateOptions } from "./options.ts";
+import { peerIds } from "./targets.ts";
 
 interface AbandonableCluster extends SimulatedCluster {
   /** Stops virtual time without stopping the peers. Calls that are in progress never settle. */
@@ -25,9 +27,18 @@ export async function createSimulatedCluster(
 ): Promise<AbandonableCluster> {
   checkNames(options);
   validateOptions(options);
+  warnOfUnknownPeers(options);
   return await startOrClose(
     new SimulatedLocalCluster(options, new ClusterSimulationBackend(options)),
   );
+}
+
+/** Earlier releases ignored such a key, so it is no error, unlike on threads. */
+function warnOfUnknownPeers(options: SimulatedClusterOptions): void {
+  const ids = peerIds(options);
+  for (const peer of Object.keys(options.files ?? {}).filter((key) => !ids.includes(key))) {
+    warnOnce(`files["${peer}"] has no effect, because the peers are ${ids[0]} to ${ids.at(-1)}`);
+  }
 }
 
 class SimulatedLocalCluster extends LocalCluster implements AbandonableCluster {

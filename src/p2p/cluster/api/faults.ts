@@ -15,7 +15,8 @@ import type { Target } from "./peers.ts";
  * - `terminate`: terminates its thread from outside.
  * - `throw`: makes it throw an error.
  * - `hang`: blocks its event loop until it is killed.
- * - `exit`: makes it exit its own thread.
+ * - `exit`: makes it exit its own thread. The exit is graceful, so a tracker resigns first, and the
+ *   failover does not wait for a timeout.
  * - `memory`: makes it run out of heap memory.
  */
 export type CrashKind = typeof CRASH_KINDS[number];

@@ -1,0 +1,106 @@
+// Crashes, stops and starts the actors in a cluster's option `children`.
+
+import { InvalidOptionError } from "../../../actors/mod.ts";
+import { expectRestart } from "../../../actors/runtime/core/faults/expect_restart.ts";
+import {
+  type AnyChildSpec,
+  ChildNotFoundError,
+  ChildRestartingError,
+  ChildRunningError,
+} from "../../../actors/supervision/mod.ts";
+import type { CrashKind, Target } from "../api.ts";
+import type { ClusterContext } from "../context.ts";
+import { KeyedLock, type PeerControls } from "../peers/peer_lifecycle.ts";
+import { CHILD_SUPERVISOR } from "./settings.ts";
+import type { SupervisorRequest } from "./supervision_tree.ts";
+
+/** The user's actors, which are addressed by their name or their child ID. */
+export class OwnActors implements PeerControls {
+  readonly #cluster: ClusterContext;
+  /** The IDs of the children that stay down until they are restarted explicitly. */
+  readonly #held = new Set<string>();
+  readonly #lock = new KeyedLock();
+
+  constructor(cluster: ClusterContext) {
+    this.#cluster = cluster;
+  }
+
+  /** Returns the name of the child that `target` addresses, or its ID if it has no name. */
+  resolve(target: Target): string | undefined {
+    const spec = this.#find(target);
+    return spec?.name ?? spec?.id;
+  }
+
+  isHeld(id: string): boolean {
+    return this.#held.has(id);
+  }
+
+  async crash(name: string, how: CrashKind, hold: boolean): Promise<void> {
+    if (how !== "terminate") {
+      throw new InvalidOptionError("how", how, `terminate, because "${name}" is not a peer`);
+    }
+    const { faults, system } = this.#cluster;
+    const { id } = hold ? this.#findRestartable(name) : this.#find(name)!;
+    await this.#lock.runExclusive(id, async () => {
+      const children = await this.#ask((ask) => ask.whichChildren());
+      const ref = children.find((each) => each.id === id)?.ref;
+      if (typeof ref !== "object") {
+        const message = `"${name}" is already down. Restart it first`;
+        throw new InvalidOptionError("actor", name, "an actor that is running", { message });
+      }
+      faults.announce("crash", [name], { how });
+      if (hold) this.#held.add(id);
+      await system.kill(ref);
+    });
+  }
+
+  async restart(name: string): Promise<void> {
+    const { faults, registry, system } = this.#cluster;
+    const { id } = this.#findRestartable(name);
+    faults.announce("restart", [name], {});
+    await this.#lock.runExclusive(id, async () => {
+      using _expected = expectRestart(registry, name, system.root);
+      await this.#stop(id);
+      this.#held.delete(id);
+      await this.#ask((ask) => ask.restartChild(id)).catch((error) => {
+        // A new supervisor has started the child.
+        if (!(error instanceof ChildRunningError || error instanceof ChildRestartingError)) {
+          throw error;
+        }
+      });
+    });
+  }
+
+  stop(name: string): Promise<void> {
+    const { id } = this.#find(name)!;
+    return this.#lock.runExclusive(id, () => this.#stop(id));
+  }
+
+  async #stop(id: string): Promise<void> {
+    this.#held.add(id);
+    await this.#ask((ask) => ask.terminateChild(id)).catch((error) => {
+      // A supervisor removes a temporary child that has exited.
+      if (!(error instanceof ChildNotFoundError)) throw error;
+    });
+  }
+
+  #ask<T>(request: SupervisorRequest<T>): Promise<T> {
+    return this.#cluster.tree.ask(CHILD_SUPERVISOR, request);
+  }
+
+  #find(target: Target): AnyChildSpec | undefined {
+    const { children = [] } = this.#cluster.options;
+    return children.find(({ name }) => name !== undefined && name === target) ??
+      children.find(({ id }) => id === target);
+  }
+
+  /** @throws InvalidOptionError if the child's supervisor forgets it when it exits */
+  #findRestartable(name: string): AnyChildSpec {
+    const spec = this.#find(name)!;
+    if (spec.restart !== "temporary") return spec;
+    throw new InvalidOptionError("actor", name, "a child that is not temporary", {
+      message: `"${name}" cannot start again, because it is a temporary child`,
+      hint: 'Give it restart: "permanent" or "transient".',
+    });
+  }
+}
