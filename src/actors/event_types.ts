@@ -41,7 +41,10 @@ type MutableList<T> = T extends readonly (infer Item)[] ? Item[] extends T ? Mut
 
 /** Like {@linkcode EventOf}, but reading a field that the map does not list is an error. */
 export type StrictEventOf<M, K extends keyof M = keyof M> = {
-  [P in K]: Omit<SystemEvent, "kind" | "data"> & { readonly kind: P; readonly data: M[P] };
+  [P in K]: Omit<SystemEvent, "kind" | "data"> & {
+    readonly kind: P;
+    readonly data: { readonly [F in keyof M[P]]: M[P][F] };
+  };
 }[K];
 
 /**
@@ -55,8 +58,10 @@ export type AnyEventListener = { listen(event: SystemEvent): void }["listen"];
 // The first test keeps callers with a generic kind compiling while no kind is declared.
 export type EmittedData<K extends string> = [keyof CustomEventMap] extends [never]
   ? SystemEvent["data"]
-  : K extends keyof CustomEventMap ? Readonly<CustomEventMap[K]>
-  : SystemEvent["data"];
+  : DataOf<CustomEventMap, K>;
+
+/** The `data` of the kind `K` in the map `M`. A kind that the map does not list can have any. */
+export type DataOf<M, K extends string> = K extends keyof M ? Readonly<M[K]> : SystemEvent["data"];
 
 /** A function that emits the events of the map `M`. */
 export type Emitter<M> = <K extends keyof M>(kind: K, data: M[K]) => void;

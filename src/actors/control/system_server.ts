@@ -1,7 +1,7 @@
 // Serves the control socket of an actor system that was created with `observe`.
 
 import process from "node:process";
-import { InvalidOptionError, type SystemEvent } from "../mod.ts";
+import { InvalidOptionError } from "../mod.ts";
 import { ActorTable, findActor, listThreads } from "../observer/actor_table.ts";
 import { IncidentLog } from "../observer/incident_log.ts";
 import { toPlainData } from "../observer/plain_data.ts";
@@ -21,6 +21,8 @@ import { checkParams } from "./params.ts";
 import { QueueReports } from "./queue_reports.ts";
 import { controlFolder, ensurePrivateFolder, socketPath } from "./sockets.ts";
 import { type SubscribeOptions, Subscriptions } from "./subscriptions.ts";
+import type { LiveEvent } from "../runtime/core/events/event_map.ts";
+import type { AnyEventListener } from "../event_types.ts";
 
 /** Each search visits every actor, so further searches in one snapshot are ignored. */
 const MAX_SEARCHES = 8;
@@ -96,11 +98,11 @@ class Observation {
   }
 
   /** Returns an `onEvent` option that records each event and then calls the user's `onEvent`. */
-  listenAlongside(onEvent: SystemOptions["onEvent"]): (event: SystemEvent) => void {
+  listenAlongside(onEvent: SystemOptions["onEvent"]): AnyEventListener {
     // Return an invalid `onEvent` unwrapped, so that the system's option validation still rejects
     // it.
     if (onEvent !== undefined && typeof onEvent !== "function") return onEvent;
-    return (event) => {
+    return (event: LiveEvent) => {
       this.#log.add(event);
       this.#feed.add({ ...event, data: toPlainData(event.data) });
       onEvent?.(event);

@@ -6,6 +6,7 @@ import { formatDuration } from "../util/units.ts";
 import { pluralize } from "../util/text.ts";
 import { describeError, truncate } from "./plain_data.ts";
 import type { Incident } from "./protocol.ts";
+import type { LiveEvent } from "../runtime/core/events/event_map.ts";
 
 const MAX_INCIDENTS = 100;
 const MAX_NAMED_ACTORS = 3;
@@ -47,9 +48,9 @@ export class IncidentLog {
   }
 
   /** Records crashes, faults and supervisor responses, and tracks the actors on each thread. */
-  add(event: SystemEvent): void {
-    const { kind, node, actor = "", data } = event;
-    switch (kind) {
+  add(event: LiveEvent): void {
+    const { node, actor = "" } = event;
+    switch (event.kind) {
       case "actor.started": {
         if (node === "main") return;
         const actors = this.#threads.get(node) ?? new Map<string, string>();
@@ -61,22 +62,22 @@ export class IncidentLog {
         return this.#addCrash(event, this.#labelExited(event));
       case "actor.exited":
         this.#threads.get(node)?.delete(actor);
-        if (this.#cleaningUp.delete(actor) || data["declined"] === true) return;
+        if (this.#cleaningUp.delete(actor) || event.data.declined) return;
         return this.#addCrash(event, this.#labelExited(event));
       case "node.down":
         for (const [id, home] of this.#cleaningUp) if (home === node) this.#cleaningUp.delete(id);
         return this.#addThreadCrash(event);
       case "fault.crash": {
-        const target = String(data["peers"]);
+        const target = String(event.data.peers);
         return this.#record(event, "injected", this.#findLabel(target) ?? target, "");
       }
       case "supervisor.restart": {
-        const delay = Number(data["delay"]);
+        const { delay } = event.data;
         const detail = delay > 0 ? `Backoff: ${formatDuration(delay)}` : "";
         return this.#record(event, "restart", this.#labelChild(event), detail);
       }
       case "supervisor.start_failed": {
-        const { summary, stack } = describeError(data["error"]);
+        const { summary, stack } = describeError(event.data.error);
         return this.#record(event, "start_failed", this.#labelChild(event), summary, { stack });
       }
       case "supervisor.gave_up":
@@ -85,21 +86,25 @@ export class IncidentLog {
   }
 
   /** Returns the label of an exited actor. The members of a group share the label of the group. */
-  #labelExited(event: SystemEvent): string {
+  #labelExited(event: LiveEvent<"actor.crashed" | "actor.exited">): string {
     const { actor = "", name, data: { group } } = event;
     const label = this.#findLabel(actor);
     const hasChildId = label !== undefined && label !== name && !label.startsWith(actor);
-    return typeof group === "string" && !hasChildId ? group : label ?? defaultLabel(event);
+    return group !== undefined && !hasChildId ? group : label ?? defaultLabel(event);
   }
 
-  #labelChild({ actor, name, data }: SystemEvent): string {
-    const label = String(data["name"] ?? data["id"]);
-    const isGenerated = data["name"] === undefined && /#\d+$/.test(label);
+  #labelChild(
+    { actor, name, data }: LiveEvent<
+      "supervisor.restart" | "supervisor.start_failed" | "supervisor.gave_up"
+    >,
+  ): string {
+    const label = data.name ?? data.id;
+    const isGenerated = data.name === undefined && /#\d+$/.test(label);
     return isGenerated ? `a child of ${name ?? this.#findLabel(String(actor)) ?? actor}` : label;
   }
 
   /** Records one incident that names the actors that were running on the thread. */
-  #addThreadCrash(event: SystemEvent): void {
+  #addThreadCrash(event: LiveEvent<"node.down">): void {
     const actors = [...this.#threads.get(event.node) ?? []];
     this.#threads.delete(event.node);
     if (actors.length === 0) return;
@@ -110,11 +115,15 @@ export class IncidentLog {
   }
 
   /** Counts and records a crash of `subject`, unless the event's exit reason is not a failure. */
-  #addCrash(event: SystemEvent, subject: string): void {
-    const failure = describeFailure(event.data["reason"] as ExitReason | undefined);
+  #addCrash(
+    event: LiveEvent<"actor.crashed" | "actor.exited" | "node.down">,
+    subject: string,
+  ): void {
+    const failure = describeFailure(event.data.reason);
     if (failure === undefined) return;
     this.#crashes++;
-    const isKeyed = event.name !== undefined && subject === event.data["group"];
+    const isKeyed = event.name !== undefined && "group" in event.data &&
+      subject === event.data.group;
     const member = isKeyed ? truncate(event.name, MAX_SUBJECT_LENGTH) : undefined;
     this.#record(event, "crash", subject, failure.summary, { stack: failure.stack, member });
   }
@@ -189,10 +198,10 @@ function describeFailure(
   }
 }
 
-function describeLimit({ data }: SystemEvent): string {
-  if (data["why"] === "max_restarts") return "The child reached backoff.maxRestarts";
-  const restarts = pluralize(Number(data["intensity"]), "restart");
-  return `More than ${restarts} within ${Number(data["periodMs"]) / 1_000} s`;
+function describeLimit({ data }: LiveEvent<"supervisor.gave_up">): string {
+  if (data.why === "max_restarts") return "The child reached backoff.maxRestarts";
+  const restarts = pluralize(data.intensity, "restart");
+  return `More than ${restarts} within ${data.periodMs / 1_000} s`;
 }
 
 function defaultLabel({ actor, name, data: { module } }: SystemEvent): string {

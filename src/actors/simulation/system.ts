@@ -31,6 +31,7 @@ import { DISK_RULES, FaultTargetNames, SimulationControls } from "./world_contro
 import { CallbackEvent, type ThreadLoop } from "./thread_loop.ts";
 import { createFaultBackend } from "./simulated_faults.ts";
 import { isError } from "../util/is_error.ts";
+import type { LiveEvent } from "../runtime/core/events/event_map.ts";
 
 const DEFAULT_DISK_RULES: DiskRules = {
   latency: uniform(0.1, 1),
@@ -157,7 +158,7 @@ export class SimulatedWorld {
   readonly #outside: <T>(fn: () => T) => T;
   #system: TimeAdvancingSystem | undefined;
   #inner: HostedSystem | undefined;
-  #observeEvent: ((event: SystemEvent) => void) | undefined;
+  #observeEvent: ((event: LiveEvent) => void) | undefined;
 
   /**
    * @param recordsTrace whether to record an event trace
@@ -275,14 +276,14 @@ export class SimulatedWorld {
       "root" | "threads" | "onEvent" | "liveness"
     >,
   ): Promise<SimulatedSystem> {
-    const handleEvent = (event: SystemEvent): void => {
+    const handleEvent = (event: LiveEvent): void => {
       this.#onTrace?.(eventLine(event));
       this.recorder?.event(event);
       this.#observeEvent?.(event);
       if (event.kind === "supervisor.restart") {
         const earlier = this.resources.lastRestart?.longestDelay ?? 0;
         this.resources.lastRestart = {
-          longestDelay: Math.max(earlier, Number(event.data["delay"])),
+          longestDelay: Math.max(earlier, event.data.delay),
         };
       }
       if (onEvent !== undefined) this.#outside(() => onEvent(event));
@@ -326,7 +327,7 @@ export class SimulatedWorld {
    * `system.on()`, because any `system.on()` listener disables the fast shutdown in
    * {@linkcode leave}.
    */
-  observeEvents(fn: (event: SystemEvent) => void): void {
+  observeEvents(fn: (event: LiveEvent) => void): void {
     this.#observeEvent = fn;
   }
 

@@ -1,7 +1,6 @@
 // The client for a cluster in another process. It offers the interface of a local cluster over the
 // control socket.
 
-import { EventEmitter } from "eventemitter3";
 import type { SystemEvent } from "../../actors/mod.ts";
 import type {
   Agreement,
@@ -30,13 +29,12 @@ import {
   isClusterInfo,
   type RegistryReader,
 } from "./cli_cluster.ts";
+import { Listeners } from "../../actors/runtime/core/events/listeners.ts";
 
 interface EventSubscriber {
   onEvent(event: WireEvent): void;
   onSubscribed(view: readonly PeerView[], lost: number): void;
 }
-
-type Listeners = { [kind: string]: (event: SystemEvent) => void };
 
 /** A cluster in another process, accessed through its control socket. */
 export class RemoteCluster implements CliCluster, AsyncDisposable {
@@ -56,7 +54,7 @@ export class RemoteCluster implements CliCluster, AsyncDisposable {
   readonly #cluster: Remote<"cluster">;
   readonly #socket: Remote<"socket">;
   readonly #connection: Connection;
-  readonly #emitter = new EventEmitter<Listeners>();
+  readonly #listeners = new Listeners();
   readonly #readers = new Map<number, EventSubscriber>();
   #view: ClusterView;
   #subscriptions = 0;
@@ -127,8 +125,7 @@ export class RemoteCluster implements CliCluster, AsyncDisposable {
     await this.read({ last: 0 }, (event) => {
       const local = fromWire(event);
       this.#view = applyEvent(this.#view, local);
-      this.#emitter.emit(local.kind, local);
-      this.#emitter.emit("*", local);
+      this.#listeners.emit(local);
     }, (view) => this.#view = indexPeers(view));
   }
 
@@ -208,14 +205,7 @@ export class RemoteCluster implements CliCluster, AsyncDisposable {
     fn: (event: SystemEvent) => void,
     { signal }: { readonly signal?: AbortSignal } = {},
   ): Disposable {
-    const off = (): void => {
-      this.#emitter.off(kind, fn);
-      signal?.removeEventListener("abort", off);
-    };
-    if (signal?.aborted) return { [Symbol.dispose]: off };
-    this.#emitter.on(kind, fn);
-    signal?.addEventListener("abort", off, { once: true });
-    return { [Symbol.dispose]: off };
+    return this.#listeners.add(kind, fn, signal);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -46,6 +46,8 @@ import {
 } from "./view.ts";
 import { type VoteStore, VoteWriteQueue } from "./vote_store.ts";
 import { newVoterId, peerOf, uriOf } from "./voter_id.ts";
+import type { VoterEvents } from "./events.ts";
+import type { DataOf } from "../../actors/mod.ts";
 
 /**
  * Runs the election state machine in an actor, and performs the effects that it requests in order:
@@ -467,15 +469,15 @@ export class Voter {
    * Emits an election event. Includes the voter ID if it differs from the peer ID, because the
    * events of other peers refer to this peer by its voter ID.
    */
-  #emit(
-    kind: string,
-    data: Readonly<Record<string, unknown>>,
+  #emit<K extends string>(
+    kind: K,
+    data: DataOf<VoterEvents, K>,
     { generation }: Config = this.#state.config,
   ): void {
     const { id } = this.#options;
     const voter = this.#state.settings.peerId;
     const cause = this.#cause;
-    this.#ctx.emit(kind, {
+    this.#ctx.emit<string>(kind, {
       peer: id,
       ...(voter !== id && { voter }),
       ...(generation !== undefined && { generation }),

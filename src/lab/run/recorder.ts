@@ -3,6 +3,7 @@
 import type { SystemEvent } from "../../actors/mod.ts";
 import type { TraceLine } from "../results/run_result.ts";
 import { MessageCounter } from "./message_counter.ts";
+import type { LabEventMap } from "../../p2p/cluster/events/fault_events.ts";
 
 /** Frequent event kinds that no check needs. They reach `onLine`, but not the journal. */
 const UNJOURNALED_KINDS: ReadonlySet<string> = new Set([
@@ -79,9 +80,11 @@ export class Recorder {
   }
 
   /** Records an action of the run itself at `t` milliseconds, and returns its sequence number. */
-  note(t: number, kind: string, data: Readonly<Record<string, unknown>>): number {
+  note<K extends keyof LabEventMap>(t: number, kind: K, data: LabEventMap[K]): number {
     const seq = ++this.#seq;
-    if (kind === "lab.fault") this.#causes.recordFault(data["peers"] as readonly string[], seq);
+    if (kind === "lab.fault") {
+      this.#causes.recordFault((data as LabEventMap["lab.fault"]).peers, seq);
+    }
     this.#keep({ v: 1, seq, t, kind, data });
     return seq;
   }

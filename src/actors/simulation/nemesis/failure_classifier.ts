@@ -1,10 +1,11 @@
 // Decides whether a test failure is an expected result of injected faults, and therefore not
 // evidence of a bug.
 
-import { ActorError, type ActorId, type ExitReason, type SystemEvent } from "../../mod.ts";
+import { ActorError, type ActorId } from "../../mod.ts";
 import { NotReachedError, StalledError } from "../errors.ts";
 import type { Nemesis } from "./nemesis.ts";
 import { isError } from "../../util/is_error.ts";
+import type { LiveEvent } from "../../runtime/core/events/event_map.ts";
 
 /** The codes with which the runtime reports that an actor could not be reached in time. */
 const UNAVAILABLE: ReadonlySet<string> = new Set([
@@ -42,13 +43,13 @@ export class FailureClassifier {
   }
 
   /** Records the events that may explain a later failure of the test. */
-  observe({ kind, name, actor, data }: SystemEvent): void {
+  observe({ kind, name, actor, data }: LiveEvent): void {
     const { isDisturbed } = this.#nemesis;
     if (kind === "supervisor.gave_up") this.#gaveUp ||= isDisturbed;
     else if (kind === "supervisor.start_failed") {
-      this.#hadOwnError ||= !stemsFromUnavailability(data["error"]);
+      this.#hadOwnError ||= !stemsFromUnavailability(data.error);
     } else if (kind === "actor.crashed" || kind === "actor.exited") {
-      const reason = data["reason"] as ExitReason;
+      const { reason } = data;
       if (reason.kind !== "error") return;
       if (!stemsFromUnavailability(reason.error)) this.#hadOwnError = true;
       else if (isDisturbed && !this.#isSupervised(actor)) this.#lostActor ??= name ?? String(actor);

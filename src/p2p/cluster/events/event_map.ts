@@ -1,5 +1,6 @@
 // Collects the types of the events that a cluster emits.
 
+import type { StrictEventOf } from "../../../actors/mod.ts";
 import type { SystemEventMap } from "../../../actors/runtime/core/events/event_map.ts";
 import type { ElectionSteps, PeerId } from "../../../distributed/election/mod.ts";
 import type { VoterEvents } from "../../../distributed/voter/events.ts";
@@ -27,3 +28,9 @@ export interface EventsOfPeers
 
 /** The `data` of each event kind of a cluster, including those of its actor system. */
 export interface ClusterEventMap extends SystemEventMap, EventsOfPeers, ClusterFaultEvents {}
+
+/** A live event of a cluster, as troupe's own readers see it. */
+export type ClusterEvent<K extends keyof ClusterEventMap = keyof ClusterEventMap> = StrictEventOf<
+  ClusterEventMap,
+  K
+>;

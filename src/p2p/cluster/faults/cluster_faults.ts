@@ -130,7 +130,7 @@ export class ClusterFaults implements Faults {
       ? this.#resolveRunning(target)
       : this.#cluster.resolveOwn(target);
     const parameters = { ...details };
-    return this.#ledger.begin(verb, [peer], parameters, { thread: peer, parameters });
+    return this.#ledger.begin<PeerVerb>(verb, [peer], parameters, { thread: peer, parameters });
   }
 
   pause(peer: Target, { asleep }: { readonly asleep?: boolean } = {}): Undo {

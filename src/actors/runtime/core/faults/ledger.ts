@@ -7,6 +7,8 @@ import type { FaultEffects } from "./effects.ts";
 import { computeLinkRules, type LinkChange } from "./links.ts";
 import type { ParameterizedVerb, ParameterType, ThreadVerb } from "./parameters.ts";
 import { listParameters, sumOf } from "./parameters.ts";
+import type { DataOf } from "../../../event_types.ts";
+import type { SystemFaultEvents } from "../events/fault_events.ts";
 
 /** What a ledger needs from the actor system or cluster that owns it. */
 interface LedgerHost {
@@ -31,6 +33,11 @@ type FaultEffect =
     /** Resolves when the most recent call of `update()` has taken effect. */
     settled?(): Promise<void>;
   };
+
+/** The fields of the event `fault.<V>` that the ledger does not add itself. */
+export type FaultData<V extends string> =
+  & Readonly<Record<string, unknown>>
+  & (V extends unknown ? Omit<DataOf<SystemFaultEvents, `fault.${V}`>, "id" | "peers"> : never);
 
 interface LedgerEntry<Verb> {
   readonly id: number;
@@ -95,10 +102,10 @@ export class FaultLedger<Verb extends string> {
    *
    * @throws SystemClosedError
    */
-  announce(
-    verb: Verb,
+  announce<V extends Verb>(
+    verb: V,
     targets: readonly string[],
-    data: Readonly<Record<string, unknown>>,
+    data: FaultData<V>,
   ): number {
     if (this.#closed) throw new SystemClosedError(this.#host.closedMessage);
     const id = ++this.#lastId;
@@ -107,10 +114,10 @@ export class FaultLedger<Verb extends string> {
   }
 
   /** Emits `fault.<verb>` and applies the fault. Throws like {@linkcode checkSupported}. */
-  begin(
-    verb: Verb,
+  begin<V extends Verb>(
+    verb: V,
     targets: readonly string[],
-    data: Readonly<Record<string, unknown>>,
+    data: FaultData<V>,
     effect: FaultEffect,
   ): Undo {
     this.checkSupported(verb);
