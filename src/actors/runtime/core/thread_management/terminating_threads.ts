@@ -85,7 +85,7 @@ export class TerminatingThreads {
 }
 
 /** How long a shared thread may take to kill one of its actors. */
-const KILL_TIMEOUT_MS = 5_000;
+export const KILL_TIMEOUT_MS = 5_000;
 
 interface PendingKill {
   readonly at: number;
