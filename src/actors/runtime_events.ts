@@ -97,13 +97,16 @@ export interface RuntimeEvents {
   };
   /**
    * An actor did not stop within `timeout` milliseconds and is killed. `shutdown` is true if the
-   * whole system was shutting down and exceeded its timeout.
+   * whole system was shutting down and exceeded its timeout. `orphan` is true if the actor had no
+   * cleanup, and was blocking its dedicated thread when its parent exited.
    */
   "actor.stop_timeout": {
     /** The exceeded limit, in milliseconds. */
     readonly timeout: number;
     /** True if the whole system was shutting down. */
     readonly shutdown?: boolean;
+    /** True if the actor was blocking its dedicated thread when its parent exited. */
+    readonly orphan?: boolean;
     /** The module that the actor was loaded from, if the actor has no name. */
     readonly module?: string;
   };
@@ -179,19 +182,23 @@ export interface RuntimeEvents {
   };
   /**
    * An actor rejected a message that was sent with `tell`. The sender does not receive the error,
-   * because `tell` has no reply.
+   * because `tell` has no reply. `shutdown` is true if the tell threw an error that did not crash
+   * the actor because a shutdown was handling queued tells. `method` is then `callback` for a
+   * callback, such as that of a timer.
    */
   "tell.refused": {
     /** The method that the message called. */
     readonly method: string;
     /** The error with which the actor rejected the message. */
     readonly error: EventError;
+    /** True if the error would have crashed the actor outside a shutdown. */
+    readonly shutdown?: boolean;
   };
   /** A shutdown stopped the `actors` before they had handled `count` queued tells. */
   "tell.undelivered": {
     /** The IDs of the actors that had queued tells. */
     readonly actors: readonly ActorId[];
-    /** The number of unhandled tells. */
+    /** The number of tells that were dropped, or abandoned while they ran. */
     readonly count: number;
   };
   /**

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import process from "node:process";
 import { it } from "node:test";
 import { actor } from "../../../src/actor.ts";
+import { CrashReports } from "../../../src/actors/runtime/core/events/crash_reports.ts";
 import { simulate } from "../../../src/testing.ts";
 
 const SHARED = { pool: "shared" };
@@ -41,11 +42,6 @@ async function start(home) {
       parent.tell[ending]();
       await world.advance(ms);
     },
-    /** A simulation looks for overdue kills only while it is detecting a new hang. */
-    async checkThreads() {
-      world.world.hang(await world.system.spawn(worker, undefined, { placement: "thread" }));
-      await world.advance(2_000);
-    },
     [Symbol.asyncDispose]: world.close,
   };
 }
@@ -56,7 +52,6 @@ for (const [home, ending] of [...ENDINGS, ["thread", "kill"], ["local", "kill"]]
     await t.parent.ask.spawn(SHARED);
     const bystander = await t.world.system.spawn(worker, undefined, { placement: SHARED });
     await t.endParentWhileBusy(bystander, ending, 20_000);
-    await t.checkThreads();
     t.world.world.resume(bystander);
     await bystander.ask.work();
     assert.ok(t.seen.isParentDown);
@@ -66,7 +61,6 @@ for (const [home, ending] of [...ENDINGS, ["thread", "kill"], ["local", "kill"]]
     await using t = await start(home);
     await t.world.system.spawn(worker, undefined, { placement: SHARED });
     await t.endParentWhileBusy(await t.parent.ask.spawn(SHARED), ending, 20_000);
-    await t.checkThreads();
     assert.ok(t.seen.isParentDown);
   });
 }
@@ -78,6 +72,20 @@ for (const [home, ending] of ENDINGS) {
     await helper.ask.spawn("thread", "onTerminate");
     await t.endParentWhileBusy(helper, ending, 1_000);
     assert.deepEqual(t.seen, { isParentDown: true, cleanups: 1 });
+  });
+
+  it(`${ending}() of a ${home} parent reports a busy child that is terminated`, async () => {
+    await using t = await start(home);
+    const reports = [];
+    const reporter = new CrashReports((report) => reports.push(report));
+    t.world.system.on("actor.stop_timeout", (event) => reporter.handleEvent(event));
+    await t.parent.ask.spawn("thread");
+    const busy = await t.parent.ask.spawn("thread");
+    await t.endParentWhileBusy(busy, ending, 1_000);
+    reporter.flush();
+    assert.equal(reports.length, 1);
+    assert.ok(reports[0].startsWith(`${busy.id} was killed in the middle of a computation`));
+    assert.match(reports[0], /give the child an onTerminate/);
   });
 
   for (const cleanup of ["onTerminate", "signal"]) {

@@ -7,6 +7,7 @@ import type { ActorNode } from "../../node/node.ts";
 /** The time counts only while an actor has a backlog, so slow cleanup does not use it up. */
 export class BacklogBudget implements Disposable {
   readonly #node: ActorNode;
+  readonly #onBegin: () => void;
   readonly #draining = new Set<ActorId>();
   /** The number of dropped tells, by receiver. */
   readonly #dropped = new Map<ActorId, number>();
@@ -14,19 +15,20 @@ export class BacklogBudget implements Disposable {
   #resumedAt = 0;
   #timer: Disposable | undefined;
 
-  constructor(node: ActorNode, ms: number) {
+  /** @param onBegin called when the first actor begins to handle its queued tells */
+  constructor(node: ActorNode, ms: number, onBegin: () => void) {
     this.#node = node;
+    this.#onBegin = onBegin;
     this.#leftMs = ms;
   }
 
-  record({ of, isOver, tells }: BacklogEnvelope): void {
-    if (isOver) {
-      if (tells > 0) this.#dropped.set(of, tells);
-      if (this.#draining.delete(of) && this.#draining.size === 0) this.#pause();
-    } else {
+  record({ of, phase, dropped }: BacklogEnvelope): void {
+    if (dropped > 0) this.#dropped.set(of, (this.#dropped.get(of) ?? 0) + dropped);
+    if (phase === "tells") {
+      if (this.#timer === undefined) this.#onBegin();
       if (this.#draining.size === 0) this.#resume();
       this.#draining.add(of);
-    }
+    } else if (this.#draining.delete(of) && this.#draining.size === 0) this.#pause();
   }
 
   /** Reports all dropped tells in one event. */

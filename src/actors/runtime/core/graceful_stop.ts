@@ -37,6 +37,8 @@ export class GracefulStop {
   /** Until this time, the shutdown waits for name lookups and for unsupervised actors' methods. */
   readonly #graceEnd: number;
   readonly #inOrderEnd: number;
+  /** The last part of the timeout, in which no actor waits for a queued tell that is running. */
+  readonly #reservedMs: number;
   #over = false;
 
   /** @param timeout milliseconds from now */
@@ -52,6 +54,7 @@ export class GracefulStop {
     node.base.shutdownAt = now;
     node.base.drainDeadline = now + timeout / 2;
     this.#inOrderEnd = now + timeout * ORDERED_STOP_FRACTION;
+    this.#reservedMs = timeout === Infinity ? 0 : timeout * (1 - ORDERED_STOP_FRACTION);
   }
 
   /** Waits for `work` until the shutdown times out, but gives it at least `minWaitMs`. */
@@ -76,9 +79,10 @@ export class GracefulStop {
       if (extensionMs === 0) return;
       this.#deadline = Math.max(this.#deadline, this.#clock.now() + extensionMs);
       this.#node.base.drainDeadline = this.#deadline - extensionMs / 2;
+      if (this.#node.termination.backlogs.isDelayed) this.#announceDelay();
     });
     using _lateTells = this.#countLateTells();
-    using budget = new BacklogBudget(this.#node, this.#backlogMs);
+    using budget = new BacklogBudget(this.#node, this.#backlogMs, () => this.#announceDelay());
     const { backlogs } = this.#node.termination;
     backlogs.budget = budget;
     backlogs.childDrain = "backlog";
@@ -90,6 +94,15 @@ export class GracefulStop {
     }
     backlogs.budget = undefined;
     this.#over = true;
+  }
+
+  /** Informs all threads that queued tells delay the shutdown, and how long they still may. */
+  #announceDelay(): void {
+    const { id, base } = this.#node;
+    const leftMs = this.#deadline - this.#reservedMs - this.#clock.now();
+    for (const node of [id, ...this.#manager.readyNodes]) {
+      base.post(node, { kind: "shutdown_delayed", leftMs });
+    }
   }
 
   /** Counts the tells to `keyed()` children that have stopped, and reports them when disposed. */
