@@ -20,27 +20,6 @@ knownIssue("A new job can overtake waiting jobs after the clock is set back", {
   assert.deepEqual(names("run"), ["running", "waiting", "newer"], "the jobs ran out of order");
 });
 
-knownIssue("A sent message can lose an attempt to another call's rejected change", {
-  failsWith: /the valid message was kept as failed/,
-}, async () => {
-  const rows = new MemoryStore().rows("inbox");
-  const storage = storageWith((ctx) => ({
-    async save(key, commit) {
-      await ctx.sleep(5);
-      if (commit.row?.value.includes("bad")) throw new Error("constraint");
-      rows.save(key, commit);
-    },
-    isRejection: (error) => error.message === "constraint",
-  }), rows);
-  await using app = await openInboxes(storage, { maxAttempts: 1 });
-  await app.post("a", ["valid"], 20);
-  for (let call = 0; call < 50; call++) await assert.rejects(app.via("a").ask.add("bad"));
-  const log = await app.readAfter(60_000, "a");
-  const { failedMessages } = await app.statusAt("a");
-  assert.equal(failedMessages.count, 0, "the valid message was kept as failed");
-  assert.deepEqual(log, ["valid"]);
-});
-
 knownIssue("Deleting a key with millions of messages blocks other keys", {
   failsWith: /one commit removed all messages/,
 }, async () => {

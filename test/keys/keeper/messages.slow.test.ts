@@ -330,6 +330,23 @@ for (const delay of [0, 10]) {
   });
 }
 
+test("a message loses no attempt to the rejected changes of calls", async () => {
+  const rows = new MemoryStore().rows("inbox");
+  const storage = storageWith((ctx) => ({
+    async save(key, commit) {
+      await ctx.sleep(5);
+      if (commit.row?.value.includes("bad")) throw new Error("constraint");
+      rows.save(key, commit);
+    },
+    isRejection: (error) => error.message === "constraint",
+  }), rows);
+  await using app = await openInboxes(storage, { maxAttempts: 1 });
+  await app.post("a", ["valid"], 20);
+  for (let call = 0; call < 50; call++) await assert.rejects(app.via("a").ask.add("bad"));
+  assert.deepEqual(await app.readAfter(60_000, "a"), ["valid"]);
+  assert.equal((await app.statusAt("a")).failedMessages.count, 0);
+});
+
 test("expired outcomes are removed although their keys never start", async () => {
   const rows = new MemoryRows();
   for (const n of range(2_500)) {

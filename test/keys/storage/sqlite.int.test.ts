@@ -11,7 +11,7 @@ import { root } from "../../root.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 import { openRecords } from "../state/contract.ts";
-import { sendRejectedValue } from "../keeper/rejections.ts";
+import { sendAmongRejectedCalls, sendRejectedValue } from "../keeper/rejections.ts";
 import { createDatabase, useTables } from "./sqlite_tables.ts";
 import { checkOverdueNames, checkTable, checkTableLimits } from "./table_contract.ts";
 
@@ -222,6 +222,13 @@ test("a message whose value a trigger or an index rejects is kept as failed", as
     const error = await sendRejectedValue(sqliteStorage(db.path), () => db.connection.exec(sql));
     assert.match(error, /forbidden|malformed JSON/);
   }
+});
+
+test("sent messages take effect while a constraint rejects the changes of calls", async () => {
+  await using db = await createDatabase();
+  const forbid = () =>
+    db.connection.exec(`CREATE INDEX guard ON troupe_state (json(replace(value, 'bad', '"')))`);
+  await sendAmongRejectedCalls(sqliteStorage(db.path), forbid);
 });
 
 test("the names with overdue messages are listed", async () => {

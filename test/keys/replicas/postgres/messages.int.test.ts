@@ -8,7 +8,7 @@ import {
   postgresStorage,
   supervisor,
 } from "../../../../src/mod.ts";
-import { sendRejectedValue } from "../../keeper/rejections.ts";
+import { sendAmongRejectedCalls, sendRejectedValue } from "../../keeper/rejections.ts";
 import { checkOverdueNames } from "../../storage/table_contract.ts";
 import { eventually } from "../../../support/eventually.ts";
 import { joinMember, message } from "./member.ts";
@@ -28,6 +28,13 @@ describeOnServer("sent messages on PostgreSQL", (open) => {
     const storage = postgresStorage(service.createPool(), { schema: service.schema, ttl: 60_000 });
     const forbid = () => service.sql(`ALTER TABLE troupe_state ADD CHECK (value NOT LIKE '%bad%')`);
     assert.match(await sendRejectedValue(storage, forbid), /check constraint/);
+  });
+
+  it("take effect while a constraint rejects the changes of calls", async () => {
+    await using service = await open();
+    const storage = postgresStorage(service.createPool(), { schema: service.schema, ttl: 60_000 });
+    const forbid = () => service.sql(`ALTER TABLE troupe_state ADD CHECK (value NOT LIKE '%bad%')`);
+    await sendAmongRejectedCalls(storage, forbid);
   });
 
   it("reach a child through another pool, but not one that has left the schema or database", async () => {
