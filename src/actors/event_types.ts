@@ -33,11 +33,18 @@ export type EventOf<M, K extends keyof M = keyof M> = {
   [P in K]: SystemEvent & { readonly kind: P; readonly data: ReceivedData<M[P]> };
 }[K];
 
-/** The lists are mutable, because a cast of `data` to a type with a mutable list must compile. */
-export type ReceivedData<D> = { readonly [F in keyof D]: MutableList<D[F]> };
+/**
+ * The `data` that a listener receives. Lists are mutable and errors have more fields, so that a
+ * cast that can hold compiles, such as to `{ tally: string[] }` or `{ code: string }`.
+ */
+export type ReceivedData<D> = { readonly [F in keyof D]: ReceivedField<D[F]> };
 
-type MutableList<T> = T extends readonly (infer Item)[] ? Item[] extends T ? MutableList<Item>[] : T
+type ReceivedField<T> = T extends readonly (infer Item)[] ? ReceivedField<Item>[]
+  : T extends Error ? T & ErrorFields
+  : T extends { readonly error: Error } ? T & { readonly error: ErrorFields }
   : T;
+
+type ErrorFields = { readonly code?: unknown; readonly [field: string]: unknown };
 
 /** Like {@linkcode EventOf}, but reading a field that the map does not list is an error. */
 export type StrictEventOf<M, K extends keyof M = keyof M> = {
@@ -66,5 +73,5 @@ export type DataOf<M, K extends string> = K extends keyof M ? Readonly<M[K]> : S
 /** A function that emits the events of the map `M`. */
 export type Emitter<M> = <K extends keyof M>(kind: K, data: M[K]) => void;
 
-/** An error in an event. troupe's errors and those of the operating system have a `code`. */
-export type EventError = Error & { readonly code?: unknown };
+/** An error in an event. */
+export type EventError = Error;

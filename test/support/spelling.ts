@@ -1,7 +1,7 @@
 import process from "node:process";
 
 /** Runs `work`, and returns the warnings that it caused. */
-export async function warningsIn(work: () => Promise<unknown>): Promise<string[]> {
+export async function warningsIn(work: () => unknown): Promise<string[]> {
   const told: string[] = [];
   const hear = ({ message }: Error): void => void told.push(message);
   process.on("warning", hear);

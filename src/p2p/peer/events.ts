@@ -1,6 +1,6 @@
 // Defines the events of peers, their shared files, their downloads and their traced messages.
 
-import type { EventError, ExitReason } from "../../actors/mod.ts";
+import type { ExitReason } from "../../actors/mod.ts";
 import type { PeerId, Role } from "../../distributed/election/mod.ts";
 import type { Downloaded, TransferStatus } from "./reports.ts";
 
@@ -66,7 +66,7 @@ export interface PeerEvents {
     /** The epoch (election term). */
     readonly epoch: number;
     /** The cause of the failure. */
-    readonly error: EventError;
+    readonly error: Error;
   };
   /**
    * All peers have announced their files to the tracker. If `epoch` is 0, they have announced them
@@ -187,7 +187,7 @@ export interface PeerEvents {
   /** A peer could not scan its shared folders. */
   "files.failed": {
     /** The cause of the failure. */
-    readonly error: EventError;
+    readonly error: Error;
   };
   /** A peer lost entries of a state file: followed folders, download records or hashes. */
   "files.damaged": {
@@ -206,7 +206,7 @@ export interface PeerEvents {
     /** The path of the shared folder. */
     readonly folder: string;
     /** The cause of the failure. */
-    readonly error: EventError;
+    readonly error: Error;
   };
   /** A file in a shared folder cannot be shared. Emitted once per file. */
   "file.refused": SkippedFile;
@@ -242,7 +242,7 @@ export interface PeerEvents {
   /** The tracker did not accept a peer's file list. The peer will retry. */
   "announce.failed": {
     /** The cause of the failure. */
-    readonly error: EventError;
+    readonly error: Error;
   };
   /**
    * Progress of a download, emitted at most every 100 ms. `sources` has the transfer rate of each
@@ -260,7 +260,7 @@ export interface PeerEvents {
   /** A download failed. */
   "download.failed": Transfer & Download & {
     /** The cause of the failure. */
-    readonly error: EventError;
+    readonly error: Error;
   };
   /** A source peer failed during a download. The download continues from other peers. */
   "download.holder_lost": Transfer & Download & {

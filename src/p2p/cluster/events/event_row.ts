@@ -24,7 +24,7 @@ export interface EventDefinition {
 }
 
 /** How consoles, logs and replays show one kind of event. */
-export interface EventRow extends Partial<EventDefinition> {
+export interface EventRow {
   /** If the event needs no log message, omit this function or return undefined. */
   readonly message?: (facts: EventFacts) => string | undefined;
   /** Without a level, the event is shown only if the user asks for all events. */
@@ -38,7 +38,7 @@ export interface EventRow extends Partial<EventDefinition> {
 }
 
 /** The rows for the kinds in the map `M`. A kind that has no message needs no row. */
-export type Rows<M = Record<string, unknown>> = { readonly [K in keyof M]?: EventRow };
+export type Rows<M> = { readonly [K in keyof M]?: EventRow };
 
 /** Returns `headline` for a tracker's events, and `detail` for the events of other peers. */
 export const headlineIfTracker = ({ role }: EventFacts): EventLevel =>

@@ -4,7 +4,7 @@ import { editDistance } from "../../../util/text.ts";
 import { warnOnce } from "../../../validate.ts";
 
 /** The families of kinds that applications are unlikely to use for their own events. */
-const TROUPE_FAMILY = /^(actor|deadletter|election|peer|singleton|supervisor|tracker)\b/;
+const OWN_FAMILY = /^(actor|deadletter|election|peer|singleton|supervisor|tracker)\b/;
 /** Shorter words are too often close to another word, as `gone` is to `done`. */
 const MIN_LONG_WORD_LENGTH = 6;
 
@@ -31,7 +31,11 @@ function isMisspelling(kind: string, known: string): boolean {
   const [word, knownWord] = [lastWord(kind), lastWord(known)];
   if (word[0] !== knownWord[0] || kind[0] !== known[0]) return false;
   const isLong = knownWord.length >= MIN_LONG_WORD_LENGTH;
-  if (TROUPE_FAMILY.test(known)) return editDistance(kind, known) <= (isLong ? 2 : 1);
+  if (OWN_FAMILY.test(known)) {
+    // Such as `actor.exit` and `supervisor.restarted`.
+    const hasOtherEnding = isLong && (known.startsWith(kind) || kind.startsWith(known));
+    return editDistance(kind, known) <= (hasOtherEnding ? 2 : 1);
+  }
   const isSameFamily = kind.startsWith(known.slice(0, -knownWord.length));
   return isLong && isSameFamily && kind.at(-1) === known.at(-1) && editDistance(kind, known) === 1;
 }

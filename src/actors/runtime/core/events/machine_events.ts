@@ -1,7 +1,5 @@
 // Defines the events of the network that connects several machines.
 
-import type { EventError } from "../../../event_types.ts";
-
 /** The ID of a cluster's peer, such as `peer-3`. */
 export type PeerId = string;
 
@@ -124,7 +122,7 @@ export interface MachineEvents {
    */
   "network.unsaved": {
     /** The cause of the failure. */
-    readonly error: EventError;
+    readonly error: Error;
   };
   /** Another machine connected. `through` names the relay if the connection is indirect. */
   "machine.up": {
@@ -147,7 +145,7 @@ export interface MachineEvents {
     /** The method that the message called. */
     readonly method: string;
     /** The reason why the message is not allowed. */
-    readonly error: EventError;
+    readonly error: Error;
   };
   /** Another machine disconnected. `left` is true if it left gracefully. */
   "machine.down": {
@@ -185,6 +183,6 @@ export interface MachineEvents {
     /** The name that is already in use. */
     readonly name: string;
     /** The error from the registry. */
-    readonly error: EventError;
+    readonly error: Error;
   };
 }
