@@ -72,6 +72,3 @@ export type DataOf<M, K extends string> = K extends keyof M ? Readonly<M[K]> : S
 
 /** A function that emits the events of the map `M`. */
 export type Emitter<M> = <K extends keyof M>(kind: K, data: M[K]) => void;
-
-/** An error in an event. */
-export type EventError = Error;

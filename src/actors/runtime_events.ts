@@ -1,6 +1,5 @@
 // Defines the events of actors, threads, supervisors, durable keys and singletons.
 
-import type { EventError } from "./event_types.ts";
 import type { ExitReason } from "./exit_reason.ts";
 import type { ActorId, NodeId } from "./ids.ts";
 import type { Meta } from "./naming.ts";
@@ -21,7 +20,7 @@ export type FailedWork = {
   /** The key. Absent if the storage could not be read. */
   readonly key?: string;
   /** The cause of the failure. */
-  readonly error: EventError;
+  readonly error: Error;
   /** The number of failed attempts so far. */
   readonly failures?: number;
   /** The time until the next attempt, in milliseconds. */
@@ -154,7 +153,7 @@ export interface RuntimeEvents {
     /** How long the thread has been silent, in milliseconds. */
     readonly sinceMs: number;
     /** The actor method that blocks the thread, if any. */
-    readonly method?: string;
+    readonly method?: string | undefined;
     /** How long that method has been running, in milliseconds. */
     readonly methodSinceMs?: number;
   };
@@ -190,7 +189,7 @@ export interface RuntimeEvents {
     /** The method that the message called. */
     readonly method: string;
     /** The error with which the actor rejected the message. */
-    readonly error: EventError;
+    readonly error: Error;
     /** True if the error would have crashed the actor outside a shutdown. */
     readonly shutdown?: boolean;
   };
@@ -315,7 +314,7 @@ export interface RuntimeEvents {
   /** A supervised child failed to start. */
   "supervisor.start_failed": Child & {
     /** The cause of the failure. */
-    readonly error: EventError;
+    readonly error: Error;
   };
   /** A supervised child threw an error or was killed during shutdown. */
   "supervisor.shutdown_error": Child & {

@@ -12,6 +12,7 @@ import { ROOT_CHILD } from "./events/crash_reports.ts";
 import type { Listeners } from "./events/listeners.ts";
 import type { ThreadManager } from "./thread_management/thread_manager.ts";
 import type { ActorInfo } from "./wire.ts";
+import type { LiveEvent } from "./events/event_map.ts";
 
 /**
  * The fraction of the shutdown timeout after which the shutdown stops waiting for an unresponsive
@@ -30,7 +31,7 @@ type LiveActor = Pick<ActorInfo, "id" | "parent">;
 export class GracefulStop {
   readonly #node: ActorNode;
   readonly #manager: ThreadManager;
-  readonly #events: Listeners;
+  readonly #events: Listeners<LiveEvent>;
   readonly #clock: Clock;
   #deadline: number;
   readonly #backlogMs: number;
@@ -42,7 +43,12 @@ export class GracefulStop {
   #over = false;
 
   /** @param timeout milliseconds from now */
-  constructor(node: ActorNode, manager: ThreadManager, events: Listeners, timeout: number) {
+  constructor(
+    node: ActorNode,
+    manager: ThreadManager,
+    events: Listeners<LiveEvent>,
+    timeout: number,
+  ) {
     this.#node = node;
     this.#manager = manager;
     this.#events = events;

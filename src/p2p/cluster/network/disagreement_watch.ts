@@ -1,9 +1,9 @@
 // A fallback for file searches. While the peers disagree about which peer is the tracker (leader),
 // local peers query the other peers directly instead of the tracker's file index.
 
-import type { SystemEvent } from "../../../actors/mod.ts";
 import type { ClusterContext } from "../context.ts";
 import { agreement } from "../events/view.ts";
+import type { ClusterEvent } from "../events/event_map.ts";
 
 /**
  * How long the peers may disagree about which peer is the tracker (leader), such as during an
@@ -33,8 +33,8 @@ export class DisagreementWatch implements Disposable {
   }
 
   /** Must be called for every event of the cluster. */
-  handleEvent({ kind, data }: SystemEvent): void {
-    if (kind === "peer.down") this.#peersQueryingDirectly.delete(String(data["peer"]));
+  handleEvent({ kind, data }: ClusterEvent): void {
+    if (kind === "peer.down") this.#peersQueryingDirectly.delete(data.peer);
     if (RELEVANT_EVENTS.includes(kind)) this.#schedule();
   }
 

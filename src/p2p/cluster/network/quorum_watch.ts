@@ -1,9 +1,9 @@
 // Warns when a network stays without a tracker because too few voters respond.
 
-import type { SystemEvent } from "../../../actors/mod.ts";
 import type { ClusterContext } from "../context.ts";
 import { applyEvent, currentTracker } from "../events/view.ts";
 import { listVoterRejections, votersMissingForQuorum } from "../voters/lost_quorum.ts";
+import type { ClusterEvent } from "../events/event_map.ts";
 
 /** How long the network may be without a tracker before the voters are checked. */
 const CHECK_DELAY_MS = 10_000;
@@ -32,10 +32,10 @@ export class QuorumWatch implements Disposable {
    * Schedules a quorum check if there is no tracker (leader), and cancels the check otherwise. Must
    * be called for every event, before the event is published.
    */
-  handleEvent(event: SystemEvent): void {
+  handleEvent(event: ClusterEvent): void {
     // The network rejected this machine because it is a copy of another machine. Cancel the quorum
     // warning, because the right fix is to start as a new machine and not to repair the quorum.
-    if (event.kind === "network.apart" && event.data["problem"] === "copy") {
+    if (event.kind === "network.apart" && event.data.problem === "copy") {
       this.#timer?.[Symbol.dispose]();
     }
     if (this.#stopped || !RELEVANT_EVENTS.includes(event.kind)) return;

@@ -1,6 +1,5 @@
 // Keeps the voter set of a network up to date while this machine has the tracker.
 
-import type { SystemEvent } from "../../../actors/mod.ts";
 import type { Connectivity } from "../../../distributed/net/gateway_api.ts";
 import { bannedMachines, type MemberList } from "../../../distributed/net/membership/roster.ts";
 import { ElectorateError } from "../../../distributed/voter/errors.ts";
@@ -10,6 +9,7 @@ import type { ClusterContext } from "../context.ts";
 import type { ClusterNetwork } from "../network.ts";
 import { machineNameOf } from "../targets.ts";
 import { type Candidate, type MachineFacts, nextVoterChange } from "./voter_plan.ts";
+import type { ClusterEvent } from "../events/event_map.ts";
 
 /** The interval at which the voter set is checked for voters to add or remove. */
 const REVIEW_INTERVAL_MS = 1_000;
@@ -49,14 +49,14 @@ export class VoterManager implements Disposable {
   }
 
   /** Must be called for every event of the cluster. */
-  handleEvent({ kind, at, data }: SystemEvent): void {
-    if (kind === "network.sight") this.#connectivity = data["sight"] as Connectivity;
-    else if (kind === "machine.down") this.#connectedAt.delete(String(data["machine"]));
+  handleEvent({ kind, at, data }: ClusterEvent): void {
+    if (kind === "network.sight") this.#connectivity = data.sight as Connectivity;
+    else if (kind === "machine.down") this.#connectedAt.delete(data.machine);
     else if (kind === "machine.up") {
-      const machine = String(data["machine"]);
+      const { machine } = data;
       if (!this.#connectedAt.has(machine)) this.#connectedAt.set(machine, at);
     } else if (kind === "peer.up" || kind === "peer.down") {
-      this.#voterIds.delete(String(data["peer"]));
+      this.#voterIds.delete(data.peer);
     } else if (kind !== "peer.role" && kind !== "network.known") return;
     this.#needsPolling = true;
     this.#schedule(EVENT_DELAY_MS);

@@ -6,6 +6,7 @@ import { CrashReports } from "../../../actors/runtime/core/events/crash_reports.
 import type { AnyChildSpec } from "../../../actors/supervision/mod.ts";
 import type { ClusterBackend } from "../cluster_backend.ts";
 import { CHILD_SUPERVISOR } from "./settings.ts";
+import type { LiveEvent } from "../../../actors/runtime/core/events/event_map.ts";
 
 /** How long the report of a restart waits for the report of the crash that caused it. */
 const REPORT_WAIT_MS = 50;
@@ -22,6 +23,6 @@ export function createOwnCrashLog(
     const { name = "", node } = event;
     // Each actor that the cluster itself runs on the main thread has a name with such a prefix.
     const isOwn = ownNames.has(name) || (node === "main" && !/^(p2p|troupe)\./.test(name));
-    if (isOwn) reports.handleEvent(event);
+    if (isOwn) reports.handleEvent(event as LiveEvent);
   };
 }

@@ -1,6 +1,6 @@
 // Downloads one version of a file in chunks, reports the progress, and shares the result.
 
-import { DiskError } from "../../../actors/mod.ts";
+import { DiskError, toError } from "../../../actors/mod.ts";
 import {
   type Download,
   download,
@@ -118,7 +118,12 @@ export class FileTransfer {
       const { name, fileId } = found;
       // The abort may also have happened while the transfer was waiting for a slot.
       const error = signal.aborted ? createAbortedError(this.#context, name, signal) : cause;
-      this.#context.emit("download.failed", { id: request.transfer, name, fileId, error });
+      this.#context.emit("download.failed", {
+        id: request.transfer,
+        name,
+        fileId,
+        error: toError(error),
+      });
       throw error;
     } finally {
       onEnd();
@@ -195,6 +200,7 @@ export class FileTransfer {
         this.#context.emit("download.holder_lost", {
           id: transfer,
           name,
+          fileId,
           holder: from,
           why: String(why),
           banned,

@@ -7,11 +7,16 @@ import type { SystemEvent } from "../../../host.ts";
 import { offAbort, onAbort } from "../../../cell/lifetime.ts";
 import { observersOf, tracesWanted } from "../platform.ts";
 
-type Listener = (event: SystemEvent) => void;
+type Listener<E> = (event: E) => void;
 
-/** The event listeners of a system, by event kind. */
-export class Listeners {
-  readonly #emitter = new EventEmitter<{ [kind: string]: Listener }>();
+/** The members of the union `E` that a listener for `K` receives. */
+export type OfKind<E extends SystemEvent, K> = K extends E["kind"]
+  ? E extends unknown ? K extends E["kind"] ? E : never : never
+  : E;
+
+/** Event listeners by kind. `E` is the union of the events, such as `LiveEvent`. */
+export class Listeners<E extends SystemEvent = SystemEvent> {
+  readonly #emitter = new EventEmitter<Record<string, Listener<E>>>();
   readonly #onActiveChange: ((is: boolean) => void) | undefined;
   #hasListeners = false;
   /** Whether any listener listens for a specific kind. Looking up a kind is slow. */
@@ -23,11 +28,11 @@ export class Listeners {
   }
 
   /** The kind `*` matches all events. Disposing of the result or aborting `signal` removes `fn`. */
-  add(kind: string, fn: Listener, signal?: AbortSignal): Disposable {
+  add<K extends string>(kind: K, fn: Listener<OfKind<E, K>>, signal?: AbortSignal): Disposable {
     // Wrap `fn`, so that the same function can be added twice and removed separately.
-    const listener = (event: SystemEvent): void => {
+    const listener = (event: E): void => {
       try {
-        fn(event);
+        fn(event as OfKind<E, K>);
       } catch (error) {
         // Rethrow asynchronously. A listener's error must not be lost, but must not affect the
         // emitting actor or the other listeners either.
@@ -49,7 +54,7 @@ export class Listeners {
   }
 
   /** Calls the listeners for the event's kind, and then the listeners for all events. */
-  emit(event: SystemEvent): void {
+  emit(event: E): void {
     if (this.#listensByKind) this.#emitter.emit(event.kind, event);
     this.#emitter.emit("*", event);
   }

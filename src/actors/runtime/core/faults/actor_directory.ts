@@ -6,6 +6,7 @@ import { describeChoices } from "../../../validate.ts";
 import { REGISTRY_NAME } from "../../../registry/mod.ts";
 import { ROOT_NAME } from "../system_api.ts";
 import type { FaultTarget } from "./api.ts";
+import type { LiveEvent } from "../events/event_map.ts";
 
 /** Exited actors are remembered so that faults can still target them by name. */
 const MAX_EXITED_ACTORS = 1_000;
@@ -31,12 +32,14 @@ export class ActorDirectory {
   readonly #exited = new Set<string>();
 
   /** Handles `actor.started`. Ignores the built-in registry, and returns `undefined` for it. */
-  started(event: SystemEvent, thread: string | undefined): DirectoryEntry | undefined {
+  started(
+    event: LiveEvent<"actor.started">,
+    thread: string | undefined,
+  ): DirectoryEntry | undefined {
     if (event.name === REGISTRY_NAME) return undefined;
     const { node, parent } = event;
     const id = event.actor as ActorId;
-    const kind = event.data["kind"] === "supervisor" ? "supervisor" : "worker";
-    const poolWorker = event.data["poolWorker"] as string | undefined;
+    const { kind, poolWorker } = event.data;
     const name = event.name ?? poolWorker ?? this.#borrowName(event, thread) ?? id;
     const alias = poolWorker === undefined ? undefined : thread;
     const entry: DirectoryEntry = { name, alias, id, node, parent, kind, thread };
