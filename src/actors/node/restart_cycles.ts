@@ -32,6 +32,8 @@ export class RestartCycles {
   readonly waiters: Waiters;
   readonly #base: NodeBase;
   readonly #out: MessagesOut;
+  /** By blocked caller, the functions that move the next search for each of its asks forward. */
+  readonly #hurries = new Map<ActorId, Set<() => void>>();
   /** The caller of the latest rejected ask. */
   #lastCycle: { readonly id: ActorId; readonly at: number } | undefined;
 
@@ -48,8 +50,11 @@ export class RestartCycles {
     return caller && ((name, method, reject) => this.#watch({ caller, name, method, reject }));
   }
 
-  /** Watches `request` if it blocks its caller, and has to wait for the `init` of `target`. */
-  watchQueued(target: ActorCell, request: Request): void {
+  /** Called for each ask, which may close a cycle by waiting for `target` or for its `init`. */
+  onAsk(target: ActorCell, request: Request): void {
+    if (this.#hurries.size > 0 && request.from !== undefined) {
+      for (const hurry of this.#hurries.get(target.id) ?? []) hurry();
+    }
     if (target.state !== "starting" || target.name === undefined) return;
     const caller = callerOf(request);
     if (!caller?.isBlocked) return;
@@ -65,18 +70,41 @@ export class RestartCycles {
     let isDisposed = false;
     const isWaiting = (): boolean =>
       !isDisposed && (call.target === undefined || call.target.state === "starting");
+    let timer: Disposable | undefined;
+    let searchAt = 0;
+    const searchAfter = (ms: number): void => {
+      timer?.[Symbol.dispose]();
+      searchAt = clock.now() + ms;
+      timer = clock.setTimeout(() => void search(ms), ms);
+    };
     const search = async (delayMs: number): Promise<void> => {
       const cycle = isWaiting() ? await this.#findCycle(call) : undefined;
-      if (!isWaiting()) return;
-      if (cycle !== undefined) return this.#reject(call, cycle);
-      timer = searchAfter(Math.min(Math.max(1, 2 * delayMs), MAX_SEARCH_INTERVAL_MS));
+      if (cycle === undefined && isWaiting()) {
+        return searchAfter(Math.min(Math.max(1, 2 * delayMs), MAX_SEARCH_INTERVAL_MS));
+      }
+      if (cycle !== undefined && isWaiting()) this.#reject(call, cycle);
+      dispose();
     };
-    const searchAfter = (ms: number): Disposable => clock.setTimeout(() => void search(ms), ms);
-    let timer = searchAfter(this.#getFirstDelayMs(call.caller));
-    return timerHandle(() => {
-      isDisposed = true;
-      timer[Symbol.dispose]();
+    const forget = this.#onNewWaiter(call.caller, () => {
+      if (searchAt > clock.now() + FIRST_SEARCH_MS) searchAfter(FIRST_SEARCH_MS);
     });
+    const dispose = (): void => {
+      isDisposed = true;
+      timer?.[Symbol.dispose]();
+      forget();
+    };
+    searchAfter(this.#getFirstDelayMs(call.caller));
+    return timerHandle(dispose);
+  }
+
+  /** Calls `hurry` for each ask that is queued behind `caller`. Returns a function that ends this. */
+  #onNewWaiter({ id, isBlocked }: Waiter, hurry: () => void): () => void {
+    if (!isBlocked) return () => {};
+    const hurries = this.#hurries.get(id) ?? new Set();
+    this.#hurries.set(id, hurries.add(hurry));
+    return () => {
+      if (hurries.delete(hurry) && hurries.size === 0) this.#hurries.delete(id);
+    };
   }
 
   #getFirstDelayMs({ id, isBlocked }: Waiter): number {

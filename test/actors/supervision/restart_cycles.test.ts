@@ -117,6 +117,20 @@ it("the error of a call that blocks a nested restart lists the waiting actors", 
   assert.equal(cause.chain.at(-1), (await t.world.registry.whereis("hub")).id);
 });
 
+it("a call that has waited for long delays a new ask of the restart by only 100 ms", async () => {
+  const delays = [];
+  const worker = defineWorker(async (ctx) => {
+    await ctx.sleep(600);
+    const start = ctx.clock.now();
+    await ctx.registry.via("hub").ask.greet();
+    delays.push(ctx.clock.now() - start);
+  });
+  await using t = await startRestart([named("hub", defineHub())], worker);
+  assert.equal(await t.hub.ask.route("second"), "noproc");
+  await t.assertRestarted();
+  assert.ok(Math.max(...delays) < 150, `${delays}`);
+});
+
 it("rejected calls do not fill the buffer for a restarting name", async () => {
   await using t = await startRestart([named("hub", defineHub())]);
   const { ask } = t.hub.with({ timeout: 60_000 });
