@@ -17,6 +17,7 @@ export type Entry =
   | { kind: "dead letter"; id: number }
   | { kind: "ending"; actor: string; ending: Ending }
   | { kind: "cleanup"; actor: string; hasCrashed: boolean }
+  | { kind: "cleaned"; actor: string; reason: string }
   | { kind: "crash reported"; actor: string }
   | { kind: "exited"; actor: string; reason: string }
   | { kind: "thread exited"; node: string; reason: string }

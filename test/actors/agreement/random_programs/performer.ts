@@ -2,6 +2,8 @@
 
 import process from "node:process";
 import { actor, type ActorDefinition, type AnyRef, fromModule } from "../../../../src/actor.ts";
+import { patient } from "../runtimes.ts";
+import { HUB_NAME } from "./hub.ts";
 import { Journal, type JournalMemory } from "./journal.ts";
 import type { Action, Ending, Member, Script } from "./program.ts";
 
@@ -20,6 +22,7 @@ interface Args {
   readonly memory: JournalMemory;
   readonly actionCount: number;
   readonly isSimulated: boolean;
+  readonly hubCallers: readonly string[];
   readonly parent?: string;
 }
 
@@ -109,8 +112,16 @@ export default actor(async (ctx, args: Args) => {
     return journal.read().some((entry) => entry.kind === "crash reported" && entry.actor === self);
   }
 
-  async function cleanUp(hasCrashed: boolean): Promise<void> {
+  async function greetHub(): Promise<void> {
+    if (args.hubCallers.includes(member.name)) {
+      await patient(ctx.registry.via(HUB_NAME)).ask.greet();
+    }
+  }
+
+  async function cleanUp(reason: string): Promise<void> {
+    const hasCrashed = hasThrown && reason === "error";
     journal.write({ kind: "cleanup", actor: self, hasCrashed });
+    await greetHub();
     // Only the cleanup after a crash is sure to have a time limit.
     if (member.cleanup === "hangs" && hasCrashed) await new Promise(() => {});
     if (member.cleanup === "blocks" && !args.isSimulated) blockThread();
@@ -119,6 +130,7 @@ export default actor(async (ctx, args: Args) => {
     while (hasCrashed && !isCrashReported()) {
       await new Promise((resolve) => ctx.clock.setTimeout(resolve, 100));
     }
+    journal.write({ kind: "cleaned", actor: self, reason });
   }
 
   async function spawnChild(child: Member): Promise<void> {
@@ -134,9 +146,8 @@ export default actor(async (ctx, args: Args) => {
 
   journal.write({ kind: "starting", actor: self, name: member.name, node, parent });
   if (member.trapsExits) ctx.trapExits(() => {});
-  if (member.cleanup !== "none") {
-    ctx.onTerminate((reason) => cleanUp(hasThrown && reason.kind === "error"));
-  }
+  if (member.cleanup !== "none") ctx.onTerminate(({ kind }) => cleanUp(kind));
+  await greetHub();
   if (member.child !== undefined) await spawnChild(member.child);
   journal.write({ kind: "started", actor: self });
 
@@ -149,6 +160,15 @@ export default actor(async (ctx, args: Args) => {
     identify: () => ctx.self,
     block: blockThread,
     pause: () => sleep(PAUSE_MS),
+    async consult(name: string) {
+      try {
+        await ctx.registry.via(name).ask.identify();
+      } catch (error) {
+        // On a busy machine, a member can finish its tells before the shutdown reaches it. With no
+        // queued tells, the error would be an ordinary crash.
+        if (args.isSimulated) throw error;
+      }
+    },
     async *stream() {
       for (let item = 0; item < STREAM_LENGTH; item++) yield item;
     },

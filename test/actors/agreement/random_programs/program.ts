@@ -17,6 +17,9 @@ export interface Program {
   readonly restarts: readonly Restart[];
   /** The tells that are queued when the system shuts down. */
   readonly lastTells: readonly Action[];
+  readonly hub: Hub;
+  /** The last tell that is queued for a member at the shutdown makes it ask a later member. */
+  readonly lastAsks: readonly { readonly member: string; readonly target: string }[];
   /** The actions have IDs from 0 to this number, exclusive. */
   readonly actionCount: number;
 }
@@ -29,6 +32,14 @@ export interface NestedSupervisor {
   readonly placement: Placement;
   /** The reaction to a member's exit. */
   readonly onExit: "givesUp" | "restarts";
+}
+
+export interface Hub {
+  readonly placement: Placement;
+  /** The members that ask the hub from `init`, and from `onTerminate` if they have a cleanup. */
+  readonly callers: readonly string[];
+  /** How the nested supervisor is restarted while clients call its members through the hub. */
+  readonly restart: Restart;
 }
 
 export interface Restart {
@@ -99,7 +110,14 @@ export function generateProgram(seed: number): Program {
       (): Action => ({ id: nextId(), kind: "tell", target, isByName: true }),
     )
   );
-  return { strategy, members, nested, rounds, restarts, lastTells, actionCount };
+  const hub: Hub = {
+    placement: pick(random, ["local", "thread"]),
+    callers: NAMES.filter(() => random.below(4) > 0),
+    restart: { target: NESTED_NAME, by: pick(random, ["system.stop", "faults.restart"]) },
+  };
+  const lastAsks = NAMES.slice(0, -1)
+    .map((member, index) => ({ member, target: pick(random, NAMES.slice(index + 1)) }));
+  return { strategy, members, nested, rounds, restarts, lastTells, hub, lastAsks, actionCount };
 }
 
 function generateMember(random: Random, name: string): Member {

@@ -4,14 +4,23 @@ import type { ActorSystem, AnyRef } from "../../../../src/actor.ts";
 import { patient, type Runtime, startSimulation, startThreads } from "../runtimes.ts";
 import { type Guarantee, LIVENESS, SAFETY } from "./guarantees.ts";
 import { History } from "./history.ts";
+import { HUB, HUB_NAME } from "./hub.ts";
 import { Journal } from "./journal.ts";
 import { BLOCK_MS, blockThread, METHOD_PREFIX } from "./performer.ts";
-import { generateProgram, type Program, type Restart, type Round, type Script } from "./program.ts";
+import {
+  generateProgram,
+  type Member,
+  type Program,
+  type Restart,
+  type Round,
+  type Script,
+} from "./program.ts";
 import { defineTree } from "./tree.ts";
 
 const OPTIONS = { threads: { shared: { size: 1 } }, faults: true };
 
 const POLL_INTERVAL_MS = 200;
+const CLIENT_INTERVAL_MS = 50;
 /** Only a failing run waits this long. */
 const LIVENESS_TIMEOUT_MS = 60_000;
 
@@ -31,17 +40,22 @@ export async function runProgram(seed: number, where: "threads" | "simulation"):
   const run: Run = { ...runtime, program, journal, isSimulated };
   recordEvents(runtime.system, journal);
   try {
+    const hubOptions = { name: HUB_NAME, placement: program.hub.placement, startTimeout: Infinity };
+    await runtime.system.spawn(HUB, undefined, hubOptions);
     const tree = defineTree({ program, memory: journal.memory, isSimulated });
     await runtime.system.spawn(tree, undefined, { startTimeout: Infinity });
     for (const [index, round] of program.rounds.entries()) {
       await playRound(run, round);
       await playRestart(run, program.restarts[index]);
     }
+    await playRestartBehindHub(run);
     await shutDown(run);
   } catch (error) {
     const details = [
       program.strategy,
       program.nested,
+      program.hub,
+      ...program.lastAsks,
       ...program.restarts,
       ...program.members,
       ...journal.read(),
@@ -102,22 +116,65 @@ async function playScript(
   if (script.ending === "system.kill") await system.kill(ref);
 }
 
-/** Calls every member by name throughout the restart. Each call must be answered. */
-async function playRestart(run: Run, { target, by }: Restart): Promise<void> {
-  const { system, program } = run;
+/** Restarts the target, and repeats `call` until the restart is over. */
+async function restartWhile(
+  run: Run,
+  { target, by }: Restart,
+  call: () => Promise<void>,
+): Promise<void> {
+  const { system } = run;
   const ref = await system.registry.whereis(target);
-  let isOver = false;
   const restart = by === "system.stop"
     ? system.stop(ref, { timeout: Infinity })
     : system.faults.restart(target);
-  const callMembers = async (): Promise<void> => {
-    while (!isOver) {
-      await run.sleep(POLL_INTERVAL_MS);
-      await Promise.all(program.members.map(({ name }) => identify(system, name)));
+  let isOver = false;
+  const repeat = async (): Promise<void> => {
+    while (!isOver) await call();
+  };
+  await Promise.all([
+    restart.then(() => waitForGuarantees(run)).finally(() => isOver = true),
+    repeat(),
+  ]);
+}
+
+/** Calls every member by name throughout the restart. Each call must be answered. */
+function playRestart(run: Run, restart: Restart): Promise<void> {
+  return restartWhile(run, restart, async () => {
+    await run.sleep(POLL_INTERVAL_MS);
+    await Promise.all(run.program.members.map(({ name }) => identify(run.system, name)));
+  });
+}
+
+/** Clients call the nested members through the hub. Neither they nor the restart may time out. */
+async function playRestartBehindHub(run: Run): Promise<void> {
+  const { system, program: { members, nested, hub } } = run;
+  const targets = members.slice(-nested.size);
+  const { ask } = system.registry.via(HUB_NAME).with({ timeout: LIVENESS_TIMEOUT_MS });
+  const checkCleanups = await expectCleanups(run, targets);
+  await restartWhile(run, hub.restart, async () => {
+    await run.sleep(CLIENT_INTERVAL_MS);
+    for (const outcome of await Promise.all(targets.map(({ name }) => ask.forward(name)))) {
+      if (outcome !== "answered" && outcome !== "noproc") {
+        throw new Error(`a call of the hub failed with ${outcome}`);
+      }
+    }
+  });
+  checkCleanups();
+}
+
+/** Returns a check that the current actors of `members` have finished a graceful cleanup. */
+async function expectCleanups(run: Run, members: readonly Member[]): Promise<() => void> {
+  // A busy machine can exceed the short `shutdown` time of a member whose cleanup can hang.
+  const checked = members
+    .filter(({ cleanup }) => cleanup !== "none" && (run.isSimulated || cleanup !== "hangs"));
+  const refs = await Promise.all(checked.map(({ name }) => identify(run.system, name)));
+  return () => {
+    const history = new History(run.journal.read());
+    for (const { id: actor } of refs) {
+      if (history.first("cleaned", { actor, reason: "shutdown" })) continue;
+      throw new Error(`${actor} did not finish a cleanup with the reason shutdown`);
     }
   };
-  await Promise.all([restart.finally(() => isOver = true), callMembers()]);
-  await waitForGuarantees(run);
 }
 
 /** A call that was in transit to an exiting thread may have run, so troupe cannot repeat it. */
@@ -126,14 +183,17 @@ function identify(system: ActorSystem, name: string): Promise<AnyRef> {
     .catch((error) => error.delivered === "maybe" ? identify(system, name) : Promise.reject(error));
 }
 
-async function shutDown({ system, program, journal, isSimulated }: Run): Promise<void> {
-  const { members, lastTells } = program;
+async function shutDown(run: Run): Promise<void> {
+  const { system, program: { members, lastTells, lastAsks }, journal, isSimulated } = run;
+  const checkCleanups = await expectCleanups(run, members);
   let reported = 0;
   system.on("tell.undelivered", ({ data }) => reported = data.count);
   for (const { name } of members) await identify(system, name);
   for (const { name } of members) system.registry.via(name).tell.pause();
   for (const { target, id } of lastTells) system.registry.via(target).tell[METHOD_PREFIX + id]();
+  for (const { member, target } of lastAsks) system.registry.via(member).tell.consult(target);
   await system.shutdown({ timeout: LIVENESS_TIMEOUT_MS });
+  checkCleanups();
   const history = new History(journal.read());
   const lost = lastTells.filter(({ id }) => !history.first("handled", { id }));
   // A busy machine can use up the time for the tells.

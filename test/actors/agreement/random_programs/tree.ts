@@ -14,13 +14,13 @@ interface Args {
   readonly isSimulated: boolean;
 }
 
-function listMembers({ program: { members, actionCount }, memory, isSimulated }: Args) {
+function listMembers({ program: { members, hub, actionCount }, memory, isSimulated }: Args) {
   return members.map((member) =>
     child({
       id: member.name,
       name: member.name,
       start: PERFORMER,
-      args: { member, memory, actionCount, isSimulated },
+      args: { member, memory, actionCount, isSimulated, hubCallers: hub.callers },
       placement: member.placement,
       startTimeout: Infinity,
       ...(member.cleanup === "hangs" && { shutdown: SHUTDOWN_MS }),
