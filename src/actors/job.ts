@@ -21,6 +21,7 @@ export interface JobAttempt {
 export interface JobTrace extends Omit<JobAttempt, "signal"> {
   /** The name of the `keyed()` child. */
   readonly keyed: string;
+  /** The key that the job belongs to. */
   readonly key: string;
   /** The name of the job. */
   readonly job: string;

@@ -68,10 +68,12 @@ export interface WatchOptions {
  * start a new watch.
  */
 export class WatcherTooSlowError extends TroupeError {
+  /** The error code, `watcher_too_slow`. */
   readonly code = "watcher_too_slow";
   /** The number of changes that the watch was allowed to buffer. */
   readonly limit: number;
 
+  /** Creates the error for a watch that has more than `limit` waiting changes. */
   constructor(limit: number) {
     super(
       `A registry watch was closed because more than ${limit} changes were waiting to be handled. Handle changes faster, or raise the limit option`,

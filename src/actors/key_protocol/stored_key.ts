@@ -6,6 +6,7 @@ export interface StoredKey<T = unknown> {
   readonly value: T | undefined;
   /** The size of the value as JSON. */
   readonly bytes: number;
+  /** The time of the key's alarm, or null if none is set. */
   readonly alarm: number | null;
   /** The name and the number of entries of each collection. */
   readonly collections: readonly { readonly name: string; readonly entries: number }[];
@@ -27,17 +28,21 @@ export interface StoredKey<T = unknown> {
 
 /** One job of a key. */
 export interface StoredJob {
+  /** The ID that the job was started with, if any. */
   readonly id: string | number | undefined;
+  /** The idempotency key that every attempt of the job receives. */
   readonly idempotencyKey: string;
   /** The time of the next attempt, in milliseconds since the Unix epoch. */
   readonly due: number;
-  /** The number of failed attempts, and the latest error. */
+  /** The number of failed attempts. */
   readonly attempts: number;
+  /** The latest error, or null if no attempt has failed. */
   readonly error: string | null;
 }
 
 /** The jobs of one name in a key. */
 export interface StoredJobs {
+  /** The name of the jobs. */
   readonly name: string;
   /** The name of the jobs' queue, if they have one. */
   readonly queue?: string | undefined;

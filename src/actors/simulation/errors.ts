@@ -29,6 +29,7 @@ export class StalledError extends TroupeError {
   /** One line for each waiting actor, such as `counter (t1/1) is waiting for a message`. */
   readonly waits: readonly string[];
 
+  /** Creates the error for a wait that stalled at the virtual time `at`, in milliseconds. */
   constructor(waitedFor: string, at: number, waits: readonly string[]) {
     const list = waits.length === 0 ? "" : `:\n${formatWaits(waits).join("\n")}`;
     super(
@@ -53,6 +54,7 @@ export class TimeStandsError extends TroupeError {
    * @param isReal Whether virtual time is paused for a `ctx.real` callback.
    * @param calls Descriptions of the unfinished callbacks.
    */
+  /** Creates the error. `isReal` is true if the `calls` of `ctx.real()` pause the time. */
   constructor(isReal: boolean = false, calls: readonly string[] = []) {
     super(
       isReal
@@ -79,6 +81,7 @@ export class InvariantError extends TroupeError {
   /** The event after which the invariant failed, in the format of `onTrace`. */
   readonly after: string;
 
+  /** Creates the error for a violation `at` a virtual time, `after` the event that caused it. */
   constructor(why: string, at: number, after: string, cause?: unknown) {
     super(
       `At ${at.toFixed(3)} ms, after "${after}": ${why}`,
@@ -97,6 +100,7 @@ export class StrayError extends TroupeError {
   /** The error code, `stray_error`. */
   readonly code = "stray_error";
 
+  /** Creates the error for `cause`, which a thread threw at the virtual time `at`. */
   constructor(threadName: string, at: number, cause: unknown) {
     const what = errorMessage(cause);
     super(`Unhandled error in ${threadName} at ${at.toFixed(3)} ms: ${what}`, { cause });
@@ -115,6 +119,7 @@ export class NotReachedError extends TroupeError {
   /** Lines of text that describe what each actor was waiting for. */
   readonly waits: readonly string[];
 
+  /** Creates the error for a wait for `what` that exceeded `within` virtual milliseconds. */
   constructor(what: string, within: number, waits: readonly string[]) {
     const list = waits.length === 0 ? "" : `:\n${formatWaits(waits).join("\n")}`;
     super(`Timed out after ${within} virtual ms waiting for ${what}${list}`);
@@ -133,6 +138,7 @@ export class LivelockError extends TroupeError {
   /** Number of events that occurred at the same virtual time. */
   readonly events: number;
 
+  /** Creates the error for a number of `events` that all occurred at the virtual time `at`. */
   constructor(at: number, events: number) {
     super(
       `Livelock: ${events} events occurred at ${at} ms without virtual time advancing. Look ` +

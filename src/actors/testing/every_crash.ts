@@ -49,6 +49,7 @@ export class CrashFailedError extends TroupeError {
   readonly deeds: readonly TraceEntry[];
 
   /** @param story the event trace of the first failure */
+  /** Creates the error for the fatal `crashes` of the thread `where`, out of `tried` crashes. */
   constructor(
     where: ThreadName,
     crashes: readonly FatalCrash[],

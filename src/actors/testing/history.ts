@@ -70,6 +70,7 @@ export class History {
   #last = -Infinity;
 
   /** @param clock Time source in milliseconds, such as a test world. Default: the real clock. */
+  /** Creates an empty history. `clock` returns milliseconds. Default: `performance.now()`. */
   constructor(clock: { readonly now: number } | (() => number) = () => performance.now()) {
     this.#now = typeof clock === "function" ? clock : () => clock.now;
   }

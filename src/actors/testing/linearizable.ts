@@ -21,6 +21,7 @@ export class NotLinearizableError extends TroupeError {
   /** The first operation whose reply is inconsistent with the model. */
   readonly operation: Operation;
 
+  /** Creates the error for the operation whose result no order of operations explains. */
   constructor({ operation, right, operations }: Violation) {
     const before = operations.filter(({ begin }) => begin <= operation.end)
       .sort((a, b) => a.begin - b.begin);
@@ -48,6 +49,7 @@ export class HistoryTooHardError extends TroupeError {
   /** The error code, `history_too_hard`. */
   readonly code = "history_too_hard";
 
+  /** Creates the error for `operations` whose check gave up after `trials` trials. */
   constructor(operations: readonly Operation[], trials: number) {
     const lost = operations.filter(({ end }) => end === Infinity).length;
     super(

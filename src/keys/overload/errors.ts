@@ -9,8 +9,10 @@ import { withStackLimit } from "../../actors/util/stack_limit.ts";
  * have begun to time out. Retry later. Tells and calls without a timeout are exempt.
  */
 export class OverloadedError extends ActorError {
+  /** The error code, `overloaded`. */
   readonly code = "overloaded";
 
+  /** Creates the error for a call to `method` on `target`. */
   constructor(target: string, method: string) {
     super(`Call to "${method}" was rejected: ${target} is overloaded. Retry later.`, "no");
   }

@@ -8,8 +8,10 @@ import { ActorError, reviveError } from "../../actors/mod.ts";
  * method again to subscribe at the key's new owner.
  */
 export class OwnerLostError extends ActorError {
+  /** The error code, `owner_lost`. */
   readonly code = "owner_lost";
 
+  /** Creates the error for a call to `method` on `target`, or for its stream. */
   constructor(target: string, method: string, isStream: boolean) {
     super(
       isStream

@@ -188,6 +188,7 @@ export class NoScenarioError extends TroupeError {
   /** A suggested fix, if one is known. */
   readonly hint: string | undefined;
 
+  /** Creates the error, with an optional `hint` on how to fix it. */
   constructor(
     message: string,
     options: ErrorOptions & { readonly hint?: string | undefined } = {},

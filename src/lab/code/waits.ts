@@ -147,6 +147,7 @@ export class NeverHappenedError extends TroupeError {
   /** The error code, `never_happened`. */
   readonly code = "never_happened";
 
+  /** Creates the error for a wait for `what` that exceeded `within` milliseconds. */
   constructor(what: string, within: number, options?: ErrorOptions) {
     super(`Timed out after ${within} ms waiting for ${what}`, options);
   }

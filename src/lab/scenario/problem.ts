@@ -43,6 +43,7 @@ export class ScenarioError extends TroupeError {
   /** All problems found in the file. */
   readonly problems: readonly Problem[];
 
+  /** Creates the error for `problems`, which must not be empty. */
   constructor(problems: readonly Problem[]) {
     const { file, line, column, message } = problems[0]!;
     const more = problems.length > 1 ? ` (and ${problems.length - 1} more)` : "";

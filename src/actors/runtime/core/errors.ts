@@ -11,6 +11,7 @@ import type { Suspicion } from "./liveness/liveness.ts";
  * raise `liveness.acceptablePauseMs`.
  */
 export class UnresponsiveError extends TroupeError {
+  /** The error code, `unresponsive`. */
   readonly code = "unresponsive";
   /** The ID of the thread. */
   readonly node: NodeId;
@@ -26,6 +27,7 @@ export class UnresponsiveError extends TroupeError {
   /** The method that was blocking the thread, if known. */
   readonly method: string | undefined;
 
+  /** Creates the error for the thread `node` from the failure detector's findings. */
   constructor(node: NodeId, { silentMs, phi, current }: Suspicion) {
     const work = current === undefined
       ? ""
@@ -48,10 +50,12 @@ export class UnresponsiveError extends TroupeError {
  * the limits in the `heap` spawn option.
  */
 export class OutOfMemoryError extends TroupeError {
+  /** The error code, `out_of_memory`. */
   readonly code = "out_of_memory";
   /** The `heap` option of the thread. Empty if the thread used the runtime's default limits. */
   readonly heap: HeapLimits;
 
+  /** Creates the error for the thread `node`, which had the limits `heap`. */
   constructor(node: NodeId, heap: HeapLimits) {
     const limits = Object.entries(heap).map(([key, mb]) => `heap.${key} = ${mb} MiB`);
     const which = limits.length === 0 ? "the runtime's default limit" : limits.join(", ");
@@ -68,10 +72,12 @@ export class OutOfMemoryError extends TroupeError {
  * loops yield to the event loop, or raise `maxZombies`.
  */
 export class TooManyZombiesError extends TroupeError {
+  /** The error code, `too_many_zombies`. */
   readonly code = "too_many_zombies";
   /** The IDs of the terminated threads that are still running. */
   readonly nodes: readonly NodeId[];
 
+  /** Creates the error for the zombie threads `nodes`. `limit` is `maxZombies`. */
   constructor(nodes: readonly NodeId[], limit: number) {
     super(
       `Cannot start a thread: ${pluralize(nodes.length, "terminated thread")} ${

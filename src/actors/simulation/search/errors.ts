@@ -15,6 +15,7 @@ export class NeverHappenedError extends TroupeError {
   /** Event counts, summed over all seeds. */
   readonly happened: Happened;
 
+  /** Creates the error for the `missing` events, given the counts of those that `happened`. */
   constructor(missing: readonly string[], happened: Happened) {
     const kinds = Object.keys(happened).filter((what) => happened[what]! > 0);
     super(
@@ -36,6 +37,7 @@ export class NoAnswersError extends TroupeError {
   readonly code = "no_answers";
 
   /** @param operations The operations that never succeeded, if others did. */
+  /** Creates the error for the `operations` without a reply. Default: all operations. */
   constructor(operations: readonly string[] = []) {
     super(
       operations.length > 0

@@ -147,6 +147,7 @@ export class RefusedFaultError extends TroupeError {
     readonly why: string;
   }[];
 
+  /** Creates the error for the faults that cannot run in `mode`. */
   constructor(mode: string, refusals: RefusedFaultError["refusals"]) {
     const list = refusals.map(({ id, verb, why }) => `${id} (${verb}): ${why}`).join("; ");
     super(`--${mode} cannot run this scenario: ${list}`);
