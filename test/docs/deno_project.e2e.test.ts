@@ -113,6 +113,35 @@ describe(
       assert.deepEqual(stderr.match(/cannot copy "\w+"/g), ['cannot copy "remote"']);
     });
 
+    it("loads fresh copies of the modules that a workspace member or a scope maps", async () => {
+      const { stdout } = await runInProject(["run", "-A", "shop/main.js"], {
+        "deno.json": JSON.stringify({
+          workspace: ["./shop"],
+          imports: troupeImports(),
+          scopes: { "./vendor/": { prices: "./vendor/prices.js" } },
+        }),
+        "vendor/prices.js": "export const prices = [];",
+        "vendor/mod.js": 'export { prices } from "prices";',
+        "shop/deno.json": JSON.stringify({
+          imports: { "~/": "./parts/", ids: "npm:uuid@^13.0.0" },
+        }),
+        "shop/parts/orders.js": "export const orders = [];",
+        "shop/all.js": `
+        export { orders } from "~/orders.js";
+        export { v7 } from "ids";
+        export { prices } from "../vendor/mod.js";`,
+        "shop/main.js": `
+        import { simulate } from "troupe/testing";
+        async function load() {
+          await using world = await simulate({ seed: 1 });
+          return await world.load(new URL("./all.js", import.meta.url));
+        }
+        const [first, second] = [await load(), await load()];
+        console.log(Object.keys(first).filter((name) => first[name] !== second[name]).join());`,
+      });
+      assert.equal(stdout, "orders,prices,v7\n");
+    });
+
     it("imports troupe by URL, for threads and simulations", async () => {
       using clone = await serveClone();
       const args = ["run", "-A", `--reload=${clone.url}`, "--import-map", `${clone.url}/deno.json`];

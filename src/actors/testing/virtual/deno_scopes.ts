@@ -1,0 +1,54 @@
+// Resolves the names that Deno maps only for some importers: the `imports` of a workspace member,
+// and `scopes`. `import.meta.resolve()` misses them, because it resolves from troupe's own file.
+
+import { execFile } from "node:child_process";
+import { dirname } from "node:path";
+import process from "node:process";
+import { pathToFileURL } from "node:url";
+import { promisify } from "node:util";
+
+/** Saved before a simulation replaces the functions of `node:child_process`. */
+const run = promisify(execFile);
+
+/** The parts of the output of `deno info --json` that are used here. */
+interface ModuleGraph {
+  readonly modules: readonly {
+    readonly specifier: string;
+    readonly dependencies?: readonly {
+      readonly specifier: string;
+      readonly code?: { readonly specifier?: string };
+    }[];
+  }[];
+}
+
+/**
+ * Returns the URL to which only the scope of the file `importer` maps `name`, or else `name`.
+ *
+ * @throws Error if `deno info` cannot run, such as without permission
+ */
+export async function resolveInScope(name: string, importer: string): Promise<string> {
+  if (process.versions["deno"] === undefined || isKnownEverywhere(name)) return name;
+  const url = pathToFileURL(importer).href;
+  const options = { cwd: dirname(importer), maxBuffer: Infinity };
+  let graph: ModuleGraph;
+  try {
+    graph = JSON.parse((await run(process.execPath, ["info", "--json", url], options)).stdout);
+  } catch (cause) {
+    throw new Error(
+      `Could not resolve "${name}" in ${importer}, because "deno info" failed. Allow Deno to run ` +
+        "itself with --allow-run, or move the entry to the imports of the root deno.json.",
+      { cause },
+    );
+  }
+  const { dependencies } = graph.modules.find(({ specifier }) => specifier === url) ?? {};
+  return dependencies?.find(({ specifier }) => specifier === name)?.code?.specifier ?? name;
+}
+
+function isKnownEverywhere(name: string): boolean {
+  try {
+    import.meta.resolve(name);
+    return true;
+  } catch {
+    return false;
+  }
+}
