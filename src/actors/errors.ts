@@ -3,6 +3,7 @@
 import { brandClassHierarchy } from "./util/package_copies.ts";
 import type { ExitReason } from "./exit_reason.ts";
 import { describeReason } from "./exit_reason.ts";
+import type { ActorId } from "./ids.ts";
 import { needsDurableKey } from "./refs/call_kinds.ts";
 import { formatMs } from "./util/text.ts";
 import { errorMessage } from "./util/is_error.ts";
@@ -121,6 +122,8 @@ export class NoProcError extends ActorError {
   readonly code = "noproc";
   /** The exit reason of the target actor, or `noproc` if the reason is not known. */
   readonly reason: ExitReason;
+  /** The actor as the message describes it, such as `cart (t2/1)`. */
+  readonly target: string;
 
   constructor(target: string, method: string, reason: ExitReason, delivered: Delivered) {
     super(
@@ -129,6 +132,7 @@ export class NoProcError extends ActorError {
       causeOf(reason),
     );
     this.reason = reason;
+    this.target = target;
   }
 }
 
@@ -172,9 +176,10 @@ export class AskTimeoutError extends ActorError {
   }
 }
 
-const RAISE_TIMEOUT = "Set a longer limit with .with({ timeout }).";
+export const RAISE_TIMEOUT = "Set a longer limit with .with({ timeout }).";
 
-function timeoutMessage(target: string, method: string, timeout: number): string {
+/** Returns the first sentence of an `AskTimeoutError`, without its period. */
+export function timeoutMessage(target: string, method: string, timeout: number): string {
   return `Call to "${method}" on ${target} timed out after ${formatMs(timeout)}`;
 }
 
@@ -253,16 +258,34 @@ export class DeadlockError extends ActorError {
   readonly code = "deadlock";
   /** The actors that are waiting for each other, in call order, starting with the first caller. */
   readonly chain: readonly string[];
+  /**
+   * The name and ID of each actor in `chain`, such as `cart (t2/1)`. The entry of an actor on
+   * another thread can be empty until the error has passed through that actor.
+   */
+  readonly labels: readonly string[];
 
-  constructor(target: string, method: string, chain: readonly string[]) {
-    const circle = [...chain, target].join(" asks ");
+  /** @param findLabel returns the label of an actor in `chain`, if it is known */
+  constructor(
+    target: string,
+    method: string,
+    chain: readonly string[],
+    findLabel?: (id: ActorId) => string | undefined,
+  ) {
+    const labels = chain.map((id) => findLabel?.(id as ActorId) ?? "");
+    const circle = `${formatChain(chain, labels)}${target}`;
     super(
       `Call to "${method}" would deadlock: ${circle}. Use tell for one of the calls, or use ` +
         "ref.with({ background: true }) if no method waits for the reply.",
       "no",
     );
     this.chain = chain;
+    this.labels = labels;
   }
+}
+
+/** Formats the callers of a `DeadlockError`, such as `cart (t2/1) asks t3/1 asks `. */
+export function formatChain(chain: readonly string[], labels: readonly string[]): string {
+  return chain.map((id, index) => `${labels[index] || id} asks `).join("");
 }
 
 /**
@@ -359,6 +382,8 @@ export class ForeignRefError extends ActorError {
  */
 export class InvalidOptionError extends TroupeError {
   readonly code = "invalid_option";
+  /** The name of the invalid argument or option, such as `timeout`. */
+  readonly field: string;
 
   /**
    * @param expected the valid values, as a noun phrase such as "a string"
@@ -373,6 +398,7 @@ export class InvalidOptionError extends TroupeError {
   ) {
     const { hint, message = `${field} is ${show(value)}, expected ${expected}` } = text;
     super(hint === undefined ? message : `${message}. ${hint}`);
+    this.field = field;
   }
 }
 

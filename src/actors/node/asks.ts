@@ -2,10 +2,17 @@
 
 import { OwnerIndex, suppressUnhandled } from "../cell/lifetime.ts";
 import type { Clock } from "../clock.ts";
-import { AskAbortedError, AskTimeoutError, type Delivered, NoProcError } from "../errors.ts";
+import {
+  AskAbortedError,
+  AskTimeoutError,
+  type Delivered,
+  NoProcError,
+  timeoutMessage,
+} from "../errors.ts";
 import type { ExitReason } from "../exit_reason.ts";
 import { type ActorId, labelOf, type NodeId, nodeOf } from "../ids.ts";
 import type { NamedCallOptions, Sender } from "../refs/make_ref.ts";
+import { rejectWithAwaitingFrames } from "../util/awaiting_frames.ts";
 import { TransientMap } from "../util/transient_map.ts";
 
 /** Options for an ask that acquires a resource, which must be released if the caller gives up. */
@@ -30,7 +37,7 @@ export interface PendingAsk {
   readonly undo: ((value: unknown) => void) | undefined;
   /** The caller's abort signal. If the reply is a stream, the signal also closes the stream. */
   readonly signal: AbortSignal | undefined;
-  /** The promise that was returned to the caller. Undefined while the ask is being set up. */
+  /** The promise that was returned to the caller. Undefined during setup, or without a promise. */
   answer: Promise<unknown> | undefined;
   /** Removes the ask's abort listener when the ask settles. */
   cleanUp: (() => void) | undefined;
@@ -54,17 +61,18 @@ export class PendingAsks {
   readonly #abandoned = new Map<number, { readonly ask: PendingAsk; readonly at: number }>();
   readonly #clock: Clock;
   readonly #cancel: (id: number, ask: PendingAsk) => Delivered;
-  readonly #onTimeout: ((ask: PendingAsk) => void) | undefined;
+  readonly #onTimeout: ((ask: PendingAsk) => string) | undefined;
   #last = 0;
 
   /**
    * @param cancel notifies the target that the caller gave up, and returns whether the target may
    * have received the request
+   * @param onTimeout called before `cancel`. Returns the advice for the error's message.
    */
   constructor(
     clock: Clock,
     cancel: (id: number, ask: PendingAsk) => Delivered,
-    onTimeout?: (ask: PendingAsk) => void,
+    onTimeout?: (ask: PendingAsk) => string,
     afterPosted: (fn: () => void) => void = (fn) => fn(),
   ) {
     this.#onTimeout = onTimeout;
@@ -128,10 +136,9 @@ export class PendingAsks {
 
   /** Rejects the pending ask `id` with an `AskAbortedError`, and notifies its target. */
   abort(id: number, why: unknown): void {
-    this.#cancelAtTarget(
-      id,
-      (ask, delivered) =>
-        new AskAbortedError(labelOf(ask.to, ask.name), ask.method, why, delivered),
+    const ask = this.#giveUp(id);
+    ask?.reject(
+      new AskAbortedError(labelOf(ask.to, ask.name), ask.method, why, this.#cancel(id, ask)),
     );
   }
 
@@ -185,21 +192,28 @@ export class PendingAsks {
 
   /** Rejects the pending ask `id` with an `AskTimeoutError`, and notifies its target. */
   #expire(id: number): void {
-    this.#cancelAtTarget(
-      id,
-      (ask, delivered) => {
-        this.#onTimeout?.(ask);
-        return new AskTimeoutError(labelOf(ask.to, ask.name), ask.method, ask.timeout, delivered);
-      },
-    );
+    const ask = this.#giveUp(id);
+    if (ask === undefined) return;
+    const createError = (): Error => {
+      const { to, name, method, timeout } = ask;
+      const target = labelOf(to, name);
+      const advice = this.#onTimeout?.(ask);
+      const delivered = this.#cancel(id, ask);
+      const message = advice && delivered !== "no"
+        ? `${timeoutMessage(target, method, timeout)}. ${advice}`
+        : undefined;
+      return new AskTimeoutError(target, method, timeout, delivered, message);
+    };
+    // Only a timeout may settle a microtask later, because it has no order among the replies.
+    if (ask.answer === undefined) ask.reject(createError());
+    else rejectWithAwaitingFrames(ask, createError);
   }
 
-  /** Rejects the pending ask `id`, and notifies its target. */
-  #cancelAtTarget(id: number, error: (ask: PendingAsk, delivered: Delivered) => Error): void {
+  /** Like `close()`, but expects a late reply. */
+  #giveUp(id: number): PendingAsk | undefined {
     const ask = this.close(id);
-    if (ask === undefined) return;
-    this.#remember(id, ask);
-    ask.reject(error(ask, this.#cancel(id, ask)));
+    if (ask !== undefined) this.#remember(id, ask);
+    return ask;
   }
 
   /** Records an abandoned ask to recognize a late reply. Keeps only the latest 1,024 asks. */

@@ -1,6 +1,7 @@
 // Runs a function for each item of a source with limited concurrency, and yields the results.
 
 import { offAbort, onAbort } from "../cell/lifetime.ts";
+import { addAwaitingFrames } from "../util/awaiting_frames.ts";
 
 interface Mapping<T, R> {
   /** Limits the items that were taken from the input and whose results are still unread. */
@@ -106,6 +107,7 @@ export async function* mapItems<T, R>(
     if (sourceFailure !== undefined) throw sourceFailure.error;
   } catch (error) {
     failed = true;
+    addAwaitingFrames(error);
     throw error;
   } finally {
     offAbort(signal, abort);

@@ -5,6 +5,7 @@ import { AskAbortedError } from "../errors.ts";
 import type { ActorId } from "../ids.ts";
 import { offAbort, onAbort } from "../cell/lifetime.ts";
 import type { Sender } from "./make_ref.ts";
+import { addAwaitingFrames } from "../util/awaiting_frames.ts";
 
 /** The reserved method name that requests the next item of a stream. */
 export const NEXT_ITEM_METHOD = "the next item";
@@ -94,6 +95,9 @@ export class RemoteStream implements AsyncGenerator<unknown, void, void> {
         this.#items = await this.relay();
       }
       return this.#items.length === 0 ? DONE : { done: false, value: this.#items.shift() };
+    } catch (error) {
+      addAwaitingFrames(error);
+      throw error;
     } finally {
       this.#reads--;
     }

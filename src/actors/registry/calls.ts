@@ -8,6 +8,7 @@ import { AskTimeoutError, DEFAULT_ASK_TIMEOUT, nodeOf, NoProcError } from "../mo
 import type { Sender } from "../refs/make_ref.ts";
 import { REGISTRY_NAME } from "./validate.ts";
 import type { RegistryProtocol } from "./wire.ts";
+import { rejectWithAwaitingFrames } from "../util/awaiting_frames.ts";
 
 /** Unlike the timeout of an ask, the caller cannot raise this limit. */
 export function registryTimeout(method: string): AskTimeoutError {
@@ -161,16 +162,18 @@ export class RegistryCalls {
   #waitForRegistry(method: string, left: number): Promise<ActorId> {
     const signal = this.closing;
     return new Promise((resolve, reject) => {
-      const giveUp = (why: unknown): void => {
+      const giveUp = (): void => {
         this.#waiting = this.#waiting.filter((waiter) => waiter !== found);
         end();
-        reject(why);
       };
-      const timer = this.#clock.setTimeout(
-        () => giveUp(registryTimeout(method)),
-        left,
-      );
-      const close = (): void => giveUp(signal?.reason);
+      const timer = this.#clock.setTimeout(() => {
+        giveUp();
+        rejectWithAwaitingFrames({ resolve, reject }, () => registryTimeout(method));
+      }, left);
+      const close = (): void => {
+        giveUp();
+        reject(signal?.reason);
+      };
       const end = (): void => {
         timer[Symbol.dispose]();
         offAbort(signal, close);

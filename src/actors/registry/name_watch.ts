@@ -17,6 +17,7 @@ import {
 import { nearest } from "../util/text.ts";
 import type { Watches } from "./watches.ts";
 import type { NameRecord, RegistryChange } from "./wire.ts";
+import { rejectWithAwaitingFrames } from "../util/awaiting_frames.ts";
 
 interface WatchSink {
   /**
@@ -122,7 +123,10 @@ export function waitForName<P extends Methods<P>>(
         ? "Check the name, or pass a longer timeout"
         : `Did you mean "${near}"?`;
       const message = `No actor registered the name "${name}" within ${timeout} ms. ${hint}`;
-      reject(new AskTimeoutError(name, "waitFor", timeout, "no", message));
+      rejectWithAwaitingFrames(
+        { resolve, reject },
+        () => new AskTimeoutError(name, "waitFor", timeout, "no", message),
+      );
     };
     const timers = timeout === Infinity ? [] : [
       node.clock.setTimeout(doubt, timeout * SUGGESTION_TIMEOUT_FRACTION),

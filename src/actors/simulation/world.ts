@@ -11,6 +11,7 @@ import { type PendingResult, PendingResults, trackObservers } from "./loop/pendi
 import { type RealCall, RealWork } from "./loop/real_work.ts";
 import { TimedWaits } from "./loop/timed_waits.ts";
 import type { WorldEvent } from "./thread_loop.ts";
+import { addAwaitingFrames, leadTo } from "../util/awaiting_frames.ts";
 
 /** The number of events at one virtual instant after which a livelock is reported. */
 const LIVELOCK_EVENT_LIMIT = 200_000;
@@ -189,17 +190,17 @@ export class World {
       const markHandled = (): void => void result.catch(() => {});
       pending = { since, description, survivesDeadlock, reject, markHandled };
       const remove = this.#pendingResults.add(pending);
-      work.then(
-        (value) => {
-          remove();
-          resolve(value);
-        },
-        (error) => {
-          remove();
-          this.monitor?.waitFailed?.(error, this.#now - since);
-          reject(error);
-        },
-      );
+      const fail = (error: unknown): void => {
+        remove();
+        this.monitor?.waitFailed?.(error, this.#now - since);
+        leadTo(handled, resolve);
+        addAwaitingFrames(error);
+        reject(error);
+      };
+      const handled: Promise<void> = work.then((value) => {
+        remove();
+        resolve(value);
+      }, fail);
       const error = this.#abandoned ? shutDownError(description) : this.broken;
       if (error === undefined) return this.#startLoop();
       remove();

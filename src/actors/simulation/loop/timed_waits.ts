@@ -1,6 +1,7 @@
 // The waits of a test for a virtual time or for a condition.
 
 import { NotReachedError, StalledError } from "../errors.ts";
+import { rejectWithAwaitingFrames } from "../../util/awaiting_frames.ts";
 
 interface TimedWait {
   readonly description: string;
@@ -93,13 +94,21 @@ export class TimedWaits {
     }
     if (first === undefined) return undefined;
     this.#pending.delete(first);
-    const { description, end, from, holds, resolve, reject } = first;
+    const { description, end, from, holds } = first;
     if (holds !== undefined && next === Infinity) {
-      reject(new StalledError(description, now, this.#describeWaits()));
+      rejectWithAwaitingFrames(
+        first,
+        () => new StalledError(description, now, this.#describeWaits()),
+      );
       return now;
     }
-    if (holds === undefined) resolve();
-    else reject(new NotReachedError(description, end - from, this.#describeWaits()));
+    if (holds === undefined) first.resolve();
+    else {
+      rejectWithAwaitingFrames(
+        first,
+        () => new NotReachedError(description, end - from, this.#describeWaits()),
+      );
+    }
     return end;
   }
 

@@ -1,6 +1,6 @@
 // Minimizes a failing test by removing steps and faults, and by shortening faults.
 
-import { InvalidOptionError, TroupeError } from "../../mod.ts";
+import { ActorError, InvalidOptionError, TroupeError } from "../../mod.ts";
 import { checkFunction } from "../../validate.ts";
 import type { ScheduledFault } from "../nemesis/schedule.ts";
 import { isError } from "../../util/is_error.ts";
@@ -100,14 +100,15 @@ export async function minimizeAcrossSeeds(
 
 /**
  * Returns a key for comparing failures: the error's name and first line, without the parts that
- * change when a run shrinks. These are numbers, and the values after a colon in a test's own error.
+ * change when a run shrinks. These are numbers, the advice after the first sentence of a failed
+ * call, and the values after a colon in a test's own error.
  */
 export function failureSignature(error: unknown): string {
   const { name, message } = isError(error) ? error : { name: "", message: String(error) };
-  return `${name} ${message.split(error instanceof TroupeError ? "\n" : /\n|: /, 1)[0]}`.replace(
-    /\d+(\.\d+)?/g,
-    "#",
-  );
+  let end = /\n|: /;
+  if (error instanceof ActorError) end = /\n|\. /;
+  else if (error instanceof TroupeError) end = /\n/;
+  return `${name} ${message.split(end, 1)[0]}`.replace(/\d+(\.\d+)?/g, "#");
 }
 
 /**

@@ -1,0 +1,60 @@
+// Explains the timeout of an ask with what its thread knows about the target.
+
+import type { ActorCell } from "../cell/actor_cell.ts";
+import { RAISE_TIMEOUT } from "../errors.ts";
+import { type ActorId, labelOf } from "../ids.ts";
+import type { PendingAsk } from "./asks.ts";
+
+/** The maximum number of waiting asks that a hint lists. */
+const MAX_LISTED_ASKS = 8;
+
+const USE_TREE = 'To see what the actor is waiting for, run "troupe tree".';
+/** A method may not await its ask, so a cycle does not prove a deadlock. */
+const BREAK_CYCLE = "If each method awaits its call, they are deadlocked, and a longer limit in " +
+  ".with({ timeout }) will not help. Use tell for one of the calls.";
+
+/** The actors and the pending asks of one thread. */
+interface ThreadView {
+  findCell(id: ActorId): ActorCell | undefined;
+  /** Returns the pending asks of the actor `by`, oldest first. */
+  listAsks(by: ActorId): readonly PendingAsk[];
+}
+
+/** Returns the sentences that follow "timed out" in the message of `ask`, which was delivered. */
+export function explainTimeout(ask: PendingAsk, thread: ThreadView): string {
+  const target = thread.findCell(ask.to);
+  // A router only forwards the call to a key, a singleton or a pool's thread.
+  if (target === undefined || target.work.forward !== undefined) {
+    return `${RAISE_TIMEOUT} ${USE_TREE}`;
+  }
+  const { waits, isCycle } = followWaits(ask, thread);
+  const steps = waits.map(({ to, name, method }) =>
+    `waiting for "${method}" on ${thread.findCell(to)?.label ?? labelOf(to, name)}`
+  );
+  const running = target.work.isBlocked ? target.current?.method : undefined;
+  const states = [running && `running "${running}"`, steps.join(", which was ")].filter(Boolean);
+  if (states.length === 0) return RAISE_TIMEOUT;
+  return `The actor was ${states.join(" and ")}. ${isCycle ? BREAK_CYCLE : RAISE_TIMEOUT}`;
+}
+
+/**
+ * Lists the ask that blocks the target of `ask`, then the ask that blocks that ask's target, and so
+ * on. Prefers an actor's newest ask, because older ones often belong to a background loop.
+ */
+function followWaits(
+  ask: PendingAsk,
+  thread: ThreadView,
+): { readonly waits: PendingAsk[]; readonly isCycle: boolean } {
+  const isBlocked = (id: ActorId): boolean => thread.findCell(id)?.work.isBlocked === true;
+  const visited = new Set([ask.by]);
+  const waits: PendingAsk[] = [];
+  for (let id = ask.to; isBlocked(id) && waits.length < MAX_LISTED_ASKS;) {
+    if (visited.has(id)) return { waits, isCycle: waits.length > 0 };
+    visited.add(id);
+    const next = thread.listAsks(id).at(-1);
+    if (next === undefined) break;
+    waits.push(next);
+    id = next.to;
+  }
+  return { waits, isCycle: false };
+}

@@ -1,0 +1,78 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { actor, child, fromModule, keyed, supervisor } from "../../src/mod.ts";
+import { simulate } from "../../src/testing.ts";
+import { simulatedStorage } from "../keys/replicas/simulated.ts";
+import { fixture } from "./runtime/support.ts";
+
+const shop = fromModule(fixture("shop.ts"));
+
+/** Returns the actors that the message of a `DeadlockError` lists, without their IDs. */
+function listCycle({ message }: Error): string[] | undefined {
+  return /deadlock: (.*)\. Use/.exec(message)?.[1]?.replaceAll(/ \(.*?\)/g, "").split(" asks ");
+}
+
+for (const placement of ["local", "thread"] as const) {
+  test(`deadlock names every actor in the cycle (${placement})`, async () => {
+    const names = ["a", "b", "c", "d"];
+    const children = names.map((name) => child({ id: name, name, start: shop, placement }));
+    await using world = await simulate({ seed: 1, root: supervisor({ intensity: 10 }, children) });
+    const error = await world.registry.via("a").ask.relay(["b", "c", "d", "a"]).catch((e) => e);
+    assert.deepEqual(listCycle(error), [...names, "a"]);
+    assert.ok(error.stack.includes(error.message));
+  });
+}
+
+for (const replicas of [0, 3]) {
+  test(`deadlock names every key in the cycle (${replicas} replicas)`, async () => {
+    const storage = replicas > 0 && { storage: simulatedStorage(replicas) };
+    const root = supervisor({}, [keyed({ name: "shop", start: shop, ...storage })]);
+    await using world = await simulate({ seed: 1, root });
+    const [first, ...others] = [..."abcdefgh"].map((key) => `shop/${key}`);
+    const { ask } = world.registry.via(first!).with({ timeout: 60_000 });
+    for (const name of others) await ask.relay([name]);
+    const error = await ask.relay([...others, first]).catch((error) => error);
+    assert.deepEqual(listCycle(error), [first, ...others, first]);
+  });
+}
+
+const account = actor((ctx) => ({
+  balance: () => 0,
+  audit: () => ctx.sleep(60_000),
+  async transfer(other: string) {
+    await ctx.sleep(100);
+    return await ctx.registry.via(other).ask.balance().catch(({ message }) => message);
+  },
+}));
+
+async function simulateAccounts() {
+  const children = ["a", "b"].map((name) => child({ id: name, name, start: account }));
+  const world = await simulate({ seed: 1, root: supervisor({}, children) });
+  return { world, a: world.registry.via("a"), b: world.registry.via("b") };
+}
+
+test("a timeout describes a cycle of independent asks", async () => {
+  const { world, a, b } = await simulateAccounts();
+  await using _ = world;
+  const inner = b.with({ timeout: 60_000 }).ask.transfer("a");
+  const outer = await a.ask.transfer("b").catch(({ message }) => message);
+  assert.match(
+    outer,
+    /was running "transfer" and waiting for "balance" on b .*, which was waiting for "balance" on a .*deadlocked/,
+  );
+  assert.match(await inner, /was running "transfer" and waiting for "balance" on b .*deadlocked/);
+});
+
+test("a timeout says what a busy actor was doing", async () => {
+  const { world, a, b } = await simulateAccounts();
+  await using _ = world;
+  b.tell.audit();
+  await assert.rejects(b.ask.balance(), /5000 ms\. The actor was running "audit"\. Set a longer/);
+  await assert.rejects(a.ask.transfer("b"), /waiting for "balance" on b \(.*\)\. Set a longer/);
+});
+
+test("a timeout names troupe tree for an actor on another thread", async () => {
+  await using world = await simulate({ seed: 1 });
+  const ref = await world.system.spawn(shop, undefined, { placement: "thread" });
+  await assert.rejects(ref.ask.hang(), /Set a longer limit .*"troupe tree"/);
+});
