@@ -279,13 +279,18 @@ export class DiskError extends Refusal {
 
   constructor(code: string, operation: string, path: string, options?: ErrorOptions) {
     super(
-      `${ERROR_DESCRIPTIONS[code] ?? code}: could not ${operation} ${JSON.stringify(path)}`,
+      `${describeDiskCode(code)}: could not ${operation} ${JSON.stringify(path)}`,
       options,
     );
     this.code = code;
     this.operation = operation;
     this.path = path;
   }
+}
+
+/** Describes the `code` of a `DiskError`, such as "The disk is full". */
+export function describeDiskCode(code: string): string {
+  return ERROR_DESCRIPTIONS[code] ?? code;
 }
 
 const ERROR_DESCRIPTIONS: Readonly<Record<string, string>> = {

@@ -58,5 +58,10 @@ export function labelOf(id: ActorId, name: string | undefined): string {
   return name === undefined || nodeOf(id) === NOWHERE ? nameOf(id) : `${name} (${id})`;
 }
 
+/** Returns whether `label` is the result of {@linkcode labelOf} for an actor with the `name`. */
+export function isLabelOf(label: string, name: string): boolean {
+  return label.slice(0, label.lastIndexOf(" (")) === name && label.endsWith(")");
+}
+
 /** The node ID of the main thread. */
 export const MAIN = "main" as NodeId;

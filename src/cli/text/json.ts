@@ -14,11 +14,17 @@ export function jsonLine(value: object): string {
   return `${JSON.stringify({ v: JSON_VERSION, ...value }, replaceErrors)}\n`;
 }
 
-/** Serialises `error` as one JSON line with its code, message and hint. */
+/** Serialises `error` as one JSON line with its code, message, hint and problem. */
 export function errorLine(error: unknown): string {
   const [code, hint] = [codeOf(error) ?? "internal", hintOf(error)];
+  const { problem } = Object(error);
   return jsonLine({
-    error: { code, message: errorText(error), ...(hint !== undefined && { hint }) },
+    error: {
+      code,
+      message: errorText(error),
+      ...(hint !== undefined && { hint }),
+      ...(typeof problem === "string" && { problem }),
+    },
   });
 }
 

@@ -16,10 +16,11 @@ import { isRecord } from "../../actors/control/connection.ts";
 import { checkClusterName } from "../control/server.ts";
 import { socketNames } from "../control/discovery.ts";
 import { freeSession } from "./windows.ts";
-import { formatAlreadyRunning } from "./machine_name.ts";
+import { ALREADY_RUNNING } from "./machine_name.ts";
 import { resolveMachineName } from "./network.ts";
 import type { UpOptions } from "./options.ts";
 import { backgroundArguments } from "./options.ts";
+import { WAITING_PREFIX } from "../../p2p/cluster/events/kinds/machines.ts";
 
 /** The interval at which the log of a starting cluster is checked for a "waiting for" line. */
 const LOG_POLL_MS = 1_000;
@@ -55,8 +56,8 @@ export async function detach(
   if (options.tmux || options.terminals) await freeSession(io, name);
   const log = join(folder, `${name}.log`);
   const poller = setInterval(async () => {
-    const [line] = /^wait(?:s|ing) for .*$/im.exec(await readFile(log, "utf8").catch(() => "")) ??
-      [];
+    const lines = (await readFile(log, "utf8").catch(() => "")).split("\n");
+    const line = lines.find((line) => line.startsWith(WAITING_PREFIX));
     if (line === undefined) return;
     clearInterval(poller);
     onWaiting(line);
@@ -74,12 +75,12 @@ export async function detach(
   // generated name is therefore passed only if the default machine of this directory is already
   // running. Without `--name`, the background process derives the cluster name from the same seed.
   const machine = options.name === undefined ? resolveMachineName(options, io.cwd) : undefined;
-  const launchMachine = (machine: string): Promise<string> =>
-    launch({}).catch((error: Error) => {
-      if (error.message !== formatAlreadyRunning(machine)) throw error;
+  const launchMachine = (): Promise<string> =>
+    launch({}).catch((error) => {
+      if (error.problem !== ALREADY_RUNNING) throw error;
       return launch({ name });
     });
-  const readyLine = await (machine === undefined ? launch({ name }) : launchMachine(machine))
+  const readyLine = await (machine === undefined ? launch({ name }) : launchMachine())
     .finally(() => clearInterval(poller));
   const { cluster, pid, folder: run, peers, page } = JSON.parse(readyLine) as
     & DetachedCluster
@@ -115,7 +116,8 @@ async function readStartupError(log: string, exitCode: number | undefined): Prom
       const [code, hint] = [error["code"], error["hint"]].map((value) =>
         typeof value === "string" ? value : undefined
       );
-      return new RemoteError({ code: 0, message: error["message"], data: { code, hint } });
+      const remote = new RemoteError({ code: 0, message: error["message"], data: { code, hint } });
+      return Object.assign(remote, { problem: error["problem"] });
     }
   } catch {
     // The line is not a JSON error, so the generic error below quotes it.

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { PRIVATE_FOLDER } from "../../actors/disk.ts";
 import { writePrivateLine } from "../../p2p/cluster/folders/private_folder.ts";
 import { MACHINE_NAME_PATTERN, machineNameOf } from "../../distributed/net/network_args.ts";
+import { UsageError } from "../errors.ts";
 
 const MAX_NAME_LENGTH = 63;
 /** Digits would make the name look like a peer ID, and vowels could form words. */
@@ -41,6 +42,13 @@ export function saveMachineName(cwd: string, name: string): void {
   writePrivateLine(nameFile(cwd), name);
 }
 
-export function formatAlreadyRunning(name: string): string {
-  return `The machine ${name} is already running in this folder`;
+/** The `problem` of the error that reports that the machine is already running. */
+export const ALREADY_RUNNING = "already_running";
+
+export function alreadyRunningError(name: string, cause: unknown): UsageError {
+  const error = new UsageError(`The machine ${name} is already running in this folder`, {
+    cause,
+    hint: "To start a second machine here, choose another --name.",
+  });
+  return Object.assign(error, { problem: ALREADY_RUNNING });
 }

@@ -14,6 +14,7 @@ import {
   waitForPreviousOwner,
 } from "../../../p2p/cluster/network/machine_folder.ts";
 import { narrate } from "../../../p2p/cluster/events/narrate.ts";
+import { InvalidOptionError } from "../../../actors/mod.ts";
 import { NetworkError } from "../../../distributed/net/errors.ts";
 import type { PageServer } from "../../../web/live/mod.ts";
 import { formatViolation, type Violation, watchCluster } from "../../../lab/invariants/mod.ts";
@@ -23,7 +24,7 @@ import { runScriptConsole, runTerminalConsole, runWithoutConsole } from "../../c
 import { formatNotice } from "../../console/notices.ts";
 import { RemoteCluster } from "../../control/remote_cluster.ts";
 import { checkClusterName, type ClusterControl, openControl } from "../../control/server.ts";
-import { codeOf, ConsoleError, errorText, UsageError } from "../../errors.ts";
+import { ConsoleError, errorText, UsageError } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { canRedraw } from "../../io.ts";
 import { createLiveRegion, createProgressRegion } from "../../terminal/live_region.ts";
@@ -37,7 +38,7 @@ import { detach } from "../../up/detach.ts";
 import { formatStartupHeader, StartupProgress } from "../../up/starting.ts";
 import { formatInvitation } from "../../up/passphrase.ts";
 import {
-  formatAlreadyRunning,
+  alreadyRunningError,
   savedMachineName,
   saveMachineName,
   withRandomSuffix,
@@ -395,15 +396,10 @@ async function start(
     if (network && over.signal.aborted) {
       throw new NetworkError("unreachable", "No machine responded within the time set by --for");
     }
-    // The error `folder is ...` means that another process has locked this machine's state folder.
-    // Replace it with a clearer message: the machine is already running.
-    if (network && codeOf(error) === "invalid_option" && /^folder is/.test(errorText(error))) {
-      throw new UsageError(formatAlreadyRunning(settings.machine!), {
-        cause: error,
-        hint: "To start a second machine here, choose another --name.",
-      });
-    }
-    if (codeOf(error) !== "invalid_option" || !/^downloads is/.test(errorText(error))) throw error;
+    const field = error instanceof InvalidOptionError ? error.field : undefined;
+    // Another process has locked this machine's state folder.
+    if (network && field === "folder") throw alreadyRunningError(settings.machine!, error);
+    if (field !== "downloads") throw error;
     throw new UsageError(`--${errorText(error)}`, { cause: error });
   }
 }

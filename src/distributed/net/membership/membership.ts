@@ -22,6 +22,7 @@ import type { Connections } from "./connections.ts";
 import type { MemberList } from "./roster.ts";
 import { needsCreator, PROBE, proposeNetworkId } from "./network_id.ts";
 import { EMPTY_MEMBER_LIST, Roster } from "./roster.ts";
+import { describeDialFailure, isConnectionRefused } from "../dial_failures.ts";
 
 /** The time for which changes are batched before they are broadcast. */
 const BROADCAST_DELAY_MS = 100;
@@ -214,7 +215,9 @@ export class NetworkMembership {
     const error = this.#parts?.discovery.lastErrorAt(list);
     if (error === undefined) return undefined;
     // The advice about a command-line flag does not apply to a machine that has announced itself.
-    const message = error.message.replace(/\. [^.]*--listen$/, "");
+    const message = isConnectionRefused(error.cause)
+      ? describeDialFailure(list[0]!, error.cause)
+      : error.message;
     return { message, isRejection: isRefusal(error) };
   }
 

@@ -4,6 +4,7 @@ import { lookup } from "node:dns/promises";
 import { createServer, isIP } from "node:net";
 import { InvalidOptionError } from "../../../actors/mod.ts";
 import { NetworkError } from "../errors.ts";
+import { describeDialFailure, isConnectionRefused } from "../dial_failures.ts";
 
 export interface Address {
   readonly host: string;
@@ -92,17 +93,7 @@ export async function withPreferredPort(
 }
 
 export function unreachableError(address: Address, cause: unknown): NetworkError {
-  const { code } = cause as { readonly code?: string };
-  const why = explainDialFailure(code);
-  return new NetworkError("unreachable", `Cannot reach ${addressText(address)}: ${why}`, {
-    cause,
-  });
-}
-
-function explainDialFailure(code: string | undefined): string {
-  if (code === "ECONNREFUSED") {
-    return "connection refused. Check that troupe runs there with --listen";
-  }
-  if (code === "ENETUNREACH") return "no route to that network";
-  return "no response. Check the address and the firewall";
+  const advice = isConnectionRefused(cause) ? ". Check that troupe runs there with --listen" : "";
+  const message = describeDialFailure(addressText(address), cause) + advice;
+  return new NetworkError("unreachable", message, { cause });
 }

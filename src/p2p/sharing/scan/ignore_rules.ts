@@ -8,6 +8,7 @@ import { escapeName } from "../errors.ts";
 import { joinName } from "../safe_name.ts";
 import type { RuleHistory } from "./rule_history.ts";
 import { detectEncoding } from "../../../actors/util/detect_encoding.ts";
+import { describeDiskCode } from "../../../actors/disk.ts";
 
 /** The name of the rules file, whose patterns apply to its folder and all subfolders. */
 export const IGNORE_FILE = ".troupeignore";
@@ -271,7 +272,7 @@ async function readPatterns(disk: Disk, path: string): Promise<string[]> {
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
     if (["ENOENT", "ENOTDIR"].includes(error.code)) return [];
-    const why = error.code === "ELOOP" ? "it is a symlink" : error.message.split(":", 1)[0];
+    const why = error.code === "ELOOP" ? "it is a symlink" : describeDiskCode(error.code);
     throw new UnreadableRulesError(`its ${IGNORE_FILE} cannot be read: ${why}`, { cause: error });
   }
   const lines = new TextDecoder(detectEncoding(bytes)).decode(bytes).split(/\r\n?|\n/)

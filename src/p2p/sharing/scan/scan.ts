@@ -1,6 +1,7 @@
 // Scans a folder for files that can be shared, and reports why other entries cannot.
 
 import type { Clock, DirectoryEntry, Disk, EntryKind, FileStat } from "../../../actors/mod.ts";
+import { describeDiskCode } from "../../../actors/disk.ts";
 import { DiskError } from "../../../actors/mod.ts";
 import type { FileVersion } from "../manifest/build_manifest.ts";
 import { isSameVersion, readFileStart, toFileVersion } from "../manifest/build_manifest.ts";
@@ -448,6 +449,6 @@ export function whyUnreadable(error: DiskError): string {
     case "ELOOP":
       return "it is a symlink";
     default:
-      return error.message.split(": could not", 1)[0]!;
+      return describeDiskCode(error.code);
   }
 }

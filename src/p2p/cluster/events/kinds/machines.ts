@@ -6,10 +6,15 @@ import { neededVoterText, REPAIR_COMMAND } from "../../voters/voter_outlook.ts";
 import type { Rows } from "../event_row.ts";
 import type { MachineEvents } from "../../../../actors/runtime/core/events/machine_events.ts";
 
+/** The start of the line for `network.waiting`, which `troupe up --detach` copies from the log. */
+export const WAITING_PREFIX = "waiting for ";
+
 export const MACHINES: Rows<MachineEvents> = {
   "network.waiting": {
     message: ({ list, text }) =>
-      `waiting for ${list("sought").join(", ") || "other machines"}${reasonSuffix(text("why"))}`,
+      `${WAITING_PREFIX}${list("sought").join(", ") || "other machines"}${
+        reasonSuffix(text("why"))
+      }`,
     level: "headline",
     tone: "bad",
   },
