@@ -69,6 +69,13 @@ export function findRounding(version: Found, { mtime, mode }: FileVersion): Prov
   return isExact ? undefined : { requested, stored: { mtime, mode } };
 }
 
+/** Returns whether `copy` has the modification time and the permissions of `version`. */
+export function hasMetadataOf(version: Found, copy: LocalCopy): boolean {
+  const mode = localModeOf(version);
+  return (version.mtime === undefined || Math.abs(copy.mtime - version.mtime) < 1) &&
+    (mode === undefined || copy.mode === undefined || copy.mode === mode);
+}
+
 /** The remote bits, plus the bits that let the user read a file or fully access a folder. */
 export function localModeOf({ kind, mode }: Found): number | undefined {
   if (mode === undefined || kind === "link") return undefined;

@@ -20,6 +20,8 @@ export class RenameWait {
   /** One possibly renamed file of each shared folder that is awaited, by the folder's ID. */
   readonly #awaited = new Map<string, Found>();
   #deferred = new Set<string>();
+  /** The result of `#createLocalTest()`, which is reused during one wait. */
+  #isLocal: ((version: Found) => boolean) | undefined;
 
   constructor(view: FolderView, files: SharedFiles) {
     this.#view = view;
@@ -44,7 +46,6 @@ export class RenameWait {
     if (!this.isWaiting && this.#view.unannouncedPeers.length === 0) return;
     const { holder, index } = this.#files;
     const [renamed, dependent]: [string[], string[]] = [[], []];
-    let isLocal: ((version: Found) => boolean) | undefined;
     for (const name of names) {
       if (slicer.isDue()) await slicer.next();
       if (requested.has(name)) continue;
@@ -54,13 +55,17 @@ export class RenameWait {
         this.#isBeingAnnounced(version) && holder.has(version.fileId) &&
         index.findDownloads(name).length === 0
       ) {
-        isLocal ??= await this.#createLocalTest(slicer);
-        if (!isLocal(version)) continue;
+        this.#isLocal ??= await this.#createLocalTest(slicer);
+        if (!this.#isLocal(version)) continue;
         renamed.push(name);
         this.#awaited.set(version.origin!.by, version);
       }
     }
-    for (const name of this.isWaiting ? renamed.concat(dependent) : []) {
+    if (!this.isWaiting) {
+      this.#isLocal = undefined;
+      return;
+    }
+    for (const name of renamed.concat(dependent)) {
       names.delete(name);
       this.#deferred.add(name);
     }
@@ -72,6 +77,7 @@ export class RenameWait {
     const names = this.#deferred;
     this.#deferred = new Set();
     this.#awaited.clear();
+    this.#isLocal = undefined;
     return names;
   }
 
