@@ -25,7 +25,7 @@ const pool = supervisor(
 await using system = await createSystem({ root: pool, onGiveUp: "exit" });
 const restarted = new Promise<void>((resolve) =>
   void system.on("supervisor.restart", ({ data }) => {
-    console.log(`${data["id"]} crashed and is restarting`);
+    console.log(`${data.id} crashed and is restarting`);
     resolve();
   })
 );

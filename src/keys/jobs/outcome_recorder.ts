@@ -158,7 +158,7 @@ export class OutcomeRecorder {
     const { cell, home: { key }, node } = this.#saved;
     const { name, job, request: { meta } } = this.#run;
     const failures = job.attempts + 1;
-    const data = { keyed: cell.keyed, key, job: name, meta, error, failures, ...detail };
+    const data = { keyed: cell.keyed!, key, job: name, meta, error, failures, ...detail };
     node.base.event("job.failed", cell, data);
   }
 }
