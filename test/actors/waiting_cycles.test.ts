@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { failureSignature } from "../../src/actors/simulation/search/shrinking.ts";
 import { actor, child, fromModule, keyed, supervisor } from "../../src/mod.ts";
 import { simulate } from "../../src/testing.ts";
 import { simulatedStorage } from "../keys/replicas/simulated.ts";
@@ -75,4 +76,17 @@ test("a timeout names troupe tree for an actor on another thread", async () => {
   await using world = await simulate({ seed: 1 });
   const ref = await world.system.spawn(shop, undefined, { placement: "thread" });
   await assert.rejects(ref.ask.hang(), /Set a longer limit .*"troupe tree"/);
+});
+
+test("shrinking treats the timeouts of one call as one failure, whatever the actor was doing", async () => {
+  const { world, a, b } = await simulateAccounts();
+  await using _ = world;
+  const signatures = new Set<string>();
+  b.tell.audit();
+  for (const work of [() => a.tell.transfer("b"), () => a.tell.audit()]) {
+    work();
+    signatures.add(await a.with({ timeout: 1_000 }).ask.balance().catch(failureSignature));
+    await world.advance(10_000);
+  }
+  assert.equal(signatures.size, 1);
 });

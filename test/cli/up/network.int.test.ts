@@ -10,7 +10,8 @@ import { test } from "node:test";
 import { RUNTIME } from "../../../src/actor.ts";
 import type { Io } from "../../../src/cli/io.ts";
 import { detach } from "../../../src/cli/up/detach.ts";
-import { defaultMachineName, formatAlreadyRunning } from "../../../src/cli/up/machine_name.ts";
+import { errorLine } from "../../../src/cli/text/json.ts";
+import { alreadyRunningError, defaultMachineName } from "../../../src/cli/up/machine_name.ts";
 import { formatInvitation } from "../../../src/cli/up/passphrase.ts";
 import {
   joinCommand,
@@ -162,19 +163,21 @@ test("--detach does not pass a generated cluster name on as the machine name", a
 
 test("--detach generates a machine name only if the default machine is already running", async () => {
   await using dir = await tempDir();
-  const detachAfter = (message: string) => {
+  const detachAfter = (error: Error) => {
     const launch = (words: readonly string[], log: string) => {
       const cluster = words.find((word) => word.startsWith("--name="))?.slice("--name=".length);
       if (cluster !== undefined) return Promise.resolve({ firstLine: JSON.stringify({ cluster }) });
-      writeFileSync(log, JSON.stringify({ error: { message } }));
+      writeFileSync(log, errorLine(error));
       return Promise.resolve({ exitCode: 2 });
     };
     const context = { io: { cwd: dir.path, env: { XDG_RUNTIME_DIR: dir.path }, launch } };
     return detach({ listen: ["127.0.0.1:0"], seed: "1" } as never, context as never);
   };
-  const { name } = await detachAfter(formatAlreadyRunning(defaultMachineName(dir.path)));
+  const { name } = await detachAfter(alreadyRunningError(defaultMachineName(dir.path), undefined));
   assert.equal(name, generateClusterName("1"));
-  await assert.rejects(detachAfter("The port is in use"), { message: "The port is in use" });
+  await assert.rejects(detachAfter(new Error("The port is in use")), {
+    message: "The port is in use",
+  });
 });
 
 test("--detach stops a machine that has no control socket, and reports the failure", async () => {

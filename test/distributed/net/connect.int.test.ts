@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { actor, connectMachines, createSystem } from "../../../src/mod.ts";
+import { actor, connectMachines, createSystem, refuse } from "../../../src/mod.ts";
 import {
   MACHINE_NAME_PATTERN,
   uniqueMachineName,
 } from "../../../src/distributed/net/network_args.ts";
+import { assertNamesCaller } from "../../support/stacks.ts";
 
 const common = {
   passphrase: "only for this test",
@@ -29,6 +30,19 @@ test("machines with default names and local placement call each other without a 
   const down = south.down(proxy);
   await north.kill(original);
   assert.equal((await down).reason.kind, "killed");
+});
+
+test("the stack of an error from another machine names the awaiting functions", async () => {
+  await using north = await createSystem();
+  await using south = await createSystem();
+  await using first = await connectMachines(north, { ...common, placement: "local" });
+  const join = first.place.addresses;
+  await using _second = await connectMachines(south, { ...common, placement: "local", join });
+  const name = `chat.${first.machine}`;
+  await north.spawn(actor(() => ({ say: () => refuse("muted") })), undefined, { name });
+  await south.registry.waitFor(name, { timeout: 60_000 });
+  const stack = await assertNamesCaller("refused", () => south.registry.via(name).ask.say());
+  assert.match(stack, /^RefusedError: muted\n/);
 });
 
 test("connectMachines() rejects an unknown placement", async () => {

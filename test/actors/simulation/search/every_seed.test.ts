@@ -141,6 +141,7 @@ describe("the report of a failed seed", () => {
       return Promise.resolve();
     });
     assert.match(message, /not reproducible: the same seed passed .* outside the simulation/);
+    assert.match(message, /Math\.random\(\) in the test function/);
     const { message: steady } = await failureOf(twoCustomers, { replay: true });
     assert.match(steady, /failed in the same way/);
   });
