@@ -277,6 +277,7 @@ export class DiskError extends Refusal {
   /** The path that the operation was applied to. */
   readonly path: string;
 
+  /** Creates the error for an `operation` on `path` that failed with `code`. */
   constructor(code: string, operation: string, path: string, options?: ErrorOptions) {
     super(
       `${describeDiskCode(code)}: could not ${operation} ${JSON.stringify(path)}`,

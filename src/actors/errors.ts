@@ -22,6 +22,7 @@ export abstract class TroupeError extends Error {
    */
   abstract readonly code: string;
 
+  /** Creates the error, and sets `name` to the name of its class. */
   constructor(message: string, options?: ErrorOptions) {
     super(message, options);
     this.name = new.target.name;
@@ -52,6 +53,7 @@ export abstract class Refusal extends TroupeError {}
  * actor's reason.
  */
 export class RefusedError extends Refusal {
+  /** The error code, `refused`. */
   readonly code = "refused";
   /**
    * Set if troupe, not the actor, rejected the call, because its `idempotencyKey` was already used
@@ -107,6 +109,7 @@ export abstract class ActorError extends TroupeError {
    */
   readonly delivered: Delivered;
 
+  /** Creates an error that states whether the message was `delivered`. */
   constructor(message: string, delivered: Delivered, options?: ErrorOptions) {
     super(message, options);
     this.delivered = delivered;
@@ -119,12 +122,14 @@ export abstract class ActorError extends TroupeError {
  * restarts, so call a supervised actor by name with `registry.via()`.
  */
 export class NoProcError extends ActorError {
+  /** The error code, `noproc`. */
   readonly code = "noproc";
   /** The exit reason of the target actor, or `noproc` if the reason is not known. */
   readonly reason: ExitReason;
   /** The actor as the message describes it, such as `cart (t2/1)`. */
   readonly target: string;
 
+  /** Creates the error for a call to `method` on `target`, which exited with `reason`. */
   constructor(target: string, method: string, reason: ExitReason, delivered: Delivered) {
     super(
       `Call to "${method}" failed: ${target} ${describeAbsence(reason)}`,
@@ -157,9 +162,11 @@ function causeOf(reason: ExitReason): ErrorOptions | undefined {
  * only if the error's `delivered` property is `"no"`.
  */
 export class AskTimeoutError extends ActorError {
+  /** The error code, `timeout`. */
   readonly code = "timeout";
 
   /** @param message replaces the default message */
+  /** Creates the error for a call to `method` on `target` after `timeout` milliseconds. */
   constructor(
     target: string,
     method: string,
@@ -188,8 +195,10 @@ export function timeoutMessage(target: string, method: string, timeout: number):
  * or its pool stopped. The error's `cause` is the abort reason.
  */
 export class AskAbortedError extends ActorError {
+  /** The error code, `aborted`. */
   readonly code = "aborted";
 
+  /** Creates the error for a call to `method` on `target`. `why` is the abort reason. */
   constructor(target: string, method: string, why: unknown, delivered: Delivered) {
     const reason = errorMessage(why);
     super(`Call to "${method}" on ${target} was aborted: ${reason}`, delivered, { cause: why });
@@ -201,9 +210,13 @@ export class AskAbortedError extends ActorError {
  * raise `mailbox.capacity` for an actor or `maxQueue` for a pool.
  */
 export class MailboxFullError extends ActorError {
+  /** The error code, `mailbox_full`. */
   readonly code = "mailbox_full";
 
   /** @param cause the reason why no messages are being processed, if known */
+  /**
+   * Creates the error for a call to `method` on `target`, whose mailbox holds `capacity` messages.
+   */
   constructor(target: string, method: string, capacity: number, cause?: Error) {
     const detail = cause === undefined
       ? "Retry later, or raise the limit (mailbox.capacity for an actor, maxQueue for a pool)."
@@ -222,8 +235,10 @@ export class MailboxFullError extends ActorError {
  * restart. Retry after the actor has restarted.
  */
 export class StashFullError extends ActorError {
+  /** The error code, `stash_full`. */
   readonly code = "stash_full";
 
+  /** Creates the error for a call to `method` while `limit` messages wait for `name`. */
   constructor(name: string, method: string, limit: number) {
     super(
       `Call to "${method}" was rejected: ${limit} messages are already waiting for "${name}" ` +
@@ -239,8 +254,10 @@ export class StashFullError extends ActorError {
  * use `ref.with({ background: true })`.
  */
 export class CallingSelfError extends ActorError {
+  /** The error code, `calling_self`. */
   readonly code = "calling_self";
 
+  /** Creates the error for a call to `method` on `target`. `instead` is the advice. */
   constructor(
     target: string,
     method: string,
@@ -255,6 +272,7 @@ export class CallingSelfError extends ActorError {
  * of the calls with `tell`. If no method waits for the reply, use `ref.with({ background: true })`.
  */
 export class DeadlockError extends ActorError {
+  /** The error code, `deadlock`. */
   readonly code = "deadlock";
   /** The actors that are waiting for each other, in call order, starting with the first caller. */
   readonly chain: readonly string[];
@@ -265,6 +283,7 @@ export class DeadlockError extends ActorError {
   readonly labels: readonly string[];
 
   /** @param findLabel returns the label of an actor in `chain`, if it is known */
+  /** Creates the error for a call to `method` on `target` by the waiting actors in `chain`. */
   constructor(
     target: string,
     method: string,
@@ -292,8 +311,10 @@ export function formatChain(chain: readonly string[], labels: readonly string[])
  * The actor has no method with the requested name. The error message lists the available methods.
  */
 export class NoSuchMethodError extends ActorError {
+  /** The error code, `no_such_method`. */
   readonly code = "no_such_method";
 
+  /** Creates the error for a call to `method` on `target`, which has only the methods `known`. */
   constructor(target: string, method: string, known: readonly string[]) {
     super(
       needsDurableKey(method)
@@ -309,10 +330,12 @@ export class NoSuchMethodError extends ActorError {
  * actor has exited.
  */
 export class AlreadyRegisteredError extends ActorError {
+  /** The error code, `already_registered`. */
   readonly code = "already_registered";
   /** The ID of the actor that holds the name. */
   readonly owner: string;
 
+  /** Creates the error for `name`, which belongs to the actor `owner`. */
   constructor(name: string, owner: string) {
     super(`The name "${name}" is already registered to ${owner}`, "no");
     this.owner = owner;
@@ -324,8 +347,10 @@ export class AlreadyRegisteredError extends ActorError {
  * `startTimeout`. The error's `cause` has the details.
  */
 export class StartFailedError extends ActorError {
+  /** The error code, `start_failed`. */
   readonly code = "start_failed";
 
+  /** Creates the error for the actor that `what` describes. */
   constructor(what: string, cause: unknown) {
     super(
       `${what} did not start: ${errorMessage(cause)}`,
@@ -340,8 +365,10 @@ export class StartFailedError extends ActorError {
  * as success. `spawn()` rejects with this error, because there is no ref to return.
  */
 export class StartIgnoredError extends ActorError {
+  /** The error code, `ignored`. */
   readonly code = "ignored";
 
+  /** Creates the error for the actor that `what` describes. */
   constructor(what: string) {
     super(`${what} was not started because its init function returned ignore`, "no");
   }
@@ -353,8 +380,10 @@ export class StartIgnoredError extends ActorError {
  * plain objects and lose their methods, getters and private fields.
  */
 export class NotCloneableError extends ActorError {
+  /** The error code, `not_cloneable`. */
   readonly code = "not_cloneable";
 
+  /** Creates the error for the value at the path `where`, which `what` describes. */
   constructor(where: string, what: string, options?: ErrorOptions & { readonly hint?: string }) {
     const hint = options?.hint === undefined ? "" : `. ${options.hint}`;
     super(`${where} is ${what} and cannot be sent in a message${hint}`, "no", options);
@@ -366,8 +395,10 @@ export class NotCloneableError extends ActorError {
  * system that created it.
  */
 export class ForeignRefError extends ActorError {
+  /** The error code, `foreign_ref`. */
   readonly code = "foreign_ref";
 
+  /** Creates the error for `ref`, at the path `where` in a message. */
   constructor(where: string, ref: string) {
     super(
       `${where} is a ref to ${ref} in another system. Use a ref only in the system that created it.`,
@@ -381,6 +412,7 @@ export class ForeignRefError extends ActorError {
  * that it accepts.
  */
 export class InvalidOptionError extends TroupeError {
+  /** The error code, `invalid_option`. */
   readonly code = "invalid_option";
   /** The name of the invalid argument or option, such as `timeout`. */
   readonly field: string;
@@ -390,6 +422,7 @@ export class InvalidOptionError extends TroupeError {
    * @param text `hint` appends a sentence that explains the fix. `message` replaces the default
    * "`field` is `value`, expected `expected`".
    */
+  /** Creates the error for the `value` of `field`. `expected` describes the valid values. */
   constructor(
     field: string,
     value: unknown,
@@ -407,6 +440,7 @@ export class InvalidOptionError extends TroupeError {
  * before calling `shutdown()`, and stop background loops when `ctx.signal` aborts.
  */
 export class SystemClosedError extends TroupeError {
+  /** The error code, `system_closed`. */
   readonly code = "system_closed";
 }
 
@@ -417,10 +451,12 @@ export class SystemClosedError extends TroupeError {
  * actor writes to a store's file, give each actor its own path.
  */
 export class StoreError extends TroupeError {
+  /** The error code, `store_failed`. */
   readonly code = "store_failed";
   /** The path of the store's file or of the database, or the name of a key, such as `cart/ada`. */
   readonly path: string;
 
+  /** Creates the error for an `operation` that failed on the data at `path`. */
   constructor(
     operation: "load" | "save" | "open",
     path: string,
@@ -442,6 +478,7 @@ export class StoreError extends TroupeError {
  * The error message says what to use instead.
  */
 export class TransactionError extends TroupeError {
+  /** The error code, `invalid_transaction`. */
   readonly code = "invalid_transaction";
 }
 
@@ -450,6 +487,7 @@ export class TransactionError extends TroupeError {
  * Subscribe again, and begin with a new snapshot.
  */
 export class SlowReaderError extends Refusal {
+  /** The error code, `slow_reader`. */
   readonly code = "slow_reader";
 
   constructor() {
