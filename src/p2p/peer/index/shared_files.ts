@@ -294,7 +294,9 @@ export class SharedFiles implements AsyncDisposable {
     if (stat?.kind !== "file") await checkFolder(disk, path);
     // A folder that is added in the middle of the load would get only some of its stored records.
     await this.loaded();
-    await this.folders.add(disk, path);
+    // Without a creation time, an unrelated directory could have reused the inode.
+    const earlier = stat?.born === undefined ? [] : this.index.directories.findAll(stat);
+    await this.folders.add(disk, path, earlier.map(([formerPath]) => formerPath));
     return confirm();
   }
 

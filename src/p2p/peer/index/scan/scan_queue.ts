@@ -35,7 +35,7 @@ export interface ScanFindings {
   readonly unsettled: ReadonlyMap<string, UnsettledFile>;
   /**
    * Resolves with the changes when all scanned files are hashed and shared. Rejects if the first
-   * shared folder is unreadable.
+   * shared folder is unreadable, unless the scan tolerates that.
    */
   readonly change: Promise<SharedFilesChange>;
 }
@@ -49,6 +49,8 @@ export interface StartScanOptions {
    * writing to them. Default: `false`.
    */
   readonly postponeRecent?: boolean;
+  /** Whether an unreadable first shared folder is only listed as refused. Default: `false`. */
+  readonly toleratesOffline?: boolean;
 }
 
 /** The state that a {@linkcode ScanQueue} updates, and its callbacks. */
@@ -119,7 +121,8 @@ export class ScanQueue {
   }
 
   /** Starts to save and announce the results, and does not wait for hashing. */
-  async #run({ signal, paths, postponeRecent = false }: StartScanOptions): Promise<ScanFindings> {
+  async #run(options: StartScanOptions): Promise<ScanFindings> {
+    const { signal, paths, postponeRecent = false, toleratesOffline = false } = options;
     const { index, queue, ruleHistory } = this.#context;
     await this.#options.loaded();
     const batch = new HashBatch();
@@ -153,7 +156,7 @@ export class ScanQueue {
       .finally(() => index.names.endLog(log))
       .then(async () => {
         const names = await this.#collectChanges(log);
-        if (scanner.failure !== undefined) throw scanner.failure;
+        if (scanner.failure !== undefined && !toleratesOffline) throw scanner.failure;
         return { ...names, refused: [...refused, ...batch.refused] };
       });
     // Avoid an unhandled rejection, because the caller may await `change` later or never.
