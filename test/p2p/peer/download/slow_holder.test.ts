@@ -1,0 +1,38 @@
+// A slow holder makes a download slow, but does not fail it.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { FoldersWorld } from "../../cluster/folders_world.ts";
+
+/** Lets the third peer, which is not the tracker, share `count` files of `size` bytes. */
+async function share(count: number, size: number): Promise<FoldersWorld> {
+  const world = await FoldersWorld.start({}, { voters: 1, peers: 4 });
+  for (let i = 0; i < count; i++) world.save(`d/${i}`, String(i).padEnd(size, "."), 3);
+  await world.pass(10_000);
+  return world;
+}
+
+for (const [count, size] of [[40, 100], [5, 2_000_000]] as const) {
+  for (const part of ["thread", "disk"]) {
+    test(`${count} files of ${size} bytes arrive from the only holder, whose ${part} is slow`, async () => {
+      await using world = await share(count, size);
+      const { cluster } = world;
+      if (part === "thread") cluster.faults.slow(3, 200);
+      else cluster.faults.disk(3, { slow: 1_000 });
+      const { files, failed } = await cluster.peer(2).downloadFolder("d");
+      assert.deepEqual([files, failed], [count, []]);
+    });
+  }
+}
+
+test("small files arrive from another holder if a holder's disk hardly responds", async () => {
+  await using world = await share(40, 100);
+  const { cluster } = world;
+  await cluster.peer(4).downloadFolder("d");
+  await world.pass(3_000);
+  const fault = cluster.faults.disk(3, { slow: 60_000 });
+  const { files, ms } = await cluster.peer(2).downloadFolder("d");
+  fault.undo();
+  assert.equal(files, 40);
+  assert.ok(ms < 60_000, `${ms} virtual milliseconds`);
+});
