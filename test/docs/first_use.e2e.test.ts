@@ -128,12 +128,12 @@ test("get explains why it rejects --follow for a file, and an invalid file name"
   await using dir = await tempDir();
   mkdirSync(join(dir.path, "Mine"));
   copyFileSync(new URL("LICENSE", ROOT), join(dir.path, "Mine", "t.txt"));
-  const typed = "get t.txt --follow\nget bad/aux.c\nget *.zip\n";
+  const typed = "get t.txt --follow\nget bad/../a.c\nget *.zip\n";
   const { output } = await troupe(["up", "-n", "2", "--share", "peer-2=Mine"], dir.path, { typed });
   assert.match(output, /t\.txt is a file, but --follow and --ignore apply only to folders/);
   assert.match(
     output,
-    /bad\/aux\.c, and that is not a valid file name: .* reserved name on Windows/,
+    /bad\/\.\.\/a\.c, and that is not a valid file name: a path segment is "\.\."/,
   );
   assert.doesNotMatch(output, /did you mean/);
 });

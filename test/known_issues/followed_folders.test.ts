@@ -19,13 +19,3 @@ knownIssue("An `unfollow` can be forgotten while the download disk is absent", {
   await world.pass(4_000);
   assert.deepEqual((await cluster.peer(2).status()).transfers, [], "the follows after the restart");
 });
-
-knownIssue("Names that Windows cannot store are refused on every system", {
-  failsWith: /the copy of the song/,
-}, async () => {
-  await using world = await FoldersWorld.start({ "music/list": "1" });
-  await world.cluster.peer(2).downloadFolder("music", { follow: true });
-  world.save("music/R.E.M./song", "2");
-  await world.pass(5_000);
-  assert.equal(world.downloads()["music/R.E.M./song"], "2", "the copy of the song");
-});

@@ -13,7 +13,7 @@ export const CODES: Readonly<Record<string, string>> = {
   bad_chunk: "A peer sent a chunk with the wrong length or hash. The chunk is discarded and requested from another peer, if one has it.",
   bad_manifest: "A peer sent a file manifest (a list of chunk hashes) that is inconsistent, exceeds the limits or does not match the file ID. Download the file from another peer.",
   bad_message: "A peer received a malformed message or argument and ignored it. The error message names the invalid field and the expected value.",
-  bad_name: "A file name is unsafe or not portable, such as a name that contains .. or is reserved on Windows. Rename the file.",
+  bad_name: "A file name is unsafe or invalid on this system, such as a name that contains .., or aux.c on Windows. Rename the file.",
   bad_range: "A peer was asked for a chunk index that is outside the file.",
   bad_registry_request: "The registry actor received a malformed request. The message names the field and its value. Call the methods of system.registry or ctx.registry instead of sending messages to the registry actor.",
   busy: "A peer rejected a download request because the requesting peer already has too many requests in the queue. Retry the request later.",

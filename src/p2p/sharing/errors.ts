@@ -25,7 +25,7 @@ export class BadMessageError extends SharingError {
 }
 
 /**
- * A file name is unsafe or not portable, such as a name that contains `..` or is reserved on
+ * A file name is unsafe or invalid on this system, such as a name that contains `..`, or `aux.c` on
  * Windows. Rename the file.
  */
 export class BadNameError extends SharingError {

@@ -8,7 +8,7 @@ const WINDOWS_RESERVED_NAME =
   /^(?:con|prn|aux|nul|conin\$|conout\$|com[0-9\u00b9\u00b2\u00b3]|lpt[0-9\u00b9\u00b2\u00b3])$/i;
 
 /**
- * A fast path that matches most safe names: every segment consists of common ASCII characters, does
+ * A fast path that matches most portable names: every segment consists of common ASCII characters, does
  * not start with a dot or a reserved word, and does not end in a dot or a space.
  */
 const PLAIN_SAFE_NAME = /^(?:(?!con|prn|aux|nul|com|lpt)[\w-](?:[\w .-]*[\w-])?(?:\/(?!$)|$))+$/i;
@@ -59,20 +59,53 @@ function isPlainName(name: string): boolean {
   return name.length <= MAX_PATH_SEGMENT_BYTES && PLAIN_SAFE_NAME.test(name);
 }
 
-/** Also rejects a segment that is not portable. Returns `undefined` for a safe segment. */
+/** Returns `undefined` for a safe segment. */
 function whyUnsafeSegment(part: string): string | undefined {
   if (part === "") return "a path segment is empty";
   if (part === "." || part === "..") return `a path segment is "${part}"`;
-  if (part.endsWith(".") || part.endsWith(" ")) return "a path segment ends in a dot or a space";
-  if (DRIVE.test(part)) return "a path segment begins with a drive letter";
-  if (WINDOWS_RESERVED_NAME.test(part.split(".", 1)[0]!.trimEnd())) {
-    return "a path segment is a reserved name on Windows";
-  }
   if (exceedsByteLength(part, MAX_PATH_SEGMENT_BYTES)) {
     return `a path segment is longer than ${MAX_PATH_SEGMENT_BYTES} bytes`;
   }
-  if (part.toLowerCase() === PRIVATE_FOLDER) return `a path segment is "${PRIVATE_FOLDER}"`;
+  // FAT disks and network drives may drop final dots and spaces, on any system.
+  const stored = part.replace(/[. ]+$/, "").toLowerCase();
+  if (stored === "") return "a path segment has only dots or spaces";
+  if (stored === PRIVATE_FOLDER) return `a path segment is "${PRIVATE_FOLDER}"`;
   return undefined;
+}
+
+/**
+ * Returns why the safe name `name` has a special meaning on Windows, such as `aux.c` or `R.E.M.`, or
+ * undefined if it is portable.
+ */
+export function whyNotPortable(name: string): string | undefined {
+  if (isPlainName(name)) return undefined;
+  for (const part of name.split("/")) {
+    if (part.endsWith(".") || part.endsWith(" ")) return "a path segment ends in a dot or a space";
+    if (DRIVE.test(part)) return "a path segment begins with a drive letter";
+    if (WINDOWS_RESERVED_NAME.test(part.split(".", 1)[0]!.trimEnd())) {
+      return "a path segment is a reserved name on Windows";
+    }
+  }
+  return undefined;
+}
+
+/** See {@linkcode whyNotPortable}. */
+export function isPortable(name: string): boolean {
+  return whyNotPortable(name) === undefined;
+}
+
+export function isWindowsPath(path: string): boolean {
+  return WINDOWS_ROOT.test(path);
+}
+
+/** Returns why `name` is unsafe, or is invalid on the system of the folder `root`. */
+export function whyUnstorable(root: string, name: string): string | undefined {
+  const why = whyUnsafe(name);
+  if (why !== undefined || !isWindowsPath(root)) return why;
+  // Besides being invalid, a colon would open an alternate data stream on Windows.
+  return NOT_ON_WINDOWS.test(name)
+    ? "it contains a character that Windows does not allow"
+    : whyNotPortable(name);
 }
 
 /** @throws BadNameError unless `name` is a safe relative path */
@@ -85,16 +118,12 @@ export function checkSafeName(name: unknown): string {
 /**
  * Returns the absolute path of `name` in the folder `root`, using the path separator of `root`.
  *
- * @throws BadNameError if `name` is unsafe, or contains a character that is invalid under a Windows
- * `root`
+ * @throws BadNameError if `name` is unsafe, or is invalid under a Windows `root`
  */
 export function joinName(root: string, name: string): string {
-  checkSafeName(name);
-  const windows = WINDOWS_ROOT.test(root);
-  // Besides being invalid, a colon would open an alternate data stream on Windows.
-  if (windows && NOT_ON_WINDOWS.test(name)) {
-    throw new BadNameError(name, "it contains a character that Windows does not allow");
-  }
+  const why = whyUnstorable(root, name);
+  if (why !== undefined) throw new BadNameError(name, why);
+  const windows = isWindowsPath(root);
   const separator = windows ? "\\" : "/";
   const relative = windows ? name.replaceAll("/", "\\") : name;
   return root.endsWith(separator) ? root + relative : root + separator + relative;
@@ -179,6 +208,6 @@ export function whyUnsafeSymlink(name: string, target: string): string | undefin
     return "it is a symlink that points outside the folder";
   }
   const isPlain = target !== "" && parts.slice(0, climbs).every((part) => part === "..") &&
-    (rest.length === 0 || whyUnsafe(rest.join("/")) === undefined);
+    (rest.length === 0 || whyUnsafe(rest.join("/")) === undefined && isPortable(rest.join("/")));
   return isPlain ? undefined : "it is a symlink that may point outside the folder";
 }

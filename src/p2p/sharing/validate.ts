@@ -3,7 +3,7 @@
 import { BadMessageError, BadNameError, TooManyError } from "./errors.ts";
 import { isLowerHex } from "./encodings.ts";
 import { HASH_BYTES } from "./limits.ts";
-import { checkSafeName } from "./safe_name.ts";
+import { checkSafeName, whyNotPortable } from "./safe_name.ts";
 
 /**
  * Returns `value` as a record if it is an object with only the `known` fields.
@@ -51,12 +51,14 @@ export function validFileId(value: unknown, where = "file id"): string {
   return value;
 }
 
-/** @throws BadMessageError unless `value` is one safe path segment of at most 128 characters */
+/** @throws BadMessageError unless `value` is one portable path segment of at most 128 characters */
 export function validPeerId(value: unknown, where = "peer id"): string {
   if (typeof value !== "string" || value.includes("/") || value.length > 128) {
     throw new BadMessageError(where, value, "a string of 1 to 128 characters without /");
   }
-  return validName(value, where);
+  const why = whyNotPortable(validName(value, where));
+  if (why !== undefined) throw new BadMessageError(where, value, `a safe name (${why})`);
+  return value;
 }
 
 /** @throws BadMessageError unless `value` is a safe relative path according to `whyUnsafe` */

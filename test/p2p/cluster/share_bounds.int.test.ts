@@ -50,7 +50,7 @@ describe("the files that a peer serves", () => {
     }
   });
 
-  it("stay unshared after a restart, whatever the spelling, even if the scan failed", async () => {
+  it("stay unshared after a restart, whatever the spelling, even if another folder is missing", async () => {
     await using running = await startPeer();
     const { cluster, peer, at, served, write } = running;
     write({ "photos/a.jpg": "", "films/b.mp4": "" });
@@ -58,7 +58,7 @@ describe("the files that a peer serves", () => {
     for (const share of ["photos", "link", "photos/", "films"]) await peer.share(at(share));
     await peer.unshare(at("link"));
     renameSync(at("shared"), at("away"));
-    await assert.rejects(peer.unshare(at("films")), /does not exist/);
+    assert.match((await peer.unshare(at("films"))).refused[0]!.why, /does not exist/);
     renameSync(at("away"), at("shared"));
     await cluster.restart(1);
     assert.deepEqual(await served(), []);
@@ -97,15 +97,15 @@ describe("the files that a peer serves", () => {
     assert.deepEqual(await sizes(), []);
   });
 
-  it("exclude names that are not portable, with one notice and a list in the status", async () => {
+  it("exclude names that are unsafe, with one notice and a list in the status", async () => {
     await using running = await startPeer();
     const { peer, at, served, write } = running;
-    for (let i = 0; i < 12; i++) write({ [`music/${i} R.E.M./song`]: "" });
+    for (let i = 0; i < 12; i++) write({ [`music/${i} AC\\DC/song`]: "" });
     await peer.share(at("music"));
     assert.deepEqual(await served(), []);
     const notices = running.events.filter(({ kind }) => kind === "files.refused");
     assert.deepEqual(notices.map(({ data }) => data["count"]), [12]);
-    assert.match(formatRefused(await peer.status()).join(), /"0 R.E.M.": .*ends in a dot.*2 more/);
+    assert.match(formatRefused(await peer.status()).join(), /"0 AC.+DC": .*backslash.*2 more/);
     await peer.unshare(at("music"));
     assert.equal((await peer.status()).refused, undefined);
   });

@@ -191,11 +191,11 @@ test("a three-peer cluster that is reused between tests", async (t) => {
 
   await t.test("unsafe names in a shared folder are rejected, and the other files are shared", async () => {
     await test.offer({
-      "peer-1": { "good.txt": "good", "CON.txt": "reserved", "trailing.": "dot" },
+      "peer-1": { "good.txt": "good", "...": "dots", ".Troupe": "reserved" },
     });
     const { refused, files } = await cluster.peer(1).refresh();
     assert.deepEqual(files.map(({ name }) => name), ["good.txt"]);
-    assert.deepEqual(refused.map(({ name }) => name).sort(), ['"CON.txt"', '"trailing."']);
+    assert.deepEqual(refused.map(({ name }) => name).sort(), ['"..."', '".Troupe"']);
   });
 
   await t.test("errors name the unknown file, peer or holder", async () => {

@@ -17,7 +17,7 @@ test("two peers on a real disk", { skip }, async (t) => {
   const got = (name: string): string => join(cluster.folders(2).downloads, name);
 
   await t.test("empty folders and internal symlinks are downloaded, and skipped entries are reported", async () => {
-    await test.offer({ "peer-1": { "app/lib/tool.js": "tool", "app/aux.c": "c", "beside": "b" } });
+    await test.offer({ "peer-1": { "app/lib/tool.js": "tool", "app/...": "c", "beside": "b" } });
     for (const folder of ["app/.git/refs/tags", "app/bin"]) {
       fs.mkdirSync(own(folder), { recursive: true });
     }
@@ -34,7 +34,7 @@ test("two peers on a real disk", { skip }, async (t) => {
     const { files, failed } = await peer.downloadFolder("app");
     assert.equal(files, 3);
     assert.deepEqual(failed.map(({ name }) => name).sort(), [
-      "app/aux.c",
+      "app/...",
       "app/far",
       "app/trick",
       "app/up",

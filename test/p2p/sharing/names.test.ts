@@ -27,9 +27,6 @@ const REFUSED: readonly (readonly [name: unknown, why: RegExp])[] = [
   ["//server/share", /absolute/],
   ["a//b", /empty/],
   ["a/", /empty/],
-  ["C:a", /drive/],
-  ["c:/windows", /drive/],
-  ["a/d:b", /drive/],
   ["\\\\server\\share", /backslash/],
   ["a\\..\\b", /backslash/],
   ["a\0b", /NUL/],
@@ -37,9 +34,23 @@ const REFUSED: readonly (readonly [name: unknown, why: RegExp])[] = [
   ["\u001b[31ma", /control/],
   ["a\u007f", /control/],
   ["a\u0085", /control/],
+  ["a".repeat(256), /255/],
+  ["é".repeat(128), /255/],
+  [`${"a/".repeat(2_048)}b`, /4096/],
+  ["a\ud800", /Unicode/],
+  [".troupe/x.part", /\.troupe/],
+  [".troupe./x", /\.troupe/],
+  ["...", /only dots or spaces/],
+  [".. /a", /only dots or spaces/],
+  ["a/.TROUPE", /\.troupe/],
+];
+
+const REFUSED_ON_WINDOWS: readonly (readonly [name: string, why: RegExp])[] = [
+  ["C:a", /Windows does not allow/],
+  ["c:/windows", /Windows does not allow/],
+  ["a/d:b", /Windows does not allow/],
   ["a.", /dot or a space/],
   ["a ", /dot or a space/],
-  ["...", /dot or a space/],
   ["a./b", /dot or a space/],
   ["CON", /reserved/],
   ["con", /reserved/],
@@ -50,12 +61,6 @@ const REFUSED: readonly (readonly [name: unknown, why: RegExp])[] = [
   ["lpt9.x", /reserved/],
   ["COM\u00b9", /reserved/],
   ["CONIN$", /reserved/],
-  ["a".repeat(256), /255/],
-  ["é".repeat(128), /255/],
-  [`${"a/".repeat(2_048)}b`, /4096/],
-  ["a\ud800", /Unicode/],
-  [".troupe/x.part", /\.troupe/],
-  ["a/.TROUPE", /\.troupe/],
 ];
 
 const ACCEPTED: readonly string[] = [
@@ -110,6 +115,13 @@ describe("checkSafeName()", () => {
 });
 
 describe("joinName()", () => {
+  for (const [name, why] of REFUSED_ON_WINDOWS) {
+    it(`rejects ${escapeName(name)} only on Windows`, () => {
+      assert.throws(() => joinName("C:\\root", name), why);
+      assert.equal(joinName("/root", name), `/root/${name}`);
+    });
+  }
+
   it("keeps the separator of the root", () => {
     assert.equal(joinName("/root", "a/b"), "/root/a/b");
     assert.equal(joinName("/", "a"), "/a");

@@ -320,27 +320,42 @@ export class FileIndex {
     if (published.size > 0 || this.#paths.has(indexed.entry.file.path)) this.#store(indexed);
   }
 
-  /** Handles a path that was deleted from a shared folder, or is now ignored there. */
-  delete(indexed: IndexedPath, folder: number): void {
+  /**
+   * Handles a path that was deleted from a shared folder, or is now ignored there.
+   *
+   * @param isUnportableMove see {@linkcode Tombstone.isUnportableMove}
+   */
+  delete(indexed: IndexedPath, folder: number, isUnportableMove: boolean = false): void {
     const spelling = findNameIn(this.#folders, folder, indexed);
     if (spelling === undefined) return;
     const name = spelling.normalize("NFC");
     const suffixed = indexed.published?.get(spelling);
-    if (suffixed) this.#declareDeleted(indexed, folder, suffixed);
+    if (suffixed) this.#declareDeleted(indexed, folder, suffixed, isUnportableMove);
     // Another path can have the name, such as one that differs only in Unicode normalization.
     const isNameInUse = this.#findNamesakes(name).some((other) =>
       other !== indexed && isOfferedAs(other, folder, name)
     );
     if (indexed.entry.content !== undefined && whyUnsafe(spelling) === undefined && !isNameInUse) {
-      this.#declareDeleted(indexed, folder, name);
+      this.#declareDeleted(indexed, folder, name, isUnportableMove);
     }
     this.unpublish(indexed, folder);
   }
 
   /** Records a tombstone. The path gets a later sequence number, in case `name` returns. */
-  #declareDeleted(indexed: IndexedPath, folder: number, name: string): void {
+  #declareDeleted(
+    indexed: IndexedPath,
+    folder: number,
+    name: string,
+    isUnportableMove: boolean = false,
+  ): void {
     const origin = this.origins.originOf(folder, this.origins.nextSequence());
-    this.#listener.deleted({ name, origin, deletedAt: Math.floor(this.#ctx.clock.wall()) });
+    const deletedAt = Math.floor(this.#ctx.clock.wall());
+    this.#listener.deleted({
+      name,
+      origin,
+      deletedAt,
+      ...(isUnportableMove && { isUnportableMove }),
+    });
     if (indexed.published === undefined) return;
     const content = { ...indexed.entry.content!, n: this.origins.nextSequence() };
     this.#set(indexed, { ...indexed.entry, content });

@@ -1,7 +1,13 @@
 // Declares the deletion of files that other peers have downloaded, but that the owner's index has
 // no record of, for example because the index was lost.
 
-import { isSameShare, originalNameOf, parentFoldersOf, TimeSlicer } from "../../sharing/mod.ts";
+import {
+  isSameShare,
+  originalNameOf,
+  parentFoldersOf,
+  TimeSlicer,
+  tombstoneCovers,
+} from "../../sharing/mod.ts";
 import type { DownloadContext } from "../download/download_context.ts";
 import { NoTrackerError } from "../errors.ts";
 import type { FolderPart } from "../index/shared_folders.ts";
@@ -37,7 +43,12 @@ export async function confirmUnrecordedDeletions(
       : origin.by === share.by;
     if (!lacksOriginal) continue;
     const deletedAt = Math.floor(clock.wall());
-    tombstones.add({ name, origin: { ...origin, n: origin.n + 1 }, deletedAt }, true);
+    // Supersede the record of an unportable move, which some followers do not act on.
+    const moved = tombstones.get(name).find((each) =>
+      each.isUnportableMove && tombstoneCovers(each, origin)
+    );
+    const n = (moved?.origin.n ?? origin.n) + 1;
+    tombstones.add({ name, origin: { ...origin, n }, deletedAt }, true);
   }
   await sharedFiles.flush();
 }

@@ -6,12 +6,14 @@ import {
   foldName,
   type IsIgnored,
   isRefusedFolder,
+  isWindowsPath,
   MAX_FILES_PER_PEER,
   normalizeName,
   type Origin,
   parentFoldersOf,
 } from "../../sharing/mod.ts";
 import type { DownloadContext } from "../download/download_context.ts";
+import { DOWNLOAD_FOLDER_NUMBER } from "../index/shared_folders.ts";
 import type { FolderRequest, Found } from "../protocol.ts";
 import { FolderMirror } from "../tracker/folder_mirror.ts";
 import { filterByHolder } from "../download/resolve_version.ts";
@@ -239,7 +241,9 @@ export class FolderView implements RemoteState, Suppliers {
   }
 
   #createMirror(): FolderMirror {
+    const root = this.#context.sharedFiles.folders.root(DOWNLOAD_FOLDER_NUMBER);
     const remember = this.#request.follow === true;
-    return new FolderMirror(this.#context, this.prefix, { remember });
+    const ignoresUnportableMoves = isWindowsPath(root);
+    return new FolderMirror(this.#context, this.prefix, { remember, ignoresUnportableMoves });
   }
 }

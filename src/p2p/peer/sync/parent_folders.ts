@@ -1,7 +1,7 @@
 // Adds the parent folders that a folder sync must create but that no peer has announced.
 
 import { ignoreDiskError } from "../../../actors/disk.ts";
-import { joinName, parentFoldersOf, TimeSlicer } from "../../sharing/mod.ts";
+import { joinName, parentFoldersOf, TimeSlicer, whyUnstorable } from "../../sharing/mod.ts";
 import type { DownloadContext } from "../download/download_context.ts";
 import type { Found } from "../protocol.ts";
 import type { FolderChange } from "./local_changes.ts";
@@ -42,7 +42,7 @@ export async function planMissingParents(
     for (const name of parentFoldersOf(child)) {
       if (handledNames.has(name)) continue;
       handledNames.add(name);
-      if (!isSynced(name)) continue;
+      if (!isSynced(name) || whyUnstorable(root, name) !== undefined) continue;
       const path = joinName(root, name);
       if (!removedNames.has(name) && await disk.stat(path).catch(ignoreDiskError) !== undefined) {
         continue;

@@ -96,6 +96,11 @@ export interface Tombstone {
   readonly origin: Origin;
   /** The time of the deletion, in milliseconds since the Unix epoch. */
   readonly deletedAt: number;
+  /**
+   * Set if the file was moved to a name that Windows cannot store. A follower that cannot receive
+   * that name must keep its copy.
+   */
+  readonly isUnportableMove?: true;
 }
 
 /**
@@ -109,6 +114,8 @@ const MAX_COLUMNS = 13;
 
 /** The value of the kind column in the row of a tombstone. */
 const DELETED = "deleted";
+/** The same for an unportable move. Releases up to 0.4.0 reject it, and so cannot act on it. */
+const MOVED = "moved";
 
 /** The directory decides, wherever it was moved. The path decides if a directory has no ID. */
 export function isSameShare(a: Origin | undefined, b: Origin | undefined): boolean {
@@ -191,13 +198,15 @@ function hasOrigin(row: Row, { by, n, dir }: Origin): boolean {
   return row[7] === n && row[6] === by && (row[8] ?? undefined) === dir;
 }
 
-export function tombstoneToRow({ name, origin, deletedAt }: Tombstone): Row {
-  return [name, 0, "", DELETED, deletedAt, null, origin.by, origin.n, origin.dir];
+export function tombstoneToRow({ name, origin, deletedAt, isUnportableMove }: Tombstone): Row {
+  const kind = isUnportableMove ? MOVED : DELETED;
+  return [name, 0, "", kind, deletedAt, null, origin.by, origin.n, origin.dir];
 }
 
 /** Converts the parsed row of a tombstone without validation. */
 export function tombstoneFromRow(row: Row): Tombstone {
-  return { name: row[0], origin: originOf(row), deletedAt: row[4] } as Tombstone;
+  const tombstone = { name: row[0], origin: originOf(row), deletedAt: row[4] } as Tombstone;
+  return row[3] === MOVED ? { ...tombstone, isUnportableMove: true } : tombstone;
 }
 
 /**
@@ -259,7 +268,7 @@ export function readRecord(row: unknown, previous?: Origin): FileRecord {
 export function readTombstone(value: unknown): Tombstone {
   const row = checkColumns(value);
   const tombstone = tombstoneFromRow(row);
-  if (row[3] !== DELETED || tombstone.origin === undefined) {
+  if (row[3] !== DELETED && row[3] !== MOVED || tombstone.origin === undefined) {
     throw new BadMessageError("tombstone", row, `a row of the kind ${DELETED} with an origin`);
   }
   validName(tombstone.name, "row.name");

@@ -18,7 +18,7 @@ import {
 } from "./batch_reader.ts";
 import { NameCaseChecker } from "./name_case.ts";
 import { TimeSlicer } from "../time_slicer.ts";
-import { joinName, whyUnsafe, whyUnsafeSymlink } from "../safe_name.ts";
+import { joinName, whyUnsafeSymlink, whyUnstorable } from "../safe_name.ts";
 
 const NO_BYTES = new Uint8Array();
 
@@ -309,7 +309,7 @@ function groupEntries(
     if (entry.name === PRIVATE_FOLDER) walk.privateFolders.push(pathBelow(walk.root, name));
     else if (walk.excludes?.(folderPath + entry.name)) continue;
     else if (isIgnored?.(entry.kind === "directory" ? `${name}/` : name) === true) continue;
-    else if (room > 0 && entry.kind === "file" && whyUnsafe(name) === undefined) {
+    else if (room > 0 && entry.kind === "file" && whyUnstorable(walk.root, name) === undefined) {
       room--;
       const path = folderPath + entry.name;
       const known = walk.known(path);
@@ -360,7 +360,9 @@ async function scanEntry(
   entry: DirectoryEntry,
 ): Promise<string | undefined> {
   // A slash inside a directory entry's name would be mistaken for a path separator.
-  const unsafe = entry.name.includes("/") ? "a path segment contains a slash" : whyUnsafe(name);
+  const unsafe = entry.name.includes("/")
+    ? "a path segment contains a slash"
+    : whyUnstorable(walk.root, name);
   if (unsafe !== undefined) return unsafe;
   try {
     if (entry.kind === "file") return await addFile(walk, name);

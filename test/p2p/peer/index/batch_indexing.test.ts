@@ -12,7 +12,7 @@ const FILES: Readonly<Record<string, string>> = {
   "many/5.part": "ignored by default",
   "many/caf\u00e9": "composed",
   "many/cafe\u0301": "decomposed",
-  "many/nul": "unsafe name",
+  "many/...": "unsafe name",
   "ruled/.troupeignore": "*.log",
   "ruled/a.log": "ignored",
   "ruled/deep/b.log": "ignored",

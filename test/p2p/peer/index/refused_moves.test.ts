@@ -2,9 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { deletedNames, SHARED, sharedNames, TestPeer } from "./test_peer.ts";
 
-for (const target of ["Widgets Ltd.", "R.E.M./contract"]) {
-  test(`a file that moves to the refused name ${target} is deleted only when it is removed`, async () => {
-    const peer = await TestPeer.start({ "contract": "1", "old": "2", "R.E.M./a": "3", "z": "4" });
+for (const target of ["Widgets\tLtd", ".../contract"]) {
+  test(`a file that moves to the refused name ${JSON.stringify(target)} is deleted only when it is removed`, async () => {
+    const peer = await TestPeer.start({ "contract": "1", "old": "2", ".../a": "3", "z": "4" });
     const refused = target.split("/")[0]!;
     await peer.disk.rename(`${SHARED}/contract`, `${SHARED}/${target}`);
     await peer.disk.remove(`${SHARED}/old`);

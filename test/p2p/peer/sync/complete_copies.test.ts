@@ -39,7 +39,7 @@ test("a download from holders includes the owner's numbered names, but not their
 test("patterns report an unavailable folder that may match, and ignore refused names", async () => {
   await using world = await FoldersWorld.start({
     "open/a.ogg": "a",
-    "open/aux.bak": "b",
+    "open/a\tb.bak": "b",
     "shut/.troupeignore": BAD_RULES,
   });
   assert.deepEqual(await failures(world, "", { matching: "*.ogg" }), ["shut"]);

@@ -20,6 +20,7 @@ test("planning a large folder yields the thread", async () => {
     args: { id: "peer-2" },
     sharedFiles: {
       downloads: () => Promise.resolve("/downloads"),
+      folders: { root: () => "/downloads" },
       flush: resolveEmpty,
       holder: { named: countStep, find: () => ({}) },
     },

@@ -261,9 +261,9 @@ test("deleted files are exempt from the size limit until the day after next", as
 });
 
 test("the status of a followed folder shows the real name of a rejected file", async () => {
-  await using world = await follow({ "d/a": "a", "d/aux.c": "c" }, { peers: 2 });
+  await using world = await follow({ "d/a": "a", "d/...": "c" }, { peers: 2 });
   await world.pass(2_000);
-  assert.deepEqual((await statusOf(world)).differences?.map(({ name }) => name), ["d/aux.c"]);
+  assert.deepEqual((await statusOf(world)).differences?.map(({ name }) => name), ["d/..."]);
 });
 
 test("a peer reports each state file that has lost entries", async () => {

@@ -594,7 +594,7 @@ describe("download() on a failing or full disk", () => {
 describe("download() with invalid input", () => {
   it("rejects an invalid name, file ID or option before touching the disk", async () => {
     const w = world(100);
-    for (const name of ["../a", "/etc/passwd", "a\0", "CON", ""]) {
+    for (const name of ["../a", "/etc/passwd", "a\0", ".. ", ""]) {
       await assert.rejects(download(w.options({ a: {} }, { name })).done, BadNameError);
     }
     for (const fileId of ["", "x", "../a"]) {

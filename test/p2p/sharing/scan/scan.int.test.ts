@@ -132,20 +132,17 @@ describe("scanFolder()", () => {
 
   it("reports unsafe names in escaped form, and continues", { skip: !posix }, async () => {
     await using dir = await tempDir();
-    for (const name of ["a.", "CON", "b\u001b[31m", "c\\d", "good", "x."]) {
+    for (const name of ["a.", "CON", "b\u001b[31m", "c\\d", "good", "..."]) {
       await dir.write(name, "");
     }
     mkdirSync(`${dir.path}/NUL.d`);
     await dir.write("NUL.d/inner", "");
     const { files, refused } = await scanFolder(ports, dir.path);
-    assert.deepEqual(files.map(({ name }) => name), ["good"]);
+    assert.deepEqual(files.map(({ name }) => name), ["CON", "NUL.d/inner", "a.", "good"]);
     assert.deepEqual(refused.map(({ name }) => name), [
-      '"CON"',
-      '"NUL.d"',
-      '"a."',
+      '"..."',
       '"b\\u{1b}[31m"',
       '"c\\u{5c}d"',
-      '"x."',
     ]);
   });
 

@@ -181,9 +181,9 @@ class Scenario {
   }
 
   async #renameToRefused(owner: Owner): Promise<void> {
-    await owner.disk.direct.rename("/s/d/d/e", "/s/d/d/aux");
+    await owner.disk.direct.rename("/s/d/d/e", "/s/d/d/...");
     await this.#endure(owner, { mayLoseCache: true });
-    await owner.disk.direct.rename("/s/d/d/aux", "/s/d/d/e");
+    await owner.disk.direct.rename("/s/d/d/...", "/s/d/d/e");
   }
 
   /** Checks the rules while some of the owner's files are out of its sight. */
