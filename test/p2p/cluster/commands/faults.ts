@@ -1,6 +1,10 @@
-import type { Cluster } from "../../../../src/mod.ts";
+import type { Cluster, Random } from "../../../../src/mod.ts";
 
 type Fault = (cluster: Cluster, peer: string) => unknown;
+
+export function pick<T>(random: Random, items: readonly T[]): T {
+  return items[random.below(items.length)]!;
+}
 
 export function peersExcept(cluster: Cluster, ...ids: readonly string[]): string[] {
   return cluster.peers.filter((peer) => !ids.includes(peer));
