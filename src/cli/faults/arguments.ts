@@ -253,8 +253,13 @@ export function parseLinkFault(words: readonly string[]): LinkFault {
   throw new UsageError(`Missing link fault. Expected one or more of ${LINK_WORDS.join(", ")}`);
 }
 
-/** The command-line names of all faults. */
-export const FAULT_WORDS: readonly string[] = FAULT_VERBS.map(wordOf);
+/** The faults that commands offer. The peers of `troupe up` have no supervisor of their own. */
+export const OFFERED_VERBS: readonly FaultVerb[] = FAULT_VERBS.filter((verb) =>
+  verb !== "supervisor"
+);
+
+/** The command-line names of the offered faults. */
+export const FAULT_WORDS: readonly string[] = OFFERED_VERBS.map(wordOf);
 
 /** Returns the parameters of a fault that can be given on the command line. */
 function listTypeableParameters(verb: FaultVerb): readonly NamedDetail[] {

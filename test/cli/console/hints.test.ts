@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { findCommand } from "../../../src/cli/console/run_line.ts";
 import { ConsoleSession, type SessionOptions } from "../../../src/cli/console/session.ts";
 import { NoTrackerError } from "../../../src/p2p/peer/errors.ts";
+
+test("the console suggests the command fault for the name of a fault", () => {
+  assert.throws(() => findCommand(["pause", "tracker"]), /did you mean "fault pause tracker"\?/);
+});
 
 test("without a tracker, the console names the stopped peer instead of an unsafe repair", () => {
   const view = () => [{ id: "peer-1", up: true }, { id: "peer-2", up: false }];
