@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimulatedMachines } from "../../../../src/lab/machines/mod.ts";
+import { machineNameOf } from "../../../../src/p2p/cluster/targets.ts";
 
 /** Three voters on `server`, and one learner on `phone`. */
 async function start() {
@@ -33,6 +34,37 @@ test("tracker() rejects as soon as another machine's voters have crashed below a
   const { tracker } = await phone.tracker();
   for (const peer of server.peers) if (peer !== tracker) await phone.crash(peer, { hold: true });
   await assert.rejects(phone.tracker(), { code: "no_tracker" });
+});
+
+/** One voter on each of three machines, and one learner on `phone`. */
+async function startWithSpreadVoters(machines: SimulatedMachines) {
+  const voters = ["a", "b", "c"];
+  await machines.start("a");
+  for (const name of voters.slice(1)) await machines.start(name, { join: ["a"] });
+  const phone = await machines.start("phone", { join: ["a"], learner: true });
+  await machines.advance(30_000);
+  const agreed = await phone.tracker();
+  const leader = machineNameOf(agreed.tracker);
+  return { phone, agreed, leader, others: voters.filter((name) => name !== leader) };
+}
+
+test("tracker() resolves on a machine that is connected only to the tracker", async () => {
+  using machines = new SimulatedMachines(4);
+  const { phone, agreed, others } = await startWithSpreadVoters(machines);
+  const lost = others.map((name) =>
+    new Promise((resolve) => phone.on("machine.down", (e) => e.data.machine === name && resolve(e)))
+  );
+  for (const name of others) machines.network.cut("phone", name);
+  await Promise.all(lost);
+  assert.deepEqual(await phone.tracker({ timeout: 1 }), agreed);
+});
+
+test("tracker() rejects if the tracker's machine has lost the other voters", async () => {
+  using machines = new SimulatedMachines(4);
+  const { leader, others } = await startWithSpreadVoters(machines);
+  for (const name of others) await machines.kill(name);
+  await machines.advance(20);
+  await assert.rejects(machines.get(leader).tracker(), { code: "no_tracker" });
 });
 
 test("search() on a peer of another machine advises a local peer", async () => {
