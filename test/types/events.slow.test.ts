@@ -114,7 +114,9 @@ test("listeners and waits narrow an event by its kind", () => {
         if (kind === "election.win") data.epoch.toFixed();
       },
     });
-    for (const runtime of ["simulation", "threads"] as const) await createCluster({ runtime });
+    for (const runtime of ["simulation", "threads"] as const) {
+      await createCluster({ runtime, supervisor: {}, files: { "peer-1": { "a.txt": "a" } } });
+    }
   `);
   assert.deepEqual(errors, new Map());
 });

@@ -24,7 +24,9 @@ import type {
 export function createCluster(options: SimulatedClusterOptions): Promise<SimulatedCluster>;
 /** Starts a cluster on a runtime that is chosen at run time, such as in a test of both runtimes. */
 export function createCluster(
-  options: ClusterSettings & { readonly runtime: "threads" | "simulation" },
+  options: ClusterSettings & Pick<ClusterOptions, "files"> & {
+    readonly runtime: "threads" | "simulation";
+  },
 ): Promise<Cluster>;
 /**
  * Starts a cluster in this process: a registry, a supervision tree and one worker thread per peer.
