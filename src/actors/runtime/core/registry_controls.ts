@@ -33,7 +33,8 @@ const MAX_RESTARTS_PER_MINUTE = 20;
 
 /** The child IDs of the registry's own supervisor and of the registry under that supervisor. */
 const SUPERVISOR_ID = "names";
-const REGISTRY_ID = "registry";
+/** The child ID of the registry under its own supervisor, which has no name. */
+export const REGISTRY_ID = "registry";
 
 interface RegistryOwner {
   readonly definition: ActorDefinition<void, Protocol>;

@@ -3,6 +3,7 @@
 
 import type { SystemEvent } from "../../../actors/mod.ts";
 import { CrashReports } from "../../../actors/runtime/core/events/crash_reports.ts";
+import { REGISTRY_ID } from "../../../actors/runtime/core/registry_controls.ts";
 import type { AnyChildSpec } from "../../../actors/supervision/mod.ts";
 import type { ClusterBackend } from "../cluster_backend.ts";
 import { CHILD_SUPERVISOR } from "./settings.ts";
@@ -20,8 +21,9 @@ export function createOwnCrashLog(
   const reports = new CrashReports(write, undefined, (fn) => backend.after(REPORT_WAIT_MS, fn));
   const ownNames = new Set([CHILD_SUPERVISOR, ...children.flatMap(({ name }) => name ?? [])]);
   return (event) => {
-    const { name = "", node } = event;
-    // Each actor that the cluster itself runs on the main thread has a name with such a prefix.
+    const { name = "", node, data } = event;
+    if (name === "" && data["id"] === REGISTRY_ID) return;
+    // Each other actor that the cluster itself runs on the main thread has a name with such a prefix.
     const isOwn = ownNames.has(name) || (node === "main" && !/^(p2p|troupe)\./.test(name));
     if (isOwn) reports.handleEvent(event as LiveEvent);
   };

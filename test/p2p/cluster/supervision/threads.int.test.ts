@@ -25,7 +25,7 @@ for (const [tree, options] of Object.entries({ default: {}, nested: { supervisor
   });
 }
 
-test("the crash of an own actor is logged, and the crash of a peer is not", async () => {
+test("the crash of an own actor is logged, and that of a peer or the registry is not", async () => {
   await using dir = await tempDir();
   const start = actor(() => ({
     fail(): void {
@@ -39,6 +39,7 @@ test("the crash of an own actor is logged, and the crash of a peer is not", asyn
     const children = [child({ id: "printer", name: "printer", start })];
     await using cluster = await createCluster({ peers: 1, folder: dir.path, children });
     await cluster.crash(1, "throw");
+    await cluster.crashRegistry();
     const { ask } = cluster.registry.via<{ fail(): void; ping(): string }>("printer");
     await assert.rejects(ask.fail());
     await ask.ping();
