@@ -11,7 +11,8 @@ import type { RestartWatch } from "../refs/make_ref.ts";
 import { markRelayed } from "../refs/relayed_errors.ts";
 import type { MessagesOut } from "./messages_out.ts";
 import type { NodeBase } from "./node_base.ts";
-import { callerOf, type Waiter, Waiters, type WaitGraph } from "./waiters.ts";
+import type { Waiter, WaitGraph } from "./wait_graph.ts";
+import { callerOf, Waiters } from "./waiters.ts";
 
 /** The delay before a call's first search. It doubles for each later search. */
 const FIRST_SEARCH_MS = 100;
@@ -75,10 +76,12 @@ export class RestartCycles {
     const searchAfter = (ms: number): void => {
       timer?.[Symbol.dispose]();
       searchAt = clock.now() + ms;
-      timer = clock.setTimeout(() => void search(ms), ms);
+      // An earlier graph may show a cycle that a rejection has broken since.
+      const outdated = this.waiters.latest;
+      timer = clock.setTimeout(() => void search(ms, outdated), ms);
     };
-    const search = async (delayMs: number): Promise<void> => {
-      const cycle = isWaiting() ? await this.#findCycle(call) : undefined;
+    const search = async (delayMs: number, outdated: WaitGraph | undefined): Promise<void> => {
+      const cycle = isWaiting() ? await this.#findCycle(call, outdated) : undefined;
       if (cycle === undefined && isWaiting()) {
         return searchAfter(Math.min(Math.max(1, 2 * delayMs), MAX_SEARCH_INTERVAL_MS));
       }
@@ -116,13 +119,16 @@ export class RestartCycles {
   }
 
   /** Returns the actors that wait for each other, from the restarting supervisor to the caller. */
-  async #findCycle({ caller, name, target }: WaitingCall): Promise<ActorId[] | undefined> {
-    const graph = await this.waiters.search(caller);
-    if (graph.size === 1 || target !== undefined && !graph.has(target.id)) return undefined;
+  async #findCycle(
+    { caller, name, target }: WaitingCall,
+    outdated: WaitGraph | undefined,
+  ): Promise<ActorId[] | undefined> {
+    const graph = await this.waiters.search(caller, outdated);
+    if (!graph.hasWaiters(caller)) return undefined;
+    if (target !== undefined && graph.findPath(target.id, caller) === undefined) return undefined;
     // If the registry is down, the call keeps waiting.
     const restarting = await this.#base.names.listRestartingAncestors(name).catch(() => []);
-    const supervisor = restarting.find((id) => graph.has(id));
-    return supervisor && listPathFrom(supervisor, graph);
+    return restarting.map((id) => graph.findPath(id, caller)).find((path) => path !== undefined);
   }
 
   #reject({ caller, name, method, reject }: WaitingCall, cycle: readonly ActorId[]): void {
@@ -133,10 +139,4 @@ export class RestartCycles {
     markRelayed(error);
     reject(error);
   }
-}
-
-function listPathFrom(start: ActorId, graph: WaitGraph): ActorId[] {
-  const path: ActorId[] = [];
-  for (let id: ActorId | undefined = start; id !== undefined; id = graph.get(id)) path.push(id);
-  return path;
 }

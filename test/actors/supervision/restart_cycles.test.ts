@@ -3,6 +3,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { actor, child, keyed, supervisor } from "../../../src/actor.ts";
+import { kernelId, MAIN } from "../../../src/actors/ids.ts";
+import { internalsOf } from "../../../src/actors/node/context_impl.ts";
 import { simulate } from "../../../src/testing.ts";
 
 /** Far less than the timeout of an ask, which would also end a stall. */
@@ -137,6 +139,35 @@ it("rejected calls do not fill the buffer for a restarting name", async () => {
   const outcomes = await Promise.all(Array.from({ length: 1_010 }, () => ask.route("second")));
   assert.deepEqual([...new Set(outcomes)], ["noproc"]);
   assert.equal(await t.hub.ask.route("second").then(() => t.hub.ask.route("first")), "done");
+});
+
+it("calls that wait for one restart share the search for their waiters", async () => {
+  const count = 100;
+  const hub = actor((ctx) => ({
+    async route() {
+      await ctx.sleep(1);
+      return await ctx.registry.via("last").ask.work();
+    },
+  }), { interleaving: ["route"] });
+  let context = undefined;
+  const client = actor((ctx) => {
+    context = ctx;
+    return { call: () => ctx.registry.via("hub").ask.route() };
+  });
+  const slow = defineWorker((ctx) => ctx.sleep(2_000));
+  const workers = [named("slow", slow), named("last", defineWorker(() => {}))];
+  const inner = supervisor({ intensity: 0 }, [named("database", database), ...workers]);
+  const children = [named("hub", hub, { placement: "thread" }), named("inner", inner)];
+  await using world = await simulate({ seed: 1, root: supervisor({}, children) });
+  const clients = [];
+  for (let index = 0; index < count; index++) clients.push(await world.system.spawn(client));
+  await assert.rejects(world.registry.via("database").ask.fail());
+  await world.advance(100);
+  const outcomes = await Promise.all(clients.map(({ ask }) => ask.call()));
+  assert.deepEqual([...new Set(outcomes)], ["done"]);
+  // The main thread's kernel is asked for the waiters of each client.
+  const { handled } = internalsOf(context).node.base.cells.get(kernelId(MAIN)).work;
+  assert.ok(handled >= count && handled < 10 * count, `${handled} requests`);
 });
 
 it("an init waits for a nested restart that does not wait for that init", async () => {
