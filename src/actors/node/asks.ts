@@ -100,9 +100,15 @@ export class PendingAsks {
     return this.openedBy(by).map(({ to }) => to);
   }
 
-  /** Returns the pending asks of the actor `by`, oldest first. */
-  openedBy(by: ActorId): PendingAsk[] {
-    return [...this.#byCaller.listOwnedBy(by)].flatMap((id) => this.#find(id) ?? []);
+  /** Returns up to `limit` pending asks of the actor `by`, oldest first. */
+  openedBy(by: ActorId, limit: number = Infinity): PendingAsk[] {
+    const asks: PendingAsk[] = [];
+    for (const id of this.#byCaller.listOwnedBy(by)) {
+      if (asks.length >= limit) break;
+      const ask = this.#find(id);
+      if (ask !== undefined) asks.push(ask);
+    }
+    return asks;
   }
 
   /** Returns the ID of the ask. */

@@ -7,6 +7,8 @@ import type { PendingAsk } from "./asks.ts";
 
 /** The maximum number of waiting asks that a hint lists. */
 const MAX_LISTED_ASKS = 8;
+/** Thousands of calls can time out behind an actor that has thousands of pending asks. */
+const MAX_EXAMINED_ASKS = 32;
 
 const USE_TREE = 'To see what the actor is waiting for, run "troupe tree".';
 /** A method may not await its ask, so a cycle does not prove a deadlock. */
@@ -16,8 +18,8 @@ const BREAK_CYCLE = "If each method awaits its call, they are deadlocked, and a 
 /** The actors and the pending asks of one thread. */
 interface ThreadView {
   findCell(id: ActorId): ActorCell | undefined;
-  /** Returns the pending asks of the actor `by`, oldest first. */
-  listAsks(by: ActorId): readonly PendingAsk[];
+  /** Returns up to `limit` pending asks of the actor `by`, oldest first. */
+  listAsks(by: ActorId, limit: number): readonly PendingAsk[];
 }
 
 /** Returns the sentences that follow "timed out" in the message of `ask`, which was delivered. */
@@ -39,7 +41,7 @@ export function explainTimeout(ask: PendingAsk, thread: ThreadView): string {
 
 /**
  * Lists the ask that blocks the target of `ask`, then the ask that blocks that ask's target, and so
- * on. Prefers an actor's newest ask, because older ones often belong to a background loop.
+ * on. Prefers an actor's newer asks, because older ones often belong to a background loop.
  */
 function followWaits(
   ask: PendingAsk,
@@ -51,7 +53,7 @@ function followWaits(
   for (let id = ask.to; isBlocked(id) && waits.length < MAX_LISTED_ASKS;) {
     if (visited.has(id)) return { waits, isCycle: waits.length > 0 };
     visited.add(id);
-    const next = thread.listAsks(id).at(-1);
+    const next = thread.listAsks(id, MAX_EXAMINED_ASKS).at(-1);
     if (next === undefined) break;
     waits.push(next);
     id = next.to;
