@@ -165,8 +165,11 @@ export class AskTimeoutError extends ActorError {
   /** The error code, `timeout`. */
   readonly code = "timeout";
 
-  /** @param message replaces the default message */
-  /** Creates the error for a call to `method` on `target` after `timeout` milliseconds. */
+  /**
+   * Creates the error for a call to `method` on `target` after `timeout` milliseconds.
+   *
+   * @param message replaces the default message
+   */
   constructor(
     target: string,
     method: string,
@@ -213,9 +216,10 @@ export class MailboxFullError extends ActorError {
   /** The error code, `mailbox_full`. */
   readonly code = "mailbox_full";
 
-  /** @param cause the reason why no messages are being processed, if known */
   /**
    * Creates the error for a call to `method` on `target`, whose mailbox holds `capacity` messages.
+   *
+   * @param cause the reason why no messages are being processed, if known
    */
   constructor(target: string, method: string, capacity: number, cause?: Error) {
     const detail = cause === undefined
@@ -282,8 +286,11 @@ export class DeadlockError extends ActorError {
    */
   readonly labels: readonly string[];
 
-  /** @param findLabel returns the label of an actor in `chain`, if it is known */
-  /** Creates the error for a call to `method` on `target` by the waiting actors in `chain`. */
+  /**
+   * Creates the error for a call to `method` on `target` by the waiting actors in `chain`.
+   *
+   * @param findLabel returns the label of an actor in `chain`, if it is known
+   */
   constructor(
     target: string,
     method: string,
@@ -418,11 +425,12 @@ export class InvalidOptionError extends TroupeError {
   readonly field: string;
 
   /**
+   * Creates the error for the `value` of `field`.
+   *
    * @param expected the valid values, as a noun phrase such as "a string"
    * @param text `hint` appends a sentence that explains the fix. `message` replaces the default
    * "`field` is `value`, expected `expected`".
    */
-  /** Creates the error for the `value` of `field`. `expected` describes the valid values. */
   constructor(
     field: string,
     value: unknown,

@@ -51,10 +51,11 @@ export class TimeStandsError extends TroupeError {
   readonly code = "time_stands";
 
   /**
+   * Creates the error for virtual time that cannot advance.
+   *
    * @param isReal Whether virtual time is paused for a `ctx.real` callback.
    * @param calls Descriptions of the unfinished callbacks.
    */
-  /** Creates the error. `isReal` is true if the `calls` of `ctx.real()` pause the time. */
   constructor(isReal: boolean = false, calls: readonly string[] = []) {
     super(
       isReal
