@@ -62,6 +62,21 @@ test("a follower on Windows lists such files, and keeps a copy that moves to one
   await expectRenameKeepsCopy(world);
 });
 
+test("a follower on Windows keeps a copy that was also rewritten in such a folder", async () => {
+  await using world = await start();
+  moveDownloadsToWindows(world);
+  await world.cluster.restart(2);
+  await follow(world);
+  await world.cluster.stop(1);
+  await world.rename("d/Widgets", "d/Widgets Ltd.");
+  // Editors save by replacing the file, so it gets another inode.
+  world.save("d/draft", "new contract");
+  await world.rename("d/draft", "d/Widgets Ltd./contract");
+  await world.cluster.restart(1);
+  await world.pass(20_000);
+  assert.deepEqual(world.downloads(), PORTABLE);
+});
+
 test("an older tracker lists such files as unavailable, and no copy is lost", async () => {
   await using world = await start();
   const { announce } = TrackerService.prototype;
