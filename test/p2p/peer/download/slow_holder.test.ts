@@ -25,6 +25,16 @@ for (const [count, size] of [[40, 100], [5, 2_000_000]] as const) {
   }
 }
 
+test("small files arrive if the threads of both holders are slow", async () => {
+  await using world = await share(40, 100);
+  const { cluster } = world;
+  await cluster.peer(4).downloadFolder("d");
+  await world.pass(3_000);
+  for (const peer of [3, 4]) cluster.faults.slow(peer, 200);
+  const { files, failed } = await cluster.peer(2).downloadFolder("d");
+  assert.deepEqual([files, failed], [40, []]);
+});
+
 test("small files arrive from another holder if a holder's disk hardly responds", async () => {
   await using world = await share(40, 100);
   const { cluster } = world;
