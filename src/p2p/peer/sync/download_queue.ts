@@ -196,7 +196,7 @@ export class DownloadQueue {
       }
       this.#saved(version, as, "new");
     };
-    const job = { root, files, log, onBytes };
+    const job = { root, files, only: this.#request.holder, log, onBytes };
     const { left: taken } = await fetchNewFiles(context, { ...job, onSaved }, this.#signal);
     if (taken.length === 0) return taken;
     // Retry the files that were not saved because their name was taken. `fetchSmall` accepts an
@@ -213,10 +213,17 @@ export class DownloadQueue {
 
   /** Returns the files that must be downloaded individually. */
   #replaceSmall(files: ResolvedVersion[]): Promise<Found[]> {
-    return replaceSmallFiles(this.#context, this.#root, files, (version, as) => {
-      this.#progress!.add(version.size);
-      this.#saved(version, as, "replaced");
-    }, this.#signal);
+    return replaceSmallFiles(
+      this.#context,
+      this.#root,
+      files,
+      (version, as) => {
+        this.#progress!.add(version.size);
+        this.#saved(version, as, "replaced");
+      },
+      this.#signal,
+      this.#request.holder,
+    );
   }
 
   // ------------------------------------------------------------ single files

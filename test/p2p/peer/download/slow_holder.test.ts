@@ -46,3 +46,24 @@ test("small files arrive from another holder if a holder's disk hardly responds"
   assert.equal(files, 40);
   assert.ok(ms < 60_000, `${ms} virtual milliseconds`);
 });
+
+for (const size of [100, 2_000_000]) {
+  for (const holder of [undefined, "peer-3"]) {
+    const outcome = holder === undefined ? "switches to" : "with a chosen holder ignores";
+    test(`a slow download of ${size} bytes ${outcome} a holder that starts later`, async () => {
+      await using world = await share(1, size);
+      const { cluster } = world;
+      await cluster.peer(4).downloadFolder("d");
+      await cluster.stop(4);
+      await world.pass(5_000);
+      const fault = cluster.faults.disk(3, { slow: 100_000 });
+      const download = cluster.peer(2).downloadFolder("d", { ...(holder && { holder }) });
+      await world.pass(15_000);
+      await cluster.restart(4);
+      await world.pass(45_000);
+      assert.deepEqual(Object.keys(world.downloads()), holder === undefined ? ["d/0"] : []);
+      fault.undo();
+      assert.equal((await download).files, 1);
+    });
+  }
+}
