@@ -35,6 +35,16 @@ test("small files arrive if the threads of both holders are slow", async () => {
   assert.deepEqual([files, failed], [40, []]);
 });
 
+test("a slow holder stays in use while another peer has only part of the file", async () => {
+  await using world = await share(2, 2_000_000);
+  const { cluster } = world;
+  cluster.faults.disk(3, { slow: 5_000 });
+  const first = cluster.peer(2).downloadFolder("d");
+  await world.pass(20_000);
+  const results = await Promise.all([first, cluster.peer(4).downloadFolder("d")]);
+  assert.deepEqual(results.map(({ failed }) => failed), [[], []]);
+});
+
 test("small files arrive from another holder if a holder's disk hardly responds", async () => {
   await using world = await share(40, 100);
   const { cluster } = world;
