@@ -61,6 +61,7 @@ export class GracefulStop {
     node.base.drainDeadline = now + timeout / 2;
     this.#inOrderEnd = now + timeout * ORDERED_STOP_FRACTION;
     this.#reservedMs = timeout === Infinity ? 0 : timeout * (1 - ORDERED_STOP_FRACTION);
+    node.base.reservedFrom = this.#deadline - this.#reservedMs;
   }
 
   /** Waits for `work` until the shutdown times out, but gives it at least `minWaitMs`. */
@@ -85,6 +86,7 @@ export class GracefulStop {
       if (extensionMs === 0) return;
       this.#deadline = Math.max(this.#deadline, this.#clock.now() + extensionMs);
       this.#node.base.drainDeadline = this.#deadline - extensionMs / 2;
+      this.#node.base.reservedFrom = this.#deadline - this.#reservedMs;
       if (this.#node.termination.backlogs.isDelayed) this.#announceDelay();
     });
     using _lateTells = this.#countLateTells();
@@ -105,7 +107,7 @@ export class GracefulStop {
   /** Informs all threads that queued tells delay the shutdown, and how long they still may. */
   #announceDelay(): void {
     const { id, base } = this.#node;
-    const leftMs = this.#deadline - this.#reservedMs - this.#clock.now();
+    const leftMs = base.reservedFrom - this.#clock.now();
     for (const node of [id, ...this.#manager.readyNodes]) {
       base.post(node, { kind: "shutdown_delayed", leftMs });
     }
