@@ -214,14 +214,18 @@ export async function chooseVersion(
     if (clock.now() >= end) throw new NotFoundError(file, false);
     answer = await ask();
   }
-  const restoring = answer.by === "id"
+  const delayed = answer.by === "id"
     ? undefined
     : await holders.catchUp(candidates(answer)[0]?.name ?? file, candidates(answer), signal);
-  if (restoring !== undefined) answer = await ask();
+  if (delayed !== undefined) answer = await ask();
   const { by, found } = answer;
   const all = candidates(answer);
   const hasOriginal = all.some(({ copy, kind }) => copy !== true && kind !== "refused");
-  const owners = hasOriginal ? [] : selectAwaitedOwners(restoring ?? [], all, holder);
+  const { scan = [], restore = [] } = delayed ?? {};
+  const owners = [
+    ...scan.filter((id) => id === (holder ?? id)),
+    ...hasOriginal ? [] : selectAwaitedOwners(restore, all, holder),
+  ].sort();
   if (owners.length > 0) {
     const unknown = { name: file, size: 0, fileId: NO_CONTENT, holders: owners, owners };
     return { found: { ...unknown, kind: "looking" }, by: "name" };

@@ -9,6 +9,7 @@ import {
   type FileVersion,
   hasReliableTimestamps,
   type HeldFile,
+  isSameVersion,
   type Manifest,
   MAX_RESULTS,
   NO_CONTENT,
@@ -236,15 +237,18 @@ export class SharedFiles implements AsyncDisposable {
     return { [Symbol.dispose]: () => void this.#downloadListeners.delete(listener) };
   }
 
-  /** Returns the indexed paths for `name` whose state on disk differs from the index. */
-  async stale(name: string): Promise<string[]> {
-    const stale: string[] = [];
+  /**
+   * Returns the indexed paths for `name` whose state on disk may differ from the index. `isCertain`
+   * is false for a path that only needs another look, such as a file hashed just after a write.
+   */
+  async stale(name: string): Promise<{ readonly path: string; readonly isCertain: boolean }[]> {
+    const stale = [];
     for (const path of this.folders.pathsOf(name)) {
       const entry = this.index.get(path)?.entry;
-      if (
-        entry !== undefined &&
-        !matchesIndexEntry(entry, await this.#ctx.disk.stat(path).catch(ignoreDiskError))
-      ) stale.push(path);
+      if (entry === undefined) continue;
+      const stat = await this.#ctx.disk.stat(path).catch(ignoreDiskError);
+      if (matchesIndexEntry(entry, stat)) continue;
+      stale.push({ path, isCertain: stat === undefined || !isSameVersion(entry.file, stat) });
     }
     return stale;
   }

@@ -95,3 +95,30 @@ test("download() returns a copy if the owner is switched off", async () => {
   await world.cluster.peer(3).download("site/index");
   assert.deepEqual(world.downloads(3), { "site/index": "first" });
 });
+
+/** Starts a scan of the owner's folder that takes much longer than a request may. */
+async function beginLongScan(): Promise<FoldersWorld> {
+  const world = await FoldersWorld.start({ ...FIRST_BUILD });
+  const { cluster } = world;
+  await cluster.peer(2).downloadFolder("site");
+  await world.pass(3_000);
+  cluster.faults.disk(1, { slow: 50 });
+  for (let i = 0; i < 200; i++) world.save(`assets/${i}/file`, String(i));
+  await world.pass(500);
+  return world;
+}
+
+test("download() waits for a file that changed while its owner scans other files", async () => {
+  await using world = await beginLongScan();
+  world.save("site/index", "second");
+  await world.cluster.peer(3).download("site/index");
+  assert.deepEqual(world.downloads(3), { "site/index": "second" });
+});
+
+test("download() of an unchanged file does not wait for the owner's long scan", async () => {
+  await using world = await beginLongScan();
+  const { time } = world.cluster;
+  const startedAt = time.now();
+  await world.cluster.peer(3).download("site/index");
+  assert.ok(time.now() - startedAt < 3_000, `${time.now() - startedAt} virtual milliseconds`);
+});
