@@ -104,6 +104,9 @@ test("listeners and waits narrow an event by its kind", () => {
     for (const each of ["peer.up", "peer.down"] as const) cluster.on(each, (e) => e.data.peer.at(0));
     (await world.event("actor.exited")).data.reason.kind;
     (await controls.until.event("peer.role", { within: "1s" })).data.epoch.toFixed();
+    const { data: exit } = await world.event("actor.exited");
+    const [started] = await Promise.all([world.event("actor.started"), world.advance(1)]);
+    [exit.reason.kind, started.data.module?.length];
     (await controls.until.win()).data.quorum.toFixed();
     system.on("*", (event: EventOf<SystemEventMap>) => event.kind === "key.stuck" && event.data.ms > 1);
     await createSystem({
@@ -140,6 +143,11 @@ test("programs without event types still compile", () => {
     const events: SystemEvent[] = [await world.event("actor.exited"), await world.event(kind)];
     cluster.on("download.progress", (event) => events.push(event));
     const waits: Happened[] = [await controls.until.event("win"), await controls.until.win()];
+    let latest = await world.event("actor.exited");
+    latest = await world.event("actor.started");
+    let step = await controls.until.candidate();
+    step = await controls.until.win();
+    step = await controls.until.event("peer.down");
     const forwarded: Parameters<Cluster["on"]> = [kind, listener];
     cluster.on(...forwarded);
     const on = (_kind: string, _fn: (event: SystemEvent) => void) => ({ [Symbol.dispose]() {} });

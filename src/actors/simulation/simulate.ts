@@ -95,14 +95,15 @@ export interface TestWorld extends AsyncDisposable {
    * Advances virtual time until the system emits an event of this kind, such as `actor.exited`, and
    * returns the event.
    *
+   * @typeParam E The event's type. An assignment infers it, so one variable can hold several kinds.
    * @param options `within` is the timeout in virtual milliseconds. Default: 60,000.
    * @throws NotReachedError if the timeout expires.
    * @throws StalledError if no events remain.
    */
-  event<K extends keyof SystemEventMap>(
+  event<K extends keyof SystemEventMap, E extends SystemEvent = EventOf<SystemEventMap, K>>(
     kind: K,
     options?: { readonly within?: number },
-  ): Promise<EventOf<SystemEventMap, K>>;
+  ): Promise<E>;
   /** Advances virtual time until the system emits an event of a kind that has no declared type. */
   event(kind: string, options?: { readonly within?: number }): Promise<SystemEvent>;
   /**
