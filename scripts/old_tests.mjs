@@ -18,7 +18,7 @@ const ALWAYS_SELECTED = ["test/docs/programs.e2e.test.ts", "test/examples/exampl
 /** These tests fail by chance, or as soon as their defect is fixed. */
 const NEVER_SELECTED = /\.nightly\.test\.ts$|^test\/known_issues\//;
 
-const FROM_RELEASE = ["test", "bench", "examples", "docs", "scripts", "README.md"];
+/** These paths replace those of the release. */
 const FROM_BUILD = [
   "src",
   "workers",
@@ -61,8 +61,14 @@ function git(...args) {
 function assembleTree() {
   const folder = mkdtempSync(join(tmpdir(), "troupe-old-tests-"));
   process.on("exit", () => rmSync(folder, { recursive: true, force: true }));
-  execFileSync("tar", ["x", "-C", folder], { input: git("archive", release, ...FROM_RELEASE) });
-  for (const path of FROM_BUILD) cpSync(join(root, path), join(folder, path), { recursive: true });
+  execFileSync("tar", ["x", "-C", folder], { input: git("archive", release) });
+  for (const path of FROM_BUILD) {
+    rmSync(join(folder, path), { recursive: true, force: true });
+    cpSync(join(root, path), join(folder, path), { recursive: true });
+  }
+  // Some tests list the project's files with Git.
+  git("-C", folder, "init", "--quiet");
+  git("-C", folder, "add", "--all");
   symlinkSync(realpathSync(join(root, "node_modules")), join(folder, "node_modules"));
   return folder;
 }
