@@ -232,8 +232,8 @@ function checkInstallations(tarball) {
   expect("npx of the tarball", run("npx of the tarball", [...npx, "--version"], work), /^\d/);
   checkCommands("Deno", [...deno, "node_modules/troupe/dist/src/cli/main.js"]);
 
-  // Deno warns about dynamic imports that it cannot analyze. docs/decisions.md explains the known
-  // cases.
+  // Deno warns about imports that it cannot analyze, and so cannot rewrite. The known cases need no
+  // rewriting, because they receive an absolute location or a name from the user's project.
   const dry = `${DENO.join(" ")} publish --dry-run --allow-dirty 2>&1`;
   const output = run("publish to JSR, dry", ["sh", "-c", dry], root);
   const warned = [...output.matchAll(/^warning\[([^\]]+)\][^]*?-->\s*\S*\/(src\/\S+?\.ts):/gm)]
@@ -243,7 +243,8 @@ function checkInstallations(tarball) {
     ...Array(2).fill("actors/runtime/threads/run_script"),
     ...Array(2).fill("actors/testing/virtual/bundles"),
   ]
-    .map((file) => `unanalyzable-dynamic-import src/${file}.ts`);
+    .map((file) => `unanalyzable-dynamic-import src/${file}.ts`)
+    .concat("unanalyzable-import-meta-resolve src/actors/testing/virtual/deno_scopes.ts");
   if (`${warned}` !== `${known}` || output.split("warning[").length - 1 !== known.length) {
     throw new Error(`publish to JSR, dry: other warnings than ${known.join(", ")}:\n${output}`);
   }
