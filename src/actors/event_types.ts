@@ -1,4 +1,4 @@
-// Derives the types of events from maps that give the `data` of each kind.
+// Derives the types of events from maps that declare the `data` of each kind.
 
 import type { SystemEvent } from "./host.ts";
 

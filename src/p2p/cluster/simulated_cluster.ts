@@ -33,7 +33,7 @@ export async function createSimulatedCluster(
   );
 }
 
-/** Earlier releases ignored such a key, so it is no error, unlike on threads. */
+/** Threads reject such a key. A simulation only warns, because released programs may pass one. */
 function warnOfUnknownPeers(options: SimulatedClusterOptions): void {
   const ids = peerIds(options);
   for (const peer of Object.keys(options.files ?? {}).filter((key) => !ids.includes(key))) {

@@ -21,7 +21,7 @@ export function isNested({ supervisor, children }: ClusterSettings): boolean {
 /** @throws InvalidOptionError if a setting is invalid or would have no effect */
 export function checkSupervision(options: ClusterSettings): void {
   const { restart = true } = options;
-  // Earlier releases accepted any value, so this is no error.
+  // Only warn, because released programs may pass any value.
   if (typeof restart !== "boolean") {
     warnOnce(
       `The cluster option restart must be true or false. Its value counts as ${!!restart}. ` +
