@@ -186,7 +186,8 @@ export interface ChosenVersion {
  * Resolves a download request to one version and its holders. If the tracker knows no version or
  * only copies, and an owner has just started, waits for that owner's announcement.
  *
- * @throws NotFoundError, NotAHolderError, UnavailableError; AmbiguousError if the request matches several versions
+ * @throws NotFoundError, NotAHolderError, UnavailableError; AmbiguousError if the request matches
+ * several versions
  */
 export async function chooseVersion(
   { ctx: { clock }, finder, holders, sharedFiles }: DownloadContext,
@@ -221,7 +222,7 @@ export async function chooseVersion(
   const { by, found } = answer;
   const all = candidates(answer);
   const hasOriginal = all.some(({ copy, kind }) => copy !== true && kind !== "refused");
-  const { scan = [], restore = [] } = delayed ?? {};
+  const { scan = [], restore = [], offline = [] } = delayed ?? {};
   const owners = [
     ...scan.filter((id) => id === (holder ?? id)),
     ...hasOriginal ? [] : selectAwaitedOwners(restore, all, holder),
@@ -255,9 +256,9 @@ export async function chooseVersion(
     ({ fileId, name }) => sharedFiles.holder.find(fileId, name) !== undefined,
   );
   if (meaning.is === "ambiguous") throw new AmbiguousError(file, meaning.fileIds);
-  const offline = hasOriginal ? undefined : all.find(isOffline);
-  if (offline !== undefined && meaning.is === "wanted") {
-    const why = describeUnavailable({ is: "refused", found: offline });
+  const replaced = hasOriginal || offline.length === 0 ? undefined : all.find(isOffline);
+  if (replaced !== undefined && meaning.is === "wanted") {
+    const why = describeUnavailable({ is: "refused", found: replaced });
     const id = meaning.found.fileId.slice(0, 12);
     throw new UnavailableError(file, `${why}. A possibly outdated copy has the file ID ${id}`);
   }

@@ -13,6 +13,7 @@ import {
   type Manifest,
   MAX_RESULTS,
   NO_CONTENT,
+  OFFLINE_REASON,
   OFFLINE_SHARE,
   type Provenance,
   type StoreEntry,
@@ -251,6 +252,21 @@ export class SharedFiles implements AsyncDisposable {
       stale.push({ path, isCertain: stat === undefined || !isSameVersion(entry.file, stat) });
     }
     return stale;
+  }
+
+  /**
+   * Returns whether `name` is in an offline folder that has another version of the file, which the
+   * peer does not share. If the file is merely missing, its last shared version is still the newest.
+   */
+  async differsOffline(name: string): Promise<boolean> {
+    for (const path of this.folders.pathsOf(name)) {
+      const entry = this.index.get(path)?.entry;
+      if (entry?.why !== OFFLINE_REASON) continue;
+      const stat = await this.#ctx.disk.stat(path).catch(ignoreDiskError);
+      if (stat === undefined) continue;
+      if (stat.size !== entry.file.size || stat.mtime !== entry.file.mtime) return true;
+    }
+    return false;
   }
 
   /** Returns `undefined` if there is no such file or it was removed since the last scan. */

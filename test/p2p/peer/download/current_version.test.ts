@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
-import { addCreationTimes } from "../sync/patch_disk.ts";
+import { addCreationTimes, patchDisk } from "../sync/patch_disk.ts";
 
 const FIRST_BUILD = { "site/index": "first", "site/first.js": "1" };
 const SECOND_BUILD = { "site/index": "second", "site/second.js": "2" };
@@ -68,8 +68,28 @@ for (const [method, name] of [["download", "site/index"], ["downloadFolder", "si
   });
 }
 
-test("download() names a copy's ID instead of returning it while the folder is missing", async () => {
+test("download() returns a copy of the last shared version while the folder is missing", async () => {
   await using world = await removeBuild();
+  await world.cluster.peer(3).download("site/index");
+  assert.deepEqual(world.downloads(3), { "site/index": "first" });
+});
+
+/** Replaces the owner's folder with one that cannot be identified, which is therefore offline. */
+async function rebuildOnAnotherDisk(): Promise<FoldersWorld> {
+  const world = await removeBuild();
+  const { shared } = world.cluster.folders(1);
+  world.patches.push(patchDisk(world, "stat", async (stat, path) => {
+    const found = await stat(path);
+    return found && path.startsWith(shared) ? { ...found, device: "another disk" } : found;
+  }));
+  build(world, SECOND_BUILD);
+  await world.cluster.restart(1);
+  await world.pass(10_000);
+  return world;
+}
+
+test("download() names a copy's ID if an offline folder has another version", async () => {
+  await using world = await rebuildOnAnotherDisk();
   let id = "";
   for (const peer of [2, 3]) {
     await assert.rejects(world.cluster.peer(peer).download("site/index"), (error: Error) => {
