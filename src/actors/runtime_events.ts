@@ -181,8 +181,8 @@ export interface RuntimeEvents {
   };
   /**
    * An actor rejected a message that was sent with `tell`. The sender does not receive the error,
-   * because `tell` has no reply. `shutdown` is true if the tell threw an error that did not crash
-   * the actor because a shutdown was handling queued tells. `method` is then `callback` for a
+   * because `tell` has no reply. `shutdown` is true if a shutdown that was handling queued tells
+   * caused the error, which therefore did not crash the actor. `method` is then `callback` for a
    * callback, such as that of a timer.
    */
   "tell.refused": {

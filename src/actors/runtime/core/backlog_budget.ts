@@ -11,6 +11,9 @@ export class BacklogBudget implements Disposable {
   readonly #draining = new Set<ActorId>();
   /** The number of dropped tells, by receiver. */
   readonly #dropped = new Map<ActorId, number>();
+  /** The actors whose cleanup waits for a last tell, and the time at which that wait began. */
+  readonly #overrunSince = new Map<ActorId, number>();
+  #finishedOverrunMs = 0;
   #leftMs: number;
   #resumedAt = 0;
   #timer: Disposable | undefined;
@@ -22,7 +25,15 @@ export class BacklogBudget implements Disposable {
     this.#leftMs = ms;
   }
 
+  /** The total time for which cleanups have waited for last tells, beyond the budget. */
+  get overrunMs(): number {
+    const now = this.#node.base.deadlines.now();
+    const running = [...this.#overrunSince.values()].map((since) => now - since);
+    return running.reduce((sum, ms) => sum + ms, this.#finishedOverrunMs);
+  }
+
   record({ of, phase, dropped }: BacklogEnvelope): void {
+    this.#recordOverrun(of, phase);
     if (dropped > 0) this.#dropped.set(of, (this.#dropped.get(of) ?? 0) + dropped);
     if (phase === "tells") {
       if (this.#timer === undefined) this.#onBegin();
@@ -38,6 +49,13 @@ export class BacklogBudget implements Disposable {
     const actors = [...this.#dropped.keys()];
     const count = [...this.#dropped.values()].reduce((sum, tells) => sum + tells);
     this.#node.base.event("tell.undelivered", undefined, { actors, count });
+  }
+
+  #recordOverrun(actor: ActorId, phase: BacklogEnvelope["phase"]): void {
+    const now = this.#node.base.deadlines.now();
+    this.#finishedOverrunMs += now - (this.#overrunSince.get(actor) ?? now);
+    if (phase === "last_tell") this.#overrunSince.set(actor, now);
+    else this.#overrunSince.delete(actor);
   }
 
   #resume(): void {

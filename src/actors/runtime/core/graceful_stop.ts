@@ -38,7 +38,10 @@ export class GracefulStop {
   /** Until this time, the shutdown waits for name lookups and for unsupervised actors' methods. */
   readonly #graceEnd: number;
   readonly #inOrderEnd: number;
-  /** The last part of the timeout, in which no actor waits for a queued tell that is running. */
+  /**
+   * The time that is reserved for cleanups. If long tells have used it up, the cleanups get it after
+   * the timeout instead. Abandoning a tell earlier would cut off one that finishes in time.
+   */
   readonly #reservedMs: number;
   #over = false;
 
@@ -95,19 +98,29 @@ export class GracefulStop {
     backlogs.budget = budget;
     backlogs.childDrain = "backlog";
     const stopped = this.#stopAll(spawned, top);
-    let awaited = -Infinity;
-    while (awaited < this.#deadline) {
-      awaited = this.#deadline;
-      await this.wait(stopped);
+    await this.#waitUntilDeadline(stopped);
+    const overtimeMs = Math.min(budget.overrunMs, this.#reservedMs);
+    if (overtimeMs > 0) {
+      this.#deadline += overtimeMs;
+      await this.#waitUntilDeadline(stopped);
     }
     backlogs.budget = undefined;
     this.#over = true;
   }
 
+  /** Unlike {@linkcode wait}, continues if the deadline moves in the meantime. */
+  async #waitUntilDeadline(work: Promise<void>): Promise<void> {
+    let awaited = -Infinity;
+    while (awaited < this.#deadline) {
+      awaited = this.#deadline;
+      await this.wait(work);
+    }
+  }
+
   /** Informs all threads that queued tells delay the shutdown, and how long they still may. */
   #announceDelay(): void {
     const { id, base } = this.#node;
-    const leftMs = base.reservedFrom - this.#clock.now();
+    const leftMs = this.#deadline - this.#clock.now();
     for (const node of [id, ...this.#manager.readyNodes]) {
       base.post(node, { kind: "shutdown_delayed", leftMs });
     }
