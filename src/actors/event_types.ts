@@ -44,7 +44,9 @@ type ReceivedField<T> = T extends readonly (infer Item)[] ? ReceivedField<Item>[
   : T extends { readonly error: Error } ? T & { readonly error: ErrorFields }
   : T;
 
-type ErrorFields = { readonly code?: unknown; readonly [field: string]: unknown };
+// With `unknown`, a cast to a subclass would fail, because classes have no index signature.
+// deno-lint-ignore no-explicit-any
+type ErrorFields = { readonly code?: unknown; readonly [field: string]: any };
 
 /** Like {@linkcode EventOf}, but reading a field that the map does not list is an error. */
 export type StrictEventOf<M, K extends keyof M = keyof M> = {
