@@ -64,3 +64,26 @@ for (const strategy of ["one_for_all", "rest_for_one"] as const) {
     assert.equal(tree.starts.length, 1 + SIBLINGS[strategy].length);
   });
 }
+
+test("calls to a sibling fail at once while it waits for the terminated child", async () => {
+  const database = actor(() => ({ ping() {} }));
+  const server = actor(async (ctx) => {
+    await ctx.registry.via("database").ask.ping();
+    return { ping: () => "pong" };
+  });
+  const backoff = { min: BACKOFF_MS, max: BACKOFF_MS };
+  const root = supervisor({ strategy: "rest_for_one", backoff }, [
+    child({ id: "database", name: "database", start: database }),
+    child({ id: "server", name: "server", start: server }),
+  ]);
+  await using world = await simulate({ root, seed: 3 });
+  const { ask } = world.registry.via<SupervisorProtocol>("troupe.root");
+  await world.faults.crash("database");
+  await world.advance(50);
+  await ask.terminateChild("database");
+  await world.advance(2 * BACKOFF_MS);
+  await assert.rejects(world.registry.via("server").ask.ping(), { code: "noproc" });
+  await ask.restartChild("database");
+  await world.advance(50);
+  assert.equal(await world.registry.via("server").ask.ping(), "pong");
+});
