@@ -11,20 +11,28 @@ import type { RestartWatch } from "../refs/make_ref.ts";
 import { markRelayed } from "../refs/relayed_errors.ts";
 import type { MessagesOut } from "./messages_out.ts";
 import type { NodeBase } from "./node_base.ts";
-import type { Waiter, WaitGraph } from "./wait_graph.ts";
-import { callerOf, Waiters } from "./waiters.ts";
+import type { WaitGraph } from "./wait_graph.ts";
+import { blockedCallerOf, Waiters } from "./waiters.ts";
 
 /** The delay before a call's first search. It doubles for each later search. */
 const FIRST_SEARCH_MS = 100;
 const MAX_SEARCH_INTERVAL_MS = 800;
+/**
+ * The searches for a call pause after this time, until a new ask is queued behind its caller.
+ * Endless searches would keep a simulation from noticing that it has stalled.
+ */
+const SEARCH_PERIOD_MS = 60_000;
 
 /** An ask that waits for the restart of the actor called `name`. */
 interface WaitingCall {
-  readonly caller: Waiter;
+  /** The actor whose mailbox waits for the ask. */
+  readonly caller: ActorId;
   readonly name: string;
   readonly method: string;
   /** The new actor, if the ask is already queued in its mailbox while its `init` runs. */
   readonly target?: ActorCell;
+  /** Returns false once the ask cannot block a restart any more. */
+  isRelevant(): boolean;
   reject(error: NoProcError): void;
 }
 
@@ -44,11 +52,15 @@ export class RestartCycles {
     this.#out = out;
   }
 
-  /** Returns the watch for an ask that `cell` makes now, unless no actor can be waiting for it. */
-  createWatch({ id, work: { isBlocked, current } }: ActorCell): RestartWatch | undefined {
+  /** Returns the watch for an ask that `cell` makes now, unless no actor is known to wait for it. */
+  createWatch({ id, work }: ActorCell): RestartWatch | undefined {
+    const { isBlocked, current } = work;
     // Before its first `await`, an interleaving method is known to make the call for its caller.
-    const caller = isBlocked || current === undefined ? { id, isBlocked } : callerOf(current);
-    return caller && ((name, method, reject) => this.#watch({ caller, name, method, reject }));
+    const caller = isBlocked ? work.chain && id : current && blockedCallerOf(current);
+    if (caller === undefined) return undefined;
+    // A method that has returned did not await the ask.
+    const isRelevant = (): boolean => !isBlocked || work.isBlocked && work.current === current;
+    return (name, method, reject) => this.#watch({ caller, name, method, isRelevant, reject });
   }
 
   /** Called for each ask, which may close a cycle by waiting for `target` or for its `init`. */
@@ -57,22 +69,23 @@ export class RestartCycles {
       for (const hurry of this.#hurries.get(target.id) ?? []) hurry();
     }
     if (target.state !== "starting" || target.name === undefined) return;
-    const caller = callerOf(request);
-    if (!caller?.isBlocked) return;
+    const caller = blockedCallerOf(request);
+    if (caller === undefined) return;
+    const isRelevant = (): boolean => target.state === "starting";
     const reject = (error: NoProcError): void => {
       if (target.inbox.withdraw(request.origin, request.ask)) this.#out.reply(request, { error });
     };
-    this.#watch({ caller, name: target.name, method: request.method, target, reject });
+    this.#watch({ caller, name: target.name, method: request.method, target, isRelevant, reject });
   }
 
   /** Searches repeatedly, because the restart may begin to wait for the call at any time. */
   #watch(call: WaitingCall): Disposable {
     const { clock } = this.#base.host;
     let isDisposed = false;
-    const isWaiting = (): boolean =>
-      !isDisposed && (call.target === undefined || call.target.state === "starting");
+    const isWaiting = (): boolean => !isDisposed && call.isRelevant();
     let timer: Disposable | undefined;
     let searchAt = 0;
+    let pauseAt = clock.now() + SEARCH_PERIOD_MS;
     const searchAfter = (ms: number): void => {
       timer?.[Symbol.dispose]();
       searchAt = clock.now() + ms;
@@ -83,26 +96,30 @@ export class RestartCycles {
     const search = async (delayMs: number, outdated: WaitGraph | undefined): Promise<void> => {
       const cycle = isWaiting() ? await this.#findCycle(call, outdated) : undefined;
       if (cycle === undefined && isWaiting()) {
-        return searchAfter(Math.min(Math.max(1, 2 * delayMs), MAX_SEARCH_INTERVAL_MS));
+        if (clock.now() >= pauseAt) searchAt = Infinity;
+        else searchAfter(Math.min(Math.max(1, 2 * delayMs), MAX_SEARCH_INTERVAL_MS));
+        return;
       }
       if (cycle !== undefined && isWaiting()) this.#reject(call, cycle);
       dispose();
     };
     const forget = this.#onNewWaiter(call.caller, () => {
+      pauseAt = clock.now() + SEARCH_PERIOD_MS;
       if (searchAt > clock.now() + FIRST_SEARCH_MS) searchAfter(FIRST_SEARCH_MS);
     });
     const dispose = (): void => {
       isDisposed = true;
       timer?.[Symbol.dispose]();
       forget();
+      call.target?.lifetime.delete(dispose);
     };
+    call.target?.lifetime.add(dispose);
     searchAfter(this.#getFirstDelayMs(call.caller));
     return timerHandle(dispose);
   }
 
-  /** Calls `hurry` for each ask that is queued behind `caller`. Returns a function that ends this. */
-  #onNewWaiter({ id, isBlocked }: Waiter, hurry: () => void): () => void {
-    if (!isBlocked) return () => {};
+  /** Calls `hurry` for each ask that is queued behind `id`. Returns a function that ends this. */
+  #onNewWaiter(id: ActorId, hurry: () => void): () => void {
     const hurries = this.#hurries.get(id) ?? new Set();
     this.#hurries.set(id, hurries.add(hurry));
     return () => {
@@ -110,12 +127,11 @@ export class RestartCycles {
     };
   }
 
-  #getFirstDelayMs({ id, isBlocked }: Waiter): number {
+  #getFirstDelayMs(id: ActorId): number {
     const last = this.#lastCycle;
     // More requests may be queued in the same caller, and must not each delay the restart.
     if (last?.id === id && this.#base.host.clock.now() - last.at < FIRST_SEARCH_MS) return 0;
-    // The call of an interleaving method may belong to another request than the one in the cycle.
-    return isBlocked ? FIRST_SEARCH_MS : MAX_SEARCH_INTERVAL_MS;
+    return FIRST_SEARCH_MS;
   }
 
   /** Returns the actors that wait for each other, from the restarting supervisor to the caller. */
@@ -132,7 +148,7 @@ export class RestartCycles {
   }
 
   #reject({ caller, name, method, reject }: WaitingCall, cycle: readonly ActorId[]): void {
-    this.#lastCycle = { id: caller.id, at: this.#base.host.clock.now() };
+    this.#lastCycle = { id: caller, at: this.#base.host.clock.now() };
     const error = new NoProcError(name, method, NOPROC, "no");
     error.cause = new DeadlockError(name, method, cycle);
     // Otherwise, an ask by name would now wait for the successor of a starting actor.

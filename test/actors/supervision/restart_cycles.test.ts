@@ -145,10 +145,10 @@ it("calls that wait for one restart share the search for their waiters", async (
   const count = 100;
   const hub = actor((ctx) => ({
     async route() {
-      await ctx.sleep(1);
-      return await ctx.registry.via("last").ask.work();
+      const { ask } = ctx.registry.via("last");
+      return (await Promise.all(Array.from({ length: count }, () => ask.work())))[0];
     },
-  }), { interleaving: ["route"] });
+  }));
   let context = undefined;
   const client = actor((ctx) => {
     context = ctx;
@@ -177,6 +177,73 @@ it("an init waits for a nested restart that does not wait for that init", async 
   });
   await using t = await startRestart([named("hub", defineHub()), keyed({ name: "user", start })]);
   assert.equal(await t.world.registry.via("user/1").ask.outcome(), "done");
+});
+
+for (const isRelayed of [false, true]) {
+  const route = isRelayed ? "through a relay" : "directly";
+  it(`calls that a hub makes ${route} wait while init asks its other method`, async () => {
+    const hub = actor((ctx) => ({
+      greet: () => ctx.sleep(1_000),
+      async route(name) {
+        await ctx.sleep(1);
+        if (isRelayed) return await ctx.registry.via("relay").ask.route(name);
+        return await ctx.registry.via(name).ask.work().catch(({ code }) => code);
+      },
+    }), { interleaving: ["greet", "route"] });
+    await using t = await startRestart([named("relay", defineHub()), named("hub", hub)]);
+    assert.equal(await t.hub.ask.route("second"), "done");
+  });
+}
+
+it("a call that a finished method did not await keeps waiting", async () => {
+  const outcomes = [];
+  const hub = actor((ctx) => ({
+    greet: () => ctx.sleep(500),
+    begin() {
+      const { ask } = ctx.registry.via("second");
+      outcomes.push(ask.work().catch(({ code }) => code));
+    },
+  }));
+  await using t = await startRestart([named("hub", hub)]);
+  await t.hub.ask.begin();
+  await t.assertRestarted();
+  assert.deepEqual(await Promise.all(outcomes), ["done"]);
+});
+
+it("a nested restart finishes if init awaits a background ask to a later worker", async () => {
+  const worker = defineWorker((ctx) =>
+    ctx.registry.via("second").with({ background: true, timeout: 60_000 }).ask.work()
+      .catch(() => {})
+  );
+  const workers = [named("first", worker), named("second", defineWorker(() => {}))];
+  const inner = supervisor({ intensity: 0 }, [named("database", database), ...workers]);
+  await using world = await simulate({ seed: 1, root: supervisor({}, [named("inner", inner)]) });
+  await assert.rejects(world.registry.via("database").ask.fail());
+  await world.advance(RESTART_MS);
+  assert.equal(await world.registry.via("second").with({ timeout: 50 }).ask.work(), "done");
+});
+
+it("an init gets noproc if a nested restart takes longer than its call may", async () => {
+  const inner = supervisor({}, [named("worker", defineWorker(() => {}))]);
+  const root = supervisor({}, [named("inner", inner, { backoff: { min: 20_000, max: 20_000 } })]);
+  await using world = await simulate({ seed: 1, root });
+  await world.faults.crash("inner");
+  const { ask } = await world.system.spawn(actor(async (ctx) => {
+    const code = await ctx.registry.via("worker").ask.work().catch(({ code }) => code);
+    return { code: () => code };
+  }));
+  assert.equal(await ask.code(), "noproc");
+});
+
+it("a simulation reports a stall while an actor's ask waits for an endless start", async () => {
+  await using world = await simulate({ seed: 1 });
+  const endless = actor(() => new Promise(() => {}));
+  world.system.spawn(endless, undefined, { name: "slow", startTimeout: Infinity }).catch(() => {});
+  await world.advance(10);
+  const caller = await world.system.spawn(actor((ctx) => ({
+    call: () => ctx.registry.via("slow").with({ timeout: Infinity }).ask.work(),
+  })));
+  await assert.rejects(caller.with({ timeout: Infinity }).ask.call(), { code: "stalled" });
 });
 
 it("a nested restart recovers after a timeout if its wait for a call is invisible", async () => {
