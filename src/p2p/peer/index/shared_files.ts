@@ -7,6 +7,7 @@ import {
   ChunkServer,
   type FileRecord,
   type FileVersion,
+  hasGrown,
   hasReliableTimestamps,
   type HeldFile,
   isSameVersion,
@@ -240,7 +241,8 @@ export class SharedFiles implements AsyncDisposable {
 
   /**
    * Returns the indexed paths for `name` whose state on disk may differ from the index. `isCertain`
-   * is false for a path that only needs another look, such as a file hashed just after a write.
+   * is false for a path that only needs another look, such as a file hashed just after a write, or
+   * a log whose snapshot is still valid.
    */
   async stale(name: string): Promise<{ readonly path: string; readonly isCertain: boolean }[]> {
     const stale = [];
@@ -249,7 +251,9 @@ export class SharedFiles implements AsyncDisposable {
       if (entry === undefined) continue;
       const stat = await this.#ctx.disk.stat(path).catch(ignoreDiskError);
       if (matchesIndexEntry(entry, stat)) continue;
-      stale.push({ path, isCertain: stat === undefined || !isSameVersion(entry.file, stat) });
+      const mayBeCurrent = stat !== undefined &&
+        (isSameVersion(entry.file, stat) || hasGrown(entry.content?.file ?? entry.file, stat));
+      stale.push({ path, isCertain: !mayBeCurrent });
     }
     return stale;
   }

@@ -135,6 +135,25 @@ test("download() waits for a file that changed while its owner scans other files
   assert.deepEqual(world.downloads(3), { "site/index": "second" });
 });
 
+test("download() takes the snapshot of a growing log from a slow disk", async () => {
+  await using world = await FoldersWorld.start({ log: "start" });
+  const { cluster } = world;
+  const log = await cluster.disk(1).direct.open(`${cluster.folders(1).shared}/log`, "write");
+  let size = 5;
+  const appendFor = async (ms: number): Promise<void> => {
+    for (const end = cluster.time.now() + ms; cluster.time.now() < end; await world.pass(200)) {
+      await log.write(new Uint8Array(1), size++);
+    }
+  };
+  await appendFor(40_000);
+  cluster.faults.disk(1, { slow: 300 });
+  let isDone = false;
+  const downloaded = cluster.peer(3).download("log").finally(() => isDone = true);
+  await appendFor(10_000);
+  assert.ok(isDone, "the download waits for the log to stop growing");
+  assert.ok((await downloaded).size > 5);
+});
+
 test("download() of an unchanged file does not wait for the owner's long scan", async () => {
   await using world = await beginLongScan();
   const { time } = world.cluster;
