@@ -34,19 +34,19 @@ export type EventOf<M, K extends keyof M = keyof M> = {
 }[K];
 
 /**
- * The `data` that a listener receives. Lists are mutable and errors have more fields, so that a
- * cast that can hold compiles, such as to `{ tally: string[] }` or `{ code: string }`.
+ * The `data` that a listener receives. Lists are mutable and errors have the type `any`, so that a
+ * cast that can hold compiles, such as to `{ tally: string[] }` or `{ error: StoreError }`.
  */
 export type ReceivedData<D> = { readonly [F in keyof D]: ReceivedField<D[F]> };
 
 type ReceivedField<T> = T extends readonly (infer Item)[] ? ReceivedField<Item>[]
-  : T extends Error ? T & ErrorFields
-  : T extends { readonly error: Error } ? T & { readonly error: ErrorFields }
+  : T extends Error ? ReceivedError
+  : T extends { readonly error: Error } ? T & { readonly error: ReceivedError }
   : T;
 
-// With `unknown`, a cast to a subclass would fail, because classes have no index signature.
+/** An `Error`. No stricter type allows a cast of `data` that names a subclass and omits a field. */
 // deno-lint-ignore no-explicit-any
-type ErrorFields = { readonly code?: unknown; readonly [field: string]: any };
+type ReceivedError = any;
 
 /** Like {@linkcode EventOf}, but reading a field that the map does not list is an error. */
 export type StrictEventOf<M, K extends keyof M = keyof M> = {

@@ -139,6 +139,8 @@ test("programs without event types still compile", () => {
     system.on("job.failed", ({ data }) => data["error"] as Record<string, unknown>);
     class HttpError extends Error { status = 500; }
     system.on("job.failed", ({ data }) => (data["error"] as HttpError).status);
+    system.on("job.failed", ({ data }) => data as { error: HttpError });
+    system.on("actor.crashed", ({ data }) => data as { reason: { error: HttpError } });
     system.on("job.failed", ({ data }) => data["mine"] as number);
     cluster.on("election.win", ({ data }) => [data["tally"] as string[], data["machine"]]);
     cluster.on("election.win", ({ data }) => data as { epoch: number; tally: string[] });
@@ -154,6 +156,9 @@ test("programs without event types still compile", () => {
     cluster.on(...forwarded);
     const on = (_kind: string, _fn: (event: SystemEvent) => void) => ({ [Symbol.dispose]() {} });
     ({ on }) satisfies Pick<Cluster, "on"> & Pick<ActorSystem, "on">;
+    ({ on: (kind, fn) => system.on(kind, fn) }) satisfies Pick<ActorSystem, "on">;
+    ({ on: (kind, fn) => on(kind, fn) }) satisfies Pick<Cluster, "on">;
+    const count = <K extends string>(kind: K) => system.on(kind, ({ data }) => data["count"]);
     ctx.emit("job.failed", { mine: 1 });
     const emit = <K extends string>(kind: K) => ctx.emit(kind, { count: 1 });
     ({ emit(_kind: string, _data: Record<string, unknown>) {} }) satisfies Pick<ActorContext, "emit">;
