@@ -53,11 +53,11 @@ export class RestartCycles {
   }
 
   /** Returns the watch for an ask that `cell` makes now, unless no actor is known to wait for it. */
-  createWatch({ id, work }: ActorCell): RestartWatch | undefined {
-    const { isBlocked, current } = work;
-    // Before its first `await`, an interleaving method is known to make the call for its caller.
-    const caller = isBlocked ? work.chain && id : current && blockedCallerOf(current);
+  createWatch(cell: ActorCell): RestartWatch | undefined {
+    const caller = findBlockedActor(cell);
     if (caller === undefined) return undefined;
+    const { work } = cell;
+    const { isBlocked, current } = work;
     // A method that has returned did not await the ask.
     const isRelevant = (): boolean => !isBlocked || work.isBlocked && work.current === current;
     return (name, method, reject) => this.#watch({ caller, name, method, isRelevant, reject });
@@ -155,4 +155,12 @@ export class RestartCycles {
     markRelayed(error);
     reject(error);
   }
+}
+
+/** Returns the actor whose mailbox is known to wait for an ask that `cell` makes now. */
+function findBlockedActor({ id, work }: ActorCell): ActorId | undefined {
+  // Without a call chain, the ask may come from an interleaving method instead of the blocking one.
+  if (work.isBlocked) return work.chain === undefined ? undefined : id;
+  // Before its first `await`, an interleaving method is known to make the call for its caller.
+  return work.current === undefined ? undefined : blockedCallerOf(work.current);
 }
