@@ -2,34 +2,10 @@
 
 import { clearTimeout, setTimeout } from "node:timers";
 import { isDeepStrictEqual } from "node:util";
-import { Worker } from "node:worker_threads";
+import type { Worker } from "node:worker_threads";
 import type { ThreadNeeds } from "../../definition.ts";
-import { RUNTIME } from "../core/platform.ts";
-import { CORES, environmentSnapshot, moduleUrl, workerEntry } from "./portability.ts";
-import { THREAD_ENTRY } from "./thread_entry.ts";
-import type { ThreadStart } from "./thread_script.ts";
-import { collectCodeCache, scriptOf } from "./thread_script.ts";
-
-/** The thread entry points of the built-in actors that have their own, by module URL. */
-const DEDICATED_ENTRIES: ReadonlyMap<string | undefined, URL> = new Map([
-  [
-    moduleUrl("../../../../workers/peer.ts", import.meta.url).href,
-    moduleUrl("../../../../workers/peer_thread.ts", import.meta.url),
-  ],
-  [
-    moduleUrl("../../../../workers/registry.ts", import.meta.url).href,
-    moduleUrl("../../../../workers/registry_thread.ts", import.meta.url),
-  ],
-]);
-/** A small entry point that loads the thread's bundled CommonJS script with the V8 code cache. */
-const RUN_SCRIPT = moduleUrl("../../../../workers/compiled.cjs", import.meta.url);
-/** Bundled entry scripts exist only in the compiled package, and only Node runs them. */
-const USES_ENTRY_SCRIPTS = RUNTIME === "node" && THREAD_ENTRY.pathname.endsWith(".js");
-/**
- * The URL prefix of troupe's own actor modules, which are safe to preload. A user's module may have
- * side effects, which must not run before its actor is started.
- */
-const BUILT_IN_MODULES_URL = new URL(".", THREAD_ENTRY).href;
+import { CORES, environmentSnapshot } from "./portability.ts";
+import { preloadableModule, startWorker } from "./start_worker.ts";
 
 /** More threads that start at once would only slow each other down. */
 const MAX_PRESTARTED_THREADS = 2 * CORES;
@@ -77,7 +53,7 @@ export class SpareThreads {
       // not started twice.
       const next = this.#expected.findIndex((each) => haveSameNeeds(each, needs));
       if (next >= 0) this.#expected.splice(next, 1);
-      return start(needs);
+      return startWorker(needs);
     }
     const { worker, gone } = found;
     gone();
@@ -130,7 +106,7 @@ export class SpareThreads {
 
   /** Starts a spare thread that does not keep the process alive. */
   #add(needs: ThreadNeeds, kept: boolean): void {
-    const worker = start(needs);
+    const worker = startWorker(needs);
     const gone = (): void => {
       this.#waiting = this.#waiting.filter((each) => each.worker !== worker);
     };
@@ -150,35 +126,9 @@ export class SpareThreads {
   }
 }
 
-function start(needs: ThreadNeeds): Worker {
-  const { oldMb, youngMb } = needs.heap ?? {};
-  const { name, env, execArgv } = needs.worker ?? {};
-  const module = preloadableModule(needs);
-  const entry = DEDICATED_ENTRIES.get(module) ?? THREAD_ENTRY;
-  const script = USES_ENTRY_SCRIPTS && entry !== THREAD_ENTRY ? scriptOf(entry) : undefined;
-  const given: ThreadStart = { ...(module && { module }), ...(script && { script }) };
-  const worker = new Worker(workerEntry(script ? RUN_SCRIPT : entry), {
-    workerData: given,
-    ...(name !== undefined && { name }),
-    ...(env !== undefined && { env }),
-    ...(execArgv !== undefined && { execArgv: [...execArgv] }),
-    resourceLimits: {
-      ...(oldMb !== undefined && { maxOldGenerationSizeMb: oldMb }),
-      ...(youngMb !== undefined && { maxYoungGenerationSizeMb: youngMb }),
-    },
-  });
-  if (script !== undefined) collectCodeCache(worker, script);
-  return worker;
-}
-
 /** Returns the environment that a new thread would inherit, unless the thread has its own `env`. */
 function inheritedEnvironment({ worker }: ThreadNeeds): string | undefined {
   return worker?.env === undefined ? environmentSnapshot() : undefined;
-}
-
-/** Returns the module that a thread may preload, or `undefined` for a user's module. */
-function preloadableModule({ module }: ThreadNeeds): string | undefined {
-  return module?.startsWith(BUILT_IN_MODULES_URL) ? module : undefined;
 }
 
 function haveSameNeeds(a: ThreadNeeds, b: ThreadNeeds): boolean {
