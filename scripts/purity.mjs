@@ -12,6 +12,7 @@ import { checkDeterminism } from "./purity/determinism.mjs";
 import { checkSideEffectImports } from "./purity/side_effects.mjs";
 import { parse } from "./purity/source.mjs";
 import { checkFileHeader, checkLocalNames, checkVersions } from "./purity/texts.mjs";
+import { checkTypeCycles } from "./purity/type_cycles.mjs";
 
 /** The top-level folders to skip. They are listed here because Git may not be installed. */
 const IGNORED_FOLDERS = [".git", ".troupe", "coverage", "dist", "node_modules"];
@@ -50,7 +51,7 @@ for (const file of files) {
     violations.push(...rule(source));
   }
 }
-violations.push(...checkImportGraph(sources));
+violations.push(...checkImportGraph(sources), ...checkTypeCycles(sources));
 
 for (const { file, line, message } of violations) console.error(`${file}:${line}: ${message}`);
 console.log(`purity: ${files.length} files, ${violations.length} violations`);

@@ -1,5 +1,4 @@
-import { posix } from "node:path";
-import { importsOf, violation } from "./source.mjs";
+import { importsOf, resolveImport, violation } from "./source.mjs";
 
 /**
  * The entry module of simulated clusters, which must load in a browser, and the only module under
@@ -32,10 +31,7 @@ export function* checkImportGraph(sources) {
 function* listRuntimeImports(source) {
   for (const { specifier, typeOnly, node } of importsOf(source)) {
     if (typeOnly || node.parent !== source) continue;
-    const to = specifier.startsWith(".")
-      ? posix.join(posix.dirname(source.fileName), specifier)
-      : specifier;
-    yield { to, node };
+    yield { to: resolveImport(source, specifier), node };
   }
 }
 

@@ -1,3 +1,4 @@
+import { posix } from "node:path";
 import ts from "typescript";
 
 /** @typedef {{ file: string, line: number, message: string }} Violation */
@@ -21,6 +22,16 @@ export function* descendants(node) {
     yield child;
     yield* descendants(child);
   }
+}
+
+/**
+ * Returns the path of the file that `source` imports as `specifier`, or the name of the package.
+ *
+ * @param {ts.SourceFile} source
+ * @param {string} specifier
+ */
+export function resolveImport({ fileName }, specifier) {
+  return specifier.startsWith(".") ? posix.join(posix.dirname(fileName), specifier) : specifier;
 }
 
 /**

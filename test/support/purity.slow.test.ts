@@ -106,6 +106,16 @@ describe("scripts/purity.mjs rejects", () => {
     /^src\/actors\/runtime\/core\/a.ts:2: imports node:os, but simulated clusters load this/m,
   ]);
 
+  refuses("a large cycle of type imports, and a listed cycle whose size has changed", {
+    ...typeCycle("src/lab", "ring", 7),
+    ...typeCycle("src/actors/cell", "actor_cell", 20),
+    ...typeCycle("src/keys/keeper", "keeper", 2),
+  }, [
+    /^src\/lab\/ring.ts:1: is in a cycle of 7 files, .* src\/lab\/ring6.ts$/m,
+    /^src\/actors\/cell\/actor_cell.ts:1: is in a cycle of 20 files/m,
+    /^src\/keys\/keeper\/keeper.ts:1: is in a cycle of only 2 files: lower or remove/m,
+  ]);
+
   refuses("a facade module that contains logic", {
     "src/lab/mod.ts": ['export * from "./a.ts";', "export const b = 1;"],
     "src/mod.ts": ['import { a } from "./lab/a.ts";', "export { a };"],
@@ -205,4 +215,13 @@ async function purity(tree: Tree): Promise<{ code: number | null; output: string
       resolve({ code: child.exitCode, output: err + out });
     });
   });
+}
+
+/** Returns `size` files, each of which imports the types of the next. */
+function typeCycle(folder: string, name: string, size: number): Tree {
+  const files = Array.from({ length: size }, (_, i) => `${name}${i || ""}.ts`);
+  return Object.fromEntries(files.map((file, i) => [
+    `${folder}/${file}`,
+    [`import type { Next } from "./${files[(i + 1) % size]}";`],
+  ]));
 }
