@@ -4,7 +4,11 @@ import { join, posix } from "node:path";
 import { root } from "../files.mjs";
 
 /** The parts of the index that contain no guides. */
-const KINDS = { Reference: "reference", Internals: "internals" };
+const KINDS = {
+  Reference: "reference",
+  "Generated reference": "reference",
+  "For contributors": "internals",
+};
 
 /**
  * Returns the pages of the manual in reading order. `path` is relative to the repository, and `part`
@@ -27,7 +31,7 @@ export function contents() {
 
 /** @param {string} list */
 function listPaths(list) {
-  return [...list.matchAll(/^- \[[^\]]+\]\(([^)#]+)\)/gm)].map(([, link]) =>
+  return [...list.matchAll(/^(?:-|\d+\.) \[[^\]]+\]\(([^)#]+)\)/gm)].map(([, link]) =>
     posix.join("docs", link)
   );
 }
