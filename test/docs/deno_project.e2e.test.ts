@@ -1,23 +1,10 @@
 import assert from "node:assert/strict";
-import { execFile } from "node:child_process";
 import { once } from "node:events";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
-import process from "node:process";
 import { describe, it } from "node:test";
-import { promisify } from "node:util";
-import { tempDir } from "../support/temp_dir.ts";
-import { troupeImports } from "./deno_project.ts";
+import { runInProject, troupeImports } from "./deno_project.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
-
-/** Runs Deno in a new project outside the clone, and rejects unless it exits with code 0. */
-async function runInProject(args, files, imports = troupeImports()) {
-  await using project = await tempDir();
-  await project.write("deno.json", JSON.stringify({ imports }));
-  for (const [name, text] of Object.entries(files)) await project.write(name, text);
-  const env = { ...process.env, NO_COLOR: "1" };
-  return await promisify(execFile)(process.execPath, args, { cwd: project.path, env });
-}
 
 async function serveClone() {
   const server = createServer((request, response) => {
