@@ -1,12 +1,15 @@
 // Generates the tables of error codes and events in src/, and the parts of docs/ that derive from
 // src/: `npm run docs`. With `--check`, it only lists the outdated files. A generated part lies
 // between `<!-- name -->` and `<!-- /name -->`, and `PARTS` maps each name to its generator.
+import { execSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { codesModule, errorCodes } from "./error_codes.mjs";
 import { definitionsModule, eventsIn, systemKindsModule } from "./event_definitions.mjs";
 import { filesUnder, root } from "./files.mjs";
+
+const isCheck = process.argv.includes("--check");
 
 /** Imports a module of src/: the source on Deno, or the build on Node. @param {string} path */
 const load = (path) =>
@@ -232,11 +235,12 @@ update("src/cli/explain/codes.ts", codesModule());
 update("src/p2p/cluster/events/definitions.ts", definitionsModule());
 update("src/actors/runtime/core/events/system_kinds.ts", systemKindsModule());
 for (const name of unused) fail(`No page contains the marker <!-- ${name} -->`);
+if (!isCheck) execSync("npm run -s fmt", { cwd: root, stdio: "inherit" });
 
 /** Writes a file, or with `--check` reports that it is stale. @param {string} path @param {string} text */
 function update(path, text) {
   if (text === readFileSync(join(root, path), "utf8")) return;
-  if (process.argv.includes("--check")) {
+  if (isCheck) {
     fail(`${path} is out of date. Regenerate it with npm run docs.`);
   } else writeFileSync(join(root, path), text);
 }

@@ -20,7 +20,11 @@ if (!hasBuildTools) {
   install("--include=dev");
 }
 // Build in another process, because Windows cannot delete the files of a running build tool.
-run(process.execPath, [join(root, "scripts", "build.mjs")]);
+run(process.execPath, [join(root, "scripts", "build.mjs")], {
+  // An interrupted install leaves empty folders. Installing again here could delete the files of an
+  // install that is still running.
+  hint: "The build failed. If a package is missing or incomplete, run `npm ci`.",
+});
 if (!hasBuildTools && omitsBuildTools) install("--omit=dev");
 
 /** @param {string} selection the option that selects the dependencies */
@@ -29,7 +33,9 @@ function install(selection) {
   const env = isPartOfInstall
     ? Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name)))
     : process.env;
-  run("npm", ["ci", selection, "--ignore-scripts"], { env, shell: process.platform === "win32" });
+  // Windows needs a shell to run npm, and Node 24 warns if a shell gets separate arguments.
+  // Without its own log level, npm would inherit `-s` and hide its errors.
+  run(`npm ci ${selection} --ignore-scripts --loglevel=warn`, [], { env, shell: true });
 }
 
 /**
@@ -37,10 +43,12 @@ function install(selection) {
  *
  * @param {string} program
  * @param {string[]} args
- * @param {import("node:child_process").SpawnSyncOptions} [options]
+ * @param {import("node:child_process").SpawnSyncOptions & { hint?: string }} options
  */
-function run(program, args, options) {
+function run(program, args, { hint, ...options }) {
   const { error, status } = spawnSync(program, args, { cwd: root, stdio: "inherit", ...options });
   if (error !== undefined) throw error;
-  if (status !== 0) process.exit(status ?? 1);
+  if (status === 0) return;
+  if (hint !== undefined) console.error(hint);
+  process.exit(status ?? 1);
 }

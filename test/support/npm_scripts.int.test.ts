@@ -1,0 +1,66 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import { describe, it } from "node:test";
+import { root } from "../root.ts";
+import { type TempDir, tempDir } from "./temp_dir.ts";
+
+/** Creates a clone that has only the scripts. */
+async function createClone(): Promise<TempDir> {
+  const clone = await tempDir();
+  for (const path of ["scripts", "package.json"]) {
+    cpSync(join(root(), path), join(clone.path, path), { recursive: true });
+  }
+  return clone;
+}
+
+/** npm creates the folder of each package before it unpacks any of them. */
+function beginInstall(clone: TempDir): void {
+  mkdirSync(join(clone.path, "node_modules", "esbuild"), { recursive: true });
+}
+
+function run(clone: TempDir, command: string) {
+  const env = {
+    ...process.env,
+    npm_config_ignore_scripts: "true",
+    npm_config_offline: "true",
+    npm_config_update_notifier: "false",
+  };
+  return spawnSync(command, { cwd: clone.path, env, shell: true, encoding: "utf8" });
+}
+
+describe("the npm scripts with ignore-scripts=true", { skip: "deno" in process.versions }, () => {
+  it("build before they run the demo or the tests, and pass on their arguments", async () => {
+    await using clone = await createClone();
+    beginInstall(clone);
+    await clone.write("scripts/build.mjs", 'console.log("built");');
+    for (const path of ["scripts/test.mjs", "dist/src/cli/main.js"]) {
+      await clone.write(path, "console.log(...process.argv.slice(2));");
+    }
+    assert.match(run(clone, "npm start -- --json").stdout, /^built\ndemo --json$/m);
+    assert.match(run(clone, "npm test -- jobs/").stdout, /^built\njobs\/$/m);
+  });
+
+  it("have no pre or post hook, which npm would skip", () => {
+    const { scripts } = JSON.parse(readFileSync(join(root(), "package.json"), "utf8"));
+    const hooks = Object.keys(scripts).flatMap((name) => [`pre${name}`, `post${name}`]);
+    assert.deepEqual(hooks.filter((name) => name in scripts), []);
+  });
+
+  it("suggest npm ci after an interrupted install", async () => {
+    await using clone = await createClone();
+    beginInstall(clone);
+    const { status, stderr } = run(clone, "npm test");
+    assert.equal(status, 1);
+    assert.match(stderr, /The build failed.*run `npm ci`/);
+  });
+
+  it("print the error of a failed install", async () => {
+    await using clone = await createClone();
+    const { status, stderr } = run(clone, "npm test");
+    assert.equal(status, 1);
+    assert.match(stderr, /package-lock\.json/);
+  });
+});
