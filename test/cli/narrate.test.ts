@@ -199,7 +199,9 @@ describe("troupe logs", () => {
 describe("console notices", () => {
   it("describe the end of a fault with the details of its start", () => {
     const interest: NoticeFilter = { peer: "peer-1", noticeLevel: "headline" };
-    const notices = new NoticeFormatter(() => [], () => interest, makeStyle(false));
+    const notices = new NoticeFormatter(() => [], () => interest, makeStyle(false), {
+      inNetwork: false,
+    });
     const peers = ["peer-1", "peer-2"];
     notices.format(
       event("fault.link", { id: 1, peers, from: ["peer-2"], to: ["peer-1"], loss: 0.1 }),
@@ -211,7 +213,9 @@ describe("console notices", () => {
 
   it("report a missing tracker and an overloaded machine only once", () => {
     const interest: NoticeFilter = { peer: "peer-1", noticeLevel: "headline" };
-    const notices = new NoticeFormatter(() => [], () => interest, makeStyle(false));
+    const notices = new NoticeFormatter(() => [], () => interest, makeStyle(false), {
+      inNetwork: false,
+    });
     const told = (kind: string, data: Record<string, unknown>): string[] =>
       notices.format(event(kind, data)).map((line) => line.replace(/^[\d:]+ /, ""));
     const lost = { peer: "peer-1", role: "follower" };

@@ -5,7 +5,9 @@ import { FaultDescriptions, narrate } from "../../p2p/cluster/events/narrate.ts"
 import { colorByTone, type Style } from "../io.ts";
 import type { PeerView } from "../../p2p/cluster/api.ts";
 import { clockTime, timeOf } from "../../actors/observer/time_of_day.ts";
-import { OverloadDetector, TakeoverExplainer } from "../event_analysis.ts";
+import type { TimerSettings } from "../../p2p/cluster/capacity.ts";
+import { OverloadDetector } from "../../p2p/cluster/events/overload.ts";
+import { TakeoverExplainer } from "../event_analysis.ts";
 
 /**
  * Selects the events that a console prints. `headline` prints major events and details about the
@@ -61,6 +63,7 @@ function isOwnFault({ kind, data }: SystemEvent): boolean {
 export class NoticeFormatter {
   readonly #getFilter: () => NoticeFilter;
   readonly #style: Style;
+  readonly #timerSettings: TimerSettings;
   readonly #takeovers: TakeoverExplainer;
   readonly #faults = new FaultDescriptions();
   readonly #overloadDetector = new OverloadDetector();
@@ -68,7 +71,13 @@ export class NoticeFormatter {
   readonly #roles = new Map<unknown, string | undefined>();
 
   /** @param peers returns the state of every peer, in the order of the voter set */
-  constructor(peers: () => readonly PeerView[], getFilter: () => NoticeFilter, style: Style) {
+  constructor(
+    peers: () => readonly PeerView[],
+    getFilter: () => NoticeFilter,
+    style: Style,
+    timerSettings: TimerSettings,
+  ) {
+    this.#timerSettings = timerSettings;
     this.#takeovers = new TakeoverExplainer(peers);
     this.#getFilter = getFilter;
     this.#style = style;
@@ -84,7 +93,9 @@ export class NoticeFormatter {
     if (line !== undefined && !this.#isRepeated(event)) {
       lines.push(why === undefined ? line : `${line}, ${why}`);
     }
-    const busy = filter.noticeLevel === "off" ? undefined : this.#overloadDetector.takeWarning();
+    const busy = filter.noticeLevel === "off"
+      ? undefined
+      : this.#overloadDetector.takeWarning(this.#timerSettings, "command");
     if (busy !== undefined) lines.push(this.#style.yellow(busy));
     return lines;
   }

@@ -14,6 +14,7 @@ import { createScriptOutput, runScript } from "./scripted.ts";
 import type { AttachTarget } from "./session.ts";
 import { ConsoleSession } from "./session.ts";
 import { waitForCatalogue } from "./wait_for.ts";
+import type { TimerSettings } from "../../p2p/cluster/capacity.ts";
 import { NoticeFormatter } from "./notices.ts";
 
 /**
@@ -27,6 +28,7 @@ const EMPTY_INPUT_NOTE =
 export interface ConsoleEnvironment {
   readonly cluster: CliCluster;
   readonly faultCommands: FaultCommands;
+  readonly timerSettings: TimerSettings;
   readonly region: LiveRegion;
   readonly context: CommandContext;
   /** The console must exit when this signal is aborted. */
@@ -148,12 +150,12 @@ function hasTracker(cluster: ConsoleSession["cluster"], signal: AbortSignal): Pr
 
 /** Prints events until the result is disposed of. Prints nothing with `--quiet`. */
 function printNotices(
-  { cluster, region, context }: ConsoleEnvironment,
+  { cluster, timerSettings, region, context }: ConsoleEnvironment,
   getFilter: () => NoticeFilter,
 ): Disposable {
   if (context.quiet) return { [Symbol.dispose]: () => {} };
   const style = region.live ? context.out : context.err;
-  const notices = new NoticeFormatter(() => cluster.view(), getFilter, style);
+  const notices = new NoticeFormatter(() => cluster.view(), getFilter, style, timerSettings);
   return cluster.on("*", (event) => {
     for (const line of notices.format(event)) region.log(line);
   });

@@ -1,6 +1,7 @@
 // The interface that commands and consoles use for both local and remote clusters.
 
 import type { Cluster, PeerView } from "../../p2p/cluster/api.ts";
+import type { TimerSettings } from "../../p2p/cluster/capacity.ts";
 import type { ClusterPlan } from "../../lab/scenario/mod.ts";
 import { isRecord } from "../../actors/control/connection.ts";
 
@@ -65,6 +66,12 @@ export interface ClusterInfo {
   readonly folders: Readonly<
     Record<string, { readonly shared: string; readonly downloads: string; readonly log: string }>
   >;
+}
+
+export function timerSettingsOf({ plan, peers }: ClusterInfo): TimerSettings {
+  // In a network, a peer's ID begins with the name of its machine.
+  const inNetwork = peers.some(({ id }) => !/^peer-\d+$/.test(id));
+  return { ...plan, peers: peers.length, inNetwork };
 }
 
 export function isClusterInfo(value: unknown): value is ClusterInfo {

@@ -183,8 +183,8 @@ const ELECTION: readonly Row[] = [
     "election",
   ],
   [
-    "profile, timers, default, fast, turbo, sparse, crowd, lan, wan",
-    "A preset for the heartbeat interval and the election timeout. The `fast` and `turbo` profiles detect a failure sooner than `default`. The `sparse` profile sends half as many heartbeats. Use `crowd` for many peers or a busy machine. Use `lan` for network round trips up to 130 ms, and `wan` for up to 500 ms.",
+    "profile, timers, default, fast, turbo, sparse, crowd, scaled, lan, wan",
+    "A preset for the heartbeat interval and the election timeout. The `fast` and `turbo` profiles detect a failure sooner than `default`. The `sparse` profile sends half as many heartbeats. Use `scaled` for many peers, and `crowd` for a busy machine. Use `lan` for network round trips up to 130 ms, and `wan` for up to 500 ms.",
     "raft",
   ],
   [

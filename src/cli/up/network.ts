@@ -235,8 +235,8 @@ export function selectJoinAddresses(
  */
 export function joinCommand(
   { place }: Pick<Cluster, "place">,
-  { net, profile, heartbeat, timeout }: NetworkOptions & {
-    readonly profile: string;
+  { net, profile = "default", heartbeat, timeout }: NetworkOptions & {
+    readonly profile?: string;
     readonly heartbeat?: number;
     readonly timeout?: readonly [min: number, max: number];
   },

@@ -8,15 +8,17 @@ import { runFolderName, RUNS_FOLDER } from "../../lab/run_folder/layout.ts";
 import { Command, Option } from "commander";
 import type { ClusterOptions, ClusterSettings } from "../../p2p/cluster/api.ts";
 import {
+  CLUSTER_PROFILES,
   isUnsafeVoting,
   majority,
   type Profile,
-  PROFILES,
   type Protocol,
   PROTOCOLS,
   resolveOptions,
   timersOf,
 } from "../../distributed/election/mod.ts";
+import type { TimerSettings } from "../../p2p/cluster/capacity.ts";
+import { SCALED_NETWORK_HINT } from "../../p2p/cluster/options.ts";
 import type { ClusterPlan } from "../../lab/scenario/mod.ts";
 import { UsageError } from "../errors.ts";
 import {
@@ -38,7 +40,7 @@ export interface UpOptions extends NetworkOptions {
   readonly share?: readonly string[];
   readonly ignore?: readonly string[];
   readonly downloads?: string;
-  readonly profile: Profile;
+  readonly profile?: Profile | "scaled";
   readonly heartbeat?: number;
   readonly timeout?: readonly [min: number, max: number];
   readonly protocol: Protocol;
@@ -109,9 +111,9 @@ export function addUpOptions(command: Command): void {
     .addOption(
       choiceOption(
         "--profile <name>",
-        "preset for the heartbeat interval and election timeout",
-        Object.keys(PROFILES),
-      ).default("default").env("TROUPE_PROFILE"),
+        "preset for the heartbeat interval and election timeout; default: default, or scaled if there are too many peers for this machine",
+        CLUSTER_PROFILES,
+      ).env("TROUPE_PROFILE"),
     )
     .option(
       "--heartbeat <time>",
@@ -142,18 +144,25 @@ export function addUpOptions(command: Command): void {
   addNetworkOptions(command);
 }
 
+export function toTimerSettings(options: UpOptions): TimerSettings {
+  const { peers, profile, heartbeat, timeout, net, listen, join } = options;
+  const timers = {
+    ...(heartbeat !== undefined && { heartbeat }),
+    ...(timeout !== undefined && { timeoutMin: timeout[0], timeoutMax: timeout[1] }),
+  };
+  const inNetwork = (net ?? listen ?? join) !== undefined;
+  return { peers, ...(profile && { profile }), timers, inNetwork };
+}
+
 /** `folder` is the machine's folder, if the cluster is part of a network. */
 export async function resolveClusterOptions(
   options: UpOptions,
   cwd: string,
   folder?: string,
 ): Promise<ClusterOptions> {
-  const { peers, profile, protocol, unsafe = false, restart, heartbeat, timeout } = options;
-  const timers = {
-    ...(heartbeat !== undefined && { heartbeat }),
-    ...(timeout !== undefined && { timeoutMin: timeout[0], timeoutMax: timeout[1] }),
-  };
-  checkElection(options, timers);
+  const { peers, protocol, unsafe = false, restart, heartbeat, timeout } = options;
+  const { profile = "default", timers = {} } = toTimerSettings(options);
+  checkElection(options);
   const downloads = options.downloads === undefined
     ? undefined
     : await resolveOutputFolder("--downloads", options.downloads, cwd);
@@ -242,7 +251,7 @@ function serializeOption({ long = "", negate, parseArg }: Option, value: unknown
  *
  * @throws UsageError if the protocol, quorum or timers are invalid, or unsafe without `--unsafe`
  */
-function checkElection(options: UpOptions, timers: ClusterOptions["timers"] = {}): void {
+function checkElection(options: UpOptions): void {
   const { peers, quorum, protocol, unsafe = false } = options;
   const hint = "Add --unsafe to allow this. Two trackers can then be elected at once.";
   if (isUnsafeVoting(protocol) && !unsafe) {
@@ -256,18 +265,22 @@ function checkElection(options: UpOptions, timers: ClusterOptions["timers"] = {}
     const expected = `at least ${least}, the majority of ${peers} peers`;
     throw new UsageError(`--quorum is ${quorum}, expected ${expected}`, { hint });
   }
-  checkTimers(options, timers);
+  checkTimers(options);
 }
 
-/** Throws a usage error if the heartbeat interval is more than a third of the election timeout. */
-function checkTimers(
-  { profile, heartbeat, timeout }: UpOptions,
-  timers: NonNullable<ClusterOptions["timers"]>,
-): void {
+/** Throws a usage error if the timers do not suit each other or a network. */
+function checkTimers(options: UpOptions): void {
+  const { profile, heartbeat, timeout } = options;
+  const settings = toTimerSettings(options);
+  if (profile === "scaled" && settings.inNetwork) {
+    throw new UsageError("--profile scaled cannot be used in a network", {
+      hint: SCALED_NETWORK_HINT,
+    });
+  }
+  const known = timersOf(settings);
   try {
-    resolveOptions({ peerId: "1", uri: "1", electorate: ["1"], profile, timers });
+    resolveOptions({ peerId: "1", uri: "1", electorate: ["1"], timers: known });
   } catch (cause) {
-    const known = timersOf({ profile, timers });
     const [typed, expected] = heartbeat === undefined
       ? [
         `--timeout is ${timeout?.join("-")}ms`,

@@ -1,15 +1,19 @@
-// The progress line that is shown while a cluster starts, and the header that follows it.
+// What `troupe up` shows while a cluster starts: its choice of profile, its progress and the header.
 
 import { availableParallelism } from "node:os";
 import { pluralize } from "../../actors/util/text.ts";
 import type { SystemEvent } from "../../actors/mod.ts";
 import type { Cluster } from "../../p2p/cluster/api.ts";
-import { PROFILES } from "../../distributed/election/mod.ts";
+import {
+  checkElectionCapacity,
+  describeScaledChoice,
+  needsScaledProfile,
+} from "../../p2p/cluster/capacity.ts";
 import type { CommandContext } from "../commands/command.ts";
 import type { Style } from "../io.ts";
 import type { LiveRegion } from "../terminal/live_region.ts";
 import { VERSION } from "../../actors/util/version.ts";
-import type { UpOptions } from "./options.ts";
+import { toTimerSettings, type UpOptions } from "./options.ts";
 
 /**
  * Shows how many peers have started. After Ctrl-C, it adds that the cluster stops once startup has
@@ -61,10 +65,11 @@ export class StartupProgress implements Disposable {
 export function formatStartupHeader(
   cluster: Cluster,
   name: string | undefined,
-  { quorum, profile, timeout, console }: UpOptions,
+  options: UpOptions,
   { io }: CommandContext,
   { terminal, style }: { readonly terminal: boolean; readonly style: Style },
 ): string {
+  const { quorum, profile = "default", console } = options;
   const { called } = io;
   const peers = cluster.peers.length;
   const facts = [
@@ -85,8 +90,7 @@ export function formatStartupHeader(
       `attach  ${called} attach ${at}${console ? "" : `        stop  ${called} down ${name}`}`,
     );
   }
-  const [timeoutMin] = timeout ?? [PROFILES[profile].timeoutMin];
-  const warning = checkElectionCapacity(peers, timeoutMin, availableParallelism());
+  const warning = checkElectionCapacity(toTimerSettings(options), availableParallelism());
   if (warning !== undefined) lines.push(style.yellow(warning));
   if (terminal) {
     lines.push(
@@ -96,35 +100,10 @@ export function formatStartupHeader(
   return lines.join("\n");
 }
 
-/**
- * The CPU time that an election costs per peer. An election of 25 peers on two cores was measured
- * at 40 to 48 ms.
- */
-const ELECTION_CPU_PER_PEER_MS = 3.5;
-
-/**
- * Returns a warning if an election among `peers` on `cores` is expected to take longer than the
- * minimum election timeout `timeoutMin`, in milliseconds, which causes split votes. Otherwise
- * returns `undefined`.
- *
- * @example
- * ```ts
- * checkElectionCapacity(25, 15, 2);
- * // 25 peers on 2 cores need about 44 ms to elect a tracker, but the election timeout is 15 ms. Split votes are likely; use --profile default to avoid them.
- * ```
- */
-export function checkElectionCapacity(
-  peers: number,
-  timeoutMin: number,
-  cores: number,
-): string | undefined {
-  const electionMs = Math.round(peers * ELECTION_CPU_PER_PEER_MS / cores);
-  if (electionMs <= timeoutMin) return undefined;
-  const better = (["default", "crowd"] as const).find((name) =>
-    PROFILES[name].timeoutMin >= electionMs
-  );
-  return `${peers} peers on ${cores} cores need about ${electionMs} ms to elect a tracker, but the election timeout is ${timeoutMin} ms. ` +
-    `Split votes are likely${
-      better === undefined ? "" : `; use --profile ${better} to avoid them`
-    }.`;
+/** Adds the profile `scaled`, with a notice, if the cluster needs it on this machine. */
+export function chooseProfile(options: UpOptions, { io, quiet }: CommandContext): UpOptions {
+  const cores = availableParallelism();
+  if (!needsScaledProfile(toTimerSettings(options), cores)) return options;
+  if (!quiet) io.stderr.write(`${describeScaledChoice(options.peers, cores, "command")}\n`);
+  return { ...options, profile: "scaled" };
 }

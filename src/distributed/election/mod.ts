@@ -24,6 +24,7 @@ export {
 } from "./record.ts";
 export {
   checkOptionRows,
+  CLUSTER_PROFILES,
   DEFAULT_CLOCK_DRIFT,
   ELECTION_OPTIONS,
   type ElectionChoices,

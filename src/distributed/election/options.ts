@@ -12,16 +12,19 @@ export interface ElectionChoices {
    * - `fast`: heartbeat 10 ms, timeout 30 to 60 ms.
    * - `turbo`: heartbeat 5 ms, timeout 15 to 30 ms.
    * - `sparse`: heartbeat 100 ms, timeout 150 to 300 ms. `seed` is a deprecated alias of `sparse`.
-   * - `crowd`: heartbeat 150 ms, timeout 500 to 2,000 ms. Use `crowd` if there are many more peers
-   *   than CPU cores.
+   * - `crowd`: heartbeat 150 ms, timeout 500 to 2,000 ms. Use `crowd` on a heavily loaded
+   *   machine.
+   * - `scaled`: the same as `default` for up to 16 peers. With more peers, the timers grow: 100
+   *   peers have a heartbeat of 312 ms and a timeout of 938 to 10,938 ms. A network rejects it.
    * - `lan`: heartbeat 100 ms, timeout 400 to 800 ms. Use `lan` if the round-trip time between
    *   machines is up to 130 ms.
    * - `wan`: heartbeat 300 ms, timeout 1,500 to 3,000 ms. Use `wan` if the round-trip time between
    *   machines is up to 500 ms.
    *
-   * Default: `"default"`.
+   * Default: `"default"`. Without `timers` and `network`, `createCluster()` on threads chooses
+   * `"scaled"` if there are more than about 43 peers per CPU core, and emits a warning.
    */
-  readonly profile?: Profile;
+  readonly profile?: Profile | "scaled";
   /** Overrides individual timers of the profile. Values are in milliseconds. */
   readonly timers?: Partial<Timers>;
   /**
@@ -180,11 +183,15 @@ export function longestLease(timeoutMin: number, drift: number): number {
   return timeoutMin * (1 - drift) / (1 + drift);
 }
 
-/** Returns the profile's timers, overridden by the values in `timers`. Does not validate them. */
+/**
+ * Returns the profile's timers, overridden by the values in `timers`. Does not validate them.
+ * Without `peers`, the profile `scaled` has the timers of a small cluster.
+ */
 export function timersOf(
-  { profile = "default", timers = {} }: Pick<ElectionChoices, "profile" | "timers">,
+  choices: Pick<ElectionChoices, "profile" | "timers"> & { readonly peers?: number },
 ): Timers {
-  const usual = PROFILES[profile];
+  const { profile = "default", timers = {}, peers = 1 } = choices;
+  const usual = profile === "scaled" ? scaleTimers(peers) : PROFILES[profile];
   const {
     heartbeat = usual.heartbeat,
     timeoutMin = usual.timeoutMin,
@@ -378,14 +385,14 @@ export interface Timers {
   readonly timeoutMax: number;
 }
 
-/** A named set of election timers. `seed` is a deprecated alias of `sparse`. */
+/** A named set of fixed election timers. `seed` is a deprecated alias of `sparse`. */
 export type Profile = "default" | "fast" | "turbo" | "sparse" | "crowd" | "lan" | "wan" | "seed";
 
 const SPARSE: Timers = { heartbeat: 100, timeoutMin: 150, timeoutMax: 300 };
 
 /**
- * The timers of every profile. `sparse` sends half as many heartbeats as `default`. `crowd` lets a
- * hundred threads elect a tracker on two cores. `lan` suits a local network, including Wi-Fi. `wan`
+ * The timers of every fixed profile. `sparse` sends half as many heartbeats as `default`. `crowd`
+ * tolerates a heavily loaded machine. `lan` suits a local network, including Wi-Fi. `wan`
  * suits distant machines.
  */
 export const PROFILES: Readonly<Record<Profile, Timers>> = {
@@ -398,6 +405,25 @@ export const PROFILES: Readonly<Record<Profile, Timers>> = {
   wan: { heartbeat: 300, timeoutMin: 1_500, timeoutMax: 3_000 },
   seed: SPARSE,
 };
+
+/** The profiles that a cluster accepts. */
+export const CLUSTER_PROFILES: readonly string[] = [...Object.keys(PROFILES), "scaled"];
+
+/** Up to this size, the profile `scaled` equals `default`. */
+const MAX_UNSCALED_PEERS = 16;
+
+/**
+ * Returns the timers of the profile `scaled`. They keep the cluster's heartbeats per second
+ * constant. Without a tracker, peers time out about `peers` milliseconds apart, which is roughly
+ * the CPU time that one peer's round of pre-votes costs.
+ */
+function scaleTimers(peers: number): Timers {
+  if (peers <= MAX_UNSCALED_PEERS) return PROFILES.default;
+  const scale = peers / MAX_UNSCALED_PEERS;
+  const heartbeat = Math.floor(PROFILES.default.heartbeat * scale);
+  const timeoutMin = Math.round(PROFILES.default.timeoutMin * scale);
+  return { heartbeat, timeoutMin, timeoutMax: timeoutMin + peers ** 2 };
+}
 
 /**
  * Returns the longest network round trip that these timers support, in milliseconds. The limit
@@ -427,7 +453,7 @@ export interface OptionRow {
  * file schema are all derived from this table.
  */
 export const ELECTION_OPTIONS: Readonly<Record<keyof ElectionChoices, OptionRow>> = {
-  profile: { is: "word", of: Object.keys(PROFILES) },
+  profile: { is: "word", of: CLUSTER_PROFILES },
   timers: { is: "timers" },
   protocol: { is: "word", of: PROTOCOLS },
   quorum: { is: "count" },

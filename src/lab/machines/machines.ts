@@ -4,7 +4,7 @@ import type { ActorDefinition, Protocol, SystemEvent } from "../../actors/mod.ts
 import type { SimulatedClusterOptions } from "../../p2p/cluster/api.ts";
 import { LocalCluster, startOrClose } from "../../p2p/cluster/cluster.ts";
 import { ClusterSimulationBackend } from "../../p2p/cluster/simulation_backend.ts";
-import { maxRoundTripMs, termsOf } from "../../p2p/cluster/options.ts";
+import { checkNetworkProfile, maxRoundTripMs, termsOf } from "../../p2p/cluster/options.ts";
 import type { SavedNetwork } from "../../p2p/cluster/network/saved_networks.ts";
 import { ClusterNetwork } from "../../p2p/cluster/network.ts";
 import { peerIds } from "../../p2p/cluster/targets.ts";
@@ -224,6 +224,7 @@ export class SimulatedMachines implements Disposable {
         feed.observe({ ...event, kind: "election.generation" });
       },
     };
+    checkNetworkProfile(settings);
     // Load the codec before the machine starts, because simulated code must not wait for real I/O.
     this.#codec ??= loadMessageCodec();
     const codec = await this.#codec;

@@ -54,6 +54,6 @@ export async function createCluster(
   options: ClusterOptions | SimulatedClusterOptions = {},
 ): Promise<Cluster> {
   // Imported lazily, because actor modules import this file too and their threads start no cluster.
-  const { startClusterWithWarnings } = await import("./start_cluster.ts");
-  return await startClusterWithWarnings(options);
+  const { startCluster } = await import("./start_cluster.ts");
+  return await startCluster(options, { isProgram: true });
 }

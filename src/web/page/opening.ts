@@ -1,6 +1,6 @@
 // Computes the metadata of a run from its scenario, and simulates the first part of its trace.
 
-import { isUnsafeVoting, resolveOptions } from "../../distributed/election/mod.ts";
+import { isUnsafeVoting, resolveOptions, timersOf } from "../../distributed/election/mod.ts";
 import { lineText } from "../../lab/results/run_result.ts";
 import type { TraceLine } from "../../lab/run/mod.ts";
 import { runSchedule } from "../../lab/run/run_schedule.ts";
@@ -34,9 +34,10 @@ export function describeRun({ name, teaches, notes, cluster, faults, until }: Sc
 }
 
 function resolveElectionRules(plan: ClusterPlan): ElectionRules {
-  const { profile = "default", timers = {}, protocol, mutant, quorum, successor = true } = plan;
+  const { protocol, mutant, quorum, successor = true } = plan;
   const { heartbeat, timeoutMin, timeoutMax, lease } =
-    resolveOptions({ peerId: "one", uri: "one", electorate: ["one"], profile, timers }).settings;
+    resolveOptions({ peerId: "one", uri: "one", electorate: ["one"], timers: timersOf(plan) })
+      .settings;
   const isPlain = isUnsafeVoting(protocol);
   return {
     heartbeat,

@@ -16,3 +16,29 @@ test("tracker() rejects with no_tracker, and names the peers that are down", asy
     message: /500 ms; peer-2 is down and peer-3 is down\. Check that a quorum of voters is up/,
   });
 });
+
+test("no_tracker names at most three of the peers that are down", async () => {
+  await using cluster = await createCluster({ runtime: "simulation", seed: 1, peers: 7 });
+  for (const peer of [1, 2, 3, 4, 5]) await cluster.crash(peer, { hold: true });
+  await assert.rejects(cluster.tracker({ timeout: 500 }), {
+    message: /; peer-1 is down, peer-2 is down and peer-3 is down \(likewise 2 more\)\. Check/,
+  });
+});
+
+test("no_tracker names lagging threads before disks, and three peers for each", async () => {
+  await using cluster = await createCluster({ runtime: "simulation", seed: 1, peers: 7 });
+  const { epoch } = await cluster.tracker();
+  for (const peer of cluster.peers) cluster.faults.disk(peer, { failing: true });
+  await cluster.crash("tracker", { hold: true });
+  await cluster.time.sleep(3_000);
+  const pauses = cluster.view().filter(({ up }) => up).map(({ id }) => cluster.faults.pause(id));
+  await cluster.time.sleep(3_000);
+  for (const pause of pauses) await pause.undo();
+  const peers = String.raw`peer-\d, peer-\d, peer-\d and \d more`;
+  await assert.rejects(cluster.tracker({ above: epoch, timeout: 50 }), {
+    message: new RegExp(
+      String.raw`50 ms; threads run up to \d+ ms late \(${peers}\); ` +
+        String.raw`peer-\d cannot write its vote record \(EIO\)\D+\(affected: ${peers}\)$`,
+    ),
+  });
+});

@@ -5,6 +5,7 @@ import { resolvePeerArgument } from "../../faults/arguments.ts";
 import type { ConsoleEnvironment } from "../../console/open.ts";
 import { runScriptConsole, runTerminalConsole } from "../../console/open.ts";
 import { connectToCluster, parseClusterTarget } from "../../control/discovery.ts";
+import { timerSettingsOf } from "../../control/cli_cluster.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { canRedraw } from "../../io.ts";
 import { createLiveRegion } from "../../terminal/live_region.ts";
@@ -54,6 +55,7 @@ async function runAttach(
   const environment: ConsoleEnvironment = {
     cluster,
     faultCommands: cluster.faultCommands,
+    timerSettings: timerSettingsOf(cluster.info),
     region,
     context,
     ends,

@@ -9,11 +9,12 @@ import {
   formatOverloadWarning,
   OVERLOAD_EVENT_KINDS,
   OverloadDetector,
-} from "../../event_analysis.ts";
+} from "../../../p2p/cluster/events/overload.ts";
 import { applyInvocationToText } from "../../invocation.ts";
 import { fromWire } from "../../../actors/control/event_wire.ts";
 import { printable } from "../../../actors/util/text.ts";
 import type { RemoteCluster } from "../../control/remote_cluster.ts";
+import { timerSettingsOf } from "../../control/cli_cluster.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { jsonLine } from "../../text/json.ts";
 import { formatRefused, progressLine } from "../../text/files.ts";
@@ -173,7 +174,9 @@ function formatStatusTable(
     ...transfers,
     ...broken,
     ...warnings,
-    ...(lateMs === undefined ? [] : [`WARNING  ${formatOverloadWarning(lateMs)}`]),
+    ...(lateMs === undefined
+      ? []
+      : [`WARNING  ${formatOverloadWarning(lateMs, timerSettingsOf(info), "command")}`]),
     ...formatVoterWarnings(electorate).map((line) => applyInvocationToText(line, called)),
   ].join("\n");
 }

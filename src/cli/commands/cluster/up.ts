@@ -35,7 +35,7 @@ import { openPage } from "../../live_page.ts";
 import { jsonLine } from "../../text/json.ts";
 import type { DetachedCluster } from "../../up/detach.ts";
 import { detach } from "../../up/detach.ts";
-import { formatStartupHeader, StartupProgress } from "../../up/starting.ts";
+import { chooseProfile, formatStartupHeader, StartupProgress } from "../../up/starting.ts";
 import { formatInvitation } from "../../up/passphrase.ts";
 import {
   alreadyRunningError,
@@ -55,6 +55,7 @@ import {
   extraShares,
   resolveClusterOptions,
   toClusterPlan,
+  toTimerSettings,
   type UpOptions,
 } from "../../up/options.ts";
 import { describeShared, saveShareLayouts } from "../../up/shared.ts";
@@ -86,7 +87,7 @@ async function runUp(
   parsed: Readonly<Record<string, unknown>>,
   context: CommandContext,
 ): Promise<number> {
-  const options = parsed as unknown as UpOptions;
+  const options = chooseProfile(parsed as unknown as UpOptions, context);
   const { io } = context;
   if (options.detach || options.tmux || options.terminals) {
     return await runInBackground(options, context);
@@ -227,7 +228,7 @@ async function runInForeground(
       new LocalFaultCommands(cluster, toClusterPlan(settings));
     const ends = AbortSignal.any([signal, over.signal, down.signal]);
     return await runConsole(
-      { cluster, faultCommands, region, context, ends },
+      { cluster, faultCommands, timerSettings: toTimerSettings(options), region, context, ends },
       options,
     );
   } finally {

@@ -40,7 +40,7 @@ export async function openLiveStage(options: StageOptions): Promise<Stage> {
     }
     const latency = latencyOf(plan);
     const cluster = await startCluster({ ...toClusterSettings(options), folder: root, shared }, {
-      latencies: latency && tabulateLatency(latency),
+      live: { latencies: latency && tabulateLatency(latency) },
     });
     return {
       cluster,

@@ -12,8 +12,8 @@ import { machineNameOf } from "../targets.ts";
 import {
   describeRejections,
   findRejections,
-  missingText,
   REPAIR_COMMAND,
+  summarizeMissing,
 } from "./voter_outlook.ts";
 
 /** The time limit for a peer to report its voter state. */
@@ -156,7 +156,7 @@ export async function lackOfQuorum(cluster: ClusterContext): Promise<Refusal | u
     why: silent.includes(member) ? "silent" as const : "lost" as const,
   }));
   const rejections = await listVoterRejections(cluster, missing.map(({ peer }) => peer));
-  return new NoQuorumError(needed, members.length, missingText(missing), rejections);
+  return new NoQuorumError(needed, members.length, summarizeMissing(missing), rejections);
 }
 
 /**

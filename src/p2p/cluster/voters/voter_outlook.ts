@@ -173,6 +173,30 @@ export function missingText(
   return parts.length < 2 ? parts.join() : `${parts.slice(0, -1).join(", ")} and ${parts.at(-1)}`;
 }
 
+/** The most peers that an error names for one cause. */
+const MAX_NAMED_PEERS = 3;
+
+/** Names the first few `peers`, such as `peer-1, peer-2, peer-3 and 97 more`. */
+export function listPeers(peers: readonly string[]): string {
+  const more = peers.length - MAX_NAMED_PEERS;
+  return peers.slice(0, MAX_NAMED_PEERS).join(", ") + (more > 0 ? ` and ${more} more` : "");
+}
+
+/** Like {@linkcode missingText}, but names only the first few peers for each cause. */
+export function summarizeMissing(
+  missing: readonly Pick<MissingVoter, "peer" | "why" | "detail">[],
+): string {
+  const named = groupByCause(missing).flatMap((group) => group.slice(0, MAX_NAMED_PEERS));
+  const more = missing.length - named.length;
+  const text = missingText(missing.filter((each) => named.includes(each)));
+  return more > 0 ? `${text} (likewise ${more} more)` : text;
+}
+
+function groupByCause<T extends { readonly why: string }>(items: readonly T[]): T[][] {
+  const causes = new Set(items.map(({ why }) => why));
+  return [...causes].map((cause) => items.filter(({ why }) => why === cause));
+}
+
 const WORDS = { down: "is down", silent: "does not respond" } as const;
 
 /**
@@ -247,6 +271,15 @@ export function remedyOf(problem: VoteRecordProblem): string {
 
 export function describeRecordProblem(problem: VoteRecordProblem): string {
   return `${problem.peer} ${reasonOf(problem)}: ${remedyOf(problem)}`;
+}
+
+/** Describes each cause once, with the details and the remedy of its first peer. */
+export function describeRecordProblems(problems: readonly VoteRecordProblem[]): string[] {
+  return groupByCause(problems).map((group) => {
+    const text = describeRecordProblem(group[0]!);
+    const peers = listPeers(group.map(({ peer }) => peer));
+    return group.length === 1 ? text : `${text} (affected: ${peers})`;
+  });
 }
 
 /** Converts a peer's disk status to a vote record problem, or undefined if the disk is healthy. */

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { mkdir, readFile, rm, stat, writeFile } from "node:fs/promises";
+import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { PassThrough, Readable } from "node:stream";
 import { describe, it } from "node:test";
 import { InvalidOptionError } from "../../../../src/actors/mod.ts";
-import { checkElectionCapacity } from "../../../../src/cli/up/starting.ts";
 import type { StopReason } from "../../../../src/cli/io.ts";
 import type { RegistryRow } from "../../../../src/cli/registry_names.ts";
 import { hashCacheOf } from "../../../../src/p2p/cluster/folders/private_folder.ts";
@@ -25,20 +25,28 @@ async function script(lines: string[], argv: string[] = [], options: RunOptions 
   return { ...ran, cluster };
 }
 
-describe("the election capacity check of troupe up", () => {
-  it("warns about too many peers per core and suggests a profile", () => {
-    assert.match(
-      checkElectionCapacity(25, 15, 2)!,
-      /^25 peers on 2 cores .* is 15 ms\. .*--profile default to avoid them\.$/,
-    );
-    assert.match(checkElectionCapacity(100, 150, 2)!, /--profile crowd to avoid them\.$/);
-    assert.match(checkElectionCapacity(100, 150, 0.5)!, /Split votes are likely\.$/);
+describe("the profile of troupe up", () => {
+  const skip = availableParallelism() > 2 && "the default timers suit 100 peers on this machine";
+
+  it("is scaled, with one notice, if the default cannot elect", { skip }, async () => {
+    const { stderr } = await script(["quit"], ["-n", "100"]);
+    assert.equal(stderr.match(/uses the profile scaled/g)?.length, 1);
+    assert.match(stderr, /timers scaled/);
+    assert.doesNotMatch(stderr, /Split votes/);
   });
 
-  it("does not warn if the election fits within the timeout", () => {
-    assert.equal(checkElectionCapacity(5, 15, 2), undefined);
-    assert.equal(checkElectionCapacity(25, 150, 2), undefined);
-    assert.equal(checkElectionCapacity(100, 500, 2), undefined);
+  it("stays as the user chose it", async () => {
+    for (const choice of ["--profile=default", "--heartbeat=40ms"]) {
+      assert.match((await script(["quit"], ["-n", "100", choice])).stderr, /timers default/);
+    }
+  });
+
+  it("cannot be scaled in a network", async () => {
+    await using dir = await tempDir();
+    const argv = ["up", "--profile=scaled", "--listen=127.0.0.1:0"];
+    const { code, stderr } = await run(argv, { cwd: dir.path });
+    assert.equal(code, 2);
+    assert.match(stderr, /cannot be used in a network.*need equal timers/s);
   });
 });
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import type { NodeId } from "../../src/actors/mod.ts";
-import { OverloadDetector } from "../../src/cli/event_analysis.ts";
+import type { NodeId } from "../../../src/actors/mod.ts";
+import { OverloadDetector } from "../../../src/p2p/cluster/events/overload.ts";
 
 type Event = [at: number, kind: string, data: Record<string, unknown>];
 
@@ -22,6 +22,11 @@ describe("overload detection", () => {
     const events = [lag(100, "p1", 75), lag(120, "p2", 300), lost(200)];
     assert.deepEqual(troubleAfter(...events), { at: 200, lateMs: 300 });
     assert.deepEqual(troubleAfter(...events.reverse()), { at: 200, lateMs: 300 });
+  });
+
+  it("reports nothing if the lease is lost after a peer has stopped", () => {
+    const stop: Event = [150, "peer.down", { peer: "p3" }];
+    assert.equal(troubleAfter(lag(100, "p1", 75), lag(120, "p2", 75), stop, lost(200)), undefined);
   });
 
   it("reports nothing if only one thread lags, or all threads have recovered", () => {

@@ -1,0 +1,74 @@
+// Decides which election timers suit a number of peers on a machine, and words the advice.
+
+import { pluralize } from "../../actors/util/text.ts";
+import { timersOf } from "../../distributed/election/mod.ts";
+import type { ClusterSettings } from "./api.ts";
+import { DEFAULT_PEERS } from "./targets.ts";
+
+/** The settings that determine a cluster's timers, and the profiles that it could use instead. */
+export interface TimerSettings extends Pick<ClusterSettings, "peers" | "profile" | "timers"> {
+  readonly inNetwork: boolean;
+}
+
+/** Whether advice is for the command line or for a program, which name a profile differently. */
+export type Audience = "command" | "program";
+
+/**
+ * The CPU time that an election costs per peer. An election of 25 peers on two cores was measured
+ * at 40 to 48 ms.
+ */
+const ELECTION_CPU_PER_PEER_MS = 3.5;
+
+/**
+ * Returns a warning if an election on `cores` is expected to take longer than the minimum election
+ * timeout, which causes split votes.
+ */
+export function checkElectionCapacity(settings: TimerSettings, cores: number): string | undefined {
+  const { peers = DEFAULT_PEERS } = settings;
+  const { timeoutMin } = timersOf(settings);
+  const electionMs = Math.round(peers * ELECTION_CPU_PER_PEER_MS / cores);
+  if (electionMs <= timeoutMin) return undefined;
+  const better = listSlowerProfiles(settings).find((each) => each.timeoutMin >= electionMs);
+  const remedy = better === undefined ? "a longer --timeout" : `--profile ${better.profile}`;
+  return `${describeLoad(peers, cores)} need about ${electionMs} ms to elect a tracker, but the ` +
+    `election timeout is ${timeoutMin} ms. Split votes are likely; use ${remedy} to avoid them.`;
+}
+
+/** Returns whether the user left the timers open, and the default timers cannot elect a tracker. */
+export function needsScaledProfile(settings: TimerSettings, cores: number): boolean {
+  const { profile, timers = {}, inNetwork } = settings;
+  const hasChosen = [profile, ...Object.values(timers)].some((value) => value !== undefined);
+  return !hasChosen && !inNetwork && checkElectionCapacity(settings, cores) !== undefined;
+}
+
+/** The notice for a cluster that uses the profile `scaled` although the user did not choose it. */
+export function describeScaledChoice(peers: number, cores: number, audience: Audience): string {
+  const { timeoutMin } = timersOf({ profile: "scaled", peers });
+  return `${describeLoad(peers, cores)} are too many for the default timers, so the cluster uses ` +
+    `the profile scaled, which detects a failed tracker after ${timeoutMin} ms. ` +
+    `Pass ${formatProfileOption("scaled", audience)} to hide this notice.`;
+}
+
+/** Returns the remedy for an overloaded machine, as a sentence without a full stop. */
+export function adviseOnOverload(settings: TimerSettings, audience: Audience): string {
+  const [slowest] = listSlowerProfiles(settings).sort((a, b) => b.timeoutMin - a.timeoutMin);
+  const timerOptions = audience === "command" ? "--heartbeat and --timeout" : 'the "timers" option';
+  const option = slowest ? formatProfileOption(slowest.profile, audience) : timerOptions;
+  return `Use fewer peers, or start the cluster with ${option} for longer timeouts`;
+}
+
+/** Returns the profiles that would lengthen the cluster's election timeout, best choice first. */
+function listSlowerProfiles(settings: TimerSettings): { profile: string; timeoutMin: number }[] {
+  return (["default", "scaled", "crowd"] as const)
+    .filter((profile) => profile !== "scaled" || !settings.inNetwork)
+    .map((profile) => ({ profile, timeoutMin: timersOf({ ...settings, profile }).timeoutMin }))
+    .filter(({ timeoutMin }) => timeoutMin > timersOf(settings).timeoutMin);
+}
+
+function formatProfileOption(profile: string, audience: Audience): string {
+  return audience === "command" ? `--profile ${profile}` : `profile: "${profile}"`;
+}
+
+function describeLoad(peers: number, cores: number): string {
+  return `${pluralize(peers, "peer")} on ${pluralize(cores, "core")}`;
+}

@@ -1,0 +1,51 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { CLUSTER_PROFILES } from "../../../src/distributed/election/mod.ts";
+import {
+  adviseOnOverload,
+  checkElectionCapacity,
+  needsScaledProfile,
+} from "../../../src/p2p/cluster/capacity.ts";
+
+const HUNDRED = { peers: 100, inNetwork: false };
+
+test("checkElectionCapacity() warns about too many peers per core and suggests a profile", () => {
+  assert.match(
+    checkElectionCapacity({ peers: 25, profile: "turbo", inNetwork: false }, 2)!,
+    /^25 peers on 2 cores .* is 15 ms\. .*--profile default to avoid them\.$/,
+  );
+  assert.match(checkElectionCapacity(HUNDRED, 2)!, /--profile scaled/);
+  assert.match(checkElectionCapacity({ ...HUNDRED, inNetwork: true }, 2)!, /--profile crowd/);
+  const timers = { timeoutMin: 160 };
+  assert.match(checkElectionCapacity({ ...HUNDRED, timers }, 2)!, /use a longer --timeout/);
+});
+
+test("checkElectionCapacity() does not warn if the election fits within the timeout", () => {
+  for (const [peers, profile] of [[5, "turbo"], [25, "default"], [100, "crowd"], [100, "scaled"]]) {
+    assert.equal(checkElectionCapacity({ peers, profile, inNetwork: false }, 2), undefined);
+  }
+});
+
+test("scaled is chosen only if the default cannot elect and the user chose no timers", () => {
+  assert.equal(needsScaledProfile(HUNDRED, 2), true);
+  assert.equal(needsScaledProfile({ ...HUNDRED, timers: {} }, 2), true);
+  assert.equal(needsScaledProfile(HUNDRED, 4), false);
+  const others = [{ peers: 50 }, { profile: "default" }, { timers: { heartbeat: 40 } }, {
+    inNetwork: true,
+  }];
+  for (const other of others) {
+    assert.equal(needsScaledProfile({ ...HUNDRED, ...other }, 2), false, JSON.stringify(other));
+  }
+});
+
+test("advice on overload names a profile only if it has longer timeouts", () => {
+  const advise = (settings) => adviseOnOverload({ ...HUNDRED, ...settings }, "command");
+  assert.match(advise({ peers: 5 }), /--profile crowd/);
+  assert.match(advise({ profile: "crowd" }), /--profile scaled/);
+  assert.match(advise({ inNetwork: true }), /--profile crowd/);
+  for (const profile of ["scaled", "wan"]) assert.match(advise({ profile }), /--timeout/);
+  assert.match(adviseOnOverload(HUNDRED, "program"), /profile: "scaled"/);
+  for (const profile of CLUSTER_PROFILES) {
+    for (const peers of [5, 50, 100]) assert.ok(!advise({ peers, profile }).includes(profile));
+  }
+});

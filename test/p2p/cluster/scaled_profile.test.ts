@@ -1,0 +1,49 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { PROFILES, resolveOptions, timersOf } from "../../../src/distributed/election/mod.ts";
+import { createCluster, type SimulatedClusterOptions } from "../../../src/mod.ts";
+
+/** Returns the virtual milliseconds from the tracker's crash until the peers follow another. */
+async function timeFailover(options: Partial<SimulatedClusterOptions>): Promise<number> {
+  await using cluster = await createCluster({ runtime: "simulation", seed: 1, ...options });
+  const { epoch } = await cluster.tracker();
+  const crashedAt = cluster.time.now();
+  await cluster.crash("tracker", { hold: true });
+  assert.equal((await cluster.tracker({ above: epoch })).epoch, epoch + 1);
+  return cluster.time.now() - crashedAt;
+}
+
+test("scaled has valid timers and a bounded heartbeat rate for every size", () => {
+  for (let peers = 1; peers <= 100; peers++) {
+    const timers = timersOf({ profile: "scaled", peers });
+    if (peers <= 16) assert.deepEqual(timers, PROFILES.default);
+    assert.ok(peers * 1_000 / timers.heartbeat < 325, `${peers} peers`);
+    const { warnings } = resolveOptions({ peerId: "a", uri: "a", electorate: ["a"], timers });
+    assert.deepEqual(warnings, []);
+  }
+});
+
+test("a small cluster runs the same with scaled as with default", async () => {
+  assert.equal(await timeFailover({ profile: "scaled" }), await timeFailover({}));
+});
+
+test("with scaled, a failover takes about the minimum timeout for the number of peers", async () => {
+  for (const voters of [32, 3]) {
+    const ms = await timeFailover({ profile: "scaled", peers: 32, voters });
+    assert.ok(ms > 200 && ms < 350, `${ms} ms with ${voters} voters`);
+  }
+});
+
+test("timers override single values of scaled", async () => {
+  // This minimum is above the default's maximum, so it is valid only with the scaled maximum.
+  const ms = await timeFailover({ profile: "scaled", peers: 20, timers: { timeoutMin: 500 } });
+  assert.ok(ms > 430 && ms < 550, `${ms} ms`);
+});
+
+test("a network rejects scaled, and gives the reason", async () => {
+  const network = { listen: "127.0.0.1:0", passphrase: "a passphrase for this test" };
+  await assert.rejects(createCluster({ profile: "scaled", network }), {
+    code: "invalid_option",
+    message: /^profile is "scaled".*need equal timers/,
+  });
+});
