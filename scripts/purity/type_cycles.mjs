@@ -13,7 +13,6 @@ const LARGE_CYCLES = new Map([
   ["src/keys/keeper/keeper.ts", 12],
   ["src/keys/router/router.ts", 10],
   ["src/p2p/cluster/context.ts", 9],
-  ["src/p2p/peer/download/transfers.ts", 29],
 ]);
 
 /** @typedef {ReadonlyMap<string, readonly string[]>} Imports */

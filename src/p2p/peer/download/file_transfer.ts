@@ -14,6 +14,7 @@ import type { DownloadRequest, Found } from "../protocol.ts";
 import type { Downloaded, TransferStatus } from "../reports.ts";
 import { provenanceOf } from "../sync/local_copy.ts";
 import { createAbortedError, type DownloadContext, isOutOfSpace } from "./download_context.ts";
+import type { GrowthMonitor } from "./growth_monitor.ts";
 import type { ResolvedVersion } from "./resolve_version.ts";
 
 const HOLDER_REFRESH_INTERVAL_MS = 500;
@@ -43,18 +44,21 @@ export class FileTransfer {
   readonly listeners: Set<ProgressListener>;
   readonly result: Promise<Downloaded>;
   readonly #context: DownloadContext;
+  readonly #growthMonitor: GrowthMonitor;
   /** The running download, or `undefined` while the transfer waits for a slot. */
   #download: Download | undefined;
 
   /** @param onEnd called just before `result` settles */
   constructor(
     context: DownloadContext,
+    growthMonitor: GrowthMonitor,
     request: DownloadRequest,
     found: ResolvedVersion,
     requester: Requester,
     onEnd: () => void,
   ) {
     this.#context = context;
+    this.#growthMonitor = growthMonitor;
     this.request = request;
     this.found = found;
     this.requester = requester;
@@ -107,7 +111,7 @@ export class FileTransfer {
       const { name, fileId } = found;
       const from = result.from.size > 0 ? [...result.from.keys()] : found.holders;
       if (!followed) {
-        this.#context.transfers.growthMonitor.follow(
+        this.#growthMonitor.follow(
           { name, fileId, from },
           result.name,
           result.manifest.mtime,

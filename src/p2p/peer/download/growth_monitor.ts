@@ -14,6 +14,7 @@ import {
 import type { Found } from "../protocol.ts";
 import { provenanceOf } from "../sync/local_copy.ts";
 import type { DownloadContext } from "./download_context.ts";
+import type { Repairs } from "./repairs.ts";
 
 /**
  * A file that was modified within this time before its download may be incomplete, because the
@@ -51,6 +52,7 @@ interface MonitoredFile {
  */
 export class GrowthMonitor {
   readonly #context: DownloadContext;
+  readonly #repairs: Repairs;
   readonly #files = new Set<MonitoredFile>();
   /**
    * No monitored file stops being monitored before this time. When `MAX_MONITORED_FILES` is
@@ -60,8 +62,9 @@ export class GrowthMonitor {
   #earliestEnd = -Infinity;
   #isPolling = false;
 
-  constructor(context: DownloadContext) {
+  constructor(context: DownloadContext, repairs: Repairs) {
     this.#context = context;
+    this.#repairs = repairs;
   }
 
   /**
@@ -113,7 +116,7 @@ export class GrowthMonitor {
 
   /** Downloads the rest if the source only appended data. Returns whether to stop monitoring. */
   async #checkAndComplete({ file, name, end }: MonitoredFile): Promise<boolean> {
-    const { ctx, sharedFiles, transfers, emit } = this.#context;
+    const { ctx, sharedFiles, emit } = this.#context;
     const local = sharedFiles.holder.find(file.fileId, name);
     if (local === undefined) return true;
     const newer = await findNewerVersion(this.#context, file);
@@ -121,7 +124,7 @@ export class GrowthMonitor {
     const complete = await fetchManifest(this.#context, newer);
     const grew = complete !== undefined && await isPrefixOf(this.#context, local, complete, newer);
     if (grew) {
-      await transfers.repairs.run(
+      await this.#repairs.run(
         { file: local.file, manifest: complete },
         "longer",
         ctx.signal,

@@ -6,11 +6,14 @@ import type { DownloadContext } from "./download_context.ts";
 /** Repairs local files by downloading their damaged chunks from other peers. */
 export class Repairs {
   readonly #context: DownloadContext;
+  readonly #waitForDownload: (fileId: string) => Promise<void>;
   /** The running repairs, by file ID. The promises never reject. */
   readonly #running = new Map<string, Promise<void>>();
 
-  constructor(context: DownloadContext) {
+  /** @param waitForDownload resolves when no download writes to the partial file of `fileId` */
+  constructor(context: DownloadContext, waitForDownload: (fileId: string) => Promise<void>) {
     this.#context = context;
+    this.#waitForDownload = waitForDownload;
   }
 
   /** Returns `undefined` if no repair of `fileId` is running. The promise never rejects. */
@@ -39,7 +42,7 @@ export class Repairs {
     source?: Provenance,
   ): Promise<string> {
     const { fileId } = damaged.manifest;
-    const repaired = this.#context.transfers.waitForDownload(fileId).then(() =>
+    const repaired = this.#waitForDownload(fileId).then(() =>
       this.#run(damaged, placement, signal, source)
     );
     this.#running.set(fileId, repaired.then(() => {}, () => {}));

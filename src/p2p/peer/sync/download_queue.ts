@@ -7,6 +7,7 @@ import { isSmallFile, NoHolderError } from "../../sharing/mod.ts";
 import { PartFile } from "../../sharing/download/part_file.ts";
 import { MAX_DOWNLOADS } from "../args.ts";
 import { type DownloadContext, isOutOfSpace } from "../download/download_context.ts";
+import type { FileTransfers } from "../download/file_transfers.ts";
 import { fetchNewFiles, fetchSmall } from "../download/fetch_small.ts";
 import type { FolderRequest, Found } from "../protocol.ts";
 import type { Downloaded } from "../reports.ts";
@@ -14,9 +15,16 @@ import type { ResolvedVersion } from "../download/resolve_version.ts";
 import type { DownloadAction } from "./plan.ts";
 import { FolderProgress, type ProgressFigures } from "./progress.ts";
 import { replaceSmallFiles } from "./replace_small.ts";
+import type { SmallFileLog } from "./small_file_log.ts";
 
 /** Large files may not occupy all download slots, so that smaller files can still proceed. */
 const LARGE_FILE_BYTES = 16 * 2 ** 20;
+
+/** The parts with which a queue downloads single files and saves small files. */
+export interface DownloadQueueParts {
+  readonly files: FileTransfers;
+  readonly smallFileLog: SmallFileLog;
+}
 
 /** Receives the outcome of every download exactly once, unless the queue's signal is aborted. */
 interface DownloadListener {
@@ -42,6 +50,8 @@ interface Lane {
  */
 export class DownloadQueue {
   readonly #context: DownloadContext;
+  readonly #files: FileTransfers;
+  readonly #smallFileLog: SmallFileLog;
   readonly #request: FolderRequest;
   readonly #listener: DownloadListener;
   readonly #signal: AbortSignal;
@@ -60,11 +70,14 @@ export class DownloadQueue {
 
   constructor(
     context: DownloadContext,
+    { files, smallFileLog }: DownloadQueueParts,
     request: FolderRequest,
     listener: DownloadListener,
     signal: AbortSignal,
   ) {
     this.#context = context;
+    this.#files = files;
+    this.#smallFileLog = smallFileLog;
     this.#request = request;
     this.#listener = listener;
     this.#signal = signal;
@@ -117,11 +130,11 @@ export class DownloadQueue {
 
   /** Removes the partial files of interrupted downloads for which `isObsolete` is true. */
   async discardPartials(isObsolete: (version: Found) => boolean): Promise<void> {
-    const { ctx, transfers } = this.#context;
+    const { ctx } = this.#context;
     for (const [name, version] of this.#interrupted) {
       if (this.#pending.has(name) || !isObsolete(version)) continue;
       this.#interrupted.delete(name);
-      if (transfers.isDownloading(version.fileId)) continue;
+      if (this.#files.isDownloading(version.fileId)) continue;
       await PartFile.discard(ctx, this.#root, version.fileId).catch(ignoreDiskError);
     }
   }
@@ -186,13 +199,13 @@ export class DownloadQueue {
   /** Returns the files that must be downloaded individually. */
   async #addSmall(files: ResolvedVersion[]): Promise<Found[]> {
     const context = this.#context;
-    using lease = context.transfers.folders.leaseLog();
+    using lease = this.#smallFileLog.lease();
     const [root, { log }] = [this.#root, lease];
     const onBytes = (bytes: number): void => this.#progress!.add(bytes);
     const onSaved = (version: Found, from: readonly string[], as: string = version.name): void => {
       const { name, fileId, mtime } = version;
       if (this.#request.follow !== true) {
-        context.transfers.growthMonitor.follow({ name, fileId, from }, as, mtime);
+        this.#files.growthMonitor.follow({ name, fileId, from }, as, mtime);
       }
       this.#saved(version, as, "new");
     };
@@ -278,7 +291,7 @@ export class DownloadQueue {
 
   /** Reuses the partial file of an interrupted download of an earlier version. */
   async #download({ type, version }: DownloadAction, signal: AbortSignal): Promise<Downloaded> {
-    const { ctx, transfers, largeSlots } = this.#context;
+    const { ctx, largeSlots } = this.#context;
     const { transfer, holder, priority = 0, follow } = this.#request;
     const { name, fileId, size } = version;
     signal.throwIfAborted();
@@ -286,7 +299,8 @@ export class DownloadQueue {
     if (!await this.#hasHolder(version)) throw new NoHolderError(name, version.holders.length);
     const earlier = this.#interrupted.get(name)?.fileId ?? fileId;
     if (
-      earlier !== fileId && !transfers.isDownloading(earlier) && !transfers.isDownloading(fileId)
+      earlier !== fileId && !this.#files.isDownloading(earlier) &&
+      !this.#files.isDownloading(fileId)
     ) {
       await PartFile.handOver(ctx, this.#root, earlier, version).catch(ignoreDiskError);
     }
@@ -298,7 +312,7 @@ export class DownloadQueue {
       priority,
       ...(holder !== undefined && { holder }),
     };
-    return await transfers.downloadVersion(version, request, signal, {
+    return await this.#files.downloadVersion(version, request, signal, {
       followed: follow === true,
       onDone: (bytes) => this.#progress!.update(name, bytes),
     });

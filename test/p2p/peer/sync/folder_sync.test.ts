@@ -25,10 +25,10 @@ test("planning a large folder yields the thread", async () => {
       holder: { named: countStep, find: () => ({}) },
     },
     replicas: { forget: resolveEmpty, forgetCaseTwins: resolveEmpty, syncFolders: resolveEmpty },
-    transfers: { folders: { planning: new Semaphore(1), active: new Set() } },
   } as unknown as DownloadContext;
   const { signal } = new AbortController();
-  await using sync = new FolderSync(context, { folder: "d", transfer: "t" }, signal);
+  const shared = { planning: new Semaphore(1), queues: new Set() };
+  await using sync = new FolderSync(context, shared, { folder: "d", transfer: "t" }, signal);
   sync.view.refresh = () => Promise.resolve(new Set(names));
   sync.view.versions = (name) => {
     countStep();
