@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { actor, keyed, OwnerLostError, supervisor } from "../../../src/mod.ts";
 import { shardOf } from "../../../src/keys/replicas/table.ts";
 import { simulate } from "../../../src/testing.ts";
+import { askWhileMoving, toRing } from "./asks_at_stop.ts";
 import { simulateCounters, simulatedStorage } from "./simulated.ts";
 
 test("a call that a move has interrupted is not repeated", async () => {
@@ -41,4 +42,14 @@ test("an ask from onTerminate fails at once only if its target moves with the ca
   await world.faults.restart(threadOf("a"));
   await world.advance(10_000);
   assert.deepEqual(outcomes, ["deadlock", "pong"]);
+});
+
+test("in a ring of asks from onTerminate, only the last ask fails", async () => {
+  const outcomes = await askWhileMoving((keys) => toRing(keys.slice(0, 3)));
+  assert.deepEqual(outcomes, ["deadlock", "pong", "pong"]);
+});
+
+test("a chain of asks from onTerminate succeeds", async () => {
+  const outcomes = await askWhileMoving((keys) => toRing(keys.slice(0, 3)).slice(1));
+  assert.deepEqual(outcomes, ["pong", "pong"]);
 });
