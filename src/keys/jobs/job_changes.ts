@@ -19,7 +19,14 @@ import type { SavedData } from "../state/saved_data.ts";
 import type { Participant } from "../state/transaction.ts";
 import { type JobIndex, JobListDraft } from "./job_index.ts";
 import type { KeyJobs } from "./key_jobs.ts";
-import { type BegunJob, type JobId, LAST_POSITION, type Position, toPosition } from "./schedule.ts";
+import {
+  type BegunJob,
+  dueOf,
+  type JobId,
+  LAST_POSITION,
+  type Position,
+  toPosition,
+} from "./schedule.ts";
 import { idsIn, type JobRecord, jobsIn, selectEntry } from "./stored_jobs.ts";
 import {
   addWaiting,
@@ -88,6 +95,9 @@ export class JobChanges implements Participant {
     }
     const earlier = id === undefined ? undefined : this.#lookUp(name, id);
     void this.#enqueue(async () => {
+      if (id !== undefined && this.#saved.cell.state === "starting") {
+        await this.#warnIfPostponed(name, id, await earlier, due);
+      }
       if (id !== undefined) this.#removeWaiting(name, id, await earlier);
       // Otherwise, the job follows the older jobs that are being moved.
       if (queued !== undefined && !this.#hasUnqueued(name) && !this.#queued.isOutdated(name)) {
@@ -96,6 +106,23 @@ export class JobChanges implements Participant {
       if (id !== undefined && this.#hasLane(name)) await this.#queued.cancel(name, id, false);
       this.addWaiting(name, job, due);
     });
+  }
+
+  /** A due job starts its key, so an `init` that postpones the job does so every time. */
+  async #warnIfPostponed(
+    name: string,
+    id: JobId,
+    earlier: string | null | undefined,
+    due: number,
+  ): Promise<void> {
+    const queued = this.#hasLane(name) ? await this.#queued.entries.readId(name, id) : undefined;
+    const replaced: Position | null = queued?.waiting?.position ?? JSON.parse(earlier ?? "null");
+    const now = this.#saved.cell.sender.clock.wall();
+    if (replaced === null || dueOf(replaced) > now || due <= now) return;
+    this.#saved.warn(
+      "postponed job",
+      `replaces the due job "${name}" in init, so the job does not run. Start the first job in a method`,
+    );
   }
 
   cancel(name: string, id: JobId, aborts: boolean): Promise<boolean> {

@@ -1,13 +1,23 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { actor, keyed, sqliteStorage, supervisor } from "../../../src/mod.ts";
+import { actor, jobQueue, keyed, sqliteStorage, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
 
 /** Calls the method `use` of three keys, lets ten minutes pass, and returns the warnings. */
 async function collectWarnings(init, options = {}) {
   const storage = sqliteStorage(":memory:");
-  const orders = keyed({ name: "order", start: actor(init), storage, ...options });
-  await using world = await simulate({ root: supervisor({}, [orders]), onCrash: false, seed: 1 });
+  const queue = jobQueue({ name: "queue", storage, concurrency: 5 });
+  const orders = keyed({
+    name: "order",
+    start: actor((ctx) => init(ctx, queue)),
+    storage,
+    ...options,
+  });
+  await using world = await simulate({
+    root: supervisor({}, [queue, orders]),
+    onCrash: false,
+    seed: 1,
+  });
   const warnings = [];
   world.system.on("storage.warning", ({ data }) => warnings.push(data.message));
   for (const key of ["a", "b", "c"]) await world.registry.via(orders, key).ask.use();
@@ -47,6 +57,30 @@ describe("an alarm", () => {
     }
   });
 });
+
+for (const kind of ["job", "queued job"]) {
+  describe(`a ${kind} that init replaces`, () => {
+    const poll = (delay) => (ctx, queue) => {
+      const job = ctx.job("poll", {
+        run() {},
+        ...(kind === "queued job" && { queue, concurrency: 1 }),
+      });
+      job.start(null, { id: "next", delay });
+      return { use: () => job.start(null, { id: "next", delay: 200_000 }) };
+    };
+
+    it("causes one warning for all keys if it was due", async () => {
+      const warnings = await collectWarnings(poll(200_000), { idleTimeout: 1_000 });
+      assert.equal(warnings.length, 1);
+      assert.match(warnings[0], /replaces the due job "poll" in init/);
+    });
+
+    it("causes no warning if it still runs", async () => {
+      assert.deepEqual(await collectWarnings(poll(200_000), { idleTimeout: Infinity }), []);
+      assert.deepEqual(await collectWarnings(poll(0), { idleTimeout: 1_000 }), []);
+    });
+  });
+}
 
 describe("a pending timer of a key that stops as idle", () => {
   const expire = (ms) => (ctx) => ({ use: () => void ctx.after(ms, () => {}) });
