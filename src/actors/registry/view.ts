@@ -269,7 +269,7 @@ export function registryView(client: RegistryClient, sender: Sender): Registry {
         const options: NamedCallOptions = {
           isPublished: true,
           background: true,
-          meta: transaction.meta ?? {},
+          meta: sender.inheritMeta(transaction) ?? {},
         };
         transaction.delayTell(() => void tellGroup(group, method, held, options).catch(drop));
         return (client.groups.members(group) ?? await calls.call("members", [group])).length;

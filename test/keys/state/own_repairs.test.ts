@@ -1,0 +1,87 @@
+// A key that changes itself through `storedKeys()`, which stops the calling actor.
+
+import assert from "node:assert/strict";
+import { describe, it } from "node:test";
+import { actor, keyed, sqliteStorage, storedKeys, supervisor } from "../../../src/mod.ts";
+import { simulate } from "../../../src/testing.ts";
+import { simulatedStorage } from "../replicas/simulated.ts";
+
+const STORAGES = { SQLite: () => sqliteStorage(":memory:"), replicas: () => simulatedStorage(2) };
+const remove = (keys) => keys.delete("a");
+const increment = (keys) => keys.update("a", (value) => value + 1);
+
+/** Lets a key with the value 1 call `change` from `caller`, and lets 30 seconds pass. */
+async function changeItself(storage, caller, change) {
+  let runs = 0;
+  const start = actor(async (ctx) => {
+    const state = await ctx.state(0);
+    const run = () => {
+      runs++;
+      return change(storedKeys(ctx.registry, "user"));
+    };
+    const job = ctx.job("job", { run });
+    ctx.onAlarm(run);
+    return {
+      create: () => state.value = 1,
+      method: run,
+      job: () => job.start(null),
+      alarm: () => state.alarm = ctx.clock.wall() + 100,
+      "method that stops"() {
+        run();
+        ctx.stop();
+      },
+      onTerminate() {
+        ctx.onTerminate(run);
+        ctx.stop();
+      },
+    };
+  });
+  const users = keyed({ name: "user", start, storage: storage() });
+  await using world = await simulate({ seed: 1, root: supervisor({}, [users]), onCrash: false });
+  const warnings = [];
+  world.system.on("storage.warning", ({ data }) => warnings.push(data.message));
+  const { ask } = world.registry.via(users, "a").with({ timeout: 30_000 });
+  await ask.create();
+  await ask[caller]().catch(({ code }) => assert.equal(code, "noproc"));
+  await world.advance(30_000);
+  return { value: (await storedKeys(world.registry, users).get("a"))?.value, runs, warnings };
+}
+
+for (const [where, storage] of Object.entries(STORAGES)) {
+  describe(`a key on ${where}`, () => {
+    for (const caller of ["method", "job", "alarm", "method that stops", "onTerminate"]) {
+      it(`deletes or updates itself once from its ${caller}`, async () => {
+        for (const [change, value] of [[remove, undefined], [increment, 2]]) {
+          const outcome = await changeItself(storage, caller, (keys) => void change(keys));
+          assert.deepEqual(outcome, { value, runs: 1, warnings: [] });
+        }
+      });
+    }
+
+    for (const caller of ["method", "job", "alarm"]) {
+      it(`is deleted even if its ${caller} awaits the deletion`, async () => {
+        const { value, runs } = await changeItself(storage, caller, remove);
+        assert.deepEqual({ value, runs }, { value: undefined, runs: 1 });
+      });
+
+      it(`gets an error and stays unchanged if its ${caller} awaits an update`, async () => {
+        const codes = [];
+        const change = (keys) => increment(keys).catch(({ code }) => void codes.push(code));
+        const { value, warnings } = await changeItself(storage, caller, change);
+        assert.deepEqual({ value, codes }, { value: 1, codes: ["deadlock"] });
+        assert.match(warnings.join(), /user\/a failed to change itself .* do not await/);
+      });
+    }
+
+    it("keeps the order of its changes", async () => {
+      const change = (keys) => void [keys.set("a", 7), keys.delete("a")];
+      assert.equal((await changeItself(storage, "job", change)).value, undefined);
+    });
+
+    it("warns of a change that fails after its exit", async () => {
+      const change = (keys) => void keys.update("a", () => Promise.reject(new Error("planted")));
+      const { warnings } = await changeItself(storage, "method that stops", change);
+      assert.match(warnings.join(), /failed to change itself .* planted/);
+    });
+  });
+}
