@@ -108,8 +108,17 @@ async function assertNoOverflow(page) {
 async function checkFirstScreen(page, home) {
   await page.goto(`${home}index.html`);
   await page.evaluate("document.fonts.ready");
-  const { y, height } = await page.getByRole("list", { name: "Features" }).boundingBox();
-  assert.ok(y + height <= page.viewportSize().height, "The features do not fit on one screen");
+  const screen = page.viewportSize();
+  const ring = await page.getByRole("img", { name: "Five peers in a ring" }).boundingBox();
+  assert.ok(ring.y + ring.height <= screen.height, "The ring is not on the first screen");
+  // On a phone, the script follows the ring.
+  const script = await page.locator(".example", { hasText: "createCluster" }).boundingBox();
+  const screens = screen.width > screen.height ? 1 : 2;
+  assert.ok(script.y + script.height <= screens * screen.height, "The script is too far down");
+  for (const example of await page.locator(".example").all()) {
+    const hidden = await example.evaluate((code) => code.scrollWidth - code.clientWidth);
+    assert.equal(hidden, 0, "An example is clipped");
+  }
 }
 
 async function checkPlayer(page, home) {

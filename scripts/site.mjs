@@ -74,11 +74,15 @@ function writeFrontPage() {
   const [, limits] =
     /id="limits-and-figures"[^]*?(<ul>[^]*?<\/ul>)/.exec(read("_site/manual/index.html")) ?? [];
   if (limits === undefined) throw new Error('The README has no list below "Limits and figures"');
+  const [, crashScript] = /^## Script a crash$[^]*?^```js\n([^]*?)^```$/m.exec(read("README.md")) ??
+    [];
+  if (crashScript === undefined) throw new Error('The README has no code below "Script a crash"');
   const picture = movingPicture(run(), "tall");
   write("crash.svg", picture);
   write("still.svg", picture.replace(/^\.a\d+\{animation.*\n/gm, ""));
   writePage("index.html", {
     title: "troupe: a fault-tolerant actor runtime for Node.js and Deno",
+    crashScript: highlight(crashScript),
     example: highlight(read("site/example.mjs")),
     experiments: tiles("experiment"),
     outages: tiles("outage"),
