@@ -25,7 +25,7 @@ faults:
 expect:
   always: [one-winner-per-epoch, votes-backed]
   eventually: { agreed: 2s }
-  stats: { failover.win.p90: "< 900ms" }
+  stats: { failover.win.max: "< 600ms" }
 until: 6s
 `;
 

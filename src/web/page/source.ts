@@ -1,7 +1,7 @@
 // The interface between the web UI and its data source, which is a simulated or a running cluster.
 
 import type { FaultVerb } from "../../p2p/cluster/mod.ts";
-import type { CheckResult, TraceLine, Verdict } from "../../lab/run/mod.ts";
+import type { CheckResult, Failover, TraceLine, Verdict } from "../../lab/run/mod.ts";
 import type { PlannedFault, PlannedNote } from "../../lab/scenario/mod.ts";
 
 /**
@@ -113,6 +113,8 @@ export const MANUAL_FAULT_PREFIX = "hand-";
 export interface RunOutcome {
   readonly verdict: Verdict;
   readonly checks: readonly CheckResult[];
+  /** The longest finished failover of a saved run. */
+  readonly longestFailover?: Failover | undefined;
 }
 
 /** A scenario and a seed, which together determine a simulated run. */

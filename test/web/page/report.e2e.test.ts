@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { parseScenario, runSchedule } from "../../../src/lab.ts";
 import { reportPage } from "../../../src/web/page/report/report_page.ts";
 import { sampleInput } from "../../lab/report/sample.ts";
 import { noBrowser, openPage } from "../../support/browser.ts";
@@ -71,6 +72,29 @@ test(
     assert.deepEqual(wrong, []);
   },
 );
+
+test("a report of a passing run opens at its longest failover", { skip: noBrowser }, async () => {
+  // A tracker that resigns is replaced much sooner than a tracker that crashes.
+  const { schedule } = await parseScenario(`
+    scenario: three failovers
+    faults:
+      - { at: 1s, do: resign, who: tracker }
+      - { at: 2s, do: crash, who: tracker }
+      - { at: 3s, do: resign, who: tracker }
+    until: 4s`);
+  const lines = [];
+  const result = await runSchedule(schedule, {
+    seed: 1,
+    mode: "sim",
+    onLine: (line) => lines.push(line),
+  });
+  const traced = [{ why: "the run", result, lines }];
+  const html = await reportPage({ ...sampleInput(1), schedule, results: [result], traced });
+  await using dir = await tempDir();
+  await using opened = await openPage(await dir.write("report.html", html));
+  await opened.page.locator(".causes li").first().waitFor();
+  assert.match(await opened.page.locator(".moment").textContent(), /^2\.\d+ s$/);
+});
 
 test("on a phone, a report shows the result of each check", { skip: noBrowser }, async () => {
   await using dir = await tempDir();

@@ -1,6 +1,6 @@
 // Traces the causes of an event, and finds the most important event of a run.
 
-import type { TraceLine } from "../../../lab/run/mod.ts";
+import type { Failover, TraceLine } from "../../../lab/run/mod.ts";
 import type { RunHistory } from "./history.ts";
 
 interface Cause {
@@ -82,8 +82,9 @@ interface KeyEvent {
 const MIN_MARGIN_MS = 20;
 
 /**
- * Finds the event that a report shows first: the first evidence of a failed check, or else the
- * first election win after a fault. The returned time range reaches back to the first fault.
+ * Finds the event that a report shows first: the first evidence of a failed check, or else the win
+ * that ends `failover`, or else the first election win after a fault. The returned time range
+ * reaches back to the start of that failover, or else to the first fault.
  * Returns undefined if there is no such event.
  *
  * @param evidence the sequence numbers of the trace lines that prove a check failed
@@ -91,12 +92,19 @@ const MIN_MARGIN_MS = 20;
 export function findKeyEvent(
   { lines }: Pick<RunHistory, "lines">,
   evidence: readonly number[],
+  failover?: Failover,
 ): KeyEvent | undefined {
+  const proof = lines.find(({ seq }) => evidence.includes(seq));
+  const win = failover &&
+    lines.find(({ kind, epoch }) => kind === "election.win" && epoch === failover.epoch);
+  if (!proof && win) return toKeyEvent(win, failover.win);
   const affected = lines.find(({ kind, t }) => t > 0 && DISRUPTION_KINDS.test(kind));
   const isNext = ({ kind, t }: TraceLine): boolean =>
     kind === "election.win" && affected !== undefined && t >= affected.t;
-  const shown = lines.find(({ seq }) => evidence.includes(seq)) ?? lines.find(isNext);
-  if (shown === undefined) return undefined;
-  const since = affected === undefined ? 0 : Math.max(0, shown.t - affected.t);
-  return { seq: shown.seq, t: shown.t, around: Math.max(MIN_MARGIN_MS, since * 1.25) };
+  const shown = proof ?? lines.find(isNext);
+  return shown && toKeyEvent(shown, affected === undefined ? 0 : shown.t - affected.t);
+}
+
+function toKeyEvent({ seq, t }: TraceLine, msSinceCause: number): KeyEvent {
+  return { seq, t, around: Math.max(MIN_MARGIN_MS, msSinceCause * 1.25) };
 }

@@ -32,10 +32,11 @@ async function prepareEmbeddedRun(
 ): Promise<RunWithLines> {
   const kept = limitTraceLines(lines);
   const { seed = "1", verdict = "inconclusive", checks, fired, mode = "live" } = result;
+  const longestFailover = result.stats?.failovers.toSorted((a, b) => b.all - a.all)[0];
   return {
     why,
     run: describeRun(dropRunSpecificNotes(schedule)),
-    ending: { verdict, checks },
+    ending: { verdict, checks, longestFailover },
     ms: result.ms,
     spec: await createRunSpec(schedule, seed, { mode, fired }),
     repeats: mode === "sim",

@@ -279,6 +279,7 @@ export class PageState {
       const keyEvent = findKeyEvent(
         history,
         ending.checks.flatMap(({ evidence = [] }) => evidence),
+        ending.longestFailover,
       );
       queueMicrotask(() => {
         stop();
