@@ -1,7 +1,7 @@
 // Splits long work across event loop iterations so that heartbeats are not delayed, and applies
 // timeouts to requests.
 
-import type { Clock } from "../../actors/mod.ts";
+import { type Clock, offAbort, onAbort } from "../../actors/mod.ts";
 
 /** Reading and hashing this much takes about 5 ms, well below a heartbeat interval. */
 export const BYTES_PER_YIELD: number = 4 * 2 ** 20;
@@ -117,14 +117,14 @@ export function withExtendableTimeout<T>(
     const end = (settle: () => void): void => {
       ended = true;
       timer[Symbol.dispose]();
-      signal.removeEventListener("abort", onAbort);
+      offAbort(signal, cancel);
       settle();
     };
     const abort = (reason: unknown): void => {
       end(() => reject(reason));
       inner.abort(reason);
     };
-    const onAbort = (): void => abort(signal.reason);
+    const cancel = (): void => abort(signal.reason);
     const timeUp = async (): Promise<void> => {
       const besides = requestExtension === undefined ? 0 : await requestExtension();
       if (ended) return;
@@ -132,7 +132,7 @@ export function withExtendableTimeout<T>(
       else abort(createTimeoutError());
     };
     let timer = clock.setTimeout(() => void timeUp(), ms);
-    signal.addEventListener("abort", onAbort, { once: true });
+    onAbort(signal, cancel);
     callAsync(work, inner.signal).then(
       (value) => end(() => resolve(value)),
       (error) => end(() => reject(error)),
