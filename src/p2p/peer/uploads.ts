@@ -2,7 +2,19 @@
 // downloaded, and bundles of many small files.
 
 import { type ActorContext, transfer } from "../../actors/mod.ts";
-import { type ChunkServer, estimateBundleBytes, packBundle, UploadQueue } from "../sharing/mod.ts";
+import {
+  type ChunkServer,
+  estimateBundleBytes,
+  MAX_BUNDLE_FILES,
+  packBundle,
+  UploadQueue,
+} from "../sharing/mod.ts";
+import { NoChunkError } from "../sharing/errors.ts";
+import {
+  describeBundle,
+  describeChunk,
+  type UploadContent,
+} from "../sharing/upload/upload_priority.ts";
 import type { TransferLimits } from "./args.ts";
 import type { Bundle, Chunk } from "./protocol.ts";
 
@@ -32,7 +44,13 @@ export class Uploads {
 
   /** Reads a chunk into `buffer`, and transfers the buffer back to the requester. */
   chunk(fileId: string, index: number, buffer: ArrayBuffer): Promise<Chunk> {
-    return this.#serve(this.#holder.chunkLength(fileId, index), async () => {
+    // In the queue, the refusal would use up as much of the upload limit as the chunk.
+    if (this.#holder.isAwaited(fileId, index)) {
+      return Promise.reject(new NoChunkError(fileId, index));
+    }
+    const bytes = this.#holder.chunkLength(fileId, index);
+    const content = bytes > 0 ? describeChunk(fileId, index) : undefined;
+    return this.#serve(bytes, content, async () => {
       const length = await this.#holder.readChunk(fileId, index, buffer);
       return transfer({ buffer, length }, [buffer]);
     });
@@ -40,7 +58,11 @@ export class Uploads {
 
   /** Reads as many single-chunk files as fit into `buffer`, and transfers the buffer back. */
   bundle(fileIds: readonly string[], buffer: ArrayBuffer): Promise<Bundle> {
-    return this.#serve(estimateBundleBytes(this.#holder, fileIds, buffer), async () => {
+    const bytes = estimateBundleBytes(this.#holder, fileIds, buffer);
+    const content = bytes > 0
+      ? describeBundle(fileIds.slice(0, MAX_BUNDLE_FILES).filter((id) => this.#holder.has(id)))
+      : undefined;
+    return this.#serve(bytes, content, async () => {
       const lengths = await packBundle(this.#holder, fileIds, buffer);
       const files = fileIds.map((fileId) => this.#holder.find(fileId)?.file);
       const mtimes = files.map((file) => file?.mtime ?? 0);
@@ -59,11 +81,15 @@ export class Uploads {
   }
 
   /** Runs `work`, which uploads `bytes` bytes, when the queue admits the current requester. */
-  async #serve<T>(bytes: number, work: () => Promise<T>): Promise<T> {
+  async #serve<T>(
+    bytes: number,
+    content: UploadContent | undefined,
+    work: () => Promise<T>,
+  ): Promise<T> {
     const requester = this.#requester;
     const signal = this.#ctx.request?.signal ?? this.#ctx.signal;
     try {
-      return await this.#queue.serve(requester, bytes, signal, work);
+      return await this.#queue.serve(requester, bytes, signal, work, content);
     } catch (error) {
       const { code } = error as { code?: unknown };
       if (INVALID_REQUEST_CODES.includes(String(code))) this.#queue.recordOffence(requester);

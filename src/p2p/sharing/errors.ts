@@ -82,8 +82,8 @@ export class NotSharedError extends SharingError {
 }
 
 /**
- * A peer was asked for a chunk that it has not downloaded yet. The downloading peer requests the
- * chunk from another holder.
+ * A peer has not downloaded the requested chunk yet, or saves its limited upload rate for rarer
+ * chunks. The downloading peer chooses another holder or another chunk.
  */
 export class NoChunkError extends SharingError {
   readonly code = "no_chunk";
@@ -91,7 +91,7 @@ export class NoChunkError extends SharingError {
   readonly index: number;
 
   constructor(fileId: string, index: number) {
-    super(`This peer does not have chunk ${index} of ${shortId(fileId)}`);
+    super(`This peer cannot send chunk ${index} of ${shortId(fileId)} now`);
     this.index = index;
   }
 }
@@ -353,4 +353,10 @@ export function escapeName(name: unknown): string {
     ? `${name.slice(0, MAX_SHOWN_NAME_LENGTH - 1)}…`
     : name;
   return `"${cut.replace(UNPRINTABLE, (found) => `\\u{${found.codePointAt(0)!.toString(16)}}`)}"`;
+}
+
+/** Returns the code of an error that may come from another thread, or an empty string. */
+export function codeOf(error: unknown): string {
+  const code = typeof error === "object" && error !== null && "code" in error ? error.code : "";
+  return typeof code === "string" ? code : "";
 }

@@ -90,3 +90,12 @@ export const MANIFEST_LIMITS: ManifestLimits = {
 
 /** The maximum number of file names in one `owns` request. */
 export const MAX_NAMES_PER_REQUEST = 1_000;
+
+/**
+ * A download drops a holder that refuses this many of the chunks that it has listed, while no chunk
+ * arrives. Such a holder could stall the download forever.
+ */
+export const MAX_NO_CHUNK_REPLIES = 32;
+
+/** How many holders a download asks for their state at a time, however many there are. */
+export const HOLDER_SAMPLE_SIZE = 5;

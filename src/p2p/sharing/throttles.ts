@@ -176,6 +176,16 @@ export class RateLimit {
     for (const wake of [...this.#waiting]) wake();
   }
 
+  /** Whether the last caller has overdrawn the bucket, so that the next caller must wait. */
+  get isOverdrawn(): boolean {
+    return this.#perMs !== Infinity && this.#credit < 0;
+  }
+
+  /** Counts `bytes` without waiting. A caller that chooses its data late first awaits `take(0)`. */
+  spend(bytes: number): void {
+    this.#credit -= bytes;
+  }
+
   /**
    * Returns a rate-limiting function for one download. It works like {@linkcode take}, but its
    * calls wait in sequence. Otherwise, a download with many open requests would reserve seconds of
