@@ -20,7 +20,7 @@ const entry = (name: string): string[] => [
   join(root(), "deno" in process.versions ? `src/${name}.ts` : `dist/src/${name}.d.ts`),
 ];
 
-const PRELUDE = `import { createCluster, createSystem } from "troupe";
+const PRELUDE = `import { createCluster, createSystem, nextEvent } from "troupe";
 import type { ActorContext, ActorSystem, Cluster, ClusterEventMap, EventOf } from "troupe";
 import type { SystemEvent, SystemEventMap } from "troupe";
 import type { Controls, Happened, LabEventMap } from "troupe/lab";
@@ -91,6 +91,21 @@ test("every event and field in docs/events.md has a type", () => {
     return `[${fields.replaceAll("`", '"').trim()}] satisfies (keyof ${map}["${kind}"])[];`;
   });
   assert.deepEqual(compile(checks.join("\n")), new Map());
+});
+
+test("nextEvent() types its result and `where` by the kind", () => {
+  const wrong = [
+    'nextEvent(cluster, "peer.up", { where: { peer: 1 } });',
+    'nextEvent(cluster, "peer.up", { where: { pear: "peer-1" } });',
+  ];
+  const errors = compile(`
+    (await nextEvent(cluster, "peer.up", { where: { peer: "peer-1" } })).data.peer.length;
+    nextEvent(cluster, "supervisor.restart", { where: ({ data }) => data.delay > 0 });
+    nextEvent(cluster, "order.paid", { where: { id: 1 } });
+    nextEvent(cluster, kind, { where: ({ at }) => at > 0 });
+    ${wrong.join("\n")}`);
+  assert.deepEqual([...errors.keys()], wrong);
+  assert.ok(complete('nextEvent(cluster, "|")').includes("peer.up"));
 });
 
 test("listeners and waits narrow an event by its kind", () => {

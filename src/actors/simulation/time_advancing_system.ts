@@ -6,6 +6,7 @@ import { labelOf } from "../ids.ts";
 import { offAbort, onAbort } from "../cell/lifetime.ts";
 import type {
   ActorDefinition,
+  ActorId,
   ActorRef,
   AnyRef,
   Down,
@@ -104,6 +105,11 @@ export class TimeAdvancingSystem implements SimulatedSystem {
 
   kill(ref: AnyRef): Promise<ExitReason> {
     return this.#world.wait(`${ref} to exit`, this.#inner.kill(ref));
+  }
+
+  /** Calls through this ref do not advance virtual time. */
+  createRef<P extends Methods<P>>(id: ActorId, name: string): ActorRef<P> {
+    return this.#inner.createRef(id, name);
   }
 
   terminate(node: NodeId): boolean {

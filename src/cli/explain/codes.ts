@@ -26,6 +26,7 @@ export const CODES: Readonly<Record<string, string>> = {
   demand: "A c.eventually assertion in a scenario program did not become true in time, so the run fails. Inspect the run with troupe replay, or increase within.",
   disk_failed: "A disk error stopped a download. The verified chunks are kept. Fix the disk problem, then download the file again to resume.",
   electorate: "A change to the voter set was rejected or interrupted. The error message gives the reason. Retry when a tracker is elected and a quorum of voters responds.",
+  event_timeout: "A cluster did not emit an expected event in time. Call nextEvent() before the action that causes the event, and check its options where and timeout.",
   exists: "A download cannot be saved because its path is taken by a file or folder that troupe does not overwrite. Move or rename that file or folder.",
   failed: "A peer could not complete a command because of an unexpected error. The error message and cause describe the underlying error.",
   fault: "A scenario could not inject a fault, for example because no peer matched the fault's target. If the target is a role such as candidate, trigger the fault with an event instead of at a fixed time.",

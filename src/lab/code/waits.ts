@@ -1,9 +1,10 @@
 // Lets a scenario program wait for an event, for agreement on a tracker, or for a failover.
 
-import { type SystemEvent, TroupeError } from "../../actors/mod.ts";
+import { TroupeError } from "../../actors/mod.ts";
 import type { Agreement, ClusterEventMap } from "../../p2p/cluster/mod.ts";
 import type { Failover } from "../results/run_result.ts";
-import { matchesEventKind, matchesFields } from "../run/triggers.ts";
+import { matchesFields, waitForEvent } from "../../p2p/cluster/events/wait_for_event.ts";
+import { matchesEventKind } from "../run/triggers.ts";
 import type { ClusterSubject } from "../run/cluster/cluster_subject.ts";
 import type { Experiment } from "../run/experiment.ts";
 import { failoversOf } from "../run/cluster/failovers.ts";
@@ -62,30 +63,15 @@ export class Waits {
   ): Promise<Happened> {
     const experiment = this.#experiment;
     const ms = readDuration(within);
-    const matches = (event: SystemEvent): boolean =>
-      matchesEventKind(event.kind, kind) && matchesFields(event.data, where);
-    return new Promise((resolve, reject) => {
-      const end = (): void => {
-        subscription[Symbol.dispose]();
-        timer[Symbol.dispose]();
-        this.#signal?.removeEventListener("abort", abort);
-      };
-      const abort = (): void => {
-        end();
-        reject(this.#signal?.reason);
-      };
-      const timer = experiment.at(experiment.now() + ms, () => {
-        end();
-        reject(new NeverHappenedError(kind, ms));
-      });
-      const subscription = experiment.recorder.subscribe((event) => {
-        if (!matches(event)) return;
-        end();
-        const { data } = event;
-        resolve({ kind: event.kind, t: experiment.now(), peer: String(data["peer"] ?? ""), data });
-      });
-      this.#signal?.addEventListener("abort", abort, { once: true });
-      if (this.#signal?.aborted) abort();
+    return waitForEvent<Happened>({
+      subscribe: (listener) =>
+        experiment.recorder.subscribe(({ kind, data }) =>
+          listener({ kind, t: experiment.now(), peer: String(data["peer"] ?? ""), data })
+        ),
+      matches: (event) => matchesEventKind(event.kind, kind) && matchesFields(event.data, where),
+      startTimer: (fn) => experiment.at(experiment.now() + ms, fn),
+      createTimeoutError: () => new NeverHappenedError(kind, ms),
+      signals: [this.#signal],
     });
   }
 

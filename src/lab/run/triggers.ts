@@ -1,6 +1,7 @@
 // Schedules the triggers of faults and workload actions: at a fixed time, periodically, or on an
 // event.
 
+import { matchesFields } from "../../p2p/cluster/events/wait_for_event.ts";
 import type { Random, SystemEvent } from "../../actors/mod.ts";
 import type { Trigger } from "../scenario/schedule.ts";
 import { nextOnGrid, roundToGrid, sampleSpan } from "./randomness.ts";
@@ -93,14 +94,6 @@ function armEvent(
 /** The trigger may omit the `election.` prefix, so `win` matches `election.win`. */
 export function matchesEventKind(kind: string, triggerKind: string): boolean {
   return kind === triggerKind || kind === `election.${triggerKind}`;
-}
-
-/** Returns whether every field of `where` has the same value in `data`. */
-export function matchesFields(
-  data: Readonly<Record<string, unknown>>,
-  where: Readonly<Record<string, unknown>>,
-): boolean {
-  return Object.entries(where).every(([key, value]) => data[key] === value);
 }
 
 const NOOP_DISPOSABLE: Disposable = { [Symbol.dispose]: () => {} };

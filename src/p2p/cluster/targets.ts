@@ -46,6 +46,12 @@ export function resolveTarget(target: Target, view: ClusterView): string {
   throw new InvalidOptionError("peer", text, `one of ${[...view.keys()].join(", ")}, or tracker`);
 }
 
+/** Returns whether `target` is `tracker`, a number or the ID of a known peer. */
+export function addressesPeer(target: Target, view: ClusterView): boolean {
+  const text = String(target).trim();
+  return /^(tracker|\d+)$/.test(text) || view.has(text);
+}
+
 /** Returns the ID of the local peer with this number, or `peer-<number>` if there is none. */
 function localPeerByNumber(number: number, view: ClusterView): string {
   const own = [...view.values()].find(({ id, machine }) =>

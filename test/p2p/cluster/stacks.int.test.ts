@@ -1,5 +1,5 @@
 import { test } from "node:test";
-import { createCluster } from "../../../src/mod.ts";
+import { createCluster, nextEvent } from "../../../src/mod.ts";
 import { assertNamesCaller } from "../../support/stacks.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 
@@ -16,6 +16,7 @@ for (const runtime of ["threads", "simulation"] as const) {
     await assertNamesCaller("not_found", () => peer.downloadFolder("missing"));
     await assertNamesCaller("missing_folder", () => peer.share(`${dir.path}/missing`));
     await assertNamesCaller("no_tracker", () => cluster.tracker({ above: epoch + 9, timeout: 20 }));
+    await assertNamesCaller("event_timeout", () => nextEvent(cluster, "peer.up", { timeout: 20 }));
     await cluster.stop(1);
     await assertNamesCaller("noproc", () => peer.search("a"));
   });

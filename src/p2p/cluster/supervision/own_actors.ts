@@ -1,6 +1,5 @@
 // Crashes, stops and starts the actors in a cluster's option `children`.
 
-import { InvalidOptionError } from "../../../actors/mod.ts";
 import { expectRestart } from "../../../actors/runtime/core/faults/expect_restart.ts";
 import {
   type AnyChildSpec,
@@ -13,6 +12,7 @@ import type { ClusterContext } from "../context.ts";
 import { KeyedLock, type PeerControls } from "../peers/peer_lifecycle.ts";
 import { CHILD_SUPERVISOR } from "./settings.ts";
 import type { SupervisorRequest } from "./supervision_tree.ts";
+import { alreadyDownError, checkActorCrashKind, temporaryChildError } from "./target_errors.ts";
 
 /** The user's actors, which are addressed by their name or their child ID. */
 export class OwnActors implements PeerControls {
@@ -36,18 +36,13 @@ export class OwnActors implements PeerControls {
   }
 
   async crash(name: string, how: CrashKind, hold: boolean): Promise<void> {
-    if (how !== "terminate") {
-      throw new InvalidOptionError("how", how, `terminate, because "${name}" is not a peer`);
-    }
+    checkActorCrashKind(name, how);
     const { faults, system } = this.#cluster;
     const { id } = hold ? this.#findRestartable(name) : this.#find(name)!;
     await this.#lock.runExclusive(id, async () => {
       const children = await this.#ask((ask) => ask.whichChildren());
       const ref = children.find((each) => each.id === id)?.ref;
-      if (typeof ref !== "object") {
-        const message = `"${name}" is already down. Restart it first`;
-        throw new InvalidOptionError("actor", name, "an actor that is running", { message });
-      }
+      if (typeof ref !== "object") throw alreadyDownError(name);
       faults.announce("crash", [name], { how });
       if (hold) this.#held.add(id);
       await system.kill(ref);
@@ -98,9 +93,6 @@ export class OwnActors implements PeerControls {
   #findRestartable(name: string): AnyChildSpec {
     const spec = this.#find(name)!;
     if (spec.restart !== "temporary") return spec;
-    throw new InvalidOptionError("actor", name, "a child that is not temporary", {
-      message: `"${name}" cannot start again, because it is a temporary child`,
-      hint: 'Give it restart: "permanent" or "transient".',
-    });
+    throw temporaryChildError(name);
   }
 }

@@ -6,7 +6,7 @@ import { CrashReports } from "../../../actors/runtime/core/events/crash_reports.
 import { REGISTRY_ID } from "../../../actors/runtime/core/registry_controls.ts";
 import type { AnyChildSpec } from "../../../actors/supervision/mod.ts";
 import type { ClusterBackend } from "../cluster_backend.ts";
-import { CHILD_SUPERVISOR } from "./settings.ts";
+import { CHILD_SUPERVISOR, isBuiltInName } from "./settings.ts";
 import type { LiveEvent } from "../../../actors/runtime/core/events/event_map.ts";
 
 /** How long the report of a restart waits for the report of the crash that caused it. */
@@ -23,8 +23,7 @@ export function createOwnCrashLog(
   return (event) => {
     const { name = "", node, data } = event;
     if (name === "" && data["id"] === REGISTRY_ID) return;
-    // Each other actor that the cluster itself runs on the main thread has a name with such a prefix.
-    const isOwn = ownNames.has(name) || (node === "main" && !/^(p2p|troupe)\./.test(name));
+    const isOwn = ownNames.has(name) || (node === "main" && !isBuiltInName(name));
     if (isOwn) reports.handleEvent(event as LiveEvent);
   };
 }

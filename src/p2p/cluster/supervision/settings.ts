@@ -13,6 +13,11 @@ export const CHILD_SUPERVISOR = "p2p.children";
 
 const SUPERVISOR_KEYS: readonly string[] = ["strategy", "backoff", "intensity", "periodMs"];
 
+/** Returns whether `name` has a prefix of the actors that the cluster itself runs. */
+export function isBuiltInName(name: string): boolean {
+  return /^(p2p|troupe)\./.test(name);
+}
+
 /** Returns whether the peers have their own supervisor below the root. */
 export function isNested({ supervisor, children }: ClusterSettings): boolean {
   return supervisor !== undefined || children !== undefined;

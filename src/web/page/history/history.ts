@@ -1,7 +1,8 @@
 // Indexes the trace of a run, so that the web UI can look up the state at any time.
 
 import { type Narration, TraceNarrator } from "../../../p2p/cluster/events/narrate.ts";
-import { matchesEventKind, matchesFields } from "../../../lab/run/triggers.ts";
+import { matchesFields } from "../../../p2p/cluster/events/wait_for_event.ts";
+import { matchesEventKind } from "../../../lab/run/triggers.ts";
 import type { TraceLine } from "../../../lab/run/mod.ts";
 import type { PlannedNote } from "../../../lab/scenario/mod.ts";
 import { peerOf } from "../../../p2p/peer/args.ts";

@@ -111,7 +111,7 @@ export class ActorDirectory {
   }
 
   /** Prefers a running actor, because the name of an exited thread can pass to another thread. */
-  #findByName(name: string): DirectoryEntry | undefined {
+  findByName(name: string): DirectoryEntry | undefined {
     const named = this.#entries.get(name);
     if (named !== undefined && this.isUp(named)) return named;
     const aliased = [...this.#entries.values()].filter(({ alias }) => alias && alias === name);
@@ -127,7 +127,7 @@ export class ActorDirectory {
     const { id, name = id }: { id?: ActorId; name?: string } = typeof actor === "string"
       ? { id: actor as ActorId }
       : Object(actor);
-    const entry = this.#running.get(id as ActorId) ?? this.#findByName(name as string);
+    const entry = this.#running.get(id as ActorId) ?? this.findByName(name as string);
     if (entry !== undefined) return entry;
     const names = this.list().map(({ name }) => name);
     throw new InvalidOptionError(

@@ -1,0 +1,68 @@
+// Waits for one event with a time limit, for scripts, scenario programs and the cluster itself.
+
+import { offAbort, onAbort } from "../../../actors/cell/lifetime.ts";
+import { TroupeError } from "../../../actors/mod.ts";
+import { rejectWithAwaitingFrames } from "../../../actors/util/awaiting_frames.ts";
+
+interface EventWait<E> {
+  subscribe(listener: (event: E) => void): Disposable;
+  /** If this function throws, the wait rejects with its error. */
+  matches(event: E): boolean;
+  startTimer(onTimeout: () => void): Disposable | undefined;
+  createTimeoutError(): Error;
+  /** Each signal cancels the wait, which then rejects with the signal's reason. */
+  readonly signals: readonly (AbortSignal | undefined)[];
+}
+
+/** Subscribes synchronously, and removes its listener and its timer before it settles. */
+export function waitForEvent<E>(wait: EventWait<E>): Promise<E> {
+  const { signals } = wait;
+  return new Promise((resolve, reject) => {
+    for (const signal of signals) signal?.throwIfAborted();
+    const cleanUp = (): void => {
+      subscription[Symbol.dispose]();
+      timer?.[Symbol.dispose]();
+      for (const signal of signals) offAbort(signal, abort);
+    };
+    const abort = (): void => {
+      cleanUp();
+      reject(signals.find((signal) => signal?.aborted)?.reason);
+    };
+    const timer = wait.startTimer(() => {
+      cleanUp();
+      rejectWithAwaitingFrames({ resolve, reject }, wait.createTimeoutError);
+    });
+    const subscription = wait.subscribe((event) => {
+      try {
+        if (!wait.matches(event)) return;
+        resolve(event);
+      } catch (error) {
+        reject(error);
+      }
+      cleanUp();
+    });
+    for (const signal of signals) onAbort(signal, abort);
+  });
+}
+
+/** Returns whether every field of `where` has the same value in `data`. */
+export function matchesFields(
+  data: Readonly<Record<string, unknown>>,
+  where: Readonly<Record<string, unknown>>,
+): boolean {
+  return Object.entries(where).every(([key, value]) => data[key] === value);
+}
+
+/**
+ * A cluster did not emit an expected event in time. Call `nextEvent()` before the action that causes
+ * the event, and check its options `where` and `timeout`.
+ */
+export class EventTimeoutError extends TroupeError {
+  /** The error code, `event_timeout`. */
+  readonly code = "event_timeout";
+
+  /** Creates the error for a wait for `what` that exceeded `timeout` milliseconds. */
+  constructor(what: string, timeout: number) {
+    super(`Timed out after ${timeout} ms waiting for ${what}`);
+  }
+}
