@@ -358,9 +358,9 @@ export class SimulatedWorld {
     return this.#world.wait(description, work);
   }
 
-  /** Keeps virtual time advancing until the result is disposed. */
+  /** Keeps virtual time advancing for a listener, until the result is disposed. */
   hold(): Disposable {
-    return this.#world.hold();
+    return this.#world.hold("listener");
   }
 
   /** Calls `fn` after `ms` virtual milliseconds. */
@@ -370,7 +370,7 @@ export class SimulatedWorld {
 
   /** Calls `fn` at the virtual `time`, or now if it has passed. Keeps time advancing until then. */
   at(time: number, fn: () => void): Disposable {
-    const hold = this.#world.hold();
+    const hold = this.#world.hold("timer");
     const event = new CallbackEvent(undefined, "timer outside", () => {
       hold[Symbol.dispose]();
       fn();

@@ -10,6 +10,7 @@ import { type Invariant, Invariants } from "./loop/invariants.ts";
 import { type PendingResult, PendingResults, trackObservers } from "./loop/pending_results.ts";
 import { type RealCall, RealWork } from "./loop/real_work.ts";
 import { TimedWaits } from "./loop/timed_waits.ts";
+import { UnattendedRun } from "./loop/unattended_run.ts";
 import type { WorldEvent } from "./thread_loop.ts";
 import { addAwaitingFrames, leadTo } from "../util/awaiting_frames.ts";
 
@@ -215,12 +216,13 @@ export class World {
    * Keeps virtual time advancing until the result is disposed. Normally, time advances only while
    * the test awaits a promise. This method is for a test that waits for a callback instead.
    */
-  hold(): Disposable {
+  hold(holder: "listener" | "timer"): Disposable {
     const ignore = (): void => {};
     const remove = this.#pendingResults.add({
       since: this.#now,
       description: "",
       survivesDeadlock: true,
+      isListener: holder === "listener",
       reject: ignore,
       markHandled: ignore,
     });
@@ -338,6 +340,7 @@ export class World {
 
   async #runLoop(): Promise<void> {
     let idle = false;
+    const unattended = new UnattendedRun();
     await this.#yieldToEventLoop();
     while (this.#shouldAdvance()) {
       if (this.isTimePaused) {
@@ -349,6 +352,10 @@ export class World {
         idle = false;
         if (!this.awaited) await this.#yieldUnreferenced();
         if (this.#shouldAdvance()) await this.#runBurst();
+        unattended.check(
+          this.#timedWaits.size === 0 && this.#pendingResults.hasOnlyListeners,
+          this.#waitCount,
+        );
       } else if (idle) {
         if (!this.#reportDeadlock()) break;
         await this.#yieldToEventLoop();

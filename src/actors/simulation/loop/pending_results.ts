@@ -9,6 +9,8 @@ export interface PendingResult {
   readonly survivesDeadlock: boolean;
   /** Whether the promise is awaited or has a handler. Set only with `survivesDeadlock`. */
   isObserved?: boolean;
+  /** Whether this entry stands for a listener, which has no result that could end the wait. */
+  readonly isListener?: boolean;
   readonly reject: (error: Error) => void;
   /** Suppresses the unhandled rejection of the wait's promise. */
   readonly markHandled: () => void;
@@ -33,6 +35,11 @@ export class PendingResults {
 
   get size(): number {
     return this.#pending.size;
+  }
+
+  get hasOnlyListeners(): boolean {
+    for (const { isListener } of this.#pending) if (!isListener) return false;
+    return this.size > 0;
   }
 
   /** The newest pending result. An ask takes precedence over a `down()`, which may not be awaited. */
