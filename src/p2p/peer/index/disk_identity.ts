@@ -1,8 +1,8 @@
-// Recognizes a disk, whichever device number it gets when it is mounted.
+// Recognizes a directory, and a disk whichever device number it gets when it is mounted.
 
 import type { Disk, FileStat } from "../../../actors/mod.ts";
 import { ignoreDiskError } from "../../../actors/disk.ts";
-import { findMountPoint } from "./shared_folders.ts";
+import type { FileVersion } from "../../sharing/mod.ts";
 
 /** The root file system needs no further identity, because it cannot be absent. */
 const SYSTEM_DISK = "/";
@@ -61,4 +61,43 @@ async function findTopDirectory(
     if (point.length > top.length && `${path}/`.startsWith(`${point}/`)) top = point;
   }
   return top;
+}
+
+/** Distinguishes a directory from earlier ones at the same path, even if the inode was reused. */
+export function identityOf(
+  { device, inode, born }: Pick<FileVersion, "device" | "inode" | "born">,
+): string {
+  return `${device} ${inode} ${born}`;
+}
+
+export function isSameDirectory(a: FileStat | FileVersion, b: FileStat): boolean {
+  // On a file system without creation times, Node.js may report the time of the last change.
+  const lacksCreationTime = a.born === a.ctime && b.born === b.ctime;
+  return a.device === b.device && a.inode === b.inode && (a.born === b.born || lacksCreationTime);
+}
+
+/**
+ * Returns the nearest mount point at or above `path`. Returns an empty string if `path` is on the
+ * root file system or does not exist.
+ *
+ * @param stat the metadata of `path`
+ */
+export async function findMountPoint(
+  disk: Disk,
+  path: string,
+  stat: FileStat | undefined,
+): Promise<string> {
+  const device = stat?.device;
+  if (device === undefined) return "";
+  for (let end = lastSeparator(path); end >= 0; end = lastSeparator(path)) {
+    // Only the root of a file system or drive ends with a separator.
+    const parent = path.slice(0, /^(?:\w:)?$/.test(path.slice(0, end)) ? end + 1 : end);
+    if ((await disk.stat(parent))?.device !== device) return path;
+    path = path.slice(0, end);
+  }
+  return "";
+}
+
+function lastSeparator(path: string): number {
+  return Math.max(path.lastIndexOf("/"), path.lastIndexOf("\\"));
 }

@@ -41,7 +41,8 @@ import {
 import { Origins } from "./origins.ts";
 import { copyPublished, findNameIn, wasPublishedAs } from "./published_names.ts";
 import { RenameCache } from "./rename_cache.ts";
-import { DOWNLOAD_FOLDER_NUMBER, nameBelow, type SharedFolders } from "./shared_folders.ts";
+import { nameBelow } from "./share_paths.ts";
+import { DOWNLOAD_FOLDER_NUMBER, type SharedFolders } from "./shared_folders.ts";
 import { SharedNames, withIdSuffix } from "./shared_names.ts";
 
 /** The number of records of unshared paths that are kept: the most files and folders of a peer. */

@@ -4,7 +4,8 @@ import type { ManifestStore, TimeSlicer } from "../../sharing/mod.ts";
 import type { FileIndex } from "./file_index.ts";
 import type { IndexNotes } from "./index_notes.ts";
 import { findNameIn } from "./published_names.ts";
-import { nameBelow, type SharedFolders } from "./shared_folders.ts";
+import { nameBelow } from "./share_paths.ts";
+import type { SharedFolders } from "./shared_folders.ts";
 
 interface IndexState {
   readonly folders: SharedFolders;

@@ -5,12 +5,9 @@ import { type ActorContext, DiskError } from "../../../actors/mod.ts";
 import { type KnownPath, restoreFromLogs, type StoreContents } from "../../sharing/mod.ts";
 import type { FileIndex } from "./file_index.ts";
 import type { IndexNotes, StateWriter, StoreName } from "./index_notes.ts";
-import {
-  DOWNLOAD_FOLDER_NUMBER,
-  type DownloadRoot,
-  isSameDirectory,
-  type SharedFolders,
-} from "./shared_folders.ts";
+import { isSameDirectory } from "./disk_identity.ts";
+import type { DownloadRoot } from "./download_directory.ts";
+import { DOWNLOAD_FOLDER_NUMBER, type SharedFolders } from "./shared_folders.ts";
 import { forgetHiddenDownloads, resolveConflicts } from "./stored_index.ts";
 
 interface IndexLoaderOptions {
@@ -57,8 +54,8 @@ export class IndexLoader {
   async downloads(): Promise<string> {
     const { ctx, folders } = this.#options;
     await this.loaded();
-    const root = await folders.ensureDownloadRoot(ctx.disk);
-    if (this.#loadedRoot !== folders.downloadRoot) {
+    const root = await folders.downloads.ensureRoot(ctx.disk);
+    if (this.#loadedRoot !== folders.downloads.root) {
       this.#lateLoading ??= this.#loadDownloadsLate(root).finally(() => {
         this.#lateLoading = undefined;
       });
@@ -102,7 +99,7 @@ export class IndexLoader {
     if (path === undefined) return;
     const stat = await disk.stat(path).catch(ignoreDiskError);
     if (stat === undefined) return;
-    if (folders.confirmDownloadRoot(path, stat) && this.#loadedRoot === folders.downloadRoot) {
+    if (folders.downloads.confirmRoot(path, stat) && this.#loadedRoot === folders.downloads.root) {
       return;
     }
     await this.downloads().catch(ignoreDiskError);
@@ -125,7 +122,7 @@ export class IndexLoader {
    */
   async #loadDownloads(): Promise<boolean> {
     const { ctx, folders, notes, restore, onReplaced } = this.#options;
-    const [former, current] = [this.#loadedRoot, folders.downloadRoot!];
+    const [former, current] = [this.#loadedRoot, folders.downloads.root!];
     const stored = await notes.loadDownloads(current.path);
     this.#loadedRoot = current;
     const known = former === undefined ? stored.known : await this.#merge(former, current, stored);

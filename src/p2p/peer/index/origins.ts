@@ -33,7 +33,7 @@ export class Origins {
 
   /** Returns the identifiers of a shared folder, which are the same after a restart. */
   shareOf(folder: number): Omit<Origin, "n"> {
-    const identity = this.#folders.identity(folder);
+    const identity = this.#folders.states.identity(folder);
     const known = this.#shares[folder];
     if (known !== undefined && known.identity === identity) return known;
     const idOf = (text: string): string =>

@@ -35,7 +35,8 @@ import type { OwnStores } from "./own_stores.ts";
 import type { HashingProgress } from "./scan/hash_queue.ts";
 import { MissedChangeDetector } from "./scan/missed_changes.ts";
 import { type ScanFindings, ScanQueue, type StartScanOptions } from "./scan/scan_queue.ts";
-import { type FolderPart, type ShareBounds, SharedFolders } from "./shared_folders.ts";
+import type { FolderPart } from "./folder_states.ts";
+import { type ShareBounds, SharedFolders } from "./shared_folders.ts";
 import { listStoreEntries, restoreIndex } from "./stored_index.ts";
 import { Tombstones } from "./tombstones.ts";
 
@@ -224,8 +225,8 @@ export class SharedFiles implements AsyncDisposable {
     if (!this.#isListed || this.isRecordingRenames) return undefined;
     return this.folders.numbers.flatMap((number) => {
       const { by, dir } = this.index.origins.shareOf(number);
-      if (this.folders.offline(number).has("")) return [OFFLINE_SHARE + by];
-      if (!this.folders.isCompletelyIndexed(number)) return [];
+      if (this.folders.states.offline(number).has("")) return [OFFLINE_SHARE + by];
+      if (!this.folders.states.isCompletelyIndexed(number)) return [];
       return dir === undefined ? [by] : [by, dir];
     });
   }
@@ -310,7 +311,7 @@ export class SharedFiles implements AsyncDisposable {
     const confirm = (): FolderPart[] =>
       confirmDeletions
         ? [...new Set([path, real])].flatMap((each) =>
-          this.folders.confirm(each, stat !== undefined)
+          this.folders.states.confirm(each, stat !== undefined)
         )
         : [];
     const parts = confirm();

@@ -10,7 +10,7 @@ import {
 } from "../../sharing/mod.ts";
 import type { DownloadContext } from "../download/download_context.ts";
 import { NoTrackerError } from "../errors.ts";
-import type { FolderPart } from "../index/shared_folders.ts";
+import type { FolderPart } from "../index/folder_states.ts";
 import { FolderMirror } from "../tracker/folder_mirror.ts";
 
 /**
@@ -33,7 +33,7 @@ export async function confirmUnrecordedDeletions(
   const slicer = new TimeSlicer(clock);
   for (const copy of mirror.copies()) {
     await slicer.yieldIfDue();
-    if (!folders.isCompletelyIndexed(folder)) break;
+    if (!folders.states.isCompletelyIndexed(folder)) break;
     const [name, { origin }] = [originalNameOf(copy), copy];
     if (origin === undefined || !`${name}/`.startsWith(prefix)) continue;
     if ([...parentFoldersOf(name), name].some(isRefused)) continue;

@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runLine } from "../../../../src/cli/console/run_line.ts";
 import { ConsoleSession, type SessionOptions } from "../../../../src/cli/console/session.ts";
-import { SharedFolders } from "../../../../src/p2p/peer/index/shared_folders.ts";
+import { FolderStates } from "../../../../src/p2p/peer/index/folder_states.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 
 /** Starts an owner with `files` and one photo on each of `disks`, and a follower of everything. */
@@ -230,7 +230,7 @@ test("a file that is edited on a bare mount point does not overwrite the followe
 for (const old of ["still shared", "unshared", "unshared before a restart"]) {
   test(`a disk stays offline if its shared folder moves and the old path is ${old}`, async (t) => {
     // Followers recognize a moved folder by its creation time, which simulated disks lack.
-    t.mock.method(SharedFolders.prototype, "identity", () => "the same directory");
+    t.mock.method(FolderStates.prototype, "identity", () => "the same directory");
     await using world = await follow(["a", "b"], ["usb"]);
     const { cluster } = world;
     const [owner, disk, { shared }] = [cluster.peer(1), cluster.disk(1), cluster.folders(1)];

@@ -16,6 +16,6 @@ for (const target of ["Widgets\tLtd", ".../contract"]) {
     await peer.disk.remove(`${SHARED}/${target}`);
     await peer.scan(refused);
     assert.deepEqual(deletedNames(peer.files), ["contract", "old"]);
-    assert.equal(peer.files.folders.summarizeRefused(1).count, 1);
+    assert.equal(peer.files.folders.states.summarizeRefused(1).count, 1);
   });
 }

@@ -21,11 +21,11 @@ async function isReplacedBy(change: Partial<FileStat>, first = ROOT): Promise<bo
     stat: () => Promise.resolve(stat),
   } as unknown as Disk;
   const folders = new SharedFolders("/downloads", []);
-  await folders.ensureDownloadRoot(disk);
-  const before = folders.downloadRoot;
+  await folders.downloads.ensureRoot(disk);
+  const before = folders.downloads.root;
   stat = { ...ROOT, ...change };
-  await folders.ensureDownloadRoot(disk);
-  return folders.downloadRoot !== before;
+  await folders.downloads.ensureRoot(disk);
+  return folders.downloads.root !== before;
 }
 
 test("another disk or directory replaces the download folder", async () => {

@@ -12,7 +12,8 @@ import {
 } from "../../../sharing/mod.ts";
 import type { FileIndex } from "../file_index.ts";
 import { type IndexedPath, matchesIndexEntry } from "../indexed_path.ts";
-import { DOWNLOAD_FOLDER_NUMBER, identityOf, type SharedFolders } from "../shared_folders.ts";
+import { identityOf } from "../disk_identity.ts";
+import { DOWNLOAD_FOLDER_NUMBER, type SharedFolders } from "../shared_folders.ts";
 import { CHECK_BATCH_FILES, withoutUnchanged } from "./changed_files.ts";
 
 /**
@@ -80,10 +81,10 @@ export class MissedChangeDetector {
       if (folder === DOWNLOAD_FOLDER_NUMBER || folders.only(folder) !== undefined) continue;
       const real = await disk.realPath(folders.path(folder)).catch(ignoreDiskError);
       const stat = real === undefined ? undefined : await disk.stat(real).catch(ignoreDiskError);
-      const isReplaced = (stat && identityOf(stat)) !== folders.availableIdentity(folder);
+      const isReplaced = (stat && identityOf(stat)) !== folders.states.availableIdentity(folder);
       if (isReplaced) onChange(folders.root(folder));
       unwatched ||= isReplaced &&
-        (folders.availableIdentity(folder) !== undefined ||
+        (folders.states.availableIdentity(folder) !== undefined ||
           !this.#listed.has(folders.root(folder)));
       await checkFolder(folders.root(folder), stat);
     }

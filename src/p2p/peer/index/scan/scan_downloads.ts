@@ -30,7 +30,7 @@ interface RunningScan {
  */
 export async function scanDownloads(scan: RunningScan, scope: Scope): Promise<void> {
   const { context: { ctx: { disk }, folders, index }, recorder: { scanTime }, slicer } = scan;
-  if (scope === WHOLE_FOLDER) await folders.ensureDownloadRoot(disk).catch(ignoreDiskError);
+  if (scope === WHOLE_FOLDER) await folders.downloads.ensureRoot(disk).catch(ignoreDiskError);
   if (!index.mayHaveNamesIn(DOWNLOAD_FOLDER_NUMBER)) return;
   const batch: IndexedPath[] = [];
   for (const indexed of listCandidates(index, folders, DOWNLOAD_FOLDER_NUMBER, scope)) {
