@@ -111,6 +111,8 @@ smoke_test() {
   expect smoke down
   expect . run "Z:$checkout/examples/scenarios/tracker_crash.yaml" --sim --runs 1
   expect . report
+  node_exe "Z:$checkout/scripts/test.mjs" /folder_spelling. ||
+    fail "A folder does not work if its name is typed in another case."
   printf '\nThe smoke test passed under Wine.\n'
 }
 

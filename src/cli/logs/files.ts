@@ -5,6 +5,7 @@ import { closeSync, existsSync, fstatSync, openSync, readdirSync, readSync, watc
 import { basename, join } from "node:path";
 import { StringDecoder } from "node:string_decoder";
 import { PRIVATE_FOLDER } from "../../actors/disk.ts";
+import { realPathSync } from "../../actors/runtime/threads/disk/fs_adapters.ts";
 import { compareNatural } from "../../actors/util/text.ts";
 import { latestLogs, LOGS } from "../../p2p/cluster/folders/private_folder.ts";
 import { resolvePeerArgument } from "../faults/arguments.ts";
@@ -132,7 +133,8 @@ export function watchFolder(folder: string, signal: AbortSignal, changed: () => 
   const poll = setInterval(changed, POLL_MS);
   signal.addEventListener("abort", () => clearInterval(poll), { once: true });
   try {
-    const watcher = watch(folder, { signal }, changed);
+    // On Windows, some versions of Node abort if a watched path has a short name such as RUNNER~1.
+    const watcher = watch(realPathSync(folder), { signal }, changed);
     watcher.on("error", () => watcher.close());
   } catch {
     // Ignore the error, which occurs if the system has run out of file watchers. Polling still

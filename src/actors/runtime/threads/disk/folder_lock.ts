@@ -7,7 +7,6 @@ import {
   openSync,
   readFileSync,
   readlinkSync,
-  realpathSync,
   rmSync,
   utimesSync,
   writeSync,
@@ -17,6 +16,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { clearInterval, setInterval } from "node:timers";
 import { DiskError, InvalidOptionError } from "../../../mod.ts";
+import { realPathSync } from "./fs_adapters.ts";
 import { makeFolder } from "./make_folder.ts";
 
 /** The owner of a lock updates the file's modification time to show that it is alive. */
@@ -80,7 +80,7 @@ export function lockRun(folder: string, timeoutMs: number = OWNER_TIMEOUT_MS): D
 /** Creates and locks a downloads folder, so that two peers never write the same partial file. */
 export function lockDownloads(folder: string): Disposable {
   makeFolder(folder);
-  return lock(realpathSync(folder), DOWNLOADS, OWNER_TIMEOUT_MS);
+  return lock(realPathSync(folder), DOWNLOADS, OWNER_TIMEOUT_MS);
 }
 
 /** Creates and locks a hash cache folder. Returns undefined if the folder cannot be locked. */

@@ -19,6 +19,17 @@ const [S_IFMT, S_IFREG] = [0o170000, 0o100000];
  */
 export const UNSUPPORTED_ON_WINDOWS = "EISDIR";
 
+/** Unlike `fs.realpathSync`, also corrects the case of names and expands short names on Windows. */
+export function realPathSync(path: string): string {
+  try {
+    return fs.realpathSync.native(path);
+  } catch (error) {
+    // Some RAM disks and virtual drives on Windows cannot resolve paths.
+    if (!hasSystemCode(error, [UNSUPPORTED_ON_WINDOWS])) throw error;
+    return fs.realpathSync(path);
+  }
+}
+
 /** Runs `work`, and converts any error to a {@linkcode DiskError}. */
 export async function withDiskErrors<T>(
   operation: string,
