@@ -27,7 +27,7 @@ function loadSourceMap(file) {
  */
 export function mapStackTraces(text) {
   return text.replace(
-    /((?:file:\/\/)?(?:\/?[A-Za-z]:)?[/\\][^\s:()]+\.c?js):(\d+):(\d+)/g,
+    /((?:file:\/\/)?(?:\/?[A-Za-z]:)?[/\\][^\s:]+\.c?js):(\d+):(\d+)/g,
     (location, name, line, column) => {
       const file = name.startsWith("file:") ? fileURLToPath(name) : name;
       const entry = loadSourceMap(file)?.findEntry(Number(line) - 1, Number(column) - 1);

@@ -1,4 +1,4 @@
-import { basename, dirname, relative } from "node:path";
+import { basename, dirname, relative } from "node:path/posix";
 import { isolatedDeclarationSync } from "oxc-transform";
 import { put } from "./put.mjs";
 

@@ -1,5 +1,6 @@
 // Implements `scenario(name, body)`, which runs a program against a cluster and checks the run.
 
+import { listLocations } from "../../actors/runtime/core/stack_frames.ts";
 import { toError, TroupeError } from "../../actors/mod.ts";
 import { unlessAborted } from "../../actors/clock.ts";
 import { checkSpelling } from "../../actors/validate.ts";
@@ -166,7 +167,8 @@ function describeProgramError(error: unknown): string {
   const userFrames = stack.split("\n").filter((frame) =>
     ![`${root}src/`, `${root}lib/`, "(node:", "at node:"].some((own) => frame.includes(own))
   );
-  const location = /([^/\\\s(]+:\d+):\d+\)?$/m.exec(userFrames.join("\n"))?.[1];
+  const locations = listLocations(userFrames.join("\n"));
+  const location = locations.map((path) => /([^/\\]+:\d+):\d+$/.exec(path)?.[1]).find(Boolean);
   return error instanceof TroupeError || location === undefined
     ? message
     : `${message} (${location})`;

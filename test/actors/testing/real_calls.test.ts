@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import timersPromises from "node:timers/promises";
+import { runInThisContext } from "node:vm";
 import { actor } from "../../../src/actor.ts";
 import type { SeedOptions, SeedTest } from "../../../src/testing.ts";
 import { everySeed, simulate } from "../../../src/testing.ts";
@@ -104,7 +105,7 @@ describe("ctx.real() in simulation", () => {
     );
     controller.abort();
     const lines = left.match(
-      /outlives ctx\.real\(\): setTimeout at \S+real_calls\.test\.[jt]s:\d+/g,
+      /outlives ctx\.real\(\): setTimeout at .+?real_calls\.test\.[jt]s:\d+/g,
     );
     assert.equal(lines?.length, 2, left);
     const finished = await reportOf(
@@ -113,6 +114,13 @@ describe("ctx.real() in simulation", () => {
       () => timersPromises.setTimeout(1),
     );
     assert.doesNotMatch(finished, /outlives/);
+  });
+
+  it("reports the whole path of a timer if the path has spaces and parentheses", async () => {
+    for (const filename of ["/shop (1)/cart.js", "file:///shop%20(1)/cart.js"]) {
+      const call = runInThisContext("() => void setTimeout(() => {}, 1e6).unref()", { filename });
+      assert.match(await reportOf(call), /setTimeout at \/shop \(1\)\/cart\.js:1\./);
+    }
   });
 
   it("hashes the bytes that crypto.subtle was called with", async () => {

@@ -251,13 +251,13 @@ test("an unsimulated API call is reported with its source line, even in a fresh 
   const line = lines.findIndex((text) => text.includes("fetch(")) + 1;
   assert.match(
     message,
-    new RegExp(`\nAn actor uses fetch at \\S+client\\.[jt]s:${line}, .* ctx\\.real`),
+    new RegExp(`\nAn actor uses fetch at .+client\\.[jt]s:${line}, .* ctx\\.real`),
   );
   // Deno's cannot be replaced.
   if (RUNTIME === "node") {
-    assert.match(message, /\nAn actor uses zlib\.gzip at \S+virtual\.int\.test\.[jt]s:\d+, /);
+    assert.match(message, /\nAn actor uses zlib\.gzip at .+virtual\.int\.test\.[jt]s:\d+, /);
   }
-  assert.match(message, /\nAn actor uses fs\.existsSync at \S+virtual\.int\.test\.[jt]s:\d+, /);
+  assert.match(message, /\nAn actor uses fs\.existsSync at .+virtual\.int\.test\.[jt]s:\d+, /);
 });
 
 test("each world and each of its threads evaluates its own copy of a fresh module", async () => {

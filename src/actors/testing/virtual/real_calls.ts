@@ -1,8 +1,10 @@
 // Finds the source line of a call that leaves the simulation, and reports the real timers that
 // outlive a `ctx.real` callback.
 
+import { unescape } from "node:querystring";
 import timers from "node:timers";
 import timersPromises from "node:timers/promises";
+import { listLocations } from "../../runtime/core/stack_frames.ts";
 import type { SimulatedEnvironment } from "../../simulation/ambient.ts";
 import { withStackLimit } from "../../util/stack_limit.ts";
 import { inSources } from "./bundles.ts";
@@ -28,8 +30,15 @@ export function findCaller(callee: Fn): { isRuntime: boolean; at: string } {
     .filter((frame) => !PROMISIFY_FRAME.test(frame));
   const others = frames.filter((frame) => !RUNTIME_FRAME.test(frame));
   const frame = others.find((one) => !LIBRARY_FRAME.test(one)) ?? others[0] ?? "";
-  const location = /([^\s(]+:\d+):\d+\)?$/.exec(frame)?.[1]?.replace(/^file:\/\//, "");
-  return { isRuntime: RUNTIME_FRAME.test(frames[0] ?? ""), at: location ? ` at ${location}` : "" };
+  const line = findSourceLine(frame);
+  return { isRuntime: RUNTIME_FRAME.test(frames[0] ?? ""), at: line ? ` at ${line}` : "" };
+}
+
+/** Returns the path and line number of a stack frame. */
+function findSourceLine(frame: string): string | undefined {
+  const [location = ""] = listLocations(frame);
+  const [, scheme, line] = /^(file:\/\/)?(.+:\d+):\d+$/.exec(location) ?? [];
+  return scheme && line ? unescape(line) : line;
 }
 
 /** Node.js and Deno set `_destroyed` on a timer that has fired or was cleared. */
