@@ -215,15 +215,17 @@ export class OverloadDetector {
   }
 
   /** Returns the warning only the first time that overload is detected. */
-  takeWarning(): string | undefined {
+  takeWarning(advice?: string): string | undefined {
     const { overload } = this;
     if (overload === undefined || this.#hasWarned) return undefined;
     this.#hasWarned = true;
-    return formatOverloadWarning(overload.lateMs);
+    return formatOverloadWarning(overload.lateMs, advice);
   }
 }
 
-export function formatOverloadWarning(lateMs: number): string {
-  return `this machine is overloaded: threads run ${lateMs} ms late, so healthy trackers lose their lease. ` +
-    "Use fewer peers, or start the cluster with --profile crowd for longer timeouts.";
+const OVERLOAD_ADVICE =
+  "Use fewer peers, or start the cluster with --profile crowd for longer timeouts.";
+
+export function formatOverloadWarning(lateMs: number, advice: string = OVERLOAD_ADVICE): string {
+  return `this machine is overloaded: threads run ${lateMs} ms late, so healthy trackers lose their lease. ${advice}`;
 }

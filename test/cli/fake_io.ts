@@ -12,6 +12,7 @@ export interface RunOptions {
   readonly env?: Record<string, string>;
   readonly cwd?: string;
   readonly tty?: boolean;
+  readonly runtime?: string;
   /** How a person types `troupe` there. */
   readonly called?: string;
   readonly wrong?: Misbehaviour;
@@ -56,7 +57,7 @@ export async function run(argv: readonly string[], options: RunOptions = {}): Pr
     stdout: stdout.stream,
     stderr: stderr.stream,
     env: options.env ?? {},
-    runtime: "node 20",
+    runtime: options.runtime ?? "node 20",
     cwd: options.cwd ?? "/",
     // deno-lint-ignore require-await -- what the constructor throws must come as a rejection
     async createCluster(settings: ClusterOptions) {

@@ -2,7 +2,7 @@
 // events.
 
 import { mkdir, mkdtemp, realpath, rm } from "node:fs/promises";
-import { availableParallelism, loadavg, tmpdir } from "node:os";
+import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Option } from "commander";
 import { pluralize } from "../../actors/util/text.ts";
@@ -20,6 +20,8 @@ import {
   type LiveRegion,
   printProgressPeriodically,
 } from "../terminal/live_region.ts";
+import { isMachineBusy } from "../machine_load.ts";
+import { findUpgradeHint } from "../runtime_version.ts";
 import { parseSizeOption } from "../parser/parse_options.ts";
 import { jsonLine } from "../text/json.ts";
 import { StartupProgress } from "../up/starting.ts";
@@ -120,7 +122,10 @@ async function runDemo(filmSize: number, context: CommandContext): Promise<numbe
     );
   }
   if (!context.quiet) region.log(`\n${formatNextSteps(io.called)}`);
-  return failed === 0 ? EXIT.ok : EXIT.failed;
+  if (failed === 0) return EXIT.ok;
+  const hint = findUpgradeHint(io.runtime);
+  if (hint !== undefined) io.stderr.write(`\n${hint} This is ${io.runtime}.\n`);
+  return EXIT.failed;
 }
 
 interface DemoOutput {
@@ -152,7 +157,8 @@ async function runOnNewCluster(
     context.signal.throwIfAborted();
     print("created a temporary folder of sample files for each of 5 peers; starting the peers");
 
-    const busy = isBusy();
+    // On a busy machine, peers would mistake a slow tracker for a failed one.
+    const busy = await isMachineBusy(context.signal);
     if (busy) {
       print("this machine is busy, so the peers use longer timeouts (--profile crowd)");
     }
@@ -179,8 +185,8 @@ async function runOnNewCluster(
         logEvent(`${colorByTone(narration, out)}${why === undefined ? "" : `, ${why}`}`, ago);
       }
       machine.add(event);
-      const busy = machine.takeWarning();
-      if (busy !== undefined) print(out.yellow(busy));
+      const warning = machine.takeWarning("If a check fails, close other programs and try again.");
+      if (warning !== undefined) print(out.yellow(warning));
     });
     const { beat: ms = STEP_PAUSE_MS } = io;
     const beat = (): Promise<void> => region.live ? pause(ms, signal) : Promise.resolve();
@@ -199,11 +205,6 @@ async function runOnNewCluster(
   } finally {
     if (cluster !== undefined) await closeOrExit(cluster, context);
   }
-}
-
-/** Under such load, peers would mistake a slow tracker for a failed one. */
-function isBusy(): boolean {
-  return (loadavg()[0] ?? 0) > availableParallelism();
 }
 
 /**

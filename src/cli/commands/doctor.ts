@@ -20,6 +20,7 @@ import {
 import { errorText } from "../errors.ts";
 import { EXIT } from "../exit_codes.ts";
 import type { Io } from "../io.ts";
+import { findUpgradeHint } from "../runtime_version.ts";
 import { jsonLine } from "../text/json.ts";
 import { VERSION } from "../../actors/util/version.ts";
 import type { CliCommand } from "./command.ts";
@@ -78,18 +79,14 @@ async function runChecks(io: Io): Promise<Finding[]> {
   ];
 }
 
-/** Checks that the runtime version is supported. For Node, the range is `engines` in package.json. */
+/** Checks that the runtime version is supported. */
 export function checkRuntime(
   { node = "0", deno }: { readonly node?: string | undefined; readonly deno?: string | undefined },
 ): Finding {
-  const [major = 0, minor = 0] = (deno ?? node).split(".").map((part) => parseInt(part));
-  const isAtLeast = (leastMajor: number, leastMinor: number): boolean =>
-    major > leastMajor || (major === leastMajor && minor >= leastMinor);
-  const [found, isSupported, needed] = deno === undefined
-    ? [`node ${node}`, major === 20 ? minor >= 19 : isAtLeast(22, 12), "Node 20.19, 22.12"]
-    : [`deno ${deno}`, isAtLeast(2, 9), "Deno 2.9"];
-  if (isSupported) return { what: "runtime", state: "ok", found };
-  return { what: "runtime", state: "wrong", found, hint: `troupe needs ${needed} or later.` };
+  const found = deno === undefined ? `node ${node}` : `deno ${deno}`;
+  const hint = findUpgradeHint(found);
+  if (hint === undefined) return { what: "runtime", state: "ok", found };
+  return { what: "runtime", state: "wrong", found, hint };
 }
 
 /** Warns if the free memory is too low for 16 worker threads. */

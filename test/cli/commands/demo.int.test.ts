@@ -126,6 +126,29 @@ describe("troupe demo", () => {
     });
   }
 
+  it("does not recommend options that it lacks if the machine is overloaded", async () => {
+    let cluster: FakeCluster | undefined;
+    let isOverloaded = false;
+    const { stdout } = await run(["demo", "--size", "2MiB"], {
+      started: (started) => cluster = started,
+      wrote(text) {
+        if (isOverloaded || !text.includes("all peers follow")) return;
+        isOverloaded = true;
+        for (const peer of ["peer-1", "peer-2"]) cluster!.emit("election.lag", { peer, ms: 300 });
+        cluster!.emit("election.stepdown", { peer: "peer-1", role: "tracker", why: "lease_lost" });
+      },
+    });
+    assert.match(stdout, /overloaded: .* lease\. If a check fails, close other programs/);
+  });
+
+  it("names the required version only if it fails on an old Deno", async () => {
+    const stderrOf = async (runtime: string, corrupt: boolean): Promise<string> =>
+      (await run(["demo", "--size", "2MiB"], { runtime, wrong: { corrupt } })).stderr;
+    assert.match(await stderrOf("deno 2.5.6", true), /needs Deno 2\.9 or later.*deno 2\.5\.6/);
+    assert.equal(await stderrOf("deno 2.8.0", false), "");
+    assert.equal(await stderrOf("deno 2.9.0", true), "");
+  });
+
   it("closes the cluster and removes its files on Ctrl-C", async () => {
     const { code, clusters } = await run(["demo", "--size", "2MiB"], {
       stopper: (stop) => setTimeout(() => stop("SIGINT"), 30),
