@@ -35,6 +35,10 @@ These options narrow the selection:
   --quick           only the quick tiers, such as in: npm test -- --quick keys/jobs/
   --except-runtime  without the files of --runtime
 
+By default, only failures are shown in detail:
+
+  --verbose         list every test, with everything that it prints
+
 Tiers:
 
 ${Object.entries(TIERS).map(([tier, text]) => `  ${tier.padEnd(18)}${text}`).reverse().join("\n")}`;
@@ -53,6 +57,7 @@ if (!(timeoutMs > 0)) {
   exitWith(`TEST_FILE_TIMEOUT_MS must be a positive number: ${process.env.TEST_FILE_TIMEOUT_MS}`);
 }
 
+const commandLine = parseCommandLine();
 const files = testFiles();
 const selected = select(files);
 const totals = { ...none, known_issues: 0 };
@@ -77,12 +82,14 @@ if (failures.length > 0) {
   console.log(`\n✖ failing files:\n\n${failures.join("\n\n")}`);
   // A log viewer may show only the last lines, so name every failure again.
   console.log(`\n✖ summary:\n\n${headlines.join("\n")}`);
+  if ("deno" in process.versions) await printUpgradeHint();
   process.exitCode = 1;
 }
+console.log(`\n${totals.pass} passed, ${totals.fail + totals.cancelled} failed`);
 
 /** Returns the files that the command line selects. @param {readonly string[]} paths */
 function select(paths) {
-  const { values, positionals } = parseCommandLine();
+  const { values, positionals } = commandLine;
   if (values.help) {
     console.log(HELP);
     process.exit(0);
@@ -121,6 +128,7 @@ function parseCommandLine() {
       tier: { type: "string", multiple: true },
       runtime: { type: "boolean" },
       "except-runtime": { type: "boolean" },
+      verbose: { type: "boolean" },
     });
     return parseArgs({ options, allowPositionals: true });
   } catch (error) {
@@ -191,7 +199,8 @@ function report(paths, result) {
   durations.push({ place, ms: result.ms });
   const progress = `${Math.round(result.ms)} ms, ${finished} of ${selected.length}`;
   console.log(`${result.ok ? "✔" : "✖"} ${place} (${progress})`);
-  console.log(indent(result.output));
+  if (commandLine.values.verbose) console.log(indent(result.output));
+  else if (!result.ok) console.log(indent(result.failedOutput));
   for (const key of Object.keys(none)) {
     const failedAsExpected = key === "pass" && paths[0].startsWith("test/known_issues/");
     totals[failedAsExpected ? "known_issues" : key] += result.counts[key];
@@ -222,6 +231,13 @@ function printOmitted(paths) {
     const amount = `${count} ${count === 1 ? "file" : "files"}`;
     if (count > 0) console.log(`  ${amount} of the tier ${tier} (${description}): ${command}`);
   }
+}
+
+/** Only Deno needs this hint, because the build rejects an unsupported version of Node. */
+async function printUpgradeHint() {
+  const { findUpgradeHint } = await import("../src/cli/runtime_version.ts");
+  const hint = findUpgradeHint(`deno ${process.versions.deno}`);
+  if (hint !== undefined) console.log(`\n${hint} This is ${runtime.name}.`);
 }
 
 /** @param {string} text */

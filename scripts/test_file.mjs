@@ -80,6 +80,7 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
  * @property {boolean} ok
  * @property {number} ms
  * @property {string} output
+ * @property {string} failedOutput The output without the results of the files that passed.
  * @property {readonly string[]} failures A short description of each failure.
  * @property {readonly string[]} failedFiles
  * @property {import("./test_counts.mjs").Counts} counts
@@ -98,7 +99,8 @@ export async function runTestFiles(files, timeoutMs, onFile = () => {}) {
   const startedAt = performance.now();
   const { output, exit, late } = await runProcess(files, timeoutMs, onFile);
   const summary = runtime.withoutSummary(withoutNotices(output));
-  const { sections, text } = splitByFile(summary.text, files);
+  const isComplete = summary.counts !== undefined;
+  const { sections, text, briefText } = splitByFile(summary.text, files, isComplete);
   const counts = summary.counts && withoutHeadings(summary.counts, sections.length);
 
   // A process that ran to its end may have failed because of any file.
@@ -119,10 +121,12 @@ export async function runTestFiles(files, timeoutMs, onFile = () => {}) {
     ...sections.filter((section) => section.failed).map((section) => section.path),
     ...failure?.paths ?? [],
   ]);
+  const ending = failures.map((line) => `${line}\n`).join("");
   return {
     ok,
     ms: performance.now() - startedAt,
-    output: [shown, ...failures.map((line) => `${line}\n`)].join(""),
+    output: shown + ending,
+    failedOutput: ok ? "" : runtime.withSourcePlaces(briefText) + ending,
     failures: ok ? [] : [...failuresIn(shown), ...failures],
     failedFiles: ok ? [] : failedFiles.size > 0 ? [...failedFiles] : suspects,
     counts: total,
@@ -165,7 +169,7 @@ async function runProcess(files, timeoutMs, onFile) {
 
   let output = "";
   for (const stream of [child.stdout, child.stderr]) {
-    stream.setEncoding("utf8").on("data", (text) => {
+    readWholeLines(stream, (text) => {
       output += text;
       const notice = findLastNotice(text);
       if (notice?.phase !== "running") return;
@@ -183,6 +187,25 @@ async function runProcess(files, timeoutMs, onFile) {
   running.delete(kill);
   clearTimeout(deadline);
   return { output: stripVTControlCharacters(output), exit, late };
+}
+
+/**
+ * Calls `onLines` only with whole lines. A full pipe delivers parts of lines, between which the
+ * output of another stream must not appear.
+ *
+ * @param {import("node:stream").Readable} stream
+ * @param {(text: string) => void} onLines
+ */
+function readWholeLines(stream, onLines) {
+  let rest = "";
+  stream.setEncoding("utf8").on("data", (text) => {
+    const end = text.lastIndexOf("\n") + 1;
+    if (end > 0) onLines(rest + text.slice(0, end));
+    rest = end > 0 ? text.slice(end) : rest + text;
+  });
+  stream.on("close", () => {
+    if (rest !== "") onLines(`${rest}\n`);
+  });
 }
 
 /** @param {readonly string[]} files @param {number} timeoutMs */

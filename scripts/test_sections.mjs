@@ -4,7 +4,8 @@
 
 /** @typedef {"loading" | "running"} Phase */
 
-const NOTICE = /\[troupe test\] (loading|running) (\d+)\n/g;
+const NOTICE = /\[troupe test\] (loading|running) (\d+)(?=\n)/g;
+const NOTICE_LINE = new RegExp(`^${NOTICE.source}\n`, "gm");
 
 /** Deno encloses what a test prints, and repeats the test's name afterwards. */
 const EMPTY_DENO_OUTPUT =
@@ -16,6 +17,9 @@ const HEADING = /^(?:✔ )?\[troupe file\] (\d+) (?:\.\.\. ok)? ?\(.*\n/m;
 /** Matches the result of a test or suite in the report of Node or Deno. */
 const RESULT = /^ *[✔✖﹣⚠] | \.\.\. (ok|FAILED|ignored|cancelled)( \(.*\))?$/m;
 const FAILED_RESULT = /^ *✖ | \.\.\. (FAILED|cancelled)( \(.*\))?$/m;
+
+/** Matches the line of a test or suite that began, passed or was skipped. */
+const UNFAILED_LINE = /^(?: *[▶✔﹣] .*|.* \.\.\.(?: (?:ok|ignored)(?: \(.*\))?)?)\n/gm;
 
 /** Matches the beginning of the list of failures that ends a report. */
 const FAILURE_LIST = /^(?=✖ failing tests:$| ERRORS ?$| FAILURES ?$)/m;
@@ -43,16 +47,20 @@ export function findLastNotice(output) {
 
 /** Removes the notices from `output`. @param {string} output without color codes */
 export function withoutNotices(output) {
-  return output.replace(NOTICE, "").replace(EMPTY_DENO_OUTPUT, "");
+  // A notice that follows an unfinished line leaves its line break.
+  return output.replace(NOTICE_LINE, "").replace(NOTICE, "").replace(EMPTY_DENO_OUTPUT, "");
 }
 
 /**
  * Splits a report at its headings. In the returned `text`, each heading is the path of its file.
+ * `briefText` omits the results of the files that passed. It keeps all printed lines, because a line
+ * from a failed test can arrive before the heading of its file.
  *
  * @param {string} report
  * @param {readonly string[]} files
+ * @param {boolean} isComplete whether the process ran all of its tests
  */
-export function splitByFile(report, files) {
+export function splitByFile(report, files, isComplete) {
   const [results, ...failureList] = report.split(FAILURE_LIST);
   const [preamble, ...parts] = results.split(HEADING);
   const sections = [];
@@ -60,6 +68,16 @@ export function splitByFile(report, files) {
     const [path, text] = [files[Number(parts[at])], parts[at + 1]];
     sections.push({ path, text, hasTests: RESULT.test(text), failed: FAILED_RESULT.test(text) });
   }
-  const body = sections.map(({ path, text }) => `# ${path}\n${text}`);
-  return { sections, text: [preamble, ...body, ...failureList].join("") };
+  // If a process hangs or crashes, the last results show where.
+  const unfinished = isComplete ? undefined : sections.at(-1)?.path;
+  const briefSections = sections
+    .map(({ path, text, failed }) => ({
+      path,
+      text: failed || path === unfinished ? text : text.replace(UNFAILED_LINE, ""),
+    }))
+    .filter(({ text }) => text.trim() !== "");
+  /** @param {readonly { path: string, text: string }[]} shown */
+  const format = (shown) =>
+    [preamble, ...shown.map(({ path, text }) => `# ${path}\n${text}`), ...failureList].join("");
+  return { sections, text: format(sections), briefText: format(briefSections) };
 }

@@ -6,6 +6,9 @@ import process from "node:process";
 import { test } from "node:test";
 import { formatHeading, formatNotice } from "./test_sections.mjs";
 
+/** Captured at load time, because tests replace this method. */
+const writeToStderr = process.stderr.write.bind(process.stderr);
+
 const modules = process.argv.splice(2);
 const isShared = modules.length > 1;
 // Deno listens for unhandled rejections from the first definition of a test. troupe's listener must
@@ -16,7 +19,7 @@ let finishLoading = () => {};
 const loaded = new Promise((resolve) => finishLoading = () => resolve(undefined));
 
 for (const [index, module] of modules.entries()) {
-  enter("loading", index);
+  await enter("loading", index);
   // Tests run in the order of their definition, so this test runs directly before those of the file.
   if (isShared) test(formatHeading(index), () => loaded.then(() => enter("running", index)));
   // Node 20 reports an unsettled top-level `await` only in the exit code, which a test can reset.
@@ -30,9 +33,10 @@ for (const [index, module] of modules.entries()) {
 finishLoading();
 
 /** @param {import("./test_sections.mjs").Phase} phase @param {number} index */
-function enter(phase, index) {
+async function enter(phase, index) {
   // A system derives its default name from this path.
   process.argv[1] = modules[index];
-  // The write is synchronous, so that the runner knows the file even if it blocks the thread.
-  if (isShared) writeSync(process.stderr.fd, formatNotice(phase, index));
+  // Wait for the write, so that the runner knows the file even if the file blocks the thread.
+  // `writeSync` would throw if the pipe is full.
+  if (isShared) await new Promise((resolve) => writeToStderr(formatNotice(phase, index), resolve));
 }

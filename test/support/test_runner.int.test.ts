@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync } from "node:fs";
+import { cpSync, readFileSync } from "node:fs";
 import { extname, join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
@@ -10,6 +10,8 @@ import { tempDir } from "./temp_dir.ts";
 const IS_DENO = "deno" in process.versions;
 const IS_BUN = "bun" in process.versions;
 const IS_NODE = !IS_DENO && !IS_BUN;
+
+const RUNNER = [...IS_DENO ? ["run", "-A"] : [], "scripts/test.mjs"];
 
 const PREAMBLE = `import process from "node:process";
 import { after, before, describe, it, test } from "node:test";
@@ -45,6 +47,47 @@ test("the runner passes files whose tests pass or are skipped", async () => {
   const { status, stdout } = await run([PASSES, 'test("a", { skip: true }, fail);']);
   assert.equal(status, 0, stdout);
   assert.match(stdout, /^ℹ pass 1\nℹ fail 0\nℹ cancelled 0\nℹ skipped 1$/m);
+});
+
+test("a passing run prints progress and ends with the verdict, without the tests' output", async () => {
+  const { stdout } = await run([PASSES, 'test("a", () => console.error("provoked"));']);
+  assert.match(stdout, /^✔ test\/sample.* 2 of 2\)$/m);
+  assert.doesNotMatch(stdout, /passes|provoked/);
+  assert.match(stdout, /\n2 passed, 0 failed\n$/);
+});
+
+test("a failing run prints what the test printed, without the results of other files", async () => {
+  const fails = 'test("a", () => fail(console.log("clue")));';
+  const { stdout } = await run([PASSES, fails, PASSES]);
+  assert.match(stdout, /^ +clue$[^]*planted/m);
+  assert.doesNotMatch(stdout, /passes|troupe needs/);
+  assert.match(stdout, /\n2 passed, 1 failed\n$/);
+});
+
+test("the runner passes files that fill the pipe, and leave a line unfinished", async () => {
+  const floods = 'test("a", () => void process.stderr.write("flood\\n".repeat(1e5) + "end"));';
+  const { stdout } = await run(Array(10).fill(floods));
+  assert.match(stdout.slice(-1_000), /\n10 passed, 0 failed\n$/);
+});
+
+test(
+  "a bare deno test -A runs the quick tiers, and fails if they fail",
+  { skip: !IS_DENO },
+  async () => {
+    const pathOf = (index: number) => `sample/${["a", "a.int"][index]}`;
+    const options = { args: ["test", "-A"], pathOf };
+    const { status, stdout } = await run([PASSES, "fail();"], options);
+    assert.equal(status, 0, stdout);
+    assert.match(stdout, /^1 passed, 0 failed$/m);
+    assert.equal((await run(["fail();"], options)).status, 1);
+  },
+);
+
+test("a failing run on an old Deno names the required version", { skip: !IS_DENO }, async () => {
+  const program = `Object.defineProperty(process.versions, "deno", { value: "2.5.6" });
+    await import("./scripts/test.mjs");`;
+  const { stdout } = await run(["fail();"], { args: ["eval", program] });
+  assert.match(stdout, /^troupe needs Deno 2\.9 or later\. This is Deno 2\.5\.6\.$/m);
 });
 
 test("the runner reads a colored report", async () => {
@@ -84,10 +127,10 @@ for (const [fault, code] of Object.entries(FAULTS_AMONG_FILES)) {
   });
 }
 
-test("the runner lists the results of a shared process by file, and counts only their tests", {
+test("--verbose lists the results of a shared process by file, and counts only their tests", {
   skip: IS_BUN,
 }, async () => {
-  const { status, stdout } = await run([PASSES, PASSES]);
+  const { status, stdout } = await run([PASSES, PASSES], { args: [...RUNNER, "--verbose"] });
   assert.equal(status, 0, stdout);
   assert.match(stdout, /sample\/0.test.ts\n.*passes[^]*sample\/1.test.ts\n.*passes/);
   assert.match(stdout, /^ℹ tests 2\nℹ suites 0\nℹ pass 2$/m);
@@ -152,7 +195,7 @@ test("the runner starts a file that depends on real timers after the others have
 
 test("the runner prints its help, and --quick leaves out the slower tiers of a folder", () => {
   const runner = (...args: string[]) =>
-    spawnSync(process.execPath, [...IS_DENO ? ["run", "-A"] : [], "scripts/test.mjs", ...args], {
+    spawnSync(process.execPath, [...RUNNER, ...args], {
       cwd: root(),
       encoding: "utf8",
     });
@@ -165,6 +208,7 @@ async function assertFails(files: readonly string[], timeoutMs?: number): Promis
   assert.equal(status, 1, stdout);
   assert.match(stdout, /^ℹ (fail|cancelled) [1-9]/m);
   assert.match(stdout, /^✖ summary:\n\ntest\/sample/m);
+  assert.match(stdout, /\n\d+ passed, [1-9]\d* failed\n$/);
 }
 
 function runKnownIssues(...bodies: string[]) {
@@ -176,6 +220,8 @@ function runKnownIssues(...bodies: string[]) {
 }
 
 interface RunOptions {
+  /** The arguments of the runtime. */
+  readonly args?: readonly string[];
   readonly timeoutMs?: number | undefined;
   readonly variables?: object;
   /** Returns the path of a file below `test/`, without `.test.ts`. */
@@ -186,10 +232,12 @@ interface RunOptions {
 async function run(files: readonly string[], options: RunOptions = {}) {
   const { timeoutMs = 60_000, variables, pathOf = (index) => `sample/${index}` } = options;
   await using project = await tempDir();
-  for (const path of ["scripts", "test/support/settled.ts"]) {
+  for (const path of ["scripts", "src/cli/runtime_version.ts", "test/support/settled.ts"]) {
     cpSync(join(root(), path), join(project.path, path), { recursive: true });
   }
   await project.write("package.json", '{ "type": "module" }');
+  const denoConfig = JSON.parse(readFileSync(join(root(), "deno.json"), "utf8"));
+  await project.write("deno.json", JSON.stringify({ test: denoConfig.test }));
   await project.write("src/testing.ts", "");
   for (const [index, code] of files.entries()) {
     await project.write(`test/${pathOf(index)}.test.ts`, PREAMBLE + code);
@@ -199,7 +247,7 @@ async function run(files: readonly string[], options: RunOptions = {}) {
   const { NODE_TEST_CONTEXT: _, ...env } = process.env;
   return spawnSync(
     process.execPath,
-    [...IS_DENO ? ["run", "-A"] : [], "scripts/test.mjs", "test/"],
+    options.args ?? [...RUNNER, "test/"],
     {
       cwd: project.path,
       env: { ...env, ...variables, TEST_FILE_TIMEOUT_MS: String(timeoutMs) },
