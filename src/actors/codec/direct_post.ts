@@ -2,6 +2,7 @@
 
 import { isNodeBuffer } from "./buffers.ts";
 import { isObject } from "./deep_copy.ts";
+import { isPartlyMarked } from "./transfer.ts";
 
 /**
  * {@linkcode isBulk} treats a value as large plain data if its number of objects and array items is
@@ -47,6 +48,8 @@ export function canPostUncopied(value: unknown, buffers: readonly ArrayBuffer[])
   const buffer = buffers[0];
   if (buffers.length !== 1 || !(buffer instanceof ArrayBuffer)) return false;
   if (buffer.byteLength < LARGE_BUFFER_BYTES || !isObject(value)) return false;
+  // The encoder warns of such a buffer.
+  if (isPartlyMarked(buffer)) return false;
   const isSimple = (part: unknown): boolean =>
     isObject(part)
       ? part === buffer || ArrayBuffer.isView(part) && part.buffer === buffer && !isNodeBuffer(part)
