@@ -4,7 +4,10 @@
 const TASKS = /** @type {const} */ ([
   ["Define an actor", /^src\/actors\/(definition|context|options|store|channel)\.ts/],
   ["Call an actor", /^src\/actors\/(ref|protocol|codec\/transfer|ids)\.ts/],
-  ["Listen for events", /^src\/.*\/(event_types|event_map|events\/fault_events)\.ts/],
+  [
+    "Listen for events",
+    /^src\/.*\/(event_types|event_map|runtime_events|events\/fault_events)\.ts/,
+  ],
   [
     "Start a system",
     /^src\/actors\/runtime\/((create|lazy)_system\.ts|threads\/|core\/(?!inspect|fault))/,
