@@ -8,6 +8,8 @@ export class ReachablePeers {
   readonly #list: () => Iterable<string>;
   /** Peers that have lost the record of their votes, and so cannot vote. */
   readonly #withoutRecord = new Set<string>();
+  /** The peers of the latest voter set. Every peer classifies again whenever another starts. */
+  #voting: { readonly config: Config; readonly peers: ReadonlySet<string> } | undefined;
 
   /** @param list returns the other peers that are reachable now */
   constructor(list: () => Iterable<string>) {
@@ -24,11 +26,15 @@ export class ReachablePeers {
 
   /** Returns the reachable learners under `config`, and the number of reachable peers that can vote. */
   classify(config: Config): { readonly learners: string[]; readonly voters: number } {
-    const voting = new Set(config.voters.map(peerOf));
-    const others = [...this.#list()];
-    return {
-      learners: others.filter((peer) => !voting.has(peer)),
-      voters: others.filter((peer) => voting.has(peer) && !this.#withoutRecord.has(peer)).length,
-    };
+    if (this.#voting?.config !== config) {
+      this.#voting = { config, peers: new Set(config.voters.map(peerOf)) };
+    }
+    const learners: string[] = [];
+    let voters = 0;
+    for (const peer of this.#list()) {
+      if (!this.#voting.peers.has(peer)) learners.push(peer);
+      else if (!this.#withoutRecord.has(peer)) voters++;
+    }
+    return { learners, voters };
   }
 }

@@ -26,6 +26,8 @@ interface RuleChange {
   readonly from: ThreadName;
   readonly to: ThreadName;
   readonly rules: Partial<LinkRules>;
+  /** Higher for later changes. */
+  readonly order: number;
 }
 
 /**
@@ -38,7 +40,9 @@ export class Network<T> {
   readonly #received: OnArrival<T>;
   readonly #exempt: ReadonlySet<ThreadName>;
   readonly #links = new Map<ThreadName, Map<ThreadName, SimulatedLink<T>>>();
-  #changes: RuleChange[] = [];
+  /** Indexed by {@linkcode pairKey}, because a partition of 100 threads makes 5,000 changes. */
+  readonly #changes = new Map<string, readonly RuleChange[]>();
+  #changeCount = 0;
 
   /**
    * @param rules the default rules of every link
@@ -76,12 +80,20 @@ export class Network<T> {
 
   #rulesOf(from: ThreadName, to: ThreadName): LinkRules {
     let rules = this.#rules;
-    for (const change of this.#changes) {
+    const keys = [pairKey(from, to), pairKey(from, "*"), pairKey("*", to), pairKey("*", "*")];
+    for (const change of this.#listChanges(keys)) {
       if (this.#matches(change.from, from) && this.#matches(change.to, to)) {
         rules = { ...rules, ...change.rules };
       }
     }
     return rules;
+  }
+
+  /** Returns the changes with the given keys, oldest first. */
+  #listChanges(keys: Iterable<string>): RuleChange[] {
+    return [...keys].flatMap((key) => this.#changes.get(key) ?? []).sort((a, b) =>
+      a.order - b.order
+    );
   }
 
   /**
@@ -95,8 +107,12 @@ export class Network<T> {
       (from === change.from || this.#matches(from, change.from)) &&
       (to === change.to || this.#matches(to, change.to)) &&
       Object.keys(change.rules).every((name) => name in rules);
-    this.#changes = this.#changes.filter((change) => !covered(change));
-    this.#changes.push({ from, to, rules });
+    const own = pairKey(from, to);
+    for (const key of from === "*" || to === "*" ? this.#changes.keys() : [own]) {
+      this.#changes.set(key, this.#changes.get(key)?.filter((change) => !covered(change)) ?? []);
+    }
+    const added = { from, to, rules, order: this.#changeCount++ };
+    this.#changes.set(own, [...this.#changes.get(own) ?? [], added]);
     for (const [start, links] of this.#links) {
       if (!this.#matches(from, start)) continue;
       for (const [end, link] of links) {
@@ -111,12 +127,14 @@ export class Network<T> {
 
   /** Ends all link faults, but keeps changed latencies. */
   clearFaults(now: number): void {
-    for (const { from, to } of [...this.#changes]) this.change(from, to, CLEAR, now);
+    for (const { from, to } of this.#listChanges(this.#changes.keys())) {
+      this.change(from, to, CLEAR, now);
+    }
   }
 
   /** Undoes all rule changes, and releases held messages. */
   heal(now: number): void {
-    this.#changes = [];
+    this.#changes.clear();
     for (const links of this.#links.values()) {
       for (const link of links.values()) link.change(this.#rules, now);
     }
@@ -135,6 +153,10 @@ export class Network<T> {
   #matches(pattern: ThreadName, threadName: ThreadName): boolean {
     return pattern === threadName || (pattern === "*" && !this.#exempt.has(threadName));
   }
+}
+
+function pairKey(from: ThreadName, to: ThreadName): string {
+  return `${from}>${to}`;
 }
 
 function* crossGroupPairs(
