@@ -6,7 +6,8 @@ import type { ClusterSettings } from "./api.ts";
 import { DEFAULT_PEERS } from "./targets.ts";
 
 /** The settings that determine a cluster's timers, and the profiles that it could use instead. */
-export interface TimerSettings extends Pick<ClusterSettings, "peers" | "profile" | "timers"> {
+export interface TimerSettings
+  extends Pick<ClusterSettings, "peers" | "voters" | "profile" | "timers"> {
   readonly inNetwork: boolean;
 }
 
@@ -24,13 +25,13 @@ const ELECTION_CPU_PER_PEER_MS = 3.5;
  * timeout, which causes split votes.
  */
 export function checkElectionCapacity(settings: TimerSettings, cores: number): string | undefined {
-  const { peers = DEFAULT_PEERS } = settings;
+  const { peers = DEFAULT_PEERS, voters = peers } = settings;
   const { timeoutMin } = timersOf(settings);
-  const electionMs = Math.round(peers * ELECTION_CPU_PER_PEER_MS / cores);
+  const electionMs = Math.round(voters * ELECTION_CPU_PER_PEER_MS / cores);
   if (electionMs <= timeoutMin) return undefined;
   const better = listSlowerProfiles(settings).find((each) => each.timeoutMin >= electionMs);
   const remedy = better === undefined ? "a longer --timeout" : `--profile ${better.profile}`;
-  return `${describeLoad(peers, cores)} need about ${electionMs} ms to elect a tracker, but the ` +
+  return `${describeLoad(voters, cores)} need about ${electionMs} ms to elect a tracker, but the ` +
     `election timeout is ${timeoutMin} ms. Split votes are likely; use ${remedy} to avoid them.`;
 }
 

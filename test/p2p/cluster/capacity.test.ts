@@ -30,9 +30,15 @@ test("scaled is chosen only if the default cannot elect and the user chose no ti
   assert.equal(needsScaledProfile(HUNDRED, 2), true);
   assert.equal(needsScaledProfile({ ...HUNDRED, timers: {} }, 2), true);
   assert.equal(needsScaledProfile(HUNDRED, 4), false);
-  const others = [{ peers: 50 }, { profile: "default" }, { timers: { heartbeat: 40 } }, {
-    inNetwork: true,
-  }];
+  const others = [
+    { peers: 50 },
+    { voters: 3 },
+    { profile: "default" },
+    { timers: { heartbeat: 40 } },
+    {
+      inNetwork: true,
+    },
+  ];
   for (const other of others) {
     assert.equal(needsScaledProfile({ ...HUNDRED, ...other }, 2), false, JSON.stringify(other));
   }
