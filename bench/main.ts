@@ -11,6 +11,7 @@ import type { Section } from "./section.ts";
 import { actors } from "./actors.ts";
 import { durableKeys } from "./durable_keys.ts";
 import { keys } from "./keyed.ts";
+import { largeClusters } from "./large_clusters.ts";
 import { liveFailover } from "./live_failover.ts";
 import { machines } from "./machines.ts";
 import { remoteAsks } from "./machines/remote_asks.ts";
@@ -57,6 +58,7 @@ const SECTIONS: readonly Section[] = [
   indexSection,
   growthSection,
   start,
+  largeClusters,
   idleMachine,
   tracker,
   liveFailover,

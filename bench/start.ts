@@ -7,13 +7,11 @@ import type { ClusterOptions } from "../src/p2p/cluster/mod.ts";
 import { createCluster } from "../src/p2p/cluster/mod.ts";
 import { startBareWorker } from "./bare_worker.ts";
 import { measureIdleCluster, measureIdleWorkers } from "./idle.ts";
-import { runSelectedParts } from "./parts.ts";
 import { compare, runRounds, timed } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
 import { tempFolder } from "./temp_folder.ts";
 
 const PEERS = 5;
-const LARGE_CLUSTER_SIZES = [20, 100] as const;
 /** The wait after a peer's crash, during which the runtime prepares the next thread. */
 const SPARE_THREAD_WAIT_MS = 1_500;
 
@@ -24,18 +22,13 @@ const SPARE_THREAD_WAIT_MS = 1_500;
 export const start: Section = {
   name: "start",
   title: "startup times (use `--rounds 1` for a quick run)",
-  async run(report) {
+  async run() {
     const count = Number(process.env["BENCH_ROUNDS"] || 5);
-    return {
-      rows: await runSelectedParts(report, {
-        small: () => measureSmall(count),
-        large: () => measureLargeClusters(count),
-      }),
-    };
+    return { rows: await measureStarts(count) };
   },
 };
 
-async function measureSmall(count: number): Promise<Row[]> {
+async function measureStarts(count: number): Promise<Row[]> {
   const results = await runRounds(count, {
     six: () => timed(() => startEmptyWorkers(PEERS + 1)),
     cluster: () => timeClusterStart({ peers: PEERS }),
@@ -81,27 +74,6 @@ async function measureSmall(count: number): Promise<Row[]> {
       name: "troupe ps",
       unit: "ms",
       ...compare(results, "ps", "nothing", "an empty program"),
-    },
-  ];
-}
-
-async function measureLargeClusters(count: number): Promise<Row[]> {
-  const crowds = await runRounds(Math.min(count, 3), {
-    some: () => timed(() => startEmptyWorkers(LARGE_CLUSTER_SIZES[0] + 1)),
-    few: () => timeClusterStart({ peers: LARGE_CLUSTER_SIZES[0], profile: "crowd" }),
-    all: () => timed(() => startEmptyWorkers(LARGE_CLUSTER_SIZES[1] + 1)),
-    many: () => timeClusterStart({ peers: LARGE_CLUSTER_SIZES[1], profile: "crowd" }),
-  }, 0);
-  return [
-    {
-      name: `${LARGE_CLUSTER_SIZES[0]} peers, profile crowd`,
-      unit: "ms",
-      ...compare(crowds, "few", "some", "one empty worker per peer, plus one"),
-    },
-    {
-      name: `${LARGE_CLUSTER_SIZES[1]} peers, profile crowd`,
-      unit: "ms",
-      ...compare(crowds, "many", "all", "one empty worker per peer, plus one"),
     },
   ];
 }

@@ -2,6 +2,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PROFILES, resolveOptions, timersOf } from "../../../src/distributed/election/mod.ts";
 import { createCluster, type SimulatedClusterOptions } from "../../../src/mod.ts";
+import {
+  COMMON_FILES,
+  downloadEverywhere,
+  recoverFromPartition,
+} from "../../support/large_cluster.ts";
 
 /** Returns the virtual milliseconds from the tracker's crash until the peers follow another. */
 async function timeFailover(options: Partial<SimulatedClusterOptions>): Promise<number> {
@@ -32,6 +37,14 @@ test("with scaled, a failover takes about the minimum timeout for the number of 
     const ms = await timeFailover({ profile: "scaled", peers: 32, voters });
     assert.ok(ms > 200 && ms < 350, `${ms} ms with ${voters} voters`);
   }
+});
+
+test("with scaled, a common download and a partition cause only one election", async () => {
+  const options = { seed: 1, peers: 24, profile: "scaled", files: COMMON_FILES } as const;
+  await using cluster = await createCluster({ runtime: "simulation", ...options });
+  await downloadEverywhere(cluster);
+  await recoverFromPartition(cluster);
+  assert.equal((await cluster.tracker()).epoch, 2);
 });
 
 test("timers override single values of scaled", async () => {
