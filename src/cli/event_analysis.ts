@@ -1,9 +1,8 @@
-// Derives facts from sequences of events: the duration of an election, the reason why a peer took
-// over, and whether the machine is overloaded.
+// Derives facts from sequences of events: the duration of an election, and the reason why a peer
+// took over.
 
 import type { SystemEvent } from "../actors/mod.ts";
 import type { PeerView } from "../p2p/cluster/api.ts";
-import { verbsWhere } from "../p2p/cluster/faults/fault_table.ts";
 import { highestIn } from "../p2p/cluster/events/view.ts";
 
 /** A failover up to the win, which the lab calls `failover.win`. The peers follow the winner later. */
@@ -153,79 +152,4 @@ function explainSuccession(
   if (next === undefined) return undefined;
   if (next.id === peer) return `next in line after ${previousTracker}`;
   return `because ${next.id}, next in line, was ${next.up ? "late" : "down"}`;
-}
-
-/** How long a peer still counts as lagging after its event loop has recovered. */
-const LAG_MEMORY_MS = 10_000;
-/**
- * A lease that is lost within this time after a fault is attributed to the fault, not to overload.
- */
-const FAULT_GRACE_MS = 5_000;
-
-/** The faults that stay active until they are undone, and can cause elections during that time. */
-const PERSISTENT_FAULTS = verbsWhere(({ resource }) => resource !== undefined);
-
-/** The event kinds that {@linkcode OverloadDetector} needs. */
-export const OVERLOAD_EVENT_KINDS: readonly string[] = [
-  "election.lag",
-  "election.stepdown",
-  "peer.down",
-  "fault.*",
-];
-
-/**
- * Detects an overloaded machine from the events of a cluster. Two signs must coincide: a tracker
- * loses its lease although no fault was injected, and the event loops of at least two peers lag.
- */
-export class OverloadDetector {
-  /** Each peer's event loop lag in milliseconds, and the time at which it expires. */
-  readonly #lagByPeer = new Map<string, { readonly ms: number; readonly until: number }>();
-  /** The IDs of the active faults. */
-  readonly #faults = new Set<unknown>();
-  #lastFaultAt = -Infinity;
-  #leaseLostAt = -Infinity;
-  #hasWarned = false;
-
-  /** Updates the state from `event`. Irrelevant kinds are ignored. */
-  add({ kind, at, data }: SystemEvent): void {
-    const peer = String(data["peer"]);
-    const late = this.#lagByPeer.get(peer);
-    if (kind === "election.lag" && Number(data["ms"]) > 0) {
-      this.#lagByPeer.set(peer, { ms: Number(data["ms"]), until: Infinity });
-    } else if ((kind === "election.lag" || kind === "peer.down") && late?.until === Infinity) {
-      this.#lagByPeer.set(peer, { ...late, until: at + LAG_MEMORY_MS });
-    } else if (kind.startsWith("fault.")) {
-      this.#lastFaultAt = at;
-      if (PERSISTENT_FAULTS.has(kind.slice("fault.".length))) this.#faults.add(data["id"]);
-      if (kind === "fault.undone") this.#faults.delete(data["id"]);
-    } else if (kind === "election.stepdown" && data["why"] === "lease_lost") {
-      const isBroken = this.#faults.size > 0 || at - this.#lastFaultAt < FAULT_GRACE_MS;
-      if (data["role"] === "tracker" && !isBroken) this.#leaseLostAt = at;
-    }
-  }
-
-  /**
-   * The most recent sign of an overloaded machine, or undefined if there is none. `at` is the time
-   * at which a tracker lost its lease, and `lateMs` is the largest event loop lag among the peers.
-   */
-  get overload(): { readonly at: number; readonly lateMs: number } | undefined {
-    const late = [...this.#lagByPeer.values()].filter(({ until }) => until > this.#leaseLostAt);
-    if (this.#leaseLostAt === -Infinity || late.length < 2) return undefined;
-    return { at: this.#leaseLostAt, lateMs: Math.round(Math.max(...late.map(({ ms }) => ms))) };
-  }
-
-  /** Returns the warning only the first time that overload is detected. */
-  takeWarning(advice?: string): string | undefined {
-    const { overload } = this;
-    if (overload === undefined || this.#hasWarned) return undefined;
-    this.#hasWarned = true;
-    return formatOverloadWarning(overload.lateMs, advice);
-  }
-}
-
-const OVERLOAD_ADVICE =
-  "Use fewer peers, or start the cluster with --profile crowd for longer timeouts.";
-
-export function formatOverloadWarning(lateMs: number, advice: string = OVERLOAD_ADVICE): string {
-  return `this machine is overloaded: threads run ${lateMs} ms late, so healthy trackers lose their lease. ${advice}`;
 }

@@ -10,7 +10,8 @@ import { formatBytes } from "../../actors/util/units.ts";
 import type { Cluster, ClusterOptions } from "../../p2p/cluster/api.ts";
 import { narrate } from "../../p2p/cluster/events/narrate.ts";
 import { clockStart, threadClock } from "../../actors/runtime/threads/clock.ts";
-import { ElectionLog, OverloadDetector, TakeoverExplainer } from "../event_analysis.ts";
+import { OverloadDetector } from "../../p2p/cluster/events/overload.ts";
+import { ElectionLog, TakeoverExplainer } from "../event_analysis.ts";
 import { Checks, DEFAULT_FILM_BYTES, makeDemoFiles, runDemoSteps } from "../demo_steps.ts";
 import { errorText, Interrupted } from "../errors.ts";
 import { EXIT } from "../exit_codes.ts";
@@ -185,7 +186,7 @@ async function runOnNewCluster(
         logEvent(`${colorByTone(narration, out)}${why === undefined ? "" : `, ${why}`}`, ago);
       }
       machine.add(event);
-      const warning = machine.takeWarning("If a check fails, close other programs and try again.");
+      const warning = machine.takeWarning("If a check fails, close other programs and try again");
       if (warning !== undefined) print(out.yellow(warning));
     });
     const { beat: ms = STEP_PAUSE_MS } = io;

@@ -2,6 +2,7 @@
 
 import type { Command } from "commander";
 import type { ActiveFault, PeerStatus, PeerView } from "../../../p2p/cluster/api.ts";
+import { adviseOnOverload } from "../../../p2p/cluster/capacity.ts";
 import type { VoterOutlook } from "../../../p2p/cluster/voters/voter_outlook.ts";
 import { formatActiveFault } from "../../faults/actions.ts";
 import { assessVoters, formatVoterWarnings, queryPeerStatuses } from "../../faults/voters.ts";
@@ -167,6 +168,7 @@ function formatStatusTable(
       `WARNING  ${id}: ${printable(warning)}`
     )
   );
+  const advice = adviseOnOverload(timerSettingsOf(info), "command");
   const broken = faults.map((fault) => `  fault  ${formatActiveFault(fault)}`);
   return [
     `${info.name}   seed ${info.seed}   ${info.runtime}`,
@@ -174,9 +176,7 @@ function formatStatusTable(
     ...transfers,
     ...broken,
     ...warnings,
-    ...(lateMs === undefined
-      ? []
-      : [`WARNING  ${formatOverloadWarning(lateMs, timerSettingsOf(info), "command")}`]),
+    ...(lateMs === undefined ? [] : [`WARNING  ${formatOverloadWarning(lateMs, advice)}`]),
     ...formatVoterWarnings(electorate).map((line) => applyInvocationToText(line, called)),
   ].join("\n");
 }

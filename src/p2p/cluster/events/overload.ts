@@ -1,7 +1,6 @@
 // Detects an overloaded machine from the events of a cluster.
 
 import type { SystemEvent } from "../../../actors/mod.ts";
-import { adviseOnOverload, type Audience, type TimerSettings } from "../capacity.ts";
 import { verbsWhere } from "../faults/fault_table.ts";
 
 /** How long a peer still counts as lagging after its event loop has recovered. */
@@ -78,11 +77,11 @@ export class OverloadDetector {
   }
 
   /** Returns the warning only the first time that overload is detected. */
-  takeWarning(settings: TimerSettings, audience: Audience): string | undefined {
+  takeWarning(advice: string): string | undefined {
     const overload = this.#hasWarned ? undefined : this.overload;
     if (overload === undefined) return undefined;
     this.#hasWarned = true;
-    return formatOverloadWarning(overload.lateMs, settings, audience);
+    return formatOverloadWarning(overload.lateMs, advice);
   }
 }
 
@@ -92,11 +91,8 @@ export interface LaggingPeer {
   readonly ms: number;
 }
 
-export function formatOverloadWarning(
-  lateMs: number,
-  settings: TimerSettings,
-  audience: Audience,
-): string {
+/** @param advice a sentence without a full stop */
+export function formatOverloadWarning(lateMs: number, advice: string): string {
   return `this machine is overloaded: threads run ${lateMs} ms late, so healthy trackers lose ` +
-    `their lease. ${adviseOnOverload(settings, audience)}.`;
+    `their lease. ${advice}.`;
 }
