@@ -44,9 +44,10 @@ export const TABLES: readonly Table[] = [
   { section: "small-files", options: { "--part": "download" }, references: ["rsync"] },
   {
     section: "start",
-    options: { "--part": "small", "--rounds": "3" },
+    options: { "--rounds": "3" },
     rows: ["one actor", "until a tracker", "idle peers"],
   },
+  { section: "large-clusters", options: { "--part": "100" } },
   {
     section: "simulation",
     options: { "--part": "systems" },
