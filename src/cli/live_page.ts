@@ -43,7 +43,7 @@ async function openClusterPage(cluster: RemoteCluster, port: number): Promise<Pa
     import("../web/page/write_live_page.ts"),
   ]);
   const { name, seed, plan } = cluster.info;
-  const html = await livePage({ name });
+  const html = await livePage({ name, hasPeerSupervisor: plan?.supervisor !== undefined });
   return await openLivePage({
     name,
     now: () => cluster.now(),

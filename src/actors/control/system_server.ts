@@ -88,6 +88,7 @@ async function listenUnderFreeName(
 /** The state that is collected about one system, and the socket methods that expose it. */
 class Observation {
   readonly #allowsFaults: boolean;
+  readonly #isCluster: boolean;
   readonly #table = new ActorTable();
   readonly #log = new IncidentLog((id) => this.#table.findLabel(id));
   readonly #feed = new EventFeed();
@@ -95,6 +96,8 @@ class Observation {
 
   constructor({ faults }: SystemOptions) {
     this.#allowsFaults = faults === true;
+    // A cluster passes its own table of faults.
+    this.#isCluster = typeof faults === "object";
   }
 
   /** Returns an `onEvent` option that records each event and then calls the user's `onEvent`. */
@@ -182,7 +185,9 @@ class Observation {
   async #crash(system: ActorSystem, wanted: string): Promise<{ label: string; id: string }> {
     if (!this.#allowsFaults) {
       throw new UsageError("This system is read-only, so its actors cannot be crashed", {
-        hint: "Create the system with createSystem({ observe: true, faults: true }).",
+        hint: this.#isCluster
+          ? "Call cluster.crash() in the script, or start the cluster with troupe up."
+          : "Create the system with createSystem({ observe: true, faults: true }).",
       });
     }
     const { label, id } = findActor(new ActorTable().update(await system.inspect()), wanted);

@@ -56,7 +56,7 @@ export function formatNotice(
  * exact time of a crash.
  */
 function isOwnFault({ kind, data }: SystemEvent): boolean {
-  return /^fault\.(?!crash|registry)/.test(kind) && data["by"] === undefined;
+  return /^fault\.(?!crash|registry|supervisor)/.test(kind) && data["by"] === undefined;
 }
 
 /** Converts the event stream of a cluster to the notices that a console prints. */

@@ -47,6 +47,31 @@ export async function crashRegistry(
   };
 }
 
+/**
+ * Resolves when the supervisor has restarted.
+ *
+ * @throws UsageError if the crash has a duration, or `how` is not `terminate`
+ */
+export async function crashSupervisor(
+  faultCommands: FaultCommands,
+  how: CrashKind = "terminate",
+  { hold = false, forMs }: CrashDuration = {},
+): Promise<CommandReport> {
+  if (how !== "terminate") {
+    throw new UsageError(`The supervisor can only be crashed with terminate, not ${how}`);
+  }
+  if (hold || forMs !== undefined) {
+    throw new UsageError("The supervisor cannot be kept down", {
+      hint: "To keep all peers down, run fault crash all for 5s.",
+    });
+  }
+  await faultCommands.carryOut({ do: "supervisor" });
+  return {
+    text: "crashed the supervisor; it restarted with its peers",
+    fields: { crashed: "supervisor", how },
+  };
+}
+
 /** `isLast` says that no peer is left, so the cluster shuts down. */
 export async function stopPeer(
   faultCommands: FaultCommands,

@@ -54,6 +54,11 @@ export function isRegistryAlias(text: string): boolean {
   return /^(registry|names|name[ -]?server)$/i.test(text);
 }
 
+/** Accepts the name that `tree` shows too. */
+export function isSupervisorAlias(text: string): boolean {
+  return /^(p2p\.)?supervisor$/i.test(text);
+}
+
 /** Parses the arguments of `partition`, such as `1,2 / rest one-way for 3s`. */
 export function parsePartitionArguments(
   args: readonly string[],
@@ -253,13 +258,8 @@ export function parseLinkFault(words: readonly string[]): LinkFault {
   throw new UsageError(`Missing link fault. Expected one or more of ${LINK_WORDS.join(", ")}`);
 }
 
-/** The faults that commands offer. The peers of `troupe up` have no supervisor of their own. */
-export const OFFERED_VERBS: readonly FaultVerb[] = FAULT_VERBS.filter((verb) =>
-  verb !== "supervisor"
-);
-
-/** The command-line names of the offered faults. */
-export const FAULT_WORDS: readonly string[] = OFFERED_VERBS.map(wordOf);
+/** The command-line names of the faults. */
+export const FAULT_WORDS: readonly string[] = FAULT_VERBS.map(wordOf);
 
 /** Returns the parameters of a fault that can be given on the command line. */
 function listTypeableParameters(verb: FaultVerb): readonly NamedDetail[] {

@@ -20,6 +20,7 @@ import {
 import type { TimerSettings } from "../../p2p/cluster/capacity.ts";
 import { SCALED_NETWORK_HINT } from "../../p2p/cluster/options.ts";
 import type { ClusterPlan } from "../../lab/scenario/mod.ts";
+import { STRATEGIES, type Strategy } from "../../actors/supervision/spec.ts";
 import { UsageError } from "../errors.ts";
 import {
   choiceOption,
@@ -48,6 +49,7 @@ export interface UpOptions extends NetworkOptions {
   readonly quorum?: number;
   readonly unsafe?: boolean;
   readonly restart: boolean;
+  readonly strategy?: Strategy;
   readonly for?: number;
   readonly name?: string;
   readonly console: boolean;
@@ -75,6 +77,13 @@ export function addUpOptions(command: Command): void {
       "--for <time>",
       "stop the cluster after this duration, such as 90s (default: stop when stdin ends)",
       parseDurationOption,
+    )
+    .addOption(
+      choiceOption(
+        "--strategy <name>",
+        "restart strategy of the peers; gives them their own supervisor, which you can crash",
+        STRATEGIES,
+      ),
     )
     .option("--no-restart", "do not restart crashed peers automatically")
     .option("--no-console", "run without reading console commands")
@@ -163,6 +172,7 @@ export async function resolveClusterOptions(
   const { peers, protocol, unsafe = false, restart, heartbeat, timeout } = options;
   const { profile = "default", timers = {} } = toTimerSettings(options);
   checkElection(options);
+  checkStrategy(options);
   const downloads = options.downloads === undefined
     ? undefined
     : await resolveOutputFolder("--downloads", options.downloads, cwd);
@@ -174,6 +184,7 @@ export async function resolveClusterOptions(
     restart,
     ...await resolveFolders(options, cwd, folder),
     ...((heartbeat !== undefined || timeout !== undefined) && { timers }),
+    ...(options.strategy === undefined ? {} : { supervisor: { strategy: options.strategy } }),
     ...(options.ignore === undefined ? {} : { ignore: options.ignore }),
     ...(downloads === undefined ? {} : { downloads }),
     ...(options.quorum === undefined ? {} : { quorum: options.quorum }),
@@ -246,6 +257,14 @@ function serializeOption({ long = "", negate, parseArg }: Option, value: unknown
   return (isTime ? [texts.join("-")] : texts).map((text) => `${long}=${text}`);
 }
 
+/** @throws UsageError if the strategy would have no effect */
+function checkStrategy({ strategy = "one_for_one", restart }: UpOptions): void {
+  if (restart || strategy === "one_for_one") return;
+  throw new UsageError(`--strategy ${strategy} has no effect with --no-restart`, {
+    hint: "Remove one of the two options.",
+  });
+}
+
 /**
  * Validates the election options, with errors that name the command-line options.
  *
@@ -305,6 +324,7 @@ const ELECTION_SETTINGS = [
   "downDetector",
   "successor",
   "restart",
+  "supervisor",
 ] as const;
 
 /** Returns the election settings, so that a simulation can recreate the cluster. */

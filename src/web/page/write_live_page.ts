@@ -6,6 +6,8 @@ import { readPageAssets } from "./page_parts.ts";
 /** The data that is embedded in the live page. The page fetches all other data from its server. */
 export interface LiveStart {
   readonly name: string;
+  /** Whether the peers have their own supervisor, which can be crashed. */
+  readonly hasPeerSupervisor: boolean;
 }
 
 /** Returns the HTML of the live page for a running cluster. The page needs the cluster's server. */

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { parseScenario, writeYaml } from "../../../src/lab/scenario/mod.ts";
 import { EventJournal } from "../../../src/web/live/journal.ts";
 import type { ClusterUpdate, LiveEvent } from "../../../src/web/live/protocol.ts";
 
@@ -17,6 +18,20 @@ function news(journal: EventJournal, after?: number): ClusterUpdate {
 const epochs = ({ events }: ClusterUpdate) => events.map(({ at }) => at);
 
 describe("Journal", () => {
+  it("turns a crash of the supervisor into a valid scenario with the same strategy", async () => {
+    const journal = new EventJournal(PEERS);
+    journal.add({
+      kind: "fault.supervisor",
+      at: 5,
+      node: "main",
+      data: { id: 1, peers: ["peer-1"] },
+    });
+    const supervisor = { strategy: "one_for_all" } as const;
+    const text = await writeYaml(journal.toScenario("mine", { supervisor }));
+    const { schedule: { cluster, faults } } = await parseScenario(text);
+    assert.deepEqual([cluster.supervisor, faults[0]?.verb], [supervisor, "supervisor"]);
+  });
+
   it("returns the initial peers first, and then each event once", () => {
     const journal = new EventJournal(PEERS);
     journal.add(elected(2));

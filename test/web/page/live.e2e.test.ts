@@ -52,7 +52,12 @@ test(
       await page.getByRole("cell", { name: "photo\\u{202e}gpj.exe", exact: true }).waitFor();
       assert.deepEqual(await barriersOf(page), []);
 
-      await page.getByRole("button", { name: /^crash/ }).click();
+      const crashSupervisor = page.getByRole("button", {
+        name: "crash supervisor",
+        disabled: true,
+      });
+      assert.match(await crashSupervisor.getAttribute("title") ?? "", /--strategy/);
+      await page.getByRole("button", { name: "crash", exact: true }).click();
       await tracker.getByText("Peer-2 leads in epoch 2").waitFor();
 
       await page.setViewportSize({ width: 1280, height: 720 });

@@ -7,6 +7,7 @@ import { CRASH_KINDS } from "../../../p2p/cluster/faults/fault_table.ts";
 import {
   FAULT_WORDS,
   isRegistryAlias,
+  isSupervisorAlias,
   parseCrashArguments,
   parseLinkFault,
   parsePartitionArguments,
@@ -14,6 +15,7 @@ import {
   resolvePeerArgument,
   splitDurationSuffix,
 } from "../../faults/arguments.ts";
+import { highestIn } from "../../../p2p/cluster/events/view.ts";
 import * as verbs from "../../faults/actions.ts";
 import { type CommandReport, crashPeer, crashRegistry } from "../../faults/actions.ts";
 import { assessVoters, formatVoterWarnings, queryPeerStatuses } from "../../faults/voters.ts";
@@ -48,7 +50,7 @@ export const crash: CliCommand = {
   configure(command: Command): void {
     const withPeers = command.argument(
       "<[cluster/]peer>",
-      "peer to crash, such as peer-3, 3, tracker or random; use registry to crash the registry. For an observed program, the name or ID of an actor.",
+      "peer to crash, such as peer-3, 3, tracker or random; use registry to crash the registry, or supervisor in a cluster that was started with --strategy. For an observed program, the name or ID of an actor.",
     );
     const withArguments = withPeers.argument(
       "[how...]",
@@ -87,8 +89,15 @@ export const crash: CliCommand = {
       );
     }
     const view = cluster.view();
-    const id = resolvePeerArgument(target, view);
     const from = performance.now();
+    if (isSupervisorAlias(target)) {
+      const tracker = highestIn("tracker", view);
+      const done = await verbs.crashSupervisor(cluster.faultCommands, how, duration);
+      // A tracker on another machine has another supervisor.
+      if (tracker === undefined || tracker.machine !== undefined) return done;
+      return await appendNextTracker(cluster, done, tracker.epoch, from);
+    }
+    const id = resolvePeerArgument(target, view);
     const done = await crashPeer(cluster.faultCommands, id, view, how, duration);
     const before = view.find((peer) => peer.id === id);
     return before?.role === "tracker"

@@ -67,7 +67,8 @@ export function concretise(schedule: Schedule, fired: readonly FiredFault[]): Sc
         id,
         when: { at },
         verb,
-        who: peers,
+        // The event of a supervisor's crash lists its peers, but the fault takes no target.
+        who: verb === "supervisor" ? [] : peers,
         with: details,
         ...(span !== undefined && { for: span }),
       };

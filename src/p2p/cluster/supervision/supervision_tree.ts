@@ -130,7 +130,8 @@ export class SupervisionTree {
     if (!isNested(options)) {
       throw new InvalidOptionError("supervisor", undefined, "an object", {
         message: "Cannot crash the supervisor because the peers do not have their own",
-        hint: "Pass supervisor: {} to createCluster(), or use this fault in a scenario file.",
+        hint: "Start the cluster with troupe up --strategy one_for_one, or pass supervisor: {} " +
+          "to createCluster().",
       });
     }
     if (faults.active().some(({ verb }) => verb === "registry")) {

@@ -182,7 +182,8 @@ function CrashButton(
   if (!store.program.faults) {
     return (
       <p class="dim note">
-        Read-only. To crash actors from here, create the system with <code>faults: true</code>.
+        Read-only. To crash actors from here, create the system with{" "}
+        <code>faults: true</code>. For a cluster, use <code>troupe up --page</code>.
       </p>
     );
   }

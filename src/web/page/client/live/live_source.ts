@@ -27,10 +27,15 @@ const MIN_INITIAL_EVENTS = 500;
 export class LiveSource implements Source {
   readonly can: SourceCapabilities = {
     back: false,
-    refusal: (verb) =>
-      verb === "clock" ? "Clock faults are available only in a simulation" : undefined,
+    refusal: (verb) => {
+      if (verb === "clock") return "Clock faults are available only in a simulation";
+      return verb === "supervisor" && !this.#hasPeerSupervisor
+        ? "To crash the supervisor, start the cluster with troupe up --strategy one_for_one"
+        : undefined;
+    },
   };
   readonly #name: string;
+  readonly #hasPeerSupervisor: boolean;
   /** The number of the last received event. Undefined makes the next poll reload the history. */
   #lastEventNumber: number | undefined;
   #isSuspended = false;
@@ -40,8 +45,9 @@ export class LiveSource implements Source {
   #wallTimes: { readonly t: number; readonly date: number }[] = [];
   readonly #isResponding: Signal<boolean> = signal(true);
 
-  constructor(name: string) {
+  constructor(name: string, hasPeerSupervisor: boolean) {
     this.#name = name;
+    this.#hasPeerSupervisor = hasPeerSupervisor;
   }
 
   /** Whether the server answers, that is, whether the most recent poll succeeded. */

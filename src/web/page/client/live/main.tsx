@@ -9,8 +9,8 @@ import { Follow } from "./follow.ts";
 import { LiveSource } from "./live_source.ts";
 import { Panels } from "./panels.tsx";
 
-const { name } = readJson<LiveStart>("start");
-const source = new LiveSource(name);
+const { name, hasPeerSupervisor } = readJson<LiveStart>("start");
+const source = new LiveSource(name, hasPeerSupervisor);
 const stage = new PageState(source);
 const { player } = stage;
 const follow = new Follow(player, source);
