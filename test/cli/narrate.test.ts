@@ -224,7 +224,7 @@ describe("console notices", () => {
     for (const peer of ["peer-1", "peer-2"]) told("election.lag", { peer, ms: 80 });
     const stepdown = { peer: "peer-3", role: "tracker", why: "lease_lost" };
     const [, busy] = told("election.stepdown", { ...stepdown, epoch: 3 });
-    assert.match(busy ?? "", /^this machine is overloaded: threads run 80 ms late/);
+    assert.match(busy ?? "", /^this machine is overloaded: threads run 80 ms late.* crowd /);
     assert.equal(told("election.stepdown", { ...stepdown, epoch: 4 }).length, 1);
   });
 });

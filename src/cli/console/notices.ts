@@ -5,7 +5,7 @@ import { FaultDescriptions, narrate } from "../../p2p/cluster/events/narrate.ts"
 import { colorByTone, type Style } from "../io.ts";
 import type { PeerView } from "../../p2p/cluster/api.ts";
 import { clockTime, timeOf } from "../../actors/observer/time_of_day.ts";
-import type { TimerSettings } from "../../p2p/cluster/capacity.ts";
+import { adviseOnOverload, type TimerSettings } from "../../p2p/cluster/capacity.ts";
 import { OverloadDetector } from "../../p2p/cluster/events/overload.ts";
 import { TakeoverExplainer } from "../event_analysis.ts";
 
@@ -63,7 +63,7 @@ function isOwnFault({ kind, data }: SystemEvent): boolean {
 export class NoticeFormatter {
   readonly #getFilter: () => NoticeFilter;
   readonly #style: Style;
-  readonly #timerSettings: TimerSettings;
+  readonly #overloadAdvice: string;
   readonly #takeovers: TakeoverExplainer;
   readonly #faults = new FaultDescriptions();
   readonly #overloadDetector = new OverloadDetector();
@@ -77,7 +77,7 @@ export class NoticeFormatter {
     style: Style,
     timerSettings: TimerSettings,
   ) {
-    this.#timerSettings = timerSettings;
+    this.#overloadAdvice = adviseOnOverload(timerSettings, "command");
     this.#takeovers = new TakeoverExplainer(peers);
     this.#getFilter = getFilter;
     this.#style = style;
@@ -95,7 +95,7 @@ export class NoticeFormatter {
     }
     const busy = filter.noticeLevel === "off"
       ? undefined
-      : this.#overloadDetector.takeWarning(this.#timerSettings, "command");
+      : this.#overloadDetector.takeWarning(this.#overloadAdvice);
     if (busy !== undefined) lines.push(this.#style.yellow(busy));
     return lines;
   }
