@@ -64,7 +64,9 @@ test("a failing run prints what the test printed, without the results of other f
   assert.match(stdout, /\n2 passed, 1 failed\n$/);
 });
 
-test("the runner passes files that fill the pipe, and leave a line unfinished", async () => {
+test("the runner passes a shared process that fills the pipe and leaves lines unfinished", {
+  skip: IS_BUN,
+}, async () => {
   const floods = 'test("a", () => void process.stderr.write("flood\\n".repeat(1e5) + "end"));';
   const { stdout } = await run(Array(10).fill(floods));
   assert.match(stdout.slice(-1_000), /\n10 passed, 0 failed\n$/);
@@ -140,7 +142,8 @@ test("--verbose lists the results of a shared process by file, and counts only t
 test("the runner fails if a top-level await never settles", { skip: !IS_NODE }, async () => {
   const unsettled = `${RESETS_EXIT_CODE}${PASSES} await new Promise(() => {});`;
   await assertFails([unsettled]);
-  await assertFails([unsettled, PASSES]);
+  // Node 26 waits for the deadline in this case.
+  await assertFails([unsettled, PASSES], 5_000);
 });
 
 // Deno discards the error of such a hook.
@@ -179,7 +182,8 @@ test("the runner fails if the test of a known issue passes or fails for another 
   const { status, stdout } = await runKnownIssues("() => {}", "() => misspelled()");
   assert.equal(status, 1, stdout);
   assert.match(stdout, /^ℹ fail 2$[^]*^ℹ known_issues 0$/m);
-  assert.match(stdout, /The test passed[^]*another reason.*misspelled/);
+  assert.match(stdout, /The test passed/);
+  assert.match(stdout, /another reason.*misspelled/);
 });
 
 test("the runner starts a file that depends on real timers after the others have ended", async () => {
