@@ -4,15 +4,15 @@ import assert from "node:assert/strict";
 import { availableParallelism } from "node:os";
 import process from "node:process";
 import { test } from "node:test";
-import { createCluster } from "../../../src/mod.ts";
-import { eventually } from "../../support/eventually.ts";
+import { createCluster } from "../../src/mod.ts";
+import { eventually } from "../support/eventually.ts";
 import {
   COMMON_FILES,
   downloadEverywhere,
   failOver,
   recoverFromPartition,
-} from "../../support/large_cluster.ts";
-import { tempDir } from "../../support/temp_dir.ts";
+} from "../support/large_cluster.ts";
+import { tempDir } from "../support/temp_dir.ts";
 
 test("100 peers on threads fail over, share a file and recover from a partition", async () => {
   const warnings: string[] = [];
