@@ -264,6 +264,10 @@ export interface FailedFile {
   readonly why: string;
 }
 
+/** One of a peer's `warnings`, while the download disk rejects the list of followed folders. */
+export const UNSAVED_END_WARNING =
+  "cannot record that a follow or download has ended, so a restart may resume it";
+
 /** The result of a folder download. */
 export interface FolderDownloaded {
   /** The name of the downloaded folder. */
@@ -298,6 +302,11 @@ export interface FolderDownloaded {
   readonly partial?: true;
   /** Set if only downloaded copies of the folder were available, which may be outdated. */
   readonly noOwner?: true;
+  /**
+   * The owners that did not confirm in time that they have announced their latest changes, so that
+   * the download may be outdated. Absent if there are none.
+   */
+  readonly unconfirmedBy?: readonly string[];
   /** The duration of the download, in milliseconds. */
   readonly ms: number;
 }
@@ -329,4 +338,9 @@ export interface Downloaded {
   readonly ms: number;
   /** Whether the file was already present with the same content. */
   readonly already: boolean;
+  /**
+   * The owners that did not confirm in time that they have announced their latest changes, so that
+   * the download may be outdated. Absent if there are none.
+   */
+  readonly unconfirmedBy?: readonly string[];
 }

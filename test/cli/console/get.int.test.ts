@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { runLine } from "../../../src/cli/console/run_line.ts";
 import { ConsoleSession, type SessionOptions } from "../../../src/cli/console/session.ts";
 import type { FoundFile } from "../../../src/mod.ts";
+import { UNSAVED_END_WARNING } from "../../../src/p2p/peer/reports.ts";
 import { eventually } from "../../support/eventually.ts";
 import { FakeCluster } from "../fake_cluster.ts";
 import { tempDir } from "../../support/temp_dir.ts";
@@ -132,4 +133,45 @@ test("get accepts several names and reports the name that failed", async () => {
 test("get does not download the last word of a missing name with spaces", async () => {
   const { stdout } = await script("get old unique_to_peer1.txt");
   assert.doesNotMatch(stdout, /downloaded/);
+});
+
+/** Runs `line` at a peer with the given `methods`, after a search with one result from peer-2. */
+async function runAtPeer(line: string, methods: object): Promise<string> {
+  const cluster = new FakeCluster({ peers: 3 });
+  const peer = Object.assign(cluster.peer("peer-1"), methods);
+  cluster.peer = () => peer;
+  const printed: string[] = [];
+  const print = (text: string) => printed.push(text);
+  const options = { cluster, print, printError: print, note() {}, region: { remove() {} } };
+  const session = new ConsoleSession(options as unknown as SessionOptions);
+  session.choices = [{ file: { name: "a.txt", fileId: "aa" } as FoundFile, holder: "peer-2" }];
+  await runLine(session, line, new AbortController().signal).catch(({ message }) => print(message));
+  return printed.join("\n");
+}
+
+test("get prefers the holder of a search result, but insists on the holder after from", async () => {
+  const asked = [];
+  const download = (file, { holder = "any", switchHolders = false }) => {
+    asked.push([file, holder, switchHolders]);
+    return Promise.reject(Object.assign(new Error("planted"), { code: "not_a_holder" }));
+  };
+  await runAtPeer("get 1", { download });
+  assert.deepEqual(asked.splice(0), [["aa", "peer-2", true], ["a.txt", "peer-2", true], [
+    "aa",
+    "any",
+    true,
+  ]]);
+  await runAtPeer("get 1 from 2", { download });
+  assert.deepEqual(asked, [["aa", "peer-2", false], ["a.txt", "peer-2", false]]);
+});
+
+test("get reports an owner that did not confirm its version", async () => {
+  const done = { name: "a.txt", path: "/a.txt", already: true, unconfirmedBy: ["peer-3"] };
+  const printed = await runAtPeer("get a.txt", { download: () => Promise.resolve(done) });
+  assert.match(printed, /a.txt may be outdated, because peer-3 did not reply/);
+});
+
+test("unfollow warns if the peer could not save the change", async () => {
+  const status = () => Promise.resolve({ warnings: [UNSAVED_END_WARNING] });
+  assert.match(await runAtPeer("unfollow music/", { status }), /a restart may resume it/);
 });

@@ -188,7 +188,7 @@ export const PEER_EXPORT_POLICY: ExportPolicy = {
     },
     queued: { args: nothing, answer: z.boolean(), isTrueWhileReceiving: true },
     owns: { args: z.tuple([z.array(text).max(MAX_NAMES_PER_REQUEST)]), answer: z.boolean() },
-    catchUp: { args: z.tuple([text]) },
+    catchUp: { args: z.tuple([text, z.boolean().optional()]) },
     bundle: {
       args: z.tuple([z.array(id).max(MAX_BUNDLE_FILES), buffer]),
       answer: z.object({

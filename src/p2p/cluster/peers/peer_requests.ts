@@ -33,6 +33,7 @@ type Options<Without extends keyof FolderOptions = never> = Readonly<
 
 const DOWNLOAD: Options<"matching" | "ignore" | "follow" | "takeOver"> = {
   holder: "text?",
+  switchHolders: "flag",
   name: "text?",
   priority: "number?",
   replace: "flag",

@@ -10,6 +10,8 @@ import {
   NoSpaceError,
   toFileVersion,
 } from "../../sharing/mod.ts";
+import { HolderStalledError } from "../../sharing/errors.ts";
+import { SILENCE_TIMEOUT_MS } from "../probes.ts";
 import type { DownloadRequest, Found } from "../protocol.ts";
 import type { Downloaded, TransferStatus } from "../reports.ts";
 import { provenanceOf } from "../sync/local_copy.ts";
@@ -47,6 +49,8 @@ export class FileTransfer {
   readonly #growthMonitor: GrowthMonitor;
   /** The running download, or `undefined` while the transfer waits for a slot. */
   #download: Download | undefined;
+  /** The only holder in use. With `switchHolders`, it is cleared when that holder fails. */
+  #holder: string | undefined;
 
   /** @param onEnd called just before `result` settles */
   constructor(
@@ -60,6 +64,7 @@ export class FileTransfer {
     this.#context = context;
     this.#growthMonitor = growthMonitor;
     this.request = request;
+    this.#holder = request.holder;
     this.found = found;
     this.requester = requester;
     this.listeners = new Set([requester.listener]);
@@ -136,10 +141,13 @@ export class FileTransfer {
 
   /** Other peers may have obtained chunks in the meantime, and a slow peer may have recovered. */
   #pollForHolders(run: Download): Disposable {
-    const { request: { holder }, found: { fileId } } = this;
-    const { clock } = this.#context.ctx;
+    const { request: { switchHolders }, found: { fileId } } = this;
+    const { ctx: { clock }, holders } = this.#context;
     const poll = async (): Promise<void> => {
-      for (const other of await this.#context.holders.findOtherHolders(fileId, holder)) {
+      if (switchHolders && this.#holder !== undefined) {
+        await this.#switchIfSilent(run, this.#holder);
+      }
+      for (const other of await holders.findOtherHolders(fileId, this.#holder)) {
         run.addHolder(other);
       }
       if (timer !== undefined) {
@@ -158,13 +166,36 @@ export class FileTransfer {
     };
   }
 
+  /** The other peers that had all or part of the file when it was looked up. */
+  get #knownHolders(): string[] {
+    const { holders, partial = {} } = this.found;
+    return [...holders, ...Object.keys(partial)].filter((id) => id !== this.#context.args.id);
+  }
+
+  async #switchIfSilent(run: Download, holder: string): Promise<void> {
+    const { holders } = this.#context;
+    if (await holders.links.probes.responds(holder)) return;
+    this.#allowOtherHolders();
+    // The silent holder's requests can occupy all chunk buffers until they time out.
+    if (this.found.holders.some((other) => other !== holder && holders.isUp(other))) {
+      run.dropHolder(holder, new HolderStalledError(holder, "a reply", SILENCE_TIMEOUT_MS));
+    }
+  }
+
+  /** Does nothing without `switchHolders`. */
+  #allowOtherHolders(): void {
+    if (!this.request.switchHolders || this.#holder === undefined) return;
+    this.#holder = undefined;
+    for (const id of this.#knownHolders) this.#download?.addHolder(id);
+  }
+
   #start(install: DownloadOptions["install"]): Download {
     const { request, found, listeners, requester: { signal } } = this;
-    const { transfer, holder } = request;
+    const { transfer } = request;
     const { clock, disk, hashing, random } = this.#context.ctx;
-    const { fileId, holders, partial = {} } = found;
+    const { fileId } = found;
     const name = request.name ?? found.name;
-    const all = [...holders, ...Object.keys(partial)].filter((id) => id !== this.#context.args.id);
+    const ports = this.#context.holders.ports(fileId, onlyHolderOf(request));
     // If the user chose a different name, do not record which shared folder the file came from. The
     // file is then never treated as a version of the remote file.
     const source = name === found.name ? provenanceOf(found) : { name, fileId };
@@ -180,9 +211,14 @@ export class FileTransfer {
       sources: this.#context.replicas.sourcesOf(found),
       install,
       attributes: { mode: found.mode, ...(found.mtime !== undefined && { mtime: found.mtime }) },
-      holders: holder === undefined ? all : [holder],
+      holders: this.#holder === undefined ? this.#knownHolders : [this.#holder],
       signal,
-      ...this.#context.holders.ports(fileId, holder),
+      ...ports,
+      isServing: (from) => {
+        // The download asks this only after a request has timed out.
+        this.#allowOtherHolders();
+        return this.#context.holders.isServing(from);
+      },
       throttle: this.#context.limit.forOneDownload(),
       onPart: (part) => this.#context.sharedFiles.parts.share(found, part),
       onSaved: async ({ name, path, manifest, written }) => {
@@ -200,7 +236,8 @@ export class FileTransfer {
           });
         }
       },
-      onHolderLost: (from, why, banned) =>
+      onHolderLost: (from, why, banned) => {
+        this.#allowOtherHolders();
         this.#context.emit("download.holder_lost", {
           id: transfer,
           name,
@@ -208,9 +245,15 @@ export class FileTransfer {
           holder: from,
           why: String(why),
           banned,
-        }),
+        });
+      },
     });
   }
+}
+
+/** Returns the holder that `request` insists on, if there is one. */
+export function onlyHolderOf({ holder, switchHolders }: DownloadRequest): string | undefined {
+  return switchHolders ? undefined : holder;
 }
 
 /** `progress` is `undefined` before the download has started. */

@@ -11,7 +11,12 @@ import {
   createStopSignal,
   type DownloadContext,
 } from "./download_context.ts";
-import { FileTransfer, type ProgressListener, type Requester } from "./file_transfer.ts";
+import {
+  FileTransfer,
+  onlyHolderOf,
+  type ProgressListener,
+  type Requester,
+} from "./file_transfer.ts";
 import { GrowthMonitor } from "./growth_monitor.ts";
 import { Repairs } from "./repairs.ts";
 import type { ChosenVersion, ResolvedVersion } from "./resolve_version.ts";
@@ -61,14 +66,16 @@ export class FileTransfers {
    */
   async download(request: DownloadRequest, signal?: AbortSignal): Promise<Downloaded> {
     const requester = this.#createRequester(request, signal, { onDone: () => {}, followed: false });
-    const get = ({ found, by }: ChosenVersion): Promise<Downloaded> =>
+    const get = async ({ found, by, unconfirmedBy = [] }: ChosenVersion): Promise<Downloaded> => {
       // If the user asked for a file by name, save it under that name, even if the same content
       // already exists locally under another name.
-      this.#downloadOrJoin(
+      const done = await this.#downloadOrJoin(
         by === "name" ? { name: found.name, ...request } : request,
         found,
         requester,
       );
+      return unconfirmedBy.length === 0 ? done : { ...done, unconfirmedBy };
+    };
     const first = await this.#lookup.resolve(request, requester);
     try {
       return await get(first);
@@ -116,7 +123,7 @@ export class FileTransfers {
     requester: Requester,
     isPartOfFolder: boolean = false,
   ): Promise<Downloaded> {
-    const { name, holder } = request;
+    const { name } = request;
     const { sharedFiles } = this.#context;
     await sharedFiles.loaded();
     const path = await sharedFiles.find(found.fileId, name);
@@ -129,7 +136,12 @@ export class FileTransfers {
     for (;;) {
       const running = this.#findRunning(found.fileId);
       if (running === undefined) break;
-      const done = await this.#joinTransfer(running, requester.listener, holder, requester.signal);
+      const done = await this.#joinTransfer(
+        running,
+        requester.listener,
+        onlyHolderOf(request),
+        requester.signal,
+      );
       if (done !== undefined && (name ?? done.name) === done.name) return done;
     }
     const repair = this.repairs.getRunning(found.fileId);
@@ -195,7 +207,7 @@ export class FileTransfers {
       return await withTimeout(this.#context.ctx.clock, result, { signal: stop });
     } catch (error) {
       if (stop.aborted) throw createAbortedError(this.#context, found.name, stop);
-      if (!requester.signal.aborted && request.holder === wanted) throw error;
+      if (!requester.signal.aborted && onlyHolderOf(request) === wanted) throw error;
       return undefined;
     } finally {
       listeners.delete(listener);

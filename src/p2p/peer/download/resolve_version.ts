@@ -13,9 +13,6 @@ import { OWNER_ANNOUNCE_TIMEOUT_MS } from "./holder_client.ts";
 import type { DownloadRequest, FindAnswer, Found } from "../protocol.ts";
 import type { FoundFile } from "../reports.ts";
 
-/** How long a download waits for the owner to finish hashing a file. */
-export const OWNER_HASHING_TIMEOUT_MS = 120_000;
-
 /** The version that was selected for download from all versions of a name. */
 export interface ResolvedVersion extends Found {
   /**
@@ -95,14 +92,17 @@ function selectNewestCopies(versions: readonly Found[], refused: Found | undefin
  * Restricts `found` to the versions that the peer `holder` has, and makes that peer their only
  * source. Includes versions that the original owner has deleted. Returns `found` unchanged if
  * `holder` is `undefined`.
+ *
+ * @param keepsOthers whether the other holders of those versions remain listed
  */
 export function filterByHolder(
   holder: string | undefined,
   found: readonly Found[],
+  keepsOthers: boolean = false,
 ): readonly Found[] {
   if (holder === undefined) return found;
   return found.filter((file) => holds(holder, file))
-    .map(({ gone: _gone, ...file }) => ({ ...file, holders: [holder] }));
+    .map(({ gone: _gone, ...file }) => keepsOthers ? file : { ...file, holders: [holder] });
 }
 
 /** Returns whether the peer `holder` has all or part of the file. */
@@ -180,23 +180,27 @@ export function toListedFiles(found: readonly Found[]): FoundFile[] {
 export interface ChosenVersion {
   readonly found: ResolvedVersion;
   readonly by: FoundBy;
+  /** See `Downloaded.unconfirmedBy`. */
+  readonly unconfirmedBy?: readonly string[];
 }
 
 /**
  * Resolves a download request to one version and its holders. If the tracker knows no version or
  * only copies, and an owner has just started, waits for that owner's announcement.
  *
+ * @param onWait receives a note for the user if an owner is busy
  * @throws NotFoundError, NotAHolderError, UnavailableError; AmbiguousError if the request matches
  * several versions
  */
 export async function chooseVersion(
   { ctx: { clock }, finder, holders, sharedFiles }: DownloadContext,
-  { file, holder, name }: DownloadRequest,
+  { file, holder, name, switchHolders }: DownloadRequest,
   signal: AbortSignal,
+  onWait: (note: string) => void,
 ): Promise<ChosenVersion> {
   const candidates = ({ by, found }: FindAnswer): readonly Found[] =>
     by === "name" || by === "id"
-      ? filterByHolder(holder, found).filter(({ kind }) => kind !== "folder")
+      ? filterByHolder(holder, found, switchHolders).filter(({ kind }) => kind !== "folder")
       : [];
   // While some peers have not announced their files, a downloaded copy in the results may be
   // outdated. Keep waiting unless the query matches by file ID or finds an owner's original.
@@ -215,14 +219,19 @@ export async function chooseVersion(
     if (clock.now() >= end) throw new NotFoundError(file, false);
     answer = await ask();
   }
-  const delayed = answer.by === "id"
-    ? undefined
-    : await holders.catchUp(candidates(answer)[0]?.name ?? file, candidates(answer), signal);
+  const delayed = answer.by === "id" ? undefined : await holders.catchUp(
+    candidates(answer)[0]?.name ?? file,
+    candidates(answer),
+    holder,
+    signal,
+    onWait,
+  );
+  signal.throwIfAborted();
   if (delayed !== undefined) answer = await ask();
   const { by, found } = answer;
   const all = candidates(answer);
   const hasOriginal = all.some(({ copy, kind }) => copy !== true && kind !== "refused");
-  const { scan = [], restore = [], offline = [] } = delayed ?? {};
+  const { scan = [], restore = [], offline = [], busy = [], silent = [] } = delayed ?? {};
   const owners = [
     ...scan.filter((id) => id === (holder ?? id)),
     ...hasOriginal ? [] : selectAwaitedOwners(restore, all, holder),
@@ -266,5 +275,5 @@ export async function chooseVersion(
   if (!isFile && meaning.is !== "looking") {
     throw new UnavailableError(file, describeUnavailable(meaning));
   }
-  return { found: meaning.found, by };
+  return { found: meaning.found, by, unconfirmedBy: [...busy, ...silent].sort() };
 }

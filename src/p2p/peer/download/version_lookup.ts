@@ -7,14 +7,10 @@ import { UnavailableError } from "../errors.ts";
 import type { DownloadRequest, Found } from "../protocol.ts";
 import type { TransferStatus } from "../reports.ts";
 import { describeWait } from "../sync/differences.ts";
+import { OWNER_HASHING_TIMEOUT_MS } from "./catch_up.ts";
 import { createAbortedError, type DownloadContext } from "./download_context.ts";
 import { type Requester, toTransferStatus } from "./file_transfer.ts";
-import {
-  chooseVersion,
-  type ChosenVersion,
-  describeUnavailable,
-  OWNER_HASHING_TIMEOUT_MS,
-} from "./resolve_version.ts";
+import { chooseVersion, type ChosenVersion, describeUnavailable } from "./resolve_version.ts";
 
 /** Thousands of lookups at once would delay election messages on both peers. */
 const MAX_CONCURRENT_LOOKUPS = 16;
@@ -52,9 +48,15 @@ export class VersionLookup {
     const { clock } = this.#context.ctx;
     const { transfer: id } = request;
     const deadline = clock.now() + OWNER_HASHING_TIMEOUT_MS;
+    const onWait = (note: string): void => {
+      const unknown = { name: request.file, fileId: NO_CONTENT, size: 0, holders: [] };
+      const status = { ...toTransferStatus(id, unknown, undefined), note };
+      this.#waiting.set(id, { controller, status });
+      this.#context.emit("download.progress", status);
+    };
     try {
       for (;;) {
-        const chosen = await this.#lookUpVersion(request, signal);
+        const chosen = await this.#lookUpVersion(request, signal, onWait);
         const { found } = chosen;
         if (found.kind !== "looking") return chosen;
         if (clock.now() >= deadline) {
@@ -82,7 +84,11 @@ export class VersionLookup {
     return fileId === NO_CONTENT ? partial.length > 0 : partial.includes(fileId);
   }
 
-  async #lookUpVersion(request: DownloadRequest, stop: AbortSignal): Promise<ChosenVersion> {
+  async #lookUpVersion(
+    request: DownloadRequest,
+    stop: AbortSignal,
+    onWait: (note: string) => void,
+  ): Promise<ChosenVersion> {
     const { clock } = this.#context.ctx;
     try {
       for (;;) {
@@ -94,7 +100,7 @@ export class VersionLookup {
         });
         using _slot = await this.#slots.acquire(request.priority ?? 0, stop);
         if (this.#context.finder.now === undefined) continue;
-        return await chooseVersion(this.#context, request, stop);
+        return await chooseVersion(this.#context, request, stop, onWait);
       }
     } catch (error) {
       throw stop.aborted ? createAbortedError(this.#context, request.file, stop) : error;

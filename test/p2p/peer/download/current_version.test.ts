@@ -161,3 +161,64 @@ test("download() of an unchanged file does not wait for the owner's long scan", 
   await world.cluster.peer(3).download("site/index");
   assert.ok(time.now() - startedAt < 3_000, `${time.now() - startedAt} virtual milliseconds`);
 });
+
+for (const slow of [400, 900, 1_500, 3_000]) {
+  test(`download() waits for an owner whose disk needs ${slow} ms for each operation`, async () => {
+    await using world = await FoldersWorld.start({ index: "first" });
+    const { cluster } = world;
+    await cluster.peer(2).download("index");
+    await world.pass(3_000);
+    cluster.faults.disk(1, { slow });
+    world.save("index", "second");
+    await cluster.peer(3).download("index");
+    assert.deepEqual(world.downloads(3), { index: "second" });
+  });
+}
+
+test("download() names an owner whose disk never answers", async () => {
+  await using world = await beginLongScan();
+  world.cluster.faults.disk(1, { slow: 600_000 });
+  const { unconfirmedBy } = await world.cluster.peer(2).download("site/index");
+  assert.deepEqual(unconfirmedBy, ["peer-1"]);
+});
+
+test("downloadFolder() waits for the owner's long scan, and reports the wait", async () => {
+  await using world = await beginLongScan();
+  world.save("site/index", "second");
+  const notes = new Set();
+  const onProgress = ({ note }) => notes.add(note);
+  const done = await world.cluster.peer(2).downloadFolder("site", { replace: true, onProgress });
+  assert.equal(world.downloads()["site/index"], "second");
+  assert.deepEqual([done.partial, done.unconfirmedBy], [undefined, undefined]);
+  assert.ok(notes.has("waiting for peer-1 to scan its shared files"));
+});
+
+test("downloadFolder() is partial if the owner's scan outlasts the wait", async () => {
+  await using world = await beginLongScan();
+  world.cluster.faults.disk(1, { slow: 600_000 });
+  const { partial, unconfirmedBy } = await world.cluster.peer(2).downloadFolder("site");
+  assert.deepEqual([partial, unconfirmedBy], [true, ["peer-1"]]);
+});
+
+test("downloadFolder() does not wait for a scanning peer that it does not need", async () => {
+  await using world = await beginLongScan();
+  const { time } = world.cluster;
+  const peer = world.cluster.peer(3);
+  const startedAt = time.now();
+  await peer.downloadFolder("site", { holder: "peer-2" });
+  await assert.rejects(peer.downloadFolder("typo"), { code: "not_found" });
+  assert.ok(time.now() - startedAt < 4_000, `${time.now() - startedAt} virtual milliseconds`);
+});
+
+test("downloadFolder() names a silent owner, and does not wait for it", async () => {
+  await using world = await FoldersWorld.start({});
+  const { cluster } = world;
+  const { tracker } = await cluster.tracker();
+  const [owner, reader] = [1, 2, 3].filter((peer) => `peer-${peer}` !== tracker);
+  world.save("site/index", "first", owner);
+  await cluster.peer(reader).downloadFolder("site");
+  cluster.faults.link([owner], [reader], { loss: 1 });
+  const { partial, unconfirmedBy, ms } = await cluster.peer(reader).downloadFolder("site");
+  assert.deepEqual([partial, unconfirmedBy], [undefined, [`peer-${owner}`]]);
+  assert.ok(ms < 2_500, `${ms} virtual milliseconds`);
+});
