@@ -115,6 +115,8 @@ export class BundleClient {
       const isLastResort = isRetry === true || otherHoldersOf(files, asked).length === 0;
       const isWorthWaiting = async (): Promise<boolean> => {
         if (!isLastResort || !await holders.isServing(asked)) return false;
+        // In a crowd, the holder is merely in demand, and a newcomer may be much slower.
+        if (this.#isCrowded) return true;
         const current = await holders.findOtherHolders(last.fileId, this.#only);
         const newcomer = current.find((id) => !known.has(id));
         if (newcomer !== undefined) replace(newcomer);
