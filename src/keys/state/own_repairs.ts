@@ -1,7 +1,7 @@
 // Lets a key change itself through `storedKeys()`, although every such repair stops its actor.
 
+import type { ActorCell } from "../../actors/cell/actor_cell.ts";
 import { markAfterExit } from "../../actors/cell/lifetime.ts";
-import { settledWithin } from "../../actors/clock.ts";
 import { DeadlockError } from "../../actors/errors.ts";
 import { toError } from "../../actors/exit_reason.ts";
 import { REPAIR_METHOD } from "../../actors/key_protocol/routing.ts";
@@ -16,14 +16,14 @@ const MAX_WAIT_MS = 60_000;
 /** How the calls of one operation of `storedKeys()` reach a router. */
 export interface RepairRoute {
   via(name: string): NameRef<Record<string, (request: unknown) => unknown>>;
-  /** Resolves when the repair may stop the key's actor. Absent if it may do so at once. */
-  waitForTurn?(isDeletion: boolean): Promise<void>;
+  /** Calls `send` when the repair may stop the key's actor. Absent if it may do so at once. */
+  sendInTurn?<R>(isDeletion: boolean, send: () => Promise<R>): Promise<R>;
 }
 
 export class OwnRepairs {
   readonly #transactions: Transactions;
-  /** Resolves when the latest repair has had its turn, so that repairs keep their order. */
-  #lastTurn: Promise<void> | undefined;
+  /** The unsent repairs, in order. `proceed` is set when a repair no longer waits for its caller. */
+  readonly #held: { proceed?: () => void }[] = [];
 
   constructor(transactions: Transactions) {
     this.#transactions = transactions;
@@ -41,7 +41,7 @@ export class OwnRepairs {
     try {
       return await operation({
         via: (name) => makeNameRef(saved.node.base.outside, name),
-        waitForTurn: (isDeletion) => this.#waitForTurn(isDeletion),
+        sendInTurn: (isDeletion, send) => this.#sendInTurn(isDeletion, send),
       });
     } catch (thrown) {
       const error = toError(thrown);
@@ -57,26 +57,43 @@ export class OwnRepairs {
    * A job, an alarm or a sent message that the stop interrupts runs again, and would repeat the
    * repair without end. Only a deletion need not wait for that work, because it removes the work.
    */
-  async #waitForTurn(isDeletion: boolean): Promise<void> {
-    const waits = [this.#lastTurn, isDeletion ? undefined : this.#waitForCaller()];
-    this.#lastTurn = Promise.allSettled(waits).then(() => {});
-    await Promise.all(waits);
+  #sendInTurn<R>(isDeletion: boolean, send: () => Promise<R>): Promise<R> {
+    return new Promise((resolve, reject) => {
+      const repair: { proceed?: () => void } = {};
+      // This is synchronous, so that the repair precedes the reply of the calling method.
+      const release = (error?: Error): void => {
+        repair.proceed ??= () => error === undefined ? resolve(send()) : reject(error);
+        while (this.#held[0]?.proceed !== undefined) this.#held.shift()?.proceed?.();
+      };
+      this.#held.push(repair);
+      if (isDeletion) release();
+      else this.#whenCallerEnds(release);
+    });
   }
 
-  /** @throws DeadlockError if the calling transaction or job outlasts the time that a stop allows */
-  async #waitForCaller(): Promise<void> {
+  /** Passes an error if the calling transaction or job outlasts the time that a stop allows. */
+  #whenCallerEnds(listener: (error?: Error) => void): void {
     const { current, saved: { cell, home, node } } = this.#transactions;
-    const ended = current === undefined
-      ? JobRun.findCurrent(this.#transactions)?.outcome
-      : new Promise((resolve) => current.whenSaved(resolve));
-    if (ended === undefined) return;
+    const job = JobRun.findCurrent(this.#transactions);
+    if (current === undefined && job === undefined) return listener();
     const limit = Math.min(Math.max(home.keeper.graceMs, DEFAULT_ASK_TIMEOUT), MAX_WAIT_MS);
-    if (await settledWithin(node.host.clock, ended, limit)) return;
-    // Only the save is slow.
-    if (current?.status === "finished") return;
-    const error = new DeadlockError(cell.label, REPAIR_METHOD, [cell.id]);
-    error.message = `The change must stop ${cell.label}, but the method or job that requested it ` +
-      `is still running after ${limit} ms. Assign state.value instead, or do not await the change.`;
-    throw error;
+    const timer = node.host.clock.setTimeout(() => {
+      const isOnlySaving = current?.status === "finished";
+      listener(isOnlySaving ? undefined : createDeadlockError(cell, limit));
+    }, limit);
+    const end = (): void => {
+      timer[Symbol.dispose]();
+      listener();
+    };
+    current?.whenSaved(end);
+    void job?.outcome.then(end);
   }
+}
+
+function createDeadlockError({ id, label }: ActorCell, waitedMs: number): DeadlockError {
+  const error = new DeadlockError(label, REPAIR_METHOD, [id]);
+  error.message =
+    `The change must stop ${label}, but the method or job that requested it is still ` +
+    `running after ${waitedMs} ms. Assign state.value instead, or do not await the change.`;
+  return error;
 }

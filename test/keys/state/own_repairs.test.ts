@@ -73,6 +73,19 @@ for (const [where, storage] of Object.entries(STORAGES)) {
       });
     }
 
+    it("shows its change to the call after the method's reply", async () => {
+      const start = actor(async (ctx, key) => {
+        const state = await ctx.state(0);
+        const reset = () => void storedKeys(ctx.registry, "user").set(key, 7);
+        return { reset, read: () => state.value };
+      });
+      const users = keyed({ name: "user", start, storage: storage() });
+      await using world = await simulate({ seed: 1, root: supervisor({}, [users]) });
+      const { ask } = world.registry.via(users, "a");
+      await ask.reset();
+      assert.equal(await ask.read(), 7);
+    });
+
     it("keeps the order of its changes", async () => {
       const change = (keys) => void [keys.set("a", 7), keys.delete("a")];
       assert.equal((await changeItself(storage, "job", change)).value, undefined);
