@@ -29,7 +29,7 @@ const KEPT = "election.config_kept";
 const PERSISTENT_PATH = /\/election$|\/downloads\//;
 
 export interface MachineOptions
-  extends Pick<SimulatedClusterOptions, "peers" | "files" | "profile" | "peer"> {
+  extends Pick<SimulatedClusterOptions, "peers" | "files" | "profile" | "peer" | "watch"> {
   /** The hosts of the machines to join. Without `join` and `net`, the machine creates a network. */
   readonly join?: readonly string[];
   readonly learner?: boolean;
@@ -188,7 +188,7 @@ export class SimulatedMachines implements Disposable {
   /** Does not start the machine. Restores the persistent state `folder`, if given. */
   async #make(name: string, options: MachineOptions, folder: MachineFolder | undefined) {
     const { peers = 1, files, profile, peer, learner = false, allowsFaults = false } = options;
-    const { host = name } = options;
+    const { host = name, watch } = options;
     const original = folder?.original ?? host;
     const connections = new Map<unknown, number>();
     let networks = folder?.networks ?? [];
@@ -201,6 +201,7 @@ export class SimulatedMachines implements Disposable {
       ...(files && { files }),
       ...(profile && { profile }),
       ...(peer && { peer }),
+      ...(watch && { watch }),
       onEvent: (event) => {
         const other = event.data["machine"];
         if (event.kind === "machine.down") connections.delete(other);

@@ -256,7 +256,7 @@ export interface PeerEvents {
    * the path to which the older version was moved. `already` is true if the file was already
    * present.
    */
-  "download.done": Transfer & Downloaded;
+  "download.done": Transfer & Omit<Downloaded, "unconfirmedBy">;
   /** A download failed. */
   "download.failed": Transfer & Download & {
     /** The cause of the failure. */
