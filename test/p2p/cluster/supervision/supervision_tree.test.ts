@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { KILLED, NoProcError } from "../../../../src/actors/mod.ts";
-import { actor, child, createCluster } from "../../../../src/mod.ts";
+import { type ActorContext, KILLED, NoProcError } from "../../../../src/actors/mod.ts";
+import { actor, child, createCluster, fromModule } from "../../../../src/mod.ts";
 import { SupervisionTree } from "../../../../src/p2p/cluster/supervision/supervision_tree.ts";
 import { simulate } from "../../../../src/testing.ts";
+import { fixture } from "../../../actors/runtime/support.ts";
 import { listDown } from "./support.ts";
 
 const [ROOT, PEERS, CHILDREN] = ["troupe.root", "p2p.supervisor", "p2p.children"];
@@ -82,6 +83,15 @@ describe("SupervisionTree", () => {
     });
   }
 
+  it("announces the threads of the peers, so that they start in parallel", () => {
+    const start = fromModule(fixture("counter.ts"));
+    const specs = { childSpec: (id: string) => child({ id, start, placement: "thread" }) };
+    for (const { options } of shapes) {
+      const tree = new SupervisionTree({ peers: ["a", "b"], specs, options } as never);
+      assert.equal(tree.createRoot().threads?.length, 2);
+    }
+  });
+
   it("allows 60 restarts for each peer by default", async () => {
     await using running = await startTree({ supervisor: {} });
     const { system } = running.world;
@@ -132,6 +142,27 @@ describe("the supervision of a cluster", () => {
     await cluster.restart("own");
     assert.equal(await cluster.crash("id"), "own");
     assert.equal(await cluster.registry.via("own").ask.args(), "running");
+  });
+
+  it("completes restart() if a new supervisor starts the actor, and reports a failed start", async () => {
+    let onStart = (_ctx: ActorContext): unknown => undefined;
+    const start = actor(async (ctx) => {
+      await onStart(ctx);
+      return { ping: () => "pong" };
+    });
+    await using cluster = await createCluster({
+      ...SIMULATED,
+      children: [child({ id: "own", name: "own", start })],
+    });
+    const supervisor = await cluster.registry.waitFor(CHILDREN);
+    onStart = (ctx) => {
+      onStart = () => {};
+      return ctx.kill(supervisor);
+    };
+    await cluster.restart("own");
+    assert.equal(await cluster.registry.via("own").ask.ping(), "pong");
+    onStart = () => Promise.reject(new Error("no database"));
+    await assert.rejects(cluster.restart("own"), /no database/);
   });
 
   it("reports each fault with the actors that it affects", async () => {
