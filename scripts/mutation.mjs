@@ -1,0 +1,46 @@
+// Measures how many small changes to the core the quick tests detect. Runs on Deno, which needs no
+// build after a change.
+import process from "node:process";
+import { listMutants } from "./mutation/mutants.mjs";
+import { listTestGroups, PARTS } from "./mutation/parts.mjs";
+import { Sandbox } from "./mutation/sandbox.mjs";
+
+const USAGE = `Usage: npm run test:mutation -- FIRST[-LAST] [PART...]
+
+Tests the mutants with the given numbers in each part, such as 1-20.
+Parts: ${Object.keys(PARTS).join(", ")} (default: all)`;
+
+const VERDICTS = {
+  failed: "detected",
+  looped: "detected (endless loop)",
+  passed: "SURVIVED",
+  inconclusive: "INCONCLUSIVE",
+};
+
+const [range = "", ...names] = process.argv.slice(2);
+const [first, last = first] = range.split("-").map(Number);
+if (!(first >= 1 && last >= first) || names.some((name) => !Object.hasOwn(PARTS, name))) {
+  console.error(USAGE);
+  process.exit(range === "--help" ? 0 : 2);
+}
+
+const sandbox = new Sandbox();
+process.on("exit", () => sandbox.remove());
+process.on("SIGINT", () => process.exit(130));
+
+let total = 0;
+let detected = 0;
+for (const name of names.length > 0 ? names : Object.keys(PARTS)) {
+  const mutants = await listMutants(sandbox.path, PARTS[name].sources);
+  const groups = listTestGroups(PARTS[name]);
+  await sandbox.checkBaseline(groups);
+  for (const [index, mutant] of mutants.slice(first - 1, last).entries()) {
+    const outcome = await sandbox.test(mutant, groups);
+    const { file, line, original, replacement } = mutant;
+    console.log(`${name} ${first + index}/${mutants.length} ${file}:${line} ${VERDICTS[outcome]}`);
+    total++;
+    if (outcome === "failed" || outcome === "looped") detected++;
+    else console.log(`  - ${original}\n  + ${replacement}`);
+  }
+}
+console.log(`${detected} of ${total} mutants detected`);
