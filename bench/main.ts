@@ -9,6 +9,7 @@ import { describeMachine, formatTable } from "./report.ts";
 import { searchFailover } from "./search_failover.ts";
 import type { Section } from "./section.ts";
 import { actors } from "./actors.ts";
+import { crowd } from "./crowd.ts";
 import { durableKeys } from "./durable_keys.ts";
 import { keys } from "./keyed.ts";
 import { largeClusters } from "./large_clusters.ts";
@@ -55,6 +56,7 @@ const SECTIONS: readonly Section[] = [
   service,
   transfer,
   smallFilesSection,
+  crowd,
   indexSection,
   growthSection,
   start,

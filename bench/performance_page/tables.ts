@@ -42,6 +42,7 @@ export const TABLES: readonly Table[] = [
   },
   { section: "transfer", options: { "--size": "256" }, references: ["rsync", "cp + openssl"] },
   { section: "small-files", options: { "--part": "download" }, references: ["rsync"] },
+  { section: "crowd", rows: ["peers"] },
   {
     section: "start",
     options: { "--rounds": "3" },

@@ -1,0 +1,71 @@
+// Measures one crowd in a process of its own, so that the CPU time and the memory belong to it.
+// Takes a `Crowd` as JSON, and prints a `CrowdResult` as JSON.
+
+import process from "node:process";
+import { createCluster } from "../../src/mod.ts";
+import { chunkSizeFor } from "../../src/p2p/sharing/manifest/manifest.ts";
+import { createFiles, FOLDER, MIB, OWNER, Traffic } from "../../test/support/crowd.ts";
+import { tempFolder } from "../temp_folder.ts";
+
+export interface Crowd {
+  /** Includes the owner. */
+  readonly peers: number;
+  /** The total size of the files. */
+  readonly mib: number;
+  readonly files: number;
+  /** The upload limit of each peer. */
+  readonly mibPerSecond: number;
+  readonly runtime: "simulation" | "threads";
+}
+
+export interface CrowdResult {
+  /** The time until the last download has ended, on the cluster's clock. */
+  readonly ms: number;
+  readonly cpuMs: number;
+  readonly peakBytes: number;
+  /** Counted only in simulation. */
+  readonly traffic?: { readonly ownerCopies: number; readonly requestsPerChunk: number };
+}
+
+const ANNOUNCEMENT_MS = 2_000;
+
+console.log(JSON.stringify(await measure(JSON.parse(process.argv[2]!))));
+
+async function measure({ peers, mib, files, mibPerSecond, runtime }: Crowd): Promise<CrowdResult> {
+  await using folder = await tempFolder();
+  const traffic = new Traffic();
+  const bytes = mib * MIB;
+  const options = {
+    peers,
+    profile: "crowd",
+    files: { [OWNER]: createFiles(bytes, files) },
+    limits: { upBytesPerSecond: mibPerSecond * MIB },
+  } as const;
+  await using cluster = runtime === "threads"
+    ? await createCluster({ ...options, folder: folder.path })
+    : await createCluster({ ...options, runtime, seed: 1, peer: traffic.peer });
+  await cluster.tracker({ timeout: 60_000 });
+  await cluster.time.sleep(ANNOUNCEMENT_MS);
+  traffic.requests.length = 0;
+  const [startedAt, cpuAtStart] = [cluster.time.now(), process.cpuUsage()];
+  await Promise.all(
+    cluster.peers.slice(1).map(async (id) => {
+      if (files === 1) return void await cluster.peer(id).download(`${FOLDER}/0`);
+      const { failed } = await cluster.peer(id).downloadFolder(FOLDER);
+      if (failed.length > 0) throw new Error(`A download of ${id} failed: ${failed[0]!.why}`);
+    }),
+  );
+  const { user, system } = process.cpuUsage(cpuAtStart);
+  const chunks = (peers - 1) * files * Math.ceil(bytes / files / chunkSizeFor(bytes / files));
+  return {
+    ms: cluster.time.now() - startedAt,
+    cpuMs: (user + system) / 1_000,
+    peakBytes: process.resourceUsage().maxRSS * 1_024,
+    ...(runtime === "simulation" && {
+      traffic: {
+        ownerCopies: traffic.sentBy(OWNER) / bytes,
+        requestsPerChunk: traffic.requests.length / chunks,
+      },
+    }),
+  };
+}
