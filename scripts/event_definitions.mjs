@@ -84,7 +84,7 @@ function requireComment(symbol, label, checker) {
 /** @param {ts.Symbol} field @param {ts.TypeChecker} checker */
 function fieldTypeOf(field, checker) {
   // The checker resolves `PeerId` to `string`, so only the declaration shows the alias.
-  if (/^PeerId( \| undefined)?$/.test(field.valueDeclaration.type.getText())) return "peer";
+  if (/^PeerId( \| undefined)?$/.test(field.declarations[0].type.getText())) return "peer";
   const type = checker.getTypeOfSymbol(field).getNonNullableType();
   if (checker.isArrayType(type)) return "list";
   if (checker.isTypeAssignableTo(type, checker.getStringType())) return "text";

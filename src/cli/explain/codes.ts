@@ -51,7 +51,7 @@ export const CODES: Readonly<Record<string, string>> = {
   no_answer: "A cluster is running but does not respond. Its process may be suspended or overloaded.",
   no_answers: "All runs of a test passed, but no operation in any history received a reply, or one of a workload's operations never succeeded. Make sure that the clients can reach the actor, and that the actor accepts their calls.",
   no_bundler: "world.load and the freshModules option require the esbuild package, which is not installed. Install it with npm install --save-dev esbuild.",
-  no_chunk: "A peer was asked for a chunk that it has not downloaded yet. The downloading peer requests the chunk from another holder.",
+  no_chunk: "A peer has not downloaded the requested chunk yet, or saves its limited upload rate for rarer chunks. The downloading peer chooses another holder or another chunk.",
   no_cluster: "No cluster with the given name is running for this user on this machine. List the running clusters with troupe ps, or start a cluster with troupe up.",
   no_holder: "A download could not start because no peer provided the file's manifest. Make sure that a running peer has the file, then download the file again.",
   no_peers: "This machine connected to the network, but could not get the list of voters from any peer on the other machines. Check that peers are running on those machines.",
