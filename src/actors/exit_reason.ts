@@ -35,6 +35,17 @@ export const KILLED: ExitReason = Object.freeze({ kind: "killed" });
 export const NOPROC: ExitReason = Object.freeze({ kind: "noproc" });
 
 /**
+ * The exit reason of an actor that stops before its turn in a system's shutdown, because it has
+ * called an actor that had already stopped. Linked actors inherit the reason.
+ */
+export const EARLY_SHUTDOWN: ExitReason = Object.freeze({ kind: "shutdown", detail: "early" });
+
+/** Also recognizes a copy of {@linkcode EARLY_SHUTDOWN} from another thread. */
+export function isEarlyShutdown(reason: ExitReason): boolean {
+  return reason.kind === "shutdown" && reason.detail === "early";
+}
+
+/**
  * Returns true unless `reason` is `normal` or `shutdown`. A supervisor restarts a `transient` child
  * only after an abnormal exit.
  */

@@ -42,6 +42,8 @@ export type SupervisorEvent =
      * restarting.
      */
     readonly held?: boolean;
+    /** If true, the child has stopped as part of the system's shutdown, and stays stopped. */
+    readonly final?: boolean;
   }
   /** The child supervisor `actor` has reported the names that its restart would register again. */
   | { readonly kind: "nested_names"; readonly actor: ActorId; readonly names: readonly string[] }

@@ -1,6 +1,7 @@
 // OTP's restart rules as pure functions: which exits cause a restart, which siblings restart too,
 // and which exits shut down the supervisor.
 
+import { isEarlyShutdown } from "../exit_reason.ts";
 import type { ExitReason } from "../mod.ts";
 import { isAbnormal } from "../mod.ts";
 import type { Restart, SupervisorFlags } from "./spec.ts";
@@ -87,6 +88,7 @@ function isSignificantAndActive(child: Child): boolean {
 /** Returns whether a child that was asked to stop exited with an expected reason. */
 export function stoppedCleanly(child: Child, reason: ExitReason): boolean {
   const { shutdown, restart } = child.spec;
+  if (isEarlyShutdown(reason)) return true;
   if (shutdown === "brutal_kill" && reason.kind === "killed") return true;
   if (shutdown !== "brutal_kill" && reason.kind === "shutdown" && reason.detail === undefined) {
     return true;
