@@ -197,6 +197,8 @@ describe("completion", () => {
     assert.deepEqual(await complete("-q", "timers", "a"), ["align"]);
     assert.deepEqual(await complete("help", "doc"), ["doctor"]);
     assert.deepEqual(await complete("crash", "--how", "throw", "tr"), ["tracker"]);
+    assert.deepEqual(await complete("crash", "r"), ["random", "registry"]);
+    assert.deepEqual(await complete("crash", "su"), ["supervisor"]);
     assert.deepEqual(await complete("attach", "nobody"), []);
     assert.deepEqual(await complete("show", "l"), ["latest"]);
   });

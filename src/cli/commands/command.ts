@@ -27,7 +27,14 @@ export interface CommandContext {
 export type HelpGroup = "Run" | "Inspect" | "Control" | "Results" | "Check" | "Setup and help";
 
 /** How shell completion fills in an operand: with a kind of name, or from a fixed list of words. */
-export type CompletionKind = "peer" | "cluster" | "run" | "file" | "command" | readonly string[];
+export type CompletionKind =
+  | "peer"
+  | "crash target"
+  | "cluster"
+  | "run"
+  | "file"
+  | "command"
+  | readonly string[];
 
 /** One command of `troupe`. Its name and summary are defined in commands/command_table.ts. */
 export interface CliCommand {

@@ -297,6 +297,10 @@ function completeArgument(
   if (kind === undefined) return [];
   if (kind === "command") return matching(["all", ...CONSOLE_COMMANDS.map(({ name }) => name)]);
   if (kind === "peer") return matching(peerNames(known.peers, value)).map((name) => `${name} `);
+  if (kind === "crash target") {
+    const targets = [...peerNames(known.peers, value), "registry", "supervisor"];
+    return completeArgument(targets, value, raw, known);
+  }
   if (kind !== "file") return matching(kind).map((name) => `${name} `);
   const quote = /^["']/.exec(raw)?.[0];
   return known.files.filter((name) => name.startsWith(value)).sort().map((name) =>

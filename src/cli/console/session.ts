@@ -192,7 +192,7 @@ export function printCommandError(session: ConsoleSession, error: unknown): void
 }
 
 /** How tab completion fills in an argument: with a kind of name, or from a fixed list of words. */
-export type ArgumentKind = "peer" | "file" | "command" | readonly string[];
+export type ArgumentKind = "peer" | "crash target" | "file" | "command" | readonly string[];
 
 export interface ConsoleCommand {
   /** The lower-case name, which may have two words, such as `list my`. */

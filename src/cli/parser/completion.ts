@@ -66,6 +66,9 @@ async function completeOperand(
 ): Promise<readonly string[]> {
   if (kind === "cluster") return await names.clusters();
   if (kind === "peer") return [...await names.peers(), "tracker", "random"];
+  if (kind === "crash target") {
+    return [...await completeOperand("peer", program, names), "registry", "supervisor"];
+  }
   if (kind === "run") return ["latest", ...await names.runs()];
   if (kind === "command") return listCommandNames(program);
   return kind === undefined || kind === "file" ? [] : kind;

@@ -93,6 +93,12 @@ describe("complete()", () => {
     assert.deepEqual(at("crash tracker h"), [["hang ", "hold "], "h"]);
   });
 
+  it("completes the registry and the supervisor only after crash", () => {
+    assert.deepEqual(at("crash ")[0].slice(-3), ["tracker ", "registry ", "supervisor "]);
+    assert.deepEqual(at("crash 1")[0], ["1 ", "10 "]);
+    assert.deepEqual(at("use re")[0], []);
+  });
+
   it("completes file names, with backslashes or within quotes", () => {
     assert.deepEqual(at("get com"), [["common.txt "], "com"]);
     if (process.platform === "win32") {

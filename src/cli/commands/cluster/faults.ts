@@ -46,7 +46,7 @@ export const crash: CliCommand = {
     ["troupe crash 2 --for 5s", "keep peer-2 down for five seconds"],
     ["troupe crash brisk-otter/3 --hold", "keep peer-3 down until you run troupe restart"],
   ],
-  completes: ["peer"],
+  completes: ["crash target"],
   configure(command: Command): void {
     const withPeers = command.argument(
       "<[cluster/]peer>",
