@@ -123,9 +123,21 @@ export class NestedActors implements PeerControls {
     const known = this.#directory.findByName(name);
     if (known !== undefined) await this.#syncWithSupervisor(known);
     if (!this.#isUp(name) && !this.#holds.has(name)) await this.#cluster.sleep(START_EVENT_LAG_MS);
-    const entry = this.#directory.findByName(name);
+    const entry = this.#directory.findByName(name) ?? await this.#findRegistered(name);
     if (entry === undefined) throw this.#unknownTargetError(name);
     return entry;
+  }
+
+  /**
+   * Finds an actor by a name from `registry.register()`. The entry has no parent, because a
+   * supervisor could not restart the actor under that name.
+   */
+  async #findRegistered(name: string): Promise<DirectoryEntry | undefined> {
+    if (isBuiltInName(name)) return undefined;
+    // The lookup fails if the name is invalid or the registry is down.
+    const ref = await this.#cluster.registry.whereis(name).catch(() => undefined);
+    if (ref === undefined || this.#directory.findRunning(ref.id) === undefined) return undefined;
+    return { ...this.#directory.find(ref), name, parent: undefined };
   }
 
   /** A supervisor handles no request while it restarts children, and may know of an exit first. */
@@ -186,8 +198,10 @@ export class NestedActors implements PeerControls {
     const supervisor = this.#findSupervisor(entry)?.with({ timeout: REQUEST_TIMEOUT_MS });
     if (supervisor !== undefined && await acceptsRequests(supervisor)) return supervisor;
     throw new InvalidOptionError("actor", entry.name, "a supervised actor", {
-      message: `Cannot ${verb} "${entry.name}" because it is not the child of a running supervisor`,
-      hint: "Keys and spawned actors support only crash() without options.",
+      message:
+        `Cannot ${verb} "${entry.name}" because no running supervisor has a child of that name`,
+      hint:
+        "Keys, spawned actors and names from registry.register() support only crash() without options.",
     });
   }
 

@@ -43,5 +43,5 @@ function adviseOnTarget(target: string, hasActors: boolean): string | undefined 
   }
   if (target === "registry") return "To crash the registry, call crashRegistry().";
   if (!hasActors) return undefined;
-  return "An actor below a child needs the option name, and a key must have been called.";
+  return "An actor below a child needs a registered name, and a key must have been called.";
 }

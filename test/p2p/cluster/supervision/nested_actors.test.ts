@@ -107,6 +107,17 @@ test("crash() reaches one key, and an actor that a child has spawned", async () 
   assert.equal(await own.isUp("spawned"), false);
 });
 
+test("crash() finds a name that was registered after the spawn", async () => {
+  await using own = await start();
+  const { cluster } = own;
+  await cluster.registry.register("primary", (await cluster.registry.whereis("a"))!);
+  await assert.rejects(cluster.crash("primary", { hold: true }), /names from registry.register/);
+  assert.equal(await own.next("primary"), 1);
+  assert.equal(await cluster.crash("primary"), "primary");
+  assert.equal(await own.next("a"), 1);
+  await assert.rejects(cluster.crash("primary"), /one of peer-1/);
+});
+
 test("an option that cannot apply is rejected, and the actor keeps running", async () => {
   await using own = await start("one_for_one", { restart: "temporary" });
   const { cluster } = own;
