@@ -3,6 +3,7 @@
 import { Buffer } from "node:buffer";
 import { createCipheriv } from "node:crypto";
 import { peer } from "../../src/p2p/peer/peer.ts";
+import type { PeerProtocol } from "../../src/p2p/peer/protocol.ts";
 
 export const MIB: number = 2 ** 20;
 export const OWNER = "peer-1";
@@ -50,12 +51,12 @@ export class Traffic {
   readonly peer: typeof peer = {
     ...peer,
     init: async (ctx, args) => {
-      const methods = await peer.init(ctx, args);
+      const methods = await peer.init(ctx, args) as PeerProtocol;
       const record = (lengths: readonly number[]): void => {
         const bytes = lengths.reduce((sum, length) => sum + Math.max(0, length), 0);
         this.uploads.push({ from: args.id, bytes, at: ctx.clock.now() });
       };
-      const observed: typeof methods = {
+      const observed: PeerProtocol = {
         ...methods,
         chunk(...request) {
           const reply = methods.chunk(...request);

@@ -19,8 +19,7 @@ test("a bare mount point stays offline if its disk returns before the files are 
     },
     index: new Map([indexed("usb", mounted), indexed("usb/photo", { size: 1 })]),
     folders: {
-      offline: () => new Map(),
-      takeConfirmed: () => new Set(),
+      states: { offline: () => new Map(), takeConfirmed: () => new Set() },
       path: () => "/share",
       configuredPath: (_folder, name) => `/share/${name}`,
       pathIn: (_folder, name) => `/share/${name}`,
