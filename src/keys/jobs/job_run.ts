@@ -52,23 +52,18 @@ export class JobRun {
   request: Request;
   /** Set once `done` is called. Code that `run` has left behind may still save after that. */
   hasSucceeded = false;
-  /** The result of {@linkcode start}. */
-  readonly outcome: Promise<Outcome>;
-  #resolveOutcome!: (outcome: Outcome) => void;
+  /** Set when `run` is called. Resolves when `run` settles, which can be long after an abort. */
+  settled: Promise<void> | undefined;
   /** Set while `run` is pending. */
   #abort: ((reason: Error, outcome: Outcome) => void) | undefined;
-
-  /** Returns the attempt to which the running code belongs, unless that is another key's. */
-  static findCurrent(transactions: Transactions): JobRun | undefined {
-    const run = RunRequest.findRun(transactions.saved.node.base.contexts.scopes.getStore());
-    return run?.jobs.transactions === transactions ? run : undefined;
-  }
 
   /** Implements `ctx.transaction()`, which has further rules if `run` is the caller. */
   static requestTransaction(transactions: Transactions, fn: () => unknown): Promise<unknown> {
     const scope = transactions.saved.node.base.contexts.scopes.getStore();
-    const run = JobRun.findCurrent(transactions);
-    if (run === undefined) return transactions.request(fn);
+    const run = RunRequest.findRun(scope);
+    if (run === undefined || run.jobs.transactions !== transactions) {
+      return transactions.request(fn);
+    }
     return transactions.request(async () => {
       run.#checkMaySave(scope as Request);
       try {
@@ -94,7 +89,6 @@ export class JobRun {
     this.job = job;
     this.json = json;
     this.record = JSON.parse(json);
-    this.outcome = new Promise((resolve) => this.#resolveOutcome = resolve);
     this.request = this.#createRequest();
   }
 
@@ -109,35 +103,39 @@ export class JobRun {
     const { name, request, definition: { run, timeout }, job: { idempotencyKey, attempts } } = this;
     const { meta } = request;
     const attempt = LAZY_SIGNAL.addTo({ idempotencyKey, attempt: attempts + 1, meta }, request);
-    const settle = (outcome: Outcome): void => {
-      timer?.[Symbol.dispose]();
-      this.#abort = undefined;
-      this.#resolveOutcome(outcome);
-    };
-    const abort = (reason: Error, outcome: Outcome): void => {
-      settle(outcome);
-      // `failed` must not inherit the aborted signal.
-      this.request = this.#createRequest();
-      request.cancel(markAfterExit(reason), clock.now());
-    };
-    this.#abort = abort;
-    const timer = timeout === Infinity ? undefined : clock.setTimeout(() => {
-      const message = `The job "${name}" timed out after ${timeout} ms. ` +
-        "Set a longer timeout in ctx.job().";
-      const error = new AskTimeoutError(cell.label, name, timeout, "maybe", message);
-      abort(error, { error, hasTimedOut: true });
-    }, timeout);
-    const call = async (): Promise<unknown> => {
-      // The listeners of `signal` run in this context.
-      request.context = base.contexts.current();
-      const result = await run(this.record.input, attempt);
-      this.#checkResult(result);
-      return result;
-    };
-    const running = base.contexts.scopes.run(request, call);
-    onCall(running);
-    running.then((result) => settle({ result }), (thrown) => settle(this.#toOutcome(thrown)));
-    return this.outcome;
+    return new Promise((resolve) => {
+      const settle = (outcome: Outcome): void => {
+        timer?.[Symbol.dispose]();
+        this.#abort = undefined;
+        resolve(outcome);
+      };
+      const abort = (reason: Error, outcome: Outcome): void => {
+        settle(outcome);
+        // `failed` must not inherit the aborted signal.
+        this.request = this.#createRequest();
+        request.cancel(markAfterExit(reason), clock.now());
+      };
+      this.#abort = abort;
+      const timer = timeout === Infinity ? undefined : clock.setTimeout(() => {
+        const message = `The job "${name}" timed out after ${timeout} ms. ` +
+          "Set a longer timeout in ctx.job().";
+        const error = new AskTimeoutError(cell.label, name, timeout, "maybe", message);
+        abort(error, { error, hasTimedOut: true });
+      }, timeout);
+      const call = async (): Promise<unknown> => {
+        // The listeners of `signal` run in this context.
+        request.context = base.contexts.current();
+        const result = await run(this.record.input, attempt);
+        this.#checkResult(result);
+        return result;
+      };
+      let onSettled!: () => void;
+      this.settled = new Promise((resolve) => onSettled = resolve);
+      const running = base.contexts.scopes.run(request, call);
+      onCall(running);
+      running.then((result) => settle({ result }), (thrown) => settle(this.#toOutcome(thrown)))
+        .then(onSettled);
+    });
   }
 
   /** Aborts `run`. Has no effect unless `run` is pending. */

@@ -8,7 +8,7 @@ import { REPAIR_METHOD } from "../../actors/key_protocol/routing.ts";
 import { DEFAULT_ASK_TIMEOUT } from "../../actors/options.ts";
 import type { NameRef } from "../../actors/ref.ts";
 import { makeNameRef } from "../../actors/refs/name_refs.ts";
-import { JobRun } from "../jobs/job_run.ts";
+import type { Transaction } from "./transaction.ts";
 import type { Transactions } from "./transactions.ts";
 
 const MAX_WAIT_MS = 60_000;
@@ -20,13 +20,24 @@ export interface RepairRoute {
   sendInTurn?<R>(isDeletion: boolean, send: () => Promise<R>): Promise<R>;
 }
 
+/**
+ * The key's work when an operation begins. Any of it may be the caller, because a limiter can run
+ * the caller's code in another async context.
+ */
+interface RunningWork {
+  readonly transaction: Transaction | undefined;
+  readonly runs: readonly Promise<void>[];
+}
+
 export class OwnRepairs {
   readonly #transactions: Transactions;
+  readonly #listRuns: () => Promise<void>[];
   /** The unsent repairs, in order. `proceed` is set when a repair no longer waits for its caller. */
   readonly #held: { proceed?: () => void }[] = [];
 
-  constructor(transactions: Transactions) {
+  constructor(transactions: Transactions, listRuns: () => Promise<void>[]) {
     this.#transactions = transactions;
+    this.#listRuns = listRuns;
   }
 
   /** Returns whether this actor is the living actor of `key` in the `keyed()` child `name`. */
@@ -37,11 +48,12 @@ export class OwnRepairs {
 
   /** Runs `operation` on behalf of the thread, because the actor's exit cancels its own calls. */
   async run<R>(operation: (route: RepairRoute) => Promise<R>): Promise<R> {
-    const { saved } = this.#transactions;
+    const { saved, latest } = this.#transactions;
+    const work = { transaction: latest, runs: this.#listRuns() };
     try {
       return await operation({
         via: (name) => makeNameRef(saved.node.base.outside, name),
-        sendInTurn: (isDeletion, send) => this.#sendInTurn(isDeletion, send),
+        sendInTurn: (isDeletion, send) => this.#sendInTurn(work, isDeletion, send),
       });
     } catch (thrown) {
       const error = toError(thrown);
@@ -57,7 +69,7 @@ export class OwnRepairs {
    * A job, an alarm or a sent message that the stop interrupts runs again, and would repeat the
    * repair without end. Only a deletion need not wait for that work, because it removes the work.
    */
-  #sendInTurn<R>(isDeletion: boolean, send: () => Promise<R>): Promise<R> {
+  #sendInTurn<R>(work: RunningWork, isDeletion: boolean, send: () => Promise<R>): Promise<R> {
     return new Promise((resolve, reject) => {
       const repair: { proceed?: () => void } = {};
       // This is synchronous, so that the repair precedes the reply of the calling method.
@@ -67,33 +79,37 @@ export class OwnRepairs {
       };
       this.#held.push(repair);
       if (isDeletion) release();
-      else this.#whenCallerEnds(release);
+      else this.#whenEnded(work, release);
     });
   }
 
-  /** Passes an error if the calling transaction or job outlasts the time that a stop allows. */
-  #whenCallerEnds(listener: (error?: Error) => void): void {
-    const { current, saved: { cell, home, node } } = this.#transactions;
-    const job = JobRun.findCurrent(this.#transactions);
-    if (current === undefined && job === undefined) return listener();
+  /** Passes an error if the work outlasts the time that a stop allows. */
+  #whenEnded({ transaction, runs }: RunningWork, listener: (error?: Error) => void): void {
+    const { cell, home, node } = this.#transactions.saved;
     const limit = Math.min(Math.max(home.keeper.graceMs, DEFAULT_ASK_TIMEOUT), MAX_WAIT_MS);
+    let awaitsJobs = runs.length > 0;
     const timer = node.host.clock.setTimeout(() => {
-      const isOnlySaving = current?.status === "finished";
+      const isOnlySaving = !awaitsJobs && transaction?.status !== "open";
       listener(isOnlySaving ? undefined : createDeadlockError(cell, limit));
     }, limit);
     const end = (): void => {
       timer[Symbol.dispose]();
       listener();
     };
-    current?.whenSaved(end);
-    void job?.outcome.then(end);
+    const awaitTransaction = (): void => {
+      awaitsJobs = false;
+      if (transaction?.status === "open") transaction.whenSaved(end);
+      else end();
+    };
+    if (awaitsJobs) void Promise.all(runs).then(awaitTransaction);
+    else awaitTransaction();
   }
 }
 
 function createDeadlockError({ id, label }: ActorCell, waitedMs: number): DeadlockError {
   const error = new DeadlockError(label, REPAIR_METHOD, [id]);
-  error.message =
-    `The change must stop ${label}, but the method or job that requested it is still ` +
+  error.message = `The change must stop ${label}, but one of its methods or jobs is still ` +
     `running after ${waitedMs} ms. Assign state.value instead, or do not await the change.`;
-  return error;
+  // Callers must not await the change, so an unhandled rejection is not a crash.
+  return markAfterExit(error);
 }

@@ -1,6 +1,7 @@
 // A key that changes itself through `storedKeys()`, which stops the calling actor.
 
 import assert from "node:assert/strict";
+import { AsyncResource } from "node:async_hooks";
 import { describe, it } from "node:test";
 import { actor, keyed, sqliteStorage, storedKeys, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
@@ -17,14 +18,16 @@ async function changeItself(storage, caller, change) {
     const state = await ctx.state(0);
     const run = () => {
       runs++;
-      return change(storedKeys(ctx.registry, "user"));
+      return change(storedKeys(ctx.registry, "user"), ctx);
     };
     const job = ctx.job("job", { run });
+    const briefJob = ctx.job("brief", { run, timeout: 1_000 });
     ctx.onAlarm(run);
     return {
       create: () => state.value = 1,
       method: run,
       job: () => job.start(null),
+      "job with a timeout": () => briefJob.start(null),
       alarm: () => state.alarm = ctx.clock.wall() + 100,
       "method that stops"() {
         run();
@@ -71,7 +74,31 @@ for (const [where, storage] of Object.entries(STORAGES)) {
         assert.deepEqual({ value, codes }, { value: 1, codes: ["deadlock"] });
         assert.match(warnings.join(), /user\/a failed to change itself .* do not await/);
       });
+
+      it(`stays unchanged if its ${caller} awaits an update in a limiter's context`, async () => {
+        const limit = AsyncResource.bind((task) => task());
+        const codes = [];
+        const change = (keys) =>
+          limit(() => increment(keys)).catch(({ code }) => void codes.push(code));
+        const { value } = await changeItself(storage, caller, change);
+        assert.deepEqual({ value, codes }, { value: 1, codes: ["deadlock"] });
+      });
     }
+
+    it("stays unchanged if its job times out while it awaits an update", async () => {
+      const { value, warnings } = await changeItself(storage, "job with a timeout", increment);
+      assert.equal(value, 1);
+      assert.match(warnings.join(), /failed to change itself/);
+    });
+
+    it("warns and does not crash if a slow job outlasts an unawaited update", async () => {
+      const { value, runs, warnings } = await changeItself(storage, "job", (keys, ctx) => {
+        void increment(keys);
+        return ctx.sleep(8_000);
+      });
+      assert.deepEqual({ value, runs }, { value: 1, runs: 1 });
+      assert.match(warnings.join(), /failed to change itself/);
+    });
 
     it("shows its change to the call after the method's reply", async () => {
       const start = actor(async (ctx, key) => {
