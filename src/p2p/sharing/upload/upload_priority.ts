@@ -10,8 +10,11 @@ import { MAX_NO_CHUNK_REPLIES } from "../limits.ts";
 /** Downloaders have learned of older uploads from the receivers, or the receivers have left. */
 const REMEMBERED_UPLOADS = 128;
 
-/** How often the first request in line may be overtaken. Its sender may have no other source. */
-const MAX_OVERTAKES = 8;
+/**
+ * How many uploads may pass a download, for each other peer in line. The download may have no other
+ * source, and then still gets about half of an equal share.
+ */
+const MAX_PASSES_PER_PEER = 2;
 
 /** Leaves a margin, because a downloader also counts the refusals of chunks that a holder lacks. */
 const MAX_CHUNK_RETURNS = MAX_NO_CHUNK_REPLIES - 8;
@@ -19,7 +22,7 @@ const MAX_CHUNK_RETURNS = MAX_NO_CHUNK_REPLIES - 8;
 /** Releases up to 0.5.0 request a bundle twice, and then download its files one by one. */
 const MAX_BUNDLE_RETURNS = 1;
 
-/** The number of downloads whose returned requests are counted. */
+/** The number of downloads whose delays are counted. */
 const MAX_COUNTED_DOWNLOADS = 8_192;
 
 /** The data that a request asks for. */
@@ -37,6 +40,16 @@ export interface UploadRequest {
   readonly requester: string;
   /** `undefined` if the holder does not have the data. */
   readonly content?: UploadContent | undefined;
+}
+
+/** How a download has been put off since it was last served. */
+interface Delay {
+  /** The number of its requests that were returned. */
+  returns: number;
+  /** The number of uploads during which it asked for data that other peers have received. */
+  passes: number;
+  /** Whether `passes` has reached its limit. */
+  isOverdue: boolean;
 }
 
 export function describeChunk(fileId: string, index: number): UploadContent {
@@ -63,12 +76,10 @@ export class UploadPriority {
   readonly #uploads: UploadContent[] = [];
   /** The peers that received each chunk in those uploads, in the same order. */
   readonly #receivers = new Map<string, string[]>();
-  /** The number of returned requests of each download since that download was last served. */
-  readonly #returns = new LRUCache<string, number>({
+  readonly #delays = new LRUCache<string, Delay>({
     maxSize: MAX_COUNTED_DOWNLOADS,
     sizeCalculation: () => 1,
   });
-  #overtakes = 0;
 
   /**
    * Chooses the request to serve next, and records its upload.
@@ -76,9 +87,8 @@ export class UploadPriority {
    * @param line at least one request, in the order in which they would be served in turns
    */
   serveNext<R extends UploadRequest>(line: readonly R[]): R {
-    const first = line[0]!;
-    const chosen = this.#overtakes === MAX_OVERTAKES ? first : this.#findRarest(line);
-    this.#overtakes = chosen === first ? 0 : this.#overtakes + 1;
+    const chosen = this.#findRarest(line);
+    this.#countPasses(line);
     this.#record(chosen);
     return chosen;
   }
@@ -94,13 +104,28 @@ export class UploadPriority {
       if (content === undefined || requester === receiver || this.#copiesOf(request) === 0) {
         continue;
       }
-      const key = downloadKey(requester, content);
-      const returns = this.#returns.get(key) ?? 0;
-      if (returns >= content.maxReturns) continue;
-      this.#returns.set(key, returns + 1);
+      const delay = this.#delayOf(requester, content);
+      if (delay.returns >= content.maxReturns) continue;
+      delay.returns++;
       returned.push(request);
     }
     return returned;
+  }
+
+  #countPasses(line: readonly UploadRequest[]): void {
+    const otherPeers = new Set(line.map(({ requester }) => requester)).size - 1;
+    const delays = line.filter((request) => this.#copiesOf(request) > 0)
+      .map(({ requester, content }) => this.#delayOf(requester, content!));
+    for (const delay of new Set(delays)) {
+      delay.isOverdue = ++delay.passes >= MAX_PASSES_PER_PEER * otherPeers;
+    }
+  }
+
+  #delayOf(requester: string, content: UploadContent): Delay {
+    const key = downloadKey(requester, content);
+    const delay = this.#delays.get(key) ?? { returns: 0, passes: 0, isOverdue: false };
+    this.#delays.set(key, delay);
+    return delay;
   }
 
   /** Among equally rare requests, the first wins. */
@@ -114,7 +139,7 @@ export class UploadPriority {
     return rarest;
   }
 
-  /** Returns how often the rarest chunk of a request has been sent. */
+  /** Returns how often the rarest chunk of a request has been sent, or 0 if it is overdue. */
   #copiesOf({ requester, content }: UploadRequest): number {
     if (content === undefined) return 0;
     let fewest = Infinity;
@@ -124,12 +149,12 @@ export class UploadPriority {
       if (receivers === undefined || receivers.includes(requester)) return 0;
       fewest = Math.min(fewest, receivers.length);
     }
-    return fewest;
+    return this.#delays.get(downloadKey(requester, content))?.isOverdue ? 0 : fewest;
   }
 
   #record({ requester, content }: UploadRequest): void {
     if (content === undefined) return;
-    this.#returns.delete(downloadKey(requester, content));
+    this.#delays.delete(downloadKey(requester, content));
     for (const chunk of content.chunks) {
       this.#receivers.set(chunk, [...this.#receivers.get(chunk) ?? [], requester]);
     }

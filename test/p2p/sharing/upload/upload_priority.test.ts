@@ -31,12 +31,15 @@ describe("UploadPriority", () => {
     assert.equal(priority.serveNext([line[2], unsent]), unsent);
   });
 
-  it("serves the first request in line after it was overtaken eight times", () => {
+  it("serves every download that has been put off twice for each other peer", () => {
     const priority = afterSending(chunk("a", 0), chunk("a", 1));
-    for (const index of [0, 1]) {
-      const serve = (_, i) => priority.serveNext([chunk("b", index), chunk("a", i, `${index}`)]);
-      assert.equal(Array.from({ length: 9 }, serve).map((r) => r.requester).join(""), "aaaaaaaab");
-    }
+    const waiting = [chunk("b", 0), chunk("c", 1)];
+    const serve = (_, i) => {
+      const { requester } = priority.serveNext([...waiting, chunk("a", i, "another file")]);
+      if (requester !== "a") waiting.shift();
+      return requester;
+    };
+    assert.equal(Array.from({ length: 6 }, serve).join(""), "aaaabc");
   });
 
   it("returns only other peers' requests for chunks that were sent", () => {
