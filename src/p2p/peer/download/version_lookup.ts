@@ -98,9 +98,13 @@ export class VersionLookup {
         await withTimeout(clock, this.#context.finder.ask(`get ${request.file}`, () => {}), {
           signal: stop,
         });
-        using _slot = await this.#slots.acquire(request.priority ?? 0, stop);
+        using slot = await this.#slots.acquire(request.priority ?? 0, stop);
         if (this.#context.finder.now === undefined) continue;
-        return await chooseVersion(this.#context, request, stop, onWait);
+        return await chooseVersion(this.#context, request, stop, (note) => {
+          // A busy owner must not delay the lookups of other owners' files.
+          slot[Symbol.dispose]();
+          onWait(note);
+        });
       }
     } catch (error) {
       throw stop.aborted ? createAbortedError(this.#context, request.file, stop) : error;

@@ -193,6 +193,43 @@ test("downloadFolder() waits for the owner's long scan, and reports the wait", a
   assert.ok(notes.has("waiting for peer-1 to scan its shared files"));
 });
 
+test("downloadFolder() of an unchanged folder does not wait for the owner's long scan", async () => {
+  await using world = await beginLongScan();
+  const { files, unconfirmedBy, ms } = await world.cluster.peer(3).downloadFolder("site");
+  assert.deepEqual([files, unconfirmedBy], [2, undefined]);
+  assert.ok(ms < 3_000, `${ms} virtual milliseconds`);
+});
+
+test("downloadFolder() includes a file that was added during the owner's long scan", async () => {
+  await using world = await beginLongScan();
+  world.save("site/new/page", "new");
+  await world.cluster.peer(3).downloadFolder("site");
+  assert.deepEqual(world.downloads(3), { ...FIRST_BUILD, "site/new/page": "new" });
+});
+
+test("downloadFolder() omits a file that was deleted during the owner's long scan", async () => {
+  await using world = await beginLongScan();
+  const { cluster } = world;
+  await cluster.disk(1).direct.remove(`${cluster.folders(1).shared}/site/first.js`);
+  await cluster.peer(3).downloadFolder("site");
+  assert.deepEqual(world.downloads(3), { "site/index": "first" });
+});
+
+test("downloads that wait for one owner's disk do not delay another owner's file", async () => {
+  const names = Array.from({ length: 20 }, (_, i) => `file-${i}`);
+  await using world = await FoldersWorld.start(Object.fromEntries(names.map((n) => [n, n])));
+  const { cluster } = world;
+  world.save("other", "other", 2);
+  await world.pass(3_000);
+  cluster.faults.disk(1, { slow: 600_000 });
+  void Promise.allSettled(names.map((name) => cluster.peer(3).download(name)));
+  await world.pass(100);
+  const startedAt = cluster.time.now();
+  await cluster.peer(3).download("other");
+  const ms = cluster.time.now() - startedAt;
+  assert.ok(ms < 3_000, `${ms} virtual milliseconds`);
+});
+
 test("downloadFolder() is partial if the owner's scan outlasts the wait", async () => {
   await using world = await beginLongScan();
   world.cluster.faults.disk(1, { slow: 600_000 });
