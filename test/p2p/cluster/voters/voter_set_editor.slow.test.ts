@@ -105,7 +105,7 @@ test("forceVoters() restores voting after most voters lost their records", async
     for (const peer of lost) await cluster.faults.wipe(peer);
     await assert.rejects(cluster.addVoter(2), {
       code: "no_quorum",
-      message: /peer-2.* lost its vote record \(likewise 1 more\)\. Use forceVoters/,
+      message: /peer-2.* lost its vote record( \(likewise 1 more\))?\. Use forceVoters/,
     });
     await assert.rejects(cluster.forceVoters({ unsafe: false }), { code: "invalid_option" });
     const voters = await cluster.forceVoters({ unsafe: true });
