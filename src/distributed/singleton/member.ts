@@ -10,6 +10,7 @@ import {
   type AnyRef,
   describeReason,
 } from "../../actors/mod.ts";
+import { internalsOf } from "../../actors/node/context_impl.ts";
 import { MEMBER_GROUP } from "../net/singleton_names.ts";
 import { backoffDelay, backoffResets } from "../../actors/supervision/backoff.ts";
 import { InstanceRunner } from "./instance_runner.ts";
@@ -67,7 +68,8 @@ export function defineMember(
     let failures = 0;
 
     const instances = new InstanceRunner(ctx, spec, candidacy.owner, (epoch, how, reason) => {
-      if (reason.kind === "normal") [failures, term.delayAfter] = [0, backoff.min];
+      if (internalsOf(ctx).node.termination.backlogs.isFinalExit(reason)) void retire();
+      else if (reason.kind === "normal") [failures, term.delayAfter] = [0, backoff.min];
       else countFailure(`its instance ${how} (${describeReason(reason)})`);
       candidate.tell.resign(epoch);
     });

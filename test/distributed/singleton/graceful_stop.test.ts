@@ -41,3 +41,33 @@ for (const placement of ["local", "thread"] as const) {
     assert.deepEqual(await retireDuring(60_000, placement), ["noproc", "cleanup true"]);
   });
 }
+
+for (const maxRestarts of [0, 5]) {
+  test(`an instance that stops early in a shutdown has not failed (maxRestarts: ${maxRestarts})`, async () => {
+    let starts = 0;
+    const start = actor((ctx) => {
+      starts++;
+      return { pollLater: () => void ctx.after(100, () => ctx.registry.via("last").ask.write()) };
+    });
+    const writer = actor((ctx) => ({ write: () => ctx.sleep(10) }));
+    const backoff = { min: 10, max: 10, maxRestarts };
+    const kinds = [];
+    await using sim = await simulate({
+      seed: 1,
+      root: supervisor({}, []),
+      onEvent: ({ kind }) => kinds.push(kind),
+    });
+    const spec = { name: "cron", start, lease: UNUSED_STORE, backoff };
+    await sim.system.spawn(supervisor({ intensity: 0 }, [singleton(spec)]));
+    const busy = await sim.system.spawn(writer);
+    await sim.system.spawn(writer, undefined, { name: "last" });
+    await sim.registry.via("cron").ask.pollLater();
+    for (let i = 0; i < 80; i++) busy.tell.write();
+    await sim.system.shutdown();
+    assert.deepEqual(kinds.filter((kind) => /^singleton|gave_up/.test(kind)), [
+      "singleton.elected",
+      "singleton.ended",
+    ]);
+    assert.equal(starts, 1);
+  });
+}
