@@ -259,6 +259,11 @@ export class SharedFiles implements AsyncDisposable {
     return stale;
   }
 
+  /** Returns whether a scan of the subfolder `name` would certainly find no change. */
+  isFolderUnchanged(name: string, signal: AbortSignal): Promise<boolean> {
+    return this.#scans.isFolderUnchanged(name, signal);
+  }
+
   /**
    * Returns whether `name` is in an offline folder that has another version of the file, which the
    * peer does not share. If the file is merely missing, its last shared version is still the newest.

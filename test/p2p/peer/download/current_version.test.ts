@@ -117,8 +117,8 @@ test("download() returns a copy if the owner is switched off", async () => {
 });
 
 /** Starts a scan of the owner's folder that takes much longer than a request may. */
-async function beginLongScan(): Promise<FoldersWorld> {
-  const world = await FoldersWorld.start({ ...FIRST_BUILD });
+async function beginLongScan(otherFiles = {}): Promise<FoldersWorld> {
+  const world = await FoldersWorld.start({ ...FIRST_BUILD, ...otherFiles });
   const { cluster } = world;
   await cluster.peer(2).downloadFolder("site");
   await world.pass(3_000);
@@ -200,6 +200,28 @@ test("downloadFolder() of an unchanged folder does not wait for the owner's long
   assert.ok(ms < 3_000, `${ms} virtual milliseconds`);
 });
 
+const IGNORED_FILES = {
+  ".troupeignore": "*.log\ncache/\n",
+  "site/.DS_Store": "settings",
+  "site/.troupe/part": "part",
+  "site/build.log": "log",
+  "site/cache/page": "page",
+};
+
+test("downloadFolder() does not take ignored entries for changes", async () => {
+  await using world = await beginLongScan(IGNORED_FILES);
+  const { ms } = await world.cluster.peer(3).downloadFolder("site");
+  assert.deepEqual(world.downloads(3), FIRST_BUILD);
+  assert.ok(ms < 3_000, `${ms} virtual milliseconds`);
+});
+
+test("downloadFolder() obeys an ignore rule that was added during the owner's long scan", async () => {
+  await using world = await beginLongScan();
+  world.save(".troupeignore", "*.js\n");
+  await world.cluster.peer(3).downloadFolder("site");
+  assert.deepEqual(world.downloads(3), { "site/index": "first" });
+});
+
 test("downloadFolder() includes a file that was added during the owner's long scan", async () => {
   await using world = await beginLongScan();
   world.save("site/new/page", "new");
@@ -230,11 +252,11 @@ test("downloads that wait for one owner's disk do not delay another owner's file
   assert.ok(ms < 3_000, `${ms} virtual milliseconds`);
 });
 
-test("downloadFolder() is partial if the owner's scan outlasts the wait", async () => {
+test("downloadFolder() names an owner whose scan outlasts the wait, but is not partial", async () => {
   await using world = await beginLongScan();
   world.cluster.faults.disk(1, { slow: 600_000 });
   const { partial, unconfirmedBy } = await world.cluster.peer(2).downloadFolder("site");
-  assert.deepEqual([partial, unconfirmedBy], [true, ["peer-1"]]);
+  assert.deepEqual([partial, unconfirmedBy], [undefined, ["peer-1"]]);
 });
 
 test("downloadFolder() does not wait for a scanning peer that it does not need", async () => {

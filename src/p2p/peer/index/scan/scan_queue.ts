@@ -18,6 +18,7 @@ import type { NameChangeLog } from "../shared_names.ts";
 import { HashBatch, type HashingProgress, HashQueue } from "./hash_queue.ts";
 import { type ScanContext, ScanRecorder, type UnsettledFile } from "./scan_recorder.ts";
 import { Scanner } from "./scanner.ts";
+import { isFolderUnchanged } from "./unchanged_folder.ts";
 
 /** How long a file listing waits for large files that are still being hashed. */
 const LARGE_FILE_WAIT_MS = 2_000;
@@ -102,6 +103,11 @@ export class ScanQueue {
     const scan = this.#lastScan.then(() => this.#run(options));
     this.#lastScan = scan.catch(() => {});
     return scan;
+  }
+
+  /** Compares a subfolder with the index, without waiting for the running scan. */
+  isFolderUnchanged(name: string, signal: AbortSignal): Promise<boolean> {
+    return isFolderUnchanged(this.#context, name, signal);
   }
 
   cancelHashing(path: string): void {
