@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { suggestFileName } from "../../../src/cli/console/commands/get.ts";
+import { suggestFileName } from "../../../src/cli/console/suggest_file_name.ts";
 
 test("get suggests a similar file or folder for an unknown name", () => {
   const names = ["music/a.mp3", "recipes/soup/pea.txt", "taxes/tax 2025.txt", "notes.txt"];
