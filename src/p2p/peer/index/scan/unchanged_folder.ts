@@ -1,9 +1,14 @@
 // Compares one folder with the index, without waiting for a scan of other folders.
 
 import { DiskError } from "../../../../actors/mod.ts";
-import { PRIVATE_FOLDER } from "../../../sharing/limits.ts";
-import { IgnoreRules, isSameVersion, pathBelow, TimeSlicer } from "../../../sharing/mod.ts";
-import { UnreadableRulesError } from "../../../sharing/scan/ignore_rules.ts";
+import {
+  IgnoreRules,
+  isSameVersion,
+  pathBelow,
+  PRIVATE_FOLDER,
+  TimeSlicer,
+  UnreadableRulesError,
+} from "../../../sharing/mod.ts";
 import { type IndexedPath, matchesIndexEntry } from "../indexed_path.ts";
 import { nameBelow } from "../share_paths.ts";
 import { DOWNLOAD_FOLDER_NUMBER } from "../shared_folders.ts";
