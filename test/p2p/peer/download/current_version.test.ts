@@ -117,9 +117,12 @@ test("download() returns a copy if the owner is switched off", async () => {
 });
 
 /** Starts a scan of the owner's folder that takes much longer than a request may. */
-async function beginLongScan(otherFiles = {}): Promise<FoldersWorld> {
+async function beginLongScan(otherFiles = {}, symlinks = {}): Promise<FoldersWorld> {
   const world = await FoldersWorld.start({ ...FIRST_BUILD, ...otherFiles });
   const { cluster } = world;
+  for (const [name, target] of Object.entries<string>(symlinks)) {
+    await cluster.disk(1).direct.makeLink!(world.own(name), target);
+  }
   await cluster.peer(2).downloadFolder("site");
   await world.pass(3_000);
   cluster.faults.disk(1, { slow: 50 });
@@ -213,6 +216,21 @@ test("downloadFolder() does not take ignored entries for changes", async () => {
   const { ms } = await world.cluster.peer(3).downloadFolder("site");
   assert.deepEqual(world.downloads(3), FIRST_BUILD);
   assert.ok(ms < 3_000, `${ms} virtual milliseconds`);
+});
+
+test("downloadFolder() does not take entries that cannot be shared for changes", async () => {
+  await using world = await beginLongScan({ "site/a\nb": "" }, { "site/python": "/bin/python" });
+  const { ms } = await world.cluster.peer(3).downloadFolder("site");
+  assert.deepEqual(world.downloads(3), FIRST_BUILD);
+  assert.ok(ms < 3_000, `${ms} virtual milliseconds`);
+});
+
+test("downloadFolder() includes a file that replaced a rejected symlink during a scan", async () => {
+  await using world = await beginLongScan({}, { "site/python": "/bin/python" });
+  await world.cluster.disk(1).direct.remove(world.own("site/python"));
+  world.save("site/python", "copy");
+  await world.cluster.peer(3).downloadFolder("site");
+  assert.deepEqual(world.downloads(3), { ...FIRST_BUILD, "site/python": "copy" });
 });
 
 test("downloadFolder() obeys an ignore rule that was added during the owner's long scan", async () => {

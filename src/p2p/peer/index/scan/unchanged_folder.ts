@@ -8,6 +8,7 @@ import {
   PRIVATE_FOLDER,
   TimeSlicer,
   UnreadableRulesError,
+  whyUnstorable,
 } from "../../../sharing/mod.ts";
 import { type IndexedPath, matchesIndexEntry } from "../indexed_path.ts";
 import { nameBelow } from "../share_paths.ts";
@@ -67,9 +68,12 @@ async function isUnchangedInShare(
       return isShared === isIndexed(path);
     });
   };
+  const hasInvalidName = (path: string): boolean =>
+    whyUnstorable(folders.root(share), nameBelow(folders.root(share), path)!) !== undefined;
   const isUnchanged = async ({ entry }: IndexedPath): Promise<boolean> => {
     const { path, kind } = entry.file;
     const stat = await disk.stat(path);
+    if (entry.state === "refused") return hasInvalidName(path) || matchesIndexEntry(entry, stat);
     if (entry.state !== "known" || stat === undefined) return false;
     // A file that was hashed just after a write is due for another look, but has not changed.
     if (kind === undefined) return isSameVersion(entry.file, stat);
