@@ -1,11 +1,13 @@
 // An ordinary experiment with many peers, for the benchmark and the tests of large clusters.
 
 import assert from "node:assert/strict";
+import { timersOf } from "../../src/distributed/election/mod.ts";
 import type { Cluster } from "../../src/mod.ts";
 
 const FILE = "common.txt";
 const TEXT = "common";
-const PARTITION_MS = 2_000;
+/** How long a partition continues after the tracker's timeout. */
+const NO_TRACKER_MS = 2_000;
 
 /** The `files` option for {@linkcode downloadEverywhere}. */
 export const COMMON_FILES: Record<string, Record<string, string>> = { "peer-1": { [FILE]: TEXT } };
@@ -36,7 +38,7 @@ export async function recoverFromPartition(cluster: Cluster): Promise<number> {
   const { epoch } = await cluster.tracker();
   const half = peers.length / 2;
   const fault = cluster.faults.partition([peers.slice(0, half), peers.slice(half)]);
-  await time.sleep(PARTITION_MS);
+  await time.sleep(timersOf({ profile: "scaled", peers: peers.length }).timeoutMin + NO_TRACKER_MS);
   const healedAt = time.now();
   await fault.undo();
   await cluster.tracker({ above: epoch });

@@ -15,7 +15,7 @@ export interface ElectionChoices {
    * - `crowd`: heartbeat 150 ms, timeout 500 to 2,000 ms. Use `crowd` on a heavily loaded
    *   machine.
    * - `scaled`: the same as `default` for up to 16 peers. With more peers, the timers grow: 100
-   *   peers have a heartbeat of 312 ms and a timeout of 938 to 10,938 ms. A network rejects it.
+   *   peers have a heartbeat of 312 ms and a timeout of 3,000 to 13,000 ms. A network rejects it.
    * - `lan`: heartbeat 100 ms, timeout 400 to 800 ms. Use `lan` if the round-trip time between
    *   machines is up to 130 ms.
    * - `wan`: heartbeat 300 ms, timeout 1,500 to 3,000 ms. Use `wan` if the round-trip time between
@@ -413,6 +413,13 @@ export const CLUSTER_PROFILES: readonly string[] = [...Object.keys(PROFILES), "s
 const MAX_UNSCALED_PEERS = 16;
 
 /**
+ * If all peers work at once, the tracker's thread stalls: its work grows with their number, and its
+ * share of the CPU shrinks with it. A common download of 100 peers on two cores delayed the tracker
+ * by more than 2 s on Deno. The resulting timeout must stay below a query's wait for a tracker.
+ */
+const STALL_PER_SQUARED_PEER_MS = 0.3;
+
+/**
  * Returns the timers of the profile `scaled`. They keep the cluster's heartbeats per second
  * constant. Without a tracker, peers time out about `peers` milliseconds apart, which is roughly
  * the CPU time that one peer's round of pre-votes costs.
@@ -421,7 +428,8 @@ function scaleTimers(peers: number): Timers {
   if (peers <= MAX_UNSCALED_PEERS) return PROFILES.default;
   const scale = peers / MAX_UNSCALED_PEERS;
   const heartbeat = Math.floor(PROFILES.default.heartbeat * scale);
-  const timeoutMin = Math.round(PROFILES.default.timeoutMin * scale);
+  const stallMs = STALL_PER_SQUARED_PEER_MS * peers ** 2;
+  const timeoutMin = Math.round(Math.max(PROFILES.default.timeoutMin * scale, stallMs));
   return { heartbeat, timeoutMin, timeoutMax: timeoutMin + peers ** 2 };
 }
 

@@ -49,7 +49,8 @@ test("advice on overload names a profile only if it has longer timeouts", () => 
   assert.match(advise({ peers: 5 }), /--profile crowd/);
   assert.match(advise({ profile: "crowd" }), /--profile scaled/);
   assert.match(advise({ inNetwork: true }), /--profile crowd/);
-  for (const profile of ["scaled", "wan"]) assert.match(advise({ profile }), /--timeout/);
+  assert.match(advise({ profile: "scaled" }), /--timeout/);
+  assert.match(advise({ profile: "wan", peers: 50 }), /--timeout/);
   assert.match(adviseOnOverload(HUNDRED, "program"), /profile: "scaled"/);
   for (const profile of CLUSTER_PROFILES) {
     for (const peers of [5, 50, 100]) assert.ok(!advise({ peers, profile }).includes(profile));

@@ -47,6 +47,25 @@ test("with scaled, a common download and a partition cause only one election", a
   assert.equal((await cluster.tracker()).epoch, 2);
 });
 
+test("the timers of 100 peers tolerate a stall, and a search still outlasts a failover", async () => {
+  const timers = timersOf({ profile: "scaled", peers: 100 });
+  await using cluster = await createCluster({
+    runtime: "simulation",
+    seed: 1,
+    timers,
+    files: COMMON_FILES,
+  });
+  const { epoch } = await cluster.tracker();
+  await cluster.time.sleep(1_000);
+  const fault = cluster.faults.pause("tracker");
+  await cluster.time.sleep(2_200);
+  await fault.undo();
+  assert.equal((await cluster.tracker()).epoch, epoch);
+
+  await cluster.crash("tracker", { hold: true });
+  assert.equal((await cluster.peer(4).search("common.txt")).length, 1);
+});
+
 test("timers override single values of scaled", async () => {
   // This minimum is above the default's maximum, so it is valid only with the scaled maximum.
   const ms = await timeFailover({ profile: "scaled", peers: 20, timers: { timeoutMin: 500 } });
