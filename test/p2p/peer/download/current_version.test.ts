@@ -233,6 +233,13 @@ test("downloadFolder() includes a file that replaced a rejected symlink during a
   assert.deepEqual(world.downloads(3), { ...FIRST_BUILD, "site/python": "copy" });
 });
 
+test("downloadFolder() forgets a rejected file that was deleted during a scan", async () => {
+  await using world = await beginLongScan({ "site/a\nb": "" });
+  await world.cluster.disk(1).direct.remove(world.own("site/a\nb"));
+  const { failed } = await world.cluster.peer(3).downloadFolder("site");
+  assert.deepEqual(failed, []);
+});
+
 test("downloadFolder() obeys an ignore rule that was added during the owner's long scan", async () => {
   await using world = await beginLongScan();
   world.save(".troupeignore", "*.js\n");

@@ -73,8 +73,9 @@ async function isUnchangedInShare(
   const isUnchanged = async ({ entry }: IndexedPath): Promise<boolean> => {
     const { path, kind } = entry.file;
     const stat = await disk.stat(path);
+    if (stat === undefined) return false;
     if (entry.state === "refused") return hasInvalidName(path) || matchesIndexEntry(entry, stat);
-    if (entry.state !== "known" || stat === undefined) return false;
+    if (entry.state !== "known") return false;
     // A file that was hashed just after a write is due for another look, but has not changed.
     if (kind === undefined) return isSameVersion(entry.file, stat);
     if (!matchesIndexEntry(entry, stat)) return false;
