@@ -415,7 +415,7 @@ const MAX_UNSCALED_PEERS = 16;
 /**
  * If all peers work at once, the tracker's thread stalls: its work grows with their number, and its
  * share of the CPU shrinks with it. A common download of 100 peers on two cores delayed the tracker
- * by more than 2 s on Deno. The resulting timeout must stay below a query's wait for a tracker.
+ * by more than 2 s on Deno.
  */
 const STALL_PER_SQUARED_PEER_MS = 0.3;
 

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PROFILES, resolveOptions, timersOf } from "../../../src/distributed/election/mod.ts";
 import { createCluster, type SimulatedClusterOptions } from "../../../src/mod.ts";
+import { Traffic } from "../../support/crowd.ts";
 import {
   COMMON_FILES,
   downloadEverywhere,
@@ -64,6 +65,41 @@ test("the timers of 100 peers tolerate a stall, and a search still outlasts a fa
 
   await cluster.crash("tracker", { hold: true });
   assert.equal((await cluster.peer(4).search("common.txt")).length, 1);
+});
+
+for (const [profile, expectedMs] of [["scaled", 7_850], ["default", 5_000]] as const) {
+  test(`with ${profile} and long timeouts, a search waits ${expectedMs} ms for a tracker`, async () => {
+    const timers = timersOf({ profile: "scaled", peers: 100 });
+    await using cluster = await createCluster({ runtime: "simulation", seed: 1, profile, timers });
+    for (const peer of [2, 3, 4, 5]) await cluster.crash(peer, { hold: true });
+    await cluster.time.sleep(5_000);
+    const startedAt = cluster.time.now();
+    await assert.rejects(cluster.peer(1).search("file"), { code: "no_tracker" });
+    const ms = cluster.time.now() - startedAt;
+    assert.ok(ms >= expectedMs && ms < expectedMs + 100, `${ms} ms`);
+  });
+}
+
+test("with scaled, peers that search during a failover do not all probe each other", async () => {
+  const traffic = new Traffic();
+  await using cluster = await createCluster({
+    runtime: "simulation",
+    seed: 1,
+    peers: 32,
+    profile: "scaled",
+    peer: traffic.peer,
+    files: { "peer-32": { "a.txt": "a" } },
+  });
+  assert.equal((await cluster.tracker()).tracker, "peer-1");
+  await cluster.time.sleep(1_000);
+  const searchers = cluster.peers.slice(2);
+  cluster.faults.link(searchers, searchers, { delay: 10, jitter: 10 });
+  for (const peer of [1, 2]) await cluster.crash(peer, { hold: true });
+  traffic.requests.length = 0;
+  const results = await Promise.all(searchers.map((id) => cluster.peer(id).search("a.txt")));
+  assert.ok(results.every((files) => files.length === 1));
+  const probes = traffic.requests.filter((method) => method === "openRequests").length;
+  assert.ok(probes < searchers.length, `${probes} probes`);
 });
 
 test("timers override single values of scaled", async () => {
