@@ -50,6 +50,7 @@ test("advice on overload names a profile only if it has longer timeouts", () => 
   assert.match(advise({ profile: "crowd" }), /--profile scaled/);
   assert.match(advise({ inNetwork: true }), /--profile crowd/);
   assert.match(advise({ profile: "scaled" }), /--timeout/);
+  assert.match(advise({ profile: "wan" }), /--profile scaled/);
   assert.match(advise({ profile: "wan", peers: 50 }), /--timeout/);
   assert.match(adviseOnOverload(HUNDRED, "program"), /profile: "scaled"/);
   for (const profile of CLUSTER_PROFILES) {
