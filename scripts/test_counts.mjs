@@ -19,7 +19,8 @@ export function withoutNodeSummary(output) {
   /** @type {Counts | undefined} */
   let counts;
   const plain = stripVTControlCharacters(output);
-  const text = plain.replace(/^ℹ tests \d+\n(?:ℹ \w+ [\d.]+\n)+/gm, (summary) => {
+  // The summary can continue a line that a test left unfinished.
+  const text = plain.replace(/ℹ tests \d+\n(?:ℹ \w+ [\d.]+\n)+/g, (summary) => {
     const lines = summary.matchAll(/^ℹ (\w+) (\d+)$/gm);
     counts = /** @type {Counts} */ (Object.fromEntries(
       [...lines].map(([, key, count]) => [key, Number(count)]),

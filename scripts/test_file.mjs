@@ -30,6 +30,7 @@ export const runtime = "deno" in process.versions
       "--",
     ],
     sharesProcesses: true,
+    reportStream: "stdout",
     withoutSummary: withoutDenoSummary,
     /** @param {string} text */
     withSourcePlaces: (text) => text,
@@ -42,6 +43,7 @@ export const runtime = "deno" in process.versions
     // As on Node, only the deadline of the process limits a test.
     args: ["test", "--timeout=0"],
     sharesProcesses: false,
+    reportStream: "stderr",
     withoutSummary: withoutBunSummary,
     /** @param {string} text */
     withSourcePlaces: (text) => text,
@@ -52,6 +54,7 @@ export const runtime = "deno" in process.versions
     moduleOf: (path) => `dist/${path.slice(0, -".ts".length)}.js`,
     args: ["--test-reporter=spec", "scripts/test_together.mjs"],
     sharesProcesses: true,
+    reportStream: "stdout",
     withoutSummary: withoutNodeSummary,
     withSourcePlaces: mapStackTraces,
   };
@@ -97,11 +100,14 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
  */
 export async function runTestFiles(files, timeoutMs, onFile = () => {}) {
   const startedAt = performance.now();
-  const { output, exit, late } = await runProcess(files, timeoutMs, onFile);
-  const summary = runtime.withoutSummary(withoutNotices(output));
+  const { output, report, exit, late } = await runProcess(files, timeoutMs, onFile);
+  const summary = runtime.withoutSummary(withoutNotices(report));
   const isComplete = summary.counts !== undefined;
-  const { sections, text, briefText } = splitByFile(summary.text, files, isComplete);
+  const { sections } = splitByFile(summary.text, files, isComplete);
   const counts = summary.counts && withoutHeadings(summary.counts, sections.length);
+
+  const printed = runtime.withoutSummary(withoutNotices(output)).text;
+  const { text, briefText } = splitByFile(printed, files, isComplete);
 
   // A process that ran to its end may have failed because of any file.
   const notice = findLastNotice(output);
@@ -127,17 +133,21 @@ export async function runTestFiles(files, timeoutMs, onFile = () => {}) {
     ms: performance.now() - startedAt,
     output: shown + ending,
     failedOutput: ok ? "" : runtime.withSourcePlaces(briefText) + ending,
-    failures: ok ? [] : [...failuresIn(shown), ...failures],
+    failures: ok ? [] : [...failuresIn(runtime.withSourcePlaces(summary.text)), ...failures],
     failedFiles: ok ? [] : failedFiles.size > 0 ? [...failedFiles] : suspects,
     counts: total,
   };
 }
 
 /**
+ * `output` has the lines of stdout and stderr in the order of their arrival, which can differ from
+ * the order of the writes. The results are therefore parsed from `report`, which has only the stream
+ * on which the runtime reports them.
+ *
  * @param {readonly string[]} files
  * @param {number} timeoutMs
  * @param {(index: number) => void} onFile
- * @returns {Promise<{ output: string, exit: number | string, late: boolean }>}
+ * @returns {Promise<{ output: string, report: string, exit: number | string, late: boolean }>}
  */
 async function runProcess(files, timeoutMs, onFile) {
   const grouped = process.platform !== "win32";
@@ -168,9 +178,11 @@ async function runProcess(files, timeoutMs, onFile) {
   let deadline = startDeadline();
 
   let output = "";
+  let report = "";
   for (const stream of [child.stdout, child.stderr]) {
     readWholeLines(stream, (text) => {
       output += text;
+      if (stream === child[runtime.reportStream]) report += text;
       const notice = findLastNotice(text);
       if (notice?.phase !== "running") return;
       clearTimeout(deadline);
@@ -186,7 +198,12 @@ async function runProcess(files, timeoutMs, onFile) {
   });
   running.delete(kill);
   clearTimeout(deadline);
-  return { output: stripVTControlCharacters(output), exit, late };
+  return {
+    output: stripVTControlCharacters(output),
+    report: stripVTControlCharacters(report),
+    exit,
+    late,
+  };
 }
 
 /**
@@ -243,15 +260,15 @@ function withoutHeadings(counts, headings) {
  * Describes the failure of a test process whose counts show none. Exit code 0 proves nothing,
  * because a test can reset it.
  *
- * @param {string} report
+ * @param {string} output
  * @param {import("./test_counts.mjs").Counts | undefined} counts
  * @param {number | string} exit the exit code or signal
  */
-function findUncountedFailure(report, counts, exit) {
+function findUncountedFailure(output, counts, exit) {
   const status = typeof exit === "number" ? `exit code ${exit}` : exit;
   if (counts === undefined) return `ended without reporting its results (${status})`;
   if (counts.fail + counts.cancelled > 0) return undefined;
-  if (exit !== 0 || UNCOUNTED_FAILURE.test(report)) {
+  if (exit !== 0 || UNCOUNTED_FAILURE.test(output)) {
     return `failed outside of its tests (${status})`;
   }
   return counts.tests + counts.suites === 0 ? "has no tests" : undefined;

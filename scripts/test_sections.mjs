@@ -1,6 +1,7 @@
 // Attributes the output of a shared test process to its files. test_together.mjs adds two kinds of
 // line for that purpose. A notice states at once which file the process has turned to. A heading is
-// the result of an added test, which precedes the results of a file in the report.
+// the result of an added test, which precedes the results of a file in the report. On Node, a
+// result can continue a line that a test left unfinished.
 
 /** @typedef {"loading" | "running"} Phase */
 
@@ -12,11 +13,12 @@ const EMPTY_DENO_OUTPUT =
   /^(?:\[troupe file\] \d+ \.\.\.\n)?-+ (?:pre-test )?output -+\n-+ (?:pre-test )?output end -+\n/gm;
 
 /** Matches only a heading that passed. After a test that never settles, the others are canceled. */
-const HEADING = /^(?:✔ )?\[troupe file\] (\d+) (?:\.\.\. ok)? ?\(.*\n/m;
+const HEADING = /(?:✔ |^)\[troupe file\] (\d+) (?:\.\.\. ok)? ?\(.*\n/m;
 
 /** Matches the result of a test or suite in the report of Node or Deno. */
-const RESULT = /^ *[✔✖﹣⚠] | \.\.\. (ok|FAILED|ignored|cancelled)( \(.*\))?$/m;
-const FAILED_RESULT = /^ *✖ | \.\.\. (FAILED|cancelled)( \(.*\))?$/m;
+const RESULT =
+  /^ *[✔✖﹣⚠] |[✔✖﹣⚠] [^✔✖﹣⚠\n]* \([\d.]+ms\)| \.\.\. (ok|FAILED|ignored|cancelled)( \(.*\))?$/m;
+const FAILED_RESULT = /^ *✖ |✖ [^✖\n]* \([\d.]+ms\)| \.\.\. (FAILED|cancelled)( \(.*\))?$/m;
 
 /** Matches the line of a test or suite that began, passed or was skipped. */
 const UNFAILED_LINE = /^(?: *[▶✔﹣] .*|.* \.\.\.(?: (?:ok|ignored)(?: \(.*\))?)?)\n/gm;
@@ -52,16 +54,16 @@ export function withoutNotices(output) {
 }
 
 /**
- * Splits a report at its headings. In the returned `text`, each heading is the path of its file.
+ * Splits `output` at its headings. In the returned `text`, each heading is the path of its file.
  * `briefText` omits the results of the files that passed. It keeps all printed lines, because a line
  * from a failed test can arrive before the heading of its file.
  *
- * @param {string} report
+ * @param {string} output
  * @param {readonly string[]} files
  * @param {boolean} isComplete whether the process ran all of its tests
  */
-export function splitByFile(report, files, isComplete) {
-  const [results, ...failureList] = report.split(FAILURE_LIST);
+export function splitByFile(output, files, isComplete) {
+  const [results, ...failureList] = output.split(FAILURE_LIST);
   const [preamble, ...parts] = results.split(HEADING);
   const sections = [];
   for (let at = 0; at < parts.length; at += 2) {

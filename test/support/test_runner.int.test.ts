@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { cpSync, readFileSync } from "node:fs";
 import { extname, join } from "node:path";
 import process from "node:process";
-import { test } from "node:test";
+import { describe, test } from "node:test";
 import { root } from "../root.ts";
 import { tempDir } from "./temp_dir.ts";
 
@@ -59,7 +59,8 @@ test("a passing run prints progress and ends with the verdict, without the tests
 test("a failing run prints what the test printed, without the results of other files", async () => {
   const fails = 'test("a", () => fail(console.log("clue")));';
   const { stdout } = await run([PASSES, fails, PASSES]);
-  assert.match(stdout, /^ +clue$[^]*planted/m);
+  assert.match(stdout, /^ +clue$/m);
+  assert.match(stdout, /planted/);
   assert.doesNotMatch(stdout, /passes|troupe needs/);
   assert.match(stdout, /\n2 passed, 1 failed\n$/);
 });
@@ -70,6 +71,63 @@ test("the runner passes a shared process that fills the pipe and leaves lines un
   const floods = 'test("a", () => void process.stderr.write("flood\\n".repeat(1e5) + "end"));';
   const { stdout } = await run(Array(10).fill(floods));
   assert.match(stdout.slice(-1_000), /\n10 passed, 0 failed\n$/);
+});
+
+// Only on Node can a test intercept the writes of the report.
+describe("a report whose lines alternate with those of stderr", { skip: !IS_NODE }, () => {
+  /** The pauses let the runner receive the lines of both pipes in turn. */
+  const alternates = `import { writeSync } from "node:fs";
+    function writeAndPause(fd, text) {
+      writeSync(fd, text);
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 10);
+    }
+    process.stdout.write = (text) => {
+      for (const line of String(text).split(/^/m)) {
+        writeAndPause(1, line);
+        writeAndPause(2, "noise\\n");
+      }
+      return true;
+    };`;
+
+  test("counts the tests that passed", async () => {
+    const { stdout } = await run([alternates + PASSES, PASSES]);
+    assert.match(stdout, /\n2 passed, 0 failed\n$/);
+  });
+
+  test("lists only the test that failed, and keeps the lines of stderr", async () => {
+    const { stdout } = await run([alternates + PASSES, 'test("a", fail);']);
+    assert.match(stdout, /^ +noise$/m);
+    assert.match(stdout, /✖ summary:\n\ntest\/sample\/1.test.ts: ✖ a .*\n\n1 passed, 1 failed\n$/);
+  });
+});
+
+// Deno copies a test's stderr into its report.
+test("the runner does not mistake a line of stderr for a result", { skip: !IS_NODE }, async () => {
+  const imitates =
+    'test("a", () => pause(20).then(() => console.error("✔ [troupe file] 0 (1ms)")));';
+  const { stdout } = await run([imitates, PASSES]);
+  assert.match(stdout, /\n2 passed, 0 failed\n$/);
+});
+
+describe("a report that continues a test's unfinished line", () => {
+  const print = 'process.stdout.write("unfinished")';
+
+  test("counts the tests that passed", async () => {
+    const { stdout } = await run([
+      `test("before a heading", () => void ${print});`,
+      `test("before a result", () => pause(20).then(() => void ${print}));`,
+      `test("before the summary", () => void pause(20).then(() => ${print}));`,
+    ]);
+    assert.match(stdout, /\n3 passed, 0 failed\n$/);
+  });
+
+  test("names the file that failed", async () => {
+    const { stdout } = await run([
+      PASSES,
+      `test("a", () => pause(20).then(() => fail(${print})));`,
+    ]);
+    assert.match(stdout, /✖ summary:\n\ntest\/sample\/1.test.ts.*\n\n1 passed, 1 failed\n$/);
+  });
 });
 
 test(
