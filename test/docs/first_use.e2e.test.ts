@@ -118,10 +118,8 @@ test("get suggests the correct command if it is given the name of a peer's share
   copyFileSync(new URL("LICENSE", ROOT), join(dir.path, "Mine", "report.txt"));
   const typed = "get Mine/\nget / from peer-2\n";
   const { output } = await troupe(["up", "-n", "2", "--share", "peer-2=Mine"], dir.path, { typed });
-  assert.match(
-    output,
-    /No peer shares a folder named Mine.*"get \/ from <peer>"[^]*downloaded .*1 file/,
-  );
+  assert.match(output, /No peer shares a folder named Mine.*"get \/ from <peer>"/);
+  assert.match(output, /downloaded .*1 file/);
 });
 
 test("get explains why it rejects --follow for a file, and an invalid file name", async () => {

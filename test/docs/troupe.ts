@@ -23,6 +23,7 @@ export const PROGRAM: readonly string[] = [
 /** The result of a command. */
 export interface Ran {
   readonly code: number | null;
+  /** Both stdout and stderr. The order between the two streams can vary from run to run. */
   readonly output: string;
 }
 
