@@ -25,7 +25,8 @@ export class NeverHappenedError extends Error {
 
 /**
  * Waits until `probe` returns a value other than `false`, `null` or `undefined`, and returns that
- * value. A probe that throws is tried again, so it may contain assertions.
+ * value. A probe that throws is tried again, so it may contain assertions. Zero also ends the wait,
+ * so a probe must compare a count instead of returning it.
  *
  * @example
  * ```ts

@@ -97,7 +97,7 @@ export function describeJobs(open): void {
       await app.ask.startOther({ name: "failed", refuses: true });
       await eventually(
         "the failure",
-        async () => (await app.stored.get(ODD_KEY)).messageCounts.failed,
+        async () => (await app.stored.get(ODD_KEY)).messageCounts.failed > 0,
       );
     }
     await using app = await startOffice(database.storage);

@@ -68,9 +68,10 @@ test("postgresStorage() with a standby", needs("postgres"), async (t) => {
         (await service.sql(
           "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep'",
         )).length;
-      await eventually("waiting commits", () => {
+      // The server applies the setting some time after `pg_reload_conf()` has returned.
+      await eventually("waiting commits", async () => {
         if (marker.idleCount === marker.totalCount) void marker.query("SELECT lo_create(0)");
-        return cancel();
+        return await cancel() > 0;
       });
       added = replica.key("a/k").add().finally(() => isSettled = true);
       let cancelled = 0;
@@ -88,7 +89,7 @@ test("postgresStorage() with a standby", needs("postgres"), async (t) => {
     await untilShared([replica]);
     {
       await using _absent = await requireStandby("absent");
-      await eventually("a waiting commit", () => service.countWaiting("SyncRep"));
+      await eventually("a waiting commit", async () => await service.countWaiting("SyncRep") > 0);
       let requests = 0;
       pool.on("acquire", () => requests++);
       await eventually("further attempts", () => requests > 20);
