@@ -3,7 +3,7 @@ import type { ActorRef, ActorSystem, ActorTree } from "../../../src/actor.ts";
 import { allocated, trim } from "./allocated.ts";
 import type { AskerProtocol } from "./fixtures/asker.ts";
 import type { ThreadState } from "./thread_state.ts";
-import { collect, threadState } from "./thread_state.ts";
+import { collect, threadState, threadStateAfterDelivery } from "./thread_state.ts";
 
 /** What there is in a system at rest. Nothing in it may have grown. */
 export interface Census {
@@ -46,10 +46,8 @@ export async function takeCensus(
   signal: AbortSignal,
   timers: boolean,
 ): Promise<Census> {
-  // A port that has just delivered a message has an immediate pending, which is no leak.
-  await new Promise((resolve) => setTimeout(resolve));
   // First: looking needs timers, too.
-  const here = threadState(signal);
+  const here = await threadStateAfterDelivery(signal);
   const state = await asker.ask.state();
   const names = await system.registry.list({});
   const { nodes, tree, threads, zombies } = await system.inspect();

@@ -261,6 +261,7 @@ class Run {
       const now = await look();
       const wanted = expected ?? last;
       last = now;
+      assert.ok(!now.main.Immediate && !now.asker.Immediate, "a thread still has an immediate");
       assert.deepEqual(now, wanted);
       return true;
     };

@@ -36,6 +36,12 @@ export function threadState(signal: AbortSignal): ThreadState {
   };
 }
 
+/** Waits first, because a port that has just delivered a message can have an immediate pending. */
+export async function threadStateAfterDelivery(signal: AbortSignal): Promise<ThreadState> {
+  await new Promise((resolve) => setTimeout(resolve));
+  return threadState(signal);
+}
+
 /** The engine's collector, also where `--expose-gc` was not given. */
 function collector(): () => void {
   const exposed = (globalThis as { readonly gc?: () => void }).gc;
