@@ -10,6 +10,10 @@ export interface FaultOffer {
   /** The tooltip, which describes the effect of the fault. */
   readonly about: string;
   readonly key?: string;
+  /** Whether the button is visible before the user asks for more faults. */
+  readonly isCommon?: boolean;
+  /** The target if no peer is selected, such as `tracker`. Absent if the fault targets no peer. */
+  readonly defaultTarget?: string | undefined;
   /** Whether the fault stays active until it is undone. */
   readonly isOngoing?: boolean;
   /**
@@ -49,6 +53,7 @@ function createOffer(
   const row = FAULT_ROWS[verb];
   return {
     ...shown,
+    defaultTarget,
     isOngoing: row.resource !== undefined,
     canHold: "hold" in (row.details ?? {}),
     createFault: fault,
