@@ -10,6 +10,7 @@ import {
   parseBytes,
   parseDuration,
   parseFraction,
+  parseRates,
   parseSizes,
   parseSpan,
 } from "../../../src/lab/scenario/quantities.ts";
@@ -17,6 +18,13 @@ import {
 describe("quantity parsing", () => {
   for (
     const [parse, text, value] of [
+      [parseRates, "1MiB/s", 2 ** 20],
+      [parseRates, "500kB/s..2MB/s", { min: 500_000, max: 2_000_000 }],
+      [parseRates, "500kB .. 2MB / s", { min: 500_000, max: 2_000_000 }],
+      [parseRates, "1-4MiB/s", { min: 2 ** 20, max: 2 ** 22 }],
+      [parseRates, "500..2MB/s", undefined],
+      [parseRates, "0..2MB/s", undefined],
+      [parseRates, "1..8Mb/s", undefined],
       [parseDuration, "500ms", 500],
       [parseDuration, "2s", 2_000],
       [parseDuration, "2.01s", 2_010],
