@@ -67,6 +67,7 @@ export async function runDemoSteps(stage: DemoContext): Promise<void> {
 
   const before = await download(stage, "peer-1", fileId(files, FILM), FILM);
   await verifyDownload(stage, before, "peer-3", FILM);
+  await checkDetachedBuffers(stage, before);
 
   await pauseForReader();
 
@@ -213,6 +214,27 @@ async function verifyDownload(
     `SHA-256 of the downloaded ${name} matches the original (${copy.slice(0, 8)})`,
     sourceBytes === copy,
     `original ${sourceBytes.slice(0, 16)}, download ${copy.slice(0, 16)}`,
+  );
+}
+
+/** A transferred buffer is detached in the thread that sent it, and a copied buffer is not. */
+async function checkDetachedBuffers(
+  { cluster, checks, signal }: DemoContext,
+  done: Downloaded,
+): Promise<void> {
+  // An empty file has no chunks.
+  if (done.size === 0) return;
+  let [chunks, detached] = [0, 0];
+  for (const sender of Object.keys(done.from)) {
+    const { sent } = await unlessAborted(cluster.peer(sender).status(), signal);
+    chunks += sent?.chunks ?? 0;
+    detached += sent?.detached ?? 0;
+  }
+  checks.check(
+    `chunks move without a copy: ${detached} of ${
+      pluralize(chunks, "buffer")
+    } detached at the sender`,
+    chunks > 0 && detached === chunks,
   );
 }
 

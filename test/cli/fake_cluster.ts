@@ -33,6 +33,8 @@ class Down extends Refusal {
 export interface Misbehaviour {
   /** Downloads arrive with other bytes. */
   readonly corrupt?: boolean;
+  /** One of the four chunks that each peer has sent was copied instead of transferred. */
+  readonly copiesChunk?: boolean;
   /** Two peers become tracker in the second epoch. */
   readonly twoTrackers?: boolean;
   /** Nobody is ever elected. */
@@ -117,6 +119,10 @@ export class FakeCluster implements Cluster {
     if (protocol === "seed-literal" && !unsafe) {
       throw new InvalidOptionError("protocol", protocol, "troupe, or unsafe");
     }
+  }
+
+  get sent(): { chunks: number; detached: number } {
+    return { chunks: 4, detached: this.#wrong.copiesChunk ? 3 : 4 };
   }
 
   folders(peer: Target): { shared: string; downloads: string; log: string } {
@@ -408,6 +414,7 @@ class FakeHandle implements PeerHandle {
         ? { files: (await this.network()).length, peers: this.#cluster.peers }
         : undefined,
       transfers: [],
+      sent: this.#cluster.sent,
       incarnation: 1,
     };
   }

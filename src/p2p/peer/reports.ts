@@ -61,6 +61,13 @@ export interface PeerStatus {
   readonly askedDirectly?: readonly string[];
   /** The peer's active downloads and synced folders. */
   readonly transfers: readonly TransferStatus[];
+  /** The file data that the peer has sent since its last start. Absent if there is none. */
+  readonly sent?: {
+    /** The number of chunks. A bundle of small files counts as one chunk. */
+    readonly chunks: number;
+    /** The number of chunks whose buffer was detached, because it was transferred without a copy. */
+    readonly detached: number;
+  };
   /** Why syncing has stopped or the file index cannot be saved. Absent if there is no problem. */
   readonly warnings?: readonly string[];
   /** The files and folders that the peer cannot share. Absent if there are none. */

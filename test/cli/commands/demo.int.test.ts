@@ -48,11 +48,12 @@ describe("troupe demo", () => {
         /searches for album.zip during the failover$[^]*ok {4}the search finds album.zip/m,
         /^ +film.bin {2}50% /m,
         /peer-1 downloaded film.bin from peer-3: 2.0 MiB in 5 ms/,
+        /ok {4}chunks move without a copy: 4 of 4 buffers detached at the sender$/m,
         /crash peer-1$/m,
         /win after \d+ ms = \d+ ms to detect the crash \+ \d+ ms to elect; all peers follow peer-2, epoch 2; failover \d+ ms/,
         /peer-2 downloaded film.bin from peer-1/,
         /ok {4}no epoch had two trackers \(2 epochs seen\)$/m,
-        /^11 checks ok$/m,
+        /^12 checks ok$/m,
         /^Try: {2}troupe up /m,
       ]
     ) assert.match(stdout, part);
@@ -113,6 +114,7 @@ describe("troupe demo", () => {
       { twoTrackers: true },
       /FAIL {2}no epoch had two .*: peer-2 and peer-3 in epoch 2/,
     ],
+    ["a chunk is copied", { copiesChunk: true }, /FAIL {2}chunks move without a copy: 3 of 4/],
     ["nobody is elected", { noTracker: true }, /FAIL {2}the demo completes: No tracker/],
   ];
   for (const [what, misbehaviour, says] of wrong) {

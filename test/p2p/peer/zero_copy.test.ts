@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, createCluster } from "../../../src/mod.ts";
 import { peer, type PeerArgs, type PeerProtocol } from "../../../src/p2p/peer/mod.ts";
+import { SentChunks } from "../../../src/p2p/peer/sent_chunks.ts";
 
 /** Returns the buffers that `new ArrayBuffer()` creates during `work`. */
 async function recordAllocations(work: () => Promise<unknown>): Promise<ArrayBuffer[]> {
@@ -41,4 +42,17 @@ test("both peers of a download transfer the buffers of chunks and bundles", asyn
   for (const [kind, buffers] of Object.entries({ lent, ...served })) {
     assert.deepEqual(new Set(buffers.map(({ byteLength }) => byteLength)), new Set([0]), kind);
   }
+  const chunks = served.chunk.length + served.bundle.length;
+  assert.deepEqual((await cluster.peer(1).status()).sent, { chunks, detached: chunks });
+  assert.equal((await cluster.peer(2).status()).sent, undefined);
+});
+
+test("SentChunks counts a buffer as detached only after it has left", async () => {
+  const sent = new SentChunks();
+  const [moved, copied] = [new ArrayBuffer(8), new ArrayBuffer(8)];
+  for (const buffer of [moved, copied]) await sent.track(Promise.resolve({ buffer }));
+  await assert.rejects(sent.track(Promise.reject(new Error("no such chunk"))));
+  assert.deepEqual(sent.count(), { chunks: 2, detached: 0 });
+  structuredClone([moved, copied], { transfer: [moved] });
+  assert.deepEqual(sent.count(), { chunks: 2, detached: 1 });
 });
