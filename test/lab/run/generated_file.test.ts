@@ -22,14 +22,16 @@ describe("GeneratedFile", () => {
     }
   });
 
-  it("detects a changed bit and a wrong length", () => {
+  it("detects a changed bit and a wrong length", async () => {
     const file = generate();
-    assert.ok(file.equals(file.toBytes()));
-    assert.ok(!file.equals(file.toBytes().subarray(0, -1)));
+    const split = (bytes: Uint8Array) => [bytes.subarray(0, 70_000), bytes.subarray(70_000)];
+    assert.ok(await file.equals(split(file.toBytes())));
+    assert.ok(!await file.equals(split(file.toBytes().subarray(0, -1))));
+    assert.ok(!await file.equals([file.toBytes(), Uint8Array.of(0)]));
     for (const at of [0, 65_536, 200_000]) {
       const bytes = file.toBytes();
       bytes[at] ^= 1;
-      assert.ok(!file.equals(bytes), `byte ${at}`);
+      assert.ok(!await file.equals(split(bytes)), `byte ${at}`);
     }
   });
 });

@@ -1,5 +1,6 @@
 // The pseudorandom contents of the files that a run's peers share.
 
+import { haveSameBytes } from "../../../actors/codec/buffers.ts";
 import { keyedRandom } from "../../../actors/mod.ts";
 import type { GeneratedContent } from "../../../actors/simulation/mod.ts";
 
@@ -41,13 +42,17 @@ export class GeneratedFile implements GeneratedContent {
     return bytes;
   }
 
-  /** Returns whether `bytes` are exactly the contents of this file. */
-  equals(bytes: Uint8Array): boolean {
-    if (bytes.length !== this.length) return false;
-    for (let start = 0; start < bytes.length; start += BLOCK_BYTES) {
-      if (!startsWith(bytes.subarray(start), this.#generate(start / BLOCK_BYTES))) return false;
+  /** Returns whether `parts`, one after the other, are exactly the contents of this file. */
+  async equals(parts: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<boolean> {
+    let position = 0;
+    for await (const part of parts) {
+      if (position + part.length > this.length) return false;
+      const expected = new Uint8Array(part.length);
+      this.read(expected, position);
+      if (!haveSameBytes(part, expected)) return false;
+      position += part.length;
     }
-    return true;
+    return position === this.length;
   }
 
   /** Returns the bytes of a block, which are valid until any file generates its next block. */
@@ -69,15 +74,4 @@ function fillWords(count: number, start: number): number {
     words[i] = state;
   }
   return state;
-}
-
-/** Compares four bytes at a time, because a run may verify gigabytes. */
-function startsWith(bytes: Uint8Array, prefix: Uint8Array): boolean {
-  const { length } = prefix;
-  const actual = new DataView(bytes.buffer, bytes.byteOffset, length);
-  const expected = new DataView(prefix.buffer, prefix.byteOffset, length);
-  let i = 0;
-  for (; i + 4 <= length; i += 4) if (actual.getInt32(i) !== expected.getInt32(i)) return false;
-  for (; i < length; i++) if (bytes[i] !== prefix[i]) return false;
-  return true;
 }
