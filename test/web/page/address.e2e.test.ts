@@ -73,7 +73,7 @@ test(
     }
     await open(`${OLD.hash}.`);
     await page.getByRole("alert").getByText("another version").waitFor();
-    await press(page, "More");
+    await press(page, "Advanced");
     await scenarioIs(page, OLD.scenario);
     const { page: fresh } = await play({ hash: OLD.hash.slice(0, -12) });
     await fresh.getByRole("alert").getByText("truncated").waitFor();
@@ -86,7 +86,7 @@ test(
   async () => {
     const { page } = await play({ hash: OLD.hash });
     await page.getByRole("alert").getByText("if an election rule has changed").waitFor();
-    await press(page, "More");
+    await press(page, "Advanced");
     await scenarioIs(page, OLD.scenario);
     assert.equal(await page.getByLabel("seed").inputValue(), "7");
     assert.equal(await page.getByLabel("moment").inputValue(), "251.5");

@@ -5,7 +5,7 @@ import { run } from "../../cli/fake_io.ts";
 import { noBrowser, openPage } from "../../support/browser.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDir } from "../../support/temp_dir.ts";
-import { barriersOf, share } from "./played.ts";
+import { barriersOf, press, share } from "./played.ts";
 
 /** Names of files may be anything, and pages show them as they are. */
 const HOSTILE = "<img src=x onerror=document.title='taken'>.txt";
@@ -52,6 +52,13 @@ test(
       await page.getByRole("cell", { name: "photo\\u{202e}gpj.exe", exact: true }).waitFor();
       assert.deepEqual(await barriersOf(page), []);
 
+      const faults = page.getByRole("region", { name: "Faults" });
+      assert.deepEqual(
+        await faults.getByRole("button").allTextContents(),
+        ["crash", "pause", "isolate", "heal", "More faults"],
+      );
+      await faults.getByText("Target: peer-1, the tracker.").waitFor();
+      await press(page, "More faults");
       const crashSupervisor = page.getByRole("button", {
         name: "crash supervisor",
         disabled: true,
@@ -59,6 +66,11 @@ test(
       assert.match(await crashSupervisor.getAttribute("title") ?? "", /--strategy/);
       await page.getByRole("button", { name: "crash", exact: true }).click();
       await tracker.getByText("Peer-2 leads in epoch 2").waitFor();
+      // A fault hits the present tracker, even while the page shows an earlier one.
+      await page.keyboard.press("Home");
+      await page.getByRole("button", { name: "back to live" }).waitFor();
+      await faults.getByText("Target: peer-2, the tracker.").waitFor();
+      await page.getByRole("button", { name: "back to live" }).click();
 
       await page.setViewportSize({ width: 1280, height: 720 });
       await page.getByRole("tab", { name: "Actors" }).click();

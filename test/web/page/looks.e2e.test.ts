@@ -34,6 +34,7 @@ test(
   options,
   async () => {
     const { page } = await play({ hash: "#view=desk&t=100" });
+    await press(page, "More faults");
     for (const size of [{ width: 1024, height: 768 }, { width: 1280, height: 720 }]) {
       await page.setViewportSize(size);
       assert.ok(await page.locator(".fault-panel button").count() >= 19);
@@ -78,8 +79,9 @@ test("on a phone, a swipe creates no partition and all buttons are visible", opt
   await page.getByRole("button", { name: /^peer-1/ }).tap();
   await page.getByRole("dialog").waitFor();
   assert.deepEqual(await outOfSight(page, ".card, .card button"), []);
-  await press(page, "More…");
+  await press(page, "More faults");
   await scenarioIs(page, SHORT);
+  await page.getByRole("button", { name: "full disk" }).waitFor();
   assert.equal(await page.evaluate("document.documentElement.scrollWidth"), 390);
 });
 
@@ -101,8 +103,10 @@ for (const [colorScheme, width] of [["light", 1280], ["dark", 390]] as const) {
       await press(page, "Before and after");
       await says(page, "Your crash");
       await look("side by side");
-      await press(page, "More");
+      await press(page, "Advanced");
       await look("the desk");
+      await press(page, "More faults");
+      await look("all faults");
       await share(page);
       await look("a dialog");
       await press(page, "Close");

@@ -17,7 +17,7 @@ async function events(page: Page): Promise<string> {
 }
 
 test(
-  "the guided view crashes the tracker, pauses at each caption and asks for a guess",
+  "the simple view crashes the tracker, pauses at each caption and asks for a guess",
   options,
   async () => {
     const { page } = await play({ scenario: "" });
@@ -91,7 +91,7 @@ test(
     await page.mouse.click(ring.x + ring.width / 2, y);
     await page.locator(".wall").waitFor({ state: "detached" });
 
-    await press(page, "More");
+    await press(page, "Advanced");
     assert.equal(await page.locator(".name strong").textContent(), name);
     await scenarioIs(page, /do: partition, groups: \[ \[ peer-3, peer-4 \], rest \][^]*do: undo/);
     const download = page.waitForEvent("download");
@@ -120,7 +120,7 @@ test(
       .click();
     await page.getByRole("button", { name: /^peer-2, follower, paused/ }).waitFor();
 
-    await press(page, "More");
+    await press(page, "Advanced");
     const lines = (await events(page)).trimEnd().split("\n").map((line) => JSON.parse(line));
     const lost = lines.filter(({ kind }) => kind === "message.dropped");
     assert.deepEqual(lost.map(({ peer, data }) => `${peer} ${data.to}`), ["peer-3 peer-1"]);
@@ -166,6 +166,22 @@ test(
     await page.getByRole("button", { name: /^peer-3, follower/ }).waitFor();
   },
 );
+
+test("the fault buttons name the peers that they will hit", options, async () => {
+  const { page } = await play({ hash: DESK });
+  const faults = page.getByRole("region", { name: "Faults" });
+  await faults.getByText("Target: peer-3, the tracker.").waitFor();
+  await press(page, "crash");
+  await page.getByRole("button", { name: /^peer-3, down/ }).waitFor();
+  await faults.getByText("Target: none, because there is no tracker.").waitFor();
+  await press(page, "More faults");
+  await faults.getByRole("button", { name: "restart (peer-3)" }).waitFor();
+
+  await page.getByRole("button", { name: /^peer-5/ }).click();
+  await faults.getByText("Target: peer-5, as selected.").waitFor();
+  await press(page, "restart");
+  await scenarioIs(page, /do: restart, who: peer-5/);
+});
 
 test("a crash injected at the end of the run is displayed", options, async () => {
   const { page } = await play({ hash: DESK });

@@ -3,7 +3,8 @@
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import type { SharingOptions } from "../write_page.ts";
-import { FaultBar, ScenarioEditor } from "./views/advanced_controls.tsx";
+import { FaultBar } from "./views/fault_bar.tsx";
+import { ScenarioEditor } from "./views/scenario_editor.tsx";
 import { HelpDialog, ShareDialog } from "./views/dialog.tsx";
 import { resolveShortcut } from "../keyboard.ts";
 import { EventLog, FailedChecks } from "./views/event_log.tsx";
@@ -106,7 +107,9 @@ function installListeners(stage: PageState): () => void {
 function Header({ stage }: { readonly stage: PageState }): JSX.Element {
   const view = stage.view.value;
   const button = (name: string, press: () => void, isOn?: boolean): JSX.Element => (
-    <button type="button" aria-pressed={isOn} onClick={press}>{name}</button>
+    <button type="button" aria-pressed={isOn} onClick={press}>
+      <Phrase text={name} />
+    </button>
   );
   // Only the copy of this page on the documentation site has a `rel=home` link.
   const siteUrl = document.querySelector("link[rel=home]")?.getAttribute("href");
@@ -118,7 +121,7 @@ function Header({ stage }: { readonly stage: PageState }): JSX.Element {
       )}
       {stage.source.scenarios && button("Stories", toggle("stories"), view === "stories")}
       {stage.source.scenarios && button("Share", () => stage.dialog.value = "share")}
-      {button("More", toggle("desk"), view === "desk")}
+      {button(view === "desk" ? "Simple" : "Advanced", toggle("desk"))}
       {button("Help", () => stage.dialog.value = "help")}
       {view === "desk" && (
         <>

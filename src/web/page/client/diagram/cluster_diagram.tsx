@@ -222,7 +222,9 @@ function PeerCard(
         ? <button type="button" class="soft" onClick={() => stage.resumePeer(peer)}>Resume</button>
         : role !== "down" && button("Pause", "pause")}
       {button("Isolate", "partition")}
-      <button type="button" class="soft" onClick={() => stage.openAdvancedFor(id)}>More…</button>
+      <button type="button" class="soft" onClick={() => stage.openAdvancedFor(id)}>
+        More faults
+      </button>
     </Card>
   );
 }

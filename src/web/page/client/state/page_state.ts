@@ -16,7 +16,7 @@ import { Player } from "./player.ts";
 export type FaultDuration = "" | "200" | "1000" | "3000";
 
 /**
- * The views of the page: the guided view (`scene`), the advanced view (`desk`), the story gallery
+ * The views of the page: the simple view (`scene`), the advanced view (`desk`), the story gallery
  * (`stories`) and the side-by-side comparison (`pair`).
  */
 export const VIEWS = ["scene", "desk", "stories", "pair"] as const;
@@ -77,6 +77,8 @@ export class PageState {
   /** The IDs of the selected peers, which are the targets of the next fault. */
   readonly selectedPeers: Signal<readonly string[]> = signal([]);
   readonly faultDuration: Signal<FaultDuration> = signal("");
+  /** Whether the advanced view shows every fault button, instead of only the common faults. */
+  readonly showsAllFaults: Signal<boolean> = signal(false);
   /** The peer index or the message whose details card is open. */
   readonly card: Signal<number | Message | undefined> = signal(undefined);
   /** The index of the peer that the user predicts as the next tracker. */
@@ -252,10 +254,11 @@ export class PageState {
       : [...value, id].sort(compareNatural);
   }
 
-  /** Opens the advanced view with the peer `id` selected as the target of the next fault. */
+  /** Opens the advanced view with all faults, and selects the peer `id` as their target. */
   openAdvancedFor(id: string): void {
     this.#wasPlaying = false;
     this.selectedPeers.value = [id];
+    this.showsAllFaults.value = true;
     this.switchView("desk");
   }
 

@@ -16,7 +16,7 @@ const SPEEDS: readonly number[] = [0.01, 0.02, 0.05, 0.1, 0.2, 0.5, 1, 2, 5, 10,
  * the advanced view, and `guided` to the view with captions.
  */
 const MESSAGE_PLAYBACK_MS = { advanced: 400, guided: 900 };
-/** The real time between two heartbeats in the guided view. */
+/** The real time between two heartbeats in the simple view. */
 const HEARTBEAT_PLAYBACK_MS = 2_200;
 /**
  * The intended playback time from one caption to the next, in milliseconds. If reaching the next
@@ -76,7 +76,7 @@ export class Player implements RunListener {
         (isGuided ? MESSAGE_PLAYBACK_MS.guided : MESSAGE_PLAYBACK_MS.advanced),
     );
   });
-  /** The captions of the run. Empty for a live cluster and outside the guided view. */
+  /** The captions of the run. Empty for a live cluster and outside the simple view. */
   readonly steps: ReadonlySignal<readonly Step[]> = computed(() => {
     const loaded = this.#loaded.value;
     return loaded === undefined || !this.source.can.back || !this.guided.value

@@ -134,7 +134,7 @@ const SHORTCUT_LEGEND: readonly (readonly [key: string, what: string])[] = [
   ["← →", "previous or next step or event"],
   ["PgUp PgDn", "previous or next step"],
   ["Home End", "go to the start or the end"],
-  ["m", "advanced view"],
+  ["m", "advanced or simple view"],
   ["l", "presentation mode"],
   ["z y", "undo, redo"],
   ["[ ]", "slower, faster"],

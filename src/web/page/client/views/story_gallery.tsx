@@ -41,8 +41,8 @@ async function computeThumbnails(
 }
 
 const GALLERY_SECTIONS = [
-  ["experiment", "Leader election experiments"],
-  ["outage", "Inspired by outages and Jepsen tests"],
+  ["experiment", "Stories about leader election"],
+  ["outage", "Stories inspired by outages and Jepsen tests"],
 ] as const;
 
 export function StoryGallery(

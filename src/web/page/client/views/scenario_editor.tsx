@@ -1,82 +1,13 @@
-// The controls of the advanced view: the fault buttons, and the editor for the scenario and seed.
+// The advanced view's editor for the scenario and seed.
 
 import { useSignalEffect } from "@preact/signals";
 import type { JSX } from "preact";
 import { useRef } from "preact/hooks";
-import {
-  FAULT_GROUPS,
-  FAULT_ROWS,
-  FAULT_VERBS,
-} from "../../../../p2p/cluster/faults/fault_table.ts";
-import { FAULT_OFFERS, type FaultOffer, HEAL } from "../../fault_offers.ts";
 import type { ScenarioControls } from "../../source.ts";
 import { Phrase } from "../phrase.tsx";
 import { SavedRunSource } from "../state/simulated_source.ts";
-import type { FaultDuration, PageState } from "../state/page_state.ts";
+import type { PageState } from "../state/page_state.ts";
 import { copyToClipboard, saveAsFile } from "../export_data.ts";
-
-export function FaultBar({ stage }: { readonly stage: PageState }): JSX.Element {
-  const { can, scenarios } = stage.source;
-  // Subscribe to the loaded run, because the available faults depend on that run.
-  void stage.player.loaded.value;
-  const chosen = stage.selectedPeers.value;
-  const button = (offer: FaultOffer, why?: string): JSX.Element => (
-    <button
-      key={offer.name}
-      type="button"
-      disabled={why !== undefined}
-      title={why ?? `${offer.about}${offer.key === undefined ? "" : ` (${offer.key})`}`}
-      onClick={() => stage.injectOffer(offer)}
-    >
-      {offer.name}
-    </button>
-  );
-  return (
-    <section class="fault-panel" aria-label="Faults">
-      {FAULT_GROUPS.map((group) => (
-        <div key={group}>
-          <h2>{group}</h2>
-          {FAULT_VERBS.filter((verb) => FAULT_ROWS[verb].group === group).flatMap((verb) =>
-            FAULT_OFFERS[verb].map((offer) => button(offer, can.refusal(verb)))
-          )}
-        </div>
-      ))}
-      <p>
-        <span key={chosen.join()}>
-          Target: <b>{chosen.join(", ") || "default"}</b>
-          {chosen.length === 0 && " (or select peers)"}. Duration:
-        </span>
-        <select
-          aria-label="fault duration"
-          value={stage.faultDuration.value}
-          onChange={(event) => {
-            stage.faultDuration.value = event.currentTarget.value as FaultDuration;
-          }}
-        >
-          <option value="">until healed</option>
-          <option value="200">200 ms</option>
-          <option value="1000">1 s</option>
-          <option value="3000">3 s</option>
-        </select>
-        {button(HEAL)}
-        {scenarios !== undefined && (
-          <>
-            <button
-              type="button"
-              title="undo the last change (z)"
-              onClick={() => stage.undo()}
-            >
-              undo
-            </button>
-            <button type="button" title="redo the last change (y)" onClick={() => stage.redo()}>
-              redo
-            </button>
-          </>
-        )}
-      </p>
-    </section>
-  );
-}
 
 /** The time after the last keystroke at which an edited scenario is simulated. */
 const EDIT_DEBOUNCE_MS = 500;
