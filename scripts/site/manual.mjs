@@ -122,15 +122,24 @@ function rename(project) {
     const page = pages.get(documentName(path));
     // The index also lists files outside the manual, such as the examples.
     if (page === undefined) return [];
-    const [, title] = /^# (.+)$/m.exec(page.content.map(({ text }) => text).join(""));
-    page.name = [part, title.replaceAll("`", "")].filter(Boolean).join("/");
+    page.name = [part, titleOf(page)].filter(Boolean).join("/");
     return [page];
   });
-  const rest = project.childrenIncludingDocuments.filter((child) => !menu.includes(child));
+  // A page that the index omits keeps its address, but has no entry in the menu.
+  const unlisted = project.documents.filter((page) => page.name.startsWith("docs/"));
+  for (const page of unlisted) page.name = titleOf(page);
+  const rest = project.childrenIncludingDocuments.filter((child) =>
+    !menu.includes(child) && !unlisted.includes(child)
+  );
   project.childrenIncludingDocuments = [...menu, ...rest];
   for (const module of project.children) {
     module.name = module.name.replace("src/mod", "troupe").replace("src/", "troupe/");
   }
+}
+
+function titleOf(page) {
+  const [, title] = /^# (.+)$/m.exec(page.content.map(({ text }) => text).join(""));
+  return title.replaceAll("`", "");
 }
 
 /** Replaces TypeDoc's header with the site's header, because TypeDoc's search ignores headings. */
