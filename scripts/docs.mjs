@@ -37,11 +37,26 @@ async function commands() {
   const program = makeProgram(processIo(), stopping, { json: false, ran: () => {} }, loaded);
   /** @type {readonly import("../src/cli/commands/command_table.ts").ListedCommand[]} */
   const listed = COMMANDS;
-  return listed.flatMap(({ name, group }, at) => [
+  const { RUN_ARGUMENT_HELP } = await load("cli/commands/lab/run_argument");
+  const selecting = program.commands.filter(({ options }) => options.some(isClusterOption));
+  const shared = [
+    `These commands also accept \`-c, --cluster <name>\` to [select a cluster](#select-a-cluster): ${
+      selecting.map((command) => code(command.name())).join(", ")
+    }.\n`,
+    `Several commands take a saved run. ${RUN_ARGUMENT_HELP}\n`,
+  ];
+  const sections = listed.flatMap(({ name, group }, at) => [
     ...listed[at - 1]?.group === group ? [] : [`### ${group}\n`],
     ...program.commands.filter((command) => command.name() === name)
       .map((command) => renderCommand(command, loaded.get(name).examples)),
   ]).join("\n");
+  // The help of each command repeats how to specify a run, but this page states it once.
+  return [...shared, sections.replaceAll(` ${RUN_ARGUMENT_HELP}`, "")].join("\n");
+}
+
+/** @param {import("commander").Option} option */
+function isClusterOption({ long }) {
+  return long === "--cluster";
 }
 
 /** @param {import("commander").Command} command @param {readonly (readonly string[])[]} examples */
@@ -51,7 +66,7 @@ function renderCommand(command, examples) {
     return [code(argument.required ? `<${name}>` : `[${name}]`), argument.description];
   });
   const groups = new Map([["Argument", operands]]);
-  for (const option of command.options) {
+  for (const option of command.options.filter((option) => !isClusterOption(option))) {
     const heading = option.helpGroupHeading?.replace(/s:$/, "") ?? "Option";
     groups.set(heading, [...groups.get(heading) ?? [], [
       code(option.flags),

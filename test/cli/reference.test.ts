@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { Command } from "commander";
 import { COMMANDS, loadCommands } from "../../src/cli/commands/command_table.ts";
+import { RUN_ARGUMENT_HELP } from "../../src/cli/commands/lab/run_argument.ts";
 import { CONSOLE_COMMANDS } from "../../src/cli/console/commands/console_commands.ts";
 import { EXIT } from "../../src/cli/exit_codes.ts";
 import { root } from "../root.ts";
@@ -12,6 +13,9 @@ const commands = [...await loadCommands()];
 const text = readFileSync(join(root(), "docs", "cli.md"), "utf8");
 
 test("docs/cli.md lists every command with its options (update it with npm run docs)", () => {
+  // The page states once which commands accept --cluster, and how to specify a saved run.
+  const [selecting = ""] = /^These commands also accept `-c, --cluster[^.]*\./m.exec(text) ?? [];
+  assert.ok(text.replace(/\s+/g, " ").includes(RUN_ARGUMENT_HELP));
   const missing = commands
     .flatMap(([name, definition]) => {
       const command = new Command(name);
@@ -19,9 +23,12 @@ test("docs/cli.md lists every command with its options (update it with npm run d
       const [, section = ""] = text.split(`#### \`troupe ${name}\``);
       const wanted = [
         ...definition.examples.map(([line]) => line),
-        ...command.options.map(({ long }) => long ?? ""),
+        ...command.options.map(({ long }) => long ?? "")
+          .filter((long) => long !== "--cluster" || !selecting.includes(`\`${name}\``)),
         // In a table a line stands for the end of a cell.
-        ...command.registeredArguments.map((operand) => operand.description.replaceAll("|", "\\|")),
+        ...command.registeredArguments.map((operand) =>
+          operand.description.replace(` ${RUN_ARGUMENT_HELP}`, "").replaceAll("|", "\\|")
+        ),
       ];
       return wanted.filter((part) => !section.split("####")[0]?.includes(part))
         .map((part) => `${name}: ${part}`);
