@@ -8,6 +8,7 @@ import { clearInterval, setInterval } from "node:timers";
 import type { MessagePort } from "node:worker_threads";
 import { MessageChannel } from "node:worker_threads";
 import { heapState, IS_BUN, RUNTIME } from "../core/platform.ts";
+import { NODE_FLAGS } from "./worker_flags.ts";
 
 /** The number of threads that can run in parallel. */
 export const CORES: number = availableParallelism();
@@ -71,16 +72,11 @@ export function moduleUrl(path: string, base: string): URL {
   return url;
 }
 
-/** The flags with which Node was started, which worker threads inherit. Empty on Deno. */
-export const NODE_FLAGS: readonly string[] = RUNTIME === "node"
-  ? [...process.execArgv, ...process.env["NODE_OPTIONS"]?.split(" ") ?? []]
-  : [];
-
 /**
  * Whether Node was started with `--input-type`, for code from `--eval` or stdin. Worker threads
  * inherit that flag, and then reject a file as their entry.
  */
-const HAS_INPUT_TYPE_FLAG: boolean = NODE_FLAGS.some((flag) => flag.includes("--input-type"));
+const HAS_INPUT_TYPE_FLAG: boolean = NODE_FLAGS.some(([name]) => name.startsWith("--input-type"));
 
 /**
  * Returns the URL to pass to `new Worker` for the module `url`. If the runtime would reject `url`,

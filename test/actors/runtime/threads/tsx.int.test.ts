@@ -46,3 +46,55 @@ await system.shutdown();`,
     assert.equal(stdout, "7 5\n7 5\n");
   },
 );
+
+test("under tsx, the threads of peers and of the registry get every flag but tsx", {
+  skip: RUNTIME === "deno" && "it knows TypeScript",
+}, async () => {
+  await using dir = await tempDir();
+  const troupe = JSON.stringify(moduleUrl("../../../../src/mod.ts", import.meta.url));
+  const loader = import.meta.resolve("tsx");
+  // Each thread of troupe reports, after its start, whether tsx handles its TypeScript files.
+  const spy = await dir.write(
+    "my spy.cjs",
+    `const { workerData } = require("node:worker_threads");
+const name = require("node:path").basename(workerData?.module ?? "");
+if (name !== "") {
+  const flags = [...process.execArgv, process.env.NODE_OPTIONS].join(" ");
+  const report = () => [name, /tsx\\b/.test(flags) || ".ts" in require.extensions].join(" ");
+  const channel = new BroadcastChannel("spy");
+  channel.onmessage = ({ data }) => data === "?" && channel.postMessage(report());
+}`,
+  );
+  await dir.write(
+    "painter.mts",
+    `import { actor } from ${troupe};
+enum Colour { Red = 7 }
+export default actor(() => ({ paint: () => Colour.Red }));`,
+  );
+  const main = await dir.write(
+    "main.mts",
+    `import { child, createCluster, fromModule } from ${troupe};
+const start = fromModule(new URL("./painter.mts", import.meta.url));
+const children = [child({ id: "painter", name: "painter", start, placement: "thread" })];
+const cluster = await createCluster({ peers: 1, profile: "crowd", children, folder: "run" });
+const [channel, reports] = [new BroadcastChannel("spy"), []];
+await new Promise((resolve) => {
+  channel.onmessage = ({ data }) => reports.push(data) === 2 && resolve();
+  channel.postMessage("?");
+});
+channel.close();
+console.log(reports.sort().join(), await cluster.registry.via("painter").ask.paint());
+await cluster.close();`,
+  );
+  const launches = [
+    { args: [fileURLToPath(import.meta.resolve("tsx/cli")), "--require", spy], NODE_OPTIONS: "" },
+    // A worker accepts neither V8's flags nor those of the process.
+    { args: ["--expose-gc", "--title", "x", "--import", loader, "-r", spy], NODE_OPTIONS: "" },
+    { args: [], NODE_OPTIONS: `--import=${loader} --title=x -r ${JSON.stringify(spy)}` },
+  ];
+  for (const { args, NODE_OPTIONS } of launches) {
+    const options = { cwd: dir.path, env: { ...process.env, NODE_OPTIONS }, timeout: 90_000 };
+    const { stdout } = await promisify(execFile)(process.execPath, [...args, main], options);
+    assert.equal(stdout, "peer.js false,registry.js false 7\n", `${args} ${NODE_OPTIONS}`);
+  }
+});
