@@ -307,7 +307,10 @@ export function faultsConform(runtime: string, make: MakeBed): void {
     await it("resign() makes the tracker step down, and rejects other peers", async () => {
       const { tracker, epoch } = await cluster.tracker();
       const other = cluster.peers.find((peer) => peer !== tracker) as string;
-      await assert.rejects(cluster.faults.resign(other), { code: "not_tracker" });
+      await assert.rejects(cluster.faults.resign(other), {
+        code: "not_tracker",
+        message: /is not the tracker of epoch \d+$/,
+      });
       await cluster.faults.resign("tracker");
       await cluster.tracker({ above: epoch });
     });
