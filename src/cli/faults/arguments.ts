@@ -19,6 +19,7 @@ import {
   isAmbiguousDuration,
   parseDuration,
   parseFraction,
+  parseRate,
   parseShift,
 } from "../../lab/scenario/quantities.ts";
 import type { PlannedFault } from "../../lab/scenario/schedule.ts";
@@ -196,6 +197,11 @@ const VALUE_SYNTAX: Readonly<Partial<Record<ParameterType, ValueSyntax>>> = {
     expected: "a number above 0",
     read: (text) => Number(text) > 0 && Number(text) < Infinity ? Number(text) : undefined,
   },
+  rate: {
+    shown: "<rate>",
+    expected: "a rate in bytes per second, such as 1MiB/s",
+    read: parseRate,
+  },
   who: { shown: "<peers>", expected: "peers such as 1,2", read: parsePeerList },
   groups: {
     shown: "<peers/peers>",
@@ -223,7 +229,8 @@ function parseParameterValue(
   text = "",
   resolvePeer = (id: string) => id,
 ): unknown {
-  const value = VALUE_SYNTAX[type]?.read(text.toLowerCase(), resolvePeer);
+  // In a rate, case distinguishes bytes from bits.
+  const value = VALUE_SYNTAX[type]?.read(type === "rate" ? text : text.toLowerCase(), resolvePeer);
   if (value !== undefined) return value;
   throw new UsageError(`${parameterName} is "${text}", expected ${VALUE_SYNTAX[type]?.expected}`);
 }

@@ -2,6 +2,7 @@
 
 import {
   detailsOf,
+  detailsOfType,
   FAULT_VERBS,
   hasSeverity,
   verbsWhere,
@@ -35,6 +36,7 @@ const SEVERITY_FLAGS = [
   "both",
   ...DETAILS.filter(([, { type }]) => type === "flag").map(([name]) => name),
 ];
+const RATE_PARAMETERS = detailsOfType("rate");
 const CRASHING_VERBS = verbsWhere(({ impact }) => impact === "crash");
 /** Fault durations are not shortened below this value. */
 const MIN_FAULT_MS = 5;
@@ -91,7 +93,8 @@ function* milderParameters(
     const { [name]: _gone, ...rest } = details;
     // Skip a variant that has no effect. Removing whole faults is a separate step.
     if (hasEffect(fault, rest)) yield say(`no ${name}`, { with: rest });
-    if (typeof value !== "number") continue;
+    // Half of a line's rate would be more severe.
+    if (typeof value !== "number" || RATE_PARAMETERS.has(name)) continue;
     const half = value > 2 ? Math.round(value / 2) : Math.round(value * 50) / 100;
     if (half > 0 && half < value) {
       yield say(`${name} ${value} -> ${half}`, { with: { ...rest, [name]: half } });

@@ -3,6 +3,7 @@
 
 import type { ActorDefinition, Disk, NodeId, Protocol, SystemEvent } from "../../actors/mod.ts";
 import type { PeerFault } from "../peer/mod.ts";
+import type { Carry } from "../peer/wire.ts";
 import type { SharedReservations } from "../sharing/mod.ts";
 import type { FaultEffects } from "../../actors/runtime/core/faults/effects.ts";
 import type { ActorSystem } from "../../actors/runtime/mod.ts";
@@ -100,5 +101,7 @@ export interface ClusterBackend {
   crashPeer(victim: CrashTarget, how: CrashKind): (() => void) | undefined;
   /** Its methods identify a thread by the ID of the peer that runs on it. */
   readonly effects: FaultEffects;
+  /** Lets all peers call `carry` directly, if they run on this thread. Returns whether they can. */
+  connectLines?(carry: Carry): boolean;
   close(): void;
 }

@@ -1,7 +1,8 @@
 // The cluster backend that runs in deterministic simulation.
 
-import type { ActorDefinition, Disk, Protocol } from "../../actors/mod.ts";
-import { peer, peerName } from "../peer/mod.ts";
+import type { ActorContext, ActorDefinition, Disk, Protocol } from "../../actors/mod.ts";
+import { peer, type PeerArgs, peerName } from "../peer/mod.ts";
+import type { Carry } from "../peer/wire.ts";
 import type { ActorSystem, DiskControls, SimulatedSystem } from "../../actors/runtime/mod.ts";
 import { SimulatedFaults } from "../../actors/simulation/simulated_faults.ts";
 import { SimulatedWorld } from "../../actors/simulation/system.ts";
@@ -32,6 +33,7 @@ export class ClusterSimulationBackend implements ClusterBackend {
   #system: SimulatedSystem | undefined;
   /** Keeps virtual time running while the cluster has event listeners. */
   #listenerHold: Disposable | undefined;
+  #carry: Carry | undefined;
 
   /** `beside` is another machine's world, to simulate several machines together. */
   constructor(options: SimulatedClusterOptions, beside?: SimulatedWorld) {
@@ -49,10 +51,27 @@ export class ClusterSimulationBackend implements ClusterBackend {
       beside,
       IDLE_GRACE_MS,
     );
+    const definition = (options.peer ?? peer) as ActorDefinition<PeerArgs, Protocol>;
     // Register the peer's actor definition, so that messages can refer to it by name. Restarting a
     // peer sends the definition to the supervisor, and a message cannot contain functions.
-    this.peer = this.world.withSource((options.peer ?? peer) as ActorDefinition<never, Protocol>);
+    this.peer = this.world.withSource({
+      ...definition,
+      init: (ctx, args: PeerArgs) => definition.init(ctx, { ...args, lines: this.#carryFor(ctx) }),
+    });
     this.effects = new SimulatedFaults(this.world.controls, peerName);
+  }
+
+  /** Messages to an actor would add latency. A peer that is loaded from a module has no choice. */
+  connectLines(carry: Carry): boolean {
+    this.#carry = carry;
+    return this.#options.peer?.source === undefined;
+  }
+
+  /** The peer continues in an event of its own thread, so that a pause or a crash stops it. */
+  #carryFor({ clock }: ActorContext): Carry {
+    return (holder, requester, bytes) =>
+      this.#carry?.(holder, requester, bytes)
+        ?.then(() => new Promise((resolve) => clock.setTimeout(resolve, 0)));
   }
 
   /** Does nothing, because no other cluster can use the simulated disks. */

@@ -41,6 +41,7 @@ for (
     ["partition 2 isolate", "partition of peer-2", { blocked: true }],
     ["partition groups 1/rest", "partition", { blocked: true }],
     ["crash throw 3 hold", "crash of peer-3", { peer: "peer-3", how: "throw" }],
+    ["bandwidth 2 up 1MiB/s down 500kB/s", "bandwidth of peer-2", { up: 2 ** 20, down: 500_000 }],
     ["tear 2", "tear of peer-2", { peer: "peer-2" }],
     ["timers spread", "timers of peer-1 peer-2 peer-3", { how: "spread" }],
     ["registry hold", "registry", { peers: [] }],
@@ -69,6 +70,7 @@ test("fault names an invalid argument and injects nothing", async () => {
       ["slow 2", /slow takes by <time>, for <time>/],
       ["slow 2 by much", /by is "much", expected a time/],
       ["slow 9 by 5ms", /Unexpected argument "9"\. Expected a peer, by <time>/],
+      ["bandwidth 2 up 8Mb/s", /up is "8Mb\/s", expected a rate/],
       ["wipe 2 for 2s", /wipe is instantaneous/],
       ["pause for 2", /Expected a duration with a unit/],
     ] as const

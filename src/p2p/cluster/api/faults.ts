@@ -64,9 +64,9 @@ export interface Faults {
    */
   refusal(verb: FaultVerb): string | undefined;
   /**
-   * Starts a fault on a peer's thread or disk, selected by `verb`. {@linkcode pause},
+   * Starts a fault on a peer's thread, disk or line, selected by `verb`. {@linkcode pause},
    * {@linkcode slow}, {@linkcode disk} and {@linkcode clock} are shorthands for this method. Times
-   * in `details` are in milliseconds.
+   * in `details` are in milliseconds, and rates are in bytes per second.
    *
    * @throws InvalidOptionError if the verb, the peer or a detail is invalid, or if this runtime
    * does not support the fault.
@@ -74,6 +74,7 @@ export interface Faults {
    * @example
    * ```ts
    * cluster.faults.begin("slow", "tracker", { ms: 20 }).after(2_000);
+   * cluster.faults.begin("bandwidth", "peer-1", { up: 2 ** 20, down: 2 ** 23 });
    * ```
    */
   begin<V extends PeerVerb>(verb: V, peer: Target, details: DetailsOf<V>): Undo;

@@ -163,6 +163,7 @@ export const EVENT_GROUPS: Readonly<Record<Group, Readonly<Record<string, EventD
     "fault.undone": {"fields":{"id":"number","peers":"list","peer":"peer","verb":"text"},"when":"An injected fault ended, because the fault was undone or the affected peer exited. `id` identifies the fault."},
     "fault.wipe": {"fields":{"id":"number","peers":"list","peer":"peer","by":"text"},"when":"A fault crashed a peer and erased its vote record. The peer restarts as a learner, which cannot vote."},
     "fault.tear": {"fields":{"id":"number","peers":"list","peer":"peer","by":"text"},"when":"A fault crashed a peer while it wrote its vote record (a torn write). The peer restarts as a learner, which cannot vote."},
+    "fault.bandwidth": {"fields":{"id":"number","peers":"list","peer":"peer","by":"text","up":"number","down":"number"},"when":"A fault gives a peer a physical line. `up` and `down` are in bytes per second."},
     "fault.resign": {"fields":{"id":"number","peers":"list","peer":"peer","by":"text"},"when":"A fault makes the tracker step down and notify its followers."},
     "fault.registry": {"fields":{"id":"number","peers":"list","peer":"peer","by":"text"},"when":"A fault crashed the name registry."},
     "fault.supervisor": {"fields":{"id":"number","peers":"list","peer":"peer","by":"text"},"when":"A fault killed the peers' supervisor, and with it every peer."},

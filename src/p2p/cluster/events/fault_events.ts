@@ -19,6 +19,13 @@ export interface ClusterFaultEvents {
    * learner, which cannot vote.
    */
   "fault.tear": InjectedFault;
+  /** A fault gives a peer a physical line. `up` and `down` are in bytes per second. */
+  "fault.bandwidth": InjectedFault & {
+    /** The rate of the uplink. Absent if the fault does not limit it. */
+    readonly up?: number;
+    /** The rate of the downlink. Absent if the fault does not limit it. */
+    readonly down?: number;
+  };
   /** A fault makes the tracker step down and notify its followers. */
   "fault.resign": InjectedFault;
   /** A fault crashed the name registry. */
