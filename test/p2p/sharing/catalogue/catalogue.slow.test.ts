@@ -13,103 +13,9 @@ import {
 } from "../../../../src/p2p/sharing/mod.ts";
 import { processorTime } from "../../../support/processor_time.ts";
 import { announcementsOf } from "../announcements.ts";
-
-const ID_A = "a".repeat(64);
-const ID_B = "b".repeat(64);
+import { full, head, ID_A, ID_B, many, names } from "./fixtures.ts";
 
 describe("Catalogue", () => {
-  it("lists different contents under one name as separate versions", () => {
-    const catalogue = new Catalogue();
-    catalogue.apply(full("p1", [{ name: "common.txt", size: 1, fileId: ID_A }]));
-    catalogue.apply(full("p2", [{ name: "common.txt", size: 1, fileId: ID_B }]));
-    catalogue.apply(full("p3", [{ name: "common.txt", size: 1, fileId: ID_B }]));
-    assert.deepEqual(catalogue.get("common.txt"), {
-      name: "common.txt",
-      versions: [
-        { name: "common.txt", fileId: ID_B, size: 1, holders: ["p2", "p3"], owners: ["p2", "p3"] },
-        { name: "common.txt", fileId: ID_A, size: 1, holders: ["p1"], owners: ["p1"] },
-      ],
-    });
-    assert.deepEqual(catalogue.holders(ID_B), ["p2", "p3"]);
-  });
-
-  it("applies announcements in order, and reports a gap if one is missing", () => {
-    const catalogue = new Catalogue();
-    const delta = (version: number, incarnation = 1): Announcement => ({
-      peerId: "p1",
-      incarnation,
-      version,
-      add: [{ name: `v${version}`, size: 1, fileId: ID_A }],
-      remove: [],
-    });
-    assert.deepEqual(catalogue.apply(delta(1)), { kind: "gap", known: undefined });
-    catalogue.apply(full("p1", [], 5));
-    assert.equal(catalogue.apply(delta(6)).kind, "applied");
-    assert.equal(catalogue.apply(delta(6)).kind, "old");
-    assert.equal(catalogue.apply(delta(5)).kind, "old");
-    assert.deepEqual(catalogue.apply(delta(8)), { kind: "gap", known: 6 });
-    assert.deepEqual(catalogue.apply(delta(7, 2)), { kind: "gap", known: undefined });
-    assert.equal(catalogue.apply(delta(7, 0)).kind, "old");
-    assert.deepEqual(names(catalogue), ["v6"]);
-    assert.equal(catalogue.apply(full("p1", [], 1, 2)).kind, "applied");
-    assert.deepEqual(names(catalogue), []);
-    assert.equal(catalogue.apply(full("p1", [], 9, 1)).kind, "old");
-  });
-
-  it("ignores a duplicate announcement, including a full one", () => {
-    const catalogue = new Catalogue();
-    const first = full("p1", [{ name: "a", size: 1, fileId: ID_A }]);
-    catalogue.apply(first);
-    const add = [{ name: "b", size: 1, fileId: ID_B }];
-    catalogue.apply({ ...head(first.version + 1), add, remove: ["a"] });
-    assert.equal(catalogue.apply(first).kind, "old");
-    assert.deepEqual(names(catalogue), ["b"]);
-  });
-
-  it("removes a departed peer, but not a later incarnation of that peer", () => {
-    const catalogue = new Catalogue();
-    catalogue.apply(full("p1", [{ name: "a", size: 1, fileId: ID_A }], 1, 2));
-    catalogue.apply(full("p2", [{ name: "a", size: 1, fileId: ID_A }]));
-    assert.equal(catalogue.removePeer("p1", 1), false);
-    assert.deepEqual(catalogue.holders(ID_A), ["p1", "p2"]);
-    assert.equal(catalogue.removePeer("p1", 2), true);
-    assert.deepEqual(catalogue.holders(ID_A), ["p2"]);
-    assert.equal(catalogue.removePeer("p1"), false);
-    assert.equal(catalogue.removePeer("p2"), true);
-    assert.equal(catalogue.size, 0);
-  });
-
-  it("hides a departed peer's files at once, and frees them gradually", () => {
-    const catalogue = new Catalogue();
-    const pages = announcementsOf(head(1), undefined, many(3_000));
-    for (const page of pages) catalogue.apply(page);
-    catalogue.apply(full("p2", many(1)));
-    assert.equal(catalogue.removePeer("p1"), true);
-    assert.deepEqual(names(catalogue), ["file-0.bin"]);
-    assert.deepEqual(catalogue.holders(many(3)[2]!.fileId), []);
-    assert.equal(catalogue.get("file-2999.bin"), undefined);
-    assert.deepEqual(search(catalogue, "file-2").entries, []);
-    // It comes back before all is forgotten.
-    catalogue.apply(full("p1", [{ name: "file-2999.bin", size: 1, fileId: ID_A }], 1, 2));
-    let turns = 1;
-    while (catalogue.sweep()) turns++;
-    assert.ok(turns > 3, `${turns} turns`);
-    assert.deepEqual(names(catalogue), ["file-0.bin", "file-2999.bin"]);
-    assert.equal(catalogue.size, 2);
-  });
-
-  it("reports which peers have announced their whole list", () => {
-    const catalogue = new Catalogue();
-    catalogue.apply({ ...full("p1", []), more: true });
-    catalogue.apply(full("p2", []));
-    assert.deepEqual(catalogue.completeness(["p3", "p2", "p1"]), {
-      announced: ["p2"],
-      missing: ["p1", "p3"],
-    });
-    catalogue.apply({ peerId: "p1", incarnation: 1, version: 2, add: [], remove: [] });
-    assert.deepEqual(catalogue.completeness(["p1", "p2"]).missing, []);
-  });
-
   it("rejects an announcement above the file limit without changing the index", () => {
     const catalogue = new Catalogue();
     let version = 1;
@@ -372,26 +278,6 @@ describe("search()", () => {
     assert.deepEqual(seen, [...names].sort());
   });
 });
-
-function head(version: number) {
-  return { peerId: "p1", incarnation: 1, version };
-}
-
-function full(peerId: string, add: FileRecord[], version = 1, incarnation = 1): Announcement {
-  return { peerId, incarnation, version, full: true, add, remove: [] };
-}
-
-function many(count: number, folder = ""): FileRecord[] {
-  return Array.from({ length: count }, (_, i) => ({
-    name: `${folder}file-${i}.bin`,
-    size: i,
-    fileId: i.toString(16).padStart(64, "0"),
-  }));
-}
-
-function names(catalogue: Catalogue): string[] {
-  return catalogue.list().entries.map((entry) => entry.name);
-}
 
 /** Compares with what a plain list of all announced files says. */
 function check(catalogue: Catalogue, model: ReadonlyMap<string, readonly FileRecord[]>): void {
