@@ -161,3 +161,21 @@ export function traced<K extends TraceEvent["kind"]>(
 export function denied(peer: ByHand): string | undefined {
   return traced(peer, "deny")[0]?.why;
 }
+
+/** Returns the trace events of the last step, except those about disk writes. */
+export function steps(peer: ByHand): readonly TraceEvent[] {
+  return peer.effects.flatMap((effect) =>
+    effect.kind === "emit" && !effect.event.kind.startsWith("persist") ? [effect.event] : []
+  );
+}
+
+/** Returns the messages of the last step, such as `HB b`. */
+export function sentKinds(peer: ByHand): string[] {
+  return sent(peer).map(({ to, message }) => `${message.kind} ${to}`);
+}
+
+/** Makes the last requested write fail. */
+export function writeFails(peer: ByHand): readonly Effect[] {
+  const { writes, incarnation } = peer.state;
+  return feed(peer, { kind: "persist_failed", write: writes, incarnation, why: "EIO" });
+}
