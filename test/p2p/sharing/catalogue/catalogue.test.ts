@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { needsConfirmation } from "../../../../src/p2p/sharing/catalogue/versions.ts";
-import { MAX_PEERS, TOMBSTONE_RETENTION_MS } from "../../../../src/p2p/sharing/limits.ts";
+import {
+  MAX_FILES_PER_PEER,
+  MAX_PEERS,
+  TOMBSTONE_RETENTION_MS,
+} from "../../../../src/p2p/sharing/limits.ts";
 import { type Announcement, Catalogue, search } from "../../../../src/p2p/sharing/mod.ts";
 import { announcementsOf } from "../announcements.ts";
 import { full, head, ID_A, ID_B, many, names } from "./fixtures.ts";
@@ -255,6 +259,32 @@ describe("Catalogue", () => {
     for (let i = 0; i < MAX_PEERS; i++) catalogue.apply(full(`p${i}`, []));
     assert.throws(() => catalogue.apply(full("late", [])), /Peers in the file index.*4,?097/);
     assert.equal(catalogue.apply(change(2)).kind, "applied");
+  });
+
+  it("limits the files and the folders of a peer separately, without counting a name twice", () => {
+    const folder = (name: string) => file(name, { kind: "folder" });
+    const known = [file("a"), file("b"), file("c"), folder("d"), folder("e"), folder("f")];
+    const catalogue = catalogueOf(
+      full("p1", [...known, folder("g")]),
+      change(2, { remove: ["g"] }),
+    );
+    // Rejected records are only counted, so one record can stand for many.
+    const tooMany = (record) => Array(MAX_FILES_PER_PEER + 1).fill(record);
+    for (const record of [file("a"), folder("d")]) {
+      const update = change(3, { add: tooMany(record), remove: ["b", "e", "unknown"] });
+      assert.throws(() => catalogue.apply(update), /Files of p1\D*100,?002/);
+      const again = full("p1", tooMany(record), 3);
+      assert.throws(() => catalogue.apply(again), /Files of p1\D*100,?001/);
+    }
+    const add = Array(MAX_FILES_PER_PEER - 2).fill(file("new"));
+    assert.throws(() => catalogue.apply(change(3, { add })), /Files of p1\D*100,?001/);
+  });
+
+  it("keeps a new full list while it frees the peer's old list", () => {
+    const catalogue = catalogueOf(full("p1", many(600)), full("p1", [file("new")], 2));
+    assert.deepEqual(names(catalogue), ["new"]);
+    catalogue.sweep();
+    assert.deepEqual(allNames(catalogue), ["new"]);
   });
 
   it("frees the files of several departed peers", () => {
