@@ -31,13 +31,14 @@ process.on("SIGINT", () => process.exit(130));
 let total = 0;
 let detected = 0;
 for (const name of names.length > 0 ? names : Object.keys(PARTS)) {
-  const mutants = await listMutants(sandbox.path, PARTS[name].sources);
-  const groups = listTestGroups(PARTS[name]);
-  await sandbox.checkBaseline(groups);
+  const mutants = await listMutants(sandbox.path, PARTS[name]);
   for (const [index, mutant] of mutants.slice(first - 1, last).entries()) {
-    const outcome = await sandbox.test(mutant, groups);
+    const groups = listTestGroups(mutant.target);
+    await sandbox.checkBaseline(groups);
+    const { outcome, failedTest } = await sandbox.test(mutant, groups);
     const { file, line, original, replacement } = mutant;
-    console.log(`${name} ${first + index}/${mutants.length} ${file}:${line} ${VERDICTS[outcome]}`);
+    const verdict = VERDICTS[outcome] + (failedTest === undefined ? "" : ` by: ${failedTest}`);
+    console.log(`${name} ${first + index}/${mutants.length} ${file}:${line} ${verdict}`);
     total++;
     if (outcome === "failed" || outcome === "looped") detected++;
     else console.log(`  - ${original}\n  + ${replacement}`);

@@ -13,6 +13,7 @@ const COPIED_PATHS = ["src", "test", "workers", "deno.json", "deno.lock", "packa
 const CPU_LIMIT_SECONDS = 20;
 /** Stops a process that waits forever. Its mutant does not count as detected. */
 const TIMEOUT_MS = 120_000;
+const FAILED_TEST = /^ *(.*) \.\.\. FAILED/m;
 
 /**
  * `looped`: the tests reached the CPU limit. `inconclusive`: the process timed out, or exited
@@ -21,8 +22,12 @@ const TIMEOUT_MS = 120_000;
  * @typedef {"passed" | "failed" | "looped" | "inconclusive"} Outcome
  */
 
+/** @typedef {{ outcome: Outcome, failedTest?: string | undefined }} Result */
+
 export class Sandbox {
   path = mkdtempSync(join(tmpdir(), "troupe-mutation-"));
+  /** The groups of test files that have passed without a mutant. @type {Set<string>} */
+  #checkedGroups = new Set();
 
   constructor() {
     for (const name of COPIED_PATHS) {
@@ -36,10 +41,12 @@ export class Sandbox {
    * @param {readonly string[][]} groups
    */
   async checkBaseline(groups) {
-    for (const files of groups) {
+    for (const files of groups.filter((files) => !this.#checkedGroups.has(files.join()))) {
       const { outcome, output } = await this.#run(files, CPU_LIMIT_SECONDS / 2);
-      if (outcome === "passed") continue;
-      throw new Error(`The tests do not pass without a mutant (${outcome}):\n${output}`);
+      if (outcome !== "passed") {
+        throw new Error(`The tests do not pass without a mutant (${outcome}):\n${output}`);
+      }
+      this.#checkedGroups.add(files.join());
     }
   }
 
@@ -48,7 +55,7 @@ export class Sandbox {
    *
    * @param {import("./mutants.mjs").Mutant} mutant
    * @param {readonly string[][]} groups
-   * @returns {Promise<Outcome>}
+   * @returns {Promise<Result>}
    */
   async test({ file, source }, groups) {
     const path = join(this.path, file);
@@ -56,10 +63,10 @@ export class Sandbox {
     writeFileSync(path, source);
     try {
       for (const files of groups) {
-        const { outcome } = await this.#run(files, CPU_LIMIT_SECONDS);
-        if (outcome !== "passed") return outcome;
+        const { outcome, output } = await this.#run(files, CPU_LIMIT_SECONDS);
+        if (outcome !== "passed") return { outcome, failedTest: FAILED_TEST.exec(output)?.[1] };
       }
-      return "passed";
+      return { outcome: "passed" };
     } finally {
       writeFileSync(path, original);
     }
@@ -71,8 +78,8 @@ export class Sandbox {
 
   /** @param {readonly string[]} files @param {number} cpuSeconds */
   async #run(files, cpuSeconds) {
-    // One module imports all files, so that the library loads once. See `test_together.mjs`.
-    const imports = ["src/testing.ts", ...files].map((file) => `import "./${file}";\n`);
+    // One module imports all files, so that the library loads once.
+    const imports = files.map((file) => `import "./${file}";\n`);
     writeFileSync(join(this.path, "group.ts"), imports.join(""));
     const command = `ulimit -c 0; ulimit -S -t ${cpuSeconds}; ` +
       'exec "$0" test -A --no-check --fail-fast group.ts 2>&1';
@@ -90,6 +97,8 @@ export class Sandbox {
 /** @param {number | null} code @param {string | null} signal @param {string} output @returns {Outcome} */
 function toOutcome(code, signal, output) {
   if (code === 0) return "passed";
-  if (/ \.\.\. FAILED|Promise resolution is still pending/.test(output)) return "failed";
+  if (FAILED_TEST.test(output)) return "failed";
+  if (output.includes("SyntaxError")) return "inconclusive";
+  if (/Promise resolution is still pending|\(uncaught error\)/.test(output)) return "failed";
   return signal === "SIGXCPU" ? "looped" : "inconclusive";
 }
