@@ -21,7 +21,13 @@ const FORMER_GROUPS = {
     "simulation-internals",
     "testing-troupe",
   ],
-  "reference": ["command-line-reference", "error-codes", "events", "glossary"],
+  "reference": [
+    "command-line-reference",
+    "error-codes",
+    "events",
+    "glossary",
+    "upgrade-from-an-early-commit-of-010",
+  ],
   "simulation-and-lab": ["script-a-cluster", "write-a-failure-scenario"],
 };
 
