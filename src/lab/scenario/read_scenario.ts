@@ -1,10 +1,15 @@
 // Reads a scenario file and detects its text encoding.
 
-import { readFile } from "node:fs/promises";
+import { Buffer } from "node:buffer";
+import { createReadStream } from "node:fs";
 import { dirname, relative, resolve } from "node:path";
+import { formatBytes } from "../../actors/util/units.ts";
 import type { ReadOptions, ReadScenario } from "./parse_scenario.ts";
 import { ScenarioError } from "./problem.ts";
 import { detectEncoding } from "../../actors/util/detect_encoding.ts";
+
+/** The maximum size of a scenario file. Parsing needs many times as much memory. */
+const MAX_FILE_BYTES = 8 * 2 ** 20;
 
 /**
  * Reads and validates a YAML or JSON scenario file.
@@ -16,11 +21,26 @@ export async function readScenario(path: string, options: ReadOptions = {}): Pro
   // Imported lazily, because the console imports this module only for encoding detection and should
   // start without loading the lab.
   const { parseScenario } = await import("./parse_scenario.ts");
-  return await parseScenario(decodeScenarioText(await readFile(path), name), {
+  return await parseScenario(decodeScenarioText(await readLimited(path, name), name), {
     ...options,
     name,
     folder,
   });
+}
+
+/** Stops reading at the size limit, which also works for a pipe, whose size is unknown. */
+async function readLimited(path: string, name: string): Promise<Uint8Array> {
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  for await (const chunk of createReadStream(path)) {
+    chunks.push(chunk);
+    size += chunk.length;
+    if (size <= MAX_FILE_BYTES) continue;
+    const message = `the file is larger than ${formatBytes(MAX_FILE_BYTES)}, the limit for a ` +
+      'scenario. To repeat a fault or an action, use "at: every ...".';
+    throw new ScenarioError([{ file: name, line: 0, column: 1, message, text: "", length: 1 }]);
+  }
+  return Buffer.concat(chunks);
 }
 
 /**
