@@ -94,22 +94,25 @@ function hasFreshWinner(journal: readonly TraceLine[], time: number, ms: number)
 }
 
 /**
- * Measures how long the peers took to agree on a tracker after the last fault. Permanently crashed
- * peers are ignored.
+ * Measures how long the peers took to agree on a tracker after the last fault or departure.
+ * Peers that crashed permanently or left are ignored.
  *
  * @returns `took`, the duration in milliseconds, and `what`, a phrase for messages that names the
- * point from which the duration was measured: "the last fault", or "the start" if the run had no
- * faults
+ * point from which the duration was measured: "the last fault", "the last departure", or "the start"
+ * if the run had neither
  */
 function measureAgreementAfterFaults(
   { journal, fired, schedule, recovery }: Observations,
   agreedAt: number,
 ): { readonly took: number; readonly what: string } {
-  const after = lastFaultAt(fired);
-  const dead = fired.flatMap(({ with: details, peers }) => details["stay"] === true ? peers : []);
+  const { departures = {} } = recovery;
+  const after = Math.max(lastFaultAt(fired), ...Object.values(departures));
+  const dead = fired.flatMap(({ with: details, peers }) => details["stay"] === true ? peers : [])
+    .concat(Object.keys(departures));
   const peers = recovery.view.map(({ id }) => id).filter((id) => !dead.includes(id));
   const stableMs = timersOf(schedule.cluster).timeoutMax;
   const since = findAgreementTime({ journal, peers, after, minStableMs: stableMs }) ?? agreedAt;
+  if (after > lastFaultAt(fired)) return { took: since - after, what: "the last departure" };
   return { took: since - after, what: fired.length === 0 ? "the start" : "the last fault" };
 }
 

@@ -27,8 +27,10 @@ export interface SeenDownload {
   readonly asked: number;
   /** Time at which the download finished, if it did. */
   readonly done?: number;
-  /** Set if the peer already had the file, so that nothing was downloaded. */
+  /** Set if the peer already had the file or was downloading it, so the request fetched nothing. */
   readonly already?: true;
+  /** Set for a finished download of the folder `name`. `bytes` is then the amount that it fetched. */
+  readonly folder?: true;
   /** Size of the downloaded file, in bytes. */
   readonly bytes?: number;
   /** Whether the downloaded content matches the shared file. Set only for finished downloads. */
@@ -52,6 +54,8 @@ export interface Recovery {
   readonly healedAt: number;
   /** IDs of the faults that were still active at the end of the run. */
   readonly undone?: readonly string[];
+  /** The time at which each peer left after its download, by peer ID. Absent if none left. */
+  readonly departures?: Readonly<Record<string, number>>;
   /**
    * Time since which the cluster has been calm: the end of the last fault or workload action. If
    * any was still active when the run began to undo its faults, this is the time of that moment.

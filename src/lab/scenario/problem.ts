@@ -126,7 +126,8 @@ export function explainIssue(issue: ZodIssue, data: unknown, schema: object): Mi
       const explain = (key: string): string => {
         if (/^\/[/*]/.test(key)) return SLASH_COMMENT_MESSAGE;
         if (isDecimalComma(value, key)) return describeCutNumber(path, key);
-        if (path.at(-1) === "limits" && /^(up|down)load$/i.test(key)) {
+        const isLimit = path.at(-1) === "limits" || (value as { do?: unknown }).do === "limit";
+        if (isLimit && /^(up|down)load$/i.test(key)) {
           const rate = key.toLowerCase().replace("load", "");
           return `${where}: unknown key "${key}". Use "${rate}" for the rate, or "${rate}loads" ` +
             "for the number of concurrent transfers.";

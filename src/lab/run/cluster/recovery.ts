@@ -22,11 +22,16 @@ interface RecoveryOptions {
   /** Whether the run shares files, so that the file index must be verified too. */
   readonly files: boolean;
   readonly signal: AbortSignal;
-  /** IDs of permanently crashed peers, which need not agree on a tracker. */
-  readonly dead: ReadonlySet<string>;
+  /**
+   * Returns the IDs of the peers that crashed permanently or left, which need not agree on a
+   * tracker.
+   */
+  gone(): ReadonlySet<string>;
+  /** Returns the time at which the last peer left, or 0 if none did. */
+  lastDeparture(): number;
   /**
    * The longest time, in milliseconds, that a tracker takes to step down after losing its quorum.
-   * If any peer crashed permanently, recovery waits at least this long. Otherwise, the peers could
+   * If any peer is gone, recovery waits at least this long. Otherwise, the peers could
    * appear to agree on a tracker that is about to step down.
    */
   readonly stepDownMs: number;
@@ -47,7 +52,8 @@ const FINAL_INDEX_READ_TIMEOUT_MS = 1_000;
  * after `within` milliseconds.
  */
 export async function recover(options: RecoveryOptions): Promise<Recovery> {
-  const { cluster, within, files, signal, dead, stepDownMs, now, pause, busy } = options;
+  const { cluster, within, files, signal, gone, lastDeparture, stepDownMs, now, pause, busy } =
+    options;
   const healedAt = now();
   const seen: Writable<Pick<Recovery, "agreedAt" | "catalogueAt" | "network" | "shared">> = {
     network: undefined,
@@ -71,6 +77,7 @@ export async function recover(options: RecoveryOptions): Promise<Recovery> {
   };
   for (;;) {
     signal.throwIfAborted();
+    const dead = gone();
     const followed = followedByAll(cluster.view().filter(({ id }) => !dead.has(id)));
     const on = followed && `${followed.tracker} ${followed.epoch}`;
     if (on === undefined) delete seen.agreedAt;
@@ -83,7 +90,8 @@ export async function recover(options: RecoveryOptions): Promise<Recovery> {
       // Limit the wait, because a peer may never reply.
       await Promise.race([pendingRead, pause(RECOVERY_POLL_MS)]);
     }
-    const hasStepDownPassed = dead.size === 0 || now() - healedAt >= stepDownMs;
+    const hasStepDownPassed = dead.size === 0 ||
+      now() - Math.max(healedAt, lastDeparture()) >= stepDownMs;
     const hasRecovered = seen.agreedAt !== undefined && hasStepDownPassed && !busy() &&
       (!files || isFinal);
     if (hasRecovered || now() - healedAt >= within) break;

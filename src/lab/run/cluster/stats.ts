@@ -36,26 +36,35 @@ interface ClusterRun {
   readonly journal: readonly TraceLine[];
   readonly messages: MessageCounter;
   readonly downloads: readonly SeenDownload[];
+  /** The number of peers that were due to arrive after the end of the run. */
+  readonly missedArrivals?: number;
   readonly searches: readonly Interval[];
   readonly userSamples: NamedSamples;
   readonly end: RunEnd;
 }
 
 export function computeRunStats(run: ClusterRun): RunStats {
-  const { plan, messages, searches, end } = run;
+  const { plan, messages, missedArrivals, searches, end } = run;
   const lines = inOrder(run.journal);
   const outages = clusterOutages(lines, plan);
   const phases = measurePhases(lines, outages, end);
   const downloads = run.downloads.filter(({ already }) => !already);
   const done = downloads.filter((download) => download.done !== undefined).length;
   let epochs = 0;
-  let bytes = 0;
+  // Small files of a folder have no event, so a folder's bytes are taken from its result.
+  const folders = downloads.filter(({ folder }) => folder);
+  let bytes = folders.reduce((sum, folder) => sum + folder.bytes!, 0);
   let lag: number | undefined;
-  for (const { kind, t, epoch = 0, data = {} } of lines) {
+  for (const { kind, t, peer, epoch = 0, data = {} } of lines) {
     // Count only real candidacies, because a pre-vote does not start an epoch.
     if (kind === "election.candidate" && epoch > epochs) epochs = epoch;
     if (kind === "election.lag" && t >= 0) lag = Math.max(lag ?? 0, Number(data["delay"]));
-    if (kind === "download.done") bytes += fetchedBytes(data);
+    if (kind !== "download.done") continue;
+    const isInFolder = folders.some((folder) =>
+      folder.peer === peer && folder.asked <= t && t <= folder.done! &&
+      String(data["name"]).startsWith(folder.name)
+    );
+    if (!isInFolder) bytes += fetchedBytes(data);
   }
   return {
     failovers: phases.failovers,
@@ -63,7 +72,12 @@ export function computeRunStats(run: ClusterRun): RunStats {
     epochs,
     messages: messages.byKind,
     unavailable: totalMs(outages, end),
-    downloads: { done, failed: downloads.length - done, bytes },
+    downloads: {
+      done,
+      failed: downloads.length - done,
+      bytes,
+      ...(missedArrivals && { missedArrivals }),
+    },
     ...(lag !== undefined && { lag }),
     samples: {
       ...outageSamples(outages, end, messages),
