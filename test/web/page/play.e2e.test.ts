@@ -173,7 +173,7 @@ test("the fault buttons name the peers that they will hit", options, async () =>
   await faults.getByText("Target: peer-3, the tracker.").waitFor();
   await press(page, "crash");
   await page.getByRole("button", { name: /^peer-3, down/ }).waitFor();
-  await faults.getByText("Target: none, because there is no tracker.").waitFor();
+  await faults.getByText("Target: none, with no tracker.").waitFor();
   await press(page, "More faults");
   await faults.getByRole("button", { name: "restart (peer-3)" }).waitFor();
 
@@ -181,6 +181,19 @@ test("the fault buttons name the peers that they will hit", options, async () =>
   await faults.getByText("Target: peer-5, as selected.").waitFor();
   await press(page, "restart");
   await scenarioIs(page, /do: restart, who: peer-5/);
+});
+
+test("a slow line is added to the scenario, and shown until it is healed", options, async () => {
+  const { page } = await play({ hash: DESK });
+  await press(page, "More faults");
+  await press(page, "slow line");
+  await scenarioIs(page, /do: bandwidth.*up: 256KiB\/s, down: 256KiB\/s/);
+  await page.getByRole("button", { name: /^peer-3, tracker, slow line/ }).waitFor();
+  const log = page.getByRole("region", { name: "Events" });
+  await log.getByText("peer-3 (up 256 KiB/s, down 256 KiB/s)").waitFor();
+  await press(page, "heal");
+  await log.getByText(/256 KiB\/s\) is over/).waitFor();
+  assert.equal(await page.getByRole("button", { name: /^peer-3.*slow line/ }).count(), 0);
 });
 
 test("a crash injected at the end of the run is displayed", options, async () => {

@@ -185,7 +185,7 @@ export class LiveSource implements Source {
 
   /**
    * Calls a method of the cluster's control socket and returns the result. Rejects with the
-   * server's error message. See docs/cli.md for the methods.
+   * server's error message. See docs/control_socket.md for the methods.
    */
   async ask(method: string, params: Readonly<Record<string, unknown>> = {}): Promise<unknown> {
     const body = JSON.stringify({ method, params });

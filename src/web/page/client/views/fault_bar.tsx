@@ -81,9 +81,9 @@ function useTargetName({ player, source }: PageState, who: string): string | und
 function Target({ stage }: { readonly stage: PageState }): JSX.Element {
   const tracker = useTargetName(stage, USUAL_TARGET);
   const selected = listPeers(stage.selectedPeers.value);
-  let hint = ", the tracker. Select peers to change it.";
+  let hint = ", the tracker. Or select peers.";
   if (selected !== undefined) hint = ", as selected.";
-  else if (tracker === undefined) hint = ", because there is no tracker. Select a peer.";
+  else if (tracker === undefined) hint = ", with no tracker. Select peers.";
   const name = printable(selected ?? tracker ?? "none");
   // The key replaces the sentence as a whole. See Phrase.
   return (
