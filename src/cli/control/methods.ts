@@ -67,6 +67,12 @@ const PEER: ParamTypes = { peer: "text" };
 const LASTING: ParamTypes = { forMs: "number?" };
 const CRASHING: ParamTypes = { hold: "flag", ...LASTING };
 
+const PEER_METHODS = Object.fromEntries(
+  Object.entries(PEER_REQUESTS).map((
+    [member, row],
+  ) => [member, { ...row, name: `peer.${member}`, description: asSentence(row.description) }]),
+) as Record<keyof MethodOwners["peer"], Method>;
+
 /** The mapped type causes a compile error if a method of `MethodOwners` has no entry here. */
 const TABLE: {
   readonly [O in keyof MethodOwners]: Readonly<Record<keyof MethodOwners[O], Method>>;
@@ -199,11 +205,18 @@ const TABLE: {
     heal: { name: "fault.heal", description: "Removes all active faults." },
     active: { name: "fault.active", description: "Lists the active faults." },
   },
-  peer: Object.fromEntries(
-    Object.entries(PEER_REQUESTS).map((
-      [member, row],
-    ) => [member, { ...row, name: `peer.${member}`, description: asSentence(row.description) }]),
-  ) as Record<keyof MethodOwners["peer"], Method>,
+  peer: {
+    ...PEER_METHODS,
+    limit: {
+      ...PEER_METHODS.limit,
+      description: `${PEER_METHODS.limit.description} The value \`null\` removes a limit.`,
+      serve: ({ cluster }, { peer, limits }) =>
+        cluster.peer(String(peer)).limit(Object.fromEntries(
+          // JSON has no `Infinity`, and writes it as `null`.
+          Object.entries(limits as object).map(([name, value]) => [name, value ?? Infinity]),
+        )),
+    },
+  },
 };
 
 function asSentence(text: string): string {

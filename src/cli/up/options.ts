@@ -5,7 +5,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { DEFAULT_PEERS, MAX_PEERS } from "../../p2p/cluster/targets.ts";
 import { runFolderName, RUNS_FOLDER } from "../../lab/run_folder/layout.ts";
-import { Command, Option } from "commander";
+import { Command, InvalidArgumentError, Option } from "commander";
 import type { ClusterOptions, ClusterSettings } from "../../p2p/cluster/api.ts";
 import {
   CLUSTER_PROFILES,
@@ -30,6 +30,7 @@ import {
   parseDurationRangeOption,
   parseNonEmptyOption,
 } from "../parser/parse_options.ts";
+import { EXPECTED_LIMIT, parseLimit, toTransferLimits, type TypedLimits } from "../limits.ts";
 import { resolveOutputFolder } from "../paths.ts";
 import { addNetworkOptions, type NetworkOptions, resolveMachineName } from "./network.ts";
 import { type ExtraShare, resolveShares } from "./shared.ts";
@@ -41,6 +42,9 @@ export interface UpOptions extends NetworkOptions {
   readonly share?: readonly string[];
   readonly ignore?: readonly string[];
   readonly downloads?: string;
+  /** A valid limit, as the user typed it. */
+  readonly uploadLimit?: string;
+  readonly downloadLimit?: string;
   readonly profile?: Profile | "scaled";
   readonly heartbeat?: number;
   readonly timeout?: readonly [min: number, max: number];
@@ -116,6 +120,16 @@ export function addUpOptions(command: Command): void {
       "download directory, with one subfolder per peer (default: inside the run folder)",
       parseNonEmptyOption,
     )
+    .option(
+      "--upload-limit <rate>",
+      "total upload rate of each peer, such as 1MiB/s (default: unlimited)",
+      checkLimitOption,
+    )
+    .option(
+      "--download-limit <rate>",
+      "total download rate of each peer, such as 1MiB/s (default: unlimited)",
+      checkLimitOption,
+    )
     .optionsGroup("Election options:")
     .addOption(
       choiceOption(
@@ -153,6 +167,15 @@ export function addUpOptions(command: Command): void {
   addNetworkOptions(command);
 }
 
+function checkLimitOption(text: string): string {
+  if (parseLimit(text) === undefined) throw new InvalidArgumentError(`Expected ${EXPECTED_LIMIT}.`);
+  return text;
+}
+
+export function toTypedLimits({ uploadLimit, downloadLimit }: UpOptions): TypedLimits {
+  return { up: uploadLimit, down: downloadLimit };
+}
+
 export function toTimerSettings(options: UpOptions): TimerSettings {
   const { peers, profile, heartbeat, timeout, net, listen, join } = options;
   const timers = {
@@ -176,6 +199,7 @@ export async function resolveClusterOptions(
   const downloads = options.downloads === undefined
     ? undefined
     : await resolveOutputFolder("--downloads", options.downloads, cwd);
+  const limits = toTransferLimits(toTypedLimits(options));
   return {
     peers,
     profile,
@@ -187,6 +211,7 @@ export async function resolveClusterOptions(
     ...(options.strategy === undefined ? {} : { supervisor: { strategy: options.strategy } }),
     ...(options.ignore === undefined ? {} : { ignore: options.ignore }),
     ...(downloads === undefined ? {} : { downloads }),
+    ...(Object.keys(limits).length === 0 ? {} : { limits }),
     ...(options.quorum === undefined ? {} : { quorum: options.quorum }),
     ...(options.seed === undefined ? {} : { seed: options.seed }),
   };

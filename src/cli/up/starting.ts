@@ -13,7 +13,8 @@ import type { CommandContext } from "../commands/command.ts";
 import type { Style } from "../io.ts";
 import type { LiveRegion } from "../terminal/live_region.ts";
 import { VERSION } from "../../actors/util/version.ts";
-import { toTimerSettings, type UpOptions } from "./options.ts";
+import { formatLimits, toTransferLimits } from "../limits.ts";
+import { toTimerSettings, toTypedLimits, type UpOptions } from "./options.ts";
 
 /**
  * Shows how many peers have started. After Ctrl-C, it adds that the cluster stops once startup has
@@ -84,6 +85,8 @@ export function formatStartupHeader(
     `seed ${cluster.seed}`,
   ];
   const lines = [facts.join("   "), `folder  ${cluster.folder}`];
+  const limits = formatLimits(toTransferLimits(toTypedLimits(options)));
+  if (limits !== "") lines.push(`limits  ${limits} for each peer`);
   if (name !== undefined) {
     const at = `${name}/${cluster.peers.at(-1)}`;
     lines.push(

@@ -2,6 +2,7 @@
 
 import type { VoteDisk } from "../../distributed/voter/mod.ts";
 import type { SourceStatus } from "../sharing/mod.ts";
+import type { TransferLimits } from "./args.ts";
 
 export type { SourceStatus, VoteDisk };
 
@@ -61,6 +62,11 @@ export interface PeerStatus {
   readonly askedDirectly?: readonly string[];
   /** The peer's active downloads and synced folders. */
   readonly transfers: readonly TransferStatus[];
+  /**
+   * The peer's transfer limits, without those that are unlimited or were never set. Absent for a
+   * peer on another machine.
+   */
+  readonly limits?: TransferLimits;
   /** The file data that the peer has sent since its last start. Absent if there is none. */
   readonly sent?: {
     /** The number of chunks. A bundle of small files counts as one chunk. */

@@ -7,6 +7,7 @@ import { listMy, listNet, names, refresh, search, share, unshare, verify } from 
 import { cancel, get, unfollow } from "./get.ts";
 import { makeHelp } from "./help.ts";
 import { detach, quit, stop, use } from "./lifecycle.ts";
+import { limit } from "./limit.ts";
 import { history, log, peers, status, transfers, tree } from "./state.ts";
 
 /** The commands that plain `help` lists. */
@@ -36,6 +37,7 @@ export const CONSOLE_COMMANDS: readonly ConsoleCommand[] = [
   get,
   transfers,
   cancel,
+  limit,
   unfollow,
   share,
   unshare,
