@@ -1,0 +1,42 @@
+// Decides which test files share a process.
+import { tierOf } from "./test_tiers.mjs";
+
+/** Each process loads and optimizes the library again, which pays only for enough files. */
+const FILES_PER_PROCESS = 20;
+
+/**
+ * The unit tests below one folder of test/ share few processes, because loading and optimizing the
+ * library takes longer than most of these tests. Every other file has its own process.
+ *
+ * @param {readonly string[]} paths
+ * @param {number} cores One folder gets at most half of them, because the other folders run too.
+ */
+export function groupByProcess(paths, cores) {
+  /** @type {Map<string, string[]>} */
+  const folders = new Map();
+  for (const path of paths) {
+    const key = tierOf(path) === "unit" ? topFolderOf(path) : path;
+    folders.set(key, [...folders.get(key) ?? [], path]);
+  }
+  const maxProcesses = Math.max(1, Math.floor(cores / 2));
+  // The largest groups start first, so that no core is idle at the end.
+  return [...folders.values()]
+    .flatMap((files) => deal(files, maxProcesses))
+    .sort((a, b) => b.length - a.length);
+}
+
+/**
+ * Deals the files in turn, because neighbors tend to cost the same.
+ *
+ * @param {readonly string[]} paths
+ * @param {number} maxProcesses
+ */
+function deal(paths, maxProcesses) {
+  const count = Math.min(maxProcesses, Math.ceil(paths.length / FILES_PER_PROCESS));
+  return Array.from({ length: count }, (_, turn) => paths.filter((_, i) => i % count === turn));
+}
+
+/** Returns a folder such as `test/keys`. @param {string} path */
+export function topFolderOf(path) {
+  return path.split("/", 2).join("/");
+}
