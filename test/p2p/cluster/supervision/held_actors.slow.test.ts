@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { child, createCluster, keyed, type Registry, supervisor } from "../../../../src/mod.ts";
+import { simulate } from "../../../../src/testing.ts";
 import counter from "./fixtures/counter.ts";
 
 const NAMES = ["timed", "held", "stopped"];
@@ -27,4 +28,13 @@ test("a cluster restarts the actors that it kept down while many keys exited", a
   await cluster.time.sleep(3_000);
   for (const name of ["held", "stopped"]) await cluster.restart(name);
   for (const name of NAMES) assert.equal(await next(cluster.registry, name), 1, name);
+});
+
+test("a system restarts an actor that it kept down while many keys exited", async () => {
+  await using world = await simulate({ seed: 1, root: supervisor({}, children), onCrash: false });
+  await world.faults.crash("held", { hold: true });
+  await startManyKeys(world.registry);
+  await world.advance(3_000);
+  await world.faults.restart("held");
+  assert.equal(await next(world.registry, "held"), 1);
 });
