@@ -5,6 +5,7 @@ import { type Problem, ScenarioError } from "../../../lab/scenario/problem.ts";
 import { errorText, exitCodeOf, hintOf } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { resolveUserPath } from "../../paths.ts";
+import { warnOfMemory } from "../../lab/memory_warning.ts";
 import { problemsText, warningsText } from "../../lab/problems.ts";
 import { findScenarioFiles } from "../../lab/scenario_files.ts";
 import { jsonLine } from "../../text/json.ts";
@@ -43,7 +44,9 @@ export const check: CliCommand = {
     for (const file of files) {
       await collect(file, async () => {
         const loaded = await loadScenario(resolve(io.cwd, file), { name: file });
-        if (loaded.kind === "file") warnings.push(...loaded.warnings);
+        if (loaded.kind !== "file") return;
+        warnings.push(...loaded.warnings);
+        warnings.push(...await warnOfMemory(file, loaded.schedule, loaded.runs.mode));
       });
     }
     const right = `${files.length === 1 ? "1 file is" : `${files.length} files are`} valid\n`;

@@ -153,6 +153,25 @@ test("an invalid scenario is reported with its line and a caret, exits with code
   assert.deepEqual(await listRuns(dir.path), []);
 });
 
+test("run and check warn of downloads that cannot fit in memory, and accept the scenario", async () => {
+  await using dir = await folderWith({
+    "x.yaml": `scenario: too large
+work:
+  - { at: every 1s, do: add-file, who: all, size: 1GiB }
+  - { at: every 1s, do: download, who: all }
+until: 10000s
+`,
+  });
+  for (const words of [["run", "x.yaml", "--dry-run"], ["check", "x.yaml"]]) {
+    const { code, stdout, stderr } = await run(words, { cwd: dir.path });
+    assert.equal(code, 0);
+    assert.match(
+      stdout + stderr,
+      /^x\.yaml {2}warning: each run needs about .* of memory .* Download fewer/m,
+    );
+  }
+});
+
 test("check reports the problems of all files at once, including a missing file", async () => {
   await using dir = await folderWith({
     "a.yaml": CRASH.replace("tracker", "traker"),
