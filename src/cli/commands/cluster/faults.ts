@@ -288,7 +288,10 @@ export const heal: CliCommand = {
 
 export const timers: CliCommand = {
   examples: [
-    ["troupe timers align", "force a split vote in the next election"],
+    [
+      "troupe timers align",
+      "make all election timers expire together; the pre-vote settles the tie",
+    ],
     ["troupe timers spread 2 3", "make the election timers of peer-2 and peer-3 expire far apart"],
   ],
   completes: [["align", "spread"], "peer"],

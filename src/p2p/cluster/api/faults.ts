@@ -124,9 +124,9 @@ export interface Faults {
   /** Makes a tracker step down and notify its followers. */
   resign(peer: Target): Promise<void>;
   /**
-   * Makes the peers' election timers expire at the same time (`align`), which provokes a split
-   * vote, or far apart (`spread`). The change takes effect at the next heartbeat or election round.
-   * It ends for each peer when that peer enters a new epoch.
+   * Makes the peers' election timers expire at the same time (`align`) or far apart (`spread`).
+   * The pre-vote settles a tie, which shows as `election.yield` events. The change takes effect at
+   * the next heartbeat or election round. It ends for each peer when that peer enters a new epoch.
    *
    * @param peers The affected peers. Default: all running peers.
    */

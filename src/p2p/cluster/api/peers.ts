@@ -79,6 +79,9 @@ export interface PeerHandle {
    * Rejects with the code `not_found` if no peer shares the file, `ambiguous` if the name matches
    * several different files, or `no_tracker` if no tracker responds.
    *
+   * If the peer exits, the call rejects with `noproc` or `aborted`. With `resume`, the download
+   * continues after the restart, and a second call returns its result.
+   *
    * @param file The exact file name, or at least the first 8 digits of the file ID.
    */
   download(file: string, options?: DownloadOptions): Promise<Downloaded>;
