@@ -15,6 +15,7 @@ import { Libp2pLink } from "./libp2p_link.ts";
 import { type ListenOptions, ListenSockets, MdnsDiscovery, type Multicast } from "./listeners.ts";
 import { lazyNoiseEncrypter } from "./noise.ts";
 import { Relay } from "./relay.ts";
+import { Uplink } from "./send_window.ts";
 import { derivePublicKey, tlsEncrypter } from "./tls.ts";
 
 /**
@@ -160,6 +161,7 @@ class Libp2pTransport implements Transport {
   readonly #halfOpen = new Map<string, Partial<Record<Lane, Stream>>>();
   /** Connections that have both of their streams. */
   readonly #linked = new WeakSet<Connection>();
+  readonly #uplink = new Uplink();
   #accept: (link: Link) => void = () => {};
 
   constructor(node: Libp2p, parts: TransportHelpers) {
@@ -214,7 +216,7 @@ class Libp2pTransport implements Transport {
     }
     this.#halfOpen.delete(connection.id);
     this.#linked.add(connection);
-    this.#accept(new Libp2pLink(this.key, connection, { messages, chunks }));
+    this.#accept(new Libp2pLink(this.key, connection, { messages, chunks }, this.#uplink));
   }
 
   async connect(text: string, signal: AbortSignal): Promise<Link> {
@@ -256,7 +258,7 @@ class Libp2pTransport implements Transport {
       const messages = await connection.newStream(STREAMS.messages, { signal });
       const chunks = await connection.newStream(STREAMS.chunks, { signal });
       this.#linked.add(connection);
-      return new Libp2pLink(this.key, connection, { messages, chunks });
+      return new Libp2pLink(this.key, connection, { messages, chunks }, this.#uplink);
     } catch (cause) {
       connection.abort(cause as Error);
       // Use the problem code `silent`, which counts as temporary, so that the connection is

@@ -4,7 +4,7 @@
 import type { Connection, MultiaddrConnection, Stream, Upgrader } from "@libp2p/interface";
 import type { Libp2p } from "libp2p";
 import { NetworkError } from "../errors.ts";
-import { batchWindowUpdates } from "./flow_control.ts";
+import { useWideWindow } from "./flow_control.ts";
 
 /**
  * The libp2p protocol names of the two streams of a relayed connection: from the dialing machine to
@@ -13,8 +13,6 @@ import { batchWindowUpdates } from "./flow_control.ts";
  */
 const STREAMS = { toward: "/troupe/pass", onward: "/troupe/passed" };
 const LIMITS = { maxInboundStreams: 1_000, maxOutboundStreams: 1_000 };
-/** Large, because the end-to-end connection inside the stream does its own flow control. */
-const WINDOW = { bytes: 2 ** 23 };
 /** Exceeds the relayed connection's receive windows, so a well-behaved sender never reaches it. */
 const MAX_RELAY_BUFFER_BYTES = 2 ** 25;
 
@@ -86,7 +84,7 @@ export class Relay {
         const first = this.#packages.utils.lpStream(stream, { maxDataLength: 128 });
         const key = new TextDecoder().decode((await first.read({ signal })).subarray());
         first.unwrap();
-        batchWindowUpdates(stream, WINDOW);
+        useWideWindow(stream);
         await go(stream, from, key, signal);
       }, LIMITS);
     handle(STREAMS.toward, async (stream, from, key, signal) => {
@@ -114,7 +112,8 @@ export class Relay {
     const first = this.#packages.utils.lpStream(stream);
     await first.write(new TextEncoder().encode(key), { signal });
     first.unwrap();
-    batchWindowUpdates(stream, WINDOW);
+    // The end-to-end connection inside the stream does its own flow control.
+    useWideWindow(stream);
     return stream;
   }
 

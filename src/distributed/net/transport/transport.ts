@@ -32,7 +32,10 @@ export interface Link {
   whenSent?(part: Uint8Array, free: () => void): void;
   /** The bytes that were passed to `send()` but are still queued in this machine's memory. */
   readonly queuedBytes?: number;
-  /** Call it only once. The callback also gets the bytes that have already arrived. */
+  /**
+   * Call it only once. The callback also gets the bytes that have already arrived. Empty `bytes`
+   * are a sign of life: the lane is carrying data, but there is nothing to read yet.
+   */
   receive(on: (lane: Lane, bytes: Uint8Array) => void): void;
   /** Resolves when the link has closed for any reason. Never rejects. */
   readonly closed: Promise<void>;

@@ -1,0 +1,168 @@
+// Decides how much file data a connection may have in flight. The rest waits in the sender's
+// memory, where heartbeats and other messages can overtake it.
+
+/** The target for how long a small message waits behind data in flight. */
+export const TARGET_QUEUE_DELAY_MS = 75;
+export const MAX_WINDOW_BYTES: number = 2 ** 24;
+/** The smallest window. The sending connections divide it, because they may share a slow line. */
+const MIN_TOTAL_WINDOW_BYTES = 2 ** 14;
+const MIN_FRAME_BYTES = 2 ** 12;
+/** A window is sent and confirmed in this many frames, so that a distant sender never pauses. */
+const FRAMES_PER_WINDOW = 8;
+/** The limits of the factor by which a window changes in one round trip. */
+const CHANGE_PER_ROUND_TRIP = { least: 0.5, most: 4 };
+/** Frames that are sent within this time count as one burst. */
+const BURST_MS = 2;
+/** After this time without data, the line may be slower or busier, so the window starts over. */
+const IDLE_MS = 5_000;
+/** The shortest interval between two calls of {@linkcode SendWindow.restart} by an uplink. */
+const RESTART_INTERVAL_MS = 5_000;
+
+/** A ping that follows data. Its echo confirms that the data has arrived. */
+interface Marker {
+  /** The total number of bytes sent before the marker. */
+  readonly position: number;
+  readonly sentAt: number;
+  /** The bytes in flight, the window, and the bytes of the current burst, all at `sentAt`. */
+  readonly inFlightBytes: number;
+  readonly windowBytes: number;
+  readonly burstBytes: number;
+}
+
+/** The windows of all connections of one machine, which may share a line. */
+export class Uplink {
+  /** The windows that await the echo of a marker. */
+  readonly sending: Set<SendWindow> = new Set();
+  /** Markers from before this time describe windows that no longer exist. */
+  restartedAt: number = -Infinity;
+
+  get minWindowBytes(): number {
+    const share = MIN_TOTAL_WINDOW_BYTES / Math.max(1, this.sending.size);
+    return Math.max(MIN_FRAME_BYTES, Math.floor(share));
+  }
+
+  /**
+   * Handles a delay that persists although one window is at its minimum. The cause is either a
+   * longer path, another program, or this machine's other connections. All windows restart together,
+   * so that none takes the queue of the others for the length of its path and adds to that queue.
+   */
+  restartWindows(now: number): void {
+    if (now < this.restartedAt + RESTART_INTERVAL_MS) return;
+    this.restartedAt = now;
+    for (const window of this.sending) window.restart();
+  }
+}
+
+/**
+ * Keeps as much data in flight as the line delivers in the idle round-trip time plus
+ * {@linkcode TARGET_QUEUE_DELAY_MS}. All times are milliseconds on one monotonic clock.
+ */
+export class SendWindow {
+  readonly #uplink: Uplink;
+  readonly #sendMarker: () => void;
+  /** The markers without an echo, oldest first. Echoes arrive in the same order. */
+  readonly #markers: Marker[] = [];
+  #bytes = 0;
+  #sentBytes = 0;
+  #markedBytes = 0;
+  #confirmedBytes = 0;
+  #lastSentAt = -Infinity;
+  #burst = { startedAt: -Infinity, bytes: 0 };
+  /** The shortest round trip of the connection, and the shortest since the last restart. */
+  #shortestRoundTripMs = Infinity;
+  #idleRoundTripMs = Infinity;
+  #lastOnTargetAt = -Infinity;
+
+  /** Sends a first marker, which measures the idle round-trip time. */
+  constructor(uplink: Uplink, sendMarker: () => void, now: number) {
+    this.#uplink = uplink;
+    this.#sendMarker = sendMarker;
+    this.#mark(now);
+  }
+
+  get #frameBytes(): number {
+    return Math.max(MIN_FRAME_BYTES, Math.floor(this.#bytes / FRAMES_PER_WINDOW));
+  }
+
+  /** Returns the maximum size of the next frame, or 0 if the sender must wait for an echo. */
+  nextFrameBytes(now: number): number {
+    if (now > this.#lastSentAt + IDLE_MS && this.#confirmedBytes === this.#markedBytes) {
+      this.#bytes = this.#uplink.minWindowBytes;
+      this.#confirmedBytes = this.#markedBytes = this.#sentBytes;
+    }
+    if (this.#sentBytes - this.#confirmedBytes < this.#bytes) return this.#frameBytes;
+    // The window may have shrunk below the bytes that no marker follows yet.
+    if (this.#markers.length === 0) this.#mark(now);
+    return 0;
+  }
+
+  /** Records a frame that has just been sent. */
+  addFrame(bytes: number, now: number): void {
+    if (now > this.#burst.startedAt + BURST_MS) this.#burst = { startedAt: now, bytes: 0 };
+    this.#burst.bytes += bytes;
+    this.#sentBytes += bytes;
+    this.#lastSentAt = now;
+    if (this.#sentBytes - this.#markedBytes >= this.#frameBytes) this.#mark(now);
+  }
+
+  #mark(now: number): void {
+    this.#markedBytes = this.#sentBytes;
+    this.#markers.push({
+      position: this.#sentBytes,
+      sentAt: now,
+      inFlightBytes: this.#sentBytes - this.#confirmedBytes,
+      windowBytes: this.#bytes,
+      burstBytes: this.#burst.bytes,
+    });
+    this.#uplink.sending.add(this);
+    this.#sendMarker();
+  }
+
+  /** Records the echo of the oldest marker, and adjusts the window. */
+  addEcho(now: number): void {
+    const marker = this.#markers.shift();
+    if (marker === undefined) return;
+    this.#confirmedBytes = marker.position;
+    if (marker.sentAt >= this.#uplink.restartedAt) this.#adjust(marker, now);
+    if (this.#markers.length === 0) this.#uplink.sending.delete(this);
+  }
+
+  #adjust(marker: Marker, now: number): void {
+    const { inFlightBytes, windowBytes, burstBytes, sentAt } = marker;
+    const roundTripMs = now - sentAt;
+    this.#shortestRoundTripMs = Math.min(this.#shortestRoundTripMs, roundTripMs);
+    this.#idleRoundTripMs = Math.min(this.#idleRoundTripMs, roundTripMs);
+    if (inFlightBytes === 0) return;
+    const targetMs = this.#idleRoundTripMs + TARGET_QUEUE_DELAY_MS;
+    const deliveredBytesPerMs = inFlightBytes / roundTripMs;
+    if (roundTripMs <= targetMs) {
+      this.#lastOnTargetAt = now;
+      // The delivered rate is at most a window per round trip. The delay that a burst adds shows
+      // the speed of the line much sooner.
+      const lineBytesPerMs = burstBytes / (roundTripMs - this.#shortestRoundTripMs);
+      const bytesPerMs = Math.max(deliveredBytesPerMs, lineBytesPerMs / this.#uplink.sending.size);
+      const bytes = Math.min(bytesPerMs * targetMs, inFlightBytes * CHANGE_PER_ROUND_TRIP.most);
+      this.#bytes = Math.max(this.#bytes, Math.min(Math.floor(bytes), MAX_WINDOW_BYTES));
+    } else if (this.#lastOnTargetAt < sentAt) {
+      // The queue has lasted for a whole round trip, so it is neither a burst nor jitter.
+      const { minWindowBytes } = this.#uplink;
+      const bytes = Math.max(
+        deliveredBytesPerMs * targetMs,
+        windowBytes * CHANGE_PER_ROUND_TRIP.least,
+      );
+      this.#bytes = Math.max(minWindowBytes, Math.min(Math.floor(bytes), this.#bytes));
+      if (windowBytes <= minWindowBytes) this.#uplink.restartWindows(now);
+    }
+  }
+
+  /** Shrinks the window to its minimum, and measures the idle round-trip time again. */
+  restart(): void {
+    this.#bytes = this.#uplink.minWindowBytes;
+    this.#idleRoundTripMs = Infinity;
+  }
+
+  /** Call this method when the connection has closed. */
+  close(): void {
+    this.#uplink.sending.delete(this);
+  }
+}

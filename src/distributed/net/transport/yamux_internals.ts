@@ -1,0 +1,133 @@
+// Every use of an undocumented member of yamux. A test fails if an update removes one of them.
+//
+// The documented options do not suffice. Both ends must assume the same initial window, a window
+// can only grow, and the option `maxMessageSize` does not limit the frames of a stream.
+
+import type { Connection, Stream } from "@libp2p/interface";
+import type { AbstractStream } from "@libp2p/utils";
+import type { Lane } from "./transport.ts";
+
+/** The ping ID of each lane's markers. yamux numbers its own pings from 0, and echoes any ID. */
+const MARKER_IDS: Readonly<Record<Lane, number>> = { chunks: 2 ** 32 - 1, messages: 2 ** 32 - 2 };
+const ACK_FLAG = 2;
+const HEADER = { bytes: 12, streamIdOffset: 4 };
+
+interface YamuxStream extends AbstractStream {
+  readonly streamId: number;
+  /** The size in bytes that the receive window will have after the next window update. */
+  recvWindow: number;
+  /** The unused part of the current receive window. */
+  readonly recvWindowCapacity: number;
+  /** The limit up to which the stream grows `recvWindow` by itself. */
+  maxStreamWindowSize: number;
+  /** Grants the sender more window. */
+  sendWindowUpdate(): void;
+}
+
+type Bytes = Parameters<AbstractStream["sendData"]>[0];
+
+interface YamuxMuxer {
+  /** Holds the beginning of the frame that is not complete yet. */
+  readonly decoder: { readonly buffer: Bytes };
+  onData(bytes: Uint8Array | Bytes): void;
+  /** Allows only one ping at a time. */
+  ping(): Promise<number>;
+  sendPing(id: number): void;
+  /** Handles pings and their echoes. `length` is the ping's ID. */
+  handlePing(header: { readonly flag: number; readonly length: number }): void;
+}
+
+function muxerOf(connection: Connection): YamuxMuxer {
+  return (connection as unknown as { readonly muxer: YamuxMuxer }).muxer;
+}
+
+/** Pings the other end. The reply queues behind all data in flight. */
+export async function ping(connection: Connection): Promise<void> {
+  await muxerOf(connection).ping();
+}
+
+/**
+ * Returns a function that sends a marker, which is a ping of which several can be in flight.
+ *
+ * @param onEcho called when a marker of this end has returned
+ * @param onMarker called when a marker of the other end has arrived
+ */
+export function useMarkers(
+  connection: Connection,
+  lane: Lane,
+  onEcho: () => void,
+  onMarker?: () => void,
+): () => void {
+  const id = MARKER_IDS[lane];
+  const muxer = muxerOf(connection);
+  const handlePing = muxer.handlePing.bind(muxer);
+  muxer.handlePing = (header) => {
+    if (header.length !== id) return handlePing(header);
+    if (header.flag === ACK_FLAG) return onEcho();
+    handlePing(header);
+    onMarker?.();
+  };
+  return () => {
+    if (connection.status === "open" || connection.status === "closing") muxer.sendPing(id);
+  };
+}
+
+/**
+ * Limits the frames that `stream` sends. By default, one frame takes the whole send window.
+ *
+ * @param nextFrameBytes returns the size limit. With 0, the stream waits for {@linkcode resume}.
+ * @param onFrame called with the size of the data that has just been sent
+ */
+export function limitFrames(
+  stream: Stream,
+  nextFrameBytes: () => number,
+  onFrame?: (bytes: number) => void,
+): void {
+  const sender = stream as YamuxStream;
+  const sendData = sender.sendData.bind(sender);
+  sender.sendData = (data) => {
+    const limit = nextFrameBytes();
+    if (limit === 0) return { sentBytes: 0, canSendMore: false };
+    const result = sendData(data.byteLength > limit ? data.sublist(0, limit) : data);
+    if (result.sentBytes > 0) onFrame?.(result.sentBytes);
+    return result;
+  };
+}
+
+/** Makes `stream` try again to send its buffered data. */
+export function resume(stream: Stream): void {
+  if (stream.writeBufferLength > 0) stream.safeDispatchEvent("drain");
+}
+
+/** Calls `on` when a part of a frame for `stream` has arrived. yamux reports only whole frames. */
+export function onPartialFrame(connection: Connection, stream: Stream, on: () => void): void {
+  const muxer = muxerOf(connection);
+  const onData = muxer.onData.bind(muxer);
+  muxer.onData = (bytes) => {
+    onData(bytes);
+    const { buffer } = muxer.decoder;
+    if (buffer.byteLength <= HEADER.bytes) return;
+    if (buffer.getUint32(HEADER.streamIdOffset) === (stream as YamuxStream).streamId) on();
+  };
+}
+
+/**
+ * Makes `stream` send a window update only when half of the window is used. By default, it sends
+ * one after every message, which doubles the number of packets.
+ *
+ * @param window the window size, which is read again at each update
+ * @returns a function that applies a larger window at once
+ */
+export function batchWindowUpdates(stream: Stream, window: { readonly bytes: number }): () => void {
+  const receiver = stream as YamuxStream;
+  const grant = receiver.sendWindowUpdate.bind(receiver);
+  const update = (): void => {
+    if (receiver.recvWindowCapacity > window.bytes / 2) return;
+    receiver.recvWindow = window.bytes;
+    receiver.maxStreamWindowSize = window.bytes;
+    grant();
+  };
+  receiver.sendWindowUpdate = update;
+  update();
+  return update;
+}
