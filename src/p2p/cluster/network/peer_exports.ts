@@ -56,6 +56,8 @@ const known = { complete: z.boolean(), listed: z.boolean(), missing: peers };
  * and at most one file name.
  */
 const cursor = z.string().max(8_192);
+/** The number of pages that a request for a page of a listing skips. */
+const skip = z.number().int().nonnegative().optional();
 
 const applied = z.object({ kind: id });
 const config = z.object({ epoch, version: epoch, voters: peers.min(1), generation: id.optional() });
@@ -156,11 +158,11 @@ export const PEER_EXPORT_POLICY: ExportPolicy = {
       answer: z.object({ by: id, found, ...known }),
     },
     page: {
-      args: z.tuple([epoch, text]),
+      args: z.tuple([epoch, text, skip]),
       answer: z.object({ found, more: z.boolean(), last: text, ...known }),
     },
     changesSince: {
-      args: z.tuple([epoch, text, cursor]),
+      args: z.tuple([epoch, text, cursor, skip]),
       // This schema only checks that `rows` is a string. The peer that requested the changes
       // validates the string's content.
       answer: z.object({

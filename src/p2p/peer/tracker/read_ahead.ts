@@ -1,0 +1,102 @@
+// Lets a peer request several pages of a listing at once, although each page's cursor is known only
+// from the page before it. The peer asks for "the nth page after this cursor".
+
+import type { Clock } from "../../../actors/mod.ts";
+import { nextIteration } from "../../sharing/mod.ts";
+
+const MAX_PAGES_AHEAD = 8;
+/** Enough for the pages in flight to more than 100 peers. */
+const MAX_REMEMBERED_CURSORS = 1_024;
+
+/** The fields that all pages of listings have. */
+export interface ListingPage {
+  readonly more: boolean;
+  /** The cursor after which the page starts. Trackers up to 0.6.0 omit it, and cannot skip pages. */
+  readonly start?: string;
+}
+
+/** Selects the page after `cursor`, or the page that comes `skip` pages later. */
+export type Position = [cursor: string, skip?: number];
+
+/** Reads the pages of a listing in order, and requests the following pages in advance. */
+export class PageReader<P extends ListingPage> {
+  readonly #cursorAfter: (page: P) => string;
+  /** The requested pages in order. A failed request resolves to `undefined`. */
+  #ahead: Promise<P | undefined>[] = [];
+  /** The cursor for which the first of those pages was requested. */
+  #nextCursor: string | undefined;
+
+  constructor(cursorAfter: (page: P) => string) {
+    this.#cursorAfter = cursorAfter;
+  }
+
+  /** Returns the page after `cursor`. @throws the errors of `request` */
+  async read(cursor: string, request: (...position: Position) => Promise<P>): Promise<P> {
+    let ahead = cursor === this.#nextCursor ? this.#ahead : [];
+    this.#nextCursor = undefined;
+    this.#ahead = [];
+    // Doubles in each round trip, so that a short listing causes few needless requests.
+    const wanted = Math.min(Math.max(2, ahead.length + 1), MAX_PAGES_AHEAD);
+    let page = await ahead.shift();
+    if (page?.start !== cursor) {
+      ahead = [];
+      page = await request(cursor);
+    }
+    if (!page.more || page.start === undefined) return page;
+    const next = this.#cursorAfter(page);
+    while (ahead.length < wanted) ahead.push(request(next, ahead.length).catch(() => undefined));
+    this.#nextCursor = next;
+    this.#ahead = ahead;
+    return page;
+  }
+}
+
+/** The tracker's side. It remembers where its latest pages ended. */
+export class PageServer {
+  readonly #clock: Clock;
+  /** The cursor at the end of a page, by its listing and the cursor at its start. */
+  readonly #ends = new Map<string, string>();
+  #turn: Promise<void> = Promise.resolve();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /**
+   * Builds the page that comes `skip` pages after `cursor`. If the skipped pages are unknown, builds
+   * an earlier page, which the reader recognizes by its `start`.
+   *
+   * @param listing distinguishes the listings that use the same cursors
+   * @param skip if set, the page waits for its turn, so that heartbeats pass between the pages
+   */
+  serve<P extends ListingPage>(
+    listing: string,
+    cursor: string,
+    skip: number | undefined,
+    build: (cursor: string) => P,
+    cursorAfter: (page: P) => string,
+  ): P | Promise<P> {
+    const keyOf = (start: string): string => JSON.stringify([listing, start]);
+    const run = (): P => {
+      let start = cursor;
+      for (let i = 0; i < Math.min(skip ?? 0, MAX_PAGES_AHEAD); i++) {
+        start = this.#ends.get(keyOf(start)) ?? start;
+      }
+      const page = build(start);
+      if (skip !== undefined) this.#remember(keyOf(start), cursorAfter(page));
+      return { ...page, start };
+    };
+    if (skip === undefined) return run();
+    const turn = this.#turn;
+    this.#turn = turn.then(() => nextIteration(this.#clock));
+    return turn.then(run);
+  }
+
+  #remember(key: string, end: string): void {
+    this.#ends.delete(key);
+    this.#ends.set(key, end);
+    if (this.#ends.size > MAX_REMEMBERED_CURSORS) {
+      this.#ends.delete(this.#ends.keys().next().value!);
+    }
+  }
+}
