@@ -10,6 +10,7 @@ import { searchFailover } from "./search_failover.ts";
 import type { Section } from "./section.ts";
 import { actors } from "./actors.ts";
 import { crowd } from "./crowd.ts";
+import { distance } from "./distance.ts";
 import { durableKeys } from "./durable_keys.ts";
 import { keys } from "./keyed.ts";
 import { largeClusters } from "./large_clusters.ts";
@@ -68,6 +69,7 @@ const SECTIONS: readonly Section[] = [
   threads,
   restarts,
   machines,
+  distance,
   singleton,
   singletonLeases,
   replicas,
