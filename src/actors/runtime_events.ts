@@ -193,12 +193,17 @@ export interface RuntimeEvents {
     /** True if the error would have crashed the actor outside a shutdown. */
     readonly shutdown?: boolean;
   };
-  /** A shutdown stopped the `actors` before they had handled `count` queued tells. */
+  /**
+   * A shutdown stopped the `actors` before they had handled `count` queued tells. With `machine`,
+   * the tells were for that machine, which has not confirmed their arrival.
+   */
   "tell.undelivered": {
     /** The IDs of the actors that had queued tells. */
     readonly actors: readonly ActorId[];
     /** The number of tells that were dropped, or abandoned while they ran. */
     readonly count: number;
+    /** The name of the receivers' machine, if `actors` are proxies of remote actors. */
+    readonly machine?: string;
   };
   /**
    * The alarm of a key failed, and is retried after `delay` milliseconds. Without `key`, the alarms

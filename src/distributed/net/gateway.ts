@@ -2,6 +2,7 @@
 
 import type { ActorContext, ActorDefinition } from "../../actors/mod.ts";
 import { actor } from "../../actors/mod.ts";
+import { internalsOf } from "../../actors/node/context_impl.ts";
 import type { Transport } from "./transport/transport.ts";
 import type { Prove } from "./membership/session.ts";
 import type { GatewayArgs, GatewayProtocol, Place } from "./gateway_api.ts";
@@ -10,6 +11,7 @@ import { Connections } from "./membership/connections.ts";
 import type { ExportPolicy } from "./remote/export_policy.ts";
 import { exportPolicyOf } from "./remote/export_policy.ts";
 import { ExportedActors } from "./remote/exported_actors.ts";
+import { TELL_DELIVERY_MS } from "./remote/tell_delivery.ts";
 import { handOverSingletons } from "./singleton_names.ts";
 import type { MessageCodec } from "./messages.ts";
 
@@ -46,8 +48,14 @@ export function gatewayWith(ports: GatewayPorts): ActorDefinition<GatewayArgs, G
     const opened = ports.open(args, ctx).then(({ transport, codec }): Promise<Place> =>
       membership.open(transport, codec)
     );
+    const deliverTells = (): Promise<void> => {
+      // The actors that a shutdown stops later need time too.
+      const leftMs = internalsOf(ctx).node.termination.backlogs.unreservedMs;
+      return connections.deliverTells(Math.min(TELL_DELIVERY_MS, leftMs / 2));
+    };
     if (offer.transparent) {
       ctx.onTerminate(() => handOverSingletons(ctx.registry, ctx.self, ctx.stopActor));
+      ctx.onTerminate(deliverTells);
     }
     // A cluster restarts its gateway, and calls `leave()` when it shuts down. The gateway of
     // `connectMachines()` never returns.
@@ -69,6 +77,7 @@ export function gatewayWith(ports: GatewayPorts): ActorDefinition<GatewayArgs, G
       merge: (known) => membership.merge(known),
       pin: (peer, votes) => membership.pin(peer, votes),
       async leave() {
+        if (offer.transparent) await deliverTells();
         await membership.close(true);
         if (offer.transparent) await connections.proxiesStopped();
       },

@@ -116,7 +116,7 @@ export type GatewayProtocol = {
    * `undefined` leaves the choice to the tracker again.
    */
   pin(peer: string, votes: boolean | undefined): void;
-  /** Notifies the other machines, and closes all connections without waiting for replies. */
+  /** Delivers the remaining tells, notifies the other machines, and closes all connections. */
   leave(): Promise<void>;
   /**
    * Forwards an event to all connected machines. `about` is the name of the local actor that the

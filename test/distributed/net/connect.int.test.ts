@@ -5,6 +5,7 @@ import {
   MACHINE_NAME_PATTERN,
   uniqueMachineName,
 } from "../../../src/distributed/net/network_args.ts";
+import { eventually } from "../../support/eventually.ts";
 import { assertNamesCaller } from "../../support/stacks.ts";
 
 const common = {
@@ -59,3 +60,30 @@ test("uniqueMachineName() returns a new valid name for any host name", () => {
     assert.notEqual(uniqueMachineName(host), uniqueMachineName(host));
   }
 });
+
+for (const placement of ["thread", "local"] as const) {
+  test(`a disconnect delivers the tells that wait for backpressure (${placement})`, async () => {
+    await using north = await createSystem();
+    await using south = await createSystem();
+    let heard = 0;
+    const counter = actor(() => ({ say: () => void heard++, count: () => heard }));
+    const original = await north.spawn(counter, undefined, { name: "chat.north" });
+    await using first = await connectMachines(north, {
+      ...common,
+      machine: "north",
+      placement: "local",
+    });
+    const second = await connectMachines(south, {
+      ...common,
+      placement,
+      join: first.place.addresses,
+    });
+    const proxy = await south.registry.waitFor<Chat>("chat.north", { timeout: 60_000 });
+    // A busy computer may need longer than the limit, and the rest must then be reported.
+    let reported = 0;
+    south.on("tell.undelivered", ({ data }) => void (reported += data.count));
+    for (let i = 0; i < 6_000; i++) proxy.tell.say("line");
+    await second[Symbol.asyncDispose]();
+    await eventually("all tells", async () => await original.ask.count() + reported >= 6_000);
+  });
+}

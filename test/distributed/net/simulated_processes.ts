@@ -21,6 +21,10 @@ export class Processes implements Disposable {
   readonly #time = new SimulatedWorld({ seed: 1 });
   #starts = 0;
 
+  get now(): number {
+    return this.#time.controls.now;
+  }
+
   advance(ms: number) {
     return this.#time.controls.advance(ms);
   }
