@@ -4,16 +4,18 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { moduleUrl } from "../src/actor.ts";
 import type { Crowd, CrowdResult } from "./crowd/measure.ts";
+import { measureSwarms } from "./crowd/swarms.ts";
 import { runSelectedParts } from "./parts.ts";
 import type { Row, Section } from "./section.ts";
 
 const MEASURE = fileURLToPath(moduleUrl("./crowd/measure.ts", import.meta.url));
 const USUAL: Crowd = { peers: 10, mib: 16, files: 1, mibPerSecond: 1, runtime: "simulation" };
+const LINES: Partial<Crowd> = { mib: 8, hasLines: true };
 
-/** Compares a crowd's time with the time in which the owner can send one copy. */
+/** Compares a crowd's time with the time in which the owner can send one copy, or with a bound. */
 export const crowd: Section = {
   name: "crowd",
-  title: "all peers download from one owner at once, under upload limits",
+  title: "many peers download at once, under upload limits or over physical lines",
   async run(report) {
     const rows = await runSelectedParts(report, {
       "5-peers": () => measure("16 MiB, 5 peers", { peers: 5 }, 1.1),
@@ -30,8 +32,19 @@ export const crowd: Section = {
           1.1,
         ),
       threads: () => measure("16 MiB, 10 peers on threads", { runtime: "threads" }, 1.1),
+      lines: async () => [
+        ...await measure("lines: 8 MiB, 5 peers", { ...LINES, peers: 5 }, 1.2),
+        ...await measure("lines: 8 MiB, 10 peers", LINES, 1.2),
+        ...await measure("lines: 8 MiB, 20 peers", { ...LINES, peers: 20 }, 1.2),
+        ...await measure("lines: 8 files of 1 MiB, 10 peers", { ...LINES, files: 8 }, 1.3),
+        ...await measure("lines: 100 small files, 10 peers", { ...LINES, files: 100 }, 1.3),
+      ],
+      swarms: () => measureSwarms(report),
     });
-    return { rows, notes: ["A rate limit allows a burst, so a ratio can be slightly below 1."] };
+    return {
+      rows,
+      notes: ["A rate limit allows a burst, so a ratio to one copy can be slightly below 1."],
+    };
   },
 };
 
@@ -50,6 +63,7 @@ async function measure(name: string, differences: Partial<Crowd>, aim: number): 
   return [
     ...rows,
     { name: "  owner's copies", value: traffic.ownerCopies, unit: "" },
+    { name: "  wasted bytes in %", value: traffic.wasted * 100, unit: "" },
     { name: "  requests per chunk", value: traffic.requestsPerChunk, unit: "" },
   ];
 }

@@ -3,8 +3,7 @@
 
 import process from "node:process";
 import { createCluster } from "../../src/mod.ts";
-import { chunkSizeFor } from "../../src/p2p/sharing/manifest/manifest.ts";
-import { createFiles, FOLDER, MIB, OWNER, Traffic } from "../../test/support/crowd.ts";
+import { countChunks, createFiles, FOLDER, MIB, OWNER, Traffic } from "../../test/support/crowd.ts";
 import { tempFolder } from "../temp_folder.ts";
 
 export interface Crowd {
@@ -13,8 +12,10 @@ export interface Crowd {
   /** The total size of the files. */
   readonly mib: number;
   readonly files: number;
-  /** The upload limit of each peer. */
+  /** The upload rate of each peer. */
   readonly mibPerSecond: number;
+  /** Whether the rate is that of a physical line instead of a limit. */
+  readonly hasLines?: true;
   readonly runtime: "simulation" | "threads";
 }
 
@@ -24,14 +25,21 @@ export interface CrowdResult {
   readonly cpuMs: number;
   readonly peakBytes: number;
   /** Counted only in simulation. */
-  readonly traffic?: { readonly ownerCopies: number; readonly requestsPerChunk: number };
+  readonly traffic?: {
+    readonly ownerCopies: number;
+    /** The bytes that the holders sent in vain, as a fraction of the bytes that were needed. */
+    readonly wasted: number;
+    readonly requestsPerChunk: number;
+  };
 }
 
 const ANNOUNCEMENT_MS = 2_000;
 
 console.log(JSON.stringify(await measure(JSON.parse(process.argv[2]!))));
 
-async function measure({ peers, mib, files, mibPerSecond, runtime }: Crowd): Promise<CrowdResult> {
+async function measure(crowd: Crowd): Promise<CrowdResult> {
+  const { peers, mib, files, mibPerSecond, hasLines, runtime } = crowd;
+  const up = mibPerSecond * MIB;
   await using folder = await tempFolder();
   const traffic = new Traffic();
   const bytes = mib * MIB;
@@ -39,12 +47,13 @@ async function measure({ peers, mib, files, mibPerSecond, runtime }: Crowd): Pro
     peers,
     profile: "crowd",
     files: { [OWNER]: createFiles(bytes, files) },
-    limits: { upBytesPerSecond: mibPerSecond * MIB },
+    limits: hasLines ? {} : { upBytesPerSecond: up },
   } as const;
   await using cluster = runtime === "threads"
     ? await createCluster({ ...options, folder: folder.path })
     : await createCluster({ ...options, runtime, seed: 1, peer: traffic.peer });
   await cluster.tracker({ timeout: 60_000 });
+  if (hasLines) { for (const id of cluster.peers) cluster.faults.begin("bandwidth", id, { up }); }
   await cluster.time.sleep(ANNOUNCEMENT_MS);
   traffic.requests.length = 0;
   const [startedAt, cpuAtStart] = [cluster.time.now(), process.cpuUsage()];
@@ -56,7 +65,8 @@ async function measure({ peers, mib, files, mibPerSecond, runtime }: Crowd): Pro
     }),
   );
   const { user, system } = process.cpuUsage(cpuAtStart);
-  const chunks = (peers - 1) * files * Math.ceil(bytes / files / chunkSizeFor(bytes / files));
+  const chunks = (peers - 1) * files * countChunks(bytes / files);
+  const sent = cluster.peers.reduce((sum, id) => sum + traffic.sentBy(id), 0);
   return {
     ms: cluster.time.now() - startedAt,
     cpuMs: (user + system) / 1_000,
@@ -64,6 +74,7 @@ async function measure({ peers, mib, files, mibPerSecond, runtime }: Crowd): Pro
     ...(runtime === "simulation" && {
       traffic: {
         ownerCopies: traffic.sentBy(OWNER) / bytes,
+        wasted: Math.max(0, sent / (bytes * (peers - 1)) - 1),
         requestsPerChunk: traffic.requests.length / chunks,
       },
     }),

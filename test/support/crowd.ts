@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import { createCipheriv } from "node:crypto";
 import { peer } from "../../src/p2p/peer/peer.ts";
 import type { PeerProtocol } from "../../src/p2p/peer/protocol.ts";
+import { chunkSizeFor } from "../../src/p2p/sharing/manifest/manifest.ts";
 
 export const MIB: number = 2 ** 20;
 export const OWNER = "peer-1";
@@ -35,8 +36,14 @@ export function createFiles(bytes: number, count: number): Record<string, Uint8A
   );
 }
 
-interface Upload {
+/** Returns the number of chunks in a file of `size` bytes. */
+export function countChunks(size: number): number {
+  return Math.ceil(size / chunkSizeFor(size));
+}
+
+export interface Upload {
   readonly from: string;
+  readonly to: string | undefined;
   readonly bytes: number;
   /** In milliseconds on the sender's clock. */
   readonly at: number;
@@ -47,25 +54,31 @@ export class Traffic {
   /** The method of each request. */
   readonly requests: string[] = [];
   readonly uploads: Upload[] = [];
+  /** The peer IDs, by actor ID. */
+  readonly #peerIds = new Map<string | undefined, string>();
 
   readonly peer: typeof peer = {
     ...peer,
     init: async (ctx, args) => {
+      this.#peerIds.set(ctx.self.id, args.id);
       const methods = await peer.init(ctx, args) as PeerProtocol;
-      const record = (lengths: readonly number[]): void => {
+      const askingPeer = (): string | undefined => this.#peerIds.get(ctx.request?.from);
+      const record = (to: string | undefined, lengths: readonly number[]): void => {
         const bytes = lengths.reduce((sum, length) => sum + Math.max(0, length), 0);
-        this.uploads.push({ from: args.id, bytes, at: ctx.clock.now() });
+        this.uploads.push({ from: args.id, to, bytes, at: ctx.clock.now() });
       };
       const observed: PeerProtocol = {
         ...methods,
         chunk(...request) {
+          const to = askingPeer();
           const reply = methods.chunk(...request);
-          reply.then(({ length }) => record([length]), () => {});
+          reply.then(({ length }) => record(to, [length]), () => {});
           return reply;
         },
         bundle(...request) {
+          const to = askingPeer();
           const reply = methods.bundle(...request);
-          reply.then(({ lengths }) => record(lengths), () => {});
+          reply.then(({ lengths }) => record(to, lengths), () => {});
           return reply;
         },
       };
