@@ -178,6 +178,7 @@ export function isInTransaction(connection: SqliteConnection): boolean {
   if (typeof flag === "boolean") return flag;
   // Wrappers and early versions of `node:sqlite` have neither property.
   try {
+    checkNoOpenWrite(connection);
     connection.exec("BEGIN; COMMIT");
     return false;
   } catch (error) {
@@ -186,8 +187,27 @@ export function isInTransaction(connection: SqliteConnection): boolean {
   }
 }
 
+/**
+ * Throws if the application has an unfinished write on the connection. That write would join the
+ * next transaction, make its commit fail, and be rolled back with it. Unlike `BEGIN`, a savepoint
+ * fails in that state.
+ */
+function checkNoOpenWrite(connection: SqliteConnection): void {
+  try {
+    connection.exec("SAVEPOINT troupe; RELEASE troupe");
+  } catch (cause) {
+    if (!/statements in progress/.test(errorMessage(cause))) throw cause;
+    throw new Error(
+      "another statement on this connection has not finished its write. " +
+        "With libsql, run a statement that has RETURNING with get() or all(), not with run()",
+      { cause },
+    );
+  }
+}
+
 /** Runs `work` in a write transaction. */
 export function transact<T>(connection: SqliteConnection, work: () => T): T {
+  checkNoOpenWrite(connection);
   connection.exec("BEGIN IMMEDIATE");
   try {
     const result = work();
