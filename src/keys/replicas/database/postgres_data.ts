@@ -14,12 +14,11 @@ import { addressColumns, clearColumns, encodeChanges, rowColumns } from "./postg
 import { PostgresClears } from "./postgres_clears.ts";
 import * as SQL from "./postgres_statements.ts";
 import { type Schema, SHARDS } from "./schema.ts";
+import type { ReadKind } from "./shared_reads.ts";
 import { type Query, TableSetup, type Warn } from "./table_setup.ts";
 
 /** A save waits only briefly for a locked row, because the saves of all other keys wait too. */
 const ROW_LOCK_TIMEOUT_MS = 20;
-
-export type DataLane = "reads" | "writes";
 
 export abstract class PostgresData implements KeyData {
   protected readonly tables: TableSetup;
@@ -28,8 +27,11 @@ export abstract class PostgresData implements KeyData {
   protected readonly warn: Warn;
   protected confirmed: ConfirmedWrites = new ConfirmedWrites();
   #hasRecordedBatches = false;
-  readonly #read: Query = (sql, values) => this.query("reads", sql, values);
-  readonly #write: Query = (sql, values) => this.query("writes", sql, values, ROW_LOCK_TIMEOUT_MS);
+  /** Resolves when all removals of outcomes so far have ended. */
+  #removals: Promise<unknown> = Promise.resolve();
+  readonly #read: Query = (sql, values) => this.queryRead("scan", sql, values);
+  readonly #readBatch: Query = (sql, values) => this.queryRead("batch", sql, values);
+  readonly #write: Query = (sql, values) => this.queryWrite(sql, values, ROW_LOCK_TIMEOUT_MS);
 
   constructor(schema: Schema, warn: Warn) {
     this.tables = new TableSetup(schema, warn);
@@ -38,8 +40,13 @@ export abstract class PostgresData implements KeyData {
     this.warn = warn;
   }
 
-  protected abstract query(
-    lane: DataLane,
+  protected abstract queryRead(
+    kind: ReadKind,
+    sql: string,
+    values: readonly SqlValue[],
+  ): Promise<Row[]>;
+
+  protected abstract queryWrite(
     sql: string,
     values: readonly SqlValue[],
     lockTimeout?: number,
@@ -62,13 +69,17 @@ export abstract class PostgresData implements KeyData {
     return this.#withRecords(() => query(SQL.USE_INDEXES + sql, values));
   }
 
+  #readRecordBatch(sql: string, values: SqlValue[]): Promise<Row[] | undefined> {
+    return this.#queryRecords(sql, values, this.#readBatch);
+  }
+
   openClears(name: string): ClearTable {
     const readIfUsable = this.#queryRecords.bind(this);
     return new PostgresClears({ read: this.#read, write: this.#write, readIfUsable }, name);
   }
 
   readonly load: KeyData["load"] = async (addresses) => {
-    const rows = await this.#read(SQL.USE_INDEXES + SQL.LOAD, [
+    const rows = await this.#readBatch(SQL.USE_INDEXES + SQL.LOAD, [
       ...addressColumns(addresses),
       this.#stateTable,
     ]);
@@ -80,7 +91,7 @@ export abstract class PostgresData implements KeyData {
   };
 
   readonly readEntries: KeyData["readEntries"] = async (reads) => {
-    const rows = await this.#queryRecords(SQL.READ_ENTRIES, [
+    const rows = await this.#readRecordBatch(SQL.READ_ENTRIES, [
       ...addressColumns(reads),
       reads.map(({ collection }) => escapeKey(collection)),
       reads.map(({ from }) => `\\x${from}`),
@@ -97,7 +108,7 @@ export abstract class PostgresData implements KeyData {
 
   readonly readOutcomes: KeyData["readOutcomes"] = async (reads) => {
     const values = [...addressColumns(reads), reads.map(({ id }) => escapeKey(id))];
-    const rows = await this.#queryRecords(SQL.READ_OUTCOMES, values) ?? this.tables.rejectUse();
+    const rows = await this.#readRecordBatch(SQL.READ_OUTCOMES, values) ?? this.tables.rejectUse();
     return rows.map(({ outcome, expires }, index) =>
       expires ? { id: reads[index]!.id, outcome: outcome!, expires: Number(expires) } : undefined
     );
@@ -105,7 +116,8 @@ export abstract class PostgresData implements KeyData {
 
   readonly readOutcomeIds: KeyData["readOutcomeIds"] = async (reads) => {
     const values = [...addressColumns(reads), reads.map(({ limit }) => limit), this.#outcomeTable];
-    const rows = await this.#queryRecords(SQL.READ_OUTCOME_IDS, values) ?? this.tables.rejectUse();
+    const rows = await this.#readRecordBatch(SQL.READ_OUTCOME_IDS, values) ??
+      this.tables.rejectUse();
     if (rows[0]?.["secured"] === "t" && !await this.tables.inspect(this.#read)) {
       this.tables.rejectUse();
     }
@@ -113,7 +125,7 @@ export abstract class PostgresData implements KeyData {
   };
 
   readonly readMessages: KeyData["readMessages"] = async (reads) => {
-    const rows = await this.#queryRecords(SQL.READ_MESSAGES, [
+    const rows = await this.#readRecordBatch(SQL.READ_MESSAGES, [
       ...addressColumns(reads),
       reads.map(({ status }) => status),
       reads.map(({ from }) => from),
@@ -155,7 +167,7 @@ export abstract class PostgresData implements KeyData {
 
   readonly advance: KeyData["advance"] = async (id, generation) => {
     const sql = this.#hasRecordedBatches ? SQL.ADVANCE_AND_READ : SQL.ADVANCE;
-    const [row] = await this.query("writes", sql, [id, generation]);
+    const [row] = await this.queryWrite(sql, [id, generation]);
     if (row === undefined) return undefined;
     this.confirmed.addBatch(id, Number(row["batch"]));
     return Number(row["batch"]);
@@ -228,10 +240,15 @@ export abstract class PostgresData implements KeyData {
     ));
   };
 
+  /** A save waits for at most one child's removal, and only if that child has expired outcomes. */
   readonly removeOutcomes: KeyData["removeOutcomes"] = async (name, time, limit) => {
     const values = [escapeKey(name), toInteger(time), limit];
-    const rows = await this.#queryRecords(SQL.REMOVE_OUTCOMES, values, this.#write);
-    return Number(rows?.[0]?.["count"] ?? 0);
+    if (!(await this.#queryRecords(SQL.FIND_EXPIRED_OUTCOME, values))?.length) return 0;
+    const removal = this.#removals.then(() =>
+      this.#queryRecords(SQL.REMOVE_OUTCOMES, values, this.#write)
+    );
+    this.#removals = removal.catch(() => {});
+    return Number((await removal)?.[0]?.["count"] ?? 0);
   };
 
   readonly listFailed: KeyData["listFailed"] = async (name, limit) => {

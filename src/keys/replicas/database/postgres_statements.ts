@@ -175,9 +175,13 @@ export const LIST_FAILED: string = `SELECT * FROM (SELECT count(*) ${FAILED}) to
 export const LIST_SUSPICIONS =
   "SELECT * FROM troupe_suspicions WHERE name = $1 AND shard = ANY($2)";
 
-export const REMOVE_OUTCOMES = `WITH removed AS (DELETE FROM troupe_outcomes WHERE ctid = ANY(ARRAY(
-    SELECT ctid FROM troupe_outcomes WHERE name = $1 AND expires >= 0 AND expires < $2
-    ORDER BY expires LIMIT $3 FOR UPDATE SKIP LOCKED)) RETURNING 1)
+const EXPIRED_OUTCOMES = `SELECT ctid FROM troupe_outcomes
+  WHERE name = $1 AND expires >= 0 AND expires < $2 ORDER BY expires`;
+
+export const FIND_EXPIRED_OUTCOME: string = `${EXPIRED_OUTCOMES} LIMIT 1`;
+
+export const REMOVE_OUTCOMES: string = `WITH removed AS (DELETE FROM troupe_outcomes
+    WHERE ctid = ANY(ARRAY(${EXPIRED_OUTCOMES} LIMIT $3 FOR UPDATE SKIP LOCKED)) RETURNING 1)
   SELECT count(*) FROM removed`;
 
 /** Steps from key to key, so that the number of a key's records does not matter. */

@@ -19,6 +19,7 @@ export type Query = (sql: string, values: readonly SqlValue[]) => Promise<Row[]>
 export type Warn = (kind: string, problem: string) => void;
 
 const ADDITIONS = [...RECORD_TABLES, "troupe_commit"];
+const ALL_NAMES = [...BASE_TABLES, "troupe_save", ...ADDITIONS];
 
 /** The codes of the commands in `pg_policy`. */
 const POLICY_CODES = { SELECT: "r", INSERT: "a", UPDATE: "w", DELETE: "d" };
@@ -50,8 +51,8 @@ const INSPECT = `SELECT relname AS name, c.oid,
   FROM pg_proc WHERE pronamespace = to_regnamespace($1) AND proname = ANY($2)`;
 
 const LOCK = "SELECT pg_advisory_xact_lock(hashtext('troupe'));";
-const READ_ENCODING = "SELECT current_setting('server_encoding') AS encoding";
-const READ_FORMAT = "SELECT max(version) AS version FROM troupe_format";
+const READ_FORMAT = `SELECT max(version) AS version, current_setting('server_encoding') AS encoding
+  FROM troupe_format`;
 const REMOVE_BATCHES = `DELETE FROM troupe_batches WHERE id IN (SELECT id FROM troupe_batches
   WHERE id NOT IN (SELECT id FROM troupe_members) FOR UPDATE SKIP LOCKED)`;
 
@@ -72,15 +73,17 @@ export class TableSetup {
     await this.inspect(query);
     const isNew = !this.#found.has("troupe_format");
     if (isNew) await query(LOCK + CREATE_TABLES, []);
-    await this.#checkFormat(query);
+    const [{ version, encoding } = {}] = await query(READ_FORMAT, []);
+    await this.#checkFormat(query, version);
     if (!isNew && !this.#found.has("troupe_save")) await this.#restoreFunction(query);
     if (!ADDITIONS.every((name) => this.#found.has(name))) {
       await query(LOCK + CREATE_ADDITIONS, []).catch((error) => {
         if (!["denied", "rejected"].includes(classifyFailure(error))) throw error;
       });
     }
-    if (await this.inspect(query)) await query(REMOVE_BATCHES, []);
-    await this.#checkEncoding(query);
+    if (!ALL_NAMES.every((name) => this.#found.has(name))) await this.inspect(query);
+    if (this.hasRecords) await query(REMOVE_BATCHES, []);
+    this.#checkEncoding(encoding);
     const exposed = [...this.#found.values()].filter((row) => row["exposed"]);
     if (exposed.length === 0) return;
     const tables = this.#schema.qualify(exposed.map(({ name }) => name).join(", "));
@@ -88,8 +91,7 @@ export class TableSetup {
     this.#warn("grants", `the clients of a data API may have access to all keys. Run: ${fix}`);
   }
 
-  async #checkEncoding(query: Query): Promise<void> {
-    const encoding = (await query(READ_ENCODING, []))[0]?.["encoding"];
+  #checkEncoding(encoding: Row[string] | undefined): void {
     // SQL_ASCII stores any bytes.
     if (encoding === "UTF8" || encoding === "SQL_ASCII") return;
     const problem = `the database's encoding is ${encoding}, so it rejects keys, values and ` +
@@ -97,8 +99,7 @@ export class TableSetup {
     this.#warn("encoding", problem);
   }
 
-  async #checkFormat(query: Query): Promise<void> {
-    const version = (await query(READ_FORMAT, []))[0]?.["version"];
+  async #checkFormat(query: Query, version: Row[string] | undefined): Promise<void> {
     if (version === null) {
       await query(ADD_FORMAT, []).catch((error) => {
         if (classifyFailure(error) !== "denied") throw error;
@@ -124,8 +125,7 @@ export class TableSetup {
 
   /** Updates and returns `hasRecords`. Throws if stored state would appear to be missing. */
   async inspect(query: Query): Promise<boolean> {
-    const names = [...BASE_TABLES, "troupe_save", ...ADDITIONS];
-    const rows = await query(INSPECT, [this.#schema.quoted, names]);
+    const rows = await query(INSPECT, [this.#schema.quoted, ALL_NAMES]);
     const found = new Map(rows.map((row) => [row["name"]!, row]));
     const lost = [...this.#found].filter(([name, { oid }]) =>
       oid && found.get(name)?.["oid"] !== oid
