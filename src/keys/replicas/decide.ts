@@ -4,7 +4,7 @@
 import { assignAmong, type Member, type Move, type ShardEpoch, type Table } from "./table.ts";
 
 /** No further shard begins to close while the closing shards have this many active keys. */
-const MAX_CLOSING_KEYS = 1_000;
+export const MAX_CLOSING_KEYS = 1_000;
 
 /** The time that a member leaves to the other end before it dials that member itself. */
 const DIAL_GRACE_MS = 2_000;
@@ -101,6 +101,11 @@ function chooseDials(view: View, live: readonly Member[]): Member[] {
   });
 }
 
+export function countClosingKeys(children: readonly Pick<ChildView, "held">[]): number {
+  return children.flatMap(({ held }) => [...held.values()])
+    .reduce((sum, { phase, activeKeys }) => phase === "open" ? sum : sum + activeKeys, 0);
+}
+
 function planShards(
   { id, table, unreached, children }: View,
   live: readonly Member[],
@@ -108,8 +113,7 @@ function planShards(
 ): Pick<Decision, "close" | "moves"> {
   const close: ShardEpoch[] = [];
   const moves: Move[] = [];
-  let closingKeys = children.flatMap(({ held }) => [...held.values()])
-    .reduce((sum, { phase, activeKeys }) => phase === "open" ? sum : sum + activeKeys, 0);
+  let closingKeys = countClosingKeys(children);
   for (const { name, intent, held } of children) {
     const serving = live.filter(({ serves }) => serves.includes(name)).map((member) => member.id);
     const others = serving.filter((member) => member !== id);
