@@ -8,19 +8,25 @@ import type { ReplicaChild } from "./replica.ts";
  * The child's keys must have stopped, and their saves must have settled. This tenant holds nothing,
  * so the membership moves every shard that the table still assigns to this member.
  */
-export function createDepartedChild(name: string): ReplicaChild {
-  return {
-    name,
-    intent: "release",
-    held: new Map(),
-    isBlocked: false,
-    serve: (from: Peer, { n }: CallMessage) => from.send({ k: "refused", n }),
-    observe() {},
-    close: () => Promise.resolve(),
-    watchOpenCalls() {},
-    reset: () => Promise.resolve(),
-    resume() {},
-    handOver: () => Promise.resolve(),
-    rejoin() {},
-  };
+export class DepartedChild implements ReplicaChild {
+  readonly name: string;
+  readonly intent = "release";
+  readonly held: ReplicaChild["held"] = new Map();
+  readonly isBlocked = false;
+
+  constructor(name: string) {
+    this.name = name;
+  }
+
+  serve(from: Peer, { n }: CallMessage): void {
+    from.send({ k: "refused", n });
+  }
+
+  observe(): void {}
+  watchOpenCalls(): void {}
+  resume(): void {}
+  rejoin(): void {}
+  async close(): Promise<void> {}
+  async reset(): Promise<void> {}
+  async handOver(): Promise<void> {}
 }

@@ -120,6 +120,29 @@ describeOnServer("the round trips of replicas", (open) => {
     await assertHandedOver(service);
   });
 
+  it("give a child that restarts during a shutdown its shards in a new epoch", async () => {
+    await using service = await open();
+    const { pool } = createDistantPool(service);
+    const { system, key, warnings } = await service.start({ names: ["a", "b"], pool });
+    const readEpoch = async () =>
+      (await service.sql("SELECT min(epoch) FROM troupe_shards WHERE name = 'a'"))[0].min;
+    await key("a/k").add();
+    const epoch = await readEpoch();
+    let outcome;
+    await system.spawn(actor((ctx) => {
+      ctx.onTerminate(async () => {
+        const app = ctx.registry.via("app").with({ timeout: 30_000 }).ask;
+        await app.terminateChild("a");
+        await app.restartChild("a");
+        const count = await ctx.registry.via("a/k").with({ timeout: 30_000 }).ask.add();
+        outcome = { count, isNewEpoch: await readEpoch() > epoch };
+      });
+      return {};
+    }));
+    await system.shutdown({ timeout: 60_000 });
+    assert.deepEqual([outcome, warnings], [{ count: 2, isNewEpoch: true }, []]);
+  });
+
   it("let a save pass the removals of expired outcomes, and omit needless removals", async () => {
     await using service = await open();
     const { pool, link } = createDistantPool(service);
