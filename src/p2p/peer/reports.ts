@@ -1,10 +1,10 @@
 // The types in which a peer reports its status, files and downloads to users.
 
 import type { VoteDisk } from "../../distributed/voter/mod.ts";
-import type { SourceStatus } from "../sharing/mod.ts";
 import type { TransferLimits } from "./args.ts";
+import type { RequestCounts, SourceStatus } from "../sharing/download/options.ts";
 
-export type { SourceStatus, VoteDisk };
+export type { RequestCounts, SourceStatus, VoteDisk };
 
 /** A peer's state, as reported by the peer itself. */
 export interface PeerStatus {
@@ -320,6 +320,8 @@ export interface FolderDownloaded {
    * the download may be outdated. Absent if there are none.
    */
   readonly unconfirmedBy?: readonly string[];
+  /** The numbers of returned, duplicated, stalled and wasted requests. Absent if all are zero. */
+  readonly requests?: RequestCounts;
   /** The duration of the download, in milliseconds. */
   readonly ms: number;
 }
@@ -347,6 +349,8 @@ export interface Downloaded {
    * If the download replaced an existing file, this is the path to which the old file was moved.
    */
   readonly replaced?: string;
+  /** The numbers of returned, duplicated, stalled and wasted requests. Absent if all are zero. */
+  readonly requests?: RequestCounts;
   /** The duration of the download, in milliseconds. */
   readonly ms: number;
   /** Whether the file was already present with the same content. */

@@ -51,7 +51,7 @@ export interface World {
   readonly lost: { readonly holder: string; readonly code: unknown; readonly banned: boolean }[];
   /** Holders that do not answer any more. */
   readonly dead: Set<string>;
-  /** Requests under way at once, at most. */
+  /** The highest number of requests that were open and not cancelled. */
   mostInFlight: number;
   options(
     holders: Readonly<Record<string, FakeHolder>>,
@@ -76,7 +76,7 @@ export function world(
     return isHole(Math.floor(at / chunkSize)) ? 0 : byte;
   });
   const manifest = manifestOf(content, chunkSize);
-  let inFlight = 0;
+  const inFlight = new Set<AbortSignal>();
   const it: World = {
     clock,
     disk: beside?.disk ?? new MemoryDisk(clock),
@@ -105,9 +105,10 @@ export function world(
           if (it.dead.has(holder)) throw dead(holder);
           return { ...manifest, name: "whatever.bin" };
         },
-        fetch: async (holder, index, buffer) => {
+        fetch: async (holder, index, buffer, signal) => {
           it.asked.push({ holder, index });
-          it.mostInFlight = Math.max(it.mostInFlight, ++inFlight);
+          it.mostInFlight = Math.max(it.mostInFlight, inFlight.add(signal).size);
+          signal.addEventListener("abort", () => inFlight.delete(signal));
           try {
             const { has, ms = 1 } = holders[holder]!;
             await wait(clock, ms);
@@ -121,7 +122,7 @@ export function world(
             }
             return await answer(deed, it, index, buffer);
           } finally {
-            inFlight--;
+            inFlight.delete(signal);
           }
         },
         onHolderLost: (holder, why, banned) => {

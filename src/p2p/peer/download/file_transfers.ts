@@ -65,7 +65,7 @@ export class FileTransfers {
    * error
    */
   async download(request: DownloadRequest, signal?: AbortSignal): Promise<Downloaded> {
-    const requester = this.#createRequester(request, signal, { onDone: () => {}, followed: false });
+    const requester = this.#createRequester(request, signal);
     const get = async ({ found, by, unconfirmedBy = [] }: ChosenVersion): Promise<Downloaded> => {
       // If the user asked for a file by name, save it under that name, even if the same content
       // already exists locally under another name.
@@ -99,29 +99,34 @@ export class FileTransfers {
     options: FolderFileOptions,
   ): Promise<Downloaded> {
     const requester = this.#createRequester(request, signal, options);
-    return this.#downloadOrJoin({ ...request, name: version.name }, version, requester, true);
+    return this.#downloadOrJoin({ ...request, name: version.name }, version, requester);
   }
 
   #createRequester(
     { transfer }: DownloadRequest,
     signal: AbortSignal | undefined,
-    { onDone, followed }: FolderFileOptions,
+    folder?: FolderFileOptions,
   ): Requester {
+    const { onDone = () => {}, followed = false } = folder ?? {};
     const controller = new AbortController();
     const stop = createStopSignal(this.#context.ctx, controller, signal);
-    return { controller, signal: stop, listener: { transfer, onDone }, followed };
+    return {
+      controller,
+      signal: stop,
+      listener: { transfer, onDone },
+      followed,
+      isPartOfFolder: folder !== undefined,
+    };
   }
 
   /**
-   * Does not download a file that exists locally, and joins a download of the same content.
-   *
-   * @param isPartOfFolder if set, an equal file outside the download folder is copied there
+   * Does not download a file that exists locally, and joins a download of the same content. For a
+   * folder, an equal file outside the download folder is copied there.
    */
   async #downloadOrJoin(
     request: DownloadRequest,
     found: ResolvedVersion,
     requester: Requester,
-    isPartOfFolder: boolean = false,
   ): Promise<Downloaded> {
     const { name } = request;
     const { sharedFiles } = this.#context;
@@ -129,7 +134,7 @@ export class FileTransfers {
     const path = await sharedFiles.find(found.fileId, name);
     if (
       path !== undefined &&
-      (!isPartOfFolder || sharedFiles.folders.nameIn(DOWNLOAD_FOLDER_NUMBER, path))
+      (!requester.isPartOfFolder || sharedFiles.folders.nameIn(DOWNLOAD_FOLDER_NUMBER, path))
     ) {
       return createExistingResult({ ...found, name: name ?? found.name }, path);
     }
@@ -146,9 +151,7 @@ export class FileTransfers {
     }
     const repair = this.repairs.getRunning(found.fileId);
     if (repair !== undefined) {
-      return await repair.then(() =>
-        this.#downloadOrJoin(request, found, requester, isPartOfFolder)
-      );
+      return await repair.then(() => this.#downloadOrJoin(request, found, requester));
     }
     const onEnd = (): void => void this.#transfers.delete(request.transfer);
     const transfer = new FileTransfer(

@@ -75,7 +75,7 @@ export class Repairs {
       holders: [],
       signal: AbortSignal.any([signal, ctx.signal]),
       ...holders.ports(fileId, undefined),
-      throttle: (bytes, chunkSignal) => limit.take(bytes, chunkSignal),
+      throttle: limit.throttle,
       onSaved: (saved) => sharedFiles.add(saved.path, saved.name, manifest, source),
     });
     return (await run.done).path;

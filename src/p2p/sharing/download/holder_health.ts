@@ -1,0 +1,221 @@
+// Decides whether a download waits for a holder, also asks another holder, or drops the holder.
+
+import {
+  BadChunkError,
+  BadManifestError,
+  BadMessageError,
+  codeOf,
+  HolderStalledError,
+} from "../errors.ts";
+import { withExtendableTimeout } from "../time_slicer.ts";
+import { DEFAULT_STALL_TIMEOUTS, type StallTimeouts, type SwarmOptions } from "./options.ts";
+
+/** The longest wait for a reply, including the time in the holder's upload queue. */
+const MAX_WAIT_MS = 3_600_000;
+const TIMEOUT_EXTENSION_MS = 15_000;
+/** The time limit of the question whether requests are queued, and the pause before the next. */
+const QUEUE_CHECK = { timeoutMs: 3_000, intervalMs: 250 };
+
+/**
+ * A dropped holder may be restarting, so it is used again after `delayMs` times its number of
+ * failures. After `max` failures without a chunk in between, it is dropped for good.
+ */
+const FAILURES = { delayMs: 1_000, max: 3 };
+
+/** The pause after a busy reply doubles each time. After `max` pauses, the holder is dropped. */
+const BUSY_PAUSES = { firstMs: 100, max: 6 };
+const BUSY_ERROR_CODES: readonly string[] = [
+  "too_many",
+  "mailbox_full",
+  "busy",
+  "EMFILE",
+  "ENFILE",
+  "EAGAIN",
+  "EBUSY",
+];
+
+/**
+ * What a holder has last shown about a request:
+ *
+ * - `queued`: the request waits in its upload queue
+ * - `sending`: a reply is in transit
+ * - `working`: it still handles requests, and no other holder has all chunks
+ * - `silent`: it ignores probes that another holder answers
+ */
+export type Sign = "queued" | "sending" | "working" | "silent" | "none";
+
+/** `replace` means that the request stays open, and that an idle holder may be asked as well. */
+export type Verdict = "wait" | "replace" | "drop";
+
+/** Decides about a request that has been open for `waitedMs`. */
+export function judgeRequest(sign: Sign, waitedMs: number, isTimedOut: boolean): Verdict {
+  if (!isTimedOut) return sign === "queued" || sign === "silent" ? "replace" : "wait";
+  return sign === "silent" || sign === "none" || waitedMs >= MAX_WAIT_MS ? "drop" : "replace";
+}
+
+/** The rest of the swarm, as one holder's health depends on it. */
+interface Surroundings {
+  /** Aborted when the download ends. */
+  readonly signal: AbortSignal;
+  /** Returns the IDs of the other holders. */
+  others(): string[];
+  /** Returns whether another holder has all chunks. */
+  hasAlternative(): boolean;
+  /** Called when a verdict may have changed, or a pause has ended. */
+  wake(): void;
+}
+
+/** Times the requests to one holder, and remembers its failures for the whole download. */
+export class HolderHealth {
+  /** Whether the holder has sent invalid data. */
+  isBanned = false;
+  /** The shortest time in which the holder has answered a small request. */
+  roundTripMs: number | undefined;
+  /** The earliest time for the next {@linkcode checkQueue}. */
+  nextCheckAt: number = -Infinity;
+  readonly #id: string;
+  readonly #options: SwarmOptions;
+  readonly #swarm: Surroundings;
+  readonly #stall: StallTimeouts;
+  #failures = 0;
+  #retryAt = -Infinity;
+  #busyReplies = 0;
+  #pause: Disposable | undefined;
+  #isSilent = false;
+  /** The requests that were sent up to this time wait in the holder's upload queue. */
+  #queuedUntil = -Infinity;
+  /** The requests that were sent up to this time have outlasted their timeout. */
+  #overdueUntil = -Infinity;
+  #check: Promise<Sign> | undefined;
+
+  constructor(id: string, options: SwarmOptions, swarm: Surroundings) {
+    this.#id = id;
+    this.#options = options;
+    this.#swarm = swarm;
+    this.#stall = { ...DEFAULT_STALL_TIMEOUTS, ...options.stall };
+  }
+
+  /** Whether the holder may join the swarm, for the first time or again. */
+  get isUsable(): boolean {
+    return !this.isBanned && this.#failures < FAILURES.max &&
+      this.#options.clock.now() >= this.#retryAt;
+  }
+
+  /** Whether the holder receives no requests for now, because it has reported being busy. */
+  get isPaused(): boolean {
+    return this.#pause !== undefined;
+  }
+
+  get isChecking(): boolean {
+    return this.#check !== undefined;
+  }
+
+  /** Returns whether the request that was sent at the time `since` waits in the upload queue. */
+  isQueued(since: number): boolean {
+    return since <= this.#queuedUntil;
+  }
+
+  /** Returns whether an idle holder may get the same request as the one sent at the time `since`. */
+  isReplaceable(since: number): boolean {
+    const sign = this.isQueued(since) ? "queued" : this.#isSilent ? "silent" : "none";
+    const waitedMs = this.#options.clock.now() - since;
+    return since <= this.#overdueUntil || judgeRequest(sign, waitedMs, false) === "replace";
+  }
+
+  /**
+   * Sends a request, and waits for its reply until the verdict is `drop`.
+   *
+   * @param usualMs the holder's response time for such requests, if known
+   * @throws HolderStalledError; the signal's reason; the errors of `send`
+   */
+  async request<T>(
+    what: string,
+    signal: AbortSignal,
+    send: (signal: AbortSignal) => Promise<T>,
+    usualMs?: number,
+  ): Promise<T> {
+    const { clock, isServing, onOverdue } = this.#options;
+    const { firstMs, factor, minMs, maxMs } = this.#stall;
+    const ms = usualMs === undefined ? firstMs : Math.min(maxMs, Math.max(minMs, usualMs * factor));
+    const since = clock.now();
+    let sign: Sign = "none";
+    const extend = async (): Promise<number> => {
+      // Asking about the queue each time would add to a slow holder's backlog.
+      sign = sign === "working" ? "none" : await this.checkQueue();
+      if (sign === "none") {
+        onOverdue?.();
+        if (!this.#swarm.hasAlternative() && await isServing?.(this.#id)) sign = "working";
+      }
+      if (judgeRequest(sign, clock.now() - since, true) === "drop") return 0;
+      this.#overdueUntil = Math.max(this.#overdueUntil, since);
+      return TIMEOUT_EXTENSION_MS;
+    };
+    const late = (): Error => new HolderStalledError(this.#id, what, clock.now() - since);
+    const reply = await withExtendableTimeout(clock, ms, signal, late, send, extend);
+    this.#isSilent = false;
+    return reply;
+  }
+
+  /** Runs a small request. Measures its round trip, and notices if the holder is silent. */
+  async query<T>(send: () => Promise<T>): Promise<T> {
+    const { clock, onSubstitute } = this.#options;
+    const since = clock.now();
+    using _watch = onSubstitute?.(this.#id, this.#swarm.others, () => {
+      this.#isSilent = true;
+      this.#swarm.wake();
+    });
+    const reply = await send();
+    this.#isSilent = false;
+    this.roundTripMs = Math.min(this.roundTripMs ?? Infinity, clock.now() - since);
+    return reply;
+  }
+
+  /** Asks whether the open requests are queued. Concurrent calls share a message. Never rejects. */
+  checkQueue(): Promise<Sign> {
+    return this.#check ??= this.#askQueued().finally(() => this.#check = undefined);
+  }
+
+  async #askQueued(): Promise<Sign> {
+    const { clock, askQueued } = this.#options;
+    this.nextCheckAt = Infinity;
+    if (askQueued === undefined) return "none";
+    const { timeoutMs, intervalMs } = QUEUE_CHECK;
+    const since = clock.now();
+    const late = (): Error => new HolderStalledError(this.#id, "a reply", timeoutMs);
+    const send = (signal: AbortSignal): Promise<unknown> => askQueued(this.#id, signal);
+    const ask = (): Promise<unknown> =>
+      withExtendableTimeout(clock, timeoutMs, this.#swarm.signal, late, send);
+    const reply = await this.query(ask).catch(() => false);
+    if (reply === true) this.#queuedUntil = since;
+    this.nextCheckAt = clock.now() + intervalMs;
+    this.#swarm.wake();
+    return reply === true ? "queued" : reply === "sending" ? "sending" : "none";
+  }
+
+  recordChunk(): void {
+    this.#failures = 0;
+    this.#busyReplies = 0;
+  }
+
+  /** Pauses a busy holder. After any other error, the holder must be dropped. */
+  recordFailure(error: unknown, isForChunk: boolean): "wait" | "drop" {
+    const { clock } = this.#options;
+    if (BUSY_ERROR_CODES.includes(codeOf(error)) && this.#busyReplies < BUSY_PAUSES.max) {
+      this.#pause ??= clock.setTimeout(() => {
+        this.#pause = undefined;
+        this.#swarm.wake();
+      }, BUSY_PAUSES.firstMs * 2 ** this.#busyReplies++);
+      return "wait";
+    }
+    this.#busyReplies = 0;
+    this.#retryAt = clock.now() + ++this.#failures * FAILURES.delayMs;
+    this.isBanned = error instanceof BadChunkError || error instanceof BadManifestError ||
+      error instanceof BadMessageError && !isForChunk;
+    return "drop";
+  }
+
+  endPause(): void {
+    this.#pause?.[Symbol.dispose]();
+    this.#pause = undefined;
+  }
+}
