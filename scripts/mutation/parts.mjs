@@ -81,7 +81,7 @@ export const PARTS = {
     related: inFolder(
       "test/actors",
       `conformance/core/administration. conformance/core/laws. supervision/restarts.
-       supervision/stop_during_backoff.`,
+       supervision/stop_during_backoff. supervision/nested_names.`,
     ),
   }],
   supervision: [{

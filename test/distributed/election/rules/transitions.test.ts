@@ -1,7 +1,14 @@
 // Tests the `election.*` events of each change of role, and the state that the change resets.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
-import { candidacyOf, firstRecord, isServing } from "../../../../src/distributed/election/mod.ts";
+import {
+  candidacyOf,
+  firstRecord,
+  isServing,
+  leaseUntil,
+  NEVER,
+  sentAt,
+} from "../../../../src/distributed/election/mod.ts";
 import {
   boot,
   bootedPeer,
@@ -119,9 +126,19 @@ describe("a term", () => {
 
   it("reports no lost lease if the tracker never had one", () => {
     const peer = elected();
+    assert.equal(leaseUntil(peer.state), NEVER);
     peer.now += peer.state.settings.lease;
     timeOut(peer);
     assert.deepEqual(steps(peer).map(({ kind }) => kind), ["stepdown", "unregister"]);
+  });
+
+  it("remembers only the heartbeats that can still extend the lease", () => {
+    const peer = elected();
+    for (let seq = 1; seq < 10; seq++) {
+      receive(peer, "b", { kind: "HB_R", epoch: 1, seq });
+      timeOut(peer);
+    }
+    assert.deepEqual([sentAt(peer.state, 6), sentAt(peer.state, 7)], [NEVER, peer.now - 150]);
   });
 
   it("ends with a resignation, which only a tracker sends", () => {
@@ -308,6 +325,13 @@ describe("a follower", () => {
     assert.deepEqual([peer.now - heardAt, peer.state.armed], [160, peer.state.deadline]);
   });
 
+  it("sends no unsolicited pre-vote if the successor option is off", () => {
+    const peer = following("c", ABC, { successor: false });
+    peer.now += TIMEOUT_MS - 1;
+    feed(peer, { kind: "timer", generation: peer.state.generation });
+    assert.deepEqual(sent(peer), []);
+  });
+
   it("campaigns soon after a quorum returns, unless it has a tracker or owes a promise", () => {
     const timeAfterReturn = (peer: ByHand) => {
       feed(peer, { kind: "reach", voters: 0 });
@@ -369,6 +393,16 @@ describe("a request for a vote or a pre-vote", () => {
       ]);
       assert.deepEqual([sent(peer)[0]!.message.granted, sentAfterWrite(peer)], [false, []]);
     }
+  });
+
+  it("is denied by a tracker only while it holds its lease", () => {
+    const peer = elected();
+    receive(peer, "b", { kind: "HB_R", epoch: 1 });
+    receive(peer, "c", { kind: "VOTE", epoch: 2 });
+    assert.deepEqual([denied(peer), peer.state.role], ["lease", "tracker"]);
+    peer.now += peer.state.settings.lease;
+    receive(peer, "c", { kind: "VOTE", epoch: 2 });
+    assert.equal(peer.state.votedFor, "c");
   });
 
   it("is denied without a write in the epoch of a known tracker", () => {
