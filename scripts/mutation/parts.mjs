@@ -63,7 +63,8 @@ export const PARTS = {
     ],
     related: inFolder(
       "test/p2p",
-      "peer/tracker/folder_mirror. cluster/no_tracker. cluster/hostile_questions.",
+      `peer/tracker/folder_mirror. peer/tracker/pages_in_flight. cluster/no_tracker.
+       cluster/hostile_questions.`,
     ),
   }],
   restarts: [{
@@ -98,6 +99,15 @@ export const PARTS = {
     sources: ["src/p2p/peer/uploads.ts", "src/p2p/sharing/upload/upload_queue.ts"],
     direct: ["test/p2p/peer/uploads.", "test/p2p/sharing/upload/upload_"],
     related: ["test/p2p/sharing/upload/", "test/p2p/peer/download/slow_holder."],
+  }],
+  scheduler: [{
+    sources: inFolder(
+      "src/p2p/sharing/download",
+      `chunk_rarity.ts holder_health.ts holder_poll.ts schedule.ts scheduler.ts swarm.ts
+       swarm_member.ts`,
+    ),
+    direct: ["test/p2p/sharing/download/rules/"],
+    related: inFolder("test/p2p/sharing/download", "holder_health. scheduling. download."),
   }],
   console: [
     {
