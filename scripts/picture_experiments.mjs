@@ -1,5 +1,6 @@
 // Runs the matrices of the lab's guides, and updates their tables and their charts in docs/pictures/:
 // `npm run build && node scripts/picture_experiments.mjs`. Check the guides' prose afterward.
+// With arguments, such as `swarms/`, runs only the matrices whose command contains one of them.
 import { execSync } from "node:child_process";
 import {
   copyFileSync,
@@ -20,6 +21,7 @@ const { shapeOf, tasksOf } = await import(
   pathToFileURL(join(root, "dist/test/docs/tutorial.js")).href
 );
 const GUIDES = ["docs/how-to/run_an_experiment.md", "docs/how-to/choose_timers.md"];
+const selection = process.argv.slice(2);
 const troupe = `"${process.execPath}" "${join(root, "dist/src/cli/main.js")}"`;
 
 const folder = mkdtempSync(join(tmpdir(), "troupe-picture-"));
@@ -36,20 +38,24 @@ execSync("npm run -s fmt", { cwd: root, stdio: "inherit" });
 /** @param {string} path */
 function updateGuide(path) {
   let guide = readFileSync(path, "utf8");
-  const pictures = [...guide.matchAll(/\(\.\.\/(pictures\/\w+\.svg)\)/g)].map(([, name]) => name);
   for (const task of tasksOf(guide)) {
     if ("file" in task) {
       writeFileSync(join(folder, task.file), task.text);
       continue;
     }
-    if (task.command.startsWith("npx troupe") && task.prints.length === 0) continue;
+    const isSelected = selection.length === 0 ||
+      selection.some((part) => task.command.includes(part));
+    if (task.command.startsWith("npx troupe") && (task.prints.length === 0 || !isSelected)) {
+      continue;
+    }
     const command = task.command.replace("npx troupe", troupe);
     const output = execSync(command, { cwd: folder, encoding: "utf8" });
     console.log(`$ ${task.command}\n${output}`);
     const [, chart] = /^ {2}figure +(.+)$/m.exec(output) ?? [];
     if (chart === undefined) continue;
     guide = guide.replace(task.prints.join("\n"), () => findTable(output, task.prints));
-    const picture = pictures.shift();
+    const [section] = guide.slice(guide.indexOf(task.command)).split("\n## ");
+    const [, picture] = /\(\.\.\/(pictures\/\w+\.svg)\)/.exec(section) ?? [];
     if (picture) copyFileSync(join(folder, chart), join(root, "docs", picture));
   }
   writeFileSync(path, guide);

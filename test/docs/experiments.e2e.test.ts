@@ -23,7 +23,7 @@ test("each command of the experiment guide prints its columns, with a figure in 
   await symlink(fileURLToPath(ROOT), join(dir.path, "node_modules", "troupe"), "junction");
   await writeFile(join(dir.path, "package.json"), '{ "type": "module" }');
   const tasks = tasksOf(await readFile(PAGE, "utf8"));
-  assert.equal(tasks.length, 16);
+  assert.equal(tasks.length, 19);
   for (const task of tasks) {
     if ("file" in task) {
       await writeFile(join(dir.path, task.file), task.text);

@@ -175,6 +175,7 @@ export const EVENT_GROUPS: Readonly<Record<Group, Readonly<Record<string, EventD
     "lab.failed": {"fields":{"id":"text","why":"text"},"when":"A scenario could not inject the fault `id`."},
     "lab.operation": {"fields":{"client":"text","call":"text","begin":"number","outcome":"text","result":"text"},"when":"An operation in the history of a scenario with `system` ended. `begin` is its start time. `outcome` is `ok`, `error`, or `pending` if the run ended first. `result` is the reply or the error."},
     "lab.message": {"fields":{"kind":"text","from":"text","to":"text","method":"text","text":"text"},"when":"In a simulated scenario with `system`, a message was handled, lost, or still undelivered at the end. `kind` is `ask`, `tell`, `answer` or `refusal`."},
+    "lab.arrival": {"fields":{"id":"text","peer":"peer"},"when":"A peer arrived, and started a download that has `arrivals` in the scenario's workload."},
     "lab.work_failed": {"fields":{"id":"text","work":"text","peer":"peer","why":"text"},"when":"A peer could not complete a task from the scenario's workload."},
   },
 };

@@ -101,6 +101,13 @@ export interface LabEventMap {
     /** A description of the message and of what happened to it. */
     readonly text: string;
   };
+  /** A peer arrived, and started a download that has `arrivals` in the scenario's workload. */
+  "lab.arrival": {
+    /** The ID of the task. */
+    readonly id: string;
+    /** The peer that arrived. */
+    readonly peer: PeerId | undefined;
+  };
   /** A peer could not complete a task from the scenario's workload. */
   "lab.work_failed": {
     /** The ID of the task. */
