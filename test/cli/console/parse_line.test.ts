@@ -81,7 +81,7 @@ describe("complete()", () => {
 
   it("completes one-word and two-word commands", () => {
     assert.deepEqual(at("se"), [["search "], "se"]);
-    assert.deepEqual(at("li"), [["list my ", "list net ", "link "], "li"]);
+    assert.deepEqual(at("li"), [["list my ", "list net ", "limit ", "link "], "li"]);
     assert.deepEqual(at("list n"), [["list net "], "list n"]);
     assert.ok(at("")[0].length > 10);
   });
