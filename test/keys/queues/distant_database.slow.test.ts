@@ -2,7 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { actor, jobQueue, keyed, supervisor } from "../../../src/mod.ts";
+import { actor, child, jobQueue, keyed, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
 import { simulatedStorage } from "../replicas/simulated.ts";
 
@@ -40,3 +40,27 @@ for (const { delay, rate, longest } of CASES) {
     assert.ok(mean <= longest, `${mean} ms`);
   });
 }
+
+test("a queue that restarts within a period resumes without a warning", async () => {
+  const storage = simulatedStorage();
+  const queue = jobQueue({ name: "mail", storage, rate: { max: 1, per: 400 } });
+  let runs = 0;
+  const start = actor((ctx) => {
+    const job = ctx.job("send", { queue, concurrency: Infinity, run: () => void runs++ });
+    return { launch: () => Array.from({ length: 8 }).forEach((_, n) => job.start(n)) };
+  });
+  const children = [queue, keyed({ name: "c", start, storage })];
+  const root = supervisor({}, [child({ id: "app", name: "app", start: supervisor({}, children) })]);
+  await using world = await simulate({ seed: 1, root });
+  const warnings: string[] = [];
+  world.system.on("storage.warning", ({ data }) => warnings.push(data.message));
+  const app = world.registry.via("app").with({ timeout: 30_000 }).ask;
+  await world.registry.via("c/k").ask.launch();
+  await world.advance(1_000);
+  await app.terminateChild("mail");
+  await world.advance(2_000);
+  assert.ok(runs < 8);
+  await app.restartChild("mail");
+  await world.advance(20_000);
+  assert.deepEqual([runs, warnings], [8, []]);
+});
