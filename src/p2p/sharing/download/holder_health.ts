@@ -9,6 +9,7 @@ import {
 } from "../errors.ts";
 import { withExtendableTimeout } from "../time_slicer.ts";
 import { DEFAULT_STALL_TIMEOUTS, type StallTimeouts, type SwarmOptions } from "./options.ts";
+import type { Swarm } from "./swarm.ts";
 
 /** The longest wait for a reply, including the time in the holder's upload queue. */
 const MAX_WAIT_MS = 3_600_000;
@@ -53,18 +54,6 @@ export function judgeRequest(sign: Sign, waitedMs: number, isTimedOut: boolean):
   return sign === "silent" || sign === "none" || waitedMs >= MAX_WAIT_MS ? "drop" : "replace";
 }
 
-/** The rest of the swarm, as one holder's health depends on it. */
-interface Surroundings {
-  /** Aborted when the download ends. */
-  readonly signal: AbortSignal;
-  /** Returns the IDs of the other holders. */
-  others(): string[];
-  /** Returns whether another holder has all chunks. */
-  hasAlternative(): boolean;
-  /** Called when a verdict may have changed, or a pause has ended. */
-  wake(): void;
-}
-
 /** Times the requests to one holder, and remembers its failures for the whole download. */
 export class HolderHealth {
   /** Whether the holder has sent invalid data. */
@@ -73,14 +62,15 @@ export class HolderHealth {
   roundTripMs: number | undefined;
   /** The earliest time for the next {@linkcode checkQueue}. */
   nextCheckAt: number = -Infinity;
+  /** The holder receives no requests until this time, because it has reported being busy. */
+  pausedUntil: number = -Infinity;
   readonly #id: string;
   readonly #options: SwarmOptions;
-  readonly #swarm: Surroundings;
+  readonly #swarm: Swarm;
   readonly #stall: StallTimeouts;
   #failures = 0;
   #retryAt = -Infinity;
   #busyReplies = 0;
-  #pause: Disposable | undefined;
   #isSilent = false;
   /** The requests that were sent up to this time wait in the holder's upload queue. */
   #queuedUntil = -Infinity;
@@ -88,7 +78,7 @@ export class HolderHealth {
   #overdueUntil = -Infinity;
   #check: Promise<Sign> | undefined;
 
-  constructor(id: string, options: SwarmOptions, swarm: Surroundings) {
+  constructor(id: string, options: SwarmOptions, swarm: Swarm) {
     this.#id = id;
     this.#options = options;
     this.#swarm = swarm;
@@ -101,9 +91,8 @@ export class HolderHealth {
       this.#options.clock.now() >= this.#retryAt;
   }
 
-  /** Whether the holder receives no requests for now, because it has reported being busy. */
   get isPaused(): boolean {
-    return this.#pause !== undefined;
+    return this.#options.clock.now() < this.pausedUntil;
   }
 
   get isChecking(): boolean {
@@ -144,7 +133,10 @@ export class HolderHealth {
       sign = sign === "working" ? "none" : await this.checkQueue();
       if (sign === "none") {
         onOverdue?.();
-        if (!this.#swarm.hasAlternative() && await isServing?.(this.#id)) sign = "working";
+        const hasAlternative = this.#swarm.membersExcept(this.#id).some(({ lacks }) =>
+          lacks.size === 0
+        );
+        if (!hasAlternative && await isServing?.(this.#id)) sign = "working";
       }
       if (judgeRequest(sign, clock.now() - since, true) === "drop") return 0;
       this.#overdueUntil = Math.max(this.#overdueUntil, since);
@@ -156,13 +148,21 @@ export class HolderHealth {
     return reply;
   }
 
-  /** Runs a small request. Measures its round trip, and notices if the holder is silent. */
-  async query<T>(send: () => Promise<T>): Promise<T> {
+  /**
+   * Runs a small request. Measures its round trip, and notices if the holder is silent.
+   *
+   * @param onSilent called with another holder that responds meanwhile
+   */
+  async query<T>(
+    send: () => Promise<T>,
+    onSilent: (other: string) => void = this.#swarm.wake,
+  ): Promise<T> {
     const { clock, onSubstitute } = this.#options;
     const since = clock.now();
-    using _watch = onSubstitute?.(this.#id, this.#swarm.others, () => {
+    const others = (): string[] => this.#swarm.membersExcept(this.#id).map(({ id }) => id);
+    using _watch = onSubstitute?.(this.#id, others, (other) => {
       this.#isSilent = true;
-      this.#swarm.wake();
+      onSilent(other);
     });
     const reply = await send();
     this.#isSilent = false;
@@ -201,10 +201,9 @@ export class HolderHealth {
   recordFailure(error: unknown, isForChunk: boolean): "wait" | "drop" {
     const { clock } = this.#options;
     if (BUSY_ERROR_CODES.includes(codeOf(error)) && this.#busyReplies < BUSY_PAUSES.max) {
-      this.#pause ??= clock.setTimeout(() => {
-        this.#pause = undefined;
-        this.#swarm.wake();
-      }, BUSY_PAUSES.firstMs * 2 ** this.#busyReplies++);
+      if (!this.isPaused) {
+        this.pausedUntil = clock.now() + BUSY_PAUSES.firstMs * 2 ** this.#busyReplies++;
+      }
       return "wait";
     }
     this.#busyReplies = 0;
@@ -212,10 +211,5 @@ export class HolderHealth {
     this.isBanned = error instanceof BadChunkError || error instanceof BadManifestError ||
       error instanceof BadMessageError && !isForChunk;
     return "drop";
-  }
-
-  endPause(): void {
-    this.#pause?.[Symbol.dispose]();
-    this.#pause = undefined;
   }
 }

@@ -2,6 +2,7 @@
 
 import { HOLDER_SAMPLE_SIZE } from "../limits.ts";
 import type { SwarmOptions } from "./options.ts";
+import type { Swarm } from "./swarm.ts";
 
 export const POLL_INTERVAL_MS = 500;
 
@@ -11,31 +12,18 @@ export const POLL_INTERVAL_MS = 500;
  */
 const MAX_SEARCHES = { withHolders: 20, withoutHolders: 10 };
 
-interface PolledSwarm {
-  /** Aborted when the download ends. */
-  readonly signal: AbortSignal;
-  /** Adds the holders. Returns whether any of them is new. */
-  addAll(holders: readonly string[]): boolean;
-  /** Asks up to `max` holders for their chunks. Returns whether any of them has gained chunks. */
-  refresh(max: number, isStuck: boolean): Promise<boolean>;
-  /** Returns whether any member or any of `named` may still deliver. */
-  hasCandidates(named: readonly string[]): boolean;
-  wake(): void;
-}
-
 /** The only place where a running download looks for holders. */
 export class HolderPoll {
-  /** The error of the last failed lookup. */
-  error: unknown;
   readonly #options: SwarmOptions;
-  readonly #swarm: PolledSwarm;
+  readonly #swarm: Swarm;
   #timer: Disposable | undefined;
-  #isLookingUp = false;
+  #lookup: Promise<unknown> | undefined;
+  #search: Promise<void> | undefined;
   #isStuck = false;
   #searches = 0;
   #hasFailed = false;
 
-  constructor(options: SwarmOptions, swarm: PolledSwarm) {
+  constructor(options: SwarmOptions, swarm: Swarm) {
     this.#options = options;
     this.#swarm = swarm;
     this.#schedule();
@@ -67,35 +55,30 @@ export class HolderPoll {
 
   #poll(): void {
     this.#schedule();
-    if (!this.#isStuck) void this.#swarm.refresh(HOLDER_SAMPLE_SIZE, false);
-    if (this.#isLookingUp || this.#hasFailed) return;
-    this.#isLookingUp = true;
-    void (this.#isStuck ? this.#searchOnce() : this.#addCurrentHolders()).finally(() => {
-      this.#isLookingUp = false;
-      this.#swarm.wake();
-    });
+    if (this.#hasFailed) return;
+    if (this.#isStuck && this.#search === undefined) {
+      this.#search = this.#searchOnce().finally(() => this.#search = undefined);
+      return;
+    }
+    void this.#swarm.refresh(HOLDER_SAMPLE_SIZE, ({ isPartial }) => isPartial);
+    this.#lookup ??= this.#options.currentHolders?.()
+      .then((ids) => ids.forEach((id) => this.#swarm.add(id)))
+      .finally(() => this.#lookup = undefined);
   }
 
-  async #addCurrentHolders(): Promise<void> {
-    this.#swarm.addAll(await this.#options.currentHolders?.() ?? []);
-  }
-
+  /** May wait long for a tracker or a disconnected holder. The ordinary polls continue meanwhile. */
   async #searchOnce(): Promise<void> {
     const swarm = this.#swarm;
-    let named: string[] | undefined;
-    try {
-      const more = await this.#options.moreHolders?.(swarm.signal);
-      named = more && [...more];
-    } catch (error) {
-      this.error = error;
-    }
-    const hasAdded = swarm.addAll(named ?? []);
+    const named = await this.#options.moreHolders?.(swarm.signal)
+      .catch((error: unknown) => void (swarm.lastLoss = error));
+    const added = named?.filter((id) => swarm.add(id)) ?? [];
     // The sample doubles each time, so that a download asks every holder before it fails.
-    const hasGained = await swarm.refresh(HOLDER_SAMPLE_SIZE * 2 ** this.#searches, true);
+    const hasGained = await swarm.refresh(HOLDER_SAMPLE_SIZE * 2 ** this.#searches, () => true);
     if (!this.#isStuck) return;
-    this.#searches = hasAdded || hasGained ? 0 : this.#searches + 1;
+    this.#searches = added.length > 0 || hasGained ? 0 : this.#searches + 1;
     const { withHolders, withoutHolders } = MAX_SEARCHES;
-    const max = swarm.hasCandidates(named ?? []) ? withHolders : named ? withoutHolders : 1;
-    this.#hasFailed = this.#searches >= max;
+    const hasCandidates = swarm.members().length > 0 || named?.some((id) => !swarm.isBanned(id));
+    this.#hasFailed = this.#searches >= (hasCandidates ? withHolders : named ? withoutHolders : 1);
+    swarm.wake();
   }
 }
