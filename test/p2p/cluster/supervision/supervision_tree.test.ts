@@ -106,7 +106,9 @@ describe("SupervisionTree", () => {
   it("repeats a request only if a branch has exited and the cluster is still running", async () => {
     const ending = new AbortController();
     const registry = { via: () => ({ with: () => ({}) }) };
-    const tree = new SupervisionTree({ registry, ending, sleep: () => {} } as never);
+    const pauses: number[] = [];
+    const sleep = (ms: number) => pauses.push(ms);
+    const tree = new SupervisionTree({ registry, ending, sleep } as never);
     const failOnce = (name: string, error: Error) => {
       let attempts = 0;
       return tree.ask(
@@ -116,6 +118,7 @@ describe("SupervisionTree", () => {
     };
     const exited = new NoProcError(PEERS, "countChildren", KILLED, "no");
     assert.equal(await failOnce(PEERS, exited), "reply");
+    assert.deepEqual(pauses, [50]);
     await assert.rejects(failOnce(ROOT, exited), exited);
     await assert.rejects(failOnce(PEERS, new Error("no such child")), /no such child/);
     ending.abort(new Error("closed"));
@@ -163,6 +166,15 @@ describe("the supervision of a cluster", () => {
     assert.equal(await cluster.registry.via("own").ask.ping(), "pong");
     onStart = () => Promise.reject(new Error("no database"));
     await assert.rejects(cluster.restart("own"), /no database/);
+  });
+
+  it("crashes a restarting supervisor only after it has started the peers", async () => {
+    await using cluster = await createCluster({ ...SIMULATED, supervisor: { intensity: 0 } });
+    await cluster.crash(1);
+    const affected: unknown[] = [];
+    cluster.on("fault.supervisor", ({ data }) => void affected.push(data.peers));
+    await cluster.crashSupervisor();
+    assert.deepEqual(affected, [cluster.peers]);
   });
 
   it("reports each fault with the actors that it affects", async () => {
