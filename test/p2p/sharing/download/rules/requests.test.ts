@@ -125,6 +125,15 @@ describe("the scheduler", () => {
     await assert.rejects(start(1, { a: 100 }, {}, { onStep }).finish(), /no space/);
   });
 
+  it("does not search for holders while it waits for a reply", async () => {
+    let searches = 0;
+    const moreHolders = () => Promise.resolve(void searches++);
+    assert.deepEqual([await start(1, { a: 12_000 }, { moreHolders }).finish(), searches], [
+      true,
+      0,
+    ]);
+  });
+
   it("gives up if no holder is left", async () => {
     const fetch = () => Promise.reject(new Error("down"));
     assert.equal(await start(1, { a: 0 }, {}, { fetch }).finish(), false);
