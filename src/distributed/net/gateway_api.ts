@@ -127,6 +127,12 @@ export type GatewayProtocol = {
   link(from: string, to: string, rule: LinkRule): void;
 };
 
+/** The method that the proxy of a remote peer answers itself. */
+export type ProxyProtocol = {
+  /** Resolves when the file data that the peer's connection has accepted has left this machine. */
+  flushed(): Promise<void>;
+};
+
 /** The name prefix of fault agents, the actors that handle fault requests from other machines. */
 export const FAULT_AGENT_PREFIX = "p2p.steward.";
 

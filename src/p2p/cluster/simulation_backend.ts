@@ -56,7 +56,8 @@ export class ClusterSimulationBackend implements ClusterBackend {
     // peer sends the definition to the supervisor, and a message cannot contain functions.
     this.peer = this.world.withSource({
       ...definition,
-      init: (ctx, args: PeerArgs) => definition.init(ctx, { ...args, lines: this.#carryFor(ctx) }),
+      init: (ctx, args: PeerArgs) =>
+        definition.init(ctx, { ...args, lines: () => this.#carryFor(ctx) }),
     });
     this.effects = new SimulatedFaults(this.world.controls, peerName);
   }
@@ -68,10 +69,12 @@ export class ClusterSimulationBackend implements ClusterBackend {
   }
 
   /** The peer continues in an event of its own thread, so that a pause or a crash stops it. */
-  #carryFor({ clock }: ActorContext): Carry {
-    return (holder, requester, bytes) =>
-      this.#carry?.(holder, requester, bytes)
-        ?.then(() => new Promise((resolve) => clock.setTimeout(resolve, 0)));
+  #carryFor({ clock }: ActorContext): Carry | undefined {
+    const carry = this.#carry;
+    return carry && (async (...args) => {
+      await carry(...args);
+      await new Promise<void>((resolve) => clock.setTimeout(resolve, 0));
+    });
   }
 
   /** Does nothing, because no other cluster can use the simulated disks. */

@@ -33,6 +33,11 @@ export interface Link {
   /** The bytes that were passed to `send()` but are still queued in this machine's memory. */
   readonly queuedBytes?: number;
   /**
+   * Resolves when the bytes that the lane `chunks` has accepted so far have left this machine's
+   * memory, or the link has closed. Absent if the link queues nothing.
+   */
+  flushed?(): Promise<void>;
+  /**
    * Call it only once. The callback also gets the bytes that have already arrived. Empty `bytes`
    * are a sign of life: the lane is carrying data, but there is nothing to read yet.
    */

@@ -44,9 +44,8 @@ export class Lines {
     this.#update(() => this.#rates = rates);
   }
 
-  /** Resolves when `bytes` have crossed both lines. Returns `undefined` if neither has a limit. */
-  carry(from: string, to: string | undefined, bytes: number): Promise<void> | undefined {
-    if (Math.min(this.#rateOf(from, "up"), this.#rateOf(to, "down")) === Infinity) return undefined;
+  /** Resolves when `bytes` have crossed both lines. */
+  carry(from: string, to: string | undefined, bytes: number): Promise<void> {
     return new Promise((arrive) =>
       this.#update(() => this.#flows.push({ from, to, arrive, bytesLeft: bytes, bytesPerMs: 0 }))
     );

@@ -1,4 +1,4 @@
-// Decides which requests a limited upload rate is spent on. Uses no clock and no I/O.
+// Decides which requests a limited upload rate or a busy line is spent on. Uses no clock and no I/O.
 //
 // A downloader chooses a chunk long before a limited holder sends it, and cannot see the other
 // peers' requests. Only the holder can therefore avoid sending one chunk twice while another chunk

@@ -122,3 +122,19 @@ test("connections that start to send together put only a few KiB each on the lin
   for (const { sender } of network.pairs) assert.ok(sender.queuedBytes! >= 284 * KIB);
   await Promise.all(received);
 });
+
+test("flushed() resolves when earlier data has left, or when the link closes", async () => {
+  await using network = await connectOverLine();
+  const { sender, receiver } = network.pairs[0]!;
+  for (const link of [sender, receiver]) link.receive(() => {});
+  await sender.flushed!();
+  sender.send("chunks", [new Uint8Array(300 * KIB)]);
+  const first = sender.flushed!();
+  sender.send("chunks", [new Uint8Array(30_000 * KIB)]);
+  const second = sender.flushed!();
+  await first;
+  assert.ok(sender.queuedBytes! <= 30_000 * KIB && sender.queuedBytes! > 0);
+  network.line[Symbol.dispose]();
+  await second;
+  await sender.flushed!();
+});

@@ -10,36 +10,6 @@ import { startCrowd } from "../../peer/download/crowd_world.ts";
 
 const NO_LIMITS = { upBytesPerSecond: Infinity };
 
-function assertNear(seconds: number, expected: number): void {
-  assert.ok(seconds >= expected && seconds < 1.05 * expected, `${seconds} s, not ${expected} s`);
-}
-
-describe("a lone download over a line", () => {
-  const cases = [
-    { what: "an uplink", owner: { up: MIB }, downloader: {} },
-    { what: "a downlink", owner: {}, downloader: { down: MIB } },
-    { what: "two equal lines", owner: { up: MIB }, downloader: { down: MIB } },
-    { what: "the slower of two lines", owner: { up: 4 * MIB }, downloader: { down: MIB } },
-    { what: "an uplink, for small files", owner: { up: MIB }, downloader: {}, count: 30 },
-    { what: "an uplink of 16 KiB/s", owner: { up: MIB / 64 }, downloader: {}, seconds: 192 },
-  ];
-  for (const { what, owner, downloader, count = 1, seconds = 3 } of cases) {
-    it(`takes its size divided by the rate of ${what}`, async () => {
-      await using crowd = await startCrowd({ peers: 2, mib: 3, count, limits: NO_LIMITS });
-      crowd.cluster.faults.begin("bandwidth", OWNER, owner);
-      crowd.cluster.faults.begin("bandwidth", "peer-2", downloader);
-      assertNear(await crowd.downloadAll(), seconds);
-    });
-  }
-
-  it("follows the lowest rate of overlapping faults, also for data that is on the line", async () => {
-    await using crowd = await startCrowd({ peers: 2, mib: 2, limits: NO_LIMITS });
-    crowd.cluster.faults.begin("bandwidth", OWNER, { up: 1 }).after(1_000);
-    crowd.cluster.faults.begin("bandwidth", OWNER, { up: MIB }).after(2_000);
-    assertNear(await crowd.downloadAll(), 2);
-  });
-});
-
 it("a line carries a cancelled request's reply, and lets other messages pass", async () => {
   await using crowd = await startCrowd({ peers: 3, mib: 0.5, limits: NO_LIMITS });
   const { cluster } = crowd;

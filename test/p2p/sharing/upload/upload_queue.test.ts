@@ -23,6 +23,20 @@ describe("UploadQueue", () => {
     assert.equal(desk.served, 61 * 2 ** 20);
   });
 
+  it("divides its rate limit by bytes, also if a peer has one request at a time", async () => {
+    const clock = virtualClock();
+    const desk = new UploadQueue(clock, { bytesPerSecond: 1_000 });
+    const received = { large: 0, small: 0 };
+    const keepAsking = async (asker: keyof typeof received, bytes: number): Promise<void> => {
+      while (clock.now() < 40_000) {
+        await desk.serve(asker, bytes, signal, () => Promise.resolve());
+        received[asker] += bytes;
+      }
+    };
+    await clock.run(Promise.all([keepAsking("large", 1_000), keepAsking("small", 250)]));
+    assert.ok(Math.abs(received.large - received.small) <= 2_000, JSON.stringify(received));
+  });
+
   it("rejects a flood of requests, and then blocks that peer temporarily", async () => {
     const clock = virtualClock();
     const desk = new UploadQueue(clock);
