@@ -68,7 +68,11 @@ export function useMarkers(
     onMarker?.();
   };
   return () => {
-    if (connection.status === "open" || connection.status === "closing") muxer.sendPing(id);
+    try {
+      muxer.sendPing(id);
+    } catch {
+      // The connection is closed or closing, so no data waits for the echo.
+    }
   };
 }
 
