@@ -11,6 +11,8 @@ const MIN_FRAME_BYTES = 2 ** 12;
 const FRAMES_PER_WINDOW = 8;
 /** The limits of the factor by which a window changes in one round trip. */
 const CHANGE_PER_ROUND_TRIP = { least: 0.5, most: 4 };
+/** A delay that remains at this fraction of the window is not caused by the connection itself. */
+const FUTILE_SHRINK = 0.25;
 /** Frames that are sent within this time count as one burst. */
 const BURST_MS = 2;
 /** After this time without data, the line may be slower or busier, so the window starts over. */
@@ -33,8 +35,7 @@ interface Marker {
 export class Uplink {
   /** The windows that await the echo of a marker. */
   readonly sending: Set<SendWindow> = new Set();
-  /** Markers from before this time describe windows that no longer exist. */
-  restartedAt: number = -Infinity;
+  #restartedAt = -Infinity;
 
   get minWindowBytes(): number {
     const share = MIN_TOTAL_WINDOW_BYTES / Math.max(1, this.sending.size);
@@ -42,13 +43,13 @@ export class Uplink {
   }
 
   /**
-   * Handles a delay that persists although one window is at its minimum. The cause is either a
+   * Handles a delay that persists although one window has shrunk. The cause is either a
    * longer path, another program, or this machine's other connections. All windows restart together,
    * so that none takes the queue of the others for the length of its path and adds to that queue.
    */
   restartWindows(now: number): void {
-    if (now < this.restartedAt + RESTART_INTERVAL_MS) return;
-    this.restartedAt = now;
+    if (now < this.#restartedAt + RESTART_INTERVAL_MS) return;
+    this.#restartedAt = now;
     for (const window of this.sending) window.restart();
   }
 }
@@ -62,16 +63,18 @@ export class SendWindow {
   readonly #sendMarker: () => void;
   /** The markers without an echo, oldest first. Echoes arrive in the same order. */
   readonly #markers: Marker[] = [];
+  /** The number of those markers that were sent before the last restart. */
+  #staleMarkers = 0;
   #bytes = 0;
   #sentBytes = 0;
   #markedBytes = 0;
   #confirmedBytes = 0;
   #lastSentAt = -Infinity;
   #burst = { startedAt: -Infinity, bytes: 0 };
-  /** The shortest round trip of the connection, and the shortest since the last restart. */
-  #shortestRoundTripMs = Infinity;
+  /** The shortest round trip since the last restart. No data is sent until it is known. */
   #idleRoundTripMs = Infinity;
-  #lastOnTargetAt = -Infinity;
+  /** The latest echo that arrived within the target time, and the window after it. */
+  #lastOnTarget = { at: -Infinity, windowBytes: 0 };
 
   /** Sends a first marker, which measures the idle round-trip time. */
   constructor(uplink: Uplink, sendMarker: () => void, now: number) {
@@ -90,8 +93,9 @@ export class SendWindow {
       this.#bytes = this.#uplink.minWindowBytes;
       this.#confirmedBytes = this.#markedBytes = this.#sentBytes;
     }
-    if (this.#sentBytes - this.#confirmedBytes < this.#bytes) return this.#frameBytes;
-    // The window may have shrunk below the bytes that no marker follows yet.
+    const hasRoom = this.#sentBytes - this.#confirmedBytes < this.#bytes;
+    if (hasRoom && this.#idleRoundTripMs < Infinity) return this.#frameBytes;
+    // The line has drained after a restart, or the window has shrunk below the unmarked bytes.
     if (this.#markers.length === 0) this.#mark(now);
     return 0;
   }
@@ -123,27 +127,28 @@ export class SendWindow {
     const marker = this.#markers.shift();
     if (marker === undefined) return;
     this.#confirmedBytes = marker.position;
-    if (marker.sentAt >= this.#uplink.restartedAt) this.#adjust(marker, now);
+    if (this.#staleMarkers > 0) this.#staleMarkers--;
+    else this.#adjust(marker, now);
     if (this.#markers.length === 0) this.#uplink.sending.delete(this);
   }
 
   #adjust(marker: Marker, now: number): void {
     const { inFlightBytes, windowBytes, burstBytes, sentAt } = marker;
     const roundTripMs = now - sentAt;
-    this.#shortestRoundTripMs = Math.min(this.#shortestRoundTripMs, roundTripMs);
+    const isFirstSample = this.#idleRoundTripMs === Infinity;
     this.#idleRoundTripMs = Math.min(this.#idleRoundTripMs, roundTripMs);
-    if (inFlightBytes === 0) return;
+    if (isFirstSample) return;
     const targetMs = this.#idleRoundTripMs + TARGET_QUEUE_DELAY_MS;
     const deliveredBytesPerMs = inFlightBytes / roundTripMs;
     if (roundTripMs <= targetMs) {
-      this.#lastOnTargetAt = now;
       // The delivered rate is at most a window per round trip. The delay that a burst adds shows
       // the speed of the line much sooner.
-      const lineBytesPerMs = burstBytes / (roundTripMs - this.#shortestRoundTripMs);
+      const lineBytesPerMs = burstBytes / (roundTripMs - this.#idleRoundTripMs);
       const bytesPerMs = Math.max(deliveredBytesPerMs, lineBytesPerMs / this.#uplink.sending.size);
       const bytes = Math.min(bytesPerMs * targetMs, inFlightBytes * CHANGE_PER_ROUND_TRIP.most);
       this.#bytes = Math.max(this.#bytes, Math.min(Math.floor(bytes), MAX_WINDOW_BYTES));
-    } else if (this.#lastOnTargetAt < sentAt) {
+      this.#lastOnTarget = { at: now, windowBytes: this.#bytes };
+    } else if (this.#lastOnTarget.at < sentAt) {
       // The queue has lasted for a whole round trip, so it is neither a burst nor jitter.
       const { minWindowBytes } = this.#uplink;
       const bytes = Math.max(
@@ -151,14 +156,17 @@ export class SendWindow {
         windowBytes * CHANGE_PER_ROUND_TRIP.least,
       );
       this.#bytes = Math.max(minWindowBytes, Math.min(Math.floor(bytes), this.#bytes));
-      if (windowBytes <= minWindowBytes) this.#uplink.restartWindows(now);
+      const futileBytes = Math.max(minWindowBytes, this.#lastOnTarget.windowBytes * FUTILE_SHRINK);
+      if (windowBytes <= futileBytes) this.#uplink.restartWindows(now);
     }
   }
 
-  /** Shrinks the window to its minimum, and measures the idle round-trip time again. */
+  /** Lets the line drain, measures the idle round-trip time again, and starts with a small window. */
   restart(): void {
     this.#bytes = this.#uplink.minWindowBytes;
     this.#idleRoundTripMs = Infinity;
+    this.#lastOnTarget.windowBytes = 0;
+    this.#staleMarkers = this.#markers.length;
   }
 
   /** Call this method when the connection has closed. */
