@@ -40,6 +40,7 @@ export const TABLES: readonly Table[] = [
     options: { "--part": "downloads", "--size": "128", "--rounds": "7" },
     rows: ["failover", "a file"],
   },
+  { section: "distance" },
   { section: "transfer", options: { "--size": "256" }, references: ["rsync", "cp + openssl"] },
   { section: "small-files", options: { "--part": "download" }, references: ["rsync"] },
   { section: "crowd", rows: ["peers"] },

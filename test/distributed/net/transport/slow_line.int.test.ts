@@ -42,7 +42,8 @@ function receivePieces(link: Link, lane: Lane, bytes: number): Promise<number[]>
   const sizes: number[] = [];
   return new Promise((resolve) =>
     link.receive((each, { length }) => {
-      if (each === lane) sizes.push(length);
+      if (each !== lane) return;
+      sizes.push(length);
       if ((bytes -= length) === 0) resolve(sizes);
     })
   );
@@ -114,10 +115,14 @@ test("connections that start to send together put only a few KiB each on the lin
   const received = network.pairs.map(({ receiver }) =>
     receivePieces(receiver, "chunks", 300 * KIB)
   );
-  for (const { sender } of network.pairs) {
-    sender.receive(() => {});
-    sender.send("chunks", [new Uint8Array(300 * KIB)]);
-  }
+  // An echo on the other lane follows the echo that measures the idle round trip.
+  await Promise.all(network.pairs.map(({ sender }) =>
+    new Promise((resolve) => {
+      sender.receive(resolve);
+      sender.send("messages", [new Uint8Array(64 * KIB)]);
+    })
+  ));
+  for (const { sender } of network.pairs) sender.send("chunks", [new Uint8Array(300 * KIB)]);
   await Promise.resolve();
   for (const { sender } of network.pairs) assert.ok(sender.queuedBytes! >= 284 * KIB);
   await Promise.all(received);
