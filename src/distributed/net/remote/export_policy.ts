@@ -42,8 +42,10 @@ export interface RemoteMethod {
   readonly lent?: number;
   /** Returns the number of bytes of the `lent` buffer that the method has filled. */
   readonly filled?: (answer: unknown) => number;
-  /** Whether the caller gets the reply `true` while large replies arrive from the other machine. */
-  readonly isTrueWhileReceiving?: true;
+  /** The value that replaces the reply `false` while large replies arrive from the other machine. */
+  readonly whileReceiving?: true | string;
+  /** The method that is called on the other machine instead, which may be an earlier release. */
+  readonly sentAs?: string;
 }
 
 export interface ExportPolicy {

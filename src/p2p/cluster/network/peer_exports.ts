@@ -188,7 +188,13 @@ export const PEER_EXPORT_POLICY: ExportPolicy = {
       lent: 2,
       filled: (answer) => (answer as { readonly length: number }).length,
     },
-    queued: { args: nothing, answer: z.boolean(), isTrueWhileReceiving: true },
+    queued: { args: nothing, answer: z.boolean(), whileReceiving: true },
+    uploadState: {
+      args: nothing,
+      answer: z.boolean(),
+      whileReceiving: "sending",
+      sentAs: "queued",
+    },
     owns: { args: z.tuple([z.array(text).max(MAX_NAMES_PER_REQUEST)]), answer: z.boolean() },
     catchUp: { args: z.tuple([text, z.boolean().optional()]) },
     bundle: {
