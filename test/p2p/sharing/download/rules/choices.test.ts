@@ -56,8 +56,8 @@ test("a slow holder gets a second request, except in a crowd", () => {
 
 test("the delay of a duplicate depends on what is known about the idle holder", () => {
   const delays = (idle) => [WHEN_REPLACEABLE, WHEN_SLOW, WHEN_STALLED].map((delay) => delay(idle));
-  assert.deepEqual(delays({}), [50, 50, Infinity]);
-  assert.deepEqual(delays({ roundTripMs: 100 }), [400, 400, Infinity]);
+  assert.deepEqual(delays({}), [50, 1_000, Infinity]);
+  assert.deepEqual(delays({ roundTripMs: 100 }), [400, 1_000, Infinity]);
   assert.deepEqual(delays({ msPerChunk: 10, bestMs: 5 }), [50, 50, 1_000]);
   assert.deepEqual(delays({ msPerChunk: 300, bestMs: 100 }), [200, 600, 2_400]);
 });

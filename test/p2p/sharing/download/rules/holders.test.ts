@@ -219,7 +219,7 @@ describe("the search for holders", () => {
 
   it("waits longer for a holder that may restart than for a banned holder", async () => {
     for (const [named, ms] of [["a", 4_500], ["ab", 9_500]] as const) {
-      const world = createSwarm("ab", { moreHolders: () => Promise.resolve(named) });
+      const world = createSwarm("ab", { moreHolders: () => Promise.resolve([...named]) });
       const [a, b] = world.swarm.members();
       world.swarm.failed(a!, 0, new BadChunkError("a", 0, "wrong hash"));
       for (let i = 0; i < 2; i++) b!.health.recordFailure(new Error("down"), true);
@@ -236,7 +236,7 @@ describe("the search for holders", () => {
     world.takeAsked();
     await world.pass(1_000);
     assert.equal(world.takeAsked(), "");
-    world.swarm.recordRequest();
+    world.swarm.poll.endSearch();
     assert.equal(await timeToGiveUp(world), 25_500);
   });
 
@@ -274,7 +274,7 @@ describe("the search for holders", () => {
     const time = createTime();
     const world = createSwarm("", { moreHolders: () => time.after(100) }, time);
     world.swarm.seekHolders();
-    world.swarm.recordRequest();
+    world.swarm.poll.endSearch();
     await world.pass(200);
     assert.equal(await timeToGiveUp(world), 300);
   });
@@ -323,7 +323,7 @@ describe("the speed of a holder", () => {
     const { health } = swarm.get("a")!;
     for (let i = 0; i < 6; i++) {
       health.recordFailure(errorWith("busy"), true);
-      health.endPause();
+      health.pausedUntil = -Infinity;
     }
     swarm.get("a")!.recordChunk(1, 1, 0);
     assert.equal(health.recordFailure(errorWith("busy"), true), "wait");

@@ -200,9 +200,9 @@ describe("a duplicate request", () => {
   });
 
   it("is not saved if both replies arrive together", async () => {
-    const { finish, saved, requests } = start(1, { a: 100, b: 50 });
+    const { finish, saved, requests } = start(1, { a: 1_050, b: 50 });
     await finish();
-    assert.deepEqual([requests, saved], [["a0@0", "b0@50"], [0]]);
+    assert.deepEqual([requests, saved], [["a0@0", "b0@1000"], [0]]);
   });
 
   it("does not return to a holder that already has the request", async () => {
@@ -214,10 +214,10 @@ describe("a duplicate request", () => {
 
   it("makes a failure of the first request harmless", async () => {
     const { finish, pass, requests, swarm } = start(1, { a: Infinity, b: 40 });
-    await pass(60);
+    await pass(1_010);
     swarm.failed(swarm.get("a")!, 0, new Error("down"));
     await finish();
-    assert.deepEqual(requests, ["a0@0", "b0@50"]);
+    assert.deepEqual(requests, ["a0@0", "b0@1000"]);
   });
 });
 

@@ -15,10 +15,9 @@ function createHealth(options: object = {}, hasAlternative = false) {
   const wakes: number[] = [];
   const health = new HolderHealth("a", { clock: time.clock, ...options } as never, {
     signal,
-    others: () => ["b"],
-    hasAlternative: () => hasAlternative,
+    membersExcept: () => [{ id: "b", lacks: new Set(hasAlternative ? [] : [0]) }],
     wake: () => wakes.push(time.clock.now()),
-  });
+  } as never);
   const request = (send: () => Promise<unknown>, usualMs?: number) =>
     health.request("chunk 1", signal, send, usualMs);
   return { ...time, health, wakes, request };
@@ -150,23 +149,21 @@ describe("a holder that fails", () => {
   });
 
   for (const code of ["too_many", "mailbox_full", "busy", "EMFILE", "ENFILE", "EAGAIN", "EBUSY"]) {
-    it(`is paused for ${code}, until the download ends`, () => {
-      const { health, timers } = createHealth();
+    it(`is paused for ${code}`, () => {
+      const { health } = createHealth();
       assert.equal(health.recordFailure(errorWith(code), true), "wait");
       assert.equal(health.isPaused, true);
-      health.endPause();
-      assert.deepEqual([health.isPaused, timers.size], [false, 0]);
     });
   }
 
   it("is paused twice as long each time, and is dropped after six pauses", async () => {
-    const { health, clock, pass, wakes } = createHealth();
+    const { health, clock, pass } = createHealth();
     const pause = async () => {
       const since = clock.now();
       const verdict = health.recordFailure(errorWith("busy"), true);
       await pass(10_000);
       assert.equal(health.isPaused, false);
-      return verdict === "wait" ? wakes.at(-1)! - since : verdict;
+      return verdict === "wait" ? health.pausedUntil - since : verdict;
     };
     await pause();
     health.recordChunk();
