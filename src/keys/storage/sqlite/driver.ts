@@ -171,10 +171,14 @@ export function prepareStatement(connection: SqliteConnection, sql: string): Sql
   };
 }
 
+function readTransactionFlag(connection: SqliteConnection): unknown {
+  const { inTransaction, isTransaction } = connection as unknown as Record<string, unknown>;
+  return inTransaction ?? isTransaction;
+}
+
 /** Returns whether `connection` has an open transaction. */
 export function isInTransaction(connection: SqliteConnection): boolean {
-  const { inTransaction, isTransaction } = connection as unknown as Record<string, unknown>;
-  const flag = inTransaction ?? isTransaction;
+  const flag = readTransactionFlag(connection);
   if (typeof flag === "boolean") return flag;
   // Wrappers and early versions of `node:sqlite` have neither property.
   try {
@@ -207,7 +211,8 @@ function checkNoOpenWrite(connection: SqliteConnection): void {
 
 /** Runs `work` in a write transaction. */
 export function transact<T>(connection: SqliteConnection, work: () => T): T {
-  checkNoOpenWrite(connection);
+  // Inside the application's transaction, BEGIN fails as busy, so that the caller tries again.
+  if (readTransactionFlag(connection) !== true) checkNoOpenWrite(connection);
   connection.exec("BEGIN IMMEDIATE");
   try {
     const result = work();
