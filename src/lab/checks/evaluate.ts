@@ -267,11 +267,12 @@ const downloadsCheck: Check = {
     if (first === undefined) {
       const again = all.filter(({ attempts }) => attempts > 1).length;
       const resumed = all.filter(({ resumed = 0 }) => resumed > 0).length;
+      const fetched = all.filter(({ already }) => !already).length;
+      const requests = fetched < all.length ? ` for ${pluralize(all.length, "request")}` : "";
       return {
         verdict: "pass",
-        message: `${
-          pluralize(all.length, "file")
-        } downloaded, ${again} retried, ${resumed} resumed`,
+        message: `${pluralize(fetched, "file")} downloaded${requests}, ${again} retried, ` +
+          `${resumed} resumed`,
         measured: all.length,
       };
     }

@@ -62,7 +62,7 @@ export function computeRunStats(run: ClusterRun): RunStats {
     if (kind !== "download.done") continue;
     const isInFolder = folders.some((folder) =>
       folder.peer === peer && folder.asked <= t && t <= folder.done! &&
-      String(data["name"]).startsWith(folder.name)
+      isInside(String(data["name"]), folder.name)
     );
     if (!isInFolder) bytes += fetchedBytes(data);
   }
@@ -88,6 +88,12 @@ export function computeRunStats(run: ClusterRun): RunStats {
       ...run.userSamples,
     },
   };
+}
+
+/** The folder `""` contains every file. */
+function isInside(file: string, folder: string): boolean {
+  const parts = file.split("/");
+  return folder.split("/").filter(Boolean).every((part, i) => part === parts[i]);
 }
 
 /** Returns the bytes of a `download.done` event that other peers sent, in any attempt. */

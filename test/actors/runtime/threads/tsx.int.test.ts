@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
+import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { moduleUrl, RUNTIME } from "../../../../src/actor.ts";
+import { root } from "../../../root.ts";
 import { tempDir } from "../../../support/temp_dir.ts";
 
 test(
@@ -97,4 +99,25 @@ await cluster.close();`,
     const { stdout } = await promisify(execFile)(process.execPath, [...args, main], options);
     assert.equal(stdout, "peer.js false,registry.js false 7\n", `${args} ${NODE_OPTIONS}`);
   }
+});
+
+test("under tsx, a cluster starts if a flag preloads a TypeScript file in every thread", {
+  skip: RUNTIME === "deno" && "it knows TypeScript",
+}, async () => {
+  await using dir = await tempDir();
+  const troupe = JSON.stringify(moduleUrl("../../../../src/mod.ts", import.meta.url));
+  const setup = await dir.write("setup.cts", "enum Colour { Red = 7 }");
+  const main = await dir.write(
+    "main.mjs",
+    `import { createCluster } from ${troupe};
+const cluster = await createCluster({ peers: 1, profile: "crowd", folder: "run" });
+console.log(cluster.peers.join());
+await cluster.close();`,
+  );
+  // On Node 20, only the CommonJS hook of tsx applies to the preloads of a worker thread.
+  const args = ["--import", import.meta.resolve("tsx"), "-r", "tsx/cjs", "-r", setup, main];
+  const env = { ...process.env, NODE_PATH: join(root(), "node_modules") };
+  const options = { cwd: dir.path, env, timeout: 90_000 };
+  const { stdout } = await promisify(execFile)(process.execPath, args, options);
+  assert.equal(stdout, "peer-1\n");
 });

@@ -186,6 +186,20 @@ describe("the statistics of downloads", () => {
     assert.deepEqual(result.stats.downloads, { done: 1, failed: 0, bytes: 1_024 * KIB });
     assert.equal(times.length, 1);
     assertBetween(times[0] - (done["peer-2"] - 1_000), 0, 10);
+    const { message } = result.checks.find(({ check }) => check === "downloads")!;
+    assert.match(message, /^1 file downloaded for \d requests/);
+  });
+
+  test("include a file whose name begins with that of a folder in progress", async () => {
+    const { result } = await scenario("a", async (c) => {
+      await c.start({ peers: 2, limits: { upBytesPerSecond: 256 * KIB } });
+      c.do("addFile", "peer-1", { file: "film/part", size: 1_024 * KIB });
+      c.do("addFile", "peer-1", { file: "film.txt", size: KIB });
+      await c.sleep("1s");
+      const peer = c.cluster.peer(2);
+      await Promise.all([peer.downloadFolder("film"), peer.download("film.txt")]);
+    }).run({ seed: 1, mode: "sim" });
+    assert.deepEqual(result.stats.downloads, { done: 2, failed: 0, bytes: 1_025 * KIB });
   });
 
   test("include a program's downloads through c.cluster", async () => {
