@@ -220,6 +220,13 @@ describe("a stop", () => {
     await run(lifecycle.stop("a"));
   });
 
+  it("does not hold a peer that the supervisor could not stop", async () => {
+    const { lifecycle, run, supervisor } = startPeers();
+    supervisor.terminateChild = () => Promise.reject(new Error("timed out"));
+    await assert.rejects(run(lifecycle.stop("a")), /timed out/);
+    assert.equal(lifecycle.isHeld("a"), false);
+  });
+
   it("accepts that the supervisor has removed the peer only if restarts are off", async () => {
     const stop = (restart: boolean, error: Error) => {
       const { lifecycle, run, supervisor, down } = startPeers({ restart });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, child, type ChildOptions, createCluster } from "../../../../src/mod.ts";
+import { OwnActors } from "../../../../src/p2p/cluster/supervision/own_actors.ts";
 import { recordStarts } from "./support.ts";
 
 const counter = actor(() => {
@@ -92,4 +93,10 @@ test("crash() rejects a kind for peers, and a hold of a temporary child", async 
   await own.cluster.crash("clicks");
   await own.cluster.stop("clicks");
   assert.equal(await own.isUp("clicks"), false);
+});
+
+test("stop() rejects if the supervisor cannot stop an own actor", async () => {
+  const tree = { ask: () => Promise.reject(new Error("the cluster was closed")) };
+  const ownActors = new OwnActors({ options: { children: [{ id: "own" }] }, tree } as never);
+  await assert.rejects(ownActors.stop("own"), /the cluster was closed/);
 });
