@@ -12,8 +12,10 @@ export class PageWindow {
 
   /** @param inFlight the number of pages in flight when this page was sent, including itself */
   addSample(roundTripMs: number, inFlight: number): void {
-    const idleMs = this.idleRoundTripMs;
-    if (idleMs === undefined) return;
+    if (this.idleRoundTripMs === undefined) return;
+    // The small request may have waited in the tracker's backlog, such as after an election.
+    const idleMs = Math.min(this.idleRoundTripMs, roundTripMs);
+    this.idleRoundTripMs = idleMs;
     // A queue that is longer than the round trip gains nothing, and nearby machines use short timers.
     const queueMs = Math.min(TARGET_QUEUE_DELAY_MS, idleMs);
     const factor = roundTripMs <= idleMs + queueMs / 2 ? 2 : (idleMs + queueMs) / roundTripMs;

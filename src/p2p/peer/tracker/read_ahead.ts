@@ -5,6 +5,8 @@ import type { Clock } from "../../../actors/mod.ts";
 import { nextIteration } from "../../sharing/mod.ts";
 
 const MAX_PAGES_AHEAD = 8;
+/** If a caller pauses for longer between two pages, the pages read in advance are outdated. */
+const MAX_PAUSE_MS = 1_000;
 /** Enough for the pages in flight to more than 100 peers. */
 const MAX_REMEMBERED_CURSORS = 1_024;
 
@@ -18,36 +20,63 @@ export interface ListingPage {
 /** Selects the page after `cursor`, or the page that comes `skip` pages later. */
 export type Position = [cursor: string, skip?: number];
 
-/** Reads the pages of a listing in order, and requests the following pages in advance. */
-export class PageReader<P extends ListingPage> {
-  readonly #cursorAfter: (page: P) => string;
-  /** The requested pages in order. A failed request resolves to `undefined`. */
-  #ahead: Promise<P | undefined>[] = [];
-  /** The cursor for which the first of those pages was requested. */
-  #nextCursor: string | undefined;
+/** The pages that a reader has requested in advance. */
+interface PagesAhead<P> {
+  /** The pages in order. A failed request resolves to `undefined`. */
+  readonly pages: Promise<P | undefined>[];
+  readonly expiresAt: number;
+}
 
-  constructor(cursorAfter: (page: P) => string) {
+function keyOf(listing: string, cursor: string): string {
+  return JSON.stringify([listing, cursor]);
+}
+
+/** Reads the pages of listings in order, and requests the following pages in advance. */
+export class PageReader<P extends ListingPage> {
+  readonly #clock: Pick<Clock, "now">;
+  readonly #cursorAfter: (page: P) => string;
+  /** By their listing and the cursor at the start of the first page. */
+  readonly #ahead = new Map<string, PagesAhead<P>>();
+
+  constructor(clock: Pick<Clock, "now">, cursorAfter: (page: P) => string) {
+    this.#clock = clock;
     this.#cursorAfter = cursorAfter;
   }
 
-  /** Returns the page after `cursor`. @throws the errors of `request` */
-  async read(cursor: string, request: (...position: Position) => Promise<P>): Promise<P> {
-    let ahead = cursor === this.#nextCursor ? this.#ahead : [];
-    this.#nextCursor = undefined;
-    this.#ahead = [];
+  /**
+   * Returns the page after `cursor`.
+   *
+   * @param listing distinguishes the listings that use the same cursors
+   * @throws the errors of `request`
+   */
+  async read(
+    listing: string,
+    cursor: string,
+    request: (...position: Position) => Promise<P>,
+  ): Promise<P> {
+    let pages = this.#take(keyOf(listing, cursor));
     // Doubles in each round trip, so that a short listing causes few needless requests.
-    const wanted = Math.min(Math.max(2, ahead.length + 1), MAX_PAGES_AHEAD);
-    let page = await ahead.shift();
+    const wanted = Math.min(Math.max(2, pages.length + 1), MAX_PAGES_AHEAD);
+    let page = await pages.shift();
     if (page?.start !== cursor) {
-      ahead = [];
+      pages = [];
       page = await request(cursor);
     }
     if (!page.more || page.start === undefined) return page;
     const next = this.#cursorAfter(page);
-    while (ahead.length < wanted) ahead.push(request(next, ahead.length).catch(() => undefined));
-    this.#nextCursor = next;
-    this.#ahead = ahead;
+    while (pages.length < wanted) pages.push(request(next, pages.length).catch(() => undefined));
+    this.#ahead.set(keyOf(listing, next), { pages, expiresAt: this.#clock.now() + MAX_PAUSE_MS });
     return page;
+  }
+
+  /** Removes and returns the pages for `key`, after discarding all expired pages. */
+  #take(key: string): Promise<P | undefined>[] {
+    for (const [each, { expiresAt }] of this.#ahead) {
+      if (this.#clock.now() > expiresAt) this.#ahead.delete(each);
+    }
+    const pages = this.#ahead.get(key)?.pages ?? [];
+    this.#ahead.delete(key);
+    return pages;
   }
 }
 
@@ -76,14 +105,13 @@ export class PageServer {
     build: (cursor: string) => P,
     cursorAfter: (page: P) => string,
   ): P | Promise<P> {
-    const keyOf = (start: string): string => JSON.stringify([listing, start]);
     const run = (): P => {
       let start = cursor;
       for (let i = 0; i < Math.min(skip ?? 0, MAX_PAGES_AHEAD); i++) {
-        start = this.#ends.get(keyOf(start)) ?? start;
+        start = this.#ends.get(keyOf(listing, start)) ?? start;
       }
       const page = build(start);
-      if (skip !== undefined) this.#remember(keyOf(start), cursorAfter(page));
+      if (skip !== undefined) this.#remember(keyOf(listing, start), cursorAfter(page));
       return { ...page, start };
     };
     if (skip === undefined) return run();

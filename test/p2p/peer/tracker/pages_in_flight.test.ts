@@ -29,6 +29,13 @@ test("PageWindow grows only on a line that has room for more pages", () => {
   assert.equal(largestWindow(1, 3), 1, "a nearby tracker");
 });
 
+test("PageWindow corrects an idle round trip that was measured during a backlog", () => {
+  const window = new PageWindow();
+  window.idleRoundTripMs = 300;
+  for (let round = 0; round < 20; round++) window.addSample(window.pages * 5, window.pages);
+  assert.ok(window.pages <= 2, `${window.pages} pages`);
+});
+
 interface Page extends ListingPage {
   readonly names: readonly string[];
   readonly last: string;
@@ -56,11 +63,11 @@ function createTracker(names: string[]) {
 
 async function list(
   request: (...position: Position) => Promise<Page>,
-  reader = new PageReader(lastOf),
+  reader = new PageReader({ now: () => 0 }, lastOf),
 ): Promise<string[]> {
   const names: string[] = [];
   for (let cursor = "";;) {
-    const page = await reader.read(cursor, request);
+    const page = await reader.read("names", cursor, request);
     names.push(...page.names);
     if (!page.more) return names;
     cursor = page.last;
@@ -87,12 +94,41 @@ test("PageReader misses no name if requests fail, or other listings see other na
     if (skip !== undefined && requests % 7 === 0) return Promise.reject(new Error("lost"));
     return tracker.request(cursor, skip);
   };
-  const shared = new PageReader(lastOf);
+  const shared = new PageReader({ now: () => 0 }, lastOf);
   for (
     const listed of await Promise.all([list(request), list(request, shared), list(request, shared)])
   ) {
     assert.deepEqual(listed.filter((name) => NAMES.includes(name)), NAMES);
   }
+});
+
+test("PageReader uses no page from before a pause, or from another listing", async () => {
+  for (const [pauseMs, listing] of [[1_001, "epoch 1"], [0, "epoch 2"]] as const) {
+    const names = [...NAMES];
+    const { build } = createTracker(names);
+    const request = (start: string): Promise<Page> => Promise.resolve({ ...build(start), start });
+    let now = 0;
+    const reader = new PageReader({ now: () => now }, lastOf);
+    const { last } = await reader.read("epoch 1", "", request);
+    names.splice(names.indexOf("104"), 1, "105");
+    now += pauseMs;
+    assert.deepEqual((await reader.read(listing, last, request)).names, ["105", "106"]);
+  }
+});
+
+test("PageReader keeps the pages of two listings that take turns", async () => {
+  const tracker = createTracker(NAMES);
+  const reader = new PageReader({ now: () => 0 }, lastOf);
+  const awaited: string[] = [];
+  const request = (cursor: string, skip?: number): Promise<Page> => {
+    if (skip === undefined) awaited.push(cursor);
+    return tracker.request(cursor, skip);
+  };
+  const cursors = ["", "160"];
+  for (let turn = 0; turn < 10; turn++) {
+    cursors[turn % 2] = (await reader.read("names", cursors[turn % 2]!, request)).last;
+  }
+  assert.deepEqual(awaited, ["", "160"]);
 });
 
 test("PageReader asks a tracker of 0.6.0 for one page at a time", async () => {
