@@ -6,6 +6,7 @@ import {
   uniqueMachineName,
 } from "../../../src/distributed/net/network_args.ts";
 import { eventually } from "../../support/eventually.ts";
+import { Line } from "../../support/line.ts";
 import { assertNamesCaller } from "../../support/stacks.ts";
 
 const common = {
@@ -44,6 +45,24 @@ test("the stack of an error from another machine names the awaiting functions", 
   await south.registry.waitFor(name, { timeout: 60_000 });
   const stack = await assertNamesCaller("refused", () => south.registry.via(name).ask.say());
   assert.match(stack, /^RefusedError: muted\n/);
+});
+
+test("a reply of 250 KB over an idle connection needs no confirmation from the caller", async () => {
+  await using north = await createSystem();
+  await using south = await createSystem();
+  const options = { ...common, placement: "local" } as const;
+  await using first = await connectMachines(north, options);
+  using line = await Line.open(first.place.addresses[0]!, { bytesPerSecond: 1e8, roundTripMs: 2 });
+  await using _second = await connectMachines(south, { ...options, join: [line.address] });
+  const say = (): string => {
+    line.toServer.cut();
+    return "x".repeat(250_000);
+  };
+  const name = `chat.${first.machine}`;
+  await north.spawn(actor(() => ({ say })), undefined, { name });
+  const proxy = await south.registry.waitFor<Chat>(name, { timeout: 60_000 });
+  assert.equal((await proxy.with({ timeout: 60_000 }).ask.say("")).length, 250_000);
+  line[Symbol.dispose]();
 });
 
 test("connectMachines() rejects an unknown placement", async () => {

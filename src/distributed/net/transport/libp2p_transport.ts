@@ -53,11 +53,16 @@ function polyfillChannelUnref(): void {
   channel.unref ??= threads.BroadcastChannel.prototype.unref;
 }
 
-interface IdentityOptions {
+interface TransportOptions {
   /** The network name for discovery by multicast DNS. If undefined, discovery is off. */
   readonly net?: string | undefined;
   /** The machine's 32-byte private key. Default: a new key. */
   readonly key?: Uint8Array | undefined;
+  /**
+   * Whether a new or idle connection sends a whole receive window at once. That saves occasional
+   * replies two round trips, but downloads that start together would flood a slow line.
+   */
+  readonly startsWide?: boolean;
 }
 
 /**
@@ -80,7 +85,7 @@ interface Components {
  */
 export async function createLibp2pTransport(
   listening: ListenOptions = {},
-  { net, key }: IdentityOptions = {},
+  { net, key, startsWide = false }: TransportOptions = {},
 ): Promise<Transport> {
   polyfillWithResolvers();
   polyfillChannelUnref();
@@ -129,6 +134,7 @@ export async function createLibp2pTransport(
   }
   return new Libp2pTransport(node, {
     listeners,
+    uplink: new Uplink(startsWide ? INITIAL_WINDOW_BYTES : undefined),
     relay: new Relay(node, upgrader, { utils, multiaddr }, CONNECT_TIMEOUT_MS),
     discovery: multicast && new MdnsDiscovery(multicast, `${net}`, `${node.peerId}`, listeners),
     async dial(address, signal) {
@@ -148,6 +154,7 @@ function toMultiaddrText({ host, port }: Address): string {
 
 interface TransportHelpers {
   readonly listeners: ListenSockets;
+  readonly uplink: Uplink;
   readonly relay: Relay;
   readonly discovery: MdnsDiscovery | undefined;
   dial(address: Address, signal: AbortSignal): Promise<Connection>;
@@ -161,7 +168,6 @@ class Libp2pTransport implements Transport {
   readonly #halfOpen = new Map<string, Partial<Record<Lane, Stream>>>();
   /** Connections that have both of their streams. */
   readonly #linked = new WeakSet<Connection>();
-  readonly #uplink = new Uplink();
   #accept: (link: Link) => void = () => {};
 
   constructor(node: Libp2p, parts: TransportHelpers) {
@@ -216,7 +222,7 @@ class Libp2pTransport implements Transport {
     }
     this.#halfOpen.delete(connection.id);
     this.#linked.add(connection);
-    this.#accept(new Libp2pLink(this.key, connection, { messages, chunks }, this.#uplink));
+    this.#accept(new Libp2pLink(this.key, connection, { messages, chunks }, this.#parts.uplink));
   }
 
   async connect(text: string, signal: AbortSignal): Promise<Link> {
@@ -258,7 +264,7 @@ class Libp2pTransport implements Transport {
       const messages = await connection.newStream(STREAMS.messages, { signal });
       const chunks = await connection.newStream(STREAMS.chunks, { signal });
       this.#linked.add(connection);
-      return new Libp2pLink(this.key, connection, { messages, chunks }, this.#uplink);
+      return new Libp2pLink(this.key, connection, { messages, chunks }, this.#parts.uplink);
     } catch (cause) {
       connection.abort(cause as Error);
       // Use the problem code `silent`, which counts as temporary, so that the connection is

@@ -35,7 +35,17 @@ interface Marker {
 export class Uplink {
   /** The windows that await the echo of a marker. */
   readonly sending: Set<SendWindow> = new Set();
+  readonly #startBytes: number;
   #restartedAt = -Infinity;
+
+  /** @param startBytes the window of a new or idle connection. Default: the smallest window. */
+  constructor(startBytes: number = 0) {
+    this.#startBytes = startBytes;
+  }
+
+  get startWindowBytes(): number {
+    return Math.max(this.#startBytes, this.minWindowBytes);
+  }
 
   get minWindowBytes(): number {
     const share = MIN_TOTAL_WINDOW_BYTES / Math.max(1, this.sending.size);
@@ -90,7 +100,7 @@ export class SendWindow {
   /** Returns the maximum size of the next frame, or 0 if the sender must wait for an echo. */
   nextFrameBytes(now: number): number {
     if (now > this.#lastSentAt + IDLE_MS && this.#confirmedBytes === this.#markedBytes) {
-      this.#bytes = this.#uplink.minWindowBytes;
+      this.#bytes = this.#uplink.startWindowBytes;
       this.#confirmedBytes = this.#markedBytes = this.#sentBytes;
     }
     const hasRoom = this.#sentBytes - this.#confirmedBytes < this.#bytes;
