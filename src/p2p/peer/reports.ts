@@ -320,8 +320,6 @@ export interface FolderDownloaded {
    * the download may be outdated. Absent if there are none.
    */
   readonly unconfirmedBy?: readonly string[];
-  /** The numbers of returned, duplicated, stalled and wasted requests. Absent if all are zero. */
-  readonly requests?: RequestCounts;
   /** The duration of the download, in milliseconds. */
   readonly ms: number;
 }
@@ -349,8 +347,6 @@ export interface Downloaded {
    * If the download replaced an existing file, this is the path to which the old file was moved.
    */
   readonly replaced?: string;
-  /** The numbers of returned, duplicated, stalled and wasted requests. Absent if all are zero. */
-  readonly requests?: RequestCounts;
   /** The duration of the download, in milliseconds. */
   readonly ms: number;
   /** Whether the file was already present with the same content. */

@@ -77,7 +77,9 @@ export class HolderPoll {
     if (!this.#isStuck) return;
     this.#searches = added.length > 0 || hasGained ? 0 : this.#searches + 1;
     const { withHolders, withoutHolders } = MAX_SEARCHES;
-    const hasCandidates = swarm.members().length > 0 || named?.some((id) => !swarm.isBanned(id));
+    // With `listMissing`, the lookup names every member that has a missing chunk.
+    const mayGain = this.#options.listMissing === undefined && swarm.members().length > 0;
+    const hasCandidates = mayGain || named?.some((id) => !swarm.isBanned(id));
     this.#hasFailed = this.#searches >= (hasCandidates ? withHolders : named ? withoutHolders : 1);
     swarm.wake();
   }

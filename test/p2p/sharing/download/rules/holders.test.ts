@@ -246,6 +246,27 @@ describe("the search for holders", () => {
     assert.equal(await timeToGiveUp(world), 9_600);
   });
 
+  it("ends although the chunk lists of two holders always overlap", async () => {
+    const time = createTime();
+    const world = createSwarm("a", { askHave: () => time.after(700, "0") }, time);
+    world.swarm.begin(3, 10);
+    time.clock.setTimeout(() => world.swarm.add("b"), 500);
+    assert.ok(await timeToGiveUp(world) < 30_000);
+  });
+
+  it("waits for a chunk list that takes longer than the search", async () => {
+    const time = createTime();
+    const world = createSwarm("a", { askHave: () => time.after(14_000, "0") }, time);
+    world.swarm.begin(3, 10);
+    assert.equal(await timeToGiveUp(world), 14_000);
+  });
+
+  it("ends at once if the chunk lists are known, and no holder has a missing chunk", async () => {
+    const world = createSwarm("a", { listMissing: () => [1] });
+    world.swarm.begin(3, 10);
+    assert.equal(await timeToGiveUp(world), 0);
+  });
+
   it("asks twice as many holders for their chunks each time", async () => {
     const { swarm, takeAsked, pass } = await startSwarm("abcdefghijkl");
     swarm.seekHolders();

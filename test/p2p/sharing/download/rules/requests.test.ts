@@ -141,7 +141,8 @@ describe("the scheduler", () => {
 
   it("searches for the full time again after each request", async () => {
     const missing = [0, 1];
-    const { finish, clock } = start(2, { a: 10 }, { listMissing: () => missing });
+    const moreHolders = () => Promise.resolve(["a"]);
+    const { finish, clock } = start(2, { a: 10 }, { listMissing: () => missing, moreHolders });
     for (const ms of [9_000, 18_000]) clock.setTimeout(() => missing.pop(), ms);
     assert.equal(await finish(), true);
   });
@@ -192,6 +193,7 @@ describe("a duplicate request", () => {
     const missing = [2];
     const { finish, pass, requests } = start(3, { a: 2_000, b: 10 }, {
       listMissing: () => missing,
+      moreHolders: () => Promise.resolve(["a", "b"]),
     });
     await pass(1_100);
     assert.deepEqual(requests, ["a0@0", "b1@0", "b0@1000"]);
