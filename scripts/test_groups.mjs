@@ -26,7 +26,7 @@ export function groupByProcess(paths, cores) {
 }
 
 /**
- * Deals the files in turn, because neighbors tend to cost the same.
+ * Assigns the files round-robin, because neighbors tend to cost the same.
  *
  * @param {readonly string[]} paths
  * @param {number} maxProcesses

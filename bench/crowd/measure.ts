@@ -27,7 +27,7 @@ export interface CrowdResult {
   /** Counted only in simulation. */
   readonly traffic?: {
     readonly ownerCopies: number;
-    /** The bytes that the holders sent in vain, as a fraction of the bytes that were needed. */
+    /** The wasted bytes that the holders sent, as a fraction of the bytes that were needed. */
     readonly wasted: number;
     readonly requestsPerChunk: number;
   };

@@ -77,7 +77,7 @@ export class Line implements Disposable {
   readonly #server: Server;
   readonly #sockets: Socket[] = [];
 
-  /** @param target the server's address, as `127.0.0.1:PORT` */
+  /** @param target the server's address, such as `127.0.0.1:PORT` */
   static async open(target: string, options: LineOptions): Promise<Line> {
     const line = new Line(Number(target.split(":")[1]), options);
     await once(line.#server.listen(0, "127.0.0.1"), "listening");

@@ -1,4 +1,4 @@
-// Stands in for a `keyed()` child that has stopped during a shutdown, until its shards have moved.
+// Represents a `keyed()` child that has stopped during a shutdown, until its shards have moved.
 
 import type { CallMessage } from "./calls/messages.ts";
 import type { Peer } from "./calls/peers.ts";

@@ -67,7 +67,7 @@ function meanOf(span: Span): number {
   return typeof span === "number" ? span : (span.min + span.max) / 2;
 }
 
-/** Returns about how many peers download. One peer of the whole cluster is taken as the owner. */
+/** Estimates how many peers download. One peer of the whole cluster is taken as the owner. */
 function estimateTargets(entry: FilePlanned, peers: number): number {
   const details = readWorkDetails(entry);
   const { who = defaultTargetOf(details) } = entry;

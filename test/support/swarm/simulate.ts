@@ -11,7 +11,7 @@ import type { Swarm, SwarmPeer } from "./generate.ts";
 export interface SwarmResult {
   readonly lastMs: number;
   readonly boundMs: number;
-  /** The bytes that the holders sent in vain, as a fraction of the bytes that were needed. */
+  /** The wasted bytes that the holders sent, as a fraction of the bytes that were needed. */
   readonly wasted: number;
   readonly requestsPerChunk: number;
   /** Wrong bytes, failed downloads, exceeded limits and times below the bound. */

@@ -19,7 +19,7 @@ interface Read {
   reject(error: unknown): void;
 }
 
-/** Runs one message at a time. It has the oldest scans and at most one batch. */
+/** Runs one message at a time. A message has the oldest scans and at most one batch. */
 export class SharedReads {
   readonly #clock: Pick<Clock, "now">;
   readonly #patienceMs: number;

@@ -1,4 +1,4 @@
-// Carries out the fault `bandwidth`: sets the rates of the lines, and connects the peers to them.
+// Implements the fault `bandwidth`: sets the rates of the lines, and connects the peers to them.
 
 import { actor, type NodeId, nodeOf } from "../../../actors/mod.ts";
 import type { ActorSystem } from "../../../actors/runtime/mod.ts";
@@ -51,7 +51,7 @@ export class Bandwidth {
     this.#lines.setRates(rates);
   }
 
-  /** Connects a running peer, which may have got its arguments before the first fault. */
+  /** Connects a running peer, which may have received its arguments before the first fault. */
   connect(peer: string): void {
     const { system: { registry }, specs: { lines } } = this.#cluster;
     if (lines !== undefined) registry.via<WireProtocol>(peerName(peer)).tell.useLines(lines);

@@ -5,7 +5,7 @@ import type { Clock } from "../../../actors/mod.ts";
 import { nextIteration } from "../../sharing/mod.ts";
 
 const MAX_PAGES_AHEAD = 8;
-/** If a caller pauses for longer between two pages, the pages read in advance are outdated. */
+/** The pause between two pages after which the pages read in advance count as outdated. */
 const MAX_PAUSE_MS = 1_000;
 /** Enough for the pages in flight to more than 100 peers. */
 const MAX_REMEMBERED_CURSORS = 1_024;
@@ -17,7 +17,7 @@ export interface ListingPage {
   readonly start?: string;
 }
 
-/** Selects the page after `cursor`, or the page that comes `skip` pages later. */
+/** Selects the page after `cursor`, or the page that is `skip` pages later. */
 export type Position = [cursor: string, skip?: number];
 
 /** The pages that a reader has requested in advance. */
@@ -35,7 +35,7 @@ function keyOf(listing: string, cursor: string): string {
 export class PageReader<P extends ListingPage> {
   readonly #clock: Pick<Clock, "now">;
   readonly #cursorAfter: (page: P) => string;
-  /** By their listing and the cursor at the start of the first page. */
+  /** The requested pages, by their listing and the cursor at the start of the first page. */
   readonly #ahead = new Map<string, PagesAhead<P>>();
 
   constructor(clock: Pick<Clock, "now">, cursorAfter: (page: P) => string) {
@@ -92,7 +92,7 @@ export class PageServer {
   }
 
   /**
-   * Builds the page that comes `skip` pages after `cursor`. If the skipped pages are unknown, builds
+   * Builds the page that is `skip` pages after `cursor`. If the skipped pages are unknown, builds
    * an earlier page, which the reader recognizes by its `start`.
    *
    * @param listing distinguishes the listings that use the same cursors
