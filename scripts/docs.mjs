@@ -182,10 +182,15 @@ async function faults() {
 async function glossary() {
   /** @type {typeof import("../src/cli/explain/glossary.ts")} */
   const { GLOSSARY } = await load("cli/explain/glossary");
+  /** @type {typeof import("../src/p2p/cluster/faults/fault_table.ts")} */
+  const { FAULT_ROWS } = await load("p2p/cluster/faults/fault_table");
+  // The table of faults in docs/scenarios.md has the same descriptions.
+  const faultTexts = new Set(Object.values(FAULT_ROWS).map(({ description }) => description));
+  const isListed = (/** @type {{ text: string }} */ { text }) => !faultTexts.has(text);
   return Object.entries(GLOSSARY).map(([heading, words]) =>
     `## ${heading}\n\n` + table(
       ["Term", "Meaning", "See also"],
-      words.map(({ names: [usual, ...others], text, page }) => [
+      words.filter(isListed).map(({ names: [usual, ...others], text, page }) => [
         [`**${usual}**`, ...others].join(", "),
         text,
         `[${page.replace("how-to/", "").replaceAll("_", " ")}](${page}.md)`,
