@@ -1,6 +1,8 @@
 // Decides how much file data a connection may have in flight. The rest waits in the sender's
 // memory, where heartbeats and other messages can overtake it.
 
+import { JitterMeter, type Load } from "./jitter.ts";
+
 /** The target for how long a small message waits behind data in flight. */
 export const TARGET_QUEUE_DELAY_MS = 75;
 export const MAX_WINDOW_BYTES: number = 2 ** 24;
@@ -26,7 +28,7 @@ interface Marker {
   readonly position: number;
   readonly sentAt: number;
   /** The bytes in flight, the window, and the bytes of the current burst, all at `sentAt`. */
-  readonly inFlightBytes: number;
+  readonly load: Load;
   readonly windowBytes: number;
   readonly burstBytes: number;
 }
@@ -47,6 +49,10 @@ export class Uplink {
     return Math.max(this.#startBytes, this.minWindowBytes);
   }
 
+  get inFlightBytes(): number {
+    return [...this.sending].reduce((sum, window) => sum + window.inFlightBytes, 0);
+  }
+
   get minWindowBytes(): number {
     const share = MIN_TOTAL_WINDOW_BYTES / Math.max(1, this.sending.size);
     return Math.max(MIN_FRAME_BYTES, Math.floor(share));
@@ -65,12 +71,13 @@ export class Uplink {
 }
 
 /**
- * Keeps as much data in flight as the line delivers in the idle round-trip time plus
+ * Keeps as much data in flight as the line delivers in the idle round-trip time, its jitter and
  * {@linkcode TARGET_QUEUE_DELAY_MS}. All times are milliseconds on one monotonic clock.
  */
 export class SendWindow {
   readonly #uplink: Uplink;
   readonly #sendMarker: () => void;
+  readonly #jitter = new JitterMeter();
   /** The markers without an echo, oldest first. Echoes arrive in the same order. */
   readonly #markers: Marker[] = [];
   /** The number of those markers that were sent before the last restart. */
@@ -93,6 +100,10 @@ export class SendWindow {
     this.#mark(now);
   }
 
+  get inFlightBytes(): number {
+    return this.#sentBytes - this.#confirmedBytes;
+  }
+
   get #frameBytes(): number {
     return Math.max(MIN_FRAME_BYTES, Math.floor(this.#bytes / FRAMES_PER_WINDOW));
   }
@@ -103,7 +114,7 @@ export class SendWindow {
       this.#bytes = this.#uplink.startWindowBytes;
       this.#confirmedBytes = this.#markedBytes = this.#sentBytes;
     }
-    const hasRoom = this.#sentBytes - this.#confirmedBytes < this.#bytes;
+    const hasRoom = this.inFlightBytes < this.#bytes;
     if (hasRoom && this.#idleRoundTripMs < Infinity) return this.#frameBytes;
     // The line has drained after a restart, or the window has shrunk below the unmarked bytes.
     if (this.#markers.length === 0) this.#mark(now);
@@ -121,14 +132,14 @@ export class SendWindow {
 
   #mark(now: number): void {
     this.#markedBytes = this.#sentBytes;
+    this.#uplink.sending.add(this);
     this.#markers.push({
       position: this.#sentBytes,
       sentAt: now,
-      inFlightBytes: this.#sentBytes - this.#confirmedBytes,
+      load: { connectionBytes: this.inFlightBytes, uplinkBytes: this.#uplink.inFlightBytes },
       windowBytes: this.#bytes,
       burstBytes: this.#burst.bytes,
     });
-    this.#uplink.sending.add(this);
     this.#sendMarker();
   }
 
@@ -143,23 +154,25 @@ export class SendWindow {
   }
 
   #adjust(marker: Marker, now: number): void {
-    const { inFlightBytes, windowBytes, burstBytes, sentAt } = marker;
+    const { load, windowBytes, burstBytes, sentAt } = marker;
+    const inFlightBytes = load.connectionBytes;
     const roundTripMs = now - sentAt;
+    const jitterMs = this.#jitter.addSample(roundTripMs, load, now);
     const isFirstSample = this.#idleRoundTripMs === Infinity;
     this.#idleRoundTripMs = Math.min(this.#idleRoundTripMs, roundTripMs);
     if (isFirstSample) return;
-    const targetMs = this.#idleRoundTripMs + TARGET_QUEUE_DELAY_MS;
+    const targetMs = this.#idleRoundTripMs + jitterMs + TARGET_QUEUE_DELAY_MS;
     const deliveredBytesPerMs = inFlightBytes / roundTripMs;
     if (roundTripMs <= targetMs) {
       // The delivered rate is at most a window per round trip. The delay that a burst adds shows
-      // the speed of the line much sooner.
-      const lineBytesPerMs = burstBytes / (roundTripMs - this.#idleRoundTripMs);
+      // the speed of the line much sooner, although jitter can hide a part of that delay.
+      const lineBytesPerMs = burstBytes / (roundTripMs - this.#idleRoundTripMs + jitterMs);
       const bytesPerMs = Math.max(deliveredBytesPerMs, lineBytesPerMs / this.#uplink.sending.size);
       const bytes = Math.min(bytesPerMs * targetMs, inFlightBytes * CHANGE_PER_ROUND_TRIP.most);
       this.#bytes = Math.max(this.#bytes, Math.min(Math.floor(bytes), MAX_WINDOW_BYTES));
       this.#lastOnTarget = { at: now, windowBytes: this.#bytes };
     } else if (this.#lastOnTarget.at < sentAt) {
-      // The queue has lasted for a whole round trip, so it is neither a burst nor jitter.
+      // The queue has lasted for a whole round trip, so it is not a burst.
       const { minWindowBytes } = this.#uplink;
       const bytes = Math.max(
         deliveredBytesPerMs * targetMs,
