@@ -6,7 +6,7 @@ const MAX_JITTER_MS = 300;
 /** The sender's own bursts cause smaller variations, which its target for the queue allows. */
 const IGNORED_MS = 75;
 /** The time for which a slow round trip is compared with later ones, and an estimate's half-life. */
-const MEMORY_MS = 4_000;
+const MEMORY_MS = 8_000;
 
 /** The bytes in flight at the start of a round trip. */
 export interface Load {

@@ -10,7 +10,7 @@ import type { Address } from "./address.ts";
 import { addressText, parseAddress, resolveAddress, unreachableError } from "./address.ts";
 import type { Lane, Link, Transport } from "./transport.ts";
 import { NetworkError } from "../errors.ts";
-import { INITIAL_WINDOW_BYTES } from "./flow_control.ts";
+import { INITIAL_WINDOW_BYTES, type SharedLine } from "./flow_control.ts";
 import { Libp2pLink } from "./libp2p_link.ts";
 import { type ListenOptions, ListenSockets, MdnsDiscovery, type Multicast } from "./listeners.ts";
 import { lazyNoiseEncrypter } from "./noise.ts";
@@ -134,7 +134,7 @@ export async function createLibp2pTransport(
   }
   return new Libp2pTransport(node, {
     listeners,
-    uplink: new Uplink(startsWide ? INITIAL_WINDOW_BYTES : undefined),
+    line: { uplink: new Uplink(startsWide ? INITIAL_WINDOW_BYTES : undefined), senders: new Set() },
     relay: new Relay(node, upgrader, { utils, multiaddr }, CONNECT_TIMEOUT_MS),
     discovery: multicast && new MdnsDiscovery(multicast, `${net}`, `${node.peerId}`, listeners),
     async dial(address, signal) {
@@ -154,7 +154,7 @@ function toMultiaddrText({ host, port }: Address): string {
 
 interface TransportHelpers {
   readonly listeners: ListenSockets;
-  readonly uplink: Uplink;
+  readonly line: SharedLine;
   readonly relay: Relay;
   readonly discovery: MdnsDiscovery | undefined;
   dial(address: Address, signal: AbortSignal): Promise<Connection>;
@@ -222,7 +222,7 @@ class Libp2pTransport implements Transport {
     }
     this.#halfOpen.delete(connection.id);
     this.#linked.add(connection);
-    this.#accept(new Libp2pLink(this.key, connection, { messages, chunks }, this.#parts.uplink));
+    this.#accept(new Libp2pLink(this.key, connection, { messages, chunks }, this.#parts.line));
   }
 
   async connect(text: string, signal: AbortSignal): Promise<Link> {
@@ -264,7 +264,7 @@ class Libp2pTransport implements Transport {
       const messages = await connection.newStream(STREAMS.messages, { signal });
       const chunks = await connection.newStream(STREAMS.chunks, { signal });
       this.#linked.add(connection);
-      return new Libp2pLink(this.key, connection, { messages, chunks }, this.#parts.uplink);
+      return new Libp2pLink(this.key, connection, { messages, chunks }, this.#parts.line);
     } catch (cause) {
       connection.abort(cause as Error);
       // Use the problem code `silent`, which counts as temporary, so that the connection is

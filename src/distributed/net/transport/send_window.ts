@@ -19,8 +19,15 @@ const FUTILE_SHRINK = 0.25;
 const BURST_MS = 2;
 /** After this time without data, the line may be slower or busier, so the window starts over. */
 const IDLE_MS = 5_000;
-/** The shortest interval between two calls of {@linkcode SendWindow.restart} by an uplink. */
-const RESTART_INTERVAL_MS = 5_000;
+/** A delay that exceeds both durations in spite of a small window causes a restart. */
+const RESTART_AFTER = { ms: 2_000, roundTrips: 8 };
+
+/** Sends a window's signals to the other end of its connection. */
+export interface Signals {
+  sendMarker(): void;
+  /** Reports a restart, because the cause may be other senders to the same machine. */
+  reportRestart(): void;
+}
 
 /** A ping that follows data. Its echo confirms that the data has arrived. */
 interface Marker {
@@ -38,7 +45,6 @@ export class Uplink {
   /** The windows that await the echo of a marker. */
   readonly sending: Set<SendWindow> = new Set();
   readonly #startBytes: number;
-  #restartedAt = -Infinity;
 
   /** @param startBytes the window of a new or idle connection. Default: the smallest window. */
   constructor(startBytes: number = 0) {
@@ -63,9 +69,7 @@ export class Uplink {
    * longer path, another program, or this machine's other connections. All windows restart together,
    * so that none takes the queue of the others for the length of its path and adds to that queue.
    */
-  restartWindows(now: number): void {
-    if (now < this.#restartedAt + RESTART_INTERVAL_MS) return;
-    this.#restartedAt = now;
+  restartWindows(): void {
     for (const window of this.sending) window.restart();
   }
 }
@@ -76,7 +80,7 @@ export class Uplink {
  */
 export class SendWindow {
   readonly #uplink: Uplink;
-  readonly #sendMarker: () => void;
+  readonly #signals: Signals;
   readonly #jitter = new JitterMeter();
   /** The markers without an echo, oldest first. Echoes arrive in the same order. */
   readonly #markers: Marker[] = [];
@@ -94,9 +98,9 @@ export class SendWindow {
   #lastOnTarget = { at: -Infinity, windowBytes: 0 };
 
   /** Sends a first marker, which measures the idle round-trip time. */
-  constructor(uplink: Uplink, sendMarker: () => void, now: number) {
+  constructor(uplink: Uplink, signals: Signals, now: number) {
     this.#uplink = uplink;
-    this.#sendMarker = sendMarker;
+    this.#signals = signals;
     this.#mark(now);
   }
 
@@ -140,7 +144,7 @@ export class SendWindow {
       windowBytes: this.#bytes,
       burstBytes: this.#burst.bytes,
     });
-    this.#sendMarker();
+    this.#signals.sendMarker();
   }
 
   /** Records the echo of the oldest marker, and adjusts the window. */
@@ -160,7 +164,10 @@ export class SendWindow {
     const jitterMs = this.#jitter.addSample(roundTripMs, load, now);
     const isFirstSample = this.#idleRoundTripMs === Infinity;
     this.#idleRoundTripMs = Math.min(this.#idleRoundTripMs, roundTripMs);
-    if (isFirstSample) return;
+    if (isFirstSample) {
+      this.#lastOnTarget = { at: now, windowBytes: 0 };
+      return;
+    }
     const targetMs = this.#idleRoundTripMs + jitterMs + TARGET_QUEUE_DELAY_MS;
     const deliveredBytesPerMs = inFlightBytes / roundTripMs;
     if (roundTripMs <= targetMs) {
@@ -180,15 +187,22 @@ export class SendWindow {
       );
       this.#bytes = Math.max(minWindowBytes, Math.min(Math.floor(bytes), this.#bytes));
       const futileBytes = Math.max(minWindowBytes, this.#lastOnTarget.windowBytes * FUTILE_SHRINK);
-      if (windowBytes <= futileBytes) this.#uplink.restartWindows(now);
+      const patienceMs = Math.max(RESTART_AFTER.ms, RESTART_AFTER.roundTrips * roundTripMs);
+      if (windowBytes <= futileBytes && now > this.#lastOnTarget.at + patienceMs) {
+        this.#uplink.restartWindows();
+        this.#signals.reportRestart();
+      }
     }
   }
 
-  /** Lets the line drain, measures the idle round-trip time again, and starts with a small window. */
+  /**
+   * Lets the line drain, measures the idle round-trip time again, and starts with a small window.
+   * Has no effect if no data is in flight.
+   */
   restart(): void {
+    if (this.#markers.length === 0) return;
     this.#bytes = this.#uplink.minWindowBytes;
     this.#idleRoundTripMs = Infinity;
-    this.#lastOnTarget.windowBytes = 0;
     this.#staleMarkers = this.#markers.length;
   }
 

@@ -7,8 +7,16 @@ import type { Connection, Stream } from "@libp2p/interface";
 import type { AbstractStream } from "@libp2p/utils";
 import type { Lane } from "./transport.ts";
 
-/** The ping ID of each lane's markers. yamux numbers its own pings from 0, and echoes any ID. */
-const MARKER_IDS: Readonly<Record<Lane, number>> = { chunks: 2 ** 32 - 1, messages: 2 ** 32 - 2 };
+/** A marker follows the data of a lane, reports a window's restart, or requests a restart. */
+type MarkerKind = Lane | "restarted" | "restart";
+
+/** The ping ID of each kind of marker. yamux numbers its own pings from 0, and echoes any ID. */
+const MARKER_IDS: Readonly<Record<MarkerKind, number>> = {
+  chunks: 2 ** 32 - 1,
+  messages: 2 ** 32 - 2,
+  restarted: 2 ** 32 - 3,
+  restart: 2 ** 32 - 4,
+};
 const ACK_FLAG = 2;
 const HEADER = { bytes: 12, streamIdOffset: 4 };
 
@@ -48,22 +56,20 @@ export async function ping(connection: Connection): Promise<void> {
 
 /**
  * Returns a function that sends a marker, which is a ping of which several can be in flight.
- *
- * @param onEcho called when a marker of this end has returned
- * @param onMarker called when a marker of the other end has arrived
+ * `onEcho` is called when a marker of this end has returned, and `onMarker` when a marker of the
+ * other end has arrived.
  */
 export function useMarkers(
   connection: Connection,
-  lane: Lane,
-  onEcho: () => void,
-  onMarker?: () => void,
+  kind: MarkerKind,
+  { onEcho, onMarker }: { readonly onEcho?: () => void; readonly onMarker?: () => void },
 ): () => void {
-  const id = MARKER_IDS[lane];
+  const id = MARKER_IDS[kind];
   const muxer = muxerOf(connection);
   const handlePing = muxer.handlePing.bind(muxer);
   muxer.handlePing = (header) => {
     if (header.length !== id) return handlePing(header);
-    if (header.flag === ACK_FLAG) return onEcho();
+    if (header.flag === ACK_FLAG) return onEcho?.();
     handlePing(header);
     onMarker?.();
   };

@@ -6,6 +6,7 @@ import { test } from "node:test";
 import type { Libp2pLink } from "../../../../src/distributed/net/transport/libp2p_link.ts";
 import { createLibp2pTransport } from "../../../../src/distributed/net/transport/libp2p_transport.ts";
 import type { Lane, Link } from "../../../../src/distributed/net/transport/transport.ts";
+import { useMarkers } from "../../../../src/distributed/net/transport/yamux_internals.ts";
 import { Line } from "../../../support/line.ts";
 
 const KIB = 1_024;
@@ -126,6 +127,17 @@ test("connections that start to send together put only a few KiB each on the lin
   await Promise.resolve();
   for (const { sender } of network.pairs) assert.ok(sender.queuedBytes! >= 284 * KIB);
   await Promise.all(received);
+});
+
+test("a machine asks all its senders to restart their windows when one reports a restart", async () => {
+  await using network = await connectOverLine(3);
+  for (const { sender } of network.pairs) sender.receive(() => {});
+  const clients = network.pairs.map(({ receiver }) => (receiver as Libp2pLink).connection);
+  const asked = clients.map((connection, index) =>
+    new Promise((resolve) => useMarkers(connection, "restart", { onMarker: () => resolve(index) }))
+  );
+  useMarkers(clients[0]!, "restarted", {})();
+  assert.deepEqual(await Promise.all(asked), [0, 1, 2]);
 });
 
 test("flushed() resolves when earlier data has left, or when the link closes", async () => {

@@ -5,7 +5,7 @@ import { SendWindow, Uplink } from "../../../../src/distributed/net/transport/se
 /** One Mbit/s in bytes per millisecond. */
 export const MBIT = 125;
 
-/** A line in virtual time, whose queue the connections of one machine share. */
+/** A line in virtual time, whose queue several connections share. */
 export class VirtualLine {
   now = 0;
   longestQueueMs = 0;
@@ -14,7 +14,10 @@ export class VirtualLine {
   roundTripMs: number;
   /** Returns the additional delay of an echo that is due at the time `at`. */
   jitterMs = (_at: number): number => 0;
+  /** Whether the connections come from separate machines, and end at one machine. */
+  isDownlink = false;
   readonly #uplink: Uplink;
+  readonly #windows: SendWindow[] = [];
   /** The echoes on their way, in the order of their arrival. */
   readonly #echoes: { readonly at: number; readonly arrive: () => void }[] = [];
   #freeAt = 0;
@@ -34,11 +37,15 @@ export class VirtualLine {
         window.addEcho(this.now);
         send(0);
       };
-      const due = Math.max(this.#freeAt, this.now) + this.roundTripMs;
-      const at = Math.max(due + this.jitterMs(due), this.#echoes.at(-1)?.at ?? 0);
-      this.#echoes.push({ at, arrive });
+      this.#afterRoundTrip(arrive);
     };
-    const window = new SendWindow(this.#uplink, sendMarker, this.now);
+    const reportRestart = (): void =>
+      this.#afterRoundTrip(() => {
+        for (const each of this.isDownlink ? this.#windows : [window]) each.restart();
+      });
+    const uplink = this.isDownlink ? new Uplink() : this.#uplink;
+    const window: SendWindow = new SendWindow(uplink, { sendMarker, reportRestart }, this.now);
+    this.#windows.push(window);
     const sendFrame = (): number => {
       const bytes = Math.min(window.nextFrameBytes(this.now), connection.unsentBytes);
       if (bytes === 0) return 0;
@@ -56,6 +63,12 @@ export class VirtualLine {
       while (connection.unsentBytes > 0 && sendFrame() > 0);
     }
     return connection;
+  }
+
+  #afterRoundTrip(arrive: () => void): void {
+    const due = Math.max(this.#freeAt, this.now) + this.roundTripMs;
+    const at = Math.max(due + this.jitterMs(due), this.#echoes.at(-1)?.at ?? 0);
+    this.#echoes.push({ at, arrive });
   }
 
   advance(ms: number): void {
