@@ -1,6 +1,7 @@
 // Records the downloads that a run requests, through its workload or directly on the cluster.
 
 import { toError } from "../../../actors/mod.ts";
+import { STOP_SIGNALS } from "../../../p2p/cluster/events/next_event.ts";
 import type { Cluster, PeerHandle } from "../../../p2p/cluster/mod.ts";
 import type { SeenDownload } from "../../results/observations.ts";
 import type { Writable } from "../faults/fired_faults.ts";
@@ -26,7 +27,8 @@ export class DownloadLog {
 
   /**
    * Records a request, and calls `download`, which fills in the outcome. A request that joins the
-   * peer's running download of the same file fetches nothing, so it is marked as `already`.
+   * peer's running download of the same file fetches nothing, so it is marked as `already`, unless
+   * it completes the file after the earlier request has failed.
    */
   async record<T>(
     peer: string,
@@ -42,12 +44,18 @@ export class DownloadLog {
       return await download(seen);
     } finally {
       this.#running.delete(seen);
+      const hasTakenOver = joined?.failed !== undefined && !this.#running.has(joined);
+      if (hasTakenOver && seen.done !== undefined) delete seen.already;
     }
   }
 
   /** Returns a view of `cluster` whose peers record their downloads here. */
   observe(cluster: Cluster): Cluster {
-    return withMethods(cluster, { peer: (target) => this.#observePeer(cluster.peer(target)) });
+    const view = withMethods(cluster, {
+      peer: (target) => this.#observePeer(cluster.peer(target)),
+    });
+    STOP_SIGNALS.set(view, STOP_SIGNALS.get(cluster)!);
+    return view;
   }
 
   #observePeer(handle: PeerHandle): PeerHandle {

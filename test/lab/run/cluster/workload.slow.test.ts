@@ -7,6 +7,7 @@ import {
   summarise,
   type TraceLine,
 } from "../../../../src/lab.ts";
+import { nextEvent } from "../../../../src/mod.ts";
 import { keyedRandom } from "../../../../src/actors/mod.ts";
 import { planArrivals } from "../../../../src/lab/run/cluster/arrivals.ts";
 
@@ -160,6 +161,20 @@ describe("departures", () => {
     assertBetween(left["peer-2"] - Math.max(...times), 1_000, 1_200);
   });
 
+  test("follow a request that joins a running download", async () => {
+    const { left, done } = await run({
+      size: "1MiB",
+      cluster: "limits: { up: 256KiB/s }",
+      work: [
+        "{ at: 1s, do: download, who: 2, file: f }",
+        "{ at: 2s, do: download, who: [1, 2], file: f, leave: true }",
+        "{ at: 2s, do: download, who: 1, file: f, leave: true }",
+      ],
+    });
+    assert.deepEqual(Object.keys(left), ["peer-2"]);
+    assertBetween(left["peer-2"] - done["peer-2"], 0, 200);
+  });
+
   test("of the tracker are followed by a new agreement", async () => {
     const { schedule } = await parseScenario(`
 scenario: a
@@ -190,6 +205,20 @@ describe("the statistics of downloads", () => {
     assert.match(message, /^1 file downloaded for \d requests/);
   });
 
+  test("include a request that is repeated at once after a cancellation", async () => {
+    const { result } = await scenario("a", async (c) => {
+      await c.start({ peers: 2, limits: { upBytesPerSecond: 256 * KIB } });
+      c.do("addFile", "peer-1", { file: "f", size: 1_024 * KIB });
+      await c.sleep("1s");
+      const [peer, controller] = [c.cluster.peer(2), new AbortController()];
+      const first = peer.download("f", { signal: controller.signal });
+      await c.sleep("1s");
+      controller.abort();
+      await Promise.all([assert.rejects(first), peer.download("f")]);
+    }).run({ seed: 1, mode: "sim" });
+    assert.deepEqual(result.stats.downloads, { done: 1, failed: 1, bytes: 1_024 * KIB });
+  });
+
   test("include a file whose name begins with that of a folder in progress", async () => {
     const { result } = await scenario("a", async (c) => {
       await c.start({ peers: 2, limits: { upBytesPerSecond: 256 * KIB } });
@@ -216,5 +245,28 @@ describe("the statistics of downloads", () => {
     const bytes = (2 * 2_048 + 2 * 4) * KIB;
     assert.deepEqual(result.stats.downloads, { done: 2, failed: 1, bytes });
     assert.equal(result.stats.samples!["download.time"]!.values.length, 2);
+  });
+});
+
+describe("c.cluster", () => {
+  test("does not keep the workload from choosing a file whose download was cancelled", async () => {
+    const { result } = await scenario("a", async (c) => {
+      await c.start({ peers: 2, files: { perPeer: 1, size: KIB } });
+      const signal = AbortSignal.abort();
+      await assert.rejects(c.cluster.peer(2).download("peer-1-1.bin", { signal }));
+      c.do("download", "peer-2");
+      await c.sleep("1s");
+    }).run({ seed: 1, mode: "sim" });
+    assert.equal(result.stats.downloads.done, 1);
+  });
+
+  test("ends a wait for an event when the run ends", async () => {
+    let code: unknown;
+    await scenario("a", async (c) => {
+      await c.start({ peers: 2 });
+      nextEvent(c.cluster, "download.done", { timeout: Infinity })
+        .catch((error) => code = error.code);
+    }).run({ seed: 1, mode: "sim" });
+    assert.equal(code, "system_closed");
   });
 });
