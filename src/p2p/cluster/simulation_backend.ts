@@ -57,7 +57,14 @@ export class ClusterSimulationBackend implements ClusterBackend {
     this.peer = this.world.withSource({
       ...definition,
       init: (ctx, args: PeerArgs) =>
-        definition.init(ctx, { ...args, lines: () => this.#carryFor(ctx) }),
+        // A custom peer may send its arguments in a message, so the function is not enumerable.
+        definition.init(
+          ctx,
+          Object.defineProperty({ ...args }, "lines", {
+            value: () => this.#carryFor(ctx),
+            enumerable: false,
+          }),
+        ),
     });
     this.effects = new SimulatedFaults(this.world.controls, peerName);
   }

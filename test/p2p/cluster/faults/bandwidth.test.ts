@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { actor, createCluster } from "../../../../src/mod.ts";
 import { runSchedule, type TraceLine } from "../../../../src/lab/run/mod.ts";
 import { concretise } from "../../../../src/lab/run/faults/fired_faults.ts";
 import { parseScenario } from "../../../../src/lab/scenario/mod.ts";
@@ -23,6 +24,17 @@ it("a line carries a cancelled request's reply, and lets other messages pass", a
   assert.ok(cluster.time.now() - start < 200);
   await crowd.download("peer-3");
   assert.ok(cluster.time.now() - start >= 3_000);
+});
+
+it("a custom peer can pass its arguments to another actor", async () => {
+  const ids: string[] = [];
+  const helper = actor((_ctx, { id }: { id: string }) => ({ id: () => id }));
+  const peer = actor(async (ctx, args: { id: string }) => {
+    ids.push(await (await ctx.spawn(helper, args)).ask.id());
+    return {};
+  });
+  await using _ = await createCluster({ runtime: "simulation", peers: 2, peer: peer as never });
+  assert.deepEqual(ids.sort(), ["peer-1", "peer-2"]);
 });
 
 it("faults.begin() names an invalid rate", async () => {
