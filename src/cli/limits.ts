@@ -26,9 +26,10 @@ export function toTransferLimits({ up, down }: TypedLimits): TransferLimits {
   };
 }
 
-/** Returns a warning for each rate whose unit could mean bits or bytes. */
-export function warnAmbiguousLimits({ up = "", down = "" }: TypedLimits): string[] {
-  return [up, down].filter(isAmbiguousRate).map((rate) =>
+/** Returns a warning for each of `words` that is a rate whose unit could mean bits or bytes. */
+export function warnAmbiguousRates(words: readonly (string | undefined)[]): string[] {
+  const rates = words.filter((word): word is string => parseRate(word ?? "") !== undefined);
+  return rates.filter(isAmbiguousRate).map((rate) =>
     `${rate} is read as ${parseRate(rate)} bytes per second. ${AMBIGUOUS_RATE_HINT}`
   );
 }

@@ -16,13 +16,16 @@ async function open() {
   const told: Record<string, unknown>[] = [];
   cluster.on("*", ({ kind, data }) => void (kind.startsWith("fault.") && told.push(data)));
   const print = (text: string): void => void printed.push(text);
+  const notes: string[] = [];
+  const note = (text: string): void => void notes.push(text);
   const session = new ConsoleSession(
-    { cluster, faultCommands, print, region: { columns: 80 } } as unknown as SessionOptions,
+    { cluster, faultCommands, print, note, region: { columns: 80 } } as unknown as SessionOptions,
   );
   return {
     cluster,
     faultCommands,
     told,
+    notes,
     async type(line: string): Promise<string | undefined> {
       await fault.run(session, line.split(" ").filter(Boolean), new AbortController().signal);
       return printed.pop();
@@ -53,6 +56,13 @@ for (
     assert.deepEqual({ ...console.told[0], ...told }, console.told[0]);
   });
 }
+
+test("fault bandwidth warns of a unit that can mean bits or bytes", async () => {
+  await using console = await open();
+  await console.type("bandwidth 2 up 512kb/s down 1MB/s");
+  assert.equal(console.notes.length, 1);
+  assert.match(console.notes[0]!, /^512kb\/s is read as \d+ bytes per second\. A lowercase b/);
+});
 
 test("fault resign targets the tracker, and fault without arguments lists all faults", async () => {
   await using console = await open();

@@ -22,6 +22,7 @@ import { assessVoters, formatVoterWarnings, queryPeerStatuses } from "../../faul
 import type { RemoteCluster } from "../../control/remote_cluster.ts";
 import { socketNames } from "../../control/discovery.ts";
 import { UsageError } from "../../errors.ts";
+import { warnAmbiguousRates } from "../../limits.ts";
 import type { CliCommand } from "../command.ts";
 import { crashActorOr } from "./crash_actor.ts";
 import {
@@ -331,12 +332,17 @@ export const fault: CliCommand = {
       FAULT_DURATION_HELP,
     );
   },
-  run: clusterAction<DurationOption>((cluster, { for: forMs }, args) =>
-    verbs.injectFault(
-      cluster.faultCommands,
-      forMs === undefined ? args : [...args, "for", `${forMs}ms`],
-      cluster.peers[0]!,
-      (word) => resolvePeerArgument(word, cluster.view()),
-    )
-  ),
+  run: (options, context) =>
+    clusterAction<DurationOption>(async (cluster, { for: forMs }, args) => {
+      const report = await verbs.injectFault(
+        cluster.faultCommands,
+        forMs === undefined ? args : [...args, "for", `${forMs}ms`],
+        cluster.peers[0]!,
+        (word) => resolvePeerArgument(word, cluster.view()),
+      );
+      for (const warning of warnAmbiguousRates(args)) {
+        context.io.stderr.write(`${context.err.yellow(warning)}\n`);
+      }
+      return report;
+    })(options, context),
 };

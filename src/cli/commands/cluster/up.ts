@@ -27,7 +27,7 @@ import { checkClusterName, type ClusterControl, openControl } from "../../contro
 import { ConsoleError, errorText, UsageError } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { canRedraw } from "../../io.ts";
-import { warnAmbiguousLimits } from "../../limits.ts";
+import { warnAmbiguousRates } from "../../limits.ts";
 import { createLiveRegion, createProgressRegion } from "../../terminal/live_region.ts";
 import { clockStart, threadClock } from "../../../actors/runtime/threads/clock.ts";
 import { makeFolder } from "../../../actors/runtime/threads/disk/make_folder.ts";
@@ -57,7 +57,6 @@ import {
   resolveClusterOptions,
   toClusterPlan,
   toTimerSettings,
-  toTypedLimits,
   type UpOptions,
 } from "../../up/options.ts";
 import { describeShared, saveShareLayouts } from "../../up/shared.ts";
@@ -91,7 +90,7 @@ async function runUp(
 ): Promise<number> {
   const options = chooseProfile(parsed as unknown as UpOptions, context);
   const { io } = context;
-  for (const warning of warnAmbiguousLimits(toTypedLimits(options))) {
+  for (const warning of warnAmbiguousRates([options.uploadLimit, options.downloadLimit])) {
     io.stderr.write(`${context.err.yellow(warning)}\n`);
   }
   if (options.detach || options.tmux || options.terminals) {
