@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
 import { test } from "node:test";
 import { ON_DENO, troupe } from "../docs/troupe.ts";
 import { tempDir } from "../support/temp_dir.ts";
@@ -20,4 +22,14 @@ test("a command that Deno denies a permission names the missing flag", {
   assert.equal(code, 2, output);
   assert.match(output, /--allow-write/);
   assert.doesNotMatch(output, /bug in troupe/);
+});
+
+test("troupe check needs no access to system information", {
+  skip: !ON_DENO && "Node forbids nothing",
+}, async () => {
+  await using dir = await tempDir();
+  await writeFile(join(dir.path, "a.yaml"), "scenario: a\n");
+  const permissions = ["--allow-read", "--allow-env"];
+  const { code, output } = await troupe(["check", "a.yaml"], dir.path, { permissions });
+  assert.equal(code, 0, output);
 });

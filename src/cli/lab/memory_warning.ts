@@ -1,9 +1,16 @@
 // Warns of a scenario that needs more memory than this machine has.
 
+import { RUNTIME } from "../../actors/runtime/core/platform.ts";
 import { formatBytes } from "../../actors/util/units.ts";
 import type { Mode } from "../../lab/results/run_result.ts";
 import type { Problem } from "../../lab/scenario/problem.ts";
 import type { Schedule } from "../../lab/scenario/schedule.ts";
+
+declare const Deno: {
+  readonly permissions: {
+    querySync(permission: { name: "sys"; kind: string }): { readonly state: string };
+  };
+};
 
 /**
  * The estimate is rough, and the machine may swap, so the scenario is not rejected.
@@ -16,6 +23,7 @@ export async function warnOfMemory(
   mode: Mode = "sim",
   parallel: number = 1,
 ): Promise<Problem[]> {
+  if (!mayReadMemorySize()) return [];
   const { estimateMemory } = await import("../../lab/run/cluster/memory_estimate.ts");
   const { machineMemory } = await import("../../lab/run/run_workers.ts");
   const [needed, available] = [estimateMemory(schedule, mode), machineMemory()];
@@ -26,4 +34,10 @@ export async function warnOfMemory(
   const message = `each run needs about ${formatBytes(needed)} of memory with its downloads, but ` +
     `this machine has ${formatBytes(available)}. ${remedy}.`;
   return [{ file, line: 0, column: 0, message, text: "", length: 0 }];
+}
+
+/** A warning is no reason to demand a permission that the command does not otherwise need. */
+function mayReadMemorySize(): boolean {
+  return RUNTIME === "node" ||
+    Deno.permissions.querySync({ name: "sys", kind: "systemMemoryInfo" }).state === "granted";
 }
