@@ -22,6 +22,9 @@ const CHECK_INTERVAL_MS = SILENCE_TIMEOUT_MS / 2;
  */
 export type CatchUpDelay = OwnerDelay | "busy" | "silent";
 
+type CatchUpArgs = Parameters<PeerProtocol["catchUp"]>;
+type Reply = OwnerDelay | undefined;
+
 interface CatchUpOptions {
   readonly clock: Clock;
   readonly links: SlowLinks;
@@ -34,77 +37,53 @@ interface CatchUpOptions {
   readonly onWait: () => void;
 }
 
-/** The requests of one download to one peer. */
-export class CatchUp {
-  readonly #options: CatchUpOptions;
-  #state: "asking" | "waiting" | "ended" = "asking";
+/** @param name a file's name, or a folder's prefix, which is empty or ends with a slash */
+export async function askToCatchUp(
+  name: string,
+  { clock, links, id, ref, signal, isNeeded, onWait }: CatchUpOptions,
+): Promise<CatchUpDelay | undefined> {
+  const { probes } = links;
+  let [isWaiting, hasEnded] = [false, false];
 
-  constructor(options: CatchUpOptions) {
-    this.#options = options;
+  function ask(args: CatchUpArgs, timeout: number, stop: AbortSignal): Promise<Reply> {
+    const send: Send<Reply> = (peer) => peer.with({ timeout }).ask.catchUp(...args);
+    return links.request(id, ref, send, stop, REQUEST_LABELS.catchUp(name));
   }
 
-  /** @param name a file's name, or a folder's prefix, which is empty or ends with a slash */
-  async run(name: string): Promise<CatchUpDelay | undefined> {
-    const { links: { probes }, id, signal } = this.#options;
-    try {
-      if (probes.isOverdue(id) && !await unlessAborted(probes.responds(id), signal)) {
-        return "silent";
-      }
-      const isFolder = name === "" || name.endsWith("/");
-      return await (isFolder
-        ? this.#askWhileAlive([name], OWNER_HASHING_TIMEOUT_MS)
-        : this.#askAboutFile(name));
-    } catch {
-      if (this.#state === "waiting") return "busy";
-      return probes.isOverdue(id) ? "silent" : undefined;
-    } finally {
-      this.#state = "ended";
-    }
-  }
-
-  /** An owner reports a changed file early. A timeout therefore means that it scans other files. */
-  async #askAboutFile(name: string): Promise<OwnerDelay | undefined> {
-    const reply = await this.#ask([name], SILENCE_TIMEOUT_MS, this.#options.signal);
-    if (reply !== "disk") return reply;
-    return await this.#askWhileAlive([name, true], OWNER_DISK_TIMEOUT_MS);
-  }
-
-  #askWhileAlive(
-    args: Parameters<PeerProtocol["catchUp"]>,
-    timeout: number,
-  ): Promise<OwnerDelay | undefined> {
-    const { clock, id, signal } = this.#options;
+  function askWhileAlive(args: CatchUpArgs, timeout: number): Promise<Reply> {
     const startedAt = clock.now();
     return withExtendableTimeout(
       clock,
       CHECK_INTERVAL_MS,
       signal,
       () => new HolderStalledError(id, "a reply", clock.now() - startedAt),
-      (stop) => this.#ask(args, timeout, stop),
-      async () => await this.#keepWaiting(startedAt) ? CHECK_INTERVAL_MS : 0,
+      (stop) => ask(args, timeout, stop),
+      async () => await keepWaiting(startedAt) ? CHECK_INTERVAL_MS : 0,
     );
   }
 
-  async #keepWaiting(askedAt: number): Promise<boolean> {
-    const { links, id, isNeeded, onWait } = this.#options;
-    if (this.#state === "waiting") return await links.probes.responds(id);
+  async function keepWaiting(askedAt: number): Promise<boolean> {
+    if (isWaiting) return await probes.responds(id);
     // No probes accompany a request to another machine, so its silence counts from the request.
-    if (links.isRemote(id)) links.probes.suspect(id, askedAt);
-    const isBusy = await links.probes.responds(id) && await isNeeded();
-    if (!isBusy || this.#state === "ended") return false;
-    this.#state = "waiting";
+    if (links.isRemote(id)) probes.suspect(id, askedAt);
+    const isBusy = await probes.responds(id) && await isNeeded();
+    if (!isBusy || hasEnded) return false;
+    isWaiting = true;
     onWait();
     return true;
   }
 
-  #ask(
-    args: Parameters<PeerProtocol["catchUp"]>,
-    timeout: number,
-    signal: AbortSignal,
-  ): Promise<OwnerDelay | undefined> {
-    const { links, id, ref } = this.#options;
-    const send: Send<OwnerDelay | undefined> = (peer) =>
-      peer.with({ timeout }).ask.catchUp(...args);
-    return links.request(id, ref, send, signal, REQUEST_LABELS.catchUp(args[0]));
+  try {
+    if (probes.isOverdue(id) && !await unlessAborted(probes.responds(id), signal)) return "silent";
+    const isFolder = name === "" || name.endsWith("/");
+    if (isFolder) return await askWhileAlive([name], OWNER_HASHING_TIMEOUT_MS);
+    // An owner reports a changed file early. A timeout therefore means that it scans other files.
+    const reply = await ask([name], SILENCE_TIMEOUT_MS, signal);
+    return reply === "disk" ? await askWhileAlive([name, true], OWNER_DISK_TIMEOUT_MS) : reply;
+  } catch {
+    if (isWaiting) return "busy";
+    return probes.isOverdue(id) ? "silent" : undefined;
+  } finally {
+    hasEnded = true;
   }
 }

@@ -1,6 +1,6 @@
 // Runs the downloads of single files, and lets concurrent requests for one file share a transfer.
 
-import { withTimeout } from "../../../actors/clock.ts";
+import { unlessAborted } from "../../../actors/clock.ts";
 import { IncompleteError, NoHolderError } from "../../sharing/mod.ts";
 import { DOWNLOAD_FOLDER_NUMBER } from "../index/shared_folders.ts";
 import type { DownloadRequest, Found } from "../protocol.ts";
@@ -13,21 +13,14 @@ import {
 } from "./download_context.ts";
 import {
   FileTransfer,
+  type FolderFileOptions,
   onlyHolderOf,
-  type ProgressListener,
   type Requester,
 } from "./file_transfer.ts";
 import { GrowthMonitor } from "./growth_monitor.ts";
 import { Repairs } from "./repairs.ts";
 import type { ChosenVersion, ResolvedVersion } from "./resolve_version.ts";
 import { VersionLookup } from "./version_lookup.ts";
-
-interface FolderFileOptions {
-  /** Called with the number of bytes that have arrived. */
-  readonly onDone: (bytes: number) => void;
-  /** Whether the file is in a followed folder, where syncing already detects a growing source. */
-  readonly followed: boolean;
-}
 
 /** Finds a file's holders through the tracker, fetches from them directly, and shares the file. */
 export class FileTransfers {
@@ -107,16 +100,9 @@ export class FileTransfers {
     signal: AbortSignal | undefined,
     folder?: FolderFileOptions,
   ): Requester {
-    const { onDone = () => {}, followed = false } = folder ?? {};
     const controller = new AbortController();
     const stop = createStopSignal(this.#context.ctx, controller, signal);
-    return {
-      controller,
-      signal: stop,
-      listener: { transfer, onDone },
-      followed,
-      isPartOfFolder: folder !== undefined,
-    };
+    return { transfer, controller, signal: stop, folder };
   }
 
   /**
@@ -134,19 +120,14 @@ export class FileTransfers {
     const path = await sharedFiles.find(found.fileId, name);
     if (
       path !== undefined &&
-      (!requester.isPartOfFolder || sharedFiles.folders.nameIn(DOWNLOAD_FOLDER_NUMBER, path))
+      (requester.folder === undefined || sharedFiles.folders.nameIn(DOWNLOAD_FOLDER_NUMBER, path))
     ) {
       return createExistingResult({ ...found, name: name ?? found.name }, path);
     }
     for (;;) {
       const running = this.#findRunning(found.fileId);
       if (running === undefined) break;
-      const done = await this.#joinTransfer(
-        running,
-        requester.listener,
-        onlyHolderOf(request),
-        requester.signal,
-      );
+      const done = await this.#joinTransfer(running, requester, onlyHolderOf(request));
       if (done !== undefined && (name ?? done.name) === done.name) return done;
     }
     const repair = this.repairs.getRunning(found.fileId);
@@ -172,7 +153,7 @@ export class FileTransfers {
 
   /** Returns whether the file is being downloaded or may still be available from a peer. */
   async isWanted(fileId: string): Promise<boolean> {
-    if (this.#findRunning(fileId) !== undefined) return true;
+    if (this.isDownloading(fileId)) return true;
     const { found, complete } = await this.#context.finder.find(fileId, () => false);
     return found.length > 0 || !complete;
   }
@@ -193,7 +174,7 @@ export class FileTransfers {
   }
 
   /**
-   * Waits for a download that another request started, and forwards its progress to `listener`.
+   * Waits for a download that another request started, and forwards its progress to `joiner`.
    *
    * Returns `undefined` if the caller should start its own download. That is the case if the other
    * download was cancelled. It is also the case if that download failed and the two requests differ
@@ -201,19 +182,19 @@ export class FileTransfers {
    */
   async #joinTransfer(
     { result, requester, request, listeners, found }: FileTransfer,
-    listener: ProgressListener,
+    joiner: Requester,
     wanted: string | undefined,
-    stop: AbortSignal,
   ): Promise<Downloaded | undefined> {
-    listeners.add(listener);
+    const { signal } = joiner;
+    listeners.add(joiner);
     try {
-      return await withTimeout(this.#context.ctx.clock, result, { signal: stop });
+      return await unlessAborted(result, signal);
     } catch (error) {
-      if (stop.aborted) throw createAbortedError(this.#context, found.name, stop);
+      if (signal.aborted) throw createAbortedError(this.#context, found.name, signal);
       if (!requester.signal.aborted && onlyHolderOf(request) === wanted) throw error;
       return undefined;
     } finally {
-      listeners.delete(listener);
+      listeners.delete(joiner);
     }
   }
 

@@ -11,6 +11,7 @@ import {
   matchesChunkHash,
   readManifest,
 } from "../../sharing/mod.ts";
+import { sameBytes } from "../../sharing/encodings.ts";
 import type { Found } from "../protocol.ts";
 import { provenanceOf } from "../sync/local_copy.ts";
 import type { DownloadContext } from "./download_context.ts";
@@ -116,13 +117,19 @@ export class GrowthMonitor {
 
   /** Downloads the rest if the source only appended data. Returns whether to stop monitoring. */
   async #checkAndComplete({ file, name, end }: MonitoredFile): Promise<boolean> {
-    const { ctx, sharedFiles, emit } = this.#context;
+    const { ctx, holders, sharedFiles, emit } = this.#context;
     const local = sharedFiles.holder.find(file.fileId, name);
     if (local === undefined) return true;
     const newer = await findNewerVersion(this.#context, file);
     if (newer === undefined) return ctx.clock.wall() >= end;
-    const complete = await fetchManifest(this.#context, newer);
-    const grew = complete !== undefined && await isPrefixOf(this.#context, local, complete, newer);
+    const [holder, { fileId }] = [newer.holders[0]!, newer];
+    const reply = holders.links.query(
+      holder,
+      holders.ref(holder),
+      (ref) => ref.ask.manifest(fileId),
+    );
+    const complete = readManifest(await reply, fileId, ctx.hashing);
+    const grew = await isPrefixOf(this.#context, local, complete, holder);
     if (grew) {
       await this.#repairs.run(
         { file: local.file, manifest: complete },
@@ -133,7 +140,7 @@ export class GrowthMonitor {
     }
     emit(grew ? "file.completed" : "file.outdated", { name, size: newer.size });
     // The source may keep growing.
-    if (grew) this.follow({ ...file, fileId: newer.fileId }, name, complete.mtime);
+    if (grew) this.follow({ ...file, fileId }, name, complete.mtime);
     return true;
   }
 }
@@ -154,53 +161,28 @@ async function findNewerVersion(
   })).find(({ holders }) => holders.length > 0);
 }
 
-/** Returns `undefined` if the version has no holder. */
-async function fetchManifest(
-  { ctx, holders }: DownloadContext,
-  { fileId, holders: [holder] }: Found,
-): Promise<Manifest | undefined> {
-  if (holder === undefined) return undefined;
-  const reply = holders.links.query(holder, holders.ref(holder), (ref) => ref.ask.manifest(fileId));
-  return readManifest(await reply, fileId, ctx.hashing);
-}
-
 /** Returns whether the file `local` is a strict prefix of the file that `complete` describes. */
 async function isPrefixOf(
-  context: DownloadContext,
-  local: HeldFile,
-  complete: Manifest,
-  source: Found,
-): Promise<boolean> {
-  const { ctx } = context;
-  const { file } = local;
-  const { size, chunkSize, chunks } = complete;
-  const count = Math.floor(file.size / chunkSize);
-  if (size <= file.size) return false;
-  const prefix = await buildManifest(ctx, file, { chunkSize, signal: ctx.signal });
-  return prefix.chunks.subarray(0, count * HASH_BYTES).every((byte, i) => byte === chunks[i]) &&
-    (file.size === count * chunkSize ||
-      await isPrefixOfChunk(context, local, complete, source, count));
-}
-
-/**
- * Returns whether the local file's last, incomplete chunk equals the start of chunk `index` of the
- * longer file `complete`. That chunk must be downloaded for the comparison, because a hash cannot
- * verify part of a chunk.
- */
-async function isPrefixOfChunk(
   { ctx, holders }: DownloadContext,
   { file }: HeldFile,
   complete: Manifest,
-  { fileId, holders: [holder] }: Found,
-  index: number,
+  holder: string,
 ): Promise<boolean> {
-  const { size, chunkSize } = complete;
+  const { fileId, size, chunkSize, chunks } = complete;
+  if (size <= file.size) return false;
+  const index = Math.floor(file.size / chunkSize);
+  const local = await buildManifest(ctx, file, { chunkSize, signal: ctx.signal });
+  const length = index * HASH_BYTES;
+  if (!sameBytes(local.chunks.subarray(0, length), chunks.subarray(0, length))) return false;
+  if (file.size === index * chunkSize) return true;
+  // The local file ends within chunk `index`. That chunk must be downloaded for the comparison,
+  // because a hash cannot verify part of a chunk.
   const buffer = new ArrayBuffer(chunkSize);
-  const reply = await holders.ports(fileId, undefined).fetch(holder!, index, buffer, ctx.signal);
+  const reply = await holders.ports(fileId, undefined).fetch(holder, index, buffer, ctx.signal);
   const chunk = new Uint8Array(reply).subarray(0, chunkLength(size, chunkSize, index));
   if (!matchesChunkHash(ctx.hashing, complete, index, chunk)) return false;
   const prefix = new Uint8Array(file.size - index * chunkSize);
   await using open = await ctx.disk.open(file.path, "read");
   return await open.read(prefix, index * chunkSize) === prefix.length &&
-    prefix.every((byte, i) => byte === chunk[i]);
+    sameBytes(prefix, chunk.subarray(0, prefix.length));
 }

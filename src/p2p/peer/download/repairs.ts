@@ -35,49 +35,43 @@ export class Repairs {
    * @param source the remote version to record as the file's source if `placement` is `"longer"`
    * @throws NoHolderError, IncompleteError, or any other download error
    */
-  async run(
-    damaged: HeldFile,
+  run(
+    { file, manifest }: HeldFile,
     placement: "in place" | "longer" | "beside",
     signal: AbortSignal,
     source?: Provenance,
   ): Promise<string> {
-    const { fileId } = damaged.manifest;
-    const repaired = this.#waitForDownload(fileId).then(() =>
-      this.#run(damaged, placement, signal, source)
-    );
-    this.#running.set(fileId, repaired.then(() => {}, () => {}));
-    return await repaired.finally(() => this.#running.delete(fileId));
-  }
-
-  /** Returns the path of the result. */
-  async #run(
-    { file, manifest }: HeldFile,
-    placement: "in place" | "longer" | "beside",
-    signal: AbortSignal,
-    source: Provenance | undefined,
-  ): Promise<string> {
     const { ctx, holders, sharedFiles, slots, limit } = this.#context;
     const { clock, disk, hashing, random } = ctx;
     const { fileId } = manifest;
-    using _slot = await slots.acquire(0, signal);
-    const { folder, name } = sharedFiles.folders.splitAtRoot(file.path);
-    const run = download({
-      clock,
-      disk,
-      hashing,
-      random: random.stream(`repair ${fileId}`),
-      fileId,
-      name,
-      folder,
-      ...(placement !== "beside" && { repair: file }),
-      keepReplaced: placement === "in place",
-      manifest,
-      holders: [],
-      signal: AbortSignal.any([signal, ctx.signal]),
-      ...holders.ports(fileId, undefined),
-      throttle: limit.throttle,
-      onSaved: (saved) => sharedFiles.add(saved.path, saved.name, manifest, source),
+    return this.#runExclusively(fileId, async () => {
+      using _slot = await slots.acquire(0, signal);
+      const { folder, name } = sharedFiles.folders.splitAtRoot(file.path);
+      const run = download({
+        clock,
+        disk,
+        hashing,
+        random: random.stream(`repair ${fileId}`),
+        fileId,
+        name,
+        folder,
+        ...(placement !== "beside" && { repair: file }),
+        keepReplaced: placement === "in place",
+        manifest,
+        holders: [],
+        signal: AbortSignal.any([signal, ctx.signal]),
+        ...holders.ports(fileId, undefined),
+        throttle: limit.throttle,
+        onSaved: (saved) => sharedFiles.add(saved.path, saved.name, manifest, source),
+      });
+      return (await run.done).path;
     });
-    return (await run.done).path;
+  }
+
+  /** Registers `repair` at once, and starts it when no download of `fileId` is running. */
+  async #runExclusively(fileId: string, repair: () => Promise<string>): Promise<string> {
+    const repaired = this.#waitForDownload(fileId).then(repair);
+    this.#running.set(fileId, repaired.then(() => {}, () => {}));
+    return await repaired.finally(() => this.#running.delete(fileId));
   }
 }

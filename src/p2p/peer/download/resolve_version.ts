@@ -89,9 +89,9 @@ function selectNewestCopies(versions: readonly Found[], refused: Found | undefin
 }
 
 /**
- * Restricts `found` to the versions that the peer `holder` has, and makes that peer their only
- * source. Includes versions that the original owner has deleted. Returns `found` unchanged if
- * `holder` is `undefined`.
+ * Restricts `found` to the versions that the peer `holder` has in whole or in part, and makes that
+ * peer their only source. Includes versions that the original owner has deleted. Returns `found`
+ * unchanged if `holder` is `undefined`.
  *
  * @param keepsOthers whether the other holders of those versions remain listed
  */
@@ -101,13 +101,9 @@ export function filterByHolder(
   keepsOthers: boolean = false,
 ): readonly Found[] {
   if (holder === undefined) return found;
-  return found.filter((file) => holds(holder, file))
+  return found
+    .filter(({ holders, partial }) => holders.includes(holder) || partial?.[holder] !== undefined)
     .map(({ gone: _gone, ...file }) => keepsOthers ? file : { ...file, holders: [holder] });
-}
-
-/** Returns whether the peer `holder` has all or part of the file. */
-function holds(holder: string, { holders, partial }: Found): boolean {
-  return holders.includes(holder) || partial?.[holder] !== undefined;
 }
 
 /** Returns whether only `peer` owns the file, so that it is no part of another owner's folder. */
@@ -215,7 +211,9 @@ export async function chooseVersion(
   while (holder === undefined && !answer.listed && answer.by !== "id") {
     const known = candidates(answer);
     if (known.some(({ copy }) => copy !== true)) break;
-    if (signal.aborted || !await holders.isOwned([known[0]?.name ?? file], signal)) break;
+    // For an empty name, `ownersOf()` would return all peers.
+    if (signal.aborted || file === "") break;
+    if ((await holders.ownersOf(known[0]?.name ?? file, undefined, signal)).length === 0) break;
     if (clock.now() >= end) throw new NotFoundError(file, false);
     answer = await ask();
   }

@@ -1,6 +1,6 @@
 // Resolves download requests to versions, and waits for files that their owners are still hashing.
 
-import { sleep, withTimeout } from "../../../actors/clock.ts";
+import { sleep, unlessAborted } from "../../../actors/clock.ts";
 import { PartFile } from "../../sharing/download/part_file.ts";
 import { NO_CONTENT, Semaphore } from "../../sharing/mod.ts";
 import { UnavailableError } from "../errors.ts";
@@ -43,10 +43,9 @@ export class VersionLookup {
   /** Resolves a request to one version. Waits while the owner is still hashing the file. */
   async resolve(
     request: DownloadRequest,
-    { controller, signal }: Requester,
+    { transfer: id, controller, signal }: Requester,
   ): Promise<ChosenVersion> {
     const { clock } = this.#context.ctx;
-    const { transfer: id } = request;
     const deadline = clock.now() + OWNER_HASHING_TIMEOUT_MS;
     const onWait = (note: string): void => {
       const unknown = { name: request.file, fileId: NO_CONTENT, size: 0, holders: [] };
@@ -89,15 +88,12 @@ export class VersionLookup {
     stop: AbortSignal,
     onWait: (note: string) => void,
   ): Promise<ChosenVersion> {
-    const { clock } = this.#context.ctx;
     try {
       for (;;) {
         // Wait for a tracker before taking one of the limited lookup slots. Otherwise, without a
         // tracker, each request would hold a slot until it timed out, and thousands of requests
         // would fail only a few at a time.
-        await withTimeout(clock, this.#context.finder.ask(`get ${request.file}`, () => {}), {
-          signal: stop,
-        });
+        await unlessAborted(this.#context.finder.ask(`get ${request.file}`, () => {}), stop);
         using slot = await this.#slots.acquire(request.priority ?? 0, stop);
         if (this.#context.finder.now === undefined) continue;
         return await chooseVersion(this.#context, request, stop, (note) => {

@@ -12,7 +12,7 @@ import { DEFAULT_STALL_TIMEOUTS, type StallTimeouts, type SwarmOptions } from ".
 import type { Swarm } from "./swarm.ts";
 
 /** The longest wait for a reply, including the time in the holder's upload queue. */
-const MAX_WAIT_MS = 3_600_000;
+export const MAX_WAIT_MS = 3_600_000;
 const TIMEOUT_EXTENSION_MS = 15_000;
 /** The time limit of the question whether requests are queued, and the pause before the next. */
 const QUEUE_CHECK = { timeoutMs: 3_000, intervalMs: 250 };
@@ -78,11 +78,11 @@ export class HolderHealth {
   #overdueUntil = -Infinity;
   #check: Promise<Sign> | undefined;
 
-  constructor(id: string, options: SwarmOptions, swarm: Swarm) {
+  constructor(id: string, swarm: Swarm) {
     this.#id = id;
-    this.#options = options;
+    this.#options = swarm.options;
     this.#swarm = swarm;
-    this.#stall = { ...DEFAULT_STALL_TIMEOUTS, ...options.stall };
+    this.#stall = { ...DEFAULT_STALL_TIMEOUTS, ...swarm.options.stall };
   }
 
   /** Whether the holder may join the swarm, for the first time or again. */

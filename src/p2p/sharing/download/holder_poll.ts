@@ -1,7 +1,6 @@
 // Polls for new holders and their chunks, and decides when a download without a source gives up.
 
 import { HOLDER_SAMPLE_SIZE } from "../limits.ts";
-import type { SwarmOptions } from "./options.ts";
 import type { Swarm } from "./swarm.ts";
 
 export const POLL_INTERVAL_MS = 500;
@@ -14,7 +13,6 @@ const MAX_SEARCHES = { withHolders: 20, withoutHolders: 10 };
 
 /** The only place where a running download looks for holders. */
 export class HolderPoll {
-  readonly #options: SwarmOptions;
   readonly #swarm: Swarm;
   #timer: Disposable | undefined;
   #lookup: Promise<unknown> | undefined;
@@ -23,8 +21,7 @@ export class HolderPoll {
   #searches = 0;
   #hasFailed = false;
 
-  constructor(options: SwarmOptions, swarm: Swarm) {
-    this.#options = options;
+  constructor(swarm: Swarm) {
     this.#swarm = swarm;
     this.#schedule();
   }
@@ -50,7 +47,7 @@ export class HolderPoll {
 
   #schedule(): void {
     this.stop();
-    this.#timer = this.#options.clock.setTimeout(() => this.#poll(), POLL_INTERVAL_MS);
+    this.#timer = this.#swarm.options.clock.setTimeout(() => this.#poll(), POLL_INTERVAL_MS);
   }
 
   #poll(): void {
@@ -61,7 +58,7 @@ export class HolderPoll {
       return;
     }
     void this.#swarm.refresh(HOLDER_SAMPLE_SIZE, ({ isPartial }) => isPartial);
-    this.#lookup ??= this.#options.currentHolders?.()
+    this.#lookup ??= this.#swarm.options.currentHolders?.()
       .then((ids) => ids.forEach((id) => this.#swarm.add(id)))
       .finally(() => this.#lookup = undefined);
   }
@@ -69,7 +66,7 @@ export class HolderPoll {
   /** May wait long for a tracker or a disconnected holder. The ordinary polls continue meanwhile. */
   async #searchOnce(): Promise<void> {
     const swarm = this.#swarm;
-    const named = await this.#options.moreHolders?.(swarm.signal)
+    const named = await swarm.options.moreHolders?.(swarm.signal)
       .catch((error: unknown) => void (swarm.lastLoss = error));
     const added = named?.filter((id) => swarm.add(id)) ?? [];
     // The sample doubles each time, so that a download asks every holder before it fails.
@@ -78,7 +75,7 @@ export class HolderPoll {
     this.#searches = added.length > 0 || hasGained ? 0 : this.#searches + 1;
     const { withHolders, withoutHolders } = MAX_SEARCHES;
     // With `listMissing`, the lookup names every member that has a missing chunk.
-    const mayGain = this.#options.listMissing === undefined && swarm.members().length > 0;
+    const mayGain = swarm.options.listMissing === undefined && swarm.members().length > 0;
     const hasCandidates = mayGain || named?.some((id) => !swarm.isBanned(id));
     this.#hasFailed = this.#searches >= (hasCandidates ? withHolders : named ? withoutHolders : 1);
     swarm.wake();

@@ -1,7 +1,12 @@
 // Records which chunks of a partial file are verified, so that a download can resume after a crash.
 
-import type { Disk, DiskFile, Hashing } from "../../../actors/mod.ts";
-import { DiskError } from "../../../actors/mod.ts";
+import {
+  type Disk,
+  DiskError,
+  type DiskFile,
+  type FileStat,
+  type Hashing,
+} from "../../../actors/mod.ts";
 import {
   decodeChecksummedLine,
   encodeChecksummedLine,
@@ -12,12 +17,10 @@ import { chunkCount, type Manifest } from "../manifest/manifest.ts";
 
 const encoder = new TextEncoder();
 
+type JournalPorts = { readonly disk: Disk; readonly hashing: Hashing };
+
 /** The partial file's metadata at the time its journal was closed cleanly. */
-interface PartStamp {
-  readonly size: number;
-  readonly mtime: number;
-  readonly inode: string;
-}
+type PartStamp = Pick<FileStat, "size" | "mtime" | "inode">;
 
 /** Enough for a file of 1 TiB. */
 const MAX_JOURNAL_BYTES = 64 * 2 ** 20;
@@ -51,7 +54,7 @@ export class Journal {
   #length: number;
 
   /** @param length the number of bytes to keep of the existing journal, or 0 to start a new one */
-  constructor(disk: Disk, hashing: Hashing, path: string, manifest: Manifest, length: number) {
+  constructor({ disk, hashing }: JournalPorts, path: string, manifest: Manifest, length: number) {
     this.#disk = disk;
     this.#hashing = hashing;
     this.#path = path;
@@ -117,8 +120,7 @@ export class Journal {
  * parsed.
  */
 export async function readJournal(
-  disk: Disk,
-  hashing: Hashing,
+  { disk, hashing }: JournalPorts,
   path: string,
   manifest: Manifest,
 ): Promise<JournalContent | "none" | "foreign"> {

@@ -10,6 +10,7 @@ import {
   type SaveSmallOptions,
   type SmallFile,
   temporaryPath,
+  toReadableMode,
 } from "./save_small.ts";
 import { hasModificationTime, MIN_LOGGED_FILES, syncFile } from "./write_ahead_log.ts";
 import { folderOf, makeParentFolders } from "./target.ts";
@@ -94,9 +95,8 @@ async function prepare(
         folders.add(folderOf(root, name));
         created = parent;
       }
-      // The user must be able to read the file, whatever mode its owner announced.
-      const readable = mode === undefined ? undefined : mode | 0o400;
-      writes.push({ path: joinName(root, name), bytes, mtime, executable, mode: readable, small });
+      const path = joinName(root, name);
+      writes.push({ path, bytes, mtime, executable, mode: toReadableMode(mode), small });
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
     }

@@ -6,6 +6,7 @@ import { type FileVersion, type HashingPorts, toFileVersion } from "../manifest/
 import { DownloadDiskError } from "../errors.ts";
 import { PRIVATE_FOLDER } from "../limits.ts";
 import type { Manifest } from "../manifest/manifest.ts";
+import { runInLanes } from "../throttles.ts";
 import {
   hasModificationTime,
   MIN_LOGGED_FILES,
@@ -103,29 +104,20 @@ export async function saveSmall(
     checked.set(folder, checking);
     return checking;
   };
-  const inLanes = (work: () => Promise<void>): Promise<void> =>
-    settleAllOrThrow(Array.from({ length: WRITE_CONCURRENCY }, work));
-  const withoutTarget = files.entries();
-  const find = async (): Promise<void> => {
-    for (const [n, small] of withoutTarget) {
-      const target = await check(small.name)
-        .then(() => findTarget(ports, root, small.name, small.manifest, new Set(), signal, true))
-        .catch(ignoreFileError);
-      if (onlyNew && (target?.isPresent !== false || target.name !== small.name)) continue;
-      if (target?.isPresent === true) saved.push(await toSavedFile(ports, small, target, true));
-      else targets[n] = target;
-    }
+  const find = async ([n, small]: [number, SmallFile]): Promise<void> => {
+    const target = await check(small.name)
+      .then(() => findTarget(ports, root, small.name, small.manifest, new Set(), signal, true))
+      .catch(ignoreFileError);
+    if (onlyNew && (target?.isPresent !== false || target.name !== small.name)) return;
+    if (target?.isPresent === true) saved.push(await toSavedFile(ports, small, target, true));
+    else targets[n] = target;
   };
-  const unwritten = files.entries();
-  const writeSome = async (): Promise<void> => {
-    for (const [n, small] of unwritten) {
-      const target = targets[n];
-      if (target === undefined) continue;
-      const path = temporaryPath(root, lane, n);
-      written[n] = await writeTemporaryFile(ports, path, small, target, logged.has(small)).catch(
-        ignoreFileError,
-      );
-    }
+  const write = async ([n, small]: [number, SmallFile]): Promise<void> => {
+    const target = targets[n];
+    if (target === undefined) return;
+    const path = temporaryPath(root, lane, n);
+    written[n] = await writeTemporaryFile(ports, path, small, target, logged.has(small))
+      .catch(ignoreFileError);
   };
   const createParents = async (name: string): Promise<void> => {
     const folder = folderOf(root, name);
@@ -145,16 +137,16 @@ export async function saveSmall(
   };
   try {
     await disk.makeDirectory(`${root}/${PRIVATE_FOLDER}`);
-    await inLanes(find);
+    await runInLanes(files.entries(), WRITE_CONCURRENCY, find);
     logged = await appendToLog(log, root, files, targets);
-    await inLanes(writeSome);
+    await runInLanes(files.entries(), WRITE_CONCURRENCY, write);
     for (const each of written) {
       if (each === undefined) continue;
       const file = await install(each).catch(ignoreFileError);
       if (file === undefined) await disk.remove(each.path).catch(ignoreFileError);
       else saved.push(file);
     }
-    await settleAllOrThrow([...createdFolders].map((folder) => disk.syncDirectory(folder)));
+    await runInLanes(createdFolders, createdFolders.size, (folder) => disk.syncDirectory(folder));
     return saved;
   } catch (error) {
     // Remove the temporary files, because they are never resumed and the disk may be full.
@@ -204,12 +196,6 @@ export function temporaryPath(root: string, lane: number, n: number): string {
   return `${root}/${PRIVATE_FOLDER}/${lane}-${n}.small`;
 }
 
-/** Like `Promise.all`, but waits for all promises to settle before it rejects. */
-async function settleAllOrThrow(work: readonly Promise<void>[]): Promise<void> {
-  await Promise.allSettled(work);
-  await Promise.all(work);
-}
-
 /** Writes `small` to the temporary `path`, and syncs it unless the write-ahead log has a copy. */
 async function writeTemporaryFile(
   { disk }: HashingPorts,
@@ -242,12 +228,12 @@ async function writeTemporaryFile(
 export async function setAttributes(file: DiskFile, attributes: FileAttributes): Promise<void> {
   const { mtime, executable, mode } = attributes;
   if (mtime === undefined && executable !== true && mode === undefined) return;
-  await file.setAttributes?.(withOwnerReadPermission(attributes)).catch(() => {});
+  await file.setAttributes?.({ mtime, executable, mode: toReadableMode(mode) }).catch(() => {});
 }
 
 /** The user must be able to read the file, whatever mode the remote peer sent. */
-function withOwnerReadPermission({ mtime, executable, mode }: FileAttributes): FileAttributes {
-  return { mtime, executable, mode: mode === undefined ? undefined : mode | 0o400 };
+export function toReadableMode(mode: number | undefined): number | undefined {
+  return mode === undefined ? undefined : mode | 0o400;
 }
 
 /** If the name was taken in the meantime, uses a numbered name unless `onlyNew` is set. */

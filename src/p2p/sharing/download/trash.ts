@@ -1,7 +1,6 @@
 // The trash, which keeps replaced and deleted downloads for a limited time and up to a total size.
 
-import type { Clock, Disk } from "../../../actors/mod.ts";
-import { DiskError } from "../../../actors/mod.ts";
+import { type Clock, type Disk, DiskError } from "../../../actors/mod.ts";
 import { ignoreDiskError } from "../../../actors/disk.ts";
 import { ExistsError } from "../errors.ts";
 import { DAY_MS, PRIVATE_FOLDER } from "../limits.ts";

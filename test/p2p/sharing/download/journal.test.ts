@@ -50,23 +50,23 @@ describe("readJournal()", () => {
     const pieces = fc.array(fc.tuple(indexes, fc.boolean()), { minLength: 1, maxLength: 6 });
     await fc.assert(fc.asyncProperty(pieces, async (pieces) => {
       const disk = new MemoryDisk(virtualClock());
-      let journal = new Journal(disk, hashing, "/j", manifest, 0);
+      let journal = new Journal({ disk, hashing }, "/j", manifest, 0);
       const all = new Set<number>();
       for (const [list, reopen] of pieces) {
         if (list.length === 0) continue;
         await journal.verified(list);
         for (const index of list) all.add(index);
-        const read = await readJournal(disk, hashing, "/j", manifest);
+        const read = await readJournal({ disk, hashing }, "/j", manifest);
         assert.ok(typeof read === "object");
         assert.deepEqual(read.verified, [...all].sort((a, b) => a - b));
         assert.equal(read.closed, undefined);
         if (!reopen) continue;
         await journal.close();
-        journal = new Journal(disk, hashing, "/j", manifest, read.length);
+        journal = new Journal({ disk, hashing }, "/j", manifest, read.length);
       }
       await journal.closed({ size: 320, mtime: 5.25, inode: "7" });
       await journal.close();
-      const read = await readJournal(disk, hashing, "/j", manifest);
+      const read = await readJournal({ disk, hashing }, "/j", manifest);
       assert.deepEqual(typeof read === "object" && read.closed, {
         size: 320,
         mtime: 5.25,
@@ -78,7 +78,7 @@ describe("readJournal()", () => {
 
   it("returns only written chunks from a truncated or damaged journal, and treats it as unclosed", async () => {
     const disk = new MemoryDisk(virtualClock());
-    const journal = new Journal(disk, hashing, "/j", manifest, 0);
+    const journal = new Journal({ disk, hashing }, "/j", manifest, 0);
     await journal.verified([0, 1]);
     await journal.verified([5]);
     await journal.closed({ size: 320, mtime: 1, inode: "1" });
@@ -106,15 +106,15 @@ describe("readJournal()", () => {
 
   it("returns foreign for another file's journal or unknown content, and none for a missing or empty journal", async () => {
     const disk = new MemoryDisk(virtualClock());
-    assert.equal(await readJournal(disk, hashing, "/j", manifest), "none");
+    assert.equal(await readJournal({ disk, hashing }, "/j", manifest), "none");
     disk.put("/j", new Uint8Array());
-    assert.equal(await readJournal(disk, hashing, "/j", manifest), "none");
-    const journal = new Journal(disk, hashing, "/j", manifest, 0);
+    assert.equal(await readJournal({ disk, hashing }, "/j", manifest), "none");
+    const journal = new Journal({ disk, hashing }, "/j", manifest, 0);
     await journal.verified([1]);
     await journal.close();
     const other = manifestOf(new Uint8Array(321), 16);
-    assert.equal(await readJournal(disk, hashing, "/j", other), "foreign");
+    assert.equal(await readJournal({ disk, hashing }, "/j", other), "foreign");
     disk.put("/j", new Uint8Array(17 * 2 ** 20));
-    assert.equal(await readJournal(disk, hashing, "/j", manifest), "foreign");
+    assert.equal(await readJournal({ disk, hashing }, "/j", manifest), "foreign");
   });
 });

@@ -20,7 +20,7 @@ describe("UploadQueue", () => {
     await clock.run(ask("modest"));
     assert.ok(order.length <= 10, `${order.length} were served before`);
     await clock.run(Promise.all(much).then(() => {}));
-    assert.equal(desk.served, 61 * 2 ** 20);
+    assert.equal(order.length, 61);
   });
 
   it("divides its rate limit by bytes, also if a peer has one request at a time", async () => {

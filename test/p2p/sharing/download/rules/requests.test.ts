@@ -17,7 +17,7 @@ function start(count: number, speeds: Record<string, number>, more = {}, chunks 
   const cancelled: string[] = [];
   const saved: number[] = [];
   const buffers = new Set<ArrayBuffer>();
-  const { swarm, options } = createSwarm(Object.keys(speeds).join(""), more, time);
+  const { swarm } = createSwarm(Object.keys(speeds).join(""), more, time);
   const done = schedule(
     {
       count,
@@ -38,7 +38,6 @@ function start(count: number, speeds: Record<string, number>, more = {}, chunks 
       ...chunks,
     },
     swarm,
-    options,
   );
   return {
     ...time,

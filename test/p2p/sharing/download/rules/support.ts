@@ -28,7 +28,7 @@ export function createSwarm(
 ) {
   const random = { below: (count: number) => count - 1 };
   const options = { clock: time.clock, random, holders: [...holders], ...more } as SwarmOptions;
-  return { ...time, options, swarm: new Swarm(options) };
+  return { ...time, swarm: new Swarm(options) };
 }
 
 export function errorWith(code: string): Error {

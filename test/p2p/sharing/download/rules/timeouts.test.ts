@@ -13,7 +13,8 @@ function createHealth(options: object = {}, hasAlternative = false) {
   const time = createTime();
   const { signal } = new AbortController();
   const wakes: number[] = [];
-  const health = new HolderHealth("a", { clock: time.clock, ...options } as never, {
+  const health = new HolderHealth("a", {
+    options: { clock: time.clock, ...options },
     signal,
     membersExcept: () => [{ id: "b", lacks: new Set(hasAlternative ? [] : [0]) }],
     wake: () => wakes.push(time.clock.now()),
