@@ -23,6 +23,19 @@ describe("UploadQueue", () => {
     assert.equal(order.length, 61);
   });
 
+  it("does not keep an upload slot for a peer whose connection has stalled", async () => {
+    const clock = virtualClock();
+    const desk = new UploadQueue(clock, { uploads: 1 });
+    const ask = (asker: string, ms: number): Promise<void> =>
+      desk.serve(asker, 2 ** 18, signal, () => Promise.resolve(), undefined, (reply) => {
+        return wait(clock, ms).then(reply);
+      });
+    const stalled = [ask("stalled", 10_000), ask("stalled", 10_000), ask("stalled", 10_000)];
+    await clock.run(Promise.all([ask("fast", 10), ask("fast", 10)]));
+    assert.ok(clock.now() < 1_000, `${clock.now()} ms`);
+    await clock.run(Promise.all(stalled));
+  });
+
   it("divides its rate limit by bytes, also if a peer has one request at a time", async () => {
     const clock = virtualClock();
     const desk = new UploadQueue(clock, { bytesPerSecond: 1_000 });
