@@ -194,13 +194,15 @@ export function isInTransaction(connection: SqliteConnection): boolean {
 /**
  * Throws if the application has an unfinished write on the connection. That write would join the
  * next transaction, make its commit fail, and be rolled back with it. Unlike `BEGIN`, a savepoint
- * fails in that state.
+ * fails in that state. If the write is part of the application's transaction, the error is busy.
  */
 function checkNoOpenWrite(connection: SqliteConnection): void {
   try {
     connection.exec("SAVEPOINT troupe; RELEASE troupe");
   } catch (cause) {
     if (!/statements in progress/.test(errorMessage(cause))) throw cause;
+    // This pragma has no effect on the temporary database, but fails inside a transaction.
+    connection.exec("PRAGMA temp.synchronous = OFF");
     throw new Error(
       "another statement on this connection has not finished its write. " +
         "With libsql, run a statement that has RETURNING with get() or all(), not with run()",
