@@ -62,7 +62,8 @@ test("under tsx, the threads of peers and of the registry get every flag but tsx
 const name = require("node:path").basename(workerData?.module ?? "");
 if (name !== "") {
   const flags = [...process.execArgv, process.env.NODE_OPTIONS].join(" ");
-  const report = () => [name, /tsx\\b/.test(flags) || ".ts" in require.extensions].join(" ");
+  const hasTsx = () => /tsx\\b/.test(flags) || ".ts" in require.extensions;
+  const report = () => [name, hasTsx(), flags.includes("my condition")].join(" ");
   const channel = new BroadcastChannel("spy");
   channel.onmessage = ({ data }) => data === "?" && channel.postMessage(report());
 }`,
@@ -75,7 +76,17 @@ export default actor(() => ({ paint: () => Colour.Red }));`,
   );
   const main = await dir.write(
     "main.mts",
-    `import { child, createCluster, fromModule } from ${troupe};
+    `import { syncBuiltinESMExports } from "node:module";
+import threads from "node:worker_threads";
+// As a flag of the process, the spy would be a reason to keep tsx.
+threads.Worker = class extends threads.Worker {
+  constructor(url, options) {
+    const execArgv = options.execArgv && [...options.execArgv, "-r", ${JSON.stringify(spy)}];
+    super(url, { ...options, execArgv });
+  }
+};
+syncBuiltinESMExports();
+const { child, createCluster, fromModule } = await import(${troupe});
 const start = fromModule(new URL("./painter.mts", import.meta.url));
 const children = [child({ id: "painter", name: "painter", start, placement: "thread" })];
 const cluster = await createCluster({ peers: 1, profile: "crowd", children, folder: "run" });
@@ -89,19 +100,29 @@ console.log(reports.sort().join(), await cluster.registry.via("painter").ask.pai
 await cluster.close();`,
   );
   const launches = [
-    { args: [fileURLToPath(import.meta.resolve("tsx/cli")), "--require", spy], NODE_OPTIONS: "" },
+    {
+      args: [fileURLToPath(import.meta.resolve("tsx/cli")), "-C", "my condition"],
+      NODE_OPTIONS: "",
+    },
     // A worker accepts neither V8's flags nor those of the process.
-    { args: ["--expose-gc", "--title", "x", "--import", loader, "-r", spy], NODE_OPTIONS: "" },
-    { args: [], NODE_OPTIONS: `--import=${loader} --title=x -r ${JSON.stringify(spy)}` },
+    {
+      args: ["--expose-gc", "--title", "x", "--import", loader, "-C", "my condition"],
+      NODE_OPTIONS: "",
+    },
+    { args: [], NODE_OPTIONS: `--import=${loader} --title=x -C "my condition"` },
   ];
   for (const { args, NODE_OPTIONS } of launches) {
     const options = { cwd: dir.path, env: { ...process.env, NODE_OPTIONS }, timeout: 90_000 };
     const { stdout } = await promisify(execFile)(process.execPath, [...args, main], options);
-    assert.equal(stdout, "peer.js false,registry.js false 7\n", `${args} ${NODE_OPTIONS}`);
+    assert.equal(
+      stdout,
+      "peer.js false true,registry.js false true 7\n",
+      `${args} ${NODE_OPTIONS}`,
+    );
   }
 });
 
-test("under tsx, a cluster starts if a flag preloads a TypeScript file in every thread", {
+test("under tsx, a cluster starts if a preloaded module is or imports TypeScript", {
   skip: RUNTIME === "deno" && "it knows TypeScript",
 }, async () => {
   await using dir = await tempDir();
@@ -114,10 +135,14 @@ const cluster = await createCluster({ peers: 1, profile: "crowd", folder: "run" 
 console.log(cluster.peers.join());
 await cluster.close();`,
   );
+  const importer = await dir.write("importer.cjs", `require(${JSON.stringify(setup)});`);
   // On Node 20, only the CommonJS hook of tsx applies to the preloads of a worker thread.
-  const args = ["--import", import.meta.resolve("tsx"), "-r", "tsx/cjs", "-r", setup, main];
+  const tsx = ["--import", import.meta.resolve("tsx"), "-r", "tsx/cjs"];
   const env = { ...process.env, NODE_PATH: join(root(), "node_modules") };
   const options = { cwd: dir.path, env, timeout: 90_000 };
-  const { stdout } = await promisify(execFile)(process.execPath, args, options);
-  assert.equal(stdout, "peer-1\n");
+  for (const preload of [setup, importer]) {
+    const args = [...tsx, "-r", preload, main];
+    const { stdout } = await promisify(execFile)(process.execPath, args, options);
+    assert.equal(stdout, "peer-1\n");
+  }
 });
