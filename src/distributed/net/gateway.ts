@@ -49,9 +49,10 @@ export function gatewayWith(ports: GatewayPorts): ActorDefinition<GatewayArgs, G
       membership.open(transport, codec)
     );
     const deliverTells = (): Promise<void> => {
+      const { cell, node: { termination: { backlogs } } } = internalsOf(ctx);
       // The actors that a shutdown stops later need time too.
-      const leftMs = internalsOf(ctx).node.termination.backlogs.unreservedMs;
-      return connections.deliverTells(Math.min(TELL_DELIVERY_MS, leftMs / 2));
+      const ms = Math.min(TELL_DELIVERY_MS, backlogs.unreservedMs / 2);
+      return backlogs.waitForTells(cell, () => connections.deliverTells(ms));
     };
     if (offer.transparent) {
       ctx.onTerminate(() => handOverSingletons(ctx.registry, ctx.self, ctx.stopActor));
