@@ -40,7 +40,9 @@ test("an unfinished insert in the application's transaction counts as busy", { s
 
 test("a wrapper can send while its transaction iterates over an update", { skip }, async () => {
   const db = new (createRequire(import.meta.url)("libsql"))(":memory:");
-  db.exec("CREATE TABLE orders (is_paid INTEGER); INSERT INTO orders VALUES (0), (0)");
+  // libsql fetches 100 rows at once, which would finish a smaller update.
+  const rows = Array(120).fill("(0)").join();
+  db.exec(`CREATE TABLE orders (is_paid INTEGER); INSERT INTO orders VALUES ${rows}`);
   const wrapper = {
     exec: (sql: string) => db.exec(sql),
     prepare: (sql: string) => db.prepare(sql),
@@ -60,7 +62,7 @@ test("a wrapper can send while its transaction iterates over an update", { skip 
     assert.throws(() => transact(wrapper, () => {}), isBusy);
   }
   db.exec("COMMIT");
-  await eventually("both messages", async () => await key.ask.get() === 2);
+  await eventually("all messages", async () => await key.ask.get() === 120);
 
   pay.run();
   assert.throws(() => transact(wrapper, () => {}), /has not finished its write/);
