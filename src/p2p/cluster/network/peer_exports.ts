@@ -195,6 +195,7 @@ export const PEER_EXPORT_POLICY: ExportPolicy = {
       whileReceiving: "sending",
       sentAs: "queued",
     },
+    prioritize: { args: z.tuple([id, z.number()]) },
     owns: { args: z.tuple([z.array(text).max(MAX_NAMES_PER_REQUEST)]), answer: z.boolean() },
     catchUp: { args: z.tuple([text, z.boolean().optional()]) },
     bundle: {
