@@ -26,7 +26,7 @@ interface YamuxStream extends AbstractStream {
   recvWindow: number;
   /** The unused part of the current receive window. */
   readonly recvWindowCapacity: number;
-  /** The limit up to which the stream grows `recvWindow` by itself. */
+  /** The limit up to which the stream grows `recvWindow` automatically. */
   maxStreamWindowSize: number;
   /** Grants the sender more window. */
   sendWindowUpdate(): void;

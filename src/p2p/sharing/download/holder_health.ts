@@ -19,7 +19,7 @@ const QUEUE_CHECK = { timeoutMs: 3_000, intervalMs: 250 };
 
 /**
  * A dropped holder may be restarting, so it is used again after `delayMs` times its number of
- * failures. After `max` failures without a chunk in between, it is dropped for good.
+ * failures. After `max` failures without a chunk in between, it is dropped permanently.
  */
 const FAILURES = { delayMs: 1_000, max: 3 };
 
@@ -151,7 +151,7 @@ export class HolderHealth {
   /**
    * Runs a small request. Measures its round trip, and notices if the holder is silent.
    *
-   * @param onSilent called with another holder that responds meanwhile
+   * @param onSilent called with another holder that responds during the wait
    */
   async query<T>(
     send: () => Promise<T>,

@@ -63,7 +63,7 @@ export class HolderPoll {
       .finally(() => this.#lookup = undefined);
   }
 
-  /** May wait long for a tracker or a disconnected holder. The ordinary polls continue meanwhile. */
+  /** May wait long for a tracker or a disconnected holder, while the ordinary polls continue. */
   async #searchOnce(): Promise<void> {
     const swarm = this.#swarm;
     const named = await swarm.options.moreHolders?.(swarm.signal)

@@ -14,7 +14,7 @@ export const FULL_LOAD = 1.4;
 const INITIAL_RATE = 1_024;
 /** Rates are averaged over at least this time, because buffers accept the first bytes at once. */
 const MIN_SAMPLE_MS = 100;
-/** Data that leaves within this time is no backlog, so that a fast line never runs empty. */
+/** Data that leaves within this time is not a backlog, so that a fast line never runs empty. */
 const LOOKAHEAD_MS = 50;
 /** A connection that needs this multiple of its best time has become slower, or has stalled. */
 const OVERDUE_FACTOR = 4;
