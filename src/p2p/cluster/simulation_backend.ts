@@ -69,7 +69,7 @@ export class ClusterSimulationBackend implements ClusterBackend {
     this.effects = new SimulatedFaults(this.world.controls, peerName);
   }
 
-  /** Messages to an actor would add latency. Only a peer from a module uses them. */
+  /** Messages to an actor would add latency, so only a peer from a module uses them. */
   connectLines(carry: Carry): boolean {
     this.#carry = carry;
     return this.#options.peer?.source === undefined;

@@ -405,8 +405,8 @@ describe("an interrupted download", () => {
     await assert.rejects(w.clock.run(done), DownloadAbortedError);
     assert.equal(writing, 0);
     const result = await w.clock.run(download(w.options({ a: {} })).done);
-    // The window of a holder whose speed is not known.
-    assert.equal(result.resumed, 2 * 16);
+    // The window has grown while the first chunks were being written.
+    assert.equal(result.resumed, 4 * 16);
   });
 
   it("creates no files if its signal is already aborted", async () => {
