@@ -117,6 +117,7 @@ export class SendWindow {
     if (now > this.#lastSentAt + IDLE_MS && this.#confirmedBytes === this.#markedBytes) {
       this.#bytes = this.#uplink.startWindowBytes;
       this.#confirmedBytes = this.#markedBytes = this.#sentBytes;
+      this.#lastOnTarget.at = now;
     }
     const hasRoom = this.inFlightBytes < this.#bytes;
     if (hasRoom && this.#idleRoundTripMs < Infinity) return this.#frameBytes;
@@ -200,7 +201,7 @@ export class SendWindow {
    * Has no effect if no data is in flight.
    */
   restart(): void {
-    if (this.#markers.length === 0) return;
+    if (!this.#uplink.sending.has(this)) return;
     this.#bytes = this.#uplink.minWindowBytes;
     this.#idleRoundTripMs = Infinity;
     this.#staleMarkers = this.#markers.length;

@@ -9,6 +9,7 @@ export const MBIT = 125;
 export class VirtualLine {
   now = 0;
   longestQueueMs = 0;
+  reportedRestarts = 0;
   mostInFlightBytes = 0;
   bytesPerMs: number;
   roundTripMs: number;
@@ -41,6 +42,7 @@ export class VirtualLine {
     };
     const reportRestart = (): void =>
       this.#afterRoundTrip(() => {
+        this.reportedRestarts++;
         for (const each of this.isDownlink ? this.#windows : [window]) each.restart();
       });
     const uplink = this.isDownlink ? new Uplink() : this.#uplink;
