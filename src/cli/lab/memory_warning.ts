@@ -36,7 +36,7 @@ export async function warnOfMemory(
   return [{ file, line: 0, column: 0, message, text: "", length: 0 }];
 }
 
-/** A warning is no reason to demand a permission that the command does not otherwise need. */
+/** The command must not need an additional permission only to print a warning. */
 function mayReadMemorySize(): boolean {
   return RUNTIME === "node" ||
     Deno.permissions.querySync({ name: "sys", kind: "systemMemoryInfo" }).state === "granted";

@@ -1,9 +1,9 @@
-// Estimates how much a connection's round-trip time varies for other reasons than its own data,
+// Estimates how much a connection's round-trip time varies for reasons other than its own data,
 // such as on a mobile network or a busy machine.
 
 /** The highest estimate, because a sender lets its queue grow by the estimate. */
 const MAX_JITTER_MS = 300;
-/** The sender's own bursts cause smaller variations, which its target for the queue allows. */
+/** Smaller variations are ignored, because the sender's own bursts can cause them. */
 const IGNORED_MS = 75;
 /** The time for which a slow round trip is compared with later ones, and an estimate's half-life. */
 const MEMORY_MS = 8_000;
@@ -23,7 +23,7 @@ export class JitterMeter {
   #slowest: (Load & { readonly roundTripMs: number; readonly at: number }) | undefined;
   #estimate = { ms: 0, at: 0 };
 
-  /** Records a round trip that ended at `now`, and returns the notable jitter in milliseconds. */
+  /** Records a round trip that ended at `now`, and returns the estimated jitter in milliseconds. */
   addSample(roundTripMs: number, load: Load, now: number): number {
     const fallMs = this.#expectMs(load, now) - roundTripMs;
     if (fallMs <= 0) this.#slowest = { ...load, roundTripMs, at: now };

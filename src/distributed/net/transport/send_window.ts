@@ -19,7 +19,7 @@ const FUTILE_SHRINK = 0.25;
 const BURST_MS = 2;
 /** After this time without data, the line may be slower or busier, so the window starts over. */
 const IDLE_MS = 5_000;
-/** A delay that exceeds both durations in spite of a small window causes a restart. */
+/** A small window restarts if its echoes stay late for longer than both of these durations. */
 const RESTART_AFTER = { ms: 2_000, roundTrips: 8 };
 
 /** Sends a window's signals to the other end of its connection. */
