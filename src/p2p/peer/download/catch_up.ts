@@ -37,13 +37,19 @@ interface CatchUpOptions {
   readonly onWait: () => void;
 }
 
-/** @param name a file's name, or a folder's prefix, which is empty or ends with a slash */
+/**
+ * Asks one peer to announce its changes to `name`. Returns a reason if the peer's announcement may
+ * still be outdated. Never rejects.
+ *
+ * @param name a file's name, or a folder's prefix, which is empty or ends with a slash
+ */
 export async function askToCatchUp(
   name: string,
   { clock, links, id, ref, signal, isNeeded, onWait }: CatchUpOptions,
 ): Promise<CatchUpDelay | undefined> {
   const { probes } = links;
-  let [isWaiting, hasEnded] = [false, false];
+  let isWaiting = false;
+  let hasEnded = false;
 
   function ask(args: CatchUpArgs, timeout: number, stop: AbortSignal): Promise<Reply> {
     const send: Send<Reply> = (peer) => peer.with({ timeout }).ask.catchUp(...args);
@@ -79,7 +85,8 @@ export async function askToCatchUp(
     if (isFolder) return await askWhileAlive([name], OWNER_HASHING_TIMEOUT_MS);
     // An owner reports a changed file early. A timeout therefore means that it scans other files.
     const reply = await ask([name], SILENCE_TIMEOUT_MS, signal);
-    return reply === "disk" ? await askWhileAlive([name, true], OWNER_DISK_TIMEOUT_MS) : reply;
+    if (reply !== "disk") return reply;
+    return await askWhileAlive([name, true], OWNER_DISK_TIMEOUT_MS);
   } catch {
     if (isWaiting) return "busy";
     return probes.isOverdue(id) ? "silent" : undefined;

@@ -117,18 +117,13 @@ export class GrowthMonitor {
 
   /** Downloads the rest if the source only appended data. Returns whether to stop monitoring. */
   async #checkAndComplete({ file, name, end }: MonitoredFile): Promise<boolean> {
-    const { ctx, holders, sharedFiles, emit } = this.#context;
+    const { ctx, sharedFiles, emit } = this.#context;
     const local = sharedFiles.holder.find(file.fileId, name);
     if (local === undefined) return true;
     const newer = await findNewerVersion(this.#context, file);
     if (newer === undefined) return ctx.clock.wall() >= end;
-    const [holder, { fileId }] = [newer.holders[0]!, newer];
-    const reply = holders.links.query(
-      holder,
-      holders.ref(holder),
-      (ref) => ref.ask.manifest(fileId),
-    );
-    const complete = readManifest(await reply, fileId, ctx.hashing);
+    const holder = newer.holders[0]!;
+    const complete = await fetchManifest(this.#context, newer.fileId, holder);
     const grew = await isPrefixOf(this.#context, local, complete, holder);
     if (grew) {
       await this.#repairs.run(
@@ -140,12 +135,15 @@ export class GrowthMonitor {
     }
     emit(grew ? "file.completed" : "file.outdated", { name, size: newer.size });
     // The source may keep growing.
-    if (grew) this.follow({ ...file, fileId }, name, complete.mtime);
+    if (grew) this.follow({ ...file, fileId: newer.fileId }, name, complete.mtime);
     return true;
   }
 }
 
-/** Returns the different version that the file's source peers now share, if there is one. */
+/**
+ * Returns the different version that the file's source peers now share, if there is one. The result
+ * has at least one holder.
+ */
 async function findNewerVersion(
   { finder }: DownloadContext,
   file: FetchedFile,
@@ -161,22 +159,47 @@ async function findNewerVersion(
   })).find(({ holders }) => holders.length > 0);
 }
 
+async function fetchManifest(
+  { ctx, holders }: DownloadContext,
+  fileId: string,
+  holder: string,
+): Promise<Manifest> {
+  const reply = holders.links.query(holder, holders.ref(holder), (ref) => ref.ask.manifest(fileId));
+  return readManifest(await reply, fileId, ctx.hashing);
+}
+
 /** Returns whether the file `local` is a strict prefix of the file that `complete` describes. */
 async function isPrefixOf(
+  context: DownloadContext,
+  local: HeldFile,
+  complete: Manifest,
+  holder: string,
+): Promise<boolean> {
+  const { ctx } = context;
+  const { file } = local;
+  const { size, chunkSize, chunks } = complete;
+  if (size <= file.size) return false;
+  const wholeChunks = Math.floor(file.size / chunkSize);
+  const prefix = await buildManifest(ctx, file, { chunkSize, signal: ctx.signal });
+  const length = wholeChunks * HASH_BYTES;
+  if (!sameBytes(prefix.chunks.subarray(0, length), chunks.subarray(0, length))) return false;
+  if (file.size === wholeChunks * chunkSize) return true;
+  return await isPrefixOfChunk(context, local, complete, holder, wholeChunks);
+}
+
+/**
+ * Returns whether the local file's last, incomplete chunk equals the start of chunk `index` of the
+ * longer file `complete`. That chunk must be downloaded for the comparison, because a hash cannot
+ * verify part of a chunk.
+ */
+async function isPrefixOfChunk(
   { ctx, holders }: DownloadContext,
   { file }: HeldFile,
   complete: Manifest,
   holder: string,
+  index: number,
 ): Promise<boolean> {
-  const { fileId, size, chunkSize, chunks } = complete;
-  if (size <= file.size) return false;
-  const index = Math.floor(file.size / chunkSize);
-  const local = await buildManifest(ctx, file, { chunkSize, signal: ctx.signal });
-  const length = index * HASH_BYTES;
-  if (!sameBytes(local.chunks.subarray(0, length), chunks.subarray(0, length))) return false;
-  if (file.size === index * chunkSize) return true;
-  // The local file ends within chunk `index`. That chunk must be downloaded for the comparison,
-  // because a hash cannot verify part of a chunk.
+  const { fileId, size, chunkSize } = complete;
   const buffer = new ArrayBuffer(chunkSize);
   const reply = await holders.ports(fileId, undefined).fetch(holder, index, buffer, ctx.signal);
   const chunk = new Uint8Array(reply).subarray(0, chunkLength(size, chunkSize, index));

@@ -101,9 +101,13 @@ export function filterByHolder(
   keepsOthers: boolean = false,
 ): readonly Found[] {
   if (holder === undefined) return found;
-  return found
-    .filter(({ holders, partial }) => holders.includes(holder) || partial?.[holder] !== undefined)
+  return found.filter((file) => holds(holder, file))
     .map(({ gone: _gone, ...file }) => keepsOthers ? file : { ...file, holders: [holder] });
+}
+
+/** Returns whether the peer `holder` has all or part of the file. */
+function holds(holder: string, { holders, partial }: Found): boolean {
+  return holders.includes(holder) || partial?.[holder] !== undefined;
 }
 
 /** Returns whether only `peer` owns the file, so that it is no part of another owner's folder. */
@@ -211,9 +215,11 @@ export async function chooseVersion(
   while (holder === undefined && !answer.listed && answer.by !== "id") {
     const known = candidates(answer);
     if (known.some(({ copy }) => copy !== true)) break;
-    // For an empty name, `ownersOf()` would return all peers.
-    if (signal.aborted || file === "") break;
-    if ((await holders.ownersOf(known[0]?.name ?? file, undefined, signal)).length === 0) break;
+    if (signal.aborted) break;
+    // No peer owns an empty name, but `ownersOf()` would return all peers for it.
+    if (file === "") break;
+    const owners = await holders.ownersOf(known[0]?.name ?? file, undefined, signal);
+    if (owners.length === 0) break;
     if (clock.now() >= end) throw new NotFoundError(file, false);
     answer = await ask();
   }

@@ -28,11 +28,6 @@ export async function verifyShared(
   const damaged: DamagedFile[] = [];
   const changed: { name: string; why: string }[] = [];
   const all = [...sharedFiles.holder.files(), ...sharedFiles.damaged()];
-  /** Rethrows an abort or an unexpected error. */
-  const messageOf = (error: unknown): string => {
-    if (signal.aborted || !(error instanceof Refusal)) throw error;
-    return error.message;
-  };
   let bytes = 0;
   for (const shared of all) {
     const { file, manifest } = shared;
@@ -45,16 +40,10 @@ export async function verifyShared(
     let why: string | undefined;
     if (state.kind === "damaged") {
       await sharedFiles.withdraw(shared, state.chunks);
-      why = repair === undefined
-        ? "repair is turned off"
-        : await repair(shared, "in place").then(() => undefined, messageOf);
+      why = await tryRepairInPlace(repair, shared, signal);
     } else {
       await sharedFiles.acceptEdit(shared);
-      why = "the file may have been edited, so it was left unchanged";
-      why += await repair?.(shared, "beside").then(
-        (path) => `; the shared version was saved as ${path}`,
-        (error) => `; the shared version could not be downloaded: ${messageOf(error)}`,
-      ) ?? "";
+      why = await saveSharedVersionBeside(repair, shared, signal);
     }
     damaged.push({
       name: file.name,
@@ -65,4 +54,36 @@ export async function verifyShared(
     });
   }
   return { files: all.length, bytes, damaged, changed };
+}
+
+/** Returns the reason for a failure, or `undefined` on success. */
+async function tryRepairInPlace(
+  repair: Repair | undefined,
+  shared: HeldFile,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (repair === undefined) return "repair is turned off";
+  try {
+    await repair(shared, "in place");
+    return undefined;
+  } catch (error) {
+    if (signal.aborted || !(error instanceof Refusal)) throw error;
+    return error.message;
+  }
+}
+
+/** Keeps the local file, which may have been edited. Returns a message about the outcome. */
+async function saveSharedVersionBeside(
+  repair: Repair | undefined,
+  shared: HeldFile,
+  signal: AbortSignal,
+): Promise<string> {
+  const kept = "the file may have been edited, so it was left unchanged";
+  if (repair === undefined) return kept;
+  try {
+    return `${kept}; the shared version was saved as ${await repair(shared, "beside")}`;
+  } catch (error) {
+    if (signal.aborted || !(error instanceof Refusal)) throw error;
+    return `${kept}; the shared version could not be downloaded: ${error.message}`;
+  }
 }

@@ -146,6 +146,7 @@ export async function saveSmall(
       if (file === undefined) await disk.remove(each.path).catch(ignoreFileError);
       else saved.push(file);
     }
+    // Sync all folders at once. After an error, the cleanup below waits until every sync has ended.
     await runInLanes(createdFolders, createdFolders.size, (folder) => disk.syncDirectory(folder));
     return saved;
   } catch (error) {
