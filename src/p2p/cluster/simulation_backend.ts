@@ -2,7 +2,7 @@
 
 import type { ActorContext, ActorDefinition, Disk, Protocol } from "../../actors/mod.ts";
 import { peer, type PeerArgs, peerName } from "../peer/mod.ts";
-import type { Carry } from "../peer/wire.ts";
+import { type Carry, withSimulatedLines } from "../peer/wire.ts";
 import type { ActorSystem, DiskControls, SimulatedSystem } from "../../actors/runtime/mod.ts";
 import { SimulatedFaults } from "../../actors/simulation/simulated_faults.ts";
 import { SimulatedWorld } from "../../actors/simulation/system.ts";
@@ -57,14 +57,7 @@ export class ClusterSimulationBackend implements ClusterBackend {
     this.peer = this.world.withSource({
       ...definition,
       init: (ctx, args: PeerArgs) =>
-        // A custom peer may send its arguments in a message, so the function is not enumerable.
-        definition.init(
-          ctx,
-          Object.defineProperty({ ...args }, "lines", {
-            value: () => this.#carryFor(ctx),
-            enumerable: false,
-          }),
-        ),
+        definition.init(ctx, withSimulatedLines(args, () => this.#carryFor(ctx))),
     });
     this.effects = new SimulatedFaults(this.world.controls, peerName);
   }

@@ -6,7 +6,8 @@ import { actor, createCluster } from "../../../../src/mod.ts";
 import { runSchedule, type TraceLine } from "../../../../src/lab/run/mod.ts";
 import { concretise } from "../../../../src/lab/run/faults/fired_faults.ts";
 import { parseScenario } from "../../../../src/lab/scenario/mod.ts";
-import { FOLDER, MIB, OWNER } from "../../../support/crowd.ts";
+import { peer as builtInPeer } from "../../../../src/p2p/peer/peer.ts";
+import { createFiles, FOLDER, MIB, OWNER } from "../../../support/crowd.ts";
 import { startCrowd } from "../../peer/download/crowd_world.ts";
 
 const NO_LIMITS = { upBytesPerSecond: Infinity };
@@ -35,6 +36,18 @@ it("a custom peer can pass its arguments to another actor", async () => {
   });
   await using _ = await createCluster({ runtime: "simulation", peers: 2, peer: peer as never });
   assert.deepEqual(ids.sort(), ["peer-1", "peer-2"]);
+});
+
+it("a line slows down a custom peer that copies its arguments", async () => {
+  await using cluster = await createCluster({
+    runtime: "simulation",
+    peers: 2,
+    peer: { ...builtInPeer, init: (ctx, args) => builtInPeer.init(ctx, { ...args }) },
+    files: { [OWNER]: createFiles(MIB / 2, 1) },
+  });
+  cluster.faults.begin("bandwidth", OWNER, { up: MIB / 4 });
+  const { ms } = await cluster.peer(2).download(`${FOLDER}/0`);
+  assert.ok(ms >= 2_000, `${ms} ms`);
 });
 
 it("faults.begin() names an invalid rate", async () => {
