@@ -1,10 +1,12 @@
 // Records the downloads that a run requests, through its workload or directly on the cluster.
 
 import { toError } from "../../../actors/mod.ts";
-import { STOP_SIGNALS } from "../../../p2p/cluster/events/next_event.ts";
-import type { Cluster, PeerHandle } from "../../../p2p/cluster/mod.ts";
+import type { Cluster, DownloadOptions, PeerHandle } from "../../../p2p/cluster/mod.ts";
 import type { SeenDownload } from "../../results/observations.ts";
 import type { Writable } from "../faults/fired_faults.ts";
+
+/** The options of a download whose caller records it, so that an observed peer does not. */
+export const ALREADY_RECORDED: DownloadOptions = {};
 
 /** The requested downloads of a run, and their outcomes so far. */
 export class DownloadLog {
@@ -49,13 +51,13 @@ export class DownloadLog {
     }
   }
 
-  /** Returns a view of `cluster` whose peers record their downloads here. */
-  observe(cluster: Cluster): Cluster {
-    const view = withMethods(cluster, {
-      peer: (target) => this.#observePeer(cluster.peer(target)),
-    });
-    STOP_SIGNALS.set(view, STOP_SIGNALS.get(cluster)!);
-    return view;
+  /**
+   * Makes the peers of `cluster` record their downloads here. The methods are replaced in place,
+   * because a program's own spies and stubs would not work on a proxy.
+   */
+  observe(cluster: Cluster): void {
+    const peer = cluster.peer.bind(cluster);
+    cluster.peer = (target) => this.#observePeer(peer(target));
   }
 
   #observePeer(handle: PeerHandle): PeerHandle {
@@ -76,30 +78,22 @@ export class DownloadLog {
           throw error;
         }
       });
-    return withMethods(handle, {
-      download: (file, options) =>
-        attempt(
-          file,
-          () => handle.download(file, options),
-          ({ size, already }) => ({ bytes: size, ...(already && { already }) }),
-        ),
-      downloadFolder: (folder, options) =>
-        attempt(folder, () => handle.downloadFolder(folder, options), (result) => {
-          const { files, bytes, failed: [failure] } = result;
-          if (failure !== undefined) return { failed: failure.why };
-          return { folder: true, bytes, ...(files === 0 && { already: true }) };
-        }),
-    });
+    const download = handle.download.bind(handle);
+    const downloadFolder = handle.downloadFolder.bind(handle);
+    handle.download = (file, options) => {
+      if (options === ALREADY_RECORDED) return download(file);
+      return attempt(
+        file,
+        () => download(file, options),
+        ({ size, already }) => ({ bytes: size, ...(already && { already }) }),
+      );
+    };
+    handle.downloadFolder = (folder, options) =>
+      attempt(folder, () => downloadFolder(folder, options), (result) => {
+        const { files, bytes, failed: [failure] } = result;
+        if (failure !== undefined) return { failed: failure.why };
+        return { folder: true, bytes, ...(files === 0 && { already: true }) };
+      });
+    return handle;
   }
-}
-
-/** Returns a view of `target` in which `methods` replace its own. */
-function withMethods<T extends object>(target: T, methods: Partial<T>): T {
-  return new Proxy(target, {
-    get(_target, key) {
-      const value: unknown = Reflect.get(Object.hasOwn(methods, key) ? methods : target, key);
-      // A class's methods need the instance itself, because a proxy has no private fields.
-      return typeof value === "function" ? value.bind(target) : value;
-    },
-  });
 }

@@ -192,6 +192,12 @@ expect: { eventually: { agreed: 1s } }
 });
 
 describe("the statistics of downloads", () => {
+  test("count an action's download as one request", async () => {
+    const { result } = await run({ work: ["{ at: 1s, do: download, who: 2, file: f }"] });
+    const { message } = result.checks.find(({ check }) => check === "downloads")!;
+    assert.match(message, /^1 file downloaded, /);
+  });
+
   test("count a request that joins a running download only once", async () => {
     const { result, done, times } = await run({
       size: "1MiB",
@@ -258,6 +264,44 @@ describe("c.cluster", () => {
       await c.sleep("1s");
     }).run({ seed: 1, mode: "sim" });
     assert.equal(result.stats.downloads.done, 1);
+  });
+
+  test("lets a program wrap methods, and still counts its downloads", async () => {
+    const requests: string[] = [];
+    const { result } = await scenario("a", async (c) => {
+      await c.start({ peers: 3, files: { perPeer: 1, size: KIB } });
+      const peer = c.cluster.peer.bind(c.cluster);
+      c.cluster.peer = (target) => {
+        const handle = peer(target);
+        const download = handle.download.bind(handle);
+        handle.download = (file, options) => {
+          requests.push(`${handle.id} ${file}`);
+          return download(file, options);
+        };
+        return handle;
+      };
+      await c.cluster.peer(2).download("peer-1-1.bin");
+      c.do("download", "peer-3", { file: "peer-1-1.bin" });
+      c.do("download", "peer-3", { file: "peer-2-1.bin" });
+      await c.sleep("1s");
+    }).run({ seed: 1, mode: "sim" });
+    assert.equal(result.verdict, "pass", JSON.stringify(result.checks));
+    assert.deepEqual(requests, [
+      "peer-2 peer-1-1.bin",
+      "peer-3 peer-1-1.bin",
+      "peer-3 peer-2-1.bin",
+    ]);
+    assert.deepEqual(result.stats.downloads, { done: 3, failed: 0, bytes: 3 * KIB });
+  });
+
+  test("returns the function that a program assigned to a method", async () => {
+    const { result } = await scenario("a", async (c) => {
+      await c.start({ peers: 2 });
+      const spy = c.cluster.crash.bind(c.cluster);
+      c.cluster.crash = spy;
+      c.check("the spy is unchanged", c.cluster.crash === spy);
+    }).run({ seed: 1, mode: "sim" });
+    assert.equal(result.verdict, "pass", JSON.stringify(result.checks));
   });
 
   test("ends a wait for an event when the run ends", async () => {
