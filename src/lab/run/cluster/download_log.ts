@@ -1,18 +1,18 @@
 // Records the downloads that a run requests, through its workload or directly on the cluster.
 
 import { toError } from "../../../actors/mod.ts";
-import type { Cluster, DownloadOptions, PeerHandle } from "../../../p2p/cluster/mod.ts";
+import type { Cluster, PeerHandle } from "../../../p2p/cluster/mod.ts";
 import type { SeenDownload } from "../../results/observations.ts";
 import type { Writable } from "../faults/fired_faults.ts";
 
-/** The options of a download whose caller records it, so that an observed peer does not. */
-export const ALREADY_RECORDED: DownloadOptions = {};
+/** Who has requested a download: a workload action, or a scenario program through `c.cluster`. */
+type Origin = "workload" | "program";
 
 /** The requested downloads of a run, and their outcomes so far. */
 export class DownloadLog {
   readonly #now: () => number;
   readonly #all: Writable<SeenDownload>[] = [];
-  readonly #running = new Set<SeenDownload>();
+  readonly #running = new Map<SeenDownload, Origin>();
 
   /** @param now returns the milliseconds since the start of the run */
   constructor(now: () => number) {
@@ -24,7 +24,7 @@ export class DownloadLog {
   }
 
   isDownloading(peer: string): boolean {
-    return [...this.#running].some((one) => one.peer === peer);
+    return [...this.#running.keys()].some((one) => one.peer === peer);
   }
 
   /**
@@ -33,15 +33,16 @@ export class DownloadLog {
    * it completes the file after the earlier request has failed.
    */
   async record<T>(
+    origin: Origin,
     peer: string,
     name: string,
     download: (seen: Writable<SeenDownload>) => Promise<T>,
   ): Promise<T> {
     const seen: Writable<SeenDownload> = { peer, name, asked: this.#now(), attempts: 0 };
-    const joined = [...this.#running].find((one) => one.peer === peer && one.name === name);
+    const joined = [...this.#running.keys()].find((one) => one.peer === peer && one.name === name);
     if (joined !== undefined) seen.already = true;
     this.#all.push(seen);
-    this.#running.add(seen);
+    this.#running.set(seen, origin);
     try {
       return await download(seen);
     } finally {
@@ -60,13 +61,19 @@ export class DownloadLog {
     cluster.peer = (target) => this.#observePeer(peer(target));
   }
 
+  #hasRunningAction(peer: string, name: string): boolean {
+    return [...this.#running].some(([seen, origin]) =>
+      origin === "workload" && seen.peer === peer && seen.name === name
+    );
+  }
+
   #observePeer(handle: PeerHandle): PeerHandle {
     const attempt = <T>(
       name: string,
       call: () => Promise<T>,
       describe: (result: T) => Partial<SeenDownload>,
     ): Promise<T> =>
-      this.record(handle.id, name, async (seen) => {
+      this.record("program", handle.id, name, async (seen) => {
         seen.attempts++;
         try {
           const result = await call();
@@ -81,7 +88,8 @@ export class DownloadLog {
     const download = handle.download.bind(handle);
     const downloadFolder = handle.downloadFolder.bind(handle);
     handle.download = (file, options) => {
-      if (options === ALREADY_RECORDED) return download(file);
+      // An action's attempts also call this method, and the action records their outcome.
+      if (this.#hasRunningAction(handle.id, file)) return download(file, options);
       return attempt(
         file,
         () => download(file, options),

@@ -294,6 +294,31 @@ describe("c.cluster", () => {
     assert.deepEqual(result.stats.downloads, { done: 3, failed: 0, bytes: 3 * KIB });
   });
 
+  test("passes a wrapper only an action's file, and counts the action's retries once", async () => {
+    const calls: unknown[][] = [];
+    const { result } = await scenario("a", async (c) => {
+      await c.start({ peers: 3, files: { perPeer: 1, size: KIB } });
+      const peer = c.cluster.peer.bind(c.cluster);
+      c.cluster.peer = (target) => {
+        const handle = peer(target);
+        const download = handle.download.bind(handle);
+        handle.download = (...args) => {
+          calls.push(args);
+          return download(args[0]);
+        };
+        return handle;
+      };
+      await c.cluster.stop("peer-1");
+      c.do("download", "peer-3", { file: "peer-1-1.bin" });
+      await c.sleep("20s");
+      await c.cluster.restart("peer-1");
+      await c.sleep("10s");
+    }).run({ seed: 1, mode: "sim" });
+    assert.deepEqual(result.stats.downloads, { done: 1, failed: 0, bytes: KIB });
+    assert.ok(calls.length > 1, "the action did not retry");
+    assert.deepEqual(calls[0], ["peer-1-1.bin"]);
+  });
+
   test("returns the function that a program assigned to a method", async () => {
     const { result } = await scenario("a", async (c) => {
       await c.start({ peers: 2 });
