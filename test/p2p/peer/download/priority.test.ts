@@ -52,6 +52,24 @@ test("an urgent download obeys the limit on concurrent downloads", async () => {
   assert.equal(await countFilesBeforeUrgent({ downloads: 1 }), 1);
 });
 
+test("a single file does not pass a queued folder with a higher priority", async () => {
+  await using cluster = await start({
+    ...createFiles(20 * MIB, 8),
+    "urgent/file": new Uint8Array(MIB / 2).fill(1),
+    single: "text",
+  });
+  const peer = cluster.peer(2);
+  const names: string[] = [];
+  cluster.on("download.done", ({ data }) => names.push(data.name));
+  const folders = [peer.downloadFolder(FOLDER)];
+  await cluster.time.sleep(500);
+  folders.push(peer.downloadFolder("urgent", { priority: 10 }));
+  await cluster.time.sleep(500);
+  await peer.download("single", { priority: 5 });
+  await Promise.all(folders);
+  assert.ok(names.indexOf("single") > 0, `the order was ${names}`);
+});
+
 test("folders with rising priorities do not multiply the concurrent downloads", async () => {
   const contents = Object.values(createFiles(12 * MIB, 40));
   await using cluster = await start(
