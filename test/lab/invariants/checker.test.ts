@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { describe, it } from "node:test";
-import { setFlagsFromString } from "node:v8";
-import { runInNewContext } from "node:vm";
+import { collectGarbage } from "../../support/garbage.ts";
 import type { CheckerSetup, ObservedEvent, Violation } from "../../../src/lab/invariants/mod.ts";
 import { formatViolation, INVARIANTS, TraceChecker } from "../../../src/lab/invariants/mod.ts";
 
@@ -183,7 +182,6 @@ describe("TraceChecker", () => {
 });
 
 function heapAfterCollection(): number {
-  setFlagsFromString("--expose-gc");
-  (runInNewContext("gc") as () => void)();
+  collectGarbage();
   return process.memoryUsage().heapUsed;
 }
