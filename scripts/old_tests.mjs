@@ -4,7 +4,15 @@
 // A test that has only gained lines since that release already runs in CI. This script therefore
 // selects the test files that have lost or changed a line, and those that import such a helper.
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, realpathSync, rmSync, symlinkSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  realpathSync,
+  rmSync,
+  symlinkSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join, posix } from "node:path";
 import process from "node:process";
@@ -104,7 +112,9 @@ function findImports(path) {
  */
 async function runTests(paths) {
   await (await importScript("build/compile.mjs")).compile(modules);
-  const { runTestFiles } = await importScript("test_file.mjs");
+  // Releases up to 0.7.0 have no folder for the runner's modules.
+  const runner = existsSync(join(tree, "scripts/test")) ? "test/file.mjs" : "test_file.mjs";
+  const { runTestFiles } = await importScript(runner);
   let [passed, failedFiles] = [0, 0];
   for (const path of paths) {
     const { ok, output, failures, counts } = await runTestFiles([path], TIMEOUT_MS);

@@ -1,5 +1,5 @@
 // Lists the source files that `npm run test:mutation` changes, and the tests that must notice.
-import { testFiles, tierOf } from "../test_tiers.mjs";
+import { testFiles, tierOf } from "../test/tiers.mjs";
 
 /**
  * Source files and their tests. `direct` and `related` are prefixes of the paths of test files. The
@@ -30,7 +30,10 @@ export const PARTS = {
     related: inFolder("test/actors", "cell/ node/ delivered."),
   }],
   registry: [{
-    sources: inFolder("src/actors/registry", "name_resolver.ts registry.ts"),
+    sources: inFolder(
+      "src/actors/registry",
+      "change_feed.ts dead_owners.ts gate.ts name_resolver.ts registry.ts",
+    ),
     direct: inFolder("test/actors/registry", "name_ registry."),
     related: inFolder("test/actors", "registry/ supervision/nested_names."),
   }],
@@ -156,6 +159,7 @@ export function listTestGroups({ direct, related }) {
   const select = (prefixes) =>
     prefixes.flatMap((prefix) => UNIT_TESTS.filter((path) => path.startsWith(prefix)));
   const first = select(direct);
-  // Simulations need the library before the first test is defined. See `test_together.mjs`.
+  // Simulations need the library before the first test is defined. See
+  // `scripts/test/together.mjs`.
   return [first, ["src/testing.ts", ...select(related).filter((path) => !first.includes(path))]];
 }

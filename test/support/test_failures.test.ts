@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { it } from "node:test";
 import { ROOT } from "../docs/troupe.ts";
 
-const { failuresIn } = await import(new URL("scripts/test_failures.mjs", ROOT).href);
+const { failuresIn } = await import(new URL("scripts/test/failures.mjs", ROOT).href);
 
 const ON_NODE = `✔ fine (0.9ms)
 ✖ sums (4.8ms)

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { ROOT } from "../docs/troupe.ts";
 
-const { groupByProcess } = await import(new URL("scripts/test_groups.mjs", ROOT).href);
+const { groupByProcess } = await import(new URL("scripts/test/groups.mjs", ROOT).href);
 
 const listFiles = (folder: string, count: number): string[] =>
   Array.from({ length: count }, (_, n) => `test/${folder}/part${n % 3}/${n}.test.ts`);

@@ -1,5 +1,5 @@
 // Decides which test files share a process.
-import { tierOf } from "./test_tiers.mjs";
+import { tierOf } from "./tiers.mjs";
 
 /** Each process loads and optimizes the library again, which pays only for enough files. */
 const FILES_PER_PROCESS = 20;

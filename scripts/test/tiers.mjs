@@ -1,5 +1,5 @@
 // Defines the test tiers. The name of a test file states its tier.
-import { filesUnder } from "./files.mjs";
+import { filesUnder } from "../files.mjs";
 
 /**
  * The tiers, in the order in which the runner starts their files: the longest files come first, so

@@ -1,4 +1,4 @@
-// Attributes the output of a shared test process to its files. test_together.mjs adds two kinds of
+// Attributes the output of a shared test process to its files. together.mjs adds two kinds of
 // line for that purpose. A notice states at once which file the process has turned to. A heading is
 // the result of an added test, which precedes the results of a file in the report. On Node, a
 // result can continue a line that a test left unfinished.

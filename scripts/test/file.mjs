@@ -3,11 +3,11 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { stripVTControlCharacters } from "node:util";
-import { root } from "./files.mjs";
-import { mapStackTraces } from "./source_places.mjs";
-import { none, withoutBunSummary, withoutDenoSummary, withoutNodeSummary } from "./test_counts.mjs";
-import { failuresIn } from "./test_failures.mjs";
-import { findLastNotice, splitByFile, withoutNotices } from "./test_sections.mjs";
+import { root } from "../files.mjs";
+import { mapStackTraces } from "../source_places.mjs";
+import { none, withoutBunSummary, withoutDenoSummary, withoutNodeSummary } from "./counts.mjs";
+import { failuresIn } from "./failures.mjs";
+import { findLastNotice, splitByFile, withoutNotices } from "./sections.mjs";
 
 /**
  * The settings for running test files on this runtime. Deno runs the sources, and the others run the
@@ -26,7 +26,7 @@ export const runtime = "deno" in process.versions
       // scripts/coverage.mjs writes one report for all processes.
       ...process.env.DENO_COVERAGE_DIR ? ["--coverage-raw-data-only"] : [],
       // Given several files, Deno would load and optimize the library again for each.
-      "scripts/test_together.mjs",
+      "scripts/test/together.mjs",
       "--",
     ],
     sharesProcesses: true,
@@ -52,7 +52,7 @@ export const runtime = "deno" in process.versions
     name: `Node ${process.versions.node}`,
     /** @param {string} path */
     moduleOf: (path) => `dist/${path.slice(0, -".ts".length)}.js`,
-    args: ["--test-reporter=spec", "scripts/test_together.mjs"],
+    args: ["--test-reporter=spec", "scripts/test/together.mjs"],
     sharesProcesses: true,
     reportStream: "stdout",
     withoutSummary: withoutNodeSummary,
@@ -86,7 +86,7 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
  * @property {string} failedOutput The output without the results of the files that passed.
  * @property {readonly string[]} failures A short description of each failure.
  * @property {readonly string[]} failedFiles
- * @property {import("./test_counts.mjs").Counts} counts
+ * @property {import("./counts.mjs").Counts} counts
  */
 
 /**
@@ -249,7 +249,7 @@ function findMissingTests(files, sections) {
 /**
  * Subtracts the tests that only mark the beginning of a file.
  *
- * @param {import("./test_counts.mjs").Counts} counts
+ * @param {import("./counts.mjs").Counts} counts
  * @param {number} headings
  */
 function withoutHeadings(counts, headings) {
@@ -261,7 +261,7 @@ function withoutHeadings(counts, headings) {
  * because a test can reset it.
  *
  * @param {string} output
- * @param {import("./test_counts.mjs").Counts | undefined} counts
+ * @param {import("./counts.mjs").Counts | undefined} counts
  * @param {number | string} exit the exit code or signal
  */
 function findUncountedFailure(output, counts, exit) {
@@ -277,9 +277,9 @@ function findUncountedFailure(output, counts, exit) {
 /**
  * Adds failures that occurred outside any test, such as a timeout, to `counts`.
  *
- * @param {import("./test_counts.mjs").Counts | undefined} counts
+ * @param {import("./counts.mjs").Counts | undefined} counts
  * @param {number} failures
- * @returns {import("./test_counts.mjs").Counts}
+ * @returns {import("./counts.mjs").Counts}
  */
 function withFailure(counts, failures) {
   const { tests, fail, ...rest } = { ...none, ...counts };

@@ -1,6 +1,6 @@
 // Makes a bare `deno test -A` run the quick tiers. Otherwise, Deno would check the types of all test
 // files, which are not written to pass that check. Arguments after `--` go to the runner.
-import { root } from "./files.mjs";
+import { root } from "../files.mjs";
 
 Deno.test("troupe's test suite", async () => {
   const args = ["run", "-A", "scripts/test.mjs", ...Deno.args];
