@@ -1,7 +1,7 @@
 import process from "node:process";
 import { actor, createSystem } from "../src/actor.ts";
 import { createCluster } from "../src/p2p/cluster/mod.ts";
-import { EventHeap } from "../src/actors/simulation/heap.ts";
+import { EventHeap } from "../src/actors/util/heap.ts";
 import { cleanRules, SimulatedLink } from "../src/actors/simulation/network/link.ts";
 import { uniform } from "../src/actors/simulation/mod.ts";
 import { runSelectedParts } from "./parts.ts";

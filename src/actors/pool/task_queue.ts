@@ -1,6 +1,6 @@
 // The priority queue of the tasks that no thread of a pool holds.
 
-import { EventHeap } from "../simulation/heap.ts";
+import { EventHeap } from "../util/heap.ts";
 
 interface Queued {
   readonly priority: number;

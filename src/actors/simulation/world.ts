@@ -4,7 +4,7 @@ import { SystemClosedError } from "../mod.ts";
 import { afterEvents, afterPromises, ASYNC_CONTEXTS, inPassing } from "../runtime/core/platform.ts";
 import { betweenSteps } from "../runtime/core/stray_errors.ts";
 import { type InvariantError, LivelockError, StalledError } from "./errors.ts";
-import { EventHeap } from "./heap.ts";
+import { EventHeap } from "../util/heap.ts";
 import type { WorldMonitor, WorldOptions } from "./loop/hooks.ts";
 import { type Invariant, Invariants } from "./loop/invariants.ts";
 import { type PendingResult, PendingResults, trackObservers } from "./loop/pending_results.ts";

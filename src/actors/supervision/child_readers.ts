@@ -2,7 +2,7 @@
 
 import { CellSlot } from "../cell/cell_slot.ts";
 import type { ActorId } from "../mod.ts";
-import { mapValues } from "./child_table.ts";
+import { mapValues } from "./persistent_collections.ts";
 import type { SupervisorState } from "./state.ts";
 
 /** The facts about a child that only its supervisor knows. */

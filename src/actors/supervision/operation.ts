@@ -3,7 +3,6 @@
 
 import { type ActorId, type ExitReason, SHUTDOWN } from "../mod.ts";
 import {
-  addRecent,
   type Child,
   getChild,
   inStopOrder,
@@ -11,6 +10,7 @@ import {
   runningChild,
   stoppedChild,
 } from "./child_table.ts";
+import { addRecent } from "./persistent_collections.ts";
 import {
   type Awaiting,
   isDynamic,

@@ -30,7 +30,7 @@ import { VERSION } from "../../actors/util/version.ts";
 import { pause, Watchdog } from "../waiting.ts";
 import type { CliCommand, CommandContext } from "./command.ts";
 import { settledWithin } from "../../actors/clock.ts";
-import { REAL_TIMERS } from "../../web/live/real_timers.ts";
+import { REAL_TIMERS } from "../../actors/runtime/threads/real_timers.ts";
 
 /** The demo fails after this long without progress, so that an unattended run always terminates. */
 const STALL_TIMEOUT_MS = 25_000;

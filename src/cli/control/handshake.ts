@@ -4,7 +4,7 @@ import { NoAnswerError } from "../errors.ts";
 import { Connection, type Params } from "../../actors/control/connection.ts";
 import { openSocket } from "../../actors/control/sockets.ts";
 import { settledWithin } from "../../actors/clock.ts";
-import { REAL_TIMERS } from "../../web/live/real_timers.ts";
+import { REAL_TIMERS } from "../../actors/runtime/threads/real_timers.ts";
 
 const HELLO_TIMEOUT_MS = 5_000;
 

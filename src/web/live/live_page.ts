@@ -10,7 +10,7 @@ import { LivenessProbe } from "./liveness_probe.ts";
 import type { LiveEvent } from "./protocol.ts";
 import { type HttpReply, type PageServer, servePage } from "./server.ts";
 import { settledWithin } from "../../actors/clock.ts";
-import { REAL_TIMERS } from "./real_timers.ts";
+import { REAL_TIMERS } from "../../actors/runtime/threads/real_timers.ts";
 
 /** The operations of a running cluster that the web UI needs. */
 export interface LiveCluster {

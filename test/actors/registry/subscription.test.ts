@@ -9,7 +9,7 @@ import type {
   WatchNotification,
 } from "../../../src/actors/registry/mod.ts";
 import { NameTable } from "../../../src/actors/registry/mod.ts";
-import { ChangeFeed } from "../../../src/actors/registry/registry.ts";
+import { ChangeFeed } from "../../../src/actors/registry/change_feed.ts";
 import { WatchSubscription } from "../../../src/actors/registry/watches.ts";
 import { actorOf, named, node } from "./support.ts";
 

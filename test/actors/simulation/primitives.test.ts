@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { InvalidOptionError, keyedRandom } from "../../../src/actors/mod.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
-import { EventHeap } from "../../../src/actors/simulation/heap.ts";
+import { EventHeap } from "../../../src/actors/util/heap.ts";
 import {
   constant,
   empirical,

@@ -14,7 +14,7 @@ import {
   type StepFunction,
 } from "../../../src/distributed/election/mod.ts";
 import { Draws } from "../../../src/actors/simulation/draws.ts";
-import { EventHeap } from "../../../src/actors/simulation/heap.ts";
+import { EventHeap } from "../../../src/actors/util/heap.ts";
 import type { Latency } from "../../../src/actors/simulation/network/latency.ts";
 import {
   cleanRules,

@@ -13,7 +13,7 @@ import { unlessAborted } from "../../waiting.ts";
 import type { CliCommand, CommandContext } from "../command.ts";
 import { addClusterOption, type ClusterOption, confirmImplicitCluster } from "./with_cluster.ts";
 import { settledWithin } from "../../../actors/clock.ts";
-import { REAL_TIMERS } from "../../../web/live/real_timers.ts";
+import { REAL_TIMERS } from "../../../actors/runtime/threads/real_timers.ts";
 
 /** How long a cluster may take to stop all its threads. */
 const SHUTDOWN_TIMEOUT_MS = 20_000;

@@ -1,6 +1,6 @@
 // The platform's timers, for code that runs outside of actors.
 
-import type { Clock } from "../../actors/mod.ts";
+import type { Clock } from "../../mod.ts";
 
 /** Starts real timers, which keep the process alive until they fire or are disposed. */
 export const REAL_TIMERS: Pick<Clock, "setTimeout"> = {

@@ -1,4 +1,4 @@
-// The priority queue that orders simulated events by time.
+// The priority queue that orders simulated events and a pool's tasks.
 
 const INITIAL_CAPACITY = 64;
 
