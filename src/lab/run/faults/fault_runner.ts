@@ -112,7 +112,7 @@ export class FaultRunner implements HeldDown {
     const lasting: ActiveFault = { fired, ending };
     this.#active.set(id, lasting);
     if (fired.for !== undefined) {
-      lasting.timer = this.#options.at(at + fired.for, () => this.#track(this.undo(id)));
+      lasting.timer = this.#options.at(at + fired.for, () => this.#track(this.#end(lasting)));
     }
     this.#track(ending.then(
       (end) => {
