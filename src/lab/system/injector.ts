@@ -4,6 +4,7 @@ import type { Random, SystemEvent } from "../../actors/mod.ts";
 import { isThreadVerb, NEEDS_RUNNING } from "../../actors/runtime/core/faults/parameters.ts";
 import type { FaultTarget, SystemFaults, Undo } from "../../actors/runtime/mod.ts";
 import type { EndFault } from "../run/faults/inject.ts";
+import { listDirections } from "../run/faults/link_directions.ts";
 import type { ResolvedFault, UntimedFault } from "../run/faults/resolve_fault.ts";
 import { FaultError, pickFromMix, resolveFault } from "../run/faults/resolve_fault.ts";
 import { suggestAlternatives } from "../scenario/problem.ts";
@@ -122,8 +123,10 @@ async function applySystemFault(
       return void await Promise.all(actors.map((name) => faults.restart(name)));
     case "link": {
       const { to, both, ...rule } = details;
-      keep(faults.link(actors, to as string[], rule));
-      if (both === true) keep(faults.link(to as string[], actors, rule));
+      const threadOf = createThreadLookup(faults.actors());
+      for (const ends of listDirections([actors, to as string[]], both === true, threadOf)) {
+        keep(faults.link(...ends, rule));
+      }
       return;
     }
     case "partition":
@@ -149,4 +152,10 @@ function selectRunning(faults: SystemFaults, names: readonly string[]): readonly
 /** Returns the actor's alias if the scenario's `words` use it, and otherwise its name. */
 function nameAmong(words: readonly string[], { name, alias }: FaultTarget): string {
   return alias !== undefined && words.includes(alias) ? alias : name;
+}
+
+/** Returns a function that names an actor's thread. An alias is already the name of a thread. */
+function createThreadLookup(targets: readonly FaultTarget[]): (name: string) => string {
+  const threads = new Map(targets.map(({ name, thread }) => [name, thread]));
+  return (name) => threads.get(name) ?? name;
 }
