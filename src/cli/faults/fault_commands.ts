@@ -186,13 +186,9 @@ export class LocalFaultCommands implements FaultCommands {
       return { id, peers };
     }
     const named = planned.with?.["faults"] as readonly string[] | undefined;
-    for (const id of named ?? []) await runner.undo(id);
-    if (named === undefined) {
-      await runner.undoAll();
-      // `runner.undoAll()` removes only the faults that the runner injected. `heal()` also removes
-      // the faults that were injected directly, such as through `partition()`.
-      await this.heal();
-    }
+    // `runner.undoAll()` removes only the faults that the runner injected. `heal()` also removes
+    // the faults that were injected directly, such as through `partition()`.
+    await Promise.all(named?.map((id) => runner.undo(id)) ?? [runner.undoAll(), this.heal()]);
     return { id: planned.id, peers: [] };
   }
 

@@ -161,14 +161,15 @@ export class FaultRunner implements HeldDown {
    * Undoes the fault with this ID, or every injection of the planned fault with this ID. Returns
    * the IDs of the undone faults.
    */
-  async undo(id: string): Promise<string[]> {
-    const ended: string[] = [];
-    for (const lasting of [...this.#active.values()]) {
-      const { fired } = lasting;
-      if (fired.id !== id && fired.planned !== id) continue;
-      if (await this.#end(lasting)) ended.push(fired.id);
-    }
-    return ended;
+  undo(id: string): Promise<string[]> {
+    const active = [...this.#active.values()];
+    return this.#endTogether(active.filter(({ fired }) => fired.id === id || fired.planned === id));
+  }
+
+  /** No fault waits for another, because a restart can depend on a disk or on the registry. */
+  async #endTogether(faults: readonly ActiveFault[]): Promise<string[]> {
+    const ended = await Promise.all(faults.map((fault) => this.#end(fault)));
+    return faults.filter((_, i) => ended[i]).map(({ fired }) => fired.id);
   }
 
   /**
@@ -199,10 +200,7 @@ export class FaultRunner implements HeldDown {
    * undone faults.
    */
   async undoAll(): Promise<string[]> {
-    const ended: string[] = [];
-    for (const lasting of [...this.#active.values()].reverse()) {
-      if (await this.#end(lasting)) ended.push(lasting.fired.id);
-    }
+    const ended = await this.#endTogether([...this.#active.values()].reverse());
     await this.settled();
     return ended;
   }
