@@ -80,15 +80,20 @@ export function resolveSystemFault(
   return { ...resolved, with: { ...resolved.with, cuts: between } };
 }
 
-/** Injects a fault. Resolves with a function that ends the fault, if the fault is ongoing. */
+/**
+ * Injects a fault. Resolves with a function that ends the fault, if the fault is ongoing.
+ *
+ * @param diskPerActor whether each actor has its own disk, as in simulation
+ */
 export async function injectSystemFault(
   faults: SystemFaults,
   fault: ResolvedFault,
+  diskPerActor: boolean,
 ): Promise<EndFault | undefined> {
   const handles: Undo[] = [];
   const end = async (): Promise<void> => void await Promise.all(handles.map(({ undo }) => undo()));
   try {
-    await applySystemFault(faults, fault, (handle) => handles.push(handle));
+    await applySystemFault(faults, fault, diskPerActor, (handle) => handles.push(handle));
   } catch (error) {
     await end();
     throw error;
@@ -99,11 +104,15 @@ export async function injectSystemFault(
 async function applySystemFault(
   faults: SystemFaults,
   { verb, peers: actors, with: details, for: duration }: ResolvedFault,
+  diskPerActor: boolean,
   keep: (handle: Undo) => void,
 ): Promise<void> {
   if (isThreadVerb(verb)) {
     const names = NEEDS_RUNNING[verb] ? selectRunning(faults, actors) : actors;
-    for (const name of names) keep(faults.begin(verb, name, details));
+    const addsUp = verb === "disk" ? !diskPerActor : verb !== "pause";
+    for (const name of addsUp ? selectOnePerThread(faults, names) : names) {
+      keep(faults.begin(verb, name, details));
+    }
     return;
   }
   switch (verb) {
@@ -147,6 +156,12 @@ function selectRunning(faults: SystemFaults, names: readonly string[]): readonly
   const running = faults.actors().filter(({ up }) => up)
     .map((target) => nameAmong(names, target)).filter((name) => names.includes(name));
   return running.length === 0 ? names : running;
+}
+
+/** Actors can share a thread, which must get a fault only once. */
+function selectOnePerThread(faults: SystemFaults, names: readonly string[]): readonly string[] {
+  const threads = names.map(createThreadLookup(faults.actors()));
+  return names.filter((_, i) => threads.indexOf(threads[i]!) === i);
 }
 
 /** Returns the actor's alias if the scenario's `words` use it, and otherwise its name. */

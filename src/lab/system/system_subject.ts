@@ -132,7 +132,7 @@ export class SystemSubject implements Subject {
   }
 
   inject(fault: ResolvedFault): Promise<EndFault | undefined> {
-    return injectSystemFault(this.host.system.faults, fault);
+    return injectSystemFault(this.host.system.faults, fault, this.host.simulated !== undefined);
   }
 
   attach(run: Experiment): void {

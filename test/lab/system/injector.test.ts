@@ -9,7 +9,7 @@ test("a scenario addresses a pool's workers by the pool's name or by their threa
   const { thread } = faults.actors().find(({ name }) => name === "mappers/1");
   const planned = { verb: "pause", who: ["mappers/0", thread] };
   const fault = resolveSystemFault(faults.actors(), undefined, planned, undefined, keyedRandom(1));
-  await injectSystemFault(faults, fault);
+  await injectSystemFault(faults, fault, true);
   const paused = faults.active().flatMap(({ actors }) => actors);
   assert.deepEqual(paused.sort(), ["mappers/0", "mappers/1"]);
 });
