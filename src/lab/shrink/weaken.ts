@@ -15,7 +15,8 @@ import type {
   Trigger,
   Who,
 } from "../scenario/schedule.ts";
-import { DEFAULT_PEERS } from "../../p2p/cluster/targets.ts";
+import { peersOfLine } from "../../p2p/cluster/line_settings.ts";
+import { DEFAULT_PEERS, peerIds } from "../../p2p/cluster/targets.ts";
 import type { Cuts } from "../scenario/shapes.ts";
 
 /** A simplified fault or schedule, with a description of the change. */
@@ -197,6 +198,11 @@ function withPeers(schedule: Schedule, count: number): Schedule | undefined {
   });
   const work = schedule.work.filter(({ who }) => who === undefined || left(who).length > 0);
   const { voters, quorum, files, ...cluster } = schedule.cluster;
+  const lines = cluster.lines?.flatMap((line) => {
+    if (line.who === undefined) return [line];
+    const who = peersOfLine(line, peerIds(cluster)).filter(isRemaining);
+    return who.length === 0 ? [] : [{ ...line, who }];
+  });
   return {
     ...schedule,
     faults,
@@ -206,6 +212,7 @@ function withPeers(schedule: Schedule, count: number): Schedule | undefined {
       peers: count,
       ...(voters !== undefined && { voters: Math.min(voters, count) }),
       ...(quorum !== undefined && { quorum: Math.min(quorum, count) }),
+      ...(lines && { lines }),
       ...(files && { files: { ...files, holders: Math.min(files.holders ?? 1, count) } }),
     },
   };
@@ -221,6 +228,7 @@ function* plainerCluster(schedule: Schedule): Iterable<Simplification<Schedule>>
   if (cluster.files !== undefined && schedule.work.length === 0) {
     yield { what: "no files", item: without("files") };
   }
+  if (cluster.lines !== undefined) yield { what: "no lines", item: without("lines") };
   if (cluster.latency !== undefined) yield { what: "default latency", item: without("latency") };
   if (cluster.downDetector) yield { what: "no down detector", item: without("downDetector") };
   if (cluster.successor === false) {

@@ -1,10 +1,14 @@
-// Implements the fault `bandwidth`: sets the rates of the lines, and connects the peers to them.
+// Implements the option `lines` and the fault `bandwidth`: sets the rates of the lines, and
+// connects the peers to them.
 
 import { actor, type NodeId, nodeOf } from "../../../actors/mod.ts";
 import type { ActorSystem } from "../../../actors/runtime/mod.ts";
 import { peerName } from "../../peer/directory.ts";
 import type { Carry, LineProtocol, WireProtocol } from "../../peer/wire.ts";
+import type { ClusterSettings } from "../api.ts";
 import type { ClusterBackend } from "../cluster_backend.ts";
+import type { ClusterEventMap } from "../events/event_map.ts";
+import { resolveLines } from "../line_settings.ts";
 import type { PeerSpecs } from "../peers/peer_specs.ts";
 import type { DetailsOf } from "./fault_table.ts";
 import { type LineRates, Lines } from "./lines.ts";
@@ -17,44 +21,69 @@ export interface BandwidthFault extends DetailsOf<"bandwidth"> {
 /** The parts of a cluster that lines need. */
 interface LineCluster {
   readonly peers: readonly string[];
+  readonly options: ClusterSettings;
   readonly backend: ClusterBackend;
   readonly system: ActorSystem;
   readonly specs: PeerSpecs;
   readonly lifecycle: { isUp(peer: string): boolean; peerAt(node: NodeId): string | undefined };
+  announce(kind: "peer.line", data: ClusterEventMap["peer.line"]): void;
 }
 
-/** Created with a cluster's first `bandwidth` fault. Until then, file data passes no line. */
+/** File data passes no line until a setting or a fault needs one. */
 export class Bandwidth {
   readonly #cluster: LineCluster;
-  readonly #lines: Lines;
+  #lines: Lines | undefined;
+  /** The rates of the option `lines`, by peer ID. */
+  #baseRates: ReadonlyMap<string, LineRates> = new Map();
 
   constructor(cluster: LineCluster) {
-    const { backend, system, lifecycle } = cluster;
     this.#cluster = cluster;
-    this.#lines = new Lines({
-      now: () => system.now(),
-      setTimeout: (fn, ms) => backend.after(ms, fn),
-    });
-    const carry: Carry = (holder, requester, bytes) =>
-      this.#lines.carry(holder, requester && lifecycle.peerAt(nodeOf(requester)), bytes);
-    // The spawn fails only if the cluster is closing.
-    if (!backend.connectLines?.(carry)) this.#connectThroughActor(carry).catch(() => {});
   }
 
-  /** Applies all ongoing faults. If several affect one line, the lowest rate wins. */
+  /** Applies the option `lines`. Call this once, when the actor system has started. */
+  applySettings(): void {
+    const { options: { lines = [] }, peers, system } = this.#cluster;
+    if (lines.length === 0) return;
+    this.#baseRates = resolveLines(lines, peers, system.seed);
+    this.update([]);
+    for (const [peer, { up, down }] of this.#baseRates) {
+      this.#cluster.announce("peer.line", {
+        peer,
+        ...(up !== Infinity && { up }),
+        ...(down !== Infinity && { down }),
+      });
+    }
+  }
+
+  /** Applies all ongoing faults. The lowest rate of a line's setting and its faults wins. */
   update(faults: readonly BandwidthFault[]): void {
-    const rates = new Map<string, LineRates>();
+    const rates = new Map(this.#baseRates);
     for (const { peer, up = Infinity, down = Infinity } of faults) {
       const other = rates.get(peer) ?? { up, down };
       rates.set(peer, { up: Math.min(up, other.up), down: Math.min(down, other.down) });
     }
+    this.#lines ??= this.#createLines();
     this.#lines.setRates(rates);
   }
 
-  /** Connects a running peer, which may have received its arguments before the first fault. */
+  /** Connects a running peer, which may have received its arguments before the lines existed. */
   connect(peer: string): void {
-    const { system: { registry }, specs: { lines } } = this.#cluster;
-    if (lines !== undefined) registry.via<WireProtocol>(peerName(peer)).tell.useLines(lines);
+    const { lines } = this.#cluster.specs;
+    if (lines === undefined) return;
+    this.#cluster.system.registry.via<WireProtocol>(peerName(peer)).tell.useLines(lines);
+  }
+
+  #createLines(): Lines {
+    const { backend, system, lifecycle } = this.#cluster;
+    const lines = new Lines({
+      now: () => system.now(),
+      setTimeout: (fn, ms) => backend.after(ms, fn),
+    });
+    const carry: Carry = (holder, requester, bytes) =>
+      lines.carry(holder, requester && lifecycle.peerAt(nodeOf(requester)), bytes);
+    // The spawn fails only if the cluster is closing.
+    if (!backend.connectLines?.(carry)) this.#connectThroughActor(carry).catch(() => {});
+    return lines;
   }
 
   /** Peers on other threads reach the lines through an actor on the main thread. */

@@ -1,5 +1,4 @@
-// The fault `bandwidth` on threads. Load can only make a download slower, so no test has an upper
-// bound.
+// Physical lines on threads. Load can only make a download slower, so no test has an upper bound.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -24,4 +23,18 @@ test("a line limits a download on threads, also after a restart, and ends with i
   assert.ok(await measure("peer-3", 0) >= 499);
   cluster.faults.begin("bandwidth", OWNER, { up: 1 }).after(500);
   assert.ok(await measure("peer-2", 2) >= 400);
+});
+
+test("the option lines limits the first download on threads, and outlasts undoAll() and a restart", async () => {
+  const lines = [{ up: 1 }, { who: 1, up: 2 * MIB }];
+  await using bed = await testCluster({ [OWNER]: createFiles(2 * MIB, 2) }, { lines });
+  const { cluster } = bed;
+  await cluster.tracker({ timeout: 60_000 });
+  for (const file of [0, 1]) {
+    const start = performance.now();
+    await cluster.peer(2).download(`${FOLDER}/${file}`);
+    assert.ok(performance.now() - start >= 499);
+    await cluster.faults.undoAll();
+    await cluster.restart(OWNER);
+  }
 });
