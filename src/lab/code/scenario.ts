@@ -6,6 +6,7 @@ import { unlessAborted } from "../../actors/clock.ts";
 import { checkSpelling } from "../../actors/validate.ts";
 import type { CheckResult, RunResult, Verdict } from "../results/run_result.ts";
 import { FaultError } from "../run/faults/resolve_fault.ts";
+import { nextOnGrid } from "../run/randomness.ts";
 import { checkRunOptions, type RunOptions } from "../run/run_schedule.ts";
 import { RefusedFaultError } from "../run/cluster/stage.ts";
 import { readDuration } from "../scenario/quantities.ts";
@@ -99,6 +100,12 @@ async function runBody(
     throw new NoScenarioError(`${name}: ${message || "the scenario never called c.start()"}`, {
       cause: error,
     });
+  }
+  // The program's last step must precede the undoing of its faults, also in virtual time.
+  // An action of `c.do()` starts at the next grid time, so wait for the one after it.
+  if (experiment.faults.calmSince === Infinity) {
+    const end = experiment.until(nextOnGrid(nextOnGrid(experiment.now())));
+    await experiment.subject.time.wait("the end of the program", end);
   }
   const schedule: Schedule = {
     v: 1,
