@@ -2,6 +2,7 @@
 
 import type { Random, SystemEvent } from "../../actors/mod.ts";
 import { isThreadVerb, NEEDS_RUNNING } from "../../actors/runtime/core/faults/parameters.ts";
+import type { HostedFaults } from "../../actors/runtime/core/faults/system_faults.ts";
 import type { FaultTarget, SystemFaults, Undo } from "../../actors/runtime/mod.ts";
 import type { EndFault } from "../run/faults/inject.ts";
 import { listDirections } from "../run/faults/link_directions.ts";
@@ -117,13 +118,17 @@ async function applySystemFault(
   }
   switch (verb) {
     case "crash": {
-      const stay = details["stay"] === true;
-      const hold = stay || details["hold"] === true || duration !== undefined;
+      if (details["stay"] === true) {
+        return void await Promise.all(
+          actors.map((name) => (faults as HostedFaults).keepDown(name)),
+        );
+      }
+      const hold = details["hold"] === true || duration !== undefined;
       const crashes = await Promise.allSettled(
         selectRunning(faults, actors).map((name) => faults.crash(name, { hold })),
       );
       for (const crash of crashes) {
-        if (crash.status === "fulfilled" && hold && !stay) keep(crash.value);
+        if (crash.status === "fulfilled" && hold) keep(crash.value);
       }
       for (const crash of crashes) if (crash.status === "rejected") throw crash.reason;
       return;
