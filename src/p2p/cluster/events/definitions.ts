@@ -73,6 +73,7 @@ export const EVENT_GROUPS: Readonly<Record<Group, Readonly<Record<string, EventD
   "Peers": {
     "peer.up": {"fields":{"incarnation":"number"},"when":"A peer is ready. `incarnation` is 1 at the first start and increases with each restart."},
     "peer.line": {"fields":{"up":"number","down":"number"},"when":"The option `lines` gave a peer a physical line when the cluster started. `up` and `down` are in bytes per second."},
+    "policy.failed": {"fields":{"why":"text"},"when":"A hook of the cluster's policy threw or returned an invalid value, so the peer crashes."},
     "peer.down": {"fields":{"reason":"object"},"when":"A peer's thread exited."},
     "peer.stopped": {"fields":{"by":"text"},"when":"Another machine stopped a peer."},
     "peer.role": {"fields":{"role":"text","epoch":"number","tracker":"peer"},"when":"A peer's role, epoch or tracker changed."},

@@ -53,6 +53,11 @@ export const PEERS: Rows<PeerEvents> = {
     level: "detail",
     tone: "good",
   },
+  "policy.failed": {
+    message: ({ peer, why }) => `${peer}: ${why}`,
+    level: "headline",
+    tone: "bad",
+  },
   "file.outdated": {
     message: ({ peer, file }) =>
       `${file} changed at its source just after ${peer} downloaded it: download it again`,
