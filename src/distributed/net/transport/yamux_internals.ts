@@ -96,11 +96,18 @@ export function limitFrames(
   const sender = stream as YamuxStream;
   const sendData = sender.sendData.bind(sender);
   sender.sendData = (data) => {
-    const limit = nextFrameBytes();
-    if (limit === 0) return { sentBytes: 0, canSendMore: false };
-    const result = sendData(data.byteLength > limit ? data.sublist(0, limit) : data);
-    if (result.sentBytes > 0) onFrame?.(result.sentBytes);
-    return result;
+    // libp2p allows `canSendMore` only if all of the data was sent.
+    const { byteLength } = data;
+    let sentBytes = 0;
+    while (sentBytes < byteLength) {
+      const size = Math.min(nextFrameBytes(), byteLength - sentBytes);
+      if (size === 0) return { sentBytes, canSendMore: false };
+      const frame = sendData(size < byteLength ? data.sublist(sentBytes, sentBytes + size) : data);
+      sentBytes += frame.sentBytes;
+      if (frame.sentBytes > 0) onFrame?.(frame.sentBytes);
+      if (!frame.canSendMore) return { sentBytes, canSendMore: false };
+    }
+    return { sentBytes, canSendMore: true };
   };
 }
 
