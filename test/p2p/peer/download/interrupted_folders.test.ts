@@ -1,0 +1,72 @@
+// The only holder of a folder crashes or stops during the folder's download.
+
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { nextEvent } from "../../../../src/mod.ts";
+import { createFiles, FOLDER, MIB } from "../../../support/crowd.ts";
+import { FoldersWorld } from "../../cluster/folders_world.ts";
+
+/** peer-1 is the tracker, and peer-3 owns `files`. */
+function start(files): Promise<FoldersWorld> {
+  const limits = { upBytesPerSecond: MIB };
+  return FoldersWorld.start({}, { voters: 1, watch: false, limits, files: { "peer-3": files } });
+}
+
+test("the small files of a folder wait for their holder's restart", async () => {
+  await using world = await start(createFiles(3_500_000, 35));
+  const download = world.cluster.peer(2).downloadFolder(FOLDER);
+  await world.cluster.time.sleep(1_500);
+  await world.cluster.crash(3);
+  const { files, failed } = await download;
+  assert.deepEqual([files, failed], [35, []]);
+});
+
+test("the files of a folder that have not begun wait for their holder's restart", async () => {
+  await using world = await start(createFiles(6_000_000, 22));
+  const { cluster } = world;
+  // A file is then still being saved at the crash, and the next file begins without a holder.
+  cluster.faults.disk(2, { slow: 30 });
+  const download = cluster.peer(2).downloadFolder(FOLDER);
+  await nextEvent(cluster, "download.done");
+  await cluster.crash(3);
+  const { files, failed } = await download;
+  assert.deepEqual([files, failed], [22, []]);
+});
+
+for (const size of [100_000, 270_000]) {
+  test(`files of ${size} bytes share one wait for a holder that does not return`, async () => {
+    await using world = await start(createFiles(60 * size, 60));
+    const download = world.cluster.peer(2).downloadFolder(FOLDER);
+    await world.cluster.time.sleep(1_500);
+    await world.cluster.stop(3);
+    const { files, failed, ms } = await download;
+    assert.equal(files + failed.length, 60);
+    assert.ok(failed.length > 32 && ms < 8_000, `${failed.length} files failed after ${ms} ms`);
+  });
+}
+
+for (const count of [10, 40]) {
+  test(`an interrupted update of ${count} files lists the old files as failed`, async () => {
+    await using world = await start(createFiles(10 * count, count));
+    const { cluster } = world;
+    await cluster.peer(2).downloadFolder(FOLDER);
+    const edited = createFiles(3_500_000, count);
+    for (const [name, bytes] of Object.entries(edited)) world.save(name, bytes, 3);
+    const listOld = (): string[] =>
+      Object.keys(edited).filter((name) => cluster.disk(2).read(world.got(name)).length === 10);
+    await world.pass(5_000);
+    await cluster.peer(3).refresh();
+
+    const update = cluster.peer(2).downloadFolder(FOLDER, { replace: true });
+    await cluster.time.sleep(1_500);
+    await cluster.stop(3);
+    const { failed, already } = await update;
+    assert.notDeepEqual(listOld(), []);
+    assert.deepEqual([failed.map(({ name }) => name).sort(), already], [listOld().sort(), 0]);
+
+    await cluster.restart(3);
+    await world.pass(15_000);
+    await cluster.peer(2).downloadFolder(FOLDER, { replace: true });
+    assert.deepEqual(listOld(), []);
+  });
+}
