@@ -59,7 +59,7 @@ const cursor = z.string().max(8_192);
 /** The number of pages that a request for a page of a listing skips. */
 const skip = z.number().int().nonnegative().optional();
 
-const applied = z.object({ kind: id });
+const applied = z.object({ kind: id, receipt: text.optional() });
 const config = z.object({ epoch, version: epoch, voters: peers.min(1), generation: id.optional() });
 
 /**

@@ -30,7 +30,16 @@ export interface CatalogueEntry {
 /** The result of applying a file announcement to the tracker's index. */
 export type Applied =
   /** The announcement was added to the index. */
-  | { readonly kind: "applied"; readonly added: number; readonly removed: number }
+  | {
+    readonly kind: "applied";
+    readonly added: number;
+    readonly removed: number;
+    /**
+     * An opaque value. While it stays the same, the index needs no tombstone a second time, even
+     * after a reconnection. Releases up to 0.7.0 omit it.
+     */
+    readonly receipt?: string;
+  }
   /** The announcement is a duplicate, or predates the peer's restart. Nothing changed. */
   | { readonly kind: "old" }
   /**
@@ -106,6 +115,12 @@ export class Catalogue implements CatalogueView {
   /** The owner of each shared folder whose file names have all been announced, by folder ID. */
   readonly #shareOwners = new Map<string, IndexedPeer>();
   #files = 0;
+  #revocations = 0;
+
+  /** How often a tombstone was removed or ignored because an owner still shared its version. */
+  get revocations(): number {
+    return this.#revocations;
+  }
 
   /** The number of distinct file names in the index. Only regular files count. */
   get size(): number {
@@ -378,7 +393,7 @@ export class Catalogue implements CatalogueView {
     else if (others.length === 1) named.holdings = [others[0]!, holding];
     else named.holdings = others.concat(holding);
     this.#ids.add(record.fileId, name);
-    if (isOwned(record)) this.#tombstones.revoke(name, record.origin);
+    if (isOwned(record) && this.#tombstones.revoke(name, record.origin)) this.#revocations++;
     this.log.add(name);
   }
 
@@ -388,6 +403,7 @@ export class Catalogue implements CatalogueView {
     const isRevoked = this.#names.get(name)?.holdings.some(({ peer, record }) =>
       peer.present && isOwned(record) && tombstoneCovers(tombstone, record.origin)
     );
+    if (isRevoked === true) this.#revocations++;
     if (isRevoked === true || !this.#tombstones.add(tombstone)) return;
     this.#getOrCreateName(name);
     this.log.add(name);

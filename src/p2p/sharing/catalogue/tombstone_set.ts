@@ -1,12 +1,15 @@
 // A bounded collection of tombstones (records of deleted files). It keeps the latest tombstone for
 // each combination of file name and shared folder.
 
+import { groupBy } from "../../../actors/util/group_by.ts";
 import { LargeMap } from "../../../actors/util/large_collections.ts";
 import { DAY_MS, MAX_TOMBSTONES, TOMBSTONE_RETENTION_MS } from "../limits.ts";
 import { isSameShare, type Origin, type Tombstone, tombstoneCovers } from "./record.ts";
 
 /** The number of tombstones that are evicted together when the collection is full. */
 const EVICTION_BATCH = 500;
+/** This many of each shared folder's latest tombstones are evicted last. */
+const RESERVED_PER_SHARE = 1_000;
 
 const NONE: readonly Tombstone[] = [];
 
@@ -15,7 +18,18 @@ export function isExpired({ deletedAt }: Tombstone, now: number): boolean {
   return now - deletedAt > TOMBSTONE_RETENTION_MS;
 }
 
-/** Holds up to {@linkcode MAX_TOMBSTONES} tombstones, and evicts them in the order of arrival. */
+/**
+ * Sorts by the time of deletion, because a new tracker receives the longest history last. The reserve
+ * protects a quiet shared folder from a busy folder, and from another owner's wrong clock.
+ */
+function sortForEviction(tombstones: Iterable<Tombstone>): Tombstone[] {
+  const byAge = [...tombstones].sort((a, b) => a.deletedAt - b.deletedAt);
+  const shares = [...groupBy(byAge, ({ origin }) => origin.by).values()];
+  const reserved = new Set(shares.flatMap((share) => share.slice(-RESERVED_PER_SHARE)));
+  return byAge.filter((each) => !reserved.has(each)).concat([...reserved]);
+}
+
+/** Holds up to {@linkcode MAX_TOMBSTONES} tombstones, and evicts the oldest deletions first. */
 export class TombstoneSet {
   readonly #byName = new LargeMap<readonly Tombstone[]>();
   readonly #all = new Set<Tombstone>();
@@ -95,7 +109,7 @@ export class TombstoneSet {
   }
 
   #evict(): void {
-    for (const oldest of this.#all) {
+    for (const oldest of sortForEviction(this.#all)) {
       if (this.#all.size <= MAX_TOMBSTONES - EVICTION_BATCH) return;
       this.delete(oldest);
       this.#onEvicted?.(oldest.name);
