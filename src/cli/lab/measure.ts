@@ -1,7 +1,12 @@
 // Applies the `--measure` option of `troupe run`, and finds misspelled names of statistics.
 
 import type { Schedule } from "../../lab/scenario/mod.ts";
-import { describeUnknownStat, lookUpStat, type RecordedUnits } from "../../lab/statistics/mod.ts";
+import {
+  describeUnknownGroup,
+  describeUnknownStat,
+  lookUpStat,
+  type RecordedUnits,
+} from "../../lab/statistics/mod.ts";
 import { UsageError } from "../errors.ts";
 
 /** The statistics that a scenario selected, and the measurements that its runs recorded. */
@@ -30,6 +35,10 @@ export function applyMeasureOption(
   const canRecord = isProgram || schedule.system !== undefined;
   const unknown = measure.find((name) => name === "" || (!canRecord && !lookUpStat(name)));
   if (unknown !== undefined) throw new UsageError(`--measure: ${describeUnknownStat(unknown)}`);
+  for (const name of canRecord ? [] : measure) {
+    const problem = describeUnknownGroup(name, [...schedule.work, ...schedule.faults]);
+    if (problem !== undefined) throw new UsageError(`--measure: ${problem}`);
+  }
   return { ...schedule, measure };
 }
 

@@ -15,6 +15,7 @@ import {
   type MeasuredRun,
   measureStat,
   poolSamples,
+  splitGroup,
   type Stat,
 } from "../statistics/mod.ts";
 
@@ -79,7 +80,7 @@ function describeRuns(stat: Stat, runs: readonly MeasuredRun[]): string {
  */
 function isCounted({ metric: { name } }: Stat, runs: readonly MeasuredRun[]): boolean {
   const isOfFailovers = /^(split|failover)/.test(name) && name !== "failover.messages";
-  const key = name === "failover.all" ? "failover" : name;
+  const key = name === "failover.all" ? "failover" : splitGroup(name).base;
   return runs.some(({ stats: { system, samples = {} } }) =>
     Object.hasOwn(samples, key) || (isOfFailovers && system === undefined)
   );

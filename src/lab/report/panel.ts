@@ -84,10 +84,14 @@ export function fitAxis(
   const scale = isLog
     ? logScale(least, largest(all), from, to)
     : linearScale(Math.min(0, least), Math.max(0, largest(all)), from, to);
+  const most = largest(scale.ticks.map(Math.abs));
   return {
     scale,
     title: isLog ? `${title}, log scale` : title,
-    ticks: scale.ticks.map((tick) => ({ at: scale(tick), label: formatTick(tick) })),
+    ticks: scale.ticks.map((tick) => ({
+      at: scale(tick),
+      label: formatTick(tick, isLog ? tick : most),
+    })),
   };
 }
 
@@ -109,10 +113,11 @@ function linearScale(least: number, most: number, from: number, to: number): Sca
   return Object.assign(scale, { ticks });
 }
 
-function formatTick(value: number): string {
+/** `magnitude` chooses the suffix, so that all ticks of a linear axis can share it. */
+function formatTick(value: number, magnitude: number): string {
   const round = (number: number): number => Number(number.toPrecision(6));
-  if (Math.abs(value) >= 1e6) return `${round(value / 1e6)}M`;
-  return Math.abs(value) >= 1e4 ? `${round(value / 1e3)}k` : String(round(value));
+  if (value === 0 || magnitude < 1e4) return String(round(value));
+  return magnitude >= 1e6 ? `${round(value / 1e6)}M` : `${round(value / 1e3)}k`;
 }
 
 /** Draws the path `d` in the color and dashes of the series with index `k`. */

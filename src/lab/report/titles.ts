@@ -1,6 +1,6 @@
 // Names metrics, statistics and units in words, for the titles of charts.
 
-import { STAT_NAME, type Unit } from "../statistics/mod.ts";
+import { splitGroup, STAT_NAME, type Unit } from "../statistics/mod.ts";
 
 const METRIC_NOUNS: ReadonlyMap<string, string> = new Map([
   ["failover", "failover time"],
@@ -47,7 +47,14 @@ export const UNIT_TITLES: Readonly<Record<Unit, string>> = {
 
 /** A user's metric keeps its name. */
 export function nameMetric(name: string): string {
+  const { base, group } = splitGroup(name);
+  if (group !== undefined) return `${nameMetric(base)} (${nameGroup(group)})`;
   return METRIC_NOUNS.get(name) ?? name.replace(/^messages\.(.+)/, "$1 messages");
+}
+
+/** Returns a label such as `peers 2..4` or `not riders`. */
+export function nameGroup(group: string = "all peers"): string {
+  return group.replace(/^(not )?(?=\d)/, /^(not )?\d+$/.test(group) ? "$1peer-" : "$1peers ");
 }
 
 /** Returns a title such as `90th percentile of failover time` for `failover.p90`. */

@@ -50,9 +50,10 @@ export function csvLines(
     return (failovers.length > 0 ? failovers : [{}]).map((failover: FailoverCells) => [
       ...[name, seed, mode, verdict, epochs, ...totals],
       ...FAILOVER_COLUMNS.map((column) => failover[column] ?? ""),
+      ...Object.values(settings),
     ]);
   });
-  return formatLines([...RUN_COLUMNS, ...FAILOVER_COLUMNS], rows, settings);
+  return formatLines([...RUN_COLUMNS, ...FAILOVER_COLUMNS, ...Object.keys(settings)], rows);
 }
 
 type FailoverCells = Partial<Record<(typeof FAILOVER_COLUMNS)[number], Cell>>;
@@ -80,7 +81,8 @@ function listFailovers(result: RunResult): FailoverCells[] {
 
 /**
  * Returns CSV lines (RFC 4180): a header, and one row for each sample of `metrics`. The value of an
- * unfinished sample is its lower bound.
+ * unfinished sample is its lower bound. The last column is `peer`, so that the columns of the
+ * settings keep their positions in existing spreadsheets.
  *
  * @param settings the values of a matrix setting, each appended as an extra column
  */
@@ -91,7 +93,7 @@ export function sampleCsvLines(
 ): string[] {
   const rows = results.flatMap((result) =>
     metrics.flatMap(({ name, unit, samples }) => {
-      const { values, unfinished } = samples(result);
+      const { values, unfinished, peers } = samples(result);
       return [...values, ...unfinished].map((value, i) => [
         result.name,
         result.seed,
@@ -99,21 +101,16 @@ export function sampleCsvLines(
         value,
         unit,
         i < values.length,
+        ...Object.values(settings),
+        peers?.[i] ?? "",
       ]);
     })
   );
-  return formatLines(SAMPLE_COLUMNS, rows, settings);
+  return formatLines([...SAMPLE_COLUMNS, ...Object.keys(settings), "peer"], rows);
 }
 
-function formatLines(
-  head: readonly string[],
-  rows: readonly (readonly Cell[])[],
-  settings: Readonly<Record<string, string>>,
-): string[] {
-  return [
-    [...head, ...Object.keys(settings)],
-    ...rows.map((row) => [...row, ...Object.values(settings)]),
-  ].map((row) => row.map(escapeCell).join(","));
+function formatLines(head: readonly string[], rows: readonly (readonly Cell[])[]): string[] {
+  return [head, ...rows].map((row) => row.map(escapeCell).join(","));
 }
 
 /**

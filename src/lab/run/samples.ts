@@ -19,6 +19,11 @@ export interface Interval {
   readonly failedAt?: number | undefined;
 }
 
+/** A measured activity of one peer. */
+export interface PeerInterval extends Interval {
+  readonly peer: string;
+}
+
 /**
  * Returns the time by which an activity that began at `from` must finish. An activity that finishes
  * later may have finished only because the run removed a fault.
@@ -42,6 +47,13 @@ export function durationsOf(intervals: readonly Interval[], end: RunEnd): Sample
     else unfinished.push(Math.min(failedAt, deadlineOf(from, end)) - from);
   }
   return { unit: "ms", values, unfinished };
+}
+
+/** Returns the peer of each sample that {@linkcode durationsOf} returns, finished samples first. */
+export function peersOf(intervals: readonly PeerInterval[], end: RunEnd): string[] {
+  const finished = intervals.filter((one) => endsInTime(one, end));
+  const unfinished = intervals.filter((one) => !endsInTime(one, end));
+  return [...finished, ...unfinished].map(({ peer }) => peer);
 }
 
 export function oneSample(unit: Samples["unit"], value: number): Samples {

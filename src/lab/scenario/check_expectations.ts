@@ -2,11 +2,11 @@
 // and thresholds.
 
 import { CHECKS } from "../checks/evaluate.ts";
-import { describeUnknownStat, lookUpStat } from "../statistics/mod.ts";
+import { describeUnknownGroup, describeUnknownStat, lookUpStat } from "../statistics/mod.ts";
 import { findUnknownCheck } from "./check_system.ts";
 import { type DataPath, formatPath, type Mistake } from "./problem.ts";
 import type { ScenarioFile } from "./scenario_file.ts";
-import { readThreshold } from "./to_schedule.ts";
+import { readThreshold, toSchedule } from "./to_schedule.ts";
 
 /** Finds unknown check names in the `expect` and `fails` keys of a cluster scenario. */
 export function validateChecks({ expect, fails }: ScenarioFile): Mistake[] {
@@ -40,17 +40,17 @@ export function validateChecks({ expect, fails }: ScenarioFile): Mistake[] {
  * Finds unknown statistics and invalid thresholds in `measure` and `expect.stats`. A user's system
  * can record samples under any name, so its names can be checked only after it has run.
  */
-export function validateStatistics({ expect, measure = [], system }: ScenarioFile): Mistake[] {
-  const isUnknown = (stat: string): boolean => system === undefined && !isStatistic(stat);
-  const faults: Mistake[] = measure.flatMap((stat, i) =>
-    isUnknown(stat)
-      ? [{ path: ["measure", i], message: `measure: ${describeUnknownStat(stat)}` }]
-      : []
-  );
+export function validateStatistics(file: ScenarioFile): Mistake[] {
+  const { expect, measure = [], system } = file;
+  const faults: Mistake[] = measure.flatMap((stat, i) => {
+    const problem = findNameProblem(stat, file);
+    return problem === undefined ? [] : [{ path: ["measure", i], message: `measure: ${problem}` }];
+  });
   for (const [stat, threshold] of Object.entries(expect?.stats ?? {})) {
     const path = ["expect", "stats", stat];
-    if (isUnknown(stat)) {
-      faults.push({ path, key: true, message: `expect.stats: ${describeUnknownStat(stat)}` });
+    const problem = findNameProblem(stat, file);
+    if (problem !== undefined) {
+      faults.push({ path, key: true, message: `expect.stats: ${problem}` });
     }
     const read = readThreshold(stat, threshold);
     if (read === undefined) {
@@ -79,6 +79,13 @@ export function validateStatistics({ expect, measure = [], system }: ScenarioFil
     }
   }
   return faults;
+}
+
+function findNameProblem(stat: string, file: ScenarioFile): string | undefined {
+  if (file.system !== undefined) return undefined;
+  if (!isStatistic(stat)) return describeUnknownStat(stat);
+  const { work, faults } = toSchedule(file);
+  return describeUnknownGroup(stat, [...work, ...faults]);
 }
 
 function isStatistic(name: string): boolean {

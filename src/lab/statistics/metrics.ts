@@ -3,11 +3,15 @@
 import { InvalidOptionError } from "../../actors/mod.ts";
 import { nearest } from "../../actors/util/text.ts";
 import type { RunStats, Samples } from "../results/run_result.ts";
+import { PEER_METRICS, restrictMetric, splitGroup } from "./peer_groups.ts";
 
 export type Unit = Samples["unit"];
 
 /** Samples without their unit. */
-export type SampleSet = Omit<Samples, "unit">;
+export interface SampleSet extends Omit<Samples, "unit"> {
+  /** The peer of each of `values`, followed by the peer of each of `unfinished`, if known. */
+  readonly peers?: readonly string[];
+}
 
 /** The part of a run's result that metrics read. */
 export interface MeasuredRun {
@@ -76,10 +80,11 @@ function defineMetric(
   description: string,
   derive: (stats: RunStats) => SampleSet = () => NO_SAMPLES,
 ): Metric {
-  const samples = ({ stats }: MeasuredRun): SampleSet =>
-    stats.samples !== undefined && Object.hasOwn(stats.samples, name)
-      ? stats.samples[name]!
-      : derive(stats);
+  const samples = ({ stats }: MeasuredRun): SampleSet => {
+    if (stats.samples === undefined || !Object.hasOwn(stats.samples, name)) return derive(stats);
+    const peers = PEER_METRICS.includes(name) ? stats.peers?.samples[name] : undefined;
+    return { ...stats.samples[name]!, ...(peers && { peers }) };
+  };
   return { name, unit, description, samples };
 }
 
@@ -213,6 +218,10 @@ export function lookUpMetric(
   name: string,
   recorded: RecordedUnits = new Map(),
 ): Metric | undefined {
+  const { base, group } = splitGroup(name);
+  if (group !== undefined && PEER_METRICS.includes(base)) {
+    return restrictMetric(findMetric(base), group);
+  }
   const unit = recorded.get(name);
   const builtIn = METRICS.find((one) => one.name === name);
   if (builtIn !== undefined) return { ...builtIn, unit: unit ?? builtIn.unit };
@@ -234,7 +243,7 @@ export function findMetric(name: string, recorded?: RecordedUnits): Metric {
 
 function suggestMetric(name: string, known: readonly string[]): string | undefined {
   const [, metric = "", suffix] = STAT_NAME.exec(name) ?? [];
-  if (known.includes(metric)) return `Use "${metric}", without ".${suffix}".`;
+  if (known.includes(splitGroup(metric).base)) return `Use "${metric}", without ".${suffix}".`;
   const near = nearest(name, known);
   return near && `Did you mean "${near}"?`;
 }

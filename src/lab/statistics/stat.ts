@@ -21,6 +21,7 @@ import {
   type Unit,
   withSamples,
 } from "./metrics.ts";
+import { PEER_METRICS } from "./peer_groups.ts";
 
 /** A statistic of a metric, by a name such as `failover.p99`, `failover.win.mean` or `spurious`. */
 export interface Stat {
@@ -129,6 +130,10 @@ export function parseStat(name: string, recorded?: RecordedUnits): Stat {
 export function describeUnknownStat(name: string, recorded?: RecordedUnits): string {
   const known = listMetricNames(recorded);
   const unknown = `unknown statistic "${name}"`;
+  if (/[()]/.test(name)) {
+    return `${unknown}, expected a name such as download.time(2..4+7).mean. These metrics can be ` +
+      `restricted to some peers: ${PEER_METRICS.join(", ")}`;
+  }
   const metric = STAT_NAME.exec(name)?.[1] ?? name;
   const before = name.replace(/\.[^.]*$/, "");
   if (metric === name && known.includes(before)) {

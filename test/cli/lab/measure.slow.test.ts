@@ -85,7 +85,9 @@ test("a failover that cannot finish is a lower bound in every output", async () 
     /omits 2 unfinished failovers\. unavailableMs is a lower bound in 2 runs/,
   );
   const samples = await lab.troupe("export --matrix --format samples --metric failover");
-  const rows = samples.stdout.trim().split("\r\n").map((line) => line.split(",").slice(-2).join());
+  const rows = samples.stdout.trim().split("\r\n").map((line) =>
+    line.split(",").slice(-3, -1).join()
+  );
   assert.deepEqual(rows, ["finished,cluster.peers", "true,3", "true,3", "false,2", "false,2"]);
   const report = await readFile((await lab.troupe("report")).stdout.trim(), "utf8");
   assert.match(report, /2 of 2 unfinished, mean &gt; 4\d\d/);

@@ -133,3 +133,24 @@ test("a note qualifies the letters of a percentile that has too few runs for an 
   assert.match(withP90({ value: 5, noInterval: "too few runs" }), note);
   assert.doesNotMatch(withP90({ value: 5, ci: [4, 6] }), note);
 });
+
+test("statistics that differ only in their group of peers share one chart", () => {
+  const measured = {
+    "download.time(2..4).mean": { value: 20, letters: "" },
+    "download.time(not riders).mean": { value: 80, letters: "" },
+  };
+  const text = render(["1", "2"].map((x) => createRow({ x }, { measured })), {
+    measure: Object.keys(measured).map((stat) => ({ stat, unit: "ms" })),
+  });
+  assert.equal(text.match(/class="chart"/g)!.length, 1);
+  assert.match(text, />Mean download time<.*>peers 2\.\.4<.*>not riders</);
+  assert.deepEqual(
+    [...text.matchAll(/d="M[\d.]+ ([\d.]+)L/g)].map(([, y]) => Number(y)),
+    ["20", "80"].map((y) => findGridLine(text, y)),
+  );
+});
+
+test("all ticks of a linear axis have the same suffix", () => {
+  const labels = fitAxis([9_500], "", 0, 100).ticks.map(({ label }) => label);
+  assert.deepEqual(labels, ["0", "2k", "4k", "6k", "8k", "10k"]);
+});

@@ -251,9 +251,9 @@ describe("an unfinished sample", () => {
     assert.deepEqual(
       sampleCsvLines([run], [findMetric("failover", listRecorded([run]))], { peers: "3" }),
       [
-        "name,seed,metric,value,unit,finished,peers",
-        "a scenario,7,failover,120,ms,true,3",
-        "a scenario,7,failover,1500,ms,false,3",
+        "name,seed,metric,value,unit,finished,peers,peer",
+        "a scenario,7,failover,120,ms,true,3,",
+        "a scenario,7,failover,1500,ms,false,3,",
       ],
     );
   });

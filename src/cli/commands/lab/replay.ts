@@ -129,7 +129,9 @@ async function rerunCodeScenario(path: string, options: RunOptions): Promise<Run
  */
 function fingerprint({ fired, stats, ms }: RunResult, original: RunResult): string {
   const faults = fired.map((fault) => ({ ...fault, failed: fault.failed !== undefined }));
-  const figures = original.stats.samples === undefined ? [stats.epochs, stats.system] : stats;
+  // Runs of earlier releases have no results by peer.
+  const comparable = { ...stats, peers: original.stats.peers && stats.peers };
+  const figures = original.stats.samples === undefined ? [stats.epochs, stats.system] : comparable;
   return JSON.stringify([faults, figures, ms]);
 }
 

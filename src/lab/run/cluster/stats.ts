@@ -1,15 +1,22 @@
 // Computes the statistics of one run of the built-in cluster.
 
+import { groupBy } from "../../../actors/util/group_by.ts";
 import type { SeenDownload } from "../../results/observations.ts";
-import { inOrder, type RunStats, type TraceLine } from "../../results/run_result.ts";
+import {
+  inOrder,
+  type PeerStats,
+  type RunStats,
+  type TraceLine,
+} from "../../results/run_result.ts";
 import type { ClusterPlan } from "../../scenario/schedule.ts";
 import type { MessageCounter } from "../message_counter.ts";
 import { countSpurious, outageSamples, totalMs } from "../outage_samples.ts";
 import {
   durationsOf,
   endsInTime,
-  type Interval,
   type NamedSamples,
+  type PeerInterval,
+  peersOf,
   type RunEnd,
 } from "../samples.ts";
 import { clusterOutages } from "./cluster_outages.ts";
@@ -38,7 +45,8 @@ interface ClusterRun {
   readonly downloads: readonly SeenDownload[];
   /** The number of peers that were due to arrive after the end of the run. */
   readonly missedArrivals?: number;
-  readonly searches: readonly Interval[];
+  readonly searches: readonly PeerInterval[];
+  readonly targets: PeerStats["targets"];
   readonly userSamples: NamedSamples;
   readonly end: RunEnd;
 }
@@ -49,22 +57,15 @@ export function computeRunStats(run: ClusterRun): RunStats {
   const outages = clusterOutages(lines, plan);
   const phases = measurePhases(lines, outages, end);
   const downloads = run.downloads.filter(({ already }) => !already);
-  const done = downloads.filter((download) => download.done !== undefined).length;
+  const totals = totalsByPeer(downloads, lines, end);
+  const total = (field: "done" | "failed" | "bytes"): number =>
+    totals.reduce((sum, peer) => sum + peer[field], 0);
   let epochs = 0;
-  // Small files of a folder have no event, so a folder's bytes are taken from its result.
-  const folders = downloads.filter(({ folder }) => folder);
-  let bytes = folders.reduce((sum, folder) => sum + folder.bytes!, 0);
   let lag: number | undefined;
-  for (const { kind, t, peer, epoch = 0, data = {} } of lines) {
+  for (const { kind, t, epoch = 0, data = {} } of lines) {
     // Count only real candidacies, because a pre-vote does not start an epoch.
     if (kind === "election.candidate" && epoch > epochs) epochs = epoch;
     if (kind === "election.lag" && t >= 0) lag = Math.max(lag ?? 0, Number(data["delay"]));
-    if (kind !== "download.done") continue;
-    const isInFolder = folders.some((folder) =>
-      folder.peer === peer && folder.asked <= t && t <= folder.done! &&
-      isInside(String(data["name"]), folder.name)
-    );
-    if (!isInFolder) bytes += fetchedBytes(data);
   }
   return {
     failovers: phases.failovers,
@@ -73,11 +74,21 @@ export function computeRunStats(run: ClusterRun): RunStats {
     messages: messages.byKind,
     unavailable: totalMs(outages, end),
     downloads: {
-      done,
-      failed: downloads.length - done,
-      bytes,
+      done: total("done"),
+      failed: total("failed"),
+      bytes: total("bytes"),
       ...(missedArrivals && { missedArrivals }),
     },
+    ...(totals.length + searches.length > 0 && {
+      peers: {
+        samples: {
+          "download.time": peersOf(downloadIntervals(downloads), end),
+          "search.time": peersOf(searches, end),
+        },
+        downloads: totals,
+        targets: run.targets,
+      },
+    }),
     ...(lag !== undefined && { lag }),
     samples: {
       ...outageSamples(outages, end, messages),
@@ -88,6 +99,45 @@ export function computeRunStats(run: ClusterRun): RunStats {
       ...run.userSamples,
     },
   };
+}
+
+function totalsByPeer(
+  downloads: readonly SeenDownload[],
+  lines: readonly TraceLine[],
+  end: RunEnd,
+): PeerStats["downloads"] {
+  const requests = groupBy(downloads, ({ peer }) => peer);
+  const events = groupBy(lines.filter(({ kind }) => kind === "download.done"), ({ peer }) => peer!);
+  return [...new Set([...requests.keys(), ...events.keys()])].map((peer) => {
+    const own = requests.get(peer) ?? [];
+    const completed = own.filter(({ done }) => done !== undefined);
+    return {
+      peer,
+      done: completed.length,
+      late: downloadIntervals(completed).filter((one) => !endsInTime(one, end)).length,
+      failed: own.length - completed.length,
+      bytes: countBytes(own, events.get(peer) ?? []),
+    };
+  });
+}
+
+/** Returns the bytes that one peer fetched, given its requests and its `download.done` events. */
+function countBytes(downloads: readonly SeenDownload[], events: readonly TraceLine[]): number {
+  // Small files of a folder have no event, so a folder's bytes are taken from its result.
+  const folders = downloads.filter(({ folder }) => folder);
+  let bytes = folders.reduce((sum, folder) => sum + folder.bytes!, 0);
+  for (const { t, data = {} } of events) {
+    const isInFolder = folders.some((folder) =>
+      folder.asked <= t && t <= folder.done! && isInside(String(data["name"]), folder.name)
+    );
+    if (!isInFolder) bytes += fetchedBytes(data);
+  }
+  return bytes;
+}
+
+function downloadIntervals(downloads: readonly SeenDownload[]): PeerInterval[] {
+  return downloads.filter(({ removed }) => !removed)
+    .map(({ peer, asked, done }) => ({ peer, from: asked, to: done }));
 }
 
 /** The folder `""` contains every file. */
@@ -107,8 +157,7 @@ function fetchedBytes({ from = {}, resumed = 0 }: Readonly<Record<string, unknow
  * outcome under that fault is unknown, so both counts are returned as lower bounds.
  */
 function downloadSamples(downloads: readonly SeenDownload[], end: RunEnd): NamedSamples {
-  const intervals = downloads.filter(({ removed }) => !removed)
-    .map(({ asked, done }) => ({ from: asked, to: done }));
+  const intervals = downloadIntervals(downloads);
   if (intervals.length === 0) return {};
   const time = durationsOf(intervals, end);
   const isRescued = intervals.some((one) => one.to !== undefined && !endsInTime(one, end));

@@ -108,6 +108,18 @@ export interface LabEventMap {
     /** The peer that arrived. */
     readonly peer: PeerId | undefined;
   };
+  /**
+   * A peer applied a `limit` action. `limits` has every limit that the scenario's actions have set
+   * for the peer, such as `upBytesPerSecond`. A removed limit is `unlimited`.
+   */
+  "lab.limit": {
+    /** The ID of the task. */
+    readonly id: string;
+    /** The peer whose limits changed. */
+    readonly peer: PeerId | undefined;
+    /** The limits, by their names in `TransferLimits`. */
+    readonly limits: Readonly<Record<string, number | "unlimited">>;
+  };
   /** A peer could not complete a task from the scenario's workload. */
   "lab.work_failed": {
     /** The ID of the task. */

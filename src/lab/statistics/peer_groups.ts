@@ -1,0 +1,104 @@
+// Restricts a metric to a group of peers, as in `download.time(2..4)` or `bytes(not riders)`.
+
+import type { PeerStats } from "../results/run_result.ts";
+import { parsePeerRange } from "../../p2p/cluster/peer_range.ts";
+import { sum } from "./descriptive.ts";
+import type { Metric, SampleSet } from "./metrics.ts";
+
+/** The metrics with one sample per run, and the field of each peer that they add up. */
+const TOTALS: ReadonlyMap<string, "done" | "failed" | "bytes"> = new Map([
+  ["downloads", "done"],
+  ["downloads.failed", "failed"],
+  ["bytes", "bytes"],
+]);
+
+/** The metrics that can be restricted to a group. */
+export const PEER_METRICS: readonly string[] = ["download.time", "search.time", ...TOTALS.keys()];
+
+/** Splits a name such as `download.time(riders).mean` into `download.time.mean` and `riders`. */
+export function splitGroup(name: string): { readonly base: string; readonly group?: string } {
+  const [, metric, group, suffix = ""] = /^([^(]+)\((.+)\)(\.[\w.]+)?$/.exec(name) ?? [];
+  return group === undefined ? { base: name } : { base: metric + suffix, group };
+}
+
+function parseGroup(group: string): { readonly isNegated: boolean; readonly terms: string[] } {
+  const list = group.replace(/^\s*not\s+/, "");
+  return { isNegated: list !== group, terms: list.split("+").map((term) => term.trim()) };
+}
+
+/** Returns a term of `group` that is neither one of `ids`, a peer nor an ascending range. */
+function findUnknownTerm(group: string, ids: readonly string[]): string | undefined {
+  return parseGroup(group).terms.find((term) => {
+    const range = parsePeerRange(term);
+    return range === undefined ? !ids.includes(term) : range[0] > range[1];
+  });
+}
+
+/**
+ * Returns an error message if the group of the metric or statistic `name` is invalid.
+ *
+ * @param entries the scenario's workload actions and faults
+ */
+export function describeUnknownGroup(
+  name: string,
+  entries: readonly { readonly id: string }[],
+): string | undefined {
+  const { group } = splitGroup(name);
+  const ids = entries.map(({ id }) => id);
+  const term = group === undefined ? undefined : findUnknownTerm(group, ids);
+  if (term === undefined) return undefined;
+  return `unknown peers "${term}" in "${name}", expected peers such as 3, 2..4 or 2+5, or the ID ` +
+    `of an action or fault${ids.length > 0 ? `: ${ids.join(", ")}` : ""}`;
+}
+
+function isInGroup(peer: string, group: string, { targets }: PeerStats): boolean {
+  const { isNegated, terms } = parseGroup(group);
+  const [number = NaN] = parsePeerRange(peer) ?? [];
+  const isListed = terms.some((term) => {
+    const range = parsePeerRange(term);
+    return range ? range[0] <= number && number <= range[1] : targets[term]!.includes(peer);
+  });
+  return isListed !== isNegated;
+}
+
+/**
+ * Returns one of {@linkcode PEER_METRICS} for only the peers in `group`. A run has no samples if it
+ * did not record its peers, or has no action or fault with an ID that the group names.
+ */
+export function restrictMetric(metric: Metric, group: string): Metric {
+  const field = TOTALS.get(metric.name);
+  return {
+    ...metric,
+    name: `${metric.name}(${group})`,
+    samples(run) {
+      const { peers } = run.stats;
+      if (peers === undefined || findUnknownTerm(group, Object.keys(peers.targets)) !== undefined) {
+        return { values: [], unfinished: [] };
+      }
+      const isMember = (peer: string): boolean => isInGroup(peer, group, peers);
+      return field === undefined
+        ? filterSamples(metric.samples(run), isMember)
+        : addUp(peers.downloads.filter(({ peer }) => isMember(peer)), field);
+    },
+  };
+}
+
+function filterSamples(
+  { values, unfinished, peers = [] }: SampleSet,
+  isMember: (peer: string) => boolean,
+): SampleSet {
+  const isKept = peers.map(isMember);
+  return {
+    values: values.filter((_, i) => isKept[i]),
+    unfinished: unfinished.filter((_, i) => isKept[values.length + i]),
+    peers: peers.filter((_, i) => isKept[i]),
+  };
+}
+
+/** As for the whole cluster, a late download turns both counts into lower bounds. */
+function addUp(members: PeerStats["downloads"], field: "done" | "failed" | "bytes"): SampleSet {
+  const total = sum(members.map((member) => member[field]));
+  const late = sum(members.map((member) => member.late));
+  if (late === 0 || field === "bytes") return { values: [total], unfinished: [] };
+  return { values: [], unfinished: [field === "done" ? total - late : total] };
+}
