@@ -52,7 +52,9 @@ export function gatewayWith(ports: GatewayPorts): ActorDefinition<GatewayArgs, G
       const { cell, node: { termination: { backlogs } } } = internalsOf(ctx);
       // The actors that a shutdown stops later need time too.
       const ms = Math.min(TELL_DELIVERY_MS, backlogs.unreservedMs / 2);
-      return backlogs.waitForTells(cell, () => connections.deliverTells(ms));
+      // This is at most a quarter of the timeout, which the later cleanups get back in full.
+      const maxSilenceMs = backlogs.unreservedMs / 3;
+      return backlogs.waitForTells(cell, () => connections.deliverTells({ ms, maxSilenceMs }));
     };
     if (offer.transparent) {
       ctx.onTerminate(() => handOverSingletons(ctx.registry, ctx.self, ctx.stopActor));

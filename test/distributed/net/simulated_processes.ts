@@ -56,7 +56,11 @@ export class Processes implements Disposable {
     const gateway = await system.spawn(definition, args, { placement: "thread" });
     await gateway.with({ timeout: Infinity }).ask.opened();
     const connected = async () => (await gateway.ask.machines()).map(({ name }) => name);
-    return { system, gateway, connected };
+    const spawnInThread = <P extends Protocol>(start: ActorDefinition<void, P>, name: string) => {
+      const loadable = world.withSource(start as ActorDefinition<never, Protocol>) as typeof start;
+      return system.spawn(loadable, undefined, { name, placement: "thread" });
+    };
+    return { system, gateway, connected, spawnInThread, controls: world.controls };
   }
 
   [Symbol.dispose](): void {
