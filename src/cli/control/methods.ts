@@ -207,6 +207,11 @@ const TABLE: {
   },
   peer: {
     ...PEER_METHODS,
+    election: {
+      ...PEER_METHODS.election,
+      serve: ({ cluster }, { peer, win }, { signal }) =>
+        cluster.peer(String(peer)).election({ win: win === true, signal }),
+    },
     limit: {
       ...PEER_METHODS.limit,
       description: `${PEER_METHODS.limit.description} The value \`null\` removes a limit.`,

@@ -66,6 +66,7 @@ export const CODES: Readonly<Record<string, string>> = {
   not_a_voter: "A peer was asked to start an election, but it is not a voter or has lost its vote record. Add it to the voter set with cluster.addVoter() or troupe voters add.",
   not_allowed: "Another machine does not accept injected faults. Start that machine with troupe up --allow-faults.",
   not_cloneable: "A message contains a value that cannot be copied, such as a function, a symbol, a promise or a URL. Send plain data or an actor ref instead. Class instances are accepted, but they arrive as plain objects and lose their methods, getters and private fields.",
+  not_elected: "The peer that was chosen as the tracker did not win. The error message gives the reason. The other voters can be elected again.",
   not_found: "ChildNotFoundError: The supervisor has no child with the given ID or ref. Call whichChildren to list its children.\n  NotFoundError: No peer shares a file with the requested name or ID. Search for the file to check its name. Just after an election or a restart, retry once all peers have announced their files.",
   not_linearizable: "A history is not linearizable: no sequential order of its operations explains their replies. The message contains a timeline that marks the first inconsistent reply.",
   not_lost: "A peer rejected a new voter ID, because only a peer that has lost its vote record needs a new ID. The peer keeps its current ID, and no action is needed.",

@@ -252,4 +252,6 @@ export const ELECTION_HELP: readonly string[] = [
   "continue during the election.",
   "If the old tracker does not resign and the voters still receive its heartbeats, " +
   "they deny the votes and it remains the tracker.",
+  "With --win, the other candidates are vetoed, and the command waits until this peer is " +
+  "the tracker.",
 ];

@@ -1,6 +1,7 @@
 // The table of checks that a scenario can list, and the functions that compute the verdict of a run
 // from their results.
 
+import { VetoHistory } from "../../p2p/peer/policy/veto_history.ts";
 import { pluralize } from "../../actors/util/text.ts";
 import { followedByAll, type Following, followingOf } from "../../p2p/cluster/events/view.ts";
 import { expectedIndex, indexMatchesShared, type Observations } from "../results/observations.ts";
@@ -41,7 +42,12 @@ const agreedCheck: Check = {
           tracker === undefined ? "no tracker" : `following ${tracker}`
         }`
       );
-      const message = `the peers did not agree on a tracker within ${limit} ms: ${who.join("; ")}`;
+      const vetoes = new VetoHistory();
+      for (const { kind, epoch, role, data } of seen.journal) {
+        vetoes.observe({ kind, data: { epoch, role, ...data } });
+      }
+      const why = [vetoes.describe() ?? [], who].flat().join("; ");
+      const message = `the peers did not agree on a tracker within ${limit} ms: ${why}`;
       return { verdict: "fail", message, limit, culprit: "L1" };
     }
     // If the check sets no `within` time limit, measure from the start of the recovery period. That

@@ -74,7 +74,10 @@ export interface PeerStatus {
     /** The number of chunks whose buffer was detached, because it was transferred without a copy. */
     readonly detached: number;
   };
-  /** Why syncing has stopped or the file index cannot be saved. Absent if there is no problem. */
+  /**
+   * Why syncing has stopped or the file index cannot be saved, and the vetoes of a policy while there
+   * is no tracker. Absent if there is no problem.
+   */
   readonly warnings?: readonly string[];
   /** The files and folders that the peer cannot share. Absent if there are none. */
   readonly refused?: {

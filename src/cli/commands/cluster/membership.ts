@@ -2,15 +2,21 @@
 
 import type { Command } from "commander";
 import { ELECTION_HELP } from "../../faults/actions.ts";
+import { chooseTracker } from "../../faults/choose_tracker.ts";
 import { formatVoters, runVotersCommand, VOTER_VERBS } from "../../faults/voters.ts";
 import { resolvePeerArgument } from "../../faults/arguments.ts";
 import { NET_VERBS, runNetCommand } from "../../machines.ts";
 import type { CliCommand } from "../command.ts";
 import { addClusterOption, clusterAction, type ClusterOption, peerAction } from "./with_cluster.ts";
 
+interface ElectionOptions extends ClusterOption {
+  readonly win?: boolean;
+}
+
 export const election: CliCommand = {
   examples: [
     ["troupe election 2", "make peer-2 start an election; the current tracker resigns"],
+    ["troupe election 2 --win", "make peer-2 the tracker"],
     [
       "troupe election brisk-otter/random",
       "make a random peer in the cluster brisk-otter start an election",
@@ -23,11 +29,15 @@ export const election: CliCommand = {
       command.argument(
         "<[cluster/]peer>",
         "voter that starts the election, such as peer-3, 3, tracker or random",
-      ),
+      ).option("--win", "veto the other candidates, and wait until the peer is the tracker"),
     );
   },
-  run: peerAction(async (cluster, peer) => {
+  run: peerAction<ElectionOptions>(async (cluster, peer, { win }) => {
     const id = resolvePeerArgument(peer, cluster.view());
+    if (win === true) {
+      const { epoch } = await chooseTracker(cluster, id);
+      return { text: `tracker is ${id}, epoch ${epoch}`, fields: { election: id, epoch } };
+    }
     await cluster.peer(id).election();
     return { text: `${id} starts an election`, fields: { election: id } };
   }),

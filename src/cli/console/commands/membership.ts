@@ -2,22 +2,37 @@
 
 import type { SystemEvent } from "../../../actors/mod.ts";
 import { highestIn } from "../../../p2p/cluster/events/view.ts";
+import { ConsoleError } from "../../errors.ts";
 import { ELECTION_HELP } from "../../faults/actions.ts";
+import { chooseTracker } from "../../faults/choose_tracker.ts";
 import { formatVoters, runVotersCommand, VOTER_VERBS } from "../../faults/voters.ts";
 import { NET_VERBS, runNetCommand } from "../../machines.ts";
 import { unlessAborted } from "../../waiting.ts";
-import { expectEvent, NEW_TRACKER_TIMEOUT_MS, reportNextTracker } from "../wait_for.ts";
+import {
+  expectEvent,
+  NEW_TRACKER_TIMEOUT_MS,
+  reportNextTracker,
+  waitForCatalogue,
+} from "../wait_for.ts";
 import type { ConsoleCommand } from "../session.ts";
 
 export const election: ConsoleCommand = {
   name: "election",
   aliases: ["e"],
-  usage: "",
+  usage: "[--win]",
   summary: "start a new tracker election",
   more: ELECTION_HELP.join("\n"),
-  arity: [0, 0],
-  async run(session, _args, signal) {
+  arity: [0, 1],
+  flags: ["--win"],
+  async run(session, args, signal) {
     const { cluster, peer } = session;
+    if (args.length > 0) {
+      if (args[0] !== "--win") throw new ConsoleError("Usage: election [--win]");
+      const { epoch } = await chooseTracker(cluster, peer, signal);
+      session.print(`tracker is ${peer}, epoch ${epoch}`);
+      if (!session.background) await waitForCatalogue(session, signal);
+      return;
+    }
     const before = Math.max(0, ...cluster.view().map(({ epoch }) => epoch));
     const from = performance.now();
     using kept = expectEvent(cluster, matchRejectedElection(peer, before));

@@ -19,6 +19,25 @@ import type {
  */
 export type Target = string | number;
 
+/** Options for {@linkcode PeerHandle.election}. */
+export interface PeerElectionOptions {
+  /**
+   * Whether this peer must become the tracker. The voters of this machine then veto the other
+   * candidates for the length of one election. Default: `false`, which lets any voter win.
+   */
+  readonly win?: boolean | undefined;
+  /**
+   * With `win`, the time limit in milliseconds, or `Infinity`. Default: 10,000, or three times the
+   * sum of `timeoutMin` and `timeoutMax` if that is longer.
+   */
+  readonly timeout?: number | undefined;
+  /**
+   * With `win`, lifts the vetoes and rejects the call with the signal's reason. An election that
+   * has started continues.
+   */
+  readonly signal?: AbortSignal | undefined;
+}
+
 /** Options for {@linkcode PeerHandle.download}. */
 export interface DownloadOptions extends Omit<DownloadRequest, "file" | "transfer"> {
   /** Cancels the download when aborted. Verified chunks are kept for a later attempt. */
@@ -141,8 +160,12 @@ export interface PeerHandle {
   /**
    * Asks the tracker to resign and makes this peer start an election. Resolves when the election
    * has started. Rejects with the code `not_a_voter` if this peer cannot vote.
+   *
+   * With `win`, resolves when the peers follow this peer as their tracker, without an election if
+   * they already do. Concurrent calls run in order. Rejects with the code `not_elected` if the peer
+   * is down, exits or cannot win.
    */
-  election(): Promise<void>;
+  election(options?: PeerElectionOptions): Promise<void>;
   /**
    * Cancels the download with the given transfer ID and keeps its verified chunks. Returns `false`
    * if there is no such download.

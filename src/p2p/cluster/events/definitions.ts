@@ -76,6 +76,7 @@ export const EVENT_GROUPS: Readonly<Record<Group, Readonly<Record<string, EventD
     "policy.failed": {"fields":{"why":"text"},"when":"A hook of the cluster's policy threw or returned an invalid value, so the peer crashes."},
     "peer.down": {"fields":{"reason":"object"},"when":"A peer's thread exited."},
     "peer.stopped": {"fields":{"by":"text"},"when":"Another machine stopped a peer."},
+    "peer.veto": {"fields":{"candidate":"peer","epoch":"number","why":"text"},"when":"A peer withheld its support from `candidate`, which may be the peer itself. `why` is `policy` if the policy's `supports` returned `false`, or `choice` if another peer was chosen as the tracker. Repeated vetoes of a candidate for the same epoch are not reported."},
     "peer.role": {"fields":{"role":"text","epoch":"number","tracker":"peer"},"when":"A peer's role, epoch or tracker changed."},
     "tracker.registered": {"fields":{"epoch":"number","highest":"number"},"when":"A new tracker registered itself in the name registry. `highest` is the latest epoch known to the registry."},
     "tracker.unregistered": {"fields":{"epoch":"number","error":"object"},"when":"A new tracker could not register itself in the name registry, and will retry."},

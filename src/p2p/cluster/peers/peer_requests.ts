@@ -102,7 +102,10 @@ export const PEER_REQUESTS: Readonly<Record<PeerRequestName, PeerRequest>> = {
     description: "changes the peer's upload and download limits",
     args: { limits: "object" },
   },
-  election: { description: "starts an election" },
+  election: {
+    description: "starts an election. With `win`, makes the peer the tracker",
+    options: { win: "flag" },
+  },
 };
 
 export function optionsOf({ options = {}, reportsProgress }: Signature): string[] {

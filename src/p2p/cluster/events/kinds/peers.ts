@@ -27,6 +27,14 @@ export const PEERS: Rows<PeerEvents> = {
     level: "headline",
     tone: "bad",
   },
+  "peer.veto": {
+    message: ({ peer, ofEpoch, text, why }) =>
+      `${peer} vetoes ${text("candidate")} as tracker${ofEpoch}: ${
+        why === "policy" ? "the policy does not support it" : "another peer was chosen"
+      }`,
+    level: "detail",
+    story: true,
+  },
   "peer.role": {
     message: ({ peer, role, ofEpoch, text }) => {
       if (role === "tracker") return `${peer} is TRACKER${ofEpoch}`;
