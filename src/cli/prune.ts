@@ -1,11 +1,11 @@
 // Deletes old runs, but keeps runs that are in use and files that belong to the user.
 
-import { readdir, readFile, rm, rmdir, stat, utimes } from "node:fs/promises";
+import { readdir, rm, rmdir, stat, utimes } from "node:fs/promises";
 import { basename, join, relative, sep } from "node:path";
 import { lockRun } from "../actors/runtime/threads/disk/folder_lock.ts";
 import { RUN_FILES } from "../lab/run_folder/layout.ts";
 import { largest } from "../actors/util/largest.ts";
-import { isSample } from "./sample_files.ts";
+import { isSampleFile } from "./sample_files.ts";
 import { OS_METADATA_FILES } from "./up/shared.ts";
 
 /** What troupe writes into the folder of a run. Any other entry may belong to the user. */
@@ -29,9 +29,6 @@ const TEMPORARY_SUFFIX = /((\.\d+)?\.new|~)$/;
 const SCENARIO_EXTENSION = /\.(?:ya?ml|json|[cm]?[jt]s)$/i;
 /** Applies to a run that has no verdict yet, and counts from the last change in its folder. */
 const ABANDONED_AFTER_MS = 3_600_000;
-
-/** A larger file cannot be a generated sample, so pruning does not need to read it. */
-const MAX_SAMPLE_BYTES = 100;
 
 interface RetentionPolicy {
   /**
@@ -147,10 +144,7 @@ async function findUserFiles(run: string, all: readonly string[]): Promise<Set<s
     // The metadata and the lock of a peer have names that start with `.troupe`.
     if (rest.some((part) => part.startsWith(".troupe"))) continue;
     if (ofScenario && rest.length === 0 && SCENARIO_EXTENSION.test(topFolder)) continue;
-    const { size } = await stat(path).catch(() => ({ size: 0 }));
-    if (size > MAX_SAMPLE_BYTES || !isSample(await readFile(path, "utf8").catch(() => ""))) {
-      wanted.add(path);
-    }
+    if (!await isSampleFile(path)) wanted.add(path);
   }
   return wanted;
 }

@@ -1,6 +1,6 @@
 // Creates the sample files that peers share if the user specifies no folder.
 
-import { open, writeFile } from "node:fs/promises";
+import { open, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { randomFillSync } from "node:crypto";
 import { makeFolder } from "../actors/runtime/threads/disk/make_folder.ts";
@@ -43,8 +43,35 @@ export function sampleFilesOf(
   return files;
 }
 
-/** Returns whether `text` is the content of a sample file of any peer. */
-export function isSample(text: string): boolean {
+const BIG_SAMPLE_BYTES = 8 * 1024 * 1024;
+/** No sample file other than the big sample is larger than this. */
+const MAX_SMALL_SAMPLE_BYTES = 100;
+
+/** Adds a file to the samples of peer `number` that is big enough to show a download's progress. */
+export async function makeBigSample(
+  shared: string,
+  number: number,
+  machine: string = "peer",
+): Promise<void> {
+  await writeFile(join(shared, `${machine}-${number}`, "big_sample.txt"), createBigSampleText());
+}
+
+function createBigSampleText(): string {
+  return "".padEnd(
+    BIG_SAMPLE_BYTES,
+    "This file is big enough to show the progress of a download.\n",
+  );
+}
+
+/** Returns whether the file at `path` is an unchanged sample file of any peer. */
+export async function isSampleFile(path: string): Promise<boolean> {
+  const { size } = await stat(path).catch(() => ({ size: 0 }));
+  const read = (): Promise<string> => readFile(path, "utf8").catch(() => "");
+  if (size === BIG_SAMPLE_BYTES) return await read() === createBigSampleText();
+  return size <= MAX_SMALL_SAMPLE_BYTES && isSmallSample(await read());
+}
+
+function isSmallSample(text: string): boolean {
   const named = Number(/peer-(\d+)/.exec(text)?.[1] ?? 1);
   return [named, 1, 2].some((peer) => sampleFilesOf(peer, 2).some(([, sample]) => sample === text));
 }

@@ -35,6 +35,8 @@ interface ControlOptions {
   readonly startedIn?: string;
   /** The start of the cluster's clock, in milliseconds since the Unix epoch. */
   readonly startedAt: number;
+  /** A feed with the cluster's earlier events. The socket adds all later events. */
+  readonly feed?: EventFeed;
   /** Called when a client requests a shutdown. */
   down(): void;
 }
@@ -62,12 +64,11 @@ export async function checkClusterName(env: ControlOptions["env"], name: string)
 
 /** Through this socket, the current user's other processes inspect and control a cluster. */
 export async function openControl(options: ControlOptions): Promise<ClusterControl> {
-  const { env, runtime, cluster, startedIn, startedAt } = options;
+  const { env, runtime, cluster, startedIn, startedAt, feed = new EventFeed() } = options;
   const folder = controlFolder(env);
   ensurePrivateFolder(folder);
   const name = options.name ??
     findFreeName(generateClusterName(cluster.seed), new Set(socketNames(env)));
-  const feed = new EventFeed();
   const listening = cluster.on("*", (event) => feed.add(event));
   const info = (): ClusterInfo => ({
     v: 1,

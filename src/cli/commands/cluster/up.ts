@@ -5,6 +5,7 @@ import process from "node:process";
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import type { SystemEvent } from "../../../actors/mod.ts";
+import { EventFeed } from "../../../actors/control/event_wire.ts";
 import { printable } from "../../../actors/util/text.ts";
 import type { Cluster, ClusterOptions } from "../../../p2p/cluster/api.ts";
 import { LocalFaultCommands } from "../../faults/fault_commands.ts";
@@ -31,7 +32,7 @@ import { warnAmbiguousRates } from "../../limits.ts";
 import { createLiveRegion, createProgressRegion } from "../../terminal/live_region.ts";
 import { clockStart, threadClock } from "../../../actors/runtime/threads/clock.ts";
 import { makeFolder } from "../../../actors/runtime/threads/disk/make_folder.ts";
-import { makeSampleFiles } from "../../sample_files.ts";
+import { makeBigSample, makeSampleFiles } from "../../sample_files.ts";
 import { openPage } from "../../live_page.ts";
 import { jsonLine } from "../../text/json.ts";
 import type { DetachedCluster } from "../../up/detach.ts";
@@ -167,7 +168,11 @@ async function runInForeground(
    * has been printed, and the variable is `undefined` from then on.
    */
   let startupEvents: SystemEvent[] | undefined = [];
+  // The first election can finish before the control socket opens and takes over this feed.
+  const feed = new EventFeed();
+  let isFeedHandedOver = false;
   const onEvent = (event: SystemEvent): void => {
+    if (!isFeedHandedOver) feed.add(event);
     if (/^files\.|^file\.refused/.test(event.kind)) startupEvents?.push(event);
     // Print network events during startup immediately. Problems are printed even with --quiet.
     const narration = startupEvents && /^(network\.|machine\.up)/.test(event.kind)
@@ -193,7 +198,9 @@ async function runInForeground(
       await unlessAborted(cluster.peer(peer).share(path), signal);
     }
     region.remove("share");
+    isFeedHandedOver = true;
     control = await tryOpenControl(cluster, options, context, {
+      feed,
       startedAt,
       plan: toClusterPlan(settings),
       down: () => down.abort(),
@@ -285,7 +292,8 @@ async function tryOpenControl(
   cluster: Cluster,
   { name }: UpOptions,
   { io }: CommandContext,
-  { startedAt, plan, down, warn }: {
+  { warn, ...details }: {
+    readonly feed: EventFeed;
     readonly startedAt: number;
     readonly plan: ClusterPlan;
     down(): void;
@@ -294,7 +302,7 @@ async function tryOpenControl(
 ): Promise<ClusterControl | undefined> {
   const { env, runtime, cwd: startedIn } = io;
   try {
-    return await openControl({ env, name, runtime, cluster, plan, startedIn, startedAt, down });
+    return await openControl({ env, name, runtime, cluster, startedIn, ...details });
   } catch (error) {
     if (name !== undefined) throw error;
     warn(
@@ -386,7 +394,9 @@ async function start(
     // If the user shares no folder, fill a new run folder with sample files. Skip the samples when
     // joining an existing network, because the network already has the same files.
     if (share === undefined && isNewFolder && !joinsOthers(options)) {
-      await makeSampleFiles(settings.shared ?? "", settings.peers ?? 0, settings.machine);
+      const { shared = "", peers = 0, machine } = settings;
+      await makeSampleFiles(shared, peers, machine);
+      if (options.page !== undefined) await makeBigSample(shared, peers, machine);
     } else if (share === undefined) {
       makeFolder(settings.shared ?? "");
     }
