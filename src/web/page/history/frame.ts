@@ -210,6 +210,11 @@ export function countAvailableVotes(history: RunHistory, t: number): number {
     : history.peers.filter((_, peer) => canVote(history, peer, t)).length;
 }
 
+/** Whether too few voters can reach each other at time `t` to elect a tracker. */
+export function isQuorumLost(run: IndexedRun, t: number): boolean {
+  return countAvailableVotes(run.history, t) < electorateAt(run, t).quorum;
+}
+
 /** Returns "majority", or "quorum" if the scenario sets its own quorum. */
 export function nameQuorum({ run }: IndexedRun): string {
   return run.rules?.quorum === undefined ? "majority" : "quorum";

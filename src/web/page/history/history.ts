@@ -129,7 +129,8 @@ export class RunHistory {
       this.#triggerNotes(line);
       const words = this.#describer.describe(line);
       if (words === undefined) continue;
-      const event = { seq: line.seq, t: line.t, text: words.text, tone: words.tone };
+      const cause = this.isSupervisorRestart(line) ? ", restarted by its supervisor" : "";
+      const event = { seq: line.seq, t: line.t, text: words.text + cause, tone: words.tone };
       this.#eventsBySeq.set(line.seq, event);
       insertByTime(this.events, event, ({ t }) => t);
     }
@@ -238,6 +239,18 @@ export class RunHistory {
   /** Whether a period was already open when the trace began, so that its real start is unknown. */
   predatesTrace({ from }: Pick<RolePeriod, "from">): boolean {
     return from <= this.start;
+  }
+
+  /** Whether `line` reports a peer that its supervisor restarted, as opposed to a user or a fault. */
+  isSupervisorRestart(line: TraceLine): boolean {
+    if (line.kind !== "peer.up") return false;
+    const cause = this.majorEvents.findLast(({ kind, t, peer, data }) =>
+      t <= line.t &&
+      (kind === "supervisor.restart"
+        ? data?.["id"] === line.peer
+        : kind === "fault.restart" && peer === line.peer)
+    );
+    return cause?.kind === "supervisor.restart";
   }
 
   /** Returns all votes that `peer` counts in `epoch` during the whole run, in order. */

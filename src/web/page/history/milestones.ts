@@ -6,9 +6,8 @@ import { TICK_MS } from "./by_time.ts";
 import type { RunHistory } from "./history.ts";
 import type { Span } from "./pace.ts";
 import {
-  countAvailableVotes,
-  electorateAt,
   type IndexedRun,
+  isQuorumLost,
   leadersAt,
   listLeadershipPeriods,
   nameQuorum,
@@ -23,7 +22,7 @@ export function findMilestones(run: IndexedRun, range: Span): Step[] {
   // Find the first restart of a peer by its supervisor. Skip restarts during or just after a loss
   // of quorum, because the caption about the regained quorum already explains those restarts.
   const restart = run.history.majorEvents.find((line) =>
-    isInRange(line) && isSupervisorRestart(run.history, line) &&
+    isInRange(line) && run.history.isSupervisorRestart(line) &&
     !outages.some(({ from, to }) => from <= line.t && line.t <= to + noticeDelay(run))
   );
   return [
@@ -52,7 +51,7 @@ function findQuorumOutages(run: IndexedRun): Span[] {
   const outages: { from: number; to: number }[] = [];
   for (const { kind, t } of history.majorEvents) {
     if (t < 0 || !/^(peer|lab)\./.test(kind)) continue;
-    const isLost = countAvailableVotes(history, t) < electorateAt(run, t).quorum;
+    const isLost = isQuorumLost(run, t);
     const open = outages.at(-1)?.to === Infinity ? outages.at(-1) : undefined;
     if (isLost && open === undefined) outages.push({ from: t, to: Infinity });
     else if (!isLost && open !== undefined) open.to = t;
@@ -73,7 +72,7 @@ function describeOutage(run: IndexedRun, { from, to }: Span): Step[] {
   const up = history.majorEvents.find(({ kind, t }) => kind === "peer.up" && t === to);
   let cause = "A fault has ended";
   if (up !== undefined) {
-    cause = isSupervisorRestart(history, up)
+    cause = history.isSupervisorRestart(up)
       ? `The supervisor has restarted ${up.peer}`
       : `${up.peer} is running again`;
   }
@@ -85,18 +84,6 @@ function describeOutage(run: IndexedRun, { from, to }: Span): Step[] {
       `${cause}, so the peers can hold an election.`,
     ),
   ];
-}
-
-/** Whether `line` reports a peer that its supervisor restarted, as opposed to a user or a fault. */
-function isSupervisorRestart({ majorEvents }: RunHistory, line: TraceLine): boolean {
-  if (line.kind !== "peer.up") return false;
-  const cause = majorEvents.findLast(({ kind, t, peer, data }) =>
-    t <= line.t &&
-    (kind === "supervisor.restart"
-      ? data?.["id"] === line.peer
-      : kind === "fault.restart" && peer === line.peer)
-  );
-  return cause?.kind === "supervisor.restart";
 }
 
 function describeRestart({ t, peer }: TraceLine): Step {

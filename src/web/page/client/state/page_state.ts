@@ -12,8 +12,11 @@ import type { ManualFault, RunSpec, Source, Story } from "../../source.ts";
 import type { Point } from "../diagram/geometry.ts";
 import { Player } from "./player.ts";
 
-/** The duration of the next injected fault in milliseconds. Empty means until it is healed. */
-export type FaultDuration = "" | "200" | "1000" | "3000";
+/**
+ * The duration of the next injected fault in milliseconds. Empty means until it is healed. With
+ * `default`, the supervisor ends a crash, and other faults last until they are healed.
+ */
+export type FaultDuration = "default" | "" | "200" | "1000" | "3000";
 
 /**
  * The views of the page: the simple view (`scene`), the advanced view (`desk`), the story gallery
@@ -76,7 +79,7 @@ export class PageState {
   readonly isPresenting: Signal<boolean> = signal(false);
   /** The IDs of the selected peers, which are the targets of the next fault. */
   readonly selectedPeers: Signal<readonly string[]> = signal([]);
-  readonly faultDuration: Signal<FaultDuration> = signal("");
+  readonly faultDuration: Signal<FaultDuration>;
   /** Whether the advanced view shows every fault button, instead of only the common faults. */
   readonly showsAllFaults: Signal<boolean> = signal(false);
   /** The peer index or the message whose details card is open. */
@@ -124,6 +127,8 @@ export class PageState {
     this.spec = signal(source.scenarios?.spec);
     source.scenarios?.onChange((spec) => this.spec.value = spec);
     this.view = signal(isReport || source.scenarios === undefined ? "desk" : "scene");
+    // The page of a running cluster opens in the advanced view, so a first crash happens there.
+    this.faultDuration = signal(source.scenarios === undefined ? "default" : "");
     this.player = new Player(source, first?.t);
     this.player.prefersReducedMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
     if (first !== undefined) {
@@ -297,8 +302,9 @@ export class PageState {
 
   /** `who` lists the target peers, and defaults to the peers that the user has selected. */
   injectOffer(offer: FaultOffer, who: readonly string[] = this.selectedPeers.value): void {
-    if (this.view.value !== "desk") return this.#inject(offer.createFault(who));
-    this.#inject(createTimedFault(offer, who, Number(this.faultDuration.value) || Infinity));
+    const duration = this.view.value === "desk" ? this.faultDuration.value : "default";
+    if (duration === "default") return this.#inject(offer.createFault(who));
+    this.#inject(createTimedFault(offer, who, Number(duration) || Infinity));
   }
 
   /** Partitions the peers with the indexes in `group` from all other peers. */

@@ -4,8 +4,8 @@ import { useComputed } from "@preact/signals";
 import type { JSX } from "preact";
 import { printable } from "../../../../actors/util/text.ts";
 import { FAULT_OFFERS, HEAL } from "../../fault_offers.ts";
-import { leadersAt, partitionAt } from "../../history/frame.ts";
-import { describeState } from "../../history/state_caption.ts";
+import { isQuorumLost, leadersAt, partitionAt } from "../../history/frame.ts";
+import { describeQuorum, describeState } from "../../history/state_caption.ts";
 import type { CaptionText, Step } from "../../history/steps.ts";
 import { isGuess, listManualFaults } from "../../history/steps.ts";
 import type { RunInfo } from "../../source.ts";
@@ -26,6 +26,7 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
     return loaded && JSON.stringify([
       player.step.value ?? describeState(loaded, t, stage.guess.value),
       leadersAt(loaded.history, player.step.value?.t ?? t),
+      explainLostQuorum(loaded, t),
       loaded.history.faults.at(t).length,
       player.steps.value.length,
       loaded.run.lesson,
@@ -42,6 +43,7 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
       : describeState(current, t, stage.guess.peek()));
   const isAdvanced = stage.view.value === "desk";
   const headline = isAdvanced && current ? describeLeaders(current, t) : title;
+  const detail = isAdvanced && current ? explainLostQuorum(current, t) : below;
   const Heading = stage.isReport ? "h2" : "h1";
   const named = (text: string): (JSX.Element | string)[] =>
     text.split(/(\b[Pp]eer-\d+)/).map((part, i) => {
@@ -65,8 +67,8 @@ export function Caption({ stage }: { readonly stage: PageState }): JSX.Element {
             <span key={i}>{named(`${line} `)}</span>
           ))}
         </Heading>
-        {below !== undefined && !isAdvanced && (
-          <p key={`below ${below}`} class="below">{named(capitalizeSentences(below))}</p>
+        {detail !== undefined && (
+          <p key={`below ${detail}`} class="below">{named(capitalizeSentences(detail))}</p>
         )}
       </div>
       {current !== undefined && !isAdvanced && (
@@ -91,6 +93,14 @@ function describeLeaders({ history }: LoadedRun, t: number): string {
   const leaders = leadersAt(history, t);
   return leaders.map(({ peer, epoch }) => `${history.peers[peer]} leads in epoch ${epoch}.`)
     .join(" ") || "There is no tracker.";
+}
+
+function explainLostQuorum(run: LoadedRun, t: number): string | undefined {
+  const { history } = run;
+  // Before the first epoch, the peers are still starting.
+  const hasBegun = history.peers.some((_, peer) => (history.at(peer, t)?.epoch ?? 0) > 0);
+  if (!hasBegun || !isQuorumLost(run, t)) return undefined;
+  return `No election can succeed. ${describeQuorum(run, t)}`;
 }
 
 interface StepProps {

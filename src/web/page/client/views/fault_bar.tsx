@@ -131,6 +131,12 @@ function DurationSelect({ stage }: { readonly stage: PageState }): JSX.Element {
       value={stage.faultDuration.value}
       onChange={(event) => stage.faultDuration.value = event.currentTarget.value as FaultDuration}
     >
+      <option
+        value="default"
+        title="the supervisor restarts a crashed peer, and other faults last until healed"
+      >
+        auto-restart
+      </option>
       <option value="">until healed</option>
       <option value="200">for 200 ms</option>
       <option value="1000">for 1 s</option>

@@ -1,0 +1,164 @@
+// The list of shared files on the live page, with buttons that start downloads.
+
+import type { JSX } from "preact";
+import { useState } from "preact/hooks";
+import { printable } from "../../../../actors/util/text.ts";
+import { formatBytes } from "../../../../actors/util/units.ts";
+import type { FoundFile } from "../../../../p2p/peer/reports.ts";
+import { leadersAt } from "../../history/frame.ts";
+import { listRunning, rankReceivers } from "../../live/receivers.ts";
+import type { Player } from "../state/player.ts";
+import type { LiveSource } from "./live_source.ts";
+import { usePolledResult } from "./polled_result.ts";
+import { LatestTransfers } from "./transfers.tsx";
+
+/** The maximum number of files to list. The user can find further files by searching. */
+const MAX_LISTED_FILES = 200;
+/** How long a slow download takes. At full speed, most downloads end before the next frame. */
+const SLOW_DOWNLOAD_SECONDS = 6;
+/** A smaller file has too few chunks to show progress. */
+const MIN_SLOW_DOWNLOAD_BYTES = 4 * 1024 * 1024;
+
+export function Files(
+  { source, player }: { readonly source: LiveSource; readonly player: Player },
+): JSX.Element | null {
+  const [query, setQuery] = useState("");
+  const [chosen, choose] = useState("");
+  const [problem, setProblem] = useState("");
+  const history = player.loaded.value?.history;
+  const [method, params] = query.trim() === ""
+    ? ["peer.network", { peer: "tracker" }] as const
+    : ["peer.search", { peer: "tracker", query }] as const;
+  const since = history?.files ?? 0;
+  const files = usePolledResult<readonly FoundFile[]>(source, method, params, since) ?? [];
+  if (history === undefined) return null;
+
+  const peers = listRunning(history, source.own);
+  const to = peers.includes(chosen) ? chosen : "";
+  const receivers = to === "" ? rankReceivers(history, peers) : [to];
+  const get: StartDownload = async ({ fileId, name, size }, peer, speed) => {
+    setProblem("");
+    try {
+      if (speed === "slow") await slowDownLine(source, peer, size);
+      await source.ask("peer.download", { peer, file: fileId, name });
+    } catch (error) {
+      setProblem((error as Error).message);
+    }
+  };
+  return (
+    <>
+      <p class="ask">
+        <input
+          type="search"
+          placeholder="name"
+          aria-label="filter files"
+          value={query}
+          onInput={(event) => setQuery(event.currentTarget.value)}
+        />{" "}
+        <label>
+          download to{" "}
+          <select value={to} onChange={(event) => choose(event.currentTarget.value)}>
+            <option value="">any peer</option>
+            {peers.map((peer) => <option key={peer}>{peer}</option>)}
+          </select>
+        </label>{" "}
+        <span class="bad" role="alert">{printable(problem)}</span>
+      </p>
+      {leadersAt(history, history.known).length === 0 && (
+        <p class="dim">Without a tracker, this list may be outdated.</p>
+      )}
+      <table class="files">
+        <thead>
+          <tr>
+            <th scope="col">file</th>
+            <th scope="col">size</th>
+            <th scope="col">available on</th>
+            <td />
+          </tr>
+        </thead>
+        <tbody>
+          {files.slice(0, MAX_LISTED_FILES).map((file) => (
+            <FileRow
+              key={`${file.name} ${file.fileId}`}
+              file={{ ...file, holders: listRunning(history, file.holders) }}
+              receivers={receivers}
+              get={get}
+            />
+          ))}
+        </tbody>
+      </table>
+      {files.length > MAX_LISTED_FILES && (
+        <p class="dim">{files.length - MAX_LISTED_FILES} more: search for a name.</p>
+      )}
+      <LatestTransfers source={source} player={player} />
+    </>
+  );
+}
+
+/** Injects a bandwidth fault that ends when `peer` has had time to receive `bytes`. */
+function slowDownLine(source: LiveSource, peer: string, bytes: number): Promise<void> {
+  return source.inject({
+    verb: "bandwidth",
+    who: peer,
+    for: SLOW_DOWNLOAD_SECONDS * 1_000,
+    with: { down: Math.ceil(bytes / SLOW_DOWNLOAD_SECONDS) },
+  });
+}
+
+type StartDownload = (file: FoundFile, peer: string, speed: "slow" | "full") => Promise<void>;
+
+interface FileProps {
+  readonly file: FoundFile;
+  /** The peers that may download the file, in order of preference. */
+  readonly receivers: readonly string[];
+  readonly get: StartDownload;
+}
+
+function FileRow(props: FileProps): JSX.Element {
+  const { name, size, holders } = props.file;
+  return (
+    <tr>
+      <td>{printable(name)}</td>
+      <td class="number">{formatBytes(size)}</td>
+      <td class="holders">
+        {holders.length === 0 && <span class="bad">no peer</span>}
+        {holders.map((id, i) => (
+          <>
+            {i > 0 && ", "}
+            <span>{printable(id)}</span>
+          </>
+        ))}
+      </td>
+      <td>{holders.length > 0 && <GetButtons {...props} />}</td>
+    </tr>
+  );
+}
+
+function GetButtons({ file, receivers, get }: FileProps): JSX.Element | null {
+  if (receivers.length === 0) return null;
+  const peer = receivers.find((id) => !file.holders.includes(id));
+  if (peer === undefined) return <span class="dim">already there</span>;
+  const name = printable(file.name);
+  return (
+    <>
+      {file.size >= MIN_SLOW_DOWNLOAD_BYTES && (
+        <button
+          type="button"
+          aria-label={`get slowly ${name}`}
+          title={`download to ${peer}, with a slow line for ${SLOW_DOWNLOAD_SECONDS} s`}
+          onClick={() => void get(file, peer, "slow")}
+        >
+          Get slowly
+        </button>
+      )}{" "}
+      <button
+        type="button"
+        aria-label={`get ${name}`}
+        title={`download to ${peer}`}
+        onClick={() => void get(file, peer, "full")}
+      >
+        Get
+      </button>
+    </>
+  );
+}

@@ -1,0 +1,48 @@
+// A hook that polls a method of the running cluster.
+
+import { useEffect, useState } from "preact/hooks";
+import type { LiveSource } from "./live_source.ts";
+
+/** The minimum and maximum time between two calls by `usePolledResult`. */
+const MIN_POLL_INTERVAL_MS = 1_000;
+const MAX_POLL_INTERVAL_MS = 60_000;
+
+/**
+ * Repeatedly calls a method of the cluster's control socket while the page is visible, and returns
+ * the latest result. By default, the interval is one second.
+ *
+ * @param changeKey any value that changes when the result may be outdated. Passing it enables backoff:
+ * the interval doubles after each result, and returns to one second when the value changes.
+ */
+export function usePolledResult<T>(
+  source: LiveSource,
+  method: string,
+  params: Readonly<Record<string, unknown>>,
+  changeKey?: unknown,
+): T | undefined {
+  const [answer, setAnswer] = useState<T>();
+  useEffect(() => {
+    let timer: ReturnType<typeof setTimeout> | undefined;
+    let over = false;
+    let wait = MIN_POLL_INTERVAL_MS;
+    const ask = async (): Promise<void> => {
+      // A call to a peer that is down fails. Keep the previous result in that case.
+      const result = document.hidden ? undefined : await source.ask(method, params).catch(() => {});
+      if (over) return;
+      if (result !== undefined) {
+        setAnswer(result as T);
+        if (changeKey !== undefined) wait *= 2;
+      }
+      timer = setTimeout(
+        ask,
+        document.hidden ? MIN_POLL_INTERVAL_MS : Math.min(wait, MAX_POLL_INTERVAL_MS),
+      );
+    };
+    void ask();
+    return () => {
+      over = true;
+      clearTimeout(timer);
+    };
+  }, [source, method, JSON.stringify(params), changeKey]);
+  return answer;
+}

@@ -1,0 +1,70 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { createSandbox } from "../../actors/observer/processes.ts";
+import { noBrowser, openPage } from "../../support/browser.ts";
+import { barriersOf, press } from "./played.ts";
+
+const CLI = "../../../src/cli/main.ts";
+const UP = ["up", "--page", "--no-console", "--json", "--profile", "lan"];
+
+test("a first visit shows an election, a restart, a download's progress and a lost quorum", {
+  skip: noBrowser,
+}, async () => {
+  await using sandbox = await createSandbox();
+  const up = await sandbox.start(CLI, UP);
+  await using opened = await openPage(JSON.parse(up.greeting).page, { width: 1366, height: 768 });
+  const { page, wrong } = opened;
+  const events = page.getByRole("region", { name: "Events" });
+  const caption = page.getByRole("region", { name: "Caption" });
+  const files = page.getByRole("tabpanel");
+  const rowOf = (name: string) => files.getByRole("row", { name });
+  const crash = async (peer: string) => {
+    await page.getByRole("button", { name: new RegExp(`^${peer}, `) }).click();
+    await press(page, "crash");
+    await page.getByRole("button", { name: `${peer}, down` }).waitFor();
+  };
+
+  // The events begin with the start of the peers.
+  await events.getByText("peer-1 is up", { exact: true }).waitFor();
+  await events.getByText(/asks for votes in epoch 1$/).first().waitFor();
+  await rowOf("common.txt").getByText("already there").waitFor();
+
+  const firstLeader = await caption.getByRole("heading", { name: "leads in epoch" }).innerText();
+  await press(page, "crash");
+  await events.getByText("is up again, restarted by its supervisor").waitFor();
+  await caption.getByText("leads in epoch").filter({ hasNotText: firstLeader.trim() }).waitFor();
+
+  await rowOf("big_sample.txt").waitFor();
+  await files.getByRole("button").first().click();
+  await page.waitForFunction(() => {
+    const position = document.querySelector("progress")?.position ?? 0;
+    return position > 0 && position < 1;
+  });
+  await files.getByText("done, from peer-5").waitFor();
+  await events.getByText('downloaded "big_sample.txt"').waitFor();
+
+  // Another peer replaces a receiver that is down.
+  await page.getByLabel("download to").selectOption("peer-1");
+  await page.getByLabel("fault duration").selectOption("until healed");
+  await crash("peer-1");
+  await caption.getByText("leads in epoch").waitFor();
+  await press(page, "get unique_to_peer5.txt");
+  await events.getByText('downloaded "unique_to_peer5.txt"').waitFor();
+  assert.equal(await files.getByRole("alert").textContent(), "");
+
+  await crash("peer-2");
+  await crash("peer-3");
+  await caption.getByText("needs 3 of 5 votes, but can get at most 2").waitFor();
+  await files.getByText("Without a tracker, this list may be outdated.").waitFor();
+  assert.doesNotMatch(await files.getByRole("table").innerText(), /peer-[123]/);
+  assert.deepEqual(await barriersOf(page), []);
+
+  await press(page, "heal");
+  await caption.getByText("leads in epoch").waitFor();
+  await rowOf("unique_to_peer3.txt").getByText("peer-3").waitFor();
+  assert.doesNotMatch(await caption.innerText(), /votes/);
+
+  await page.setViewportSize({ width: 390, height: 800 });
+  assert.equal(await page.evaluate("panel.scrollWidth - panel.clientWidth"), 0);
+  assert.deepEqual(wrong, []);
+});
