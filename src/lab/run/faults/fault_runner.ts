@@ -40,6 +40,7 @@ interface ActiveFault {
    * The value is undefined if nothing needs undoing.
    */
   readonly ending: Promise<EndFault | undefined>;
+  readonly undoing: AbortController;
   timer?: Disposable;
 }
 
@@ -98,18 +99,19 @@ export class FaultRunner implements HeldDown {
       with: {},
     };
     this.#fired.push(fired);
+    const undoing = new AbortController();
     let ending: Promise<EndFault | undefined>;
     try {
       const random = randomForFiring(seed, fault.id, count);
       const resolved = injector.resolve(fault, event, random);
       Object.assign(fired, resolved);
       recorder.note(at, "lab.fault", { ...fired });
-      ending = injector.inject(resolved, this);
+      ending = injector.inject({ ...resolved, signal: undoing.signal }, this);
     } catch (error) {
       recorder.note(at, "lab.fault", { ...fired });
       ending = Promise.reject(error);
     }
-    const lasting: ActiveFault = { fired, ending };
+    const lasting: ActiveFault = { fired, ending, undoing };
     this.#active.set(id, lasting);
     if (fired.for !== undefined) {
       lasting.timer = this.#options.at(at + fired.for, () => this.#track(this.#end(lasting)));
@@ -182,6 +184,7 @@ export class FaultRunner implements HeldDown {
     // Record when the undo was requested, not when it completed. A replay requests the undo at the
     // recorded time, so it then matches this run.
     const now = roundToGrid(this.#options.now());
+    lasting.undoing.abort();
     try {
       const end = await ending;
       if (end === undefined) return false;
