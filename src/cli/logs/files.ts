@@ -7,6 +7,7 @@ import { StringDecoder } from "node:string_decoder";
 import { PRIVATE_FOLDER } from "../../actors/disk.ts";
 import { realPathSync } from "../../actors/runtime/threads/disk/fs_adapters.ts";
 import { compareNatural } from "../../actors/util/text.ts";
+import { openIfRotated } from "../../p2p/cluster/folders/log_rotation.ts";
 import { latestLogs, LOGS } from "../../p2p/cluster/folders/private_folder.ts";
 import { resolvePeerArgument } from "../faults/arguments.ts";
 import { NoClusterError, UsageError } from "../errors.ts";
@@ -89,24 +90,44 @@ function clusterSource(cluster: RemoteCluster): LogSource {
 
 const READ_BUFFER_BYTES = 256 * 1024;
 
-/** Reads the new lines of a growing file, like `tail -f`. */
+/** Reads the new lines of a growing file, which may be rotated or missing, like `tail -F`. */
 export class Tail implements Disposable {
-  readonly #file: number;
+  readonly #path: string;
   readonly #decoder = new StringDecoder("utf8");
   readonly #buffer = Buffer.alloc(READ_BUFFER_BYTES);
+  #file: number | undefined;
   #position = 0;
   #rest = "";
 
   constructor(path: string) {
-    this.#file = openSync(path, "r");
+    this.#path = path;
   }
 
   /** Yields the complete lines that have been written since the previous call. */
   *lines(): Generator<string> {
+    if (this.#file === undefined && !existsSync(this.#path)) return;
+    const file = this.#file ??= openSync(this.#path, "r");
+    // Check before reading, because the old file can grow until the new file exists.
+    const next = openIfRotated(file, this.#path, "r");
+    yield* this.#read(file);
+    if (next === undefined) return;
+    closeSync(file);
+    this.#file = next;
+    this.#rewind();
+    yield* this.#read(next);
+  }
+
+  #rewind(): void {
+    this.#position = 0;
+    this.#rest = "";
+    this.#decoder.end();
+  }
+
+  *#read(file: number): Generator<string> {
     // A log only grows, so a shorter file has been truncated and must be read from the start.
-    if (fstatSync(this.#file).size < this.#position) [this.#position, this.#rest] = [0, ""];
+    if (fstatSync(file).size < this.#position) this.#rewind();
     for (;;) {
-      const size = readSync(this.#file, this.#buffer, 0, READ_BUFFER_BYTES, this.#position);
+      const size = readSync(file, this.#buffer, 0, READ_BUFFER_BYTES, this.#position);
       if (size === 0) return;
       this.#position += size;
       const parts = (this.#rest + this.#decoder.write(this.#buffer.subarray(0, size))).split("\n");
@@ -116,7 +137,7 @@ export class Tail implements Disposable {
   }
 
   [Symbol.dispose](): void {
-    closeSync(this.#file);
+    if (this.#file !== undefined) closeSync(this.#file);
   }
 }
 

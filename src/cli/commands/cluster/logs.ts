@@ -99,7 +99,10 @@ async function runLogs(parsed: unknown, context: CommandContext): Promise<number
   const peers = context.args.length === 0 ? source.peers : context.args.map(source.resolvePeer);
   const tails = peers.map((peer) => {
     const path = join(source.folder, `${peer}.log`);
-    if (!existsSync(path)) throw new UsageError(`No log for ${peer} was found in ${source.folder}`);
+    // After a rotation, a peer has no log until its next event.
+    if (!source.peers.includes(peer) && !existsSync(path)) {
+      throw new UsageError(`No log for ${peer} was found in ${source.folder}`);
+    }
     return { peer, tail: new Tail(path) };
   });
   const print = createLinePrinter(
