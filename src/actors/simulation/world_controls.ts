@@ -122,7 +122,8 @@ export class SimulationControls implements WorldControls {
   // ------------------------------------------------------------ links
 
   link(from: Where, to: Where, rules: Partial<LinkRules>): void {
-    checkKeys(rules, LINK_RULES);
+    // Only `system.faults` sets `selective`, so an error must not suggest it.
+    checkKeys(rules, rules?.selective ? [...LINK_RULES, "selective"] : LINK_RULES);
     const { network, world } = this.#resources;
     const [start, end] = [this.#threadNameOf(from, "link"), this.#threadNameOf(to, "link")];
     this.#traceAction(`link ${start} ${end} ${Object.keys(rules)}`);

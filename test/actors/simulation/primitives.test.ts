@@ -161,10 +161,10 @@ describe("SimulatedLink", () => {
 
   it("never drops a reliable message, and holds it while the link is blocked", () => {
     const seen = recorded({ ...clean, loss: 1, duplication: 1, reordering: 1 });
-    seen.link.send(0, "a", true);
+    seen.link.send(0, "a", "reliable");
     seen.link.change({ ...clean, blocked: true }, 1);
     assert.equal(seen.link.send(1, "lost"), false);
-    assert.equal(seen.link.send(1, "b", true), true);
+    assert.equal(seen.link.send(1, "b", "reliable"), true);
     assert.deepEqual(seen.arrivals, ["a"]);
     seen.link.change(clean, 50);
     assert.deepEqual(seen.arrivals, ["a", "b"]);

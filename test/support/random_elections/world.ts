@@ -450,7 +450,7 @@ class LinkMesh<T> {
    * reorder it.
    */
   send(from: number, to: number, now: number, message: T, reliable: boolean = false): void {
-    this.#link(from, to).send(now, message, reliable);
+    this.#link(from, to).send(now, message, reliable ? "reliable" : "ordinary");
   }
 
   /** Changes the rules of the directed link from `from` to `to`. */

@@ -4,6 +4,7 @@ import timers from "node:timers";
 import type { Envelope } from "../../codec/envelope.ts";
 import type { Clock } from "../../mod.ts";
 import { bisect } from "../../util/bisect.ts";
+import { ArrivalOrder } from "../core/faults/message_rule.ts";
 import type { Arrival } from "./packing.ts";
 
 /** The longest single wait. Longer delays exceed the range of `setTimeout`. */
@@ -18,8 +19,7 @@ export class Arrivals {
   readonly #deliver: (envelopes: readonly Envelope[]) => void;
   /** Sorted by due time. */
   #inFlight: { readonly due: number; readonly envelopes: readonly Envelope[] }[] = [];
-  /** The due time of the latest ordered message. */
-  #lastDue = 0;
+  readonly #order = new ArrivalOrder();
   #cancelTimer: (() => void) | undefined;
   readonly #waiters: (() => void)[] = [];
 
@@ -35,7 +35,7 @@ export class Arrivals {
   /** Without an `arrival`, the messages wait only for earlier ordered messages. */
   add(envelopes: readonly Envelope[], arrival: Arrival | undefined): void {
     let due = arrival?.due ?? this.#clock.now();
-    if (arrival?.isOrdered !== false) due = this.#lastDue = Math.max(due, this.#lastDue);
+    if (arrival?.isOrdered !== false) due = this.#order.place(due, arrival?.lane);
     const index = this.#countDue(due);
     this.#inFlight.splice(index, 0, { due, envelopes });
     if (index === 0) this.#deliverDue();
@@ -43,7 +43,7 @@ export class Arrivals {
 
   /** Calls `fn` when every ordered message has been delivered or discarded. */
   whenDelivered(fn: () => void): void {
-    if (this.#countDue(this.#lastDue) === 0) fn();
+    if (this.#countDue(this.#order.last) === 0) fn();
     else this.#waiters.push(fn);
   }
 

@@ -3,8 +3,8 @@
 import type { TransferListItem } from "node:worker_threads";
 import { type Clock, kernelId, nodeOf, type Random } from "../../mod.ts";
 import type { Envelope } from "../../codec/envelope.ts";
-import { isReliable } from "../../codec/envelope.ts";
 import { CLEAR, type LinkRule } from "../core/faults/fault_rules.ts";
+import { classify, isCertainLoss, ruleFor } from "../core/faults/message_rule.ts";
 import { type Arrival, type PackedBatch, Packer, unpack, withArrival } from "./packing.ts";
 import type { LinkFaults } from "../core/faults/fault_board.ts";
 
@@ -58,6 +58,8 @@ export class FaultyLink {
   readonly #events: FaultyLinkEvents;
   /** Messages that wait until the link is no longer blocked or held. */
   #held: ClonedMessage[] = [];
+  /** The rule that last applied to the held messages, as JSON. */
+  #holdingRule = "";
 
   constructor({ faults, latencies, clock, random }: LinkFaultSettings, events: FaultyLinkEvents) {
     this.#faults = faults;
@@ -74,8 +76,8 @@ export class FaultyLink {
   }
 
   send(batch: PackedBatch, transfer: readonly TransferListItem[]): void {
-    this.releaseHeld();
     const rule = this.#faults?.rule ?? CLEAR;
+    this.releaseHeld(rule);
     // Messages that are sent together arrive together.
     const due = this.#clock.now() + this.#travelTime(rule);
     for (const envelope of unpack(batch)) {
@@ -89,11 +91,18 @@ export class FaultyLink {
     }
   }
 
-  /** Sends the messages that were held back, unless the link is still blocked or held. */
-  releaseHeld(): void {
-    if (this.#held.length === 0) return;
-    const rule = this.#faults?.rule ?? CLEAR;
-    if (rule.held || rule.blocked) return;
+  /** Drops `envelope` and returns `true` if a fault is certain to drop it. */
+  dropIfBlocked(envelope: Envelope): boolean {
+    if (this.#faults?.clear !== false) return false;
+    const rule = ruleFor(this.#faults.rule, classify(envelope));
+    if (!isCertainLoss(rule)) return false;
+    this.#events.dropped(envelope, rule.blocked ? "blocked" : "lost");
+    return true;
+  }
+
+  /** If the link's rule has changed, applies the new rule to the messages that were held back. */
+  releaseHeld(rule: LinkRule = this.#faults?.rule ?? CLEAR): void {
+    if (this.#held.length === 0 || JSON.stringify(rule) === this.#holdingRule) return;
     for (const message of this.#held.splice(0)) {
       this.#applyRule(message, rule, this.#clock.now() + this.#travelTime(rule));
     }
@@ -116,24 +125,27 @@ export class FaultyLink {
     }
   }
 
-  /** @param due the time at which the message arrives unless it is reordered */
-  #applyRule(message: ClonedMessage, rule: LinkRule, due: number): void {
+  /** @param batchDue the time at which a message arrives if it has no delay of its own */
+  #applyRule(message: ClonedMessage, linkRule: LinkRule, batchDue: number): void {
     const { envelope, packed } = message;
-    const reliable = isReliable(envelope);
-    if (rule.held || rule.blocked && reliable) return void this.#held.push(message);
-    if (!reliable) {
-      if (rule.blocked) return this.#events.dropped(envelope, "blocked");
-      if (this.#chance(rule.loss)) return this.#events.dropped(envelope, "lost");
-      if (this.#chance(rule.duplication)) {
-        const again = due + this.#travelTime(rule);
-        this.#post({ packed, transfer: [] }, { due: again, isOrdered: false });
-      }
-      if (this.#chance(rule.reordering)) {
-        const extra = this.#travelTime(rule) + this.#random.next() * MAX_REORDER_DELAY_MS;
-        return this.#post(message, { due: due + extra, isOrdered: false });
-      }
+    const rule = ruleFor(linkRule, classify(envelope));
+    if (rule.held) {
+      if (this.#held.length === 0) this.#holdingRule = JSON.stringify(linkRule);
+      return void this.#held.push(message);
     }
-    this.#post(message, { due, isOrdered: true });
+    if (rule.blocked) return this.#events.dropped(envelope, "blocked");
+    if (this.#chance(rule.loss)) return this.#events.dropped(envelope, "lost");
+    const { lane } = rule;
+    const due = lane === undefined ? batchDue : this.#clock.now() + this.#travelTime(rule);
+    if (this.#chance(rule.duplication)) {
+      const again = due + this.#travelTime(rule);
+      this.#post({ packed, transfer: [] }, { due: again, isOrdered: false });
+    }
+    if (this.#chance(rule.reordering)) {
+      const extra = this.#travelTime(rule) + this.#random.next() * MAX_REORDER_DELAY_MS;
+      return this.#post(message, { due: due + extra, isOrdered: false });
+    }
+    this.#post(message, { due, isOrdered: true, lane });
   }
 
   #chance(probability: number): boolean {

@@ -50,7 +50,7 @@ const OTHER = 4;
 const [INDIRECT_ASK, INDIRECT_TELL] = [5, 6];
 /** Marks the first entry of a delayed batch. It is followed by the fields of an `Arrival`. */
 const DELAYED = 7;
-const DELAYED_ENTRY_LENGTH = 3;
+const DELAYED_ENTRY_LENGTH = 4;
 
 /** When the receiver may deliver a delayed batch. */
 export interface Arrival {
@@ -58,16 +58,22 @@ export interface Arrival {
   readonly due: number;
   /** Whether the batch keeps its order among the other ordered batches of its link. */
   readonly isOrdered: boolean;
+  /** The lane of an ordered batch. See `ArrivalOrder`. */
+  readonly lane?: string | undefined;
 }
 
-export function withArrival(packed: PackedBatch, { due, isOrdered }: Arrival): PackedBatch {
-  return [DELAYED, due, isOrdered, ...packed];
+export function withArrival(packed: PackedBatch, { due, isOrdered, lane }: Arrival): PackedBatch {
+  return [DELAYED, due, isOrdered, lane, ...packed];
 }
 
 /** Returns `undefined` if the batch is not delayed. */
 export function arrivalOf(packed: PackedBatch): Arrival | undefined {
   if (packed[0] !== DELAYED) return undefined;
-  return { due: packed[1] as number, isOrdered: packed[2] as boolean };
+  return {
+    due: packed[1] as number,
+    isOrdered: packed[2] as boolean,
+    lane: packed[3] as Arrival["lane"],
+  };
 }
 
 /** The fields that consecutive requests share, which are written only once. */

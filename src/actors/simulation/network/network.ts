@@ -128,7 +128,7 @@ export class Network<T> {
   /** Ends all link faults, but keeps changed latencies. */
   clearFaults(now: number): void {
     for (const { from, to } of this.#listChanges(this.#changes.keys())) {
-      this.change(from, to, CLEAR, now);
+      this.change(from, to, { ...CLEAR, selective: [] }, now);
     }
   }
 

@@ -8,6 +8,8 @@ export type NodeProtocol = {
   reach(name: string, timeout: number): Promise<string>;
   note(text: string): void;
   send(name: string, text: string): void;
+  /** Sends `count` notes, which consist of `prefix` and a number from 0. */
+  flood(name: string, prefix: string, count: number): void;
   notes(): string[];
   /** Creates a folder and returns `"ok"` or the error code. */
   write(path: string): Promise<string>;
@@ -39,6 +41,9 @@ const node: ActorDefinition<void, NodeProtocol> = actor((ctx): NodeProtocol => {
     reach: (name, timeout) => codeOf(other(name).with({ timeout }).ask.id()),
     note: (text) => void notes.push(text),
     send: (name, text) => other(name).tell.note(text),
+    flood(name, prefix, count) {
+      for (let n = 0; n < count; n++) other(name).tell.note(`${prefix}${n}`);
+    },
     notes: () => notes,
     write: (path) => codeOf(ctx.disk.makeDirectory(path)),
     wall: () => ctx.clock.wall(),

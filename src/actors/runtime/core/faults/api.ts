@@ -21,6 +21,11 @@ export interface LinkFault {
   readonly blocked?: boolean;
   /** Whether to hold all messages until the fault is undone. */
   readonly held?: boolean;
+  /**
+   * Limits the fault to the asks and tells of these methods. Replies are not affected. In a cluster,
+   * use the names of messages, such as `heartbeat`. Default: all messages.
+   */
+  readonly only?: readonly string[];
 }
 
 /** A fault on the disk of an actor or peer. Omitted fields have no effect. */

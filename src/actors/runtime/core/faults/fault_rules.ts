@@ -3,6 +3,7 @@
 
 import { type Disk, DiskError } from "../../../mod.ts";
 import { type DiskAccess, interceptDisk } from "../../../cell/intercept.ts";
+import type { LinkFault } from "./api.ts";
 
 /** The combined faults that are active on a one-way link between two threads, real or simulated. */
 export interface LinkRule {
@@ -20,6 +21,12 @@ export interface LinkRule {
   readonly blocked: boolean;
   /** Whether all messages are held back until this fault is removed. */
   readonly held: boolean;
+  /**
+   * The faults that have `only`, which the other fields do not include.
+   *
+   * @internal
+   */
+  readonly selective?: readonly LinkFault[];
 }
 
 /** A link rule without faults. */
@@ -36,7 +43,7 @@ export const CLEAR: LinkRule = {
 export function isClear(rule: LinkRule): boolean {
   const { delay, jitter, loss, duplication, reordering, blocked, held } = rule;
   return delay === 0 && jitter === 0 && loss === 0 && duplication === 0 && reordering === 0 &&
-    !blocked && !held;
+    !blocked && !held && !rule.selective?.length;
 }
 
 /** The combined faults that are active on a disk, real or simulated. */

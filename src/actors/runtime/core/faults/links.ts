@@ -17,7 +17,10 @@ interface PairRule {
 }
 
 export function combineLinkFaults(faults: Iterable<LinkFault>): LinkRule {
-  return sumOf("link", [...faults]);
+  const all = [...faults];
+  const rule = sumOf("link", all.filter(({ only }) => only === undefined));
+  const selective = all.filter(({ only }) => only !== undefined);
+  return selective.length === 0 ? rule : { ...rule, selective };
 }
 
 export function computeLinkRules(
