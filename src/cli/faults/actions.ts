@@ -186,7 +186,8 @@ export async function changeLink(
   { forMs }: FaultDuration,
 ): Promise<CommandReport> {
   await faultCommands.link(from, to, fault, { forMs });
-  const isIdle = from === to || Object.values(fault).every((detail) => !detail);
+  const { only: _only, ...effects } = fault;
+  const isIdle = from === to || Object.values(effects).every((detail) => !detail);
   const changed = isIdle ? "is unchanged" : `is now faulty${durationSuffix(forMs)}`;
   const text = `the link from ${from} to ${to} ${changed}`;
   return { text, fields: { from, to, fault, forMs } };

@@ -14,6 +14,7 @@ import {
   type ParameterType,
   wordOf,
 } from "../../p2p/cluster/faults/fault_table.ts";
+import { MESSAGE_NAMES } from "../../p2p/peer/message_trace.ts";
 import { resolveTarget } from "../../p2p/cluster/targets.ts";
 import {
   isAmbiguousDuration,
@@ -202,6 +203,14 @@ const VALUE_SYNTAX: Readonly<Partial<Record<ParameterType, ValueSyntax>>> = {
     expected: "a rate in bytes per second, such as 1MiB/s",
     read: parseRate,
   },
+  names: {
+    shown: "<messages>",
+    expected: `one or more of ${MESSAGE_NAMES.join(", ")}, separated by commas without spaces`,
+    read(text) {
+      const names = text.split(",");
+      return names.every((name) => MESSAGE_NAMES.includes(name)) ? names : undefined;
+    },
+  },
   who: { shown: "<peers>", expected: "peers such as 1,2", read: parsePeerList },
   groups: {
     shown: "<peers/peers>",
@@ -237,7 +246,7 @@ function parseParameterValue(
 
 /** Maps each keyword of the `link` command to the fault parameter that it sets. */
 const LINK_PARAMETERS: ReadonlyMap<string, NamedDetail> = new Map(
-  detailsOf("link").flatMap((named) =>
+  [...detailsOf("link"), ...keysOf("link").filter(([name]) => name === "only")].flatMap((named) =>
     (named[1].cliNames ?? [named[0]]).map((word) => [word, named])
   ),
 );
@@ -261,8 +270,9 @@ export function parseLinkFault(words: readonly string[]): LinkFault {
     }
     fault[name] = detail.type === "flag" || parseParameterValue(word, detail, words[++at]);
   }
-  if (Object.keys(fault).length > 0) return fault;
-  throw new UsageError(`Missing link fault. Expected one or more of ${LINK_WORDS.join(", ")}`);
+  if (detailsOf("link").some(([name]) => name in fault)) return fault;
+  const effects = LINK_WORDS.filter((word) => word !== "only");
+  throw new UsageError(`Missing link fault. Expected one or more of ${effects.join(", ")}`);
 }
 
 /** The command-line names of the faults. */

@@ -190,7 +190,7 @@ export const stop: CliCommand = {
 };
 
 /** The options of `troupe link` that take a value. */
-const LINK_VALUE_OPTIONS = ["delay", "jitter", "drop", "dup", "reorder"] as const;
+const LINK_VALUE_OPTIONS = ["delay", "jitter", "drop", "dup", "reorder", "only"] as const;
 
 interface LinkOptions
   extends DurationOption, Readonly<Partial<Record<typeof LINK_VALUE_OPTIONS[number], string>>> {
@@ -224,7 +224,8 @@ export const link: CliCommand = {
         "--reorder <fraction>",
         "fraction of messages that may arrive out of order, such as 0.1 or 10%",
       )
-      .option("--block", "block all messages on this link");
+      .option("--block", "block all messages on this link")
+      .option("--only <messages>", "messages to affect, such as heartbeat,vote; default: all");
   },
   // Parse the fault before connecting, so that invalid options are reported even if no cluster is
   // running.

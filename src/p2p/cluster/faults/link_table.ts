@@ -6,6 +6,9 @@ import {
   pairsBetween,
   partitionedPairs,
 } from "../../../actors/runtime/core/faults/links.ts";
+import { InvalidOptionError } from "../../../actors/mod.ts";
+import { describeChoices } from "../../../actors/validate.ts";
+import { MESSAGE_NAMES, MESSAGE_SELECTORS } from "../../peer/message_trace.ts";
 
 /** A link fault or partition as it is sent between machines, with peers identified by ID. */
 export type LinksFault =
@@ -27,12 +30,23 @@ export function peersOf(fault: LinksFault): readonly string[] {
   return fault.verb === "link" ? [...new Set([...fault.from, ...fault.to])] : fault.peers;
 }
 
-/** Includes only the links that start at a peer in `senders`. */
+/**
+ * Includes only the links that start at a peer in `senders`.
+ *
+ * @throws InvalidOptionError if `only` names an unknown message
+ */
 export function changeOf(fault: LinksFault, senders: readonly string[]): LinkChange {
   if (fault.verb === "partition") {
     const { peers, groups, oneWay } = fault;
     return { pairs: partitionedPairs(peers, groups, oneWay, senders), fault: { blocked: true } };
   }
   const from = fault.from.filter((peer) => senders.includes(peer));
-  return { pairs: pairsBetween(from, fault.to), fault: fault.fault };
+  const only = fault.fault.only?.flatMap(selectorsOf);
+  return { pairs: pairsBetween(from, fault.to), fault: { ...fault.fault, ...(only && { only }) } };
+}
+
+function selectorsOf(message: string): readonly string[] {
+  const selectors = MESSAGE_SELECTORS.get(message);
+  if (selectors !== undefined) return selectors;
+  throw new InvalidOptionError("only", message, describeChoices(MESSAGE_NAMES, message));
 }

@@ -104,9 +104,11 @@ export class FaultIndex {
 /** Returns the directed links that a fault blocks, as pairs of peer IDs. */
 function listBlockedLinks(
   verb: string,
-  { blocked, from, to, peers, groups, oneWay }: Readonly<Record<string, unknown>>,
+  { blocked, only, from, to, peers, groups, oneWay }: Readonly<Record<string, unknown>>,
 ): (readonly [string, string])[] {
-  if (verb === "link" && blocked === true) return pairsBetween(from as string[], to as string[]);
+  if (verb === "link" && blocked === true && only === undefined) {
+    return pairsBetween(from as string[], to as string[]);
+  }
   return verb === "partition"
     ? partitionedPairs(peers as string[], groups as string[][], oneWay === true)
     : [];
