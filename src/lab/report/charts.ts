@@ -113,6 +113,8 @@ function formatTick(value: number): string {
 
 export interface Series {
   readonly name: string;
+  /** Series of one group share their color and their entry in the legend. Default: `name`. */
+  readonly group?: string;
   /** Pairs of time in milliseconds and value, sorted by time. */
   readonly points: readonly (readonly [number, number])[];
 }
@@ -139,11 +141,7 @@ export function renderStepChart(
   const top = largest(series.flatMap(({ points }) => points.map(([, value]) => value)));
   const y = scaleFromZero(top, PLOT.y0, PLOT.y1);
   const at = (ms: number): string => px(x(ms / 1000));
-  const path = ({ points }: Series): string =>
-    points.map(([t, value], i) =>
-      i === 0 ? `M${at(t)} ${px(y(value))}` : `H${at(t)}V${px(y(value))}`
-    )
-      .join("") + (points.length > 0 ? `H${at(end)}` : "");
+  const keys = [...new Set(series.map(({ name, group = name }) => group))];
   return html`${
     renderChart(
       { title, x, y, xLabel: "Time (s)", yLabel },
@@ -157,17 +155,47 @@ export function renderStepChart(
           </rect>
         `
       ),
-      series.map((one, k) =>
-        html`
-          <path class="line series${k %
-            COLORS.length}" fill="none" stroke="${COLORS[k % COLORS.length]}" stroke-width="1.6"
-            stroke-dasharray="${dashesOf(k)}" d="${path(one)}">
-            <title>${one.name}</title>
+      series.map(({ name, group, points }) => {
+        const k = keys.indexOf(group ?? name);
+        const color = k % COLORS.length;
+        return html`
+          <path class="line series${color}" fill="none" stroke="${COLORS[color]}"
+            stroke-width="${group === undefined ? 1.6 : 0.6}" stroke-dasharray="${dashesOf(k)}"
+            d="${stepPath(points, end, (ms) => x(ms / 1000), y)}">
+            <title>${name}</title>
           </path>
-        `
-      ),
+        `;
+      }),
     )
-  }${renderLegend(series.map(({ name }) => name), renderLineKey)}`;
+  }${renderLegend(keys, renderLineKey)}`;
+}
+
+/** Returns an SVG path that holds each value until the next point, and the last until `end`. */
+function stepPath(
+  points: Series["points"],
+  end: number,
+  x: (ms: number) => number,
+  y: (value: number) => number,
+): string {
+  const steps = points.map(([t, value], i) =>
+    i === 0 ? `M${px(x(t))} ${px(y(value))}` : `H${px(x(t))}V${px(y(value))}`
+  );
+  return points.length === 0 ? "" : `${steps.join("")}H${px(x(end))}`;
+}
+
+const SPARKLINE_PX = { width: 160, height: 16 } as const;
+
+/** Renders the area under `points` for a table cell, on scales from 0 to `end` and to `top`. */
+export function renderSparkline(points: Series["points"], end: number, top: number): Markup {
+  const { width, height } = SPARKLINE_PX;
+  const x = (ms: number): number => width * ms / end;
+  const y = (value: number): number => height * (1 - value / Math.max(top, 1));
+  return html`
+    <svg class="progress-area" width="${width}" height="${height}" fill="${COLORS[0]}"
+      aria-hidden="true">
+      <path d="${stepPath(points, points.at(-1)?.[0] ?? 0, x, y)}h1V${height}z" />
+    </svg>
+  `;
 }
 
 /** One stacked bar. `parts` lists the segment sizes from bottom to top. */

@@ -1,8 +1,9 @@
 // The report sections for a single cluster run: votes by epoch, and files and messages over time.
 
-import type { RunResult, TraceLine } from "../results/run_result.ts";
+import type { TraceLine } from "../results/run_result.ts";
 import { renderStepChart, type Series, type ShadedInterval } from "./charts.ts";
 import { html, type Markup, section, table } from "./html.ts";
+import type { DigestedRun } from "./trace_digest.ts";
 
 interface EpochVotes {
   readonly winners: Set<string>;
@@ -16,8 +17,8 @@ interface EpochVotes {
   left?: number;
 }
 
-export function renderVotesSection(run: TracedRun): Markup {
-  const epochs = votesByEpoch(run.lines);
+export function renderVotesSection(run: DigestedRun): Markup {
+  const epochs = votesByEpoch(run.events);
   const rows = [...epochs].sort(([a], [b]) => a - b).map(
     ([epoch, { winners, grants, elected, left }]) => {
       const bad = winners.size > 1;
@@ -94,30 +95,29 @@ function endsLeadership({ kind, role }: TraceLine): boolean {
   return kind === "peer.down" || kind === "election.stepdown" && role === "tracker";
 }
 
-/** Number of time buckets in the chart of message rates. */
-const TIME_BUCKETS = 60;
-
-/** Renders charts of the file index size, the downloads and the message rates during a run. */
-export function renderOverTimeSection(run: TracedRun): Markup {
-  const { result, lines } = run;
-  const end = Math.max(result.ms, 1);
-  const shades: ShadedInterval[] = result.fired.filter(({ failed }) => failed === undefined).map((
-    fault,
-  ) => ({
+export function listFaultShades({ result: { fired } }: DigestedRun): ShadedInterval[] {
+  return fired.filter(({ failed }) => failed === undefined).map((fault) => ({
     from: fault.at,
     to: fault.undoneAt ?? fault.at + (fault.for ?? 0),
     name: `${fault.verb} ${fault.peers.join(" ")}`,
   }));
+}
+
+/** Renders charts of the file index size, the downloads and the message rates during a run. */
+export function renderOverTimeSection(run: DigestedRun): Markup {
+  const { result, events, messageRates } = run;
+  const end = Math.max(result.ms, 1);
+  const shades = listFaultShades(run);
   const charts = [
     renderSeriesFigure(
-      catalogueSeries(lines),
+      catalogueSeries(events),
       shades,
       end,
       "files in the tracker's index",
       "files",
     ),
-    renderSeriesFigure(downloadSeries(lines), shades, end, "downloads", "downloads"),
-    renderSeriesFigure(messageSeries(lines, end), shades, end, "messages by kind", "per second"),
+    renderSeriesFigure(downloadSeries(events), shades, end, "downloads", "downloads"),
+    renderSeriesFigure(messageRates, shades, end, "messages by kind", "per second"),
   ].flatMap((chart) => chart ?? []);
   return section(
     "over-time",
@@ -164,32 +164,7 @@ function downloadSeries(lines: readonly TraceLine[]): Series[] {
   ].filter(({ points }) => points.length > 0);
 }
 
-/** Returns the messages sent per second over time, with one series per message kind. */
-function messageSeries(lines: readonly TraceLine[], end: number): Series[] {
-  const width = end / TIME_BUCKETS;
-  const counts = new Map<string, number[]>();
-  for (const { kind, t, data } of lines) {
-    if (kind !== "message.sent") continue;
-    const name = String(data?.["message"]);
-    const of = counts.get(name) ?? new Array<number>(TIME_BUCKETS).fill(0);
-    of[Math.min(TIME_BUCKETS - 1, Math.floor(t / width))]! += 1;
-    counts.set(name, of);
-  }
-  return [...counts].map(([name, of]) => ({
-    name,
-    points: of.map((count, i) => [i * width, count / (width / 1000)] as const),
-  }));
-}
-
-/** A run whose full event trace is included in the report. */
-export interface TracedRun {
-  /** Why the run was selected, as a noun phrase such as `the worst run` or `the median run`. */
-  readonly why: string;
-  readonly result: Pick<RunResult, "ms" | "fired" | "checks"> & Partial<RunResult>;
-  readonly lines: readonly TraceLine[];
-}
-
 /** An interactive session has no seed, so its caption omits the seed. */
-function describeDataSource({ why, result: { seed } }: TracedRun): string {
+export function describeDataSource({ why, result: { seed } }: DigestedRun): string {
   return `Data from ${why}${seed === undefined ? "" : `, seed ${seed}`}`;
 }

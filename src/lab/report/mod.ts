@@ -3,5 +3,5 @@
  *
  * @module
  */
-export type { TracedRun } from "./cluster_run.ts";
+export type { TracedRun } from "./trace_digest.ts";
 export { renderReport, type ReportInput, type ReportText } from "./render_report.ts";

@@ -8,7 +8,7 @@ import type { Summary } from "../statistics/mod.ts";
 import { summarise } from "../statistics/mod.ts";
 import type { MatrixMembership, VerdictFile } from "./layout.ts";
 import { evaluateThresholds, overallVerdict, scheduleForEachRun } from "./overall.ts";
-import type { RunFolderWriter } from "./write.ts";
+import type { EventSink, RunFolderWriter } from "./write.ts";
 
 interface RunAndSaveOptions {
   readonly writer: RunFolderWriter;
@@ -18,6 +18,8 @@ interface RunAndSaveOptions {
   /** Default: all runs execute in the current thread. */
   readonly workers?: RunWorkers;
   readonly bail?: boolean;
+  /** Whether to save event traces. Default: `true`. */
+  readonly trace?: boolean;
   readonly signal?: AbortSignal;
   /** Path of the scenario file, as the user typed it. */
   readonly file?: string;
@@ -67,7 +69,8 @@ export async function runAndSave(
     }
     return ran.result;
   });
-  const all = mode === "live" || seeds.length === 1;
+  const { trace = true } = options;
+  const all = trace && (mode === "live" || seeds.length === 1);
   const results = await withTraceCollector(writer, async (traces) => {
     return await runWithWorkers(one, {
       seeds,
@@ -110,7 +113,7 @@ export async function runAndSave(
   };
   if (schedule !== planned) await writer.schedule(schedule);
   await writer.finish(verdict, summary);
-  if (!all && worst !== undefined) {
+  if (trace && !all && worst !== undefined) {
     // This run ignores `signal`, so that the report of an interrupted run has a trace too. It comes
     // last, so that a forced exit loses nothing else.
     await withTraceCollector(writer, async (traces) => {
@@ -122,10 +125,10 @@ export async function runAndSave(
   return { verdict, results, summary, schedule };
 }
 
-/** Buffers the trace lines of runs by seed until they are written. */
+/** Writes the trace lines of runs to one file for each seed. */
 interface TraceCollector {
   add(seed: string, line: TraceLine): void;
-  /** Writes the trace of the finished run with `seed` and frees its buffer. */
+  /** Completes the trace of the finished run with `seed`. */
   end(seed: string): void;
 }
 
@@ -134,36 +137,28 @@ async function withTraceCollector<T>(
   writer: RunFolderWriter,
   work: (traces: TraceCollector) => Promise<T>,
 ): Promise<T> {
-  const lines = new Map<string, TraceLine[]>();
+  const sinks = new Map<string, EventSink>();
   const written = new Map<string, Promise<void>>();
+  const sinkOf = (seed: string): EventSink => {
+    if (!sinks.has(seed)) sinks.set(seed, writer.events(seed));
+    return sinks.get(seed)!;
+  };
   const traces: TraceCollector = {
     add(seed, line) {
-      if (written.has(seed)) return;
-      const before = lines.get(seed);
-      if (before === undefined) lines.set(seed, [line]);
-      else before.push(line);
+      if (!written.has(seed)) sinkOf(seed).write(line);
     },
     end(seed) {
-      const writing = writeTrace(writer, seed, lines.get(seed) ?? []);
+      const writing = Promise.resolve(sinkOf(seed)[Symbol.asyncDispose]());
       // Prevent an unhandled rejection. The `finally` block below reports any write error.
       writing.catch(() => {});
-      lines.delete(seed);
+      sinks.delete(seed);
       written.set(seed, writing);
     },
   };
   try {
     return await work(traces);
   } finally {
-    for (const seed of [...lines.keys()]) traces.end(seed);
+    for (const seed of [...sinks.keys()]) traces.end(seed);
     await Promise.all(written.values());
   }
-}
-
-async function writeTrace(
-  writer: RunFolderWriter,
-  seed: string,
-  lines: readonly TraceLine[],
-): Promise<void> {
-  await using sink = await writer.events(seed);
-  for (const line of lines) sink.write(line);
 }

@@ -28,19 +28,33 @@ const CLUSTER_PID = 1;
 const NON_INSTANT_KINDS =
   /^(message\.|peer\.role$|download\.progress$|election\.(lease|persist|stored))/;
 
+/** These kinds make up most of a long trace, so they are not kept in memory. */
+const FREQUENT_KINDS = /^(message\.|download\.progress$)/;
+
+/** The number of messages that are sorted together. */
+const MESSAGE_BATCH_SIZE = 10_000;
+
 /**
  * Converts a trace to the Chrome format. Each peer becomes a lane with its roles as slices.
  * Messages become flows between lanes, and other events and faults become instants.
+ *
+ * @param traceLines the trace, which is iterated twice
  */
-export function chromeTrace(
+export function* chromeTrace(
   { ms, fired }: Pick<RunResult, "ms" | "fired">,
-  traceLines: readonly TraceLine[],
-): { readonly traceEvents: readonly ChromeEvent[] } {
-  // Threads report their events in batches, so the lines can be out of time order.
-  const lines = traceLines.toSorted((a, b) => a.t - b.t || a.seq - b.seq);
-  const peers = [...new Set(lines.flatMap(({ peer }) => peer ?? []))].sort(compareNatural);
+  traceLines: Iterable<TraceLine>,
+): Generator<ChromeEvent> {
+  const lines: TraceLine[] = [];
+  const peerIds = new Set<string>();
+  let end = ms;
+  for (const line of traceLines) {
+    end = Math.max(end, line.t);
+    if (line.peer !== undefined) peerIds.add(line.peer);
+    if (!FREQUENT_KINDS.test(line.kind)) lines.push(line);
+  }
+  const peers = [...peerIds].sort(compareNatural);
   const history = new RunHistory(peers);
-  history.add(lines, Math.max(ms, lines.at(-1)?.t ?? 0));
+  history.add(lines.sort(compareTimes), end);
   const micros = (t: number): number =>
     Math.round((Math.min(t, history.known) - history.start) * 1_000);
   const at = (peer: number, t: number) => ({ pid: CLUSTER_PID, tid: peer + 1, ts: micros(t) });
@@ -52,10 +66,10 @@ export function chromeTrace(
     args: Record<string, unknown>,
   ): ChromeEvent => ({ name, cat, ph: "i", s: "t", ...at(peer, t), args });
 
-  const names = peers.map((name, peer): ChromeEvent => (
+  yield* peers.map((name, peer): ChromeEvent => (
     { name: "thread_name", cat: "", ph: "M", ...at(peer, history.start), args: { name } }
   ));
-  const roles = history.lanes.flatMap((lane, peer) =>
+  yield* history.lanes.flatMap((lane, peer) =>
     lane.map(({ from, to, role, epoch }): ChromeEvent => ({
       name: role === "down" ? role : `${role} ${epoch}`,
       cat: "role",
@@ -65,25 +79,27 @@ export function chromeTrace(
       args: { epoch },
     }))
   );
-  const messages = history.messages.all.flatMap((message): ChromeEvent[] => {
-    const { kind, from, to, sent, received, lost, epoch, seq: id } = message;
-    if (received === undefined) {
-      return [instant(`${kind} lost`, "message", from, sent, { to: peers[to], why: lost?.why })];
+  for (
+    const { sent: { seq: id, t, peer, epoch, data = {} }, outcome } of pairMessages(traceLines)
+  ) {
+    const name = String(data["message"]);
+    const [from, to] = [peers.indexOf(String(peer)), peers.indexOf(String(data["to"]))];
+    if (from < 0 || to < 0) continue;
+    if (outcome?.kind === "message.received") {
+      const flow = { name, cat: "message", id, args: { epoch } };
+      yield { ...flow, ph: "s", ...at(from, t) };
+      yield { ...flow, ph: "f", bp: "e", ...at(to, outcome.t) };
+    } else {
+      const why = outcome?.data?.["why"];
+      yield instant(`${name} lost`, "message", from, t, { to: peers[to], why });
     }
-    const flow = { name: kind, cat: "message", id, args: { epoch } };
-    return [{ ...flow, ph: "s", ...at(from, sent) }, {
-      ...flow,
-      ph: "f",
-      bp: "e",
-      ...at(to, received),
-    }];
-  });
-  const events = lines.flatMap(({ seq, t, kind, peer, epoch, data }) => {
+  }
+  yield* lines.flatMap(({ seq, t, kind, peer, epoch, data }) => {
     if (peer === undefined || NON_INSTANT_KINDS.test(kind)) return [];
     const args = { text: formatFields({ epoch, ...data }), says: history.event(seq)?.text, seq };
     return instant(kind, "event", peers.indexOf(peer), t, args);
   });
-  const faults = fired.filter(({ failed }) => failed === undefined).flatMap((fault) => {
+  yield* fired.filter(({ failed }) => failed === undefined).flatMap((fault) => {
     const affected = peers.filter((peer) => fault.peers.includes(peer));
     const args = { id: fault.id, text: formatFields(fault.with) };
     // A fault that names no peer, such as some partitions, is shown in every lane.
@@ -91,7 +107,38 @@ export function chromeTrace(
       instant(fault.verb, "fault", peers.indexOf(peer), fault.at, args)
     );
   });
-  return { traceEvents: [...names, ...roles, ...messages, ...events, ...faults] };
+}
+
+/** Threads report their events in batches, so the lines of a trace can be out of time order. */
+function compareTimes(a: TraceLine, b: TraceLine): number {
+  return a.t - b.t || a.seq - b.seq;
+}
+
+interface TracedMessage {
+  readonly sent: TraceLine;
+  /** The message's receipt or drop, if the trace has one. */
+  readonly outcome?: TraceLine;
+}
+
+/** Yields each message with its outcome, which a trace of real threads can list first. */
+function* pairMessages(lines: Iterable<TraceLine>): Generator<TracedMessage> {
+  const sends = new Map<unknown, TraceLine>();
+  const outcomes = new Map<unknown, TraceLine>();
+  const batch: TracedMessage[] = [];
+  const takeBatch = (): TracedMessage[] =>
+    batch.splice(0).sort((a, b) => compareTimes(a.sent, b.sent));
+  for (const line of lines) {
+    if (!line.kind.startsWith("message.")) continue;
+    const mid = line.data?.["mid"];
+    (line.kind === "message.sent" ? sends : outcomes).set(mid, line);
+    const [sent, outcome] = [sends.get(mid), outcomes.get(mid)];
+    if (sent === undefined || outcome === undefined) continue;
+    sends.delete(mid);
+    outcomes.delete(mid);
+    if (batch.push({ sent, outcome }) === MESSAGE_BATCH_SIZE) yield* takeBatch();
+  }
+  for (const sent of sends.values()) batch.push({ sent });
+  yield* takeBatch();
 }
 
 function formatFields(data: Readonly<Record<string, unknown>>): string {

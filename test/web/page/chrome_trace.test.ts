@@ -4,7 +4,7 @@ import { chromeTrace } from "../../../src/web/page/chrome_trace.ts";
 import { LINES, sampleResult } from "../../lab/report/sample.ts";
 
 const result = sampleResult("1", 200);
-const { traceEvents } = chromeTrace(result, LINES);
+const traceEvents = [...chromeTrace(result, LINES)];
 const of = (cat: string) => traceEvents.filter((event) => event.cat === cat);
 
 test("chromeTrace() shows each peer's roles, epochs and downtime as slices", () => {
@@ -37,5 +37,5 @@ test("chromeTrace() puts faults and events in the lanes of their peers", () => {
 
 test("chromeTrace() does not depend on the order of the trace lines", () => {
   const late = LINES.toSorted((a, b) => Number(b.seq % 2) - Number(a.seq % 2));
-  assert.deepEqual(chromeTrace(result, late).traceEvents, traceEvents);
+  assert.deepEqual([...chromeTrace(result, late)], traceEvents);
 });

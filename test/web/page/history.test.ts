@@ -3,6 +3,7 @@ import { test } from "node:test";
 import fc from "../../support/fast_check.ts";
 import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
 import { renderVotesSection } from "../../../src/lab/report/cluster_run.ts";
+import { digestRun } from "../../../src/lab/report/trace_digest.ts";
 import { describeCauses } from "../../../src/web/page/history/causes.ts";
 import { RunHistory } from "../../../src/web/page/history/history.ts";
 import { limitTraceLines } from "../../../src/web/page/report/report_page.ts";
@@ -69,7 +70,7 @@ test("History describes a tracker that steps down, and the report ends its term 
   const left = history.events.find(({ text }) => /steps down in epoch 1: resign$/.test(text));
   assert.ok(left, history.events.map(({ text }) => text).join("\n"));
   const result = { ms: 200, fired: [], checks: [] };
-  const { text } = renderVotesSection({ why: "the run", result, lines: history.lines });
+  const { text } = renderVotesSection(digestRun({ why: "the run", result, lines: history.lines }));
   const until = [...text.matchAll(/([\d.]+ s|the end)<\/td>\s*<\/tr>/g)].map(([, end]) => end);
   assert.deepEqual(until, [`${(left.t / 1_000).toFixed(3)} s`, "the end"]);
 });
@@ -162,9 +163,9 @@ test("a report drops delivered heartbeats first when a trace is too long", () =>
   const lost = [message("sent", 2, "heartbeat"), message("dropped", 2)];
   const vote = [message("sent", 3, "vote"), message("received", 3)];
   const lines = [...arrived, ...lost, ...vote];
-  assert.deepEqual(limitTraceLines(lines, 6), lines);
-  assert.deepEqual(limitTraceLines(lines, 5), [...lost, ...vote]);
-  assert.deepEqual(limitTraceLines(lines, 3), [...lost, vote[0]]);
+  assert.deepEqual(limitTraceLines(lines, 6), { lines, leftOut: 0 });
+  assert.deepEqual(limitTraceLines(lines, 5), { lines: [...lost, ...vote], leftOut: 2 });
+  assert.deepEqual(limitTraceLines(lines, 3), { lines: [...lost, vote[0]], leftOut: 3 });
 });
 
 test("History matches a receipt that precedes its send, and lists the message as a vote's cause", () => {

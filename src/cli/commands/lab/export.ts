@@ -1,7 +1,9 @@
 // `troupe export`: writes a saved run as CSV, JSON or a trace.
 
 import { Option } from "commander";
+import { once } from "node:events";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { pluralize } from "../../../actors/util/text.ts";
 import { findMetric, listRecorded, type Metric, METRICS } from "../../../lab/statistics/mod.ts";
 import { csvLines, sampleCsvLines } from "../../../lab/results/csv.ts";
@@ -23,6 +25,12 @@ const FORMATS = ["csv", "samples", "ndjson", "json", "trace"] as const;
 /** The formats that export a single seed of a run. */
 const SINGLE_SEED_FORMATS: ReadonlySet<string> = new Set(["ndjson", "trace"]);
 
+/** The amount of text that one write of a trace passes on. */
+const BATCH_CHARS = 64 * 1024;
+
+/** Returns the text of an export in parts, because a trace may not fit in memory. */
+type Serializer = () => Iterable<string>;
+
 interface ExportOptions {
   readonly format: (typeof FORMATS)[number];
   readonly seed?: string;
@@ -41,7 +49,6 @@ export const exportRun: CliCommand = {
     ],
   ],
   completes: ["run"],
-  needsNoCleanup: true,
   configure(command) {
     addRunArgument(command)
       .addOption(
@@ -70,7 +77,7 @@ export const exportRun: CliCommand = {
 };
 
 async function runExport(options: ExportOptions, context: CommandContext): Promise<number> {
-  const { io, args, json } = context;
+  const { io, args } = context;
   const { format, seed } = options;
   if (seed !== undefined && !SINGLE_SEED_FORMATS.has(format)) {
     const formats = [...SINGLE_SEED_FORMATS].join(" and ");
@@ -86,7 +93,7 @@ async function runExport(options: ExportOptions, context: CommandContext): Promi
     throw new UsageError(`--metric requires --format samples, not ${format}`);
   }
   const folder = await findRun(io.cwd, getRunArgument(args));
-  const text = await serializeRun(folder, options, context).catch((error: unknown) => {
+  const serialize = await createSerializer(folder, options, context).catch((error: unknown) => {
     if (!(error instanceof RangeError)) throw error;
     throw new UsageError(`${folder.id} is too large to export as ${format}`, {
       hint: `Read ${
@@ -95,25 +102,61 @@ async function runExport(options: ExportOptions, context: CommandContext): Promi
       cause: error,
     });
   });
-  if (options.out === undefined) io.stdout.write(text);
-  else {
-    const path = resolveUserPath(io.cwd, options.out);
-    await writeWhole(path, text);
-    io.stdout.write(json ? jsonLine({ file: path, bytes: Buffer.byteLength(text) }) : `${path}\n`);
-  }
+  await writeExport(serialize, options.out, context);
   return EXIT.ok;
 }
 
-async function serializeRun(
+async function writeExport(
+  serialize: Serializer,
+  out: string | undefined,
+  { io, json, signal }: CommandContext,
+): Promise<void> {
+  if (out === undefined) {
+    for (const text of inBatches(serialize(), signal)) {
+      if (!io.stdout.write(text)) await once(io.stdout, "drain", { signal });
+      // A redirected stdout can be synchronous, and Ctrl-C needs a turn of the event loop.
+      await setImmediate();
+    }
+    return;
+  }
+  const path = resolveUserPath(io.cwd, out);
+  let bytes = 0;
+  await writeWhole(path, {
+    *[Symbol.iterator]() {
+      bytes = 0;
+      for (const text of inBatches(serialize(), signal)) {
+        bytes += Buffer.byteLength(text);
+        yield text;
+      }
+    },
+  });
+  io.stdout.write(json ? jsonLine({ file: path, bytes }) : `${path}\n`);
+}
+
+function* inBatches(parts: Iterable<string>, signal: AbortSignal): Generator<string> {
+  let batch = "";
+  for (const part of parts) {
+    signal.throwIfAborted();
+    batch += part;
+    if (batch.length < BATCH_CHARS) continue;
+    yield batch;
+    batch = "";
+  }
+  if (batch !== "") yield batch;
+}
+
+async function createSerializer(
   folder: RunFolder,
   options: ExportOptions,
   context: CommandContext,
-): Promise<string> {
+): Promise<Serializer> {
   const { format, seed } = options;
   switch (format) {
     case "csv":
-    case "samples":
-      return await serializeCsv(folder, options, context);
+    case "samples": {
+      const text = await serializeCsv(folder, options, context);
+      return () => [text];
+    }
     case "json": {
       const [schedule, verdict, summary, results] = await Promise.all([
         folder.schedule(),
@@ -121,20 +164,34 @@ async function serializeRun(
         folder.summary(),
         folder.results(),
       ]);
-      return jsonLine({ schedule, verdict, summary, results });
+      const text = jsonLine({ schedule, verdict, summary, results });
+      return () => [text];
     }
-    case "ndjson":
-      return (await readSavedTrace(folder, seed)).lines.map((line) => `${JSON.stringify(line)}\n`)
-        .join(
-          "",
-        );
+    case "ndjson": {
+      const lines = folder.events(await chooseTracedSeed(folder, seed));
+      return () => serializeLines(lines);
+    }
     case "trace": {
-      const { seed: of, lines } = await readSavedTrace(folder, seed);
+      const of = await chooseTracedSeed(folder, seed);
       const result = (await folder.results()).find((one) => one.seed === of);
       if (result === undefined) throw new UsageError(`${folder.id} has no result for seed ${of}`);
-      return `${JSON.stringify(chromeTrace(result, lines))}\n`;
+      return () => serializeChromeTrace(result, folder.events(of));
     }
   }
+}
+
+function* serializeLines(lines: Iterable<TraceLine>): Generator<string> {
+  for (const line of lines) yield `${JSON.stringify(line)}\n`;
+}
+
+function* serializeChromeTrace(result: RunResult, lines: Iterable<TraceLine>): Generator<string> {
+  yield '{"traceEvents":[';
+  let separator = "";
+  for (const event of chromeTrace(result, lines)) {
+    yield separator + JSON.stringify(event);
+    separator = ",";
+  }
+  yield "]}\n";
 }
 
 async function serializeCsv(
@@ -187,14 +244,14 @@ function selectMetrics(results: readonly RunResult[], names?: readonly string[])
 }
 
 /**
- * Reads the trace of the requested seed, or else of the first seed that has one.
+ * Returns the requested seed, or else the first seed that has a trace.
  *
  * @throws UsageError if no such trace was saved
  */
-async function readSavedTrace(
+async function chooseTracedSeed(
   folder: RunFolder,
   requestedSeed: string | undefined,
-): Promise<{ readonly seed: string; readonly lines: readonly TraceLine[] }> {
+): Promise<string> {
   const traced = await folder.tracedSeeds();
   const seed = requestedSeed ?? traced[0];
   if (seed === undefined || !traced.includes(seed)) {
@@ -210,7 +267,5 @@ async function readSavedTrace(
       },
     );
   }
-  const lines: TraceLine[] = [];
-  for await (const line of folder.events(seed)) lines.push(line);
-  return { seed, lines };
+  return seed;
 }

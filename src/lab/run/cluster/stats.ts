@@ -113,6 +113,7 @@ function totalsByPeer(
     const completed = own.filter(({ done }) => done !== undefined);
     return {
       peer,
+      ...(own[0] && { arrivedAt: own[0].asked }),
       done: completed.length,
       late: downloadIntervals(completed).filter((one) => !endsInTime(one, end)).length,
       failed: own.length - completed.length,

@@ -180,6 +180,7 @@ export const EVENT_GROUPS: Readonly<Record<Group, Readonly<Record<string, EventD
     "lab.operation": {"fields":{"client":"text","call":"text","begin":"number","outcome":"text","result":"text"},"when":"An operation in the history of a scenario with `system` ended. `begin` is its start time. `outcome` is `ok`, `error`, or `pending` if the run ended first. `result` is the reply or the error."},
     "lab.message": {"fields":{"kind":"text","from":"text","to":"text","method":"text","text":"text"},"when":"In a simulated scenario with `system`, a message was handled, lost, or still undelivered at the end. `kind` is `ask`, `tell`, `answer` or `refusal`."},
     "lab.arrival": {"fields":{"id":"text","peer":"peer"},"when":"A peer arrived, and started a download that has `arrivals` in the scenario's workload."},
+    "lab.limit": {"fields":{"id":"text","peer":"peer","limits":"object"},"when":"A peer applied a `limit` action. `limits` has every limit that the scenario's actions have set for the peer, such as `upBytesPerSecond`. A removed limit is `unlimited`."},
     "lab.work_failed": {"fields":{"id":"text","work":"text","peer":"peer","why":"text"},"when":"A peer could not complete a task from the scenario's workload."},
   },
 };

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import type { ReportInput, TracedRun } from "../../../lab/report/mod.ts";
-import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
+import type { RunResult } from "../../../lab/run/mod.ts";
 import type { RunFolder } from "../../../lab/run_folder/mod.ts";
 import { loadMatrix } from "../../../lab/run_folder/matrix.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
@@ -78,7 +78,7 @@ async function loadReportInput(
   };
 }
 
-/** Loads the saved traces to embed in the report, with the trace of the `worst` seed first. */
+/** Selects the saved traces to embed in the report, with the trace of the `worst` seed first. */
 async function loadTracedRuns(
   folder: RunFolder,
   results: readonly RunResult[],
@@ -90,10 +90,8 @@ async function loadTracedRuns(
   for (const seed of seeds.slice(0, MAX_EMBEDDED_TRACES)) {
     const result = results.find((one) => one.seed === seed);
     if (result === undefined) continue;
-    const lines: TraceLine[] = [];
-    for await (const line of folder.events(seed)) lines.push(line);
     const why = results.length === 1 ? "the run" : describeChoice(result, seed === worst);
-    runs.push({ why, result, lines });
+    runs.push({ why, result, lines: folder.events(seed) });
   }
   return runs;
 }
@@ -101,7 +99,7 @@ async function loadTracedRuns(
 /** Says why one of several runs is shown. */
 function describeChoice({ stats, verdict }: RunResult, isWorst: boolean): string {
   const hasFailover = countSamples(FAILOVER.samples({ stats })) > 0;
-  if (stats.system !== undefined && verdict !== "fail" && !hasFailover) return "one of the runs";
+  if (verdict !== "fail" && !hasFailover) return "one of the runs";
   if (!isWorst) return "another run";
   return verdict === "pass" ? "the run with the longest failover" : "the run to inspect first";
 }

@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { compareNatural, pluralize } from "../../../actors/util/text.ts";
 import { emptyView } from "../../../p2p/cluster/events/view.ts";
 import { html } from "../../../lab/report/html.ts";
-import type { TracedRun } from "../../../lab/report/mod.ts";
+import { digestRun } from "../../../lab/report/trace_digest.ts";
 import { renderOverTimeSection, renderVotesSection } from "../../../lab/report/cluster_run.ts";
 import { faultsFromTrace } from "../../../lab/run/faults/fired_faults.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
@@ -39,9 +39,8 @@ export async function writeReportOfLogs(
   // Logs contain no `message.*` events. The events of that kind in `lines` were only inferred to
   // animate the diagram, so exclude them from the report's charts and tables.
   const logged = lines.filter(({ kind }) => !kind.startsWith("message."));
-  const run: TracedRun = { why: "this run", result: { ms, fired, checks: [] }, lines: logged };
+  const run = digestRun({ why: "this run", result: { ms, fired, checks: [] }, lines: logged });
   const spec = await createRunSpec(scenarioFromFaults(name, peerIds, {}, fired), "1");
-  const limited = limitTraceLines(lines);
   const kept = {
     why: run.why,
     run: { name, peers },
@@ -49,8 +48,7 @@ export async function writeReportOfLogs(
     ms,
     spec,
     repeats: false,
-    lines: limited,
-    leftOut: lines.length - limited.length,
+    ...limitTraceLines(lines),
   } as const;
   const page = await simulationPage(spec, [kept], {
     title: `${name}: troupe report`,

@@ -30,7 +30,6 @@ async function prepareEmbeddedRun(
   schedule: Schedule,
   { why, result, lines }: TracedRun,
 ): Promise<RunWithLines> {
-  const kept = limitTraceLines(lines);
   const { seed = "1", verdict = "inconclusive", checks, fired, mode = "live" } = result;
   const longestFailover = result.stats?.failovers.toSorted((a, b) => b.all - a.all)[0];
   return {
@@ -40,8 +39,7 @@ async function prepareEmbeddedRun(
     ms: result.ms,
     spec: await createRunSpec(schedule, seed, { mode, fired }),
     repeats: mode === "sim",
-    lines: kept,
-    leftOut: lines.length - kept.length,
+    ...limitTraceLines(lines),
   };
 }
 
@@ -53,19 +51,26 @@ const MAX_EMBEDDED_LINES = 200_000;
 
 /** Removes delivered heartbeats first, and then truncates the trace at the end. */
 export function limitTraceLines(
-  lines: readonly TraceLine[],
+  lines: Iterable<TraceLine>,
   maxLines: number = MAX_EMBEDDED_LINES,
-): readonly TraceLine[] {
-  if (lines.length <= maxLines) return lines;
-  const lost = new Set(
-    lines.flatMap(({ kind, data }) => kind === "message.dropped" ? data?.["mid"] : []),
-  );
-  const passing = new Set(lines.flatMap(({ kind, data = {} }) => {
-    const isHeartbeat = kind === "message.sent" && /^heartbeat/.test(String(data["message"]));
-    return isHeartbeat && !lost.has(data["mid"]) ? data["mid"] : [];
-  }));
-  const telling = lines.filter(({ kind, data }) =>
-    !kind.startsWith("message.") || !passing.has(data?.["mid"])
-  );
-  return telling.slice(0, maxLines);
+): Pick<RunWithLines, "lines" | "leftOut"> {
+  const notableMessages = new Set<unknown>();
+  let count = 0;
+  for (const line of lines) {
+    count++;
+    if (isNotable(line) && notableMessages.size < maxLines) notableMessages.add(line.data?.["mid"]);
+  }
+  if (count <= maxLines) return { lines: [...lines], leftOut: 0 };
+  const kept: TraceLine[] = [];
+  for (const line of lines) {
+    if (line.kind.startsWith("message.") && !notableMessages.has(line.data?.["mid"])) continue;
+    if (kept.push(line) === maxLines) break;
+  }
+  return { lines: kept, leftOut: count - kept.length };
+}
+
+/** Returns whether the line drops a message, or sends a message other than a heartbeat. */
+function isNotable({ kind, data }: TraceLine): boolean {
+  return kind === "message.dropped" ||
+    kind === "message.sent" && !String(data?.["message"]).startsWith("heartbeat");
 }

@@ -13,7 +13,7 @@ async function keep(root: string): Promise<RunFolderWriter> {
   const writer = await RunFolderWriter.create(root, schedule, { now: new Date() });
   for (const result of results) writer.result(result);
   {
-    await using events = await writer.events("42");
+    await using events = writer.events("42");
     for (const line of LINES) events.write(line);
   }
   const check = { check: "failover.p99 < 100", verdict: "fail", message: "too slow" } as const;
