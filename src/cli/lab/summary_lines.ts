@@ -60,10 +60,11 @@ export function summaryLines(input: SummaryInput, style: Style): string[] {
   const { schedule, verdict, summary } = input;
   const { seeds } = verdict;
   const range = seeds.length === 1 ? seeds[0] : `${seeds[0]}..${seeds.at(-1)}`;
-  const { peers = DEFAULT_PEERS, protocol = "troupe" } = schedule.cluster;
+  const { peers = DEFAULT_PEERS, protocol = "troupe", policy } = schedule.cluster;
+  const rules = policy === undefined ? "" : `   policy ${printable(basename(policy))}`;
   const runs = pluralize(seeds.length, "run");
   const subject = schedule.system === undefined
-    ? `${pluralize(peers, "peer")}   protocol ${protocol}`
+    ? `${pluralize(peers, "peer")}   protocol ${protocol}${rules}`
     : `system ${printable(basename(schedule.system))}`;
   const name = style.bold(printable(schedule.name));
   const head = `${name}   ${runs} ${verdict.mode}   ${subject}   seed ${range}`;

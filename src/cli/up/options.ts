@@ -33,10 +33,11 @@ import {
 import { EXPECTED_LIMIT, parseLimit, toTransferLimits, type TypedLimits } from "../limits.ts";
 import { resolveOutputFolder } from "../paths.ts";
 import { addNetworkOptions, type NetworkOptions, resolveMachineName } from "./network.ts";
+import { type PolicyOptions, resolvePolicyOptions } from "./policy.ts";
 import { type ExtraShare, resolveShares } from "./shared.ts";
 
 /** The options of `troupe up`, as commander parses them. */
-export interface UpOptions extends NetworkOptions {
+export interface UpOptions extends NetworkOptions, PolicyOptions {
   readonly peers: number;
   /** The unresolved `--share` values, in command-line order. */
   readonly share?: readonly string[];
@@ -88,6 +89,16 @@ export function addUpOptions(command: Command): void {
         "restart strategy of the peers; gives them their own supervisor, which you can crash",
         STRATEGIES,
       ),
+    )
+    .option(
+      "--policy <file>",
+      "module whose hooks choose the chunks, uploads and votes of this machine's peers",
+      parseNonEmptyOption,
+    )
+    .option(
+      "--param <name=value>",
+      "parameter for the policy, such as credit=2; repeatable",
+      collectOption,
     )
     .option("--no-restart", "do not restart crashed peers automatically")
     .option("--no-console", "run without reading console commands")
@@ -206,6 +217,7 @@ export async function resolveClusterOptions(
     protocol,
     unsafe,
     restart,
+    ...await resolvePolicyOptions(options, cwd),
     ...await resolveFolders(options, cwd, folder),
     ...((heartbeat !== undefined || timeout !== undefined) && { timers }),
     ...(options.strategy === undefined ? {} : { supervisor: { strategy: options.strategy } }),
@@ -350,6 +362,8 @@ const ELECTION_SETTINGS = [
   "successor",
   "restart",
   "supervisor",
+  "policy",
+  "params",
 ] as const;
 
 /** Returns the election settings, so that a simulation can recreate the cluster. */

@@ -17,6 +17,7 @@ import { clusterOutages } from "../run/cluster/cluster_outages.ts";
 import type { PlannedCheck, Schedule, Trigger } from "../scenario/schedule.ts";
 import { timersOf } from "../../distributed/election/mod.ts";
 import { electionChecks } from "./elections.ts";
+import { describeRefusals, policyCheck } from "./policy.ts";
 import { evaluateStatistic } from "./thresholds.ts";
 
 /** A property that a scenario can require of a run. */
@@ -251,7 +252,7 @@ const answeredCheck: Check = {
 const downloadsCheck: Check = {
   name: "downloads",
   description: "every requested download completes, and its content matches the shared file",
-  evaluate({ downloads: asked, fired }, { within = Infinity }) {
+  evaluate({ downloads: asked, fired, journal }, { within = Infinity }) {
     const all = asked.filter(({ removed }) => removed !== true);
     if (all.length === 0) return { verdict: "inconclusive", message: "nothing was downloaded" };
     const damaged = all.filter(({ intact }) => intact === false);
@@ -283,7 +284,9 @@ const downloadsCheck: Check = {
       };
     }
     const { peer, name, intact, failed = "still in progress" } = first;
-    const what = intact === false ? "content differs from the shared file" : failed;
+    const what = intact === false
+      ? "content differs from the shared file"
+      : failed + describeRefusals(journal, peer, first.asked);
     return {
       verdict: "fail",
       message: `${damaged.length} corrupt, ${lost.length} of ${all.length} missing: ${name} on ` +
@@ -370,6 +373,7 @@ export const CHECKS: ReadonlyMap<string, Check> = new Map(
     downloadsCheck,
     answeredCheck,
     supervisionCheck,
+    policyCheck,
     statisticCheck,
   ].map((
     check,
@@ -381,15 +385,17 @@ interface Judgement {
   readonly checks: readonly CheckResult[];
 }
 
-/** Evaluates the listed checks, and adds a result for each unlisted invariant that is violated. */
+/** Evaluates the listed checks, and adds a result for a failed policy and each broken invariant. */
 export function evaluateChecks(observations: Observations): CheckResult[] {
   const { schedule } = observations;
-  const broken = electionChecks.filter(({ name }) => !isListed(schedule, name))
-    .map(({ name }) => evaluateCheck(observations, { check: name }))
-    .filter(({ verdict }) => verdict === "fail");
+  const findUnlistedFailures = (checks: readonly Check[]): CheckResult[] =>
+    checks.filter(({ name }) => !isListed(schedule, name))
+      .map(({ name }) => evaluateCheck(observations, { check: name }))
+      .filter(({ verdict }) => verdict === "fail");
   return [
+    ...findUnlistedFailures([policyCheck]),
     ...schedule.checks.map((planned) => evaluateCheck(observations, planned)),
-    ...broken.map((result) => excuseIfAllowed(result, schedule)),
+    ...findUnlistedFailures(electionChecks).map((result) => excuseIfAllowed(result, schedule)),
   ];
 }
 

@@ -176,9 +176,13 @@ export class HolderStalledError extends SharingError {
   readonly code = "stalled";
   /** The ID of the peer that timed out. */
   readonly holder: string;
+  /** A sentence about the probable cause, which the download's own error repeats. */
+  declare readonly advice?: string;
 
-  constructor(holder: string, what: string, ms: number) {
-    super(`${holder} did not send ${what} within ${Math.round(ms)} ms`);
+  constructor(holder: string, what: string, ms: number, advice?: string) {
+    const message = `${holder} did not send ${what} within ${Math.round(ms)} ms`;
+    super(advice === undefined ? message : `${message}. ${advice}`);
+    if (advice !== undefined) this.advice = advice;
     this.holder = holder;
   }
 }
@@ -217,9 +221,13 @@ export class IncompleteError extends SharingError {
     options?: ErrorOptions,
   ) {
     const listed = missing.length > 200 ? `${missing.slice(0, 199)}…` : missing;
+    const cause = options?.cause;
+    const why = cause instanceof HolderStalledError && cause.advice !== undefined
+      ? `did not arrive. ${cause.message}`
+      : "could not be found on any peer";
     super(
       `${escapeName(name)} is incomplete: ${count} of its ${pluralize(chunks, "chunk")} ` +
-        `(${listed}) could not be found on any peer`,
+        `(${listed}) ${why}`,
       options,
     );
     this.missing = missing;

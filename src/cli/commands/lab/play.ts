@@ -4,6 +4,7 @@ import { InvalidArgumentError } from "commander";
 import { readFile, stat } from "node:fs/promises";
 import { relative } from "node:path";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
+import type { Schedule } from "../../../lab/scenario/mod.ts";
 import type { RunSpec } from "../../../web/page/source.ts";
 import { UsageError } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
@@ -122,6 +123,7 @@ async function loadFromScenarioFile(cwd: string, name: string, seed?: number): P
   // Validate the scenario now, so that errors appear in the terminal instead of the browser.
   const { schedule, runs, without } = await readScenario(path, { name });
   checkPlayable(schedule, name);
+  if (without !== undefined) checkPlayable(without.schedule, name);
   return {
     text: decodeScenarioText(await readFile(path), name),
     seed: String(seed ?? runs.seed ?? 1),
@@ -145,10 +147,11 @@ async function loadFromSavedRun(cwd: string, what: string, wanted?: number): Pro
   return await createRunSpec(schedule, seed, results.find((result) => result.seed === seed));
 }
 
-/** @throws UsageError for a user's system, whose code the browser cannot load */
-function checkPlayable({ system }: { readonly system?: string }, name: string): void {
-  if (system === undefined) return;
-  throw new UsageError(`${name} tests your own system, which the web UI cannot run`, {
+/** @throws UsageError for a user's system or policy, whose code the browser cannot load */
+function checkPlayable({ system, cluster }: Schedule, name: string): void {
+  if (system === undefined && cluster.policy === undefined) return;
+  const what = system === undefined ? "uses a policy" : "tests your own system";
+  throw new UsageError(`${name} ${what}, which the web UI cannot run`, {
     hint: "Run the scenario with troupe run, then view the result with troupe report --open",
   });
 }

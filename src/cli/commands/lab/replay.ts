@@ -60,6 +60,7 @@ export const replay: CliCommand = {
     // targets.
     const same = verdict?.mode === "live" ? concretise(schedule, before.fired) : schedule;
     const isSystem = schedule.system !== undefined;
+    const hasModule = isSystem || schedule.cluster.policy !== undefined;
     const formatter = isSystem ? new SystemTraceFormatter(out) : new ClusterTraceFormatter(out);
     const origin = isSystem ? "the system had started" : "the first tracker was elected";
     if (!json) {
@@ -85,7 +86,7 @@ export const replay: CliCommand = {
         );
         if (details !== undefined) io.stdout.write(`${details.replace(/^/gm, "      ")}\n`);
       }
-      io.stdout.write(`${describeReproduction(before, again)}\n`);
+      io.stdout.write(`${describeReproduction(before, again, hasModule)}\n`);
     }
     if (again.verdict === "fail") return EXIT.failed;
     return again.verdict === "pass" ? EXIT.ok : EXIT.inconclusive;
@@ -136,7 +137,7 @@ function fingerprint({ fired, stats, ms }: RunResult, original: RunResult): stri
 }
 
 /** For live runs, only the verdicts are compared. */
-function describeReproduction(before: RunResult, again: RunResult): string {
+function describeReproduction(before: RunResult, again: RunResult, hasModule: boolean): string {
   if (before.mode === "live") {
     const [now, then] = [again, before].map(({ verdict }) => VERDICT_LABELS[verdict]);
     return `live runs are not deterministic; verdict: ${now}${
@@ -146,7 +147,7 @@ function describeReproduction(before: RunResult, again: RunResult): string {
   if (fingerprint(before, before) === fingerprint(again, before)) {
     return "identical to the original run, event for event";
   }
-  return again.stats.system !== undefined
+  return hasModule
     ? "NOT identical to the original run: the code has changed, or keeps state between runs"
     : "NOT identical to the original run: troupe or the scenario has changed";
 }

@@ -1,7 +1,7 @@
 // Imports a policy module, and checks the hooks that it returns.
 
 import { InvalidOptionError, type Random } from "../../../actors/mod.ts";
-import { importModule } from "../../../actors/runtime/core/import_module.ts";
+import { importModule, type ModuleExports } from "../../../actors/runtime/core/import_module.ts";
 import { describeChoices } from "../../../actors/validate.ts";
 import type { Policy, PolicyHooks } from "./api.ts";
 
@@ -24,7 +24,7 @@ const imported = new Map<string, Policy>();
 
 /** @throws TypeError if the module exports no policy; the errors of the import */
 export async function importPolicy(url: string): Promise<Policy> {
-  const policy = imported.get(url) ?? (await importModule(url))["default"];
+  const policy = imported.get(url) ?? defaultExportOf(await importModule(url));
   if (typeof policy !== "function") {
     throw new TypeError(
       "its default export must be a function, as in: export default () => ({ chooseChunk })",
@@ -32,6 +32,11 @@ export async function importPolicy(url: string): Promise<Policy> {
   }
   imported.set(url, policy as Policy);
   return policy as Policy;
+}
+
+/** The default export of a module that was compiled to CommonJS is its whole `exports` object. */
+function defaultExportOf({ default: whole }: ModuleExports): unknown {
+  return (whole as ModuleExports | null | undefined)?.["default"] ?? whole;
 }
 
 /** @throws InvalidOptionError unless `policy` returns valid hooks; the errors of `policy` */
@@ -45,7 +50,7 @@ export function createHooks(
   const hooks = policy({ id, params: structuredClone(params), random: () => random.next(), now });
   rejectPromise(hooks);
   // A misspelled method of a class would go unnoticed.
-  if (!hooks || Object.getPrototypeOf(Object.getPrototypeOf(hooks) ?? hooks) !== null) {
+  if (hooks?.constructor?.name !== "Object") {
     throw new InvalidOptionError("its result", hooks, "a plain object of hooks");
   }
   for (const [name, hook] of Object.entries(hooks)) {

@@ -1,12 +1,23 @@
 // Applies a policy's `chooseChunk` and `chooseUpload` hooks to the transfers of one peer, and decides
 // which built-in rules they replace.
 
+import type { Clock } from "../../../actors/mod.ts";
+import { TIMEOUT_EXTENSION_MS } from "../../sharing/download/holder_health.ts";
+import type { Emit } from "../download/download_context.ts";
 import type { DownloadPolicy } from "../../sharing/download/download_policy.ts";
 import type { UploadPolicy } from "../../sharing/upload/upload_queue.ts";
 import type { PeerDirectory } from "../directory.ts";
 import type { PolicyChunk, PolicyPeer } from "./api.ts";
 import { checkUploadSlots } from "./module.ts";
 import type { PeerPolicy } from "./peer_policy.ts";
+import { Refusals } from "./refusals.ts";
+
+interface TransferPorts {
+  readonly clock: Clock;
+  readonly directory: PeerDirectory;
+  readonly emit: Emit;
+  isDownloading(): boolean;
+}
 
 export class TransferPolicy implements DownloadPolicy, UploadPolicy {
   readonly chooseChunk: DownloadPolicy["chooseChunk"];
@@ -14,25 +25,52 @@ export class TransferPolicy implements DownloadPolicy, UploadPolicy {
   readonly staysInQueues: boolean;
   readonly spreadsChunks: boolean;
   readonly #policy: PeerPolicy;
-  readonly #directory: PeerDirectory;
-  readonly #isDownloading: () => boolean;
+  readonly #ports: TransferPorts;
   readonly #peers = new Map<string, PolicyPeer>();
+  readonly #refusals = new Refusals();
+  /** When a request to each holder last outlasted a timeout in the holder's queue. */
+  readonly #overdueAt = new Map<string, number>();
 
-  constructor(policy: PeerPolicy, directory: PeerDirectory, isDownloading: () => boolean) {
+  constructor(policy: PeerPolicy, ports: TransferPorts) {
     this.#policy = policy;
-    this.#directory = directory;
-    this.#isDownloading = isDownloading;
+    this.#ports = ports;
     if (policy.has("chooseChunk")) this.chooseChunk = this.#chooseChunk.bind(this);
     if (policy.has("chooseUpload")) this.chooseRequester = this.#chooseRequester.bind(this);
     this.staysInQueues = policy.isUsedInCluster("chooseUpload");
     this.spreadsChunks = !policy.isUsedInCluster("chooseChunk") && !policy.has("chooseUpload");
   }
 
+  get queueAdvice(): string | undefined {
+    if (!this.#policy.isUsedInCluster("chooseUpload")) return undefined;
+    return `Check whether chooseUpload() of the policy ${this.#policy.name} refuses this peer`;
+  }
+
+  /** The uploads and downloads that `chooseUpload` holds up, for the peer's status. */
+  get warnings(): string[] {
+    const now = this.#ports.clock.now();
+    const warnings: string[] = [];
+    const refused = this.#refusals.listLong(now).join(", ");
+    if (refused !== "") {
+      warnings.push(`chooseUpload() of the policy ${this.#policy.name} refuses ${refused}`);
+    }
+    const holders = [...this.#overdueAt].filter(([, at]) => now - at < 2 * TIMEOUT_EXTENSION_MS)
+      .map(([holder]) => holder).join(", ");
+    if (holders !== "" && this.queueAdvice !== undefined && this.#ports.isDownloading()) {
+      warnings.push(`A download waits in the upload queue of ${holders}. ${this.queueAdvice}`);
+    }
+    return warnings;
+  }
+
+  onOverdueInQueue(holder: string): void {
+    this.#overdueAt.set(holder, this.#ports.clock.now());
+  }
+
   checkSlots(uploads: number | undefined): void {
-    if (this.#policy.has("chooseUpload")) checkUploadSlots(uploads, this.#policy.name);
+    if (this.#policy.isUsedInCluster("chooseUpload")) checkUploadSlots(uploads, this.#policy.name);
   }
 
   onReceived(holder: string, bytes: number): void {
+    this.#overdueAt.delete(holder);
     const peer = this.#getPeer(holder);
     this.#setPeer({ ...peer, received: peer.received + bytes });
   }
@@ -52,16 +90,26 @@ export class TransferPolicy implements DownloadPolicy, UploadPolicy {
     const waiting = peers.filter((peer) => peer !== undefined);
     if (waiting.length === 0) return undefined;
     const choice = {
-      waiting,
+      waiting: [...waiting],
       peers: [...this.#peers.values()],
-      isDownloading: this.#isDownloading(),
+      isDownloading: this.#ports.isDownloading(),
     };
     const chosen = this.#policy.call("chooseUpload", choice, [undefined, ...waiting]);
-    return chosen && requesters[peers.indexOf(chosen)];
+    if (chosen === undefined) {
+      for (const { id } of waiting) this.#recordRefusal(id);
+      return undefined;
+    }
+    this.#refusals.end(chosen.id);
+    return requesters[peers.indexOf(chosen)];
+  }
+
+  #recordRefusal(requester: string): void {
+    const { clock, emit } = this.#ports;
+    if (this.#refusals.add(requester, clock.now())) emit("policy.refused", { requester });
   }
 
   #findRequester(actor: string): PolicyPeer | undefined {
-    for (const [id, ref] of this.#directory.others()) {
+    for (const [id, ref] of this.#ports.directory.others()) {
       if (ref.id === actor) return this.#getPeer(id);
     }
     return undefined;

@@ -9,6 +9,8 @@ export class VetoHistory {
   /** For each candidate, the highest epoch for which it was vetoed. */
   readonly #epochs = new Map<string, number>();
   #trackerEpoch = 0;
+  /** The error of a hook since the last successful election. A failed `supports` acts as a veto. */
+  #failure: string | undefined;
 
   /** Returns whether the veto is new. A vetoed candidate keeps asking for the same epoch. */
   add(candidate: string, epoch: number): boolean {
@@ -28,6 +30,9 @@ export class VetoHistory {
       this.add(data["candidate"] as string, data["epoch"] as number);
     } else if (kind === "peer.role" && data["role"] === "tracker") {
       this.noteTracker(data["epoch"] as number);
+      this.#failure = undefined;
+    } else if (kind === "policy.failed") {
+      this.#failure = data["why"] as string;
     }
   }
 
@@ -36,8 +41,9 @@ export class VetoHistory {
     return (this.#epochs.get(candidate) ?? -1) >= this.#trackerEpoch;
   }
 
-  /** Names the candidates that were vetoed since the last successful election, if any. */
+  /** Names a failed hook or the candidates that were vetoed since the last successful election, if any. */
   describe(): string | undefined {
+    if (this.#failure !== undefined) return this.#failure;
     const vetoed = [...this.#epochs].filter(([, epoch]) => epoch > this.#trackerEpoch)
       .map(([candidate]) => candidate).sort(compareNatural);
     if (vetoed.length === 0) return undefined;

@@ -13,7 +13,7 @@ import type { Swarm } from "./swarm.ts";
 
 /** The longest wait for a reply, including the time in the holder's upload queue. */
 export const MAX_WAIT_MS = 3_600_000;
-const TIMEOUT_EXTENSION_MS = 15_000;
+export const TIMEOUT_EXTENSION_MS = 15_000;
 /** The time limit of the question whether requests are queued, and the pause before the next. */
 const QUEUE_CHECK = { timeoutMs: 3_000, intervalMs: 250 };
 
@@ -123,7 +123,7 @@ export class HolderHealth {
     send: (signal: AbortSignal) => Promise<T>,
     usualMs?: number,
   ): Promise<T> {
-    const { clock, isServing, onOverdue } = this.#options;
+    const { clock, isServing, onOverdue, policy } = this.#options;
     const { firstMs, factor, minMs, maxMs } = this.#stall;
     const ms = usualMs === undefined ? firstMs : Math.min(maxMs, Math.max(minMs, usualMs * factor));
     const since = clock.now();
@@ -131,6 +131,7 @@ export class HolderHealth {
     const extend = async (): Promise<number> => {
       // Asking about the queue each time would add to a slow holder's backlog.
       sign = sign === "working" ? "none" : await this.checkQueue();
+      if (sign === "queued") policy?.onOverdueInQueue(this.#id);
       if (sign === "none") {
         onOverdue?.();
         const hasAlternative = this.#swarm.membersExcept(this.#id).some(({ lacks }) =>
@@ -142,7 +143,10 @@ export class HolderHealth {
       this.#overdueUntil = Math.max(this.#overdueUntil, since);
       return TIMEOUT_EXTENSION_MS;
     };
-    const late = (): Error => new HolderStalledError(this.#id, what, clock.now() - since);
+    const late = (): Error => {
+      const advice = sign === "queued" ? policy?.queueAdvice : undefined;
+      return new HolderStalledError(this.#id, what, clock.now() - since, advice);
+    };
     const reply = await withExtendableTimeout(clock, ms, signal, late, send, extend);
     this.#isSilent = false;
     return reply;

@@ -66,6 +66,10 @@ export const PEERS: Rows<PeerEvents> = {
     level: "headline",
     tone: "bad",
   },
+  "policy.refused": {
+    message: ({ peer, text }) => `the policy of ${peer} refuses to upload to ${text("requester")}`,
+    level: "detail",
+  },
   "file.outdated": {
     message: ({ peer, file }) =>
       `${file} changed at its source just after ${peer} downloaded it: download it again`,
