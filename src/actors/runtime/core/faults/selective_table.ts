@@ -3,7 +3,7 @@
 
 import type { LinkFault } from "./api.ts";
 
-export const SELECTIVE_TABLE_BYTES = 2 ** 20;
+export const SELECTIVE_TABLE_BYTES: number = 2 ** 20;
 
 // The indexes of the header's fields. The version is odd while the main thread writes.
 const VERSION = 0;
