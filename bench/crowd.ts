@@ -3,6 +3,7 @@ import process from "node:process";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { moduleUrl } from "../src/actor.ts";
+import { measureBesideFolder } from "./crowd/beside_folder.ts";
 import type { Crowd, CrowdResult } from "./crowd/measure.ts";
 import { measureSwarms } from "./crowd/swarms.ts";
 import { runSelectedParts } from "./parts.ts";
@@ -39,6 +40,7 @@ export const crowd: Section = {
         ...await measure("lines: 8 files of 1 MiB, 10 peers", { ...LINES, files: 8 }, 1.3),
         ...await measure("lines: 100 small files, 10 peers", { ...LINES, files: 100 }, 1.3),
       ],
+      "beside-folder": measureBesideFolder,
       swarms: () => measureSwarms(report),
     });
     return {
