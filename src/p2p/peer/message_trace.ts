@@ -65,7 +65,7 @@ export class MessageTrace {
 
   /**
    * Emits `message.sent` and returns a ref that attaches the message ID. Use the returned ref for
-   * one message to the peer `to`. Returns `ref` unchanged if tracing is disabled.
+   * one message to the peer `to`. Attaches only `meta` if tracing is disabled.
    *
    * @param message the message's name in the trace
    */
@@ -73,12 +73,12 @@ export class MessageTrace {
     ref: R,
     to: string,
     message: string,
-    data: Readonly<Record<string, unknown>> = {},
+    meta?: CallOptions["meta"],
   ): R {
-    if (!this.#isEnabled) return ref;
+    if (!this.#isEnabled) return meta === undefined ? ref : ref.with({ meta });
     const [peer, mid] = [this.#peer, this.#nextId()];
-    this.#emit("message.sent", { peer, to, message, ...data, mid });
-    return ref.with({ meta: { mid, sender: peer } });
+    this.#emit("message.sent", { peer, to, message, mid });
+    return ref.with({ meta: { ...meta, mid, sender: peer } });
   }
 
   /**

@@ -2,6 +2,7 @@
 
 import * as z from "zod";
 import { notSharedError } from "../errors.ts";
+import type { Call } from "../messages.ts";
 import { ANY_MACHINE, parseSingletonName, SINGLETON_PREFIX } from "../singleton_names.ts";
 
 /** The part of a zod schema that is used here. Public types must not import the bundled zod. */
@@ -44,8 +45,8 @@ export interface RemoteMethod {
   readonly filled?: (answer: unknown) => number;
   /** The value that replaces the reply `false` while large replies arrive from the other machine. */
   readonly whileReceiving?: true | string;
-  /** The method that is called on the other machine instead, which may be an earlier release. */
-  readonly sentAs?: string;
+  /** The entry of `meta` that is carried even if the policy is not `transparent`. */
+  readonly metaKey?: string;
 }
 
 export interface ExportPolicy {
@@ -83,6 +84,12 @@ export function methodOf(
   const rule = Object.hasOwn(policy.methods, method) ? policy.methods[method] : undefined;
   if (rule === undefined) throw notSharedError(method, policy.adviceIfNotShared);
   return rule;
+}
+
+/** Returns the entry of `meta` that the method's `metaKey` names, if there is one. */
+export function pickMeta({ metaKey }: RemoteMethod, meta: Call["meta"]): Pick<Call, "meta"> {
+  if (metaKey === undefined || meta?.[metaKey] === undefined) return {};
+  return { meta: { [metaKey]: meta[metaKey] } };
 }
 
 export function exportPolicyOf({ prefix, methods }: Shared): ExportPolicy {

@@ -8,7 +8,7 @@ import { MAX_PENDING_BYTES } from "../transport/transport.ts";
 import { FarError, NetworkError, notSendableError } from "../errors.ts";
 import type { Call, Message } from "../messages.ts";
 import type { ExportPolicy, RemoteMethod } from "./export_policy.ts";
-import { methodOf } from "./export_policy.ts";
+import { methodOf, pickMeta } from "./export_policy.ts";
 import type { ExportedActors } from "./exported_actors.ts";
 
 /** The maximum number of pending asks from one machine. */
@@ -158,7 +158,7 @@ export class IncomingCalls {
     }
     if (call.k === "tell") {
       const target = this.#exported.get(call.to)?.as<Protocol>();
-      const meta = this.#metaOf(call);
+      const meta = this.#metaOf(call, rule);
       const ref = meta === undefined ? target : target?.with({ meta });
       (ref?.tell[call.method] as ((...args: unknown[]) => void) | undefined)?.(...args.data);
       return;
@@ -189,11 +189,11 @@ export class IncomingCalls {
   }
 
   /**
-   * Returns the call's metadata. Returns undefined for calls between file-sharing peers, because
-   * their metadata holds actor IDs that are meaningless on another machine.
+   * Returns the call's metadata. File-sharing peers pass only the method's `metaKey`, because
+   * their other metadata holds actor IDs that are meaningless on another machine.
    */
-  #metaOf(call: Call): Call["meta"] {
-    return this.#policy.transparent ? call.meta : undefined;
+  #metaOf(call: Call, rule: RemoteMethod): Call["meta"] {
+    return this.#policy.transparent ? call.meta : pickMeta(rule, call.meta).meta;
   }
 
   /** The caller has cancelled the request with the number `n`. */
@@ -204,12 +204,13 @@ export class IncomingCalls {
   /** Forwards a validated ask, and replies with the result or error unless `signal` is aborted. */
   async #serve(
     call: Call,
-    { callerIndex: caller, lent, filled }: RemoteMethod,
+    rule: RemoteMethod,
     args: unknown[],
     signal: AbortSignal,
   ): Promise<void> {
+    const { callerIndex: caller, lent, filled } = rule;
     const { n, to, from, method, timeout = Infinity } = call;
-    const meta = this.#metaOf(call);
+    const meta = this.#metaOf(call, rule);
     const reply = (message: Message, body?: Uint8Array): void =>
       this.#exported.routes.send(this.#exported.nameOf(to), from, this.#session, message, body);
     const fail = (error: Error): void => reply({ k: "failed", n, error });

@@ -15,6 +15,7 @@ import { MANIFEST_LIMITS, MAX_NAMES_PER_REQUEST, MAX_PEERS } from "../../sharing
 import { peerOf } from "../../../distributed/voter/voter_id.ts";
 import type { ExportPolicy, RemoteMethod } from "../../../distributed/net/remote/export_policy.ts";
 import { faultAgentName } from "../../../distributed/net/gateway_api.ts";
+import { DOWNLOAD_KEY } from "../../peer/wire.ts";
 
 /**
  * The maximum number of file versions in one reply. A reply lists up to 1,000 file names, and each
@@ -185,15 +186,15 @@ export const PEER_EXPORT_POLICY: ExportPolicy = {
     chunk: {
       args: z.tuple([id, epoch, buffer]),
       answer: z.object({ length: epoch }),
+      metaKey: DOWNLOAD_KEY,
       lent: 2,
       filled: (answer) => (answer as { readonly length: number }).length,
     },
     queued: { args: nothing, answer: z.boolean(), whileReceiving: true },
     uploadState: {
       args: nothing,
-      answer: z.boolean(),
+      answer: z.union([z.boolean(), z.literal("sending")]),
       whileReceiving: "sending",
-      sentAs: "queued",
     },
     prioritize: { args: z.tuple([id, z.number()]) },
     owns: { args: z.tuple([z.array(text).max(MAX_NAMES_PER_REQUEST)]), answer: z.boolean() },
@@ -205,6 +206,7 @@ export const PEER_EXPORT_POLICY: ExportPolicy = {
         mtimes: z.array(z.number()).max(MAX_BUNDLE_FILES),
         executables: z.array(z.boolean()).max(MAX_BUNDLE_FILES),
       }),
+      metaKey: DOWNLOAD_KEY,
       lent: 1,
       filled: (answer) =>
         (answer as { readonly lengths: readonly number[] }).lengths
