@@ -46,7 +46,8 @@ export function renderPeersSection(run: DigestedRun, schedule: Schedule): Markup
     schedule.work.some(({ work }) => work === "limit");
   const cells = rows.map((row) => [
     row.id,
-    row.progress.length > 0 && renderSparkline(row.progress, period.to, most),
+    row.progress.length > 0 &&
+    renderSparkline([...row.progress, [findEnd(row), row.received]], period.to, most),
     row.arrival === undefined ? "-" : formatSeconds(row.arrival),
     describeTimes(row.times),
     formatBytes(row.sent),
@@ -149,9 +150,9 @@ function describeChanges(values: Timeline<string>, { from, to }: Period): string
   const changes = [...byTime].filter(([, text], i, all) => text !== all[i - 1]?.[1]);
   if (changes.length === 1) return changes[0]![1] || "-";
   const listed = changes.slice(0, MAX_LISTED_VALUES)
-    .map(([t, text], i) => `${text || "unlimited"}${i > 0 ? ` from ${formatSeconds(t)}` : ""}`);
+    .map(([t, text], i) => `${i > 0 ? `from ${formatSeconds(t)}: ` : ""}${text || "unlimited"}`);
   const omitted = changes.length - listed.length;
-  return [...listed, ...(omitted > 0 ? [pluralize(omitted, "more change")] : [])].join("; ");
+  return [...listed, ...(omitted > 0 ? [pluralize(omitted, "more change")] : [])].join("\n");
 }
 
 function formatSeconds(ms: number): string {

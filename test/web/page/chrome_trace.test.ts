@@ -39,3 +39,16 @@ test("chromeTrace() does not depend on the order of the trace lines", () => {
   const late = LINES.toSorted((a, b) => Number(b.seq % 2) - Number(a.seq % 2));
   assert.deepEqual([...chromeTrace(result, late)], traceEvents);
 });
+
+test("chromeTrace() pairs every message of a long trace, even if its receipt is far behind", () => {
+  const line = (kind: string, mid: number, t: number) => {
+    const data = { mid, to: "peer-1", message: "chunk" };
+    return { v: 1, seq: t, t, kind: `message.${kind}`, peer: "peer-1", data } as const;
+  };
+  const between = Array.from({ length: 12_000 }, (_, i) => i + 1)
+    .flatMap((mid) => [line("sent", mid, mid), line("received", mid, mid)]);
+  const lines = [line("sent", 0, 0), ...between, line("received", 0, 20_000)];
+  const ends = [...chromeTrace(result, lines)].filter(({ ph }) => ph === "f");
+  assert.equal(ends.length, 12_001);
+  assert.equal(ends.find(({ id }) => id === 0)!.ts, 20_000_000);
+});

@@ -188,3 +188,19 @@ test("History matches a receipt that precedes its send, and lists the message as
     "peer-1 sends peer-2 a vote request",
   ]);
 });
+
+test("History distinguishes a peer that stopped gracefully from a peer that crashed", async () => {
+  const { schedule } = await parseScenario(`
+scenario: departure
+cluster: { peers: 3, voters: 1, files: { per-peer: 1, size: 1KiB } }
+faults: [{ at: 500ms, do: crash, who: 3, for: 500ms }]
+work: [{ at: 400ms, do: download, who: 2, file: peer-1-1.bin, leave: true }]
+until: 1s
+`);
+  const history = new RunHistory(["peer-1", "peer-2", "peer-3"]);
+  await runSchedule(schedule, { seed: 1, mode: "sim", onLine: (l) => history.add([l], l.t) });
+  assert.deepEqual(
+    [1, 2].map((peer) => history.at(peer, 900)!).map(({ role, isStopped }) => [role, isStopped]),
+    [["down", true], ["down", undefined]],
+  );
+});

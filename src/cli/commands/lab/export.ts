@@ -5,7 +5,13 @@ import { once } from "node:events";
 import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { pluralize } from "../../../actors/util/text.ts";
-import { findMetric, listRecorded, type Metric, METRICS } from "../../../lab/statistics/mod.ts";
+import {
+  describeUnknownGroup,
+  findMetric,
+  listRecorded,
+  type Metric,
+  METRICS,
+} from "../../../lab/statistics/mod.ts";
 import { csvLines, sampleCsvLines } from "../../../lab/results/csv.ts";
 import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
 import { RUN_FILES } from "../../../lab/run_folder/layout.ts";
@@ -211,6 +217,11 @@ async function serializeCsv(
   }
   const all = members.flatMap(({ results }) => results);
   const metrics = selectMetrics(all, metric);
+  const { work, faults } = await folder.schedule();
+  for (const name of metric ?? []) {
+    const problem = describeUnknownGroup(name, [...work, ...faults]);
+    if (problem !== undefined) throw new UsageError(`--metric: ${problem}`);
+  }
   if (format === "csv" && !quiet) io.stderr.write(describeUnmarkedBounds(all));
   const lines = members.flatMap(({ results, settings }, i) => {
     const table = format === "csv"

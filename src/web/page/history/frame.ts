@@ -268,7 +268,7 @@ class FrameBuilder {
       const wait = role === "tracker" || role === "down" || seats.size > 0 || isAsleep
         ? undefined
         : this.#getRemainingTimeout(peer, epoch);
-      const downState = is === undefined ? [] : ["crashed"];
+      const downState = is === undefined ? [] : [is.isStopped ? "stopped" : "crashed"];
       const state = role === "down" ? downState : [
         ...role === "tracker" ? [lease === 0 ? "lease expired" : "tracker"] : [],
         ...role === "learner" ? ["learner"] : [],

@@ -19,6 +19,8 @@ export interface RolePeriod {
   to: number;
   readonly role: string;
   readonly epoch: number;
+  /** Set if the peer is down because it stopped gracefully, such as to leave after a download. */
+  isStopped?: true;
 }
 
 /** A trace event with a human-readable description, for the event log. */
@@ -151,7 +153,9 @@ export class RunHistory {
       case "peer.up":
         return this.#recordRole(peer, t, "follower", epoch);
       case "peer.down":
-        return this.#recordRole(peer, t, "down", before?.epoch ?? 0);
+        this.#recordRole(peer, t, "down", before?.epoch ?? 0);
+        if (Object(data["reason"]).kind === "shutdown") this.lanes[peer]!.at(-1)!.isStopped = true;
+        return;
       case "peer.role":
         return this.#recordRole(peer, t, line.role ?? String(data["role"]), epoch);
       case "election.win":

@@ -165,7 +165,8 @@ function drawPeers(
       }
       context.globalAlpha = 1;
       if (lane < MIN_LABELED_LANE_PX) continue;
-      if (isDown) drawMarker(context, colours.get("fail"), x(from), y + bar / 2, "end");
+      if (stretch.isStopped) context.fillRect(x(from) - 3, y + bar / 2 - 3, 6, 6);
+      else if (isDown) drawMarker(context, colours.get("fail"), x(from), y + bar / 2, "end");
       else if (stretches[i - 1]?.role === "down") {
         drawMarker(context, colours.get("ok"), x(from), y + bar / 2, "return");
       }
@@ -179,7 +180,7 @@ function drawPeers(
   context.globalAlpha = 1;
 }
 
-/** Draws a cross for a peer that goes down, or a triangle for a peer that restarts. */
+/** Draws a cross for a peer that crashes, or a triangle for a peer that restarts. */
 function drawMarker(
   context: CanvasRenderingContext2D,
   colour: string,
