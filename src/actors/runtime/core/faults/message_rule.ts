@@ -17,10 +17,12 @@ interface Call {
  *
  * - `ordinary`: subject to every fault without `only`, such as a reply.
  * - `reliable`: never dropped, duplicated or reordered. It waits while the link is blocked.
- * - `flow-control`: reliable, and crosses a blocked link. Otherwise, a sender would run out of
- *   credits even if only the opposite direction is blocked.
+ * - `poll`: a reliable request for credits, which crosses a blocked link to regain the credits of
+ *   the dropped messages.
+ * - `credit`: a reliable grant, which crosses even a held link, because it serves the messages of
+ *   the opposite direction.
  */
-export type Traffic = Call | "ordinary" | "reliable" | "flow-control";
+export type Traffic = Call | "ordinary" | "reliable" | "poll" | "credit";
 
 /** The combined faults that apply to one message. */
 export interface MessageRule extends LinkRule {
@@ -31,14 +33,15 @@ export interface MessageRule extends LinkRule {
 const LOSSLESS = { loss: 0, duplication: 0, reordering: 0, blocked: false };
 
 export function classify(envelope: Envelope): Traffic {
-  if (envelope.kind === "poll" || envelope.kind === "credit") return "flow-control";
+  if (envelope.kind === "poll" || envelope.kind === "credit") return envelope.kind;
   if (isReliable(envelope)) return "reliable";
   const isCall = envelope.kind === "ask" || envelope.kind === "tell";
   return isCall && envelope.to !== kernelId(nodeOf(envelope.to)) ? envelope : "ordinary";
 }
 
 export function ruleFor(link: LinkRule, traffic: Traffic): MessageRule {
-  if (traffic === "flow-control") return { ...link, ...LOSSLESS };
+  if (traffic === "credit") return { ...link, ...LOSSLESS, held: false };
+  if (traffic === "poll") return { ...link, ...LOSSLESS };
   if (traffic === "reliable") return { ...link, ...LOSSLESS, held: link.held || link.blocked };
   if (traffic === "ordinary" || !link.selective?.length) return link;
   const selectors = selectorsOf(traffic);
