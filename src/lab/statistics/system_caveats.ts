@@ -1,8 +1,8 @@
 // The notes in the summary of a user's system: dead letters, and the time with several leaders.
 
-import { pluralize } from "../../actors/util/text.ts";
+import { pluralize, printable } from "../../actors/util/text.ts";
 import { formatDuration } from "../../actors/util/units.ts";
-import type { RunResult } from "../results/run_result.ts";
+import type { FiredFault, RunResult } from "../results/run_result.ts";
 
 /** Returns no notes for runs of the built-in cluster. */
 export function collectSystemCaveats(results: readonly RunResult[]): string[] {
@@ -27,5 +27,21 @@ export function collectSystemCaveats(results: readonly RunResult[]): string[] {
       `${inRuns(times)}, several members ${verb} at once, for ${mean} on average (${metric}).`,
     );
   }
-  return notes;
+  return [...notes, ...noteUnmatchedMethods(results)];
+}
+
+/** A method that matched in any run is spelled correctly, and needs no note. */
+function noteUnmatchedMethods(results: readonly RunResult[]): string[] {
+  const unmatched = results.flatMap(({ stats }) => stats.system?.unmatchedMethods ?? []);
+  const distinct = new Map(unmatched.map((it) => [`${it.fault} ${it.method}`, it]));
+  return [...distinct.values()].flatMap(({ fault, method }) => {
+    const selects = ({ planned, failed, with: { only } }: FiredFault): boolean =>
+      planned === fault && failed === undefined && [only].flat().includes(method);
+    const misses = unmatched.filter((it) => it.fault === fault && it.method === method);
+    if (misses.length < results.filter(({ fired }) => fired.some(selects)).length) return [];
+    return printable(
+      `${fault} (link) matched no call of "${method}". Check the spelling in "only", and that ` +
+        `the actors in "who" call this method on the actors in "to" during the fault.`,
+    );
+  });
 }

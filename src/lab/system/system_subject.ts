@@ -39,6 +39,7 @@ import { injectSystemFault, resolveSystemFault } from "./injector.ts";
 import type { SentMessage } from "./live_messages.ts";
 import { loadSystemModule } from "./load_module.ts";
 import { SystemMeasurements } from "./measurements.ts";
+import { MethodMatches } from "./method_matches.ts";
 import { openWithRandomFaults } from "./random_faults.ts";
 import { nameEvents } from "./system_events.ts";
 import { TracedHistory } from "./traced_history.ts";
@@ -90,6 +91,10 @@ export class SystemSubject implements Subject {
   readonly #strays: readonly unknown[];
   readonly #leader: CurrentLeader;
   readonly #measurements: SystemMeasurements;
+  readonly #matches = new MethodMatches(
+    () => this.#run.faults.fired,
+    () => this.host.system.faults.actors(),
+  );
   readonly #workOver = new AbortController();
   #run!: Experiment;
   #history!: TracedHistory;
@@ -175,7 +180,9 @@ export class SystemSubject implements Subject {
   #createMessageListener(): (message: SentMessage) => void {
     const named = this.host.system.faults.actors().filter(({ kind }) => kind === "supervisor");
     const supervisors = new Set([ROOT_NAME, ...named.map(({ name }) => name)]);
-    return ({ kind, by, to, method, at }) => {
+    return (message) => {
+      const { kind, by, to, method, at } = message;
+      this.#matches.observe(message, at - this.#run.start);
       if (by === to || supervisors.has(by) || supervisors.has(to!)) return;
       if (by === TEST && method === "begin" && this.#module.options?.beginTogether) return;
       const name = kind === "ask" || kind === "tell" ? method! : `${method}_reply`;
@@ -332,6 +339,7 @@ export class SystemSubject implements Subject {
     const { journal } = this.#run.recorder;
     const { traced } = this.#history;
     const deadLetters = this.#measurements.deadLetters.summary;
+    const unmatchedMethods = this.#matches.listUnmatched();
     const { live } = this.host;
     return {
       failovers: [],
@@ -348,6 +356,7 @@ export class SystemSubject implements Subject {
         restarts: journal.filter(({ kind }) => kind === "supervisor.restart").length,
         ...(deadLetters && { deadLetters }),
         ...(live?.ignoredOptions.length && { ignoredOptions: live.ignoredOptions }),
+        ...(unmatchedMethods.length > 0 && { unmatchedMethods }),
         digest: journal.reduce(
           (sum, { t, kind, data = {} }) => hash(`${t} ${kind} ${data["result"] ?? ""}`, sum),
           FNV_BASIS,
