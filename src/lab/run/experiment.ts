@@ -74,6 +74,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
       now: () => this.now(),
       at: (time, fn) => this.at(time, fn),
     });
+    recorder.subscribe((event) => this.faults.observe(event));
     subject.attach(this);
   }
 

@@ -4,7 +4,7 @@ import type { Random, SystemEvent } from "../../actors/mod.ts";
 import { isThreadVerb, NEEDS_RUNNING } from "../../actors/runtime/core/faults/parameters.ts";
 import type { HostedFaults } from "../../actors/runtime/core/faults/system_faults.ts";
 import type { FaultTarget, SystemFaults, Undo } from "../../actors/runtime/mod.ts";
-import type { EndFault } from "../run/faults/inject.ts";
+import { type EndFault, haveEnded } from "../run/faults/inject.ts";
 import { listDirections } from "../run/faults/link_directions.ts";
 import type { ResolvedFault, UntimedFault } from "../run/faults/resolve_fault.ts";
 import { FaultError, pickFromMix, resolveFault } from "../run/faults/resolve_fault.ts";
@@ -99,7 +99,8 @@ export async function injectSystemFault(
     await end();
     throw error;
   }
-  return handles.length === 0 ? undefined : end;
+  if (handles.length === 0) return undefined;
+  return Object.assign(end, { isSuperseded: () => haveEnded(handles, faults.active()) });
 }
 
 async function applySystemFault(

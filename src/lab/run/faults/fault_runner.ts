@@ -41,6 +41,8 @@ interface ActiveFault {
    */
   readonly ending: Promise<EndFault | undefined>;
   readonly undoing: AbortController;
+  /** The value of `ending`, once the fault is injected. */
+  end?: EndFault | undefined;
   timer?: Disposable;
 }
 
@@ -121,6 +123,8 @@ export class FaultRunner implements HeldDown {
         // A fault that has no function to end it, such as a restart, is over as soon as it has been
         // injected.
         if (end === undefined) this.#active.delete(id);
+        lasting.end = end;
+        this.#closeSuperseded();
       },
       (error) => {
         this.#active.delete(id);
@@ -129,6 +133,28 @@ export class FaultRunner implements HeldDown {
       },
     ));
     return fired;
+  }
+
+  /** Follows the events of the system under test, because a restart or a crash can end a fault. */
+  observe({ kind, data }: SystemEvent): void {
+    const isRestart = kind === "fault.restart" || kind === "peer.up";
+    if (isRestart) this.by.delete(String(data["peer"]));
+    if (isRestart || kind === "fault.undone") this.#closeSuperseded();
+  }
+
+  #closeSuperseded(): void {
+    for (const { fired, end, timer } of this.#active.values()) {
+      if (!end?.isSuperseded?.()) continue;
+      this.#active.delete(fired.id);
+      timer?.[Symbol.dispose]();
+      fired.superseded = true;
+      this.#recordEnd(fired, roundToGrid(this.#options.now()));
+    }
+  }
+
+  #recordEnd(fired: Writable<FiredFault>, time: number): void {
+    fired.undoneAt = time;
+    this.#options.recorder.note(time, "lab.undone", { id: fired.id });
   }
 
   /**
@@ -188,8 +214,7 @@ export class FaultRunner implements HeldDown {
     try {
       const end = await ending;
       if (end === undefined) return false;
-      fired.undoneAt = now;
-      this.#options.recorder.note(now, "lab.undone", { id: fired.id });
+      this.#recordEnd(fired, now);
       await end();
       return true;
     } catch (error) {

@@ -61,8 +61,10 @@ export function concretise(schedule: Schedule, fired: readonly FiredFault[]): Sc
   // Keep failed faults that had targets, because the fault may have affected some of those peers
   // before it failed.
   const faults = fired.filter(({ failed, peers }) => failed === undefined || peers.length > 0).map(
-    ({ id, at, verb, peers, with: details, for: lasts, undoneAt }): PlannedFault => {
-      const span = undoneAt === undefined || undoneAt >= schedule.until ? lasts : undoneAt - at;
+    (
+      { id, at, verb, peers, with: details, for: lasts, undoneAt = Infinity, superseded },
+    ): PlannedFault => {
+      const span = superseded || undoneAt >= schedule.until ? lasts : undoneAt - at;
       return {
         id,
         when: { at },

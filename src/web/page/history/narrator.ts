@@ -123,6 +123,8 @@ class Narrator {
   #describeResume({ peers: [peer = 0], from, to }: FaultPeriod): void {
     const history = this.#history;
     const { lease = Infinity, isSafe = false } = this.#run.run.rules ?? {};
+    // A crash also ends a pause, but the peer does not resume.
+    if (history.at(peer, to + TICK_MS)?.role === "down") return;
     if (history.at(peer, to - TICK_MS)?.role !== "tracker" || to - from < lease) return;
     this.#add(
       to + 4 * history.messages.medianLatency,
