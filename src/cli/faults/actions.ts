@@ -146,12 +146,15 @@ export async function injectFault(
   const who = impact === "demote" ? "tracker" : defaultPeer;
   // Imported lazily, because no other fault command needs the scenario writer.
   const { untimedFaultToFile } = await import("../../lab/scenario/to_file.ts");
-  const { peers } = await faultCommands.carryOut(
+  const { peers, notes } = await faultCommands.carryOut(
     untimedFaultToFile({ ...(defaultTarget === undefined && { who }), ...parsed }),
   );
   const [fault, forMs] = [wordOf(parsed.verb), parsed.for as number | undefined];
   const targets = peers.length === 0 ? "" : ` of ${peers.join(" ")}`;
-  return { text: `${fault}${targets}${durationSuffix(forMs)}`, fields: { fault, peers, forMs } };
+  return {
+    text: [`${fault}${targets}${durationSuffix(forMs)}`, ...notes ?? []].join("\n"),
+    fields: { fault, peers, forMs, ...(notes && { notes }) },
+  };
 }
 
 /** `view` is the state of all peers. */

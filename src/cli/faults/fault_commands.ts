@@ -20,6 +20,8 @@ interface InjectedFault {
   readonly id: string;
   /** The IDs of the affected peers. */
   readonly peers: readonly string[];
+  /** The ways in which the fault differs from the request, each with a remedy. Absent if none. */
+  readonly notes?: readonly string[];
 }
 
 /** The duration of a fault. Without `forMs`, the fault stays active until it is undone. */
@@ -101,6 +103,8 @@ export class LocalFaultCommands implements FaultCommands {
    * reuses it. It is loaded on first use, because most clusters never need it.
    */
   #runner: Promise<FaultRunner> | undefined;
+  /** The notes of the fault that the runner is firing. */
+  readonly #notes: string[] = [];
   #count = 0;
 
   /** `restart` says whether the supervisor restarts crashed peers. */
@@ -182,8 +186,9 @@ export class LocalFaultCommands implements FaultCommands {
     const runner = await this.#runner;
     if (planned.verb !== "undo") {
       const { id, peers } = runner.fire(planned, 1);
+      const notes = this.#notes.splice(0);
       await runner.done(id);
-      return { id, peers };
+      return { id, peers, ...(notes.length > 0 && { notes }) };
     }
     const named = planned.with?.["faults"] as readonly string[] | undefined;
     // `runner.undoAll()` removes only the faults that the runner injected. `heal()` also removes
@@ -200,6 +205,7 @@ export class LocalFaultCommands implements FaultCommands {
       injector: createClusterInjector(this.#cluster),
       seed,
       by: this.#held.by,
+      onCaveat: (_fault, { text }) => this.#notes.push(`The fault ${text}`),
       // Pass a no-op recorder. The runner does not need to log the faults, because the cluster
       // emits its own fault events.
       recorder: { note: () => 0 },

@@ -75,6 +75,7 @@ export function buildMatrixTable(matrix: Matrix): MatrixTable {
       ...sparseNotes(matrix),
       ...missingFaultNotes(matrix),
       ...deadLetterNotes(matrix),
+      ...runNotes(matrix),
       ...missingNotes(matrix),
     ],
   };
@@ -204,6 +205,15 @@ function deadLetterNotes({ rows }: Matrix): string[] {
     `${formatSettings(row.settings)}: messages reached no actor in ${row.runsWithDeadLetters} of ` +
     `${pluralize(row.runs, "run")}.`
   );
+}
+
+/** Returns the notes of the runs. A note that all settings have appears once. */
+function runNotes({ rows }: Matrix): string[] {
+  const isCommon = (note: string): boolean => rows.every(({ notes }) => notes?.includes(note));
+  const lines = rows.flatMap(({ settings, notes = [] }) =>
+    notes.map((note) => isCommon(note) ? note : `${formatSettings(settings)}: ${note}`)
+  );
+  return [...new Set(lines)];
 }
 
 /** Returns one note for each setting with unfinished samples. */

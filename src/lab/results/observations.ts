@@ -31,6 +31,8 @@ export interface SeenDownload {
   readonly already?: true;
   /** Set for a finished download of the folder `name`. `bytes` is then the amount that it fetched. */
   readonly folder?: true;
+  /** Where the peer stored the file. Set only for a finished download of one file. */
+  readonly path?: string;
   /** Size of the downloaded file, in bytes. */
   readonly bytes?: number;
   /** Whether the downloaded content matches the shared file. Set only for finished downloads. */

@@ -8,6 +8,8 @@ import type { PlannedFault, Schedule, Trigger } from "../scenario/schedule.ts";
 import { armTrigger, type TriggerCallback } from "./triggers.ts";
 import { randomForFiring } from "./randomness.ts";
 import { FaultRunner } from "./faults/fault_runner.ts";
+import { findOutcomeCaveats } from "./notes/outcome_caveats.ts";
+import { RunNotes } from "./notes/run_notes.ts";
 import type { Recorder } from "./recorder.ts";
 import type { RunOptions } from "./run_schedule.ts";
 import type { RunEnd } from "./samples.ts";
@@ -30,6 +32,10 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
   readonly recorder: Recorder;
   /** The start of the run on the clock of the system under test, in whole milliseconds. */
   readonly start: number;
+  /** Collects the notes for the summary. */
+  readonly notes: RunNotes = new RunNotes();
+  /** The times at which each peer or named actor has started during the run. */
+  readonly #starts = new Map<string, number[]>();
   readonly #options: ExperimentOptions;
   /**
    * Mirrors the caller's abort signal. Waits listen on this controller instead, so that unfinished
@@ -71,11 +77,22 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
       injector: subject,
       recorder,
       seed,
+      onCaveat: ({ planned, verb }, caveat) => this.notes.add(planned, verb, caveat),
       now: () => this.now(),
       at: (time, fn) => this.at(time, fn),
     });
-    recorder.subscribe((event) => this.faults.observe(event));
+    recorder.subscribe((event) => this.#observe(event));
     subject.attach(this);
+  }
+
+  #observe(event: SystemEvent): void {
+    this.faults.observe(event);
+    const { kind, at, data } = event;
+    if (kind !== "peer.up" && kind !== "actor.started") return;
+    const name = data[kind === "peer.up" ? "peer" : "actor"];
+    if (typeof name !== "string") return;
+    if (!this.#starts.has(name)) this.#starts.set(name, []);
+    this.#starts.get(name)!.push(at - this.start);
   }
 
   /** IDs of the faults that were still active at the end of the run. */
@@ -202,7 +219,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
   ): RunResult {
     const { seed, mode } = this.#options;
     const { fired } = this.faults;
-    return {
+    const result: RunResult = {
       v: 1,
       name: schedule.name,
       seed,
@@ -215,6 +232,13 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
       ms: this.now(),
       tookMs: performance.now() - realStartTime,
     };
+    for (const fault of fired) {
+      for (const caveat of findOutcomeCaveats(fault, { schedule, result, starts: this.#starts })) {
+        this.notes.add(fault.planned, fault.verb, caveat);
+      }
+    }
+    const notes = this.notes.all;
+    return notes.length === 0 ? result : { ...result, notes };
   }
 
   /** Shuts down the system under test. */

@@ -13,6 +13,7 @@ import {
   type SampleSet,
   type Unit,
 } from "../statistics/mod.ts";
+import { mergeRunNotes } from "../statistics/run_notes.ts";
 import type { MatrixMembership, MatrixSettings, VerdictFile } from "./layout.ts";
 import { listRunsIn, type RunFolder } from "./read.ts";
 
@@ -25,6 +26,8 @@ export interface MatrixRow extends MatrixFigures {
   readonly runsMissingFault?: number;
   /** Number of runs in which a system's tell reached no actor. Absent if there were none. */
   readonly runsWithDeadLetters?: number;
+  /** The notes about faults and actions that differed from the scenario. Absent if there are none. */
+  readonly notes?: readonly string[];
   /** The pooled samples of each metric that `measure` selects, or else of `failover`, by name. */
   readonly samples?: Readonly<Record<string, SampleSet>>;
 }
@@ -85,12 +88,14 @@ export async function compareMembers(members: readonly MatrixMember[]): Promise<
   const settings: MatrixRun[][] = [];
   const missingFault: number[] = [];
   const deadLetters: number[] = [];
+  const notes: string[][] = [];
   for (const { folder } of members) {
     const results = await folder.results();
     settings.push(
       results.map((run) => ({ seed: run.seed, stats: run.stats, ms: measuredMs(run) })),
     );
     missingFault.push(results.filter(isMissingFault).length);
+    notes.push(mergeRunNotes(results));
     deadLetters.push(results.filter(({ stats }) => stats.system?.deadLetters).length);
   }
   const { measure: names = [] } = await members[0]!.folder.schedule();
@@ -114,6 +119,7 @@ export async function compareMembers(members: readonly MatrixMember[]): Promise<
     ...figures[i]!,
     ...(missingFault[i]! > 0 && { runsMissingFault: missingFault[i]! }),
     ...(deadLetters[i]! > 0 && { runsWithDeadLetters: deadLetters[i]! }),
+    ...(notes[i]!.length > 0 && { notes: notes[i]! }),
     samples: Object.fromEntries(
       metrics.map(({ name, samples }) => [name, poolSamples(settings[i]!.map(samples))]),
     ),

@@ -9,7 +9,8 @@ import type { ScenarioFile } from "./scenario_file.ts";
 import { readThreshold, toSchedule } from "./to_schedule.ts";
 
 /** Finds unknown check names in the `expect` and `fails` keys of a cluster scenario. */
-export function validateChecks({ expect, fails }: ScenarioFile): Mistake[] {
+export function validateChecks(file: ScenarioFile): Mistake[] {
+  const { expect, fails } = file;
   const known = [...CHECKS.keys()].filter((name) => name !== "stat");
   const faults: Mistake[] = [];
   const check = (name: string, path: DataPath, key: boolean): void =>
@@ -33,7 +34,17 @@ export function validateChecks({ expect, fails }: ScenarioFile): Mistake[] {
       "default checks.";
     faults.push({ path: ["expect"], key: true, message, harmless: true });
   }
-  return faults;
+  return [...faults, ...warnSuspendedLimits(file)];
+}
+
+/** A time limit starts when the last fault ends, and a `bandwidth` without `for` ends at `until`. */
+function warnSuspendedLimits({ faults = [], expect }: ScenarioFile): Mistake[] {
+  if (isEmpty(expect?.eventually ?? {}) || faults.some((fault) => fault.do === "undo")) return [];
+  const i = faults.findIndex((fault) => fault.do === "bandwidth" && fault["for"] === undefined);
+  if (i < 0) return [];
+  const message = `expect.eventually: the time limits start only at "until", when faults[${i}] ` +
+    "(bandwidth) ends. Use cluster.lines for a line that is not a fault.";
+  return [{ path: ["expect", "eventually"], key: true, message, harmless: true }];
 }
 
 /**

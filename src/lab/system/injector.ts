@@ -7,7 +7,8 @@ import type { FaultTarget, SystemFaults, Undo } from "../../actors/runtime/mod.t
 import { type EndFault, haveEnded } from "../run/faults/inject.ts";
 import { listDirections } from "../run/faults/link_directions.ts";
 import type { ResolvedFault, UntimedFault } from "../run/faults/resolve_fault.ts";
-import { FaultError, pickFromMix, resolveFault } from "../run/faults/resolve_fault.ts";
+import { addCaveats, FaultError, pickFromMix, resolveFault } from "../run/faults/resolve_fault.ts";
+import { findSharedThread } from "../run/notes/target_caveats.ts";
 import { suggestAlternatives } from "../scenario/problem.ts";
 import { type Cuts, cutsBetween } from "../scenario/shapes.ts";
 
@@ -41,7 +42,7 @@ export function resolveSystemFault(
   random: Random,
 ): ResolvedFault {
   const fault = pickFromMix(planned, random);
-  const { verb, who, with: { to, groups, cuts, oneWay } = {} } = fault;
+  const { verb, who, with: { to, groups, cuts } = {} } = fault;
   const words = [who, to, groups, cuts].flat(3).filter((word) => typeof word === "string");
   const actors = targets.map((target) => ({ ...target, name: nameAmong(words, target) }));
   const names = actors.map(({ name }) => name);
@@ -72,8 +73,13 @@ export function resolveSystemFault(
     const count = needed === 1 ? "a named actor" : "two named actors";
     throw new FaultError(`a ${verb} fault needs ${count} ${what}`);
   }
-  const resolved = resolveFault(fault, pool, event, random);
-  if (groups === undefined) return resolved;
+  const found = resolveFault(fault, pool, event, random);
+  const resolved = groups === undefined ? found : limitToGroups(found);
+  return addCaveats(resolved, findSharedThread(resolved, createThreadLookup(targets)));
+}
+
+function limitToGroups(resolved: ResolvedFault): ResolvedFault {
+  const { oneWay } = resolved.with;
   // Block links only between actors that are listed in a group. Other actors stay connected to
   // everything, as with `system.faults.partition`.
   const members = resolved.with["groups"] as string[][];

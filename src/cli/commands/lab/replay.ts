@@ -129,7 +129,12 @@ async function rerunCodeScenario(path: string, options: RunOptions): Promise<Run
  * @param original the saved run. Without `samples`, it has figures that are now defined differently.
  */
 function fingerprint({ fired, stats, ms }: RunResult, original: RunResult): string {
-  const faults = fired.map((fault) => ({ ...fault, failed: fault.failed !== undefined }));
+  // Runs of earlier releases do not list skipped targets.
+  const faults = fired.map((fault) => ({
+    ...fault,
+    skipped: undefined,
+    failed: fault.failed !== undefined,
+  }));
   // Runs of earlier releases have no results by peer.
   const comparable = { ...stats, peers: original.stats.peers && stats.peers };
   const figures = original.stats.samples === undefined ? [stats.epochs, stats.system] : comparable;
@@ -147,7 +152,9 @@ function describeReproduction(before: RunResult, again: RunResult, hasModule: bo
   if (fingerprint(before, before) === fingerprint(again, before)) {
     return "identical to the original run, event for event";
   }
-  return hasModule
-    ? "NOT identical to the original run: the code has changed, or keeps state between runs"
-    : "NOT identical to the original run: troupe or the scenario has changed";
+  const cause = hasModule
+    ? "the code has changed, or keeps state between runs"
+    : "troupe or the scenario has changed";
+  return `NOT identical to the original run: ${cause}\n` +
+    "If another version of troupe saved the run, the version may be the cause. See the changelog.";
 }

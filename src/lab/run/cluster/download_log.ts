@@ -13,6 +13,8 @@ export class DownloadLog {
   readonly #now: () => number;
   readonly #all: Writable<SeenDownload>[] = [];
   readonly #running = new Map<SeenDownload, Origin>();
+  /** The latest request that fetched each file, by peer ID and path. */
+  readonly #counted = new Map<string, Writable<SeenDownload>>();
 
   /** @param now returns the milliseconds since the start of the run */
   constructor(now: () => number) {
@@ -21,6 +23,14 @@ export class DownloadLog {
 
   get all(): readonly SeenDownload[] {
     return this.#all;
+  }
+
+  /** Returns whether `peer` has finished a download of the file `name`, or of a folder with it. */
+  hasDownloaded(peer: string, name: string): boolean {
+    return this.#all.some((one) =>
+      one.peer === peer && one.done !== undefined &&
+      (one.folder ? name.startsWith(one.name) : one.name === name)
+    );
   }
 
   isDownloading(peer: string): boolean {
@@ -49,7 +59,19 @@ export class DownloadLog {
       this.#running.delete(seen);
       const hasTakenOver = joined?.failed !== undefined && !this.#running.has(joined);
       if (hasTakenOver && seen.done !== undefined) delete seen.already;
+      this.#countOnce(seen);
     }
+  }
+
+  /** Concurrent requests by name and by ID share a download, which only their results reveal. */
+  #countOnce(seen: Writable<SeenDownload>): void {
+    if (seen.path === undefined || seen.already) return;
+    const key = `${seen.peer} ${seen.path}`;
+    const other = this.#counted.get(key);
+    if (other !== undefined && seen.asked < other.done!) {
+      (seen.asked < other.asked ? other : seen).already = true;
+    }
+    if (!seen.already) this.#counted.set(key, seen);
   }
 
   /**
@@ -93,7 +115,7 @@ export class DownloadLog {
       return attempt(
         file,
         () => download(file, options),
-        ({ size, already }) => ({ bytes: size, ...(already && { already }) }),
+        ({ size, path, already }) => ({ bytes: size, path, ...(already && { already }) }),
       );
     };
     handle.downloadFolder = (folder, options) =>

@@ -9,6 +9,7 @@ import { randomForFiring, roundToGrid } from "../randomness.ts";
 import { FaultError } from "./resolve_fault.ts";
 import type { FaultInjector } from "../subject.ts";
 import { lastFaultAt } from "../../results/run_result.ts";
+import type { Caveat } from "../notes/run_notes.ts";
 import type { Recorder } from "../recorder.ts";
 import type { FiredFault } from "../../results/run_result.ts";
 
@@ -26,6 +27,8 @@ interface FaultRunnerOptions {
    * code's map here so that both use the same map.
    */
   readonly by?: HeldDown["by"];
+  /** Called for each way in which a fault differs from what was planned. */
+  onCaveat(fault: FiredFault, caveat: Caveat): void;
   /** Returns the current time. */
   now(): number;
   /** Calls `fn` at `time`. Dispose of the result to cancel the call. */
@@ -105,8 +108,9 @@ export class FaultRunner implements HeldDown {
     let ending: Promise<EndFault | undefined>;
     try {
       const random = randomForFiring(seed, fault.id, count);
-      const resolved = injector.resolve(fault, event, random);
+      const { caveats = [], ...resolved } = injector.resolve(fault, event, random);
       Object.assign(fired, resolved);
+      for (const caveat of caveats) this.#options.onCaveat(fired, caveat);
       recorder.note(at, "lab.fault", { ...fired });
       ending = injector.inject({ ...resolved, signal: undoing.signal }, this);
     } catch (error) {

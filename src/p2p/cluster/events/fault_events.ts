@@ -41,7 +41,7 @@ export interface ClusterFaultEvents {
 
 /** The `data` of the `lab.*` lines that a scenario adds to the trace of a run, by kind. */
 export interface LabEventMap {
-  /** A scenario injected a fault. `peers` lists the affected peers. */
+  /** A scenario injected a fault. `peers` lists its targets, and `skipped` those that were down. */
   "lab.fault": {
     /** The ID of this injection, such as `f3` or `f3.2`. */
     readonly id: string;
@@ -49,14 +49,16 @@ export interface LabEventMap {
     readonly planned: string;
     /** The kind of fault, such as `crash`. */
     readonly verb: FaultVerb;
-    /** The affected peers. */
+    /** The target peers. */
     readonly peers: readonly string[];
+    /** The targets that the fault did not affect, because they were already down. */
+    readonly skipped?: readonly string[];
     /** The fault's parameters, with all random choices resolved. */
     readonly with: Readonly<Record<string, unknown>>;
     /** The planned duration, in milliseconds. */
     readonly for?: number;
   };
-  /** A scenario undid the fault `id`. */
+  /** A scenario undid the fault `id`, or a restart or crash ended that fault. */
   "lab.undone": {
     /** The ID of the injection. */
     readonly id: string;

@@ -35,6 +35,7 @@ export class Bandwidth {
   #lines: Lines | undefined;
   /** The rates of the option `lines`, by peer ID. */
   #baseRates: ReadonlyMap<string, LineRates> = new Map();
+  #rates: ReadonlyMap<string, LineRates> = new Map();
 
   constructor(cluster: LineCluster) {
     this.#cluster = cluster;
@@ -62,8 +63,14 @@ export class Bandwidth {
       const other = rates.get(peer) ?? { up, down };
       rates.set(peer, { up: Math.min(up, other.up), down: Math.min(down, other.down) });
     }
+    this.#rates = rates;
     this.#lines ??= this.#createLines();
     this.#lines.setRates(rates);
+  }
+
+  /** Returns the current rates of the peer's line. */
+  ratesOf(peer: string): LineRates {
+    return this.#rates.get(peer) ?? { up: Infinity, down: Infinity };
   }
 
   /** Connects a running peer, which may have received its arguments before the lines existed. */

@@ -51,7 +51,10 @@ describe("saved runs", () => {
       return (await run(["replay", "latest"], { cwd: dir.path })).stdout;
     };
     assert.match(await replay({}), /^identical to the original run/m);
-    assert.match(await replay({ ms: saved.ms + 1 }), /^NOT identical/m);
+    assert.match(
+      await replay({ ms: saved.ms + 1 }),
+      /^NOT identical.*\n.*the version may be the cause/m,
+    );
   });
 
   it("are compared with a warning if only one is from an earlier release", async () => {

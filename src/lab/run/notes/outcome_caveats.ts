@@ -1,0 +1,121 @@
+// Finds the faults of a finished run whose effect or duration differed from the scenario's text.
+
+import { timersOf } from "../../../distributed/election/mod.ts";
+import type { FiredFault, RunResult } from "../../results/run_result.ts";
+import type { Schedule } from "../../scenario/schedule.ts";
+import type { Caveat } from "./run_notes.ts";
+
+/** A finished run. */
+interface Outcome {
+  readonly schedule: Schedule;
+  readonly result: RunResult;
+  /** The times at which each peer or actor started, in milliseconds since the start of the run. */
+  readonly starts: ReadonlyMap<string, readonly number[]>;
+}
+
+/** A restart is late if it prolongs the outage by this much, and by half of its duration. */
+const MIN_LATE_RESTART_MS = 100;
+
+/** A fault that begins this early describes the conditions of the whole run. */
+const SETUP_MS = 100;
+
+/** The measurement that shows whether a time limit of `eventually` would have been exceeded. */
+const LIMITED_MEASUREMENTS: ReadonlyMap<string, string> = new Map([
+  ["agreed", "failover"],
+  ["downloads", "download.time"],
+]);
+
+export function* findOutcomeCaveats(fault: FiredFault, outcome: Outcome): Iterable<Caveat> {
+  if (fault.failed !== undefined) return;
+  if (fault.verb === "crash") yield* findLateRestart(fault, outcome);
+  if (fault.verb === "clock") yield* findClockReset(fault, outcome);
+  if (outcome.schedule.system !== undefined) return;
+  if (fault.verb === "slow") yield* findIdleSlowdown(fault, outcome);
+  if (fault.verb === "bandwidth") yield* findRemovedLine(fault, outcome);
+  yield* findSuspendedLimits(fault, outcome);
+}
+
+/** Lists the first start of each affected target after the fault began. */
+function listRestarts(
+  { at, peers, skipped = [] }: FiredFault,
+  { starts }: Outcome,
+): (readonly [peer: string, time: number])[] {
+  return peers.filter((peer) => !skipped.includes(peer)).flatMap((peer) => {
+    const time = starts.get(peer)?.find((start) => start > at);
+    return time === undefined ? [] : [[peer, time] as const];
+  });
+}
+
+function* findLateRestart(fault: FiredFault, outcome: Outcome): Iterable<Caveat> {
+  const { id, at, undoneAt } = fault;
+  if (undoneAt === undefined || outcome.result.undone.includes(id)) return;
+  for (const [peer, time] of listRestarts(fault, outcome)) {
+    if (time - undoneAt <= Math.max(MIN_LATE_RESTART_MS, (undoneAt - at) / 2)) continue;
+    const text = `kept ${peer} down for ${Math.round(time - at)} ms instead of ` +
+      `${Math.round(undoneAt - at)} ms. A restart can wait for a backoff, a disk, the registry ` +
+      'or other restarts. Remove that delay, or use "pause" for an exact duration.';
+    yield { kind: "late-restart", text };
+  }
+}
+
+function* findClockReset(fault: FiredFault, outcome: Outcome): Iterable<Caveat> {
+  const { undoneAt = Infinity, with: { rate = 1, jump = 0 } } = fault;
+  if (rate === 1 && jump === 0) return;
+  for (const [peer, time] of listRestarts(fault, outcome)) {
+    if (time >= undoneAt) continue;
+    const text = `lost the offset from "jump" or "rate" when ${peer} restarted with a new clock. ` +
+      'Use "skew" for an offset that outlasts a restart.';
+    yield { kind: "clock-reset", text };
+  }
+}
+
+/** A simulated peer is busy after each event, so a short delay is over before the next heartbeat. */
+function* findIdleSlowdown(fault: FiredFault, { schedule, result }: Outcome): Iterable<Caveat> {
+  const isShort = Number(fault.with["ms"]) < timersOf(schedule.cluster).heartbeat;
+  if (result.mode !== "sim" || !isShort) return;
+  const text = "delayed only events that closely followed another, because a simulated peer is " +
+    'busy after each event. To delay every message, use a "link" fault with "delay".';
+  yield { kind: "idle-slowdown", text };
+}
+
+/** Finds a `bandwidth` fault that was probably meant as a permanent line. */
+function* findRemovedLine(fault: FiredFault, { schedule, result }: Outcome): Iterable<Caveat> {
+  if (fault.for !== undefined) return;
+  const remedy = "Use cluster.lines for a line that lasts.";
+  if (result.undone.includes(fault.id)) {
+    const unfinished = result.stats.samples?.["download.time"]?.unfinished ?? [];
+    if (unfinished.length === 0 || !hasPassed("downloads", result)) return;
+    const text = `ended at "until", and the check "downloads" passed only afterwards. ${remedy}`;
+    return yield { kind: "removed-line", text };
+  }
+  const undoesAll = schedule.faults.some((other) =>
+    other.verb === "undo" && !other.with?.["faults"]
+  );
+  const endedWithAnother = result.fired.some(({ verb, undoneAt = Infinity }) =>
+    verb !== "bandwidth" && Math.abs(undoneAt - fault.undoneAt!) < 1
+  );
+  if (fault.at >= SETUP_MS || !undoesAll || !endedWithAnother) return;
+  yield { kind: "removed-line", text: `was also ended by an "undo" of all faults. ${remedy}` };
+}
+
+/** Finds a time limit that passed only because it did not start before `until`. */
+function* findSuspendedLimits(fault: FiredFault, { schedule, result }: Outcome): Iterable<Caveat> {
+  if (!result.undone.includes(fault.id) || (fault.for !== undefined && fault.at >= SETUP_MS)) {
+    return;
+  }
+  for (const { check, within = Infinity } of schedule.checks) {
+    const measurement = LIMITED_MEASUREMENTS.get(check);
+    if (measurement === undefined || !hasPassed(check, result)) continue;
+    const ms = result.stats.samples?.[measurement]?.values.find((value) => value > within);
+    if (ms === undefined) continue;
+    const remedy = fault.verb === "bandwidth" ? "Use cluster.lines" : 'End the fault with "for"';
+    const text = `lasted to "until", so the limit of ${within} ms for "${check}" did not apply ` +
+      `to a ${measurement} of ${Math.round(ms)} ms. ${remedy}, or limit ${measurement}.max in ` +
+      "expect.stats.";
+    yield { kind: `suspended-${check}`, text };
+  }
+}
+
+function hasPassed(name: string, { checks }: RunResult): boolean {
+  return checks.some(({ check, verdict }) => check === name && verdict === "pass");
+}

@@ -1,0 +1,26 @@
+// Collects the notes of a run, which report faults and actions that did not do what they state.
+
+import type { RunNote } from "../../results/run_result.ts";
+
+/** A note that lacks its subject. `text` continues a sentence, and ends with a remedy. */
+export interface Caveat {
+  readonly kind: string;
+  readonly text: string;
+}
+
+/** Keeps the first note of each kind for each planned fault or action. */
+export class RunNotes {
+  readonly #notes = new Map<string, RunNote>();
+
+  get all(): readonly RunNote[] {
+    return [...this.#notes.values()];
+  }
+
+  /** Adds a note about the planned fault or action `id`, whose `do` key is `verb`. */
+  add(id: string, verb: string, { kind, text }: Caveat): void {
+    const topic = `${id} ${kind}`;
+    if (this.#notes.has(topic)) return;
+    const word = verb.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+    this.#notes.set(topic, { topic, message: `${id} (${word}) ${text}` });
+  }
+}

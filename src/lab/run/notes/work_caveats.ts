@@ -1,0 +1,31 @@
+// Describes workload actions that did less than the scenario states.
+
+import { pluralize } from "../../../actors/util/text.ts";
+import type { PlannedWork } from "../../scenario/schedule.ts";
+import type { Caveat } from "./run_notes.ts";
+
+export const NEVER_FIRED: Caveat = {
+  kind: "never-fired",
+  text: 'never ran, because its trigger did not fire. Change the trigger, or set a later "until".',
+};
+
+export function describeTooFewPeers(found: number, wanted: number): Caveat {
+  const peers = found === 0 ? "no peer" : `only ${found} of ${pluralize(wanted, "peer")}`;
+  return { kind: "too-few-peers", text: `found ${peers} to run on. Select more peers with "who".` };
+}
+
+/** Describes a download or a removal that found nothing to do on `peer`. */
+export function describeIdleWork({ work, with: details }: PlannedWork, peer: string): Caveat {
+  const idle = (reason: string): Caveat => ({
+    kind: "idle",
+    text: `did nothing on ${peer}, ${reason}`,
+  });
+  if (work === "removeFile") return idle('which had no such file. Name a holder with "who".');
+  if (details?.["file"] === undefined) {
+    return idle("which had no file left to download. Add files with cluster.files.");
+  }
+  return idle(
+    'which already had the file or was downloading it. Change "who", or use "arrivals" to start ' +
+      "each peer once.",
+  );
+}
