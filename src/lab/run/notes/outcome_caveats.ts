@@ -31,6 +31,7 @@ export function* findOutcomeCaveats(fault: FiredFault, outcome: Outcome): Iterab
   if (fault.verb === "clock") yield* findClockReset(fault, outcome);
   if (outcome.schedule.system !== undefined) return;
   if (fault.verb === "slow") yield* findIdleSlowdown(fault, outcome);
+  if (fault.verb === "link") yield* findIdleReordering(fault, outcome);
   if (fault.verb === "bandwidth") yield* findRemovedLine(fault, outcome);
   yield* findSuspendedLimits(fault, outcome);
 }
@@ -76,6 +77,15 @@ function* findIdleSlowdown(fault: FiredFault, { schedule, result }: Outcome): It
   const text = "delayed only events that closely followed another, because a simulated peer is " +
     'busy after each event. To delay every message, use a "link" fault with "delay".';
   yield { kind: "idle-slowdown", text };
+}
+
+/** A reordered message is late by one latency, which is tiny by default. */
+function* findIdleReordering(fault: FiredFault, { schedule, result }: Outcome): Iterable<Caveat> {
+  if (!fault.with["reordering"] || schedule.cluster.latency !== undefined) return;
+  if (result.fired.some(({ with: { delay, jitter } }) => delay || jitter)) return;
+  const text = "could reorder only messages that were sent at almost the same time. " +
+    'Add a "delay" that is longer than the time between two messages.';
+  yield { kind: "idle-reordering", text };
 }
 
 /** Finds a `bandwidth` fault that was probably meant as a permanent line. */

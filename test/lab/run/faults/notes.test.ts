@@ -14,6 +14,7 @@ const line = (rate: string): string => `at: 0s, do: bandwidth, who: all, up: ${r
 type Case = readonly [title: string, faults: string[], more: string];
 
 const NOTED: readonly (readonly [...Case, note: RegExp])[] = [
+  ["reordering without a delay", ["at: 0s, do: link, reorder: 10%"], PAIR, /Add a "delay"/],
   [
     "a tracker in two groups",
     ["at: 0s, do: partition, groups: [[majority], [rest], [tracker]]"],
