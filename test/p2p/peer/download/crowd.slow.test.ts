@@ -130,7 +130,7 @@ test("every download of a random crowd ends with the right bytes, within the lim
       }
       await download();
       const allowed = (cluster.time.now() - start + BURST_MS) / 1_000 * down + MIB;
-      assertBelow(mib * MIB, allowed, `bytes to ${id}`);
+      assertBelow(crowd.size, allowed, `bytes to ${id}`);
     }));
     assertUploadLimit(traffic, OWNER, ownerRate);
     for (const { id, up } of plans) assertUploadLimit(traffic, id, up);

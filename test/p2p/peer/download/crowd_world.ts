@@ -45,6 +45,7 @@ export async function startCrowd({ peers, mib, count = 1, seed = 1, limits = {},
   return {
     cluster,
     traffic,
+    size,
     downloaders,
     download,
     /** Returns the time in seconds. */
