@@ -14,7 +14,7 @@ import { root } from "../files.mjs";
 const importBuilt = async (path) =>
   await import(new URL(`../../dist/src/${path}`, import.meta.url).href);
 const { createCluster } = await importBuilt("p2p/cluster/mod.js");
-const { compiledCode, writeCode } = await importBuilt("actors/runtime/threads/thread_script.js");
+const { compiledCode } = await importBuilt("actors/runtime/threads/thread_script.js");
 
 const folder = mkdtempSync(join(tmpdir(), "troupe-build-"));
 try {
@@ -22,9 +22,8 @@ try {
   await cluster.tracker();
   for (const name of ["peer_thread", "registry_thread"]) {
     const file = join(root, "dist", "workers", `${name}.cjs`);
-    // A thread reports its code cache only after it has run for a while.
+    // The cache is saved only after a thread has run for a while.
     while (compiledCode(file) === undefined) await setTimeout(20);
-    writeCode(file, compiledCode(file));
   }
   await cluster.close();
 } finally {

@@ -1,8 +1,8 @@
 // The V8 code cache for the entry scripts of threads, kept in memory and on disk.
 
 import { Buffer } from "node:buffer";
-import { createHash } from "node:crypto";
-import { mkdirSync, readFileSync } from "node:fs";
+import { createHash, randomUUID } from "node:crypto";
+import { mkdirSync, readFileSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -26,7 +26,7 @@ export interface ThreadStart {
 
 /** The in-memory code cache of one script. */
 interface CacheEntry {
-  /** Initially read from the build's cache file, if any. A worker thread may replace it. */
+  /** Initially read from the cache file, if any. A worker thread may replace it. */
   compiled: Uint8Array | undefined;
   /** Whether a thread was asked for a cache, or has sent one. Only one is asked at a time. */
   asked: boolean;
@@ -51,12 +51,35 @@ export function scriptOf(entry: URL): ThreadScript {
 export function collectCodeCache(worker: Worker, { file, gives }: ThreadScript): void {
   const found = codeCaches.get(file);
   if (!gives || found === undefined) return;
+  const changedAt = findChangeTime(file);
   let given = false;
   worker.once("message", (made: Uint8Array) => {
     given = true;
     found.compiled = toSharedMemory(made);
+    // If the package was updated in the meantime, the code belongs to the former script.
+    if (findChangeTime(file) === changedAt) saveIfAllowed(file, made);
   });
   worker.once("exit", () => found.asked = given);
+}
+
+function findChangeTime(file: string): number | undefined {
+  try {
+    return statSync(file).ctimeMs;
+  } catch {
+    return undefined;
+  }
+}
+
+function saveIfAllowed(file: string, code: Uint8Array): void {
+  // Node sets this variable in watch mode, in which a new file could restart the program.
+  if (process.env["WATCH_REPORT_DEPENDENCIES"] !== undefined) return;
+  try {
+    // A folder that belongs to root would keep the owner from updating the package.
+    const { uid } = statSync(file);
+    if (uid === (process.geteuid?.() ?? uid)) writeCode(file, code);
+  } catch {
+    // If the package is read-only, each process compiles the script again.
+  }
 }
 
 export function compiledCode(file: string): Uint8Array | undefined {
@@ -85,7 +108,9 @@ const HASH_BYTES = 32;
 export function writeCode(file: string, code: Uint8Array): void {
   const path = cachePathOf(file);
   mkdirSync(dirname(path), { recursive: true });
-  replaceFileSync({ path, temporary: `${path}.new` }, Buffer.concat([hashOf(file, code), code]));
+  // Processes in different containers can have the same ID.
+  const temporary = `${path}.${randomUUID()}`;
+  replaceFileSync({ path, temporary }, Buffer.concat([hashOf(file, code), code]));
 }
 
 /** Returns `undefined` if the cache is missing, or is for another script version or Node build. */

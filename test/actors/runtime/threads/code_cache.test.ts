@@ -1,10 +1,13 @@
 import assert from "node:assert/strict";
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { EventEmitter } from "node:events";
+import { mkdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import { pathToFileURL } from "node:url";
+import type { Worker } from "node:worker_threads";
 import {
+  collectCodeCache,
   readCode,
   scriptOf,
   writeCode,
@@ -55,4 +58,34 @@ test("readCode() ignores a cache from another build of Node", async () => {
     }
   }
   assert.notEqual(readCode(script.file), undefined);
+});
+
+/** Lets a thread of a package without a cache send its code. Returns what the next process reads. */
+async function compileOnce(whileRunning: (file: string, cacheFolder: string) => void) {
+  await using script = await keptScript();
+  const cacheFolder = join(script.kept, "..");
+  rmSync(cacheFolder, { recursive: true });
+  const worker = new EventEmitter();
+  collectCodeCache(worker as unknown as Worker, scriptOf(pathToFileURL(script.file)));
+  whileRunning(script.file, cacheFolder);
+  worker.emit("message", CODE);
+  return [...readCode(script.file) ?? []];
+}
+
+test("a thread's code cache is saved for the next process, if the package is writable", async () => {
+  assert.deepEqual(await compileOnce(() => {}), [...CODE]);
+  assert.deepEqual(await compileOnce((_, cacheFolder) => writeFileSync(cacheFolder, "")), []);
+});
+
+test("a code cache is not saved if the package was updated while the thread ran", async () => {
+  const update = (file: string) => {
+    const { ctimeMs } = statSync(file);
+    while (statSync(file).ctimeMs === ctimeMs) writeFileSync(file, "let b = 1;");
+  };
+  assert.deepEqual(await compileOnce(update), []);
+});
+
+test("a code cache is not saved in watch mode", async (t) => {
+  t.after(() => void delete process.env["WATCH_REPORT_DEPENDENCIES"]);
+  assert.deepEqual(await compileOnce(() => process.env["WATCH_REPORT_DEPENDENCIES"] = "1"), []);
 });
