@@ -289,3 +289,22 @@ test("no statement scans or sorts the records of a name, even after ANALYZE", as
     assert.doesNotMatch(plan, /SCAN (t\b|troupe)|TEMP B-TREE|(?<!failed) \(name=\?\)/, sql + plan);
   }
 });
+
+test("the log shrinks again after another connection's long read", async () => {
+  await using folder = await tempDir();
+  const path = `${folder.path}/state.db`;
+  using tables = useTables(path);
+  const table = await tables.open("a");
+  const measureLogMiB = () => statSync(`${path}-wal`).size / 2 ** 20;
+  const reader = new (loadDriver())(path);
+  reader.exec("BEGIN");
+  reader.prepare("SELECT count(*) FROM sqlite_master").all();
+  for (let n = 10; n < 50; n++) {
+    await table.save("k", { row: { value: `"${String(n).repeat(2 ** 19)}"`, alarm: null } });
+  }
+  assert.ok(measureLogMiB() > 36);
+  reader.exec("COMMIT");
+  for (const n of [1, 2, 3]) await table.save("k", set(n));
+  assert.ok(measureLogMiB() <= 32, `${measureLogMiB()} MiB`);
+  reader.close();
+});
