@@ -60,7 +60,7 @@ export const RUNTIME_TESTS = [
   // Projects that import troupe
   "/docs/programs.",
   "/docs/deno_project.",
-  "/known_issues/deno_workspace.",
+  "/testing/deno_workspace.",
   // Determinism
   "/determinism.",
   "/chaos.slow.",

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { movePages, openWithRetries } from "../keys/queues/many_retries.ts";
 import { named } from "../keys/queues/open_mailer.ts";
 import {
   countColdStarts,
@@ -23,21 +24,15 @@ knownIssue(
   },
 );
 
-knownIssue(
-  "A change of queue can drop the IDs and attempts of jobs",
-  { failsWith: /lost its ID/ },
-  async () => {
-    const options = {};
-    await using app = await open({}, options);
-    const jobs = named(1_001, { failures: 1, error: { retryAfter: 600_000 } });
-    await app.ask.start(...jobs.map((job) => ({ ...job, id: job.name })));
-    assert.equal((await app.runsAfter(5_000)).length, jobs.length);
-    options.queue = null;
-    // Each transaction that changes the jobs moves a page of them.
-    for (let page = 0; page < 20; page++) await app.ask.start({ delay: 600_000 });
-    assert.ok(await app.ask.cancel(1_000, { abort: true }), "the last job has lost its ID");
-  },
-);
+knownIssue("`cancel()` can miss a retry while jobs move to another queue", {
+  failsWith: /the job was not found/,
+}, async () => {
+  const options = {};
+  await using app = await openWithRetries(1_500, options);
+  options.queue = "spare";
+  await movePages(app, 11);
+  assert.ok(await app.ask.cancel(1_050, { abort: true }), "the job was not found");
+});
 
 knownIssue("Without `group`, job names can get unequal turns", {
   failsWith: /quiet job waited/,

@@ -200,7 +200,8 @@ export class JobChanges implements Participant {
   async #prepareAfterReads(): Promise<void> {
     await this.#last;
     for (const name of this.#index.lanes.keys()) {
-      if (this.#queued.isOutdated(name)) await moveOutOfLane(this, this.#queued, name);
+      const hasQueue = this.#jobs.definitionOf(name).queue !== undefined;
+      if (this.#queued.isOutdated(name)) await moveOutOfLane(this, this.#queued, name, hasQueue);
     }
     for (const name of this.#draftAll().keys()) {
       const { queue } = this.#jobs.definitionOf(name);

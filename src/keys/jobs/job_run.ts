@@ -21,7 +21,7 @@ const LAZY_SIGNAL = new SharedGetters<Request, Pick<JobAttempt, "signal">>({
 });
 
 /** The request of an attempt. It is the scope of `run`, as a generator's request is. */
-class RunRequest extends Request {
+export class RunRequest extends Request {
   readonly #run: JobRun;
 
   constructor(run: JobRun, envelope: RequestEnvelope, origin: NodeId) {
@@ -31,6 +31,15 @@ class RunRequest extends Request {
 
   static findRun(scope: object | undefined): JobRun | undefined {
     return scope instanceof RunRequest ? scope.#run : undefined;
+  }
+
+  /** Called when `run` has set the value of the key `target` with `storedKeys()`. */
+  warnIfSelfInterrupted(target: string): void {
+    const { name, jobs: { transactions: { saved } } } = this.#run;
+    if (saved.cell.name !== target || this.cancelledAt === undefined) return;
+    const problem = `has interrupted its job "${name}" by changing itself with storedKeys(), so ` +
+      "the job and the change can repeat without end. Assign state.value in ctx.transaction()";
+    saved.warn("own repair in a job", problem);
   }
 }
 

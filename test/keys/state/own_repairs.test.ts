@@ -125,3 +125,28 @@ for (const [where, storage] of Object.entries(STORAGES)) {
     });
   });
 }
+
+describe("a job that updates a key through the system's registry", () => {
+  for (const [name, storage] of Object.entries(STORAGES)) {
+    it(`causes a warning only for its own key, on ${name}`, async () => {
+      const start = actor(async (ctx) => {
+        const count = await ctx.state(0);
+        const job = ctx.job("bonus", { run: () => increment(keys) });
+        return { create: () => count.value = 1, start: () => job.start(null) };
+      });
+      const users = keyed({ name: "user", start, storage: storage() });
+      const root = supervisor({}, [users]);
+      await using world = await simulate({ seed: 1, root, onCrash: false });
+      const keys = storedKeys(world.registry, users);
+      const warnings = [];
+      world.system.on("storage.warning", ({ data }) => warnings.push(data.message));
+      await world.registry.via(users, "a").ask.create();
+      await world.registry.via(users, "b").ask.start();
+      await world.advance(20_000);
+      assert.deepEqual([(await keys.get("a")).value, warnings], [2, []]);
+      await world.registry.via(users, "a").ask.start();
+      await world.advance(20_000);
+      assert.match(warnings.join(), /interrupted its job "bonus"/);
+    });
+  }
+});

@@ -2,7 +2,8 @@
 // and `scopes`. `import.meta.resolve()` misses them, because it resolves from troupe's own file.
 
 import { execFile } from "node:child_process";
-import { dirname } from "node:path";
+import { readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import process from "node:process";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
@@ -22,18 +23,22 @@ interface ModuleGraph {
 }
 
 /**
- * Returns the URL to which only the scope of the file `importer` maps `name`, or else `name`.
+ * Returns the URL to which the scope of the file `importer` maps `name`, or else `name`.
  *
- * @throws Error if `deno info` cannot run, such as without permission
+ * @throws Error if the root does not map `name` and `deno info` cannot run
  */
 export async function resolveInScope(name: string, importer: string): Promise<string> {
-  if (process.versions["deno"] === undefined || isKnownEverywhere(name)) return name;
+  if (process.versions["deno"] === undefined) return name;
+  const isKnown = isKnownEverywhere(name);
+  // Starting Deno is slow, so skip it unless a second entry could override the root's entry.
+  if (isKnown && await countMappings(name, dirname(importer)) < 2) return name;
   const url = pathToFileURL(importer).href;
   const options = { cwd: dirname(importer), maxBuffer: Infinity };
   let graph: ModuleGraph;
   try {
     graph = JSON.parse((await run(process.execPath, ["info", "--json", url], options)).stdout);
   } catch (cause) {
+    if (isKnown) return name;
     throw new Error(
       `Could not resolve "${name}" in ${importer}, because "deno info" failed. Allow Deno to run ` +
         "itself with --allow-run, or move the entry to the imports of the root deno.json.",
@@ -42,6 +47,15 @@ export async function resolveInScope(name: string, importer: string): Promise<st
   }
   const { dependencies } = graph.modules.find(({ specifier }) => specifier === url) ?? {};
   return dependencies?.find(({ specifier }) => specifier === name)?.code?.specifier ?? name;
+}
+
+/** Counts the keys that could map `name`, in the configurations at and above `folder`. */
+async function countMappings(name: string, folder: string): Promise<number> {
+  const read = (file: string): Promise<string> =>
+    readFile(join(folder, file), "utf8").catch(() => "");
+  const keys = (await read("deno.json") || await read("deno.jsonc")).matchAll(/"([^"]+?)\/?"\s*:/g);
+  const count = [...keys].filter(([, key]) => `${name}/`.startsWith(`${key}/`)).length;
+  return dirname(folder) === folder ? count : count + await countMappings(name, dirname(folder));
 }
 
 function isKnownEverywhere(name: string): boolean {

@@ -2,21 +2,25 @@
 // changes a key's jobs moves a page of them, oldest first.
 
 import type { JobChanges } from "../job_changes.ts";
-import { type BegunJob, dueOf, toPosition } from "../schedule.ts";
+import { type BegunJob, dueOf, type JobId, toPosition } from "../schedule.ts";
 import type { JobRecord } from "../stored_jobs.ts";
 import { classifyStored, type QueueOptions } from "./queue_options.ts";
 import type { QueuedChanges } from "./queued_changes.ts";
 import { RECORDS_PER_READ } from "./queued_entries.ts";
-import { BEFORE_QUEUED, isQueued, type QueuedRecord } from "./stored_lanes.ts";
+import { BEFORE_QUEUED, isQueued, MAX_BEGUN_JOBS, type QueuedRecord } from "./stored_lanes.ts";
 
-/** The schedule lists each job that has begun, and must fit into one entry. */
-const MAX_BEGUN_JOBS = 1_000;
+/** A record on its way from one lane to another. */
+interface MovingRecord extends JobRecord, Pick<QueuedRecord, "progress"> {
+  /** The ID of a job that has begun, while the job is stored among the waiting jobs. */
+  readonly begunId?: JobId | undefined;
+}
 
 /** The jobs are in the schedule from then on, or until {@linkcode moveIntoLane} moves them again. */
 export async function moveOutOfLane(
   schedule: JobChanges,
   queued: QueuedChanges,
   name: string,
+  hasNewQueue: boolean,
 ): Promise<void> {
   const { entries } = queued;
   const draft = schedule.draftOf(name);
@@ -28,8 +32,11 @@ export async function moveOutOfLane(
     const [scheduled] = draft.filterBegun((job) => job.position === position);
     const progress = scheduled ?? record.progress ??
       (ids?.begun.includes(position) ? { at: due, attempts: 0, error: null } : undefined);
+    const fits = scheduled !== undefined || draft.begunCount < MAX_BEGUN_JOBS;
+    // No further job can begin now, and the transaction that ends a job continues the move.
+    if (progress !== undefined && !fits && !hasNewQueue) break;
     await queued.end(name, { ...record, ...record.progress, position });
-    if (progress !== undefined && draft.begunCount < MAX_BEGUN_JOBS) {
+    if (progress !== undefined && fits) {
       const moved = toPosition(due, schedule.countStart());
       const job = { ...progress, position: moved, idempotencyKey, id: record.id };
       entries.setRecord(name, moved, JSON.stringify({ ...record, progress: undefined }));
@@ -37,7 +44,8 @@ export async function moveOutOfLane(
     } else {
       // With its ID, a job that has begun could be replaced, or could replace a newer job.
       const id = ids?.waiting?.position === position ? record.id : undefined;
-      const moved = JSON.stringify({ ...record, id });
+      const begunId = id === undefined ? record.id : undefined;
+      const moved = JSON.stringify({ ...record, id, begunId, progress } satisfies MovingRecord);
       schedule.addWaiting(name, { idempotencyKey, id, record: moved }, due);
     }
   }
@@ -51,9 +59,10 @@ export async function moveIntoLane(
   options: QueueOptions,
 ): Promise<void> {
   const add = (json: string, due: number, progress?: QueuedRecord["progress"]): Promise<void> => {
-    const old: JobRecord = JSON.parse(json);
+    const { begunId, ...old }: MovingRecord = JSON.parse(json);
+    const id = old.progress === undefined ? old.id : old.id ?? begunId;
     const { group, cost } = classifyStored(options, JSON.parse(json).input);
-    const record = { ...old, group, cost, ...progress && { progress } };
+    const record = { ...old, id, group, cost, ...progress && { progress } };
     return queued.add(name, record, JSON.stringify(record), due);
   };
   const draft = schedule.draftOf(name);

@@ -24,6 +24,7 @@ import {
   BEFORE_QUEUED,
   countFailing,
   type Lane,
+  MAX_BEGUN_JOBS,
   type Order,
   type Progress,
   type QueuedRecord,
@@ -31,6 +32,8 @@ import {
 } from "./stored_lanes.ts";
 
 const TICKETS_PER_MESSAGE = 500;
+/** A move that waits for room needs further offers only if the deployment is rolled back. */
+const PAUSED_MOVE_MS = 600_000;
 
 /** Only {@linkcode JobChanges} calls these methods, one at a time. */
 export class QueuedChanges {
@@ -241,7 +244,11 @@ export class QueuedChanges {
   async #accept(queue: string, offer: Offer): Promise<Release["next"] | undefined> {
     const { job: name, position, place } = offer;
     if (this.lanes.get(name)?.queue !== queue) return "never";
-    if (this.isOutdated(name)) return this.#now + FIRST_RETRY_MS;
+    if (this.isOutdated(name)) {
+      const awaitsRoom = this.#jobs.definitionOf(name).queue === undefined &&
+        this.#schedule.draftOf(name).begunCount >= MAX_BEGUN_JOBS;
+      return this.#now + (awaitsRoom ? PAUSED_MOVE_MS : FIRST_RETRY_MS);
+    }
     const json = await this.entries.readRecord(name, position);
     const record: QueuedRecord | undefined = json && JSON.parse(json);
     if (json === undefined || record === undefined) return "never";

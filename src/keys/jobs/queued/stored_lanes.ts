@@ -48,6 +48,9 @@ export interface QueuedRecord extends JobRecord, Pick<Ticket, "group" | "cost"> 
   readonly progress?: Progress | undefined;
 }
 
+/** The schedule lists each job that has begun, and must fit into one entry. */
+export const MAX_BEGUN_JOBS = 1_000;
+
 /** The jobs with one ID, in the collection {@linkcode queuedIdsIn}. */
 export interface IdEntry {
   readonly waiting?: Ticket | undefined;

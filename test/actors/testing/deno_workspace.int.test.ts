@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
-import { runInProject, troupeImports } from "../docs/deno_project.ts";
-import { ON_DENO } from "../docs/troupe.ts";
-import { knownIssue } from "../support/known_issue.ts";
+import { test } from "node:test";
+import { runInProject, troupeImports } from "../../docs/deno_project.ts";
+import { ON_DENO } from "../../docs/troupe.ts";
 
-knownIssue("`world.load` prefers the root's import to a Deno workspace member's", {
-  failsWith: /world.load imported root/,
-  skip: !ON_DENO && "only Deno has this defect",
+test("world.load prefers a Deno workspace member's import to the root's", {
+  skip: !ON_DENO && "only Deno has import maps",
 }, async () => {
   const { stdout } = await runInProject(["run", "-A", "shop/main.js"], {
     "deno.json": JSON.stringify({
