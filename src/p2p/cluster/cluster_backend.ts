@@ -83,6 +83,10 @@ export interface ClusterBackend {
    * each peer has its own disk. The peer's folders must exist.
    */
   sharedReservations(peer: string): SharedReservations | undefined;
+  /** Returns the folder for notes about a peer's download disk, unless no later run would read it. */
+  diskNotesFolder(peer: string): string | undefined;
+  /** Returns whether a file exists on the peer's disk. Takes no virtual time. */
+  hasFile(peer: string, path: string): boolean;
   log(peer: string, event: SystemEvent): void;
   /** Returns the wall-clock time in milliseconds since 1970, or undefined in simulation. */
   wallTime(): number | undefined;

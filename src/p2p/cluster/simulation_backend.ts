@@ -124,6 +124,14 @@ export class ClusterSimulationBackend implements ClusterBackend {
   /** Returns undefined, because each simulated peer has its own disk. */
   sharedReservations(): undefined {}
 
+  diskNotesFolder(id: string): string {
+    return this.paths(id).state;
+  }
+
+  hasFile(id: string, path: string): boolean {
+    return this.disk(id).read(path) !== undefined;
+  }
+
   /** Does nothing, because a simulated cluster writes no log files. */
   log(): void {}
 

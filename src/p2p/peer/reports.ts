@@ -280,7 +280,7 @@ export interface FailedFile {
   readonly why: string;
 }
 
-/** One of a peer's `warnings`, while the download disk rejects the list of followed folders. */
+/** One of a peer's `warnings`, while no disk has recorded the end of a follow or download. */
 export const UNSAVED_END_WARNING =
   "cannot record that a follow or download has ended, so a restart may resume it";
 

@@ -40,6 +40,10 @@ export class DownloadDirectory {
     return this.#root;
   }
 
+  get mount(): string | undefined {
+    return this.#mount;
+  }
+
   /**
    * Returns the real path of the download folder, and creates the folder if it is missing.
    *

@@ -11,8 +11,10 @@ test("status() warns of an unfollow until it is saved", async () => {
   await cluster.restart(2);
   await cluster.peer(2).downloadFolder("d", { follow: true });
   mount();
+  cluster.disk(2).change({ readOnly: true });
   await cluster.peer(2).unfollow("d");
   assert.match(await readWarnings(), /a restart may resume it/);
+  cluster.disk(2).change({ readOnly: false });
   mount("stick");
   await world.pass(30_000);
   assert.equal(await readWarnings(), "");

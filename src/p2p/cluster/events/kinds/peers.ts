@@ -130,6 +130,11 @@ export const PEERS: Rows<PeerEvents> = {
     level: "headline",
     tone: "bad",
   },
+  "files.unmounted": {
+    message: ({ peer, text }) => `${peer} ${text("warning")}`,
+    level: "headline",
+    tone: "bad",
+  },
   "files.unwatched": {
     message: ({ peer, text }) =>
       `${peer} cannot watch ${text("folder")} for changes${
