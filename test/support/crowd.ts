@@ -45,6 +45,8 @@ export interface Upload {
   readonly from: string;
   readonly to: string | undefined;
   readonly bytes: number;
+  /** The index of a chunk, or the ID of a bundle's first file. */
+  readonly content: number | string;
   /** In milliseconds on the sender's clock. */
   readonly at: number;
 }
@@ -63,22 +65,26 @@ export class Traffic {
       this.#peerIds.set(ctx.self.id, args.id);
       const methods = await peer.init(ctx, args) as PeerProtocol;
       const askingPeer = (): string | undefined => this.#peerIds.get(ctx.request?.from);
-      const record = (to: string | undefined, lengths: readonly number[]): void => {
+      const record = (
+        to: string | undefined,
+        content: Upload["content"],
+        lengths: readonly number[],
+      ): void => {
         const bytes = lengths.reduce((sum, length) => sum + Math.max(0, length), 0);
-        this.uploads.push({ from: args.id, to, bytes, at: ctx.clock.now() });
+        this.uploads.push({ from: args.id, to, bytes, content, at: ctx.clock.now() });
       };
       const observed: PeerProtocol = {
         ...methods,
         chunk(...request) {
           const to = askingPeer();
           const reply = methods.chunk(...request);
-          reply.then(({ length }) => record(to, [length]), () => {});
+          reply.then(({ length }) => record(to, request[1], [length]), () => {});
           return reply;
         },
         bundle(...request) {
           const to = askingPeer();
           const reply = methods.bundle(...request);
-          reply.then(({ lengths }) => record(to, lengths), () => {});
+          reply.then(({ lengths }) => record(to, request[0][0]!, lengths), () => {});
           return reply;
         },
       };
