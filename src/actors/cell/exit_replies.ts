@@ -77,8 +77,8 @@ export class ExitReplies {
   }
 
   #sendAfterRelease(send: DelayedReply["send"]): void {
-    const { name, keyed } = this.#cell;
-    const releasedName = keyed === undefined ? name : undefined;
+    const { name, key } = this.#cell;
+    const releasedName = key === undefined ? name : undefined;
     this.#node.termination.afterRelease(this.#cell, () => send(releasedName));
   }
 

@@ -28,7 +28,7 @@ export class HandlerWatchdog {
     if (ms === Infinity || cell.isStopped) return;
     this.#timer = this.#setTimeout(() => {
       const killed = ms === this.#limit;
-      const kind = cell.keyed === undefined ? "actor.stuck" : "key.stuck";
+      const kind = cell.key === undefined ? "actor.stuck" : "key.stuck";
       this.#node.base.event(kind, cell, { method, ms, killed });
       if (killed) cell.kill(KILLED);
       else this.blocked(method, ms);

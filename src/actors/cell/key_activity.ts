@@ -114,7 +114,7 @@ export class KeyActivity {
     if (this.#longTimerMs === undefined) return;
     const ms = timers.findDelay(this.#longTimerMs);
     if (ms === undefined) return;
-    this.#cell.durability?.warn(
+    this.#cell.key?.durability?.warn(
       "dropped timer",
       `has stopped as idle, which cancelled its timer ctx.after(${ms}). For work that must run, ` +
         "use state.alarm or a job with a delay. Otherwise, dispose of the timer in ctx.onTerminate()",
@@ -138,7 +138,7 @@ export class KeyActivity {
 
   #report(state: KeyReport): void {
     const to = this.#cell.parent as ActorId;
-    const keyed = this.#cell.keyed as string;
+    const keyed = this.#cell.key!.keyed;
     this.#reports++;
     this.#node.base.post(nodeOf(to), { kind: "activity", to, keyed, key: this.#key, state });
   }

@@ -154,7 +154,7 @@ export class Attempt {
     const channel = node.base.contexts.findJobChannel();
     if (channel === undefined) return this.#runAndRecord(run);
     const { idempotencyKey, attempts } = this.#job;
-    const keyed = cell.keyed as string;
+    const keyed = cell.key!.keyed;
     const names = { keyed, key, job: this.#name, queue: run.definition.queue?.name };
     const trace = { ...names, attempt: attempts + 1, idempotencyKey, meta: run.request.meta };
     return traceAttempt(channel, trace, () => this.#runAndRecord(run));

@@ -85,8 +85,8 @@ export class JobRunner {
 
   /** Whether the actor is about to stop, which can be the reason why an attempt throws. */
   get isFinishing(): boolean {
-    const { isStopped, activity } = this.#jobs.transactions.saved.cell;
-    return this.#isFinishing || isStopped || activity?.isSealed === true;
+    const { isStopped, key } = this.#jobs.transactions.saved.cell;
+    return this.#isFinishing || isStopped || key?.activity?.isSealed === true;
   }
 
   /** Called when a change to the jobs has been saved. */

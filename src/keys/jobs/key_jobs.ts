@@ -163,7 +163,7 @@ export class KeyJobs {
   #createIdempotencyKey(): string {
     if (this.#keyPrefix === undefined) {
       const { cell, home, node: { host } } = this.transactions.saved;
-      const origin = [cell.keyed, home.key, cell.id, host.clock.wall(), host.random.hex(16)];
+      const origin = [cell.key?.keyed, home.key, cell.id, host.clock.wall(), host.random.hex(16)];
       const hash = host.hashing.sha256().update(new TextEncoder().encode(JSON.stringify(origin)));
       const bytes = hash.digest().subarray(0, KEY_PREFIX_BYTES);
       this.#keyPrefix = Array.from(bytes, (byte) => byte.toString(16).padStart(2, "0")).join("");
@@ -246,7 +246,7 @@ export class KeyJobs {
     changes.setEntry(SCHEDULE_ENTRY.collection, SCHEDULE_ENTRY.from, json);
     if (schedule.wake === old) return;
     if (old !== null) changes.eraseMessages();
-    if (wake !== null) changes.send(createWakeMessage(cell.keyed as string, home.key, wake));
+    if (wake !== null) changes.send(createWakeMessage(cell.key!.keyed, home.key, wake));
   }
 
   /** Aborts the running attempts, because the actor exits. */

@@ -70,7 +70,7 @@ export class OutcomeRecorder {
       },
     };
     const due = Math.floor(node.host.clock.wall());
-    const message = { name: cell.keyed as string, key, status: "delayed", due } as const;
+    const message = { name: cell.key!.keyed, key, status: "delayed", due } as const;
     const isKept = await this.#transact(() => {
       jobs.change("job").end(name, job);
       jobs.transactions.change("job").send({ ...message, body: JSON.stringify(body) });
@@ -158,7 +158,7 @@ export class OutcomeRecorder {
     const { cell, home: { key }, node } = this.#saved;
     const { name, job, request: { meta } } = this.#run;
     const failures = job.attempts + 1;
-    const data = { keyed: cell.keyed!, key, job: name, meta, error, failures, ...detail };
+    const data = { keyed: cell.key!.keyed, key, job: name, meta, error, failures, ...detail };
     node.base.event("job.failed", cell, data);
   }
 }

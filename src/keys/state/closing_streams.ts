@@ -51,7 +51,7 @@ export class ClosingStreams {
   async wait(advance: () => Promise<void>): Promise<void> {
     const { node, cell } = this.#saved;
     const { clock } = node.host;
-    const failedAt = failedWaits.get(node)?.get(cell.keyed) ?? -Infinity;
+    const failedAt = failedWaits.get(node)?.get(cell.key?.keyed) ?? -Infinity;
     if (clock.now() - failedAt < NO_WAIT_MS) return;
     const deadline = Math.min([...this.#deadlines.values()].at(-1) ?? 0, node.base.drainDeadline);
     while (this.#deadlines.size > 0 && cell.state !== "dead") {
@@ -64,7 +64,7 @@ export class ClosingStreams {
   #giveUp(): void {
     const { node, cell } = this.#saved;
     const failures = failedWaits.get(node) ?? new Map<string | undefined, number>();
-    failedWaits.set(node, failures.set(cell.keyed, node.host.clock.now()));
+    failedWaits.set(node, failures.set(cell.key?.keyed, node.host.clock.now()));
     this.#saved.warn(
       "unclosed stream",
       "stops while a generator is still waiting, so its finally block cannot save. " +

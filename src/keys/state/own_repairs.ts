@@ -43,7 +43,7 @@ export class OwnRepairs {
   /** Returns whether this actor is the living actor of `key` in the `keyed()` child `name`. */
   serves(name: string, key: string): boolean {
     const { cell, home } = this.#transactions.saved;
-    return cell.keyed === name && home.key === key && cell.state !== "dead";
+    return cell.key?.keyed === name && home.key === key && cell.state !== "dead";
   }
 
   /** Runs `operation` on behalf of the thread, because the actor's exit cancels its own calls. */

@@ -77,7 +77,7 @@ function inspectCell(cell: ActorCell, node: ActorNode, now: number): ActorInfo {
     current: current && { method: current.method, sinceMs: now - work.currentSince },
     ageMs: now - cell.startedAt,
     ...(module !== undefined && { module }),
-    ...(cell.keyed !== undefined && { keyed: cell.keyed }),
+    ...(cell.key !== undefined && { keyed: cell.key.keyed }),
     ...(pool !== undefined && { pool }),
     ...(replica !== undefined && { replica }),
     ...(durable !== undefined && { durable }),
@@ -100,8 +100,8 @@ function sumBacklogs(routers: ReadonlyMap<string, KeyListener>): Record<string, 
 }
 
 /** Prefers the newest ask, because older ones often belong to a background loop. */
-function findWait({ id, kind, work, keyed }: ActorCell, node: ActorNode): ActorInfo["waitingFor"] {
-  if (kind !== "worker" || (!work.busy && keyed === undefined)) return undefined;
+function findWait({ id, kind, work, key }: ActorCell, node: ActorNode): ActorInfo["waitingFor"] {
+  if (kind !== "worker" || (!work.busy && key === undefined)) return undefined;
   const asks = node.out.asks.openedBy(id).filter(({ method }) =>
     work.busy || isKeeperMethod(method)
   );

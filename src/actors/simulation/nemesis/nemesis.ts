@@ -208,7 +208,7 @@ export class Nemesis implements WorldMonitor {
 
   /** Begins to crash `target` if it is supervised, and returns whether it did. */
   #crash({ for: ms, unsynced = "chance" }: ScheduledFault, target: Victim): boolean {
-    if (!target.supervised && target.actor?.cell.keyed === undefined) return false;
+    if (!target.supervised && target.actor?.cell.key === undefined) return false;
     const withdraw = this.#resources.recorder?.expectRandomFault("crash", target.name);
     // Only a supervisor can postpone the restart, and the parent of a key may be another actor.
     const hold = ms !== undefined && target.supervised && { for: ms };

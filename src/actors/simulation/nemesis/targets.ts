@@ -97,7 +97,7 @@ export class Targets {
   }
 
   #groupOf(cell: ActorCell): string | undefined {
-    if (cell.keyed !== undefined) return `${cell.keyed}/*`;
+    if (cell.key !== undefined) return `${cell.key.keyed}/*`;
     const parent = this.#supervisorOf(cell);
     const hasName = cell.name !== undefined || cell.ownsThread;
     if (parent === undefined || (hasName && !this.#isDynamic(cell))) return undefined;
@@ -106,7 +106,7 @@ export class Targets {
 
   /** Returns whether `cell` is a key, a dynamic child, or supervised by such an actor. */
   #isDynamic(cell: ActorCell): boolean {
-    if (cell.keyed !== undefined) return true;
+    if (cell.key !== undefined) return true;
     const parent = this.#supervisorOf(cell);
     return parent !== undefined &&
       (SUPERVISOR_READERS.get(parent)?.().template !== undefined || this.#isDynamic(parent));
@@ -176,7 +176,7 @@ export class Targets {
     ) {
       if (!isSupervised) continue;
       const wasKilled = cell.reason === undefined ? !loop.alive : cell.reason.kind === "killed";
-      const hasCrashed = wasKilled && !cell.activity?.wasKilledAsIdle;
+      const hasCrashed = wasKilled && !cell.key?.activity?.wasKilledAsIdle;
       counts.set(name, (counts.get(name) ?? 0) + Number(hasHandled && hasCrashed));
     }
     return Object.fromEntries(counts);

@@ -173,7 +173,7 @@ export class Claim {
     const running = this.#running;
     // After the actor's exit, the queue's check limits the wait.
     if (cell.lifetime.aborted) return await running;
-    using _active = cell.activity?.hold();
+    using _active = cell.key?.activity?.hold();
     await Promise.race([running, cell.timers.sleep(ABORT_GRACE_MS).catch(() => running)]);
   }
 }

@@ -347,7 +347,10 @@ export class QueuedChanges {
     const { cell, home } = this.#jobs.transactions.saved;
     for (const [name, changes] of this.#tickets) {
       for (let from = 0; from < changes.length; from += TICKETS_PER_MESSAGE) {
-        const args = [`${cell.keyed}/${home.key}`, changes.slice(from, from + TICKETS_PER_MESSAGE)];
+        const args = [
+          `${cell.key?.keyed}/${home.key}`,
+          changes.slice(from, from + TICKETS_PER_MESSAGE),
+        ];
         const body = JSON.stringify({ method: "update", args } satisfies MessageBody);
         own.send({ name, key: QUEUE_KEY, body, status: "queued", due: this.#now });
       }
