@@ -1,5 +1,6 @@
 import { join } from "node:path";
 import process from "node:process";
+import { timersOf } from "../src/distributed/election/mod.ts";
 import { type Cluster, createCluster } from "../src/p2p/cluster/mod.ts";
 import {
   COMMON_FILES,
@@ -83,10 +84,17 @@ async function measureWithoutFaults(cluster: Cluster): Promise<Row[]> {
 }
 
 async function measureFaults(cluster: Cluster): Promise<Row[]> {
+  const { timeoutMin } = timersOf({ profile: "scaled", peers: cluster.peers.length });
   const failoverMs = await failOver(cluster);
   await cluster.time.sleep(RESTART_WAIT_MS);
   return [
-    { name: "failover", value: failoverMs, unit: "ms" },
+    {
+      name: "failover",
+      value: failoverMs,
+      unit: "ms",
+      reference: { name: "minimum election timeout", value: timeoutMin },
+      ratios: [failoverMs / timeoutMin],
+    },
     { name: "recovery from a partition", value: await recoverFromPartition(cluster), unit: "ms" },
   ];
 }

@@ -7,6 +7,7 @@ import type { ClusterOptions } from "../src/p2p/cluster/mod.ts";
 import { createCluster } from "../src/p2p/cluster/mod.ts";
 import { startBareWorker } from "./bare_worker.ts";
 import { measureIdleCluster, measureIdleWorkers } from "./idle.ts";
+import { installPackage, timeInstalledStart } from "./installed_package.ts";
 import { compare, runRounds, timed } from "./rounds.ts";
 import type { Row, Section } from "./section.ts";
 import { tempFolder } from "./temp_folder.ts";
@@ -24,7 +25,10 @@ export const start: Section = {
   title: "startup times (use `--rounds 1` for a quick run)",
   async run() {
     const count = Number(process.env["BENCH_ROUNDS"] || 5);
-    return { rows: await measureStarts(count) };
+    const rows = await measureStarts(count);
+    // Deno runs the benchmarks from the sources, so there may be no build to install.
+    if (RUNTIME !== "deno") rows.push(...await measureInstalledStarts(count));
+    return { rows };
   },
 };
 
@@ -76,6 +80,21 @@ async function measureStarts(count: number): Promise<Row[]> {
       ...compare(results, "ps", "nothing", "an empty program"),
     },
   ];
+}
+
+async function measureInstalledStarts(count: number): Promise<Row[]> {
+  await using project = await tempFolder();
+  installPackage(project.path);
+  const contestants = {
+    six: () => timed(() => startEmptyWorkers(PEERS + 1)),
+    cluster: () => Promise.resolve(timeInstalledStart(project.path, PEERS)),
+  };
+  const measure = async (runs: string, rounds: number): Promise<Row> => ({
+    name: `${PEERS} peers from an installed package, ${runs}`,
+    unit: "ms",
+    ...compare(await runRounds(rounds, contestants, 0), "cluster", "six", "six empty workers"),
+  });
+  return [await measure("first run", 1), await measure("later runs", count)];
 }
 
 const TROUPE: readonly string[] = [

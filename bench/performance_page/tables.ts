@@ -47,7 +47,7 @@ export const TABLES: readonly Table[] = [
   {
     section: "start",
     options: { "--rounds": "3" },
-    rows: ["one actor", "until a tracker", "idle peers"],
+    rows: ["one actor", "until a tracker", "idle peers", "installed package"],
   },
   { section: "large-clusters", options: { "--part": "100" } },
   {
