@@ -145,6 +145,8 @@ export class SupervisionTree {
     const ref = await registry.waitFor(PEER_SUPERVISOR);
     lifecycle.holdStoppedPeers();
     faults.announce("supervisor", peers.filter((id) => lifecycle.isUp(id)), {});
+    // End the pauses, because a paused peer could not exit and would delay the restart of all peers.
+    for (const id of peers) faults.peerExited(id);
     await system.kill(ref);
     await this.#waitForPeerSupervisor();
   }
