@@ -1,0 +1,3 @@
+import { testSimulatedSeeds } from "./calibrate.ts";
+
+testSimulatedSeeds([1, 2, 3, 4]);
