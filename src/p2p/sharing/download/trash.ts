@@ -59,6 +59,8 @@ export class Trash {
   readonly #disk: Disk;
   readonly #clock: Clock;
   readonly #onPurge: (purge: TrashPurge) => void;
+  /** Called for each file that was purged or has expired. */
+  readonly #onRemove: (path: string) => void;
   /** Keeps a purge from removing a folder into which a file is being moved. */
   readonly #lock = new Semaphore(1);
   /** The day, counted from the Unix epoch, on which expired files were last removed. */
@@ -70,10 +72,12 @@ export class Trash {
   constructor(
     { disk, clock }: { readonly disk: Disk; readonly clock: Clock },
     onPurge: (purge: TrashPurge) => void = () => {},
+    onRemove: (path: string) => void = () => {},
   ) {
     this.#disk = disk;
     this.#clock = clock;
     this.#onPurge = onPurge;
+    this.#onRemove = onRemove;
   }
 
   /**
@@ -193,6 +197,7 @@ export class Trash {
       if (bytes >= wanted) break;
       await slicer.yieldIfDue();
       if (!await this.#disk.remove(path).then(() => true, ignoreDiskError)) continue;
+      this.#onRemove(path);
       await this.#prune(root, path);
       files++;
       bytes += size;
@@ -254,6 +259,7 @@ export class Trash {
     for (const { name, kind } of await this.#disk.list(folder)) {
       const path = pathBelow(folder, name);
       await (kind === "directory" ? this.#removeTree(path, slicer) : this.#disk.remove(path));
+      if (kind === "file") this.#onRemove(path);
       await slicer.yieldIfDue();
     }
     await this.#disk.removeDirectory?.(folder);

@@ -27,3 +27,12 @@ test("TrashedContents stays within its limit if a file alternates between two co
   assert.equal(paths[0], "99");
   assert.ok(paths.length <= 10, `${paths.length} files are cached`);
 });
+
+test("TrashedContents drops a file whose path is reused or forgotten", () => {
+  const contents = new TrashedContents();
+  for (const path of ["1", "2", "3", "4"]) contents.push(trashedFile("a", path));
+  contents.push(trashedFile("b", "2"));
+  contents.push(trashedFile("a", "1"));
+  contents.forget("4");
+  assert.deepEqual([popAll(contents, "a"), popAll(contents, "b")], [["1", "3"], ["2"]]);
+});
