@@ -1,6 +1,8 @@
 // The table of CLI exit codes. The help, `troupe explain` and docs/cli.md take their descriptions
 // from this table.
 
+import type { StopReason } from "./io.ts";
+
 const ROWS = {
   ok: {
     code: 0,
@@ -56,3 +58,11 @@ type Codes = { readonly [Name in keyof typeof ROWS]: (typeof ROWS)[Name]["code"]
 export const EXIT: Codes = Object.fromEntries(
   Object.entries(ROWS).map(([name, { code }]) => [name, code]),
 ) as Codes;
+
+export const STOP_CODES: Readonly<Record<StopReason, number>> = {
+  SIGINT: EXIT.interrupted,
+  SIGTERM: EXIT.terminated,
+  SIGHUP: EXIT.hungUp,
+  // A closed pipe is not a failure: the reader, such as `head`, has all the output it wants.
+  EPIPE: EXIT.ok,
+};

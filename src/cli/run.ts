@@ -5,20 +5,12 @@ import process from "node:process";
 import { loadCommands } from "./commands/command_table.ts";
 import { applyInvocationToText } from "./invocation.ts";
 import { codeOf, errorText, exitCodeOf, hintOf, Interrupted, unwrapSuppressed } from "./errors.ts";
-import { EXIT } from "./exit_codes.ts";
+import { EXIT, STOP_CODES } from "./exit_codes.ts";
 import type { Io, StopReason } from "./io.ts";
 import type { ScenarioError } from "../lab/scenario/problem.ts";
 import { makeProgram, wantsJson } from "./program.ts";
 import { errorLine } from "./text/json.ts";
 import { isError } from "../actors/util/is_error.ts";
-
-const STOP_CODES: Readonly<Record<StopReason, number>> = {
-  SIGINT: EXIT.interrupted,
-  SIGTERM: EXIT.terminated,
-  SIGHUP: EXIT.hungUp,
-  // A closed pipe is not a failure: the reader, such as `head`, has all the output it wants.
-  EPIPE: EXIT.ok,
-};
 
 /**
  * A closed terminal (`SIGHUP`) or pipe (`EPIPE`) can be reported several times. A second stop

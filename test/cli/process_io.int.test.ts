@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { execFile, execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { open, readdir, readFile, writeFile } from "node:fs/promises";
+import { mkdir, open, readdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
@@ -47,6 +47,29 @@ test("a signal terminates a long export immediately and leaves no partial file",
   child.kill("SIGTERM");
   assert.deepEqual(await once(child, "exit"), [null, "SIGTERM"]);
   assert.deepEqual(await readdir(dir.path), ["results.ndjson", "schedule.json"]);
+});
+
+test("a signal during the export of a trace removes the temporary file", {
+  skip: process.platform === "win32" && "Windows has neither FIFOs nor SIGTERM",
+}, async () => {
+  await using dir = await tempDir();
+  await writeFile(join(dir.path, "schedule.json"), '{"v":1}');
+  await mkdir(join(dir.path, "runs/1"), { recursive: true });
+  const trace = join(dir.path, "runs/1/events.ndjson");
+  execFileSync("mkfifo", [trace]);
+  const [program, ...words] = PROGRAM;
+  const argv = [...words, "export", dir.path, "--format", "ndjson", "-o", join(dir.path, "out")];
+  const child = spawn(program!, argv, { stdio: "ignore", timeout: 60_000, killSignal: "SIGKILL" });
+  const exit = once(child, "exit");
+  await using pipe = await open(trace, "w");
+  child.kill("SIGTERM");
+  await assert.rejects(async () => {
+    for (;;) await pipe.write('{"v":1}\n'.repeat(500));
+  });
+  const [code, signal] = await exit;
+  // Deno reports the signal of `kill()` instead of the exit code.
+  assert.ok(code === 143 || signal === "SIGTERM");
+  assert.deepEqual((await readdir(dir.path)).sort(), ["runs", "schedule.json"]);
 });
 
 test("exec() returns when the program exits, although its child keeps stderr open", {

@@ -3,7 +3,6 @@
 import { Option } from "commander";
 import { once } from "node:events";
 import { join } from "node:path";
-import { setImmediate } from "node:timers/promises";
 import { pluralize } from "../../../actors/util/text.ts";
 import {
   describeUnknownGroup,
@@ -18,8 +17,8 @@ import { RUN_FILES } from "../../../lab/run_folder/layout.ts";
 import { findRun, type RunFolder } from "../../../lab/run_folder/read.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
 import { chromeTrace } from "../../../web/page/chrome_trace.ts";
-import { UsageError } from "../../errors.ts";
-import { EXIT } from "../../exit_codes.ts";
+import { Interrupted, UsageError } from "../../errors.ts";
+import { EXIT, STOP_CODES } from "../../exit_codes.ts";
 import { resolveUserPath } from "../../paths.ts";
 import { parseNonEmptyOption } from "../../parser/parse_options.ts";
 import { jsonLine } from "../../text/json.ts";
@@ -55,6 +54,7 @@ export const exportRun: CliCommand = {
     ],
   ],
   completes: ["run"],
+  needsNoCleanup: true,
   configure(command) {
     addRunArgument(command)
       .addOption(
@@ -120,8 +120,6 @@ async function writeExport(
   if (out === undefined) {
     for (const text of inBatches(serialize(), signal)) {
       if (!io.stdout.write(text)) await once(io.stdout, "drain", { signal });
-      // A redirected stdout can be synchronous, and Ctrl-C needs a turn of the event loop.
-      await setImmediate();
     }
     return;
   }
@@ -129,8 +127,14 @@ async function writeExport(
   let bytes = 0;
   await writeWhole(path, {
     *[Symbol.iterator]() {
+      // While a temporary file exists, the first signal fails the write, which removes that file.
+      const stopped = new AbortController();
+      using stops = io.onStop((stop) => {
+        stopped.abort(new Interrupted(stop, STOP_CODES[stop]));
+        stops.restoreDefaultSignals();
+      });
       bytes = 0;
-      for (const text of inBatches(serialize(), signal)) {
+      for (const text of inBatches(serialize(), stopped.signal)) {
         bytes += Buffer.byteLength(text);
         yield text;
       }
