@@ -20,7 +20,11 @@ import { root } from "./files.mjs";
 const { shapeOf, tasksOf } = await import(
   pathToFileURL(join(root, "dist/test/docs/tutorial.js")).href
 );
-const GUIDES = ["docs/how-to/run_an_experiment.md", "docs/how-to/choose_timers.md"];
+const GUIDES = [
+  "docs/how-to/run_an_experiment.md",
+  "docs/how-to/choose_timers.md",
+  "docs/how-to/change_the_rules.md",
+];
 const selection = process.argv.slice(2);
 const troupe = `"${process.execPath}" "${join(root, "dist/src/cli/main.js")}"`;
 

@@ -68,7 +68,8 @@ for (const page of ["README.md", ...howTo.sort()]) {
   const commands = linesOf(text, "npx troupe");
   // These tutorials have their own tests, which save the tutorials' files first.
   if (
-    commands.length === 0 || /find_a_race|run_an_experiment|test_your_supervision_tree/.test(page)
+    commands.length === 0 ||
+    /change_the_rules|find_a_race|run_an_experiment|test_your_supervision_tree/.test(page)
   ) continue;
   test(
     `the commands of ${page} behave as documented when run in order`,

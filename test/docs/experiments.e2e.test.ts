@@ -10,20 +10,18 @@ import { createSandbox } from "./shell.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
 import { tasksOf } from "./tutorial.ts";
 
-const PAGE = new URL("docs/how-to/run_an_experiment.md", ROOT);
+const read = (path: string): Promise<string> => readFile(new URL(path, ROOT), "utf8");
 
 const wordsOf = (line: string): string[] => line.trim().split(/\s+/);
 
-test("each command of the experiment guide prints its columns, with a figure in every row", {
-  skip: NEEDS_BASH || ON_DENO,
-}, async () => {
+async function runGuide(page: string, taskCount: number): Promise<void> {
   await using dir = await tempDir();
   const sandbox = await createSandbox(dir.path);
   await mkdir(join(dir.path, "node_modules"));
   await symlink(fileURLToPath(ROOT), join(dir.path, "node_modules", "troupe"), "junction");
   await writeFile(join(dir.path, "package.json"), '{ "type": "module" }');
-  const tasks = tasksOf(await readFile(PAGE, "utf8"));
-  assert.equal(tasks.length, 19);
+  const tasks = tasksOf(await read(`docs/how-to/${page}.md`));
+  assert.equal(tasks.length, taskCount);
   for (const task of tasks) {
     if ("file" in task) {
       await writeFile(join(dir.path, task.file), task.text);
@@ -44,5 +42,21 @@ test("each command of the experiment guide prints its columns, with a figure in 
       assert.equal(row[0], setting, output);
       assert.ok(row.includes("ms") && !row.includes("-"), output);
     }
+  }
+}
+
+for (const [page, taskCount] of Object.entries({ run_an_experiment: 19, change_the_rules: 8 })) {
+  test(`each command of ${page}.md prints its columns, with a figure in every row`, {
+    skip: NEEDS_BASH || ON_DENO,
+  }, () => runGuide(page, taskCount));
+}
+
+test("change_the_rules.md shows the policies that its commands run", async () => {
+  const shown = tasksOf(await read("docs/how-to/change_the_rules.md")).filter((task) =>
+    "file" in task
+  );
+  assert.equal(shown.length, 3);
+  for (const { file, text } of shown) {
+    assert.equal(text, `// ${file}\n${await read(`examples/policies/${file}`)}`);
   }
 });

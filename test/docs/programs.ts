@@ -17,7 +17,9 @@ export function programsOf(page: string, text: string): Program[] {
   const earlier = new Map<string, string>();
   let files = new Map<string, string>();
   for (const [, language, code = ""] of text.matchAll(/^```([tj]s)\n([\s\S]*?)^```$/gm)) {
-    const file = /^\/\/ (\S+\.[tj]s)\n/.exec(code)?.[1] ?? `main.${language}`;
+    const file = /^\/\/ (\S+\.m?[tj]s)\n/.exec(code)?.[1] ?? `main.${language}`;
+    // A policy module is not a program, and no program imports it.
+    if (file.endsWith(".mjs")) continue;
     files.set(file, code);
     earlier.set(file, code);
     if (!file.startsWith("main.") && !file.endsWith(".test.ts")) continue;
