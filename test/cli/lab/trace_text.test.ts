@@ -101,6 +101,7 @@ test("a fault that fails while it is being undone is recorded only once", async 
     injector: createClusterInjector(cluster as unknown as Cluster),
     recorder: { note: (_t: number, kind: string) => notes.push(kind) } as unknown as Recorder,
     seed: "1",
+    onCaveat() {},
     now: () => 0,
     at: () => ({ [Symbol.dispose]() {} }),
   });
