@@ -1,6 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseScenario, runSchedule, summarise, type TraceLine } from "../../../src/lab.ts";
+import {
+  parseScenario,
+  runSchedule,
+  summarise,
+  type TraceLine,
+  writeYaml,
+} from "../../../src/lab.ts";
 import { sampleCsvLines } from "../../../src/lab/results/csv.ts";
 import { findMetric } from "../../../src/lab/statistics/mod.ts";
 
@@ -70,4 +76,13 @@ test("a scenario file with an invalid group is rejected with the valid forms", a
   for (const [stat, message] of Object.entries(messages)) {
     await assert.rejects(parseScenario(`${SCENARIO}measure: [${stat}]`), message);
   }
+});
+
+test("a schedule that has lost the action of a group is still written as a valid file", async () => {
+  const { schedule } = await parseScenario(
+    `${SCENARIO}measure: [bytes(slow), bytes(stuck)]\nexpect: { stats: { bytes(slow): "> 1" } }`,
+  );
+  assert.deepEqual((await parseScenario(await writeYaml(schedule))).schedule, schedule);
+  const shrunk = await parseScenario(await writeYaml({ ...schedule, work: [] }));
+  assert.deepEqual(shrunk.schedule.measure, ["bytes(stuck)"]);
 });
