@@ -17,12 +17,10 @@ interface Call {
  *
  * - `ordinary`: subject to every fault without `only`, such as a reply.
  * - `reliable`: never dropped, duplicated or reordered. It waits while the link is blocked.
- * - `poll`: a reliable request for credits, which crosses a blocked link to regain the credits of
- *   the dropped messages.
- * - `credit`: a reliable grant, which crosses even a held link, because it serves the messages of
- *   the opposite direction.
+ * - `credit`: a reliable grant of flow control credits. It crosses a blocked or held link, because it
+ *   serves the messages of the opposite direction.
  */
-export type Traffic = Call | "ordinary" | "reliable" | "poll" | "credit";
+export type Traffic = Call | "ordinary" | "reliable" | "credit";
 
 /** The combined faults that apply to one message. */
 export interface MessageRule extends LinkRule {
@@ -33,7 +31,7 @@ export interface MessageRule extends LinkRule {
 const LOSSLESS = { loss: 0, duplication: 0, reordering: 0, blocked: false };
 
 export function classify(envelope: Envelope): Traffic {
-  if (envelope.kind === "poll" || envelope.kind === "credit") return envelope.kind;
+  if (envelope.kind === "credit") return "credit";
   if (isReliable(envelope)) return "reliable";
   const isCall = envelope.kind === "ask" || envelope.kind === "tell";
   return isCall && envelope.to !== kernelId(nodeOf(envelope.to)) ? envelope : "ordinary";
@@ -41,7 +39,6 @@ export function classify(envelope: Envelope): Traffic {
 
 export function ruleFor(link: LinkRule, traffic: Traffic): MessageRule {
   if (traffic === "credit") return { ...link, ...LOSSLESS, held: false };
-  if (traffic === "poll") return { ...link, ...LOSSLESS };
   if (traffic === "reliable") return { ...link, ...LOSSLESS, held: link.held || link.blocked };
   if (traffic === "ordinary" || !link.selective?.length) return link;
   const selectors = selectorsOf(traffic);
