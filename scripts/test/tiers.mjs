@@ -79,6 +79,7 @@ const TIMING_TESTS = [
   ".nightly.",
   "/liveness/threads.int.",
   "/queue_under_load.int.",
+  "/calibration.int.",
   // Deadlines that another thread must meet
   "/busy_threads.int.",
   // A live scenario that needs the tracker to keep its role until the crash

@@ -77,6 +77,15 @@ class Comparison {
       );
       if (isStopped) this.#expect(`ticks of ${member}`, t, 1, 0);
     }
+    // When a pause ends, the overdue tick runs at once, unless the clock was stopped too.
+    const pauses = this.#model.hits("pause", member);
+    for (const { end } of pauses.some(({ asleep }) => asleep) ? [] : pauses) {
+      const resumes = this.#stays(member, "paused", end - 2 * TICK_MS, end - 1) &&
+        this.#stays(member, "running", end, end + TICK_MS);
+      if (!resumes || this.#model.hits("slow", member).length > 0) continue;
+      const next = ticks.find(({ t }) => t >= end - change)?.t ?? Infinity;
+      this.#expect(`end of the pause of ${member}`, end, next, end - change, end + change);
+    }
     const gap = 2 * TICK_MS + change;
     for (let from = STEADY.from; from + gap < END_MS; from += TICK_MS) {
       if (!this.#stays(member, "running", from, from + gap)) continue;
