@@ -14,7 +14,7 @@ import {
   type ParameterType,
   wordOf,
 } from "../../p2p/cluster/faults/fault_table.ts";
-import { MESSAGE_NAMES } from "../../p2p/peer/message_trace.ts";
+import { MESSAGE_NAMES } from "../../p2p/cluster/faults/link_table.ts";
 import { resolveTarget } from "../../p2p/cluster/targets.ts";
 import {
   isAmbiguousDuration,

@@ -1,11 +1,10 @@
 // Emits an event for each message between peers, if message tracing is enabled.
 
 import type { ActorContext, CallOptions } from "../../actors/mod.ts";
-import { selectorOfKind } from "../../actors/runtime/core/faults/message_rule.ts";
 import type { Message } from "../../distributed/election/mod.ts";
 
 /** Maps each kind of election message to its name in trace events. */
-const TRACE_NAMES: Readonly<Record<Message["kind"], string>> = {
+export const TRACE_NAMES: Readonly<Record<Message["kind"], string>> = {
   PREVOTE: "prevote",
   PREVOTE_R: "prevote_reply",
   VOTE: "vote",
@@ -21,18 +20,6 @@ const TRACE_NAMES: Readonly<Record<Message["kind"], string>> = {
  * its own, but may inherit the ID of the traced message that caused it.
  */
 export const TRACED_METHODS: readonly string[] = ["elect", "announce", "chunk"];
-
-/** The calls that a link fault affects for each name in its `only`. */
-export const MESSAGE_SELECTORS: ReadonlyMap<string, readonly string[]> = new Map([
-  ...Object.entries(TRACE_NAMES).map((
-    [kind, name],
-  ): [string, string[]] => [name, [selectorOfKind("elect", kind)]]),
-  ["announce", ["announce"]],
-  // Small files are requested in bundles.
-  ["chunk", ["chunk", "bundle"]],
-]);
-
-export const MESSAGE_NAMES: readonly string[] = [...MESSAGE_SELECTORS.keys()];
 
 /** The metadata key under which an election message carries its sender's actor ID. */
 export const SENDER_ADDRESS_KEY = "address";

@@ -8,7 +8,20 @@ import {
 } from "../../../actors/runtime/core/faults/links.ts";
 import { InvalidOptionError } from "../../../actors/mod.ts";
 import { describeChoices } from "../../../actors/validate.ts";
-import { MESSAGE_NAMES, MESSAGE_SELECTORS } from "../../peer/message_trace.ts";
+import { selectorOfKind } from "../../../actors/runtime/core/faults/message_rule.ts";
+import { TRACE_NAMES } from "../../peer/message_trace.ts";
+
+/** The calls that a link fault affects for each name in its `only`. */
+const MESSAGE_SELECTORS: ReadonlyMap<string, readonly string[]> = new Map([
+  ...Object.entries(TRACE_NAMES).map((
+    [kind, name],
+  ): [string, string[]] => [name, [selectorOfKind("elect", kind)]]),
+  ["announce", ["announce"]],
+  // Small files are requested in bundles.
+  ["chunk", ["chunk", "bundle"]],
+]);
+
+export const MESSAGE_NAMES: readonly string[] = [...MESSAGE_SELECTORS.keys()];
 
 /** A link fault or partition as it is sent between machines, with peers identified by ID. */
 export type LinksFault =
