@@ -375,7 +375,8 @@ describe("quit", () => {
 describe("the basic commands", () => {
   for (const name of ["list my", "list net", "refresh", "election", "quit"]) {
     it(`${name} takes no argument`, async () => {
-      assert.deepEqual(await openConsole().type(`${name} now`), [`error: Usage: ${name}`]);
+      const usage = name === "election" ? "election [--win]" : name;
+      assert.deepEqual(await openConsole().type(`${name} now`), [`error: Usage: ${usage}`]);
     });
   }
 
