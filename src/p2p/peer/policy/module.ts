@@ -1,10 +1,9 @@
 // Imports a policy module, and checks the hooks that it returns.
 
 import { InvalidOptionError, type Random } from "../../../actors/mod.ts";
+import { importModule, type ModuleExports } from "../../../actors/runtime/core/import_module.ts";
 import { describeChoices } from "../../../actors/validate.ts";
 import type { Policy, PolicyHooks } from "./api.ts";
-
-type ModuleExports = Readonly<Record<string, unknown>>;
 
 export type HookName = keyof PolicyHooks;
 
@@ -24,11 +23,8 @@ export interface LoadedPolicy {
 const imported = new Map<string, Policy>();
 
 /** @throws TypeError if the module exports no policy; the errors of the import */
-export async function importPolicy(
-  url: string,
-  load: (url: string) => Promise<ModuleExports> = (url) => import(url),
-): Promise<Policy> {
-  const policy = imported.get(url) ?? defaultExportOf(await load(url));
+export async function importPolicy(url: string): Promise<Policy> {
+  const policy = imported.get(url) ?? defaultExportOf(await importModule(url));
   if (typeof policy !== "function") {
     throw new TypeError(
       "its default export must be a function, as in: export default () => ({ chooseChunk })",
