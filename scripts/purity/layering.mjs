@@ -7,7 +7,7 @@ const CLIENT_LAYERS = ["src/p2p/sharing", "src/p2p/peer"];
 
 /** The files in src/actors/ that those layers may import: the core's facade and general helpers. */
 const CLIENT_IMPORTS =
-  /^src\/actors\/(mod|clock|disk|replace_file|validate|codec\/error_codec|util\/\w+)\.ts$/;
+  /^src\/actors\/(mod|clock|disk|replace_file|validate|codec\/error_codec|runtime\/core\/import_module|util\/\w+)\.ts$/;
 
 /** The folders of the actor core on which `node/` builds. They share its layer and its bundle. */
 const BELOW_NODE = /^src\/actors\/(cell|codec|refs)\//;
