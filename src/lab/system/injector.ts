@@ -75,7 +75,8 @@ export function resolveSystemFault(
   }
   const found = resolveFault(fault, pool, event, random);
   const resolved = groups === undefined ? found : limitToGroups(found);
-  return addCaveats(resolved, findSharedThread(resolved, createThreadLookup(targets)));
+  const isToAll = verb === "link" && [to ?? "all"].flat().includes("all");
+  return addCaveats(resolved, findSharedThread(resolved, createThreadLookup(targets), isToAll));
 }
 
 function limitToGroups(resolved: ResolvedFault): ResolvedFault {

@@ -60,13 +60,20 @@ export function describeSkipped([first, ...others]: readonly string[]): Caveat {
   return { kind: "skipped", text };
 }
 
-/** Finds two actors that a link fault or a partition cannot separate. */
+/**
+ * Finds two actors that a link fault or a partition cannot separate.
+ *
+ * @param isToAll whether a link fault has all actors as its receivers. Such a fault describes the
+ * network between threads, so it is reported only if it reaches no other thread.
+ */
 export function* findSharedThread(
   { verb, peers, with: { cuts, to } }: ResolvedFault,
   threadOf: (name: string) => string,
+  isToAll: boolean,
 ): Iterable<Caveat> {
   const links = verb === "link" ? peers.map((from) => [from, to]) : cuts ?? [];
   for (const [from, receivers] of links as Cuts) {
+    if (isToAll && receivers.some((name) => threadOf(name) !== threadOf(from))) continue;
     const neighbor = receivers.find((name) => name !== from && threadOf(name) === threadOf(from));
     if (neighbor === undefined) continue;
     const text = `did not affect messages from "${from}" to "${neighbor}", because they share a ` +

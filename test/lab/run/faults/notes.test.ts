@@ -52,6 +52,12 @@ const NOTED: readonly (readonly [...Case, note: RegExp])[] = [
     /from "a" to "b", because they share a thread/,
   ],
   [
+    "a link fault that names a receiver on the sender's thread",
+    ["at: 0s, do: link, who: a, to: [b, c], delay: 1ms"],
+    NEIGHBORS,
+    /from "a" to "b", because they share a thread/,
+  ],
+  [
     "a backoff that outlasts a crash",
     ["at: 0s, do: crash, who: late, for: 100ms"],
     NEIGHBORS,
@@ -123,6 +129,7 @@ const ORDINARY: readonly Case[] = [
     ["at: 0s, do: partition, groups: [[leader], [majority], [rest]]"],
     "",
   ],
+  ["a delay between all threads", ["at: 0s, do: link, who: all, delay: 1ms"], NEIGHBORS],
   ["a crash of all peers", ["at: 0s, do: crash, who: all, for: 500ms"], ""],
   ["a fault that lowers a rate", [line("2KiB/s"), line("1KiB/s")], PAIR],
   ["a download by all peers", [], work("at: 0s, do: download, who: all, file: peer-1-1.bin")],
