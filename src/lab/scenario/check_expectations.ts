@@ -1,8 +1,14 @@
 // Validates the `expect`, `fails` and `measure` keys of a scenario file: check names, statistics
 // and thresholds.
 
+import { DEFAULT_PEERS } from "../../p2p/cluster/targets.ts";
 import { CHECKS } from "../checks/evaluate.ts";
-import { describeUnknownGroup, describeUnknownStat, lookUpStat } from "../statistics/mod.ts";
+import {
+  describeUnknownGroup,
+  describeUnknownStat,
+  findAbsentPeers,
+  lookUpStat,
+} from "../statistics/mod.ts";
 import { findUnknownCheck } from "./check_system.ts";
 import { type DataPath, formatPath, type Mistake } from "./problem.ts";
 import type { ScenarioFile } from "./scenario_file.ts";
@@ -90,6 +96,24 @@ export function validateStatistics(file: ScenarioFile): Mistake[] {
     }
   }
   return faults;
+}
+
+/**
+ * Warns of groups with peers that do not exist, whose totals are 0 and can pass a threshold. This is
+ * not an error, because a matrix can vary the size of the cluster.
+ */
+export function warnAbsentPeers({ cluster, expect, measure = [] }: ScenarioFile): Mistake[] {
+  const peerCount = cluster?.peers ?? DEFAULT_PEERS;
+  const warn = (stat: string, path: DataPath): Mistake[] => {
+    const absent = findAbsentPeers(stat, peerCount);
+    if (absent === undefined) return [];
+    const message = `"${absent}" in "${stat}" matches no peer. Use peers within 1..${peerCount}.`;
+    return [{ path, message, harmless: true }];
+  };
+  return [
+    ...measure.flatMap((stat, i) => warn(stat, ["measure", i])),
+    ...Object.keys(expect?.stats ?? {}).flatMap((stat) => warn(stat, ["expect", "stats", stat])),
+  ];
 }
 
 function findNameProblem(stat: string, file: ScenarioFile): string | undefined {

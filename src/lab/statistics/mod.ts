@@ -44,7 +44,7 @@ export {
   STAT_NAME,
   type Unit,
 } from "./metrics.ts";
-export { describeUnknownGroup, splitGroup } from "./peer_groups.ts";
+export { describeUnknownGroup, findAbsentPeers, splitGroup } from "./peer_groups.ts";
 export {
   boundsOf,
   describeUnknownStat,

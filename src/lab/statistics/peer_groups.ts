@@ -51,6 +51,14 @@ export function describeUnknownGroup(
     `of an action or fault${ids.length > 0 ? `: ${ids.join(", ")}` : ""}`;
 }
 
+/** Returns a peer or a range in the group of `name` that lies wholly outside the cluster. */
+export function findAbsentPeers(name: string, peerCount: number): string | undefined {
+  return parseGroup(splitGroup(name).group ?? "").terms.find((term) => {
+    const range = parsePeerRange(term);
+    return range !== undefined && (range[0] > peerCount || range[1] < 1);
+  });
+}
+
 function isInGroup(peer: string, group: string, { targets }: PeerStats): boolean {
   const { isNegated, terms } = parseGroup(group);
   const [number = NaN] = parsePeerRange(peer) ?? [];

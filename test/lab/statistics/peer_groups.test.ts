@@ -86,3 +86,14 @@ test("a schedule that has lost the action of a group is still written as a valid
   const shrunk = await parseScenario(await writeYaml({ ...schedule, work: [] }));
   assert.deepEqual(shrunk.schedule.measure, ["bytes(stuck)"]);
 });
+
+test("parseScenario() warns of a group whose peers do not exist", async () => {
+  const { warnings } = await parseScenario(`
+scenario: absent peers
+measure: [bytes(0), bytes(5..9)]
+expect: { stats: { downloads.failed(2+6): "== 0" } }`);
+  assert.deepEqual(warnings.map(({ message }) => message), [
+    '"0" in "bytes(0)" matches no peer. Use peers within 1..5.',
+    '"6" in "downloads.failed(2+6)" matches no peer. Use peers within 1..5.',
+  ]);
+});
