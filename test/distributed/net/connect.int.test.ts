@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { actor, connectMachines, createSystem, refuse } from "../../../src/mod.ts";
+import { actor, connectMachines, createSystem, fromModule, refuse } from "../../../src/mod.ts";
+import { moduleUrl } from "../../../src/actors/runtime/mod.ts";
 import {
   MACHINE_NAME_PATTERN,
   uniqueMachineName,
@@ -106,3 +107,21 @@ for (const placement of ["thread", "local"] as const) {
     await eventually("all tells", async () => await original.ask.count() + reported >= 6_000);
   });
 }
+
+test("a disconnect delivers the tells that their sender's reply has overtaken", async () => {
+  await using north = await createSystem();
+  await using south = await createSystem();
+  let heard = 0;
+  await north.spawn(actor(() => ({ say: () => void heard++ })), undefined, { name: "chat.north" });
+  const options = { ...common, machine: "north", placement: "local" } as const;
+  await using first = await connectMachines(north, options);
+  const second = await connectMachines(south, { ...common, join: first.place.addresses });
+  const definition = fromModule(moduleUrl("./late_sender.ts", import.meta.url));
+  const sender = await south.spawn(definition, undefined, {
+    placement: "thread",
+    startTimeout: 60_000,
+  });
+  await sender.ask.send(300);
+  await second[Symbol.asyncDispose]();
+  await eventually("all tells", () => heard === 300);
+});
