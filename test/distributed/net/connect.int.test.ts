@@ -121,6 +121,8 @@ test("a disconnect delivers the tells that their sender's reply has overtaken", 
     placement: "thread",
     startTimeout: 60_000,
   });
+  // The reply leaves early only if the thread is idle, and no longer starting.
+  await sender.ask.ping();
   await sender.ask.send(300);
   await second[Symbol.asyncDispose]();
   await eventually("all tells", () => heard === 300);
