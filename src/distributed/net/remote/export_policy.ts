@@ -2,7 +2,6 @@
 
 import * as z from "zod";
 import { notSharedError } from "../errors.ts";
-import type { Call } from "../messages.ts";
 import { ANY_MACHINE, parseSingletonName, SINGLETON_PREFIX } from "../singleton_names.ts";
 
 /** The part of a zod schema that is used here. Public types must not import the bundled zod. */
@@ -87,7 +86,10 @@ export function methodOf(
 }
 
 /** Returns the entry of `meta` that the method's `metaKey` names, if there is one. */
-export function pickMeta({ metaKey }: RemoteMethod, meta: Call["meta"]): Pick<Call, "meta"> {
+export function pickMeta(
+  { metaKey }: RemoteMethod,
+  meta: Readonly<Record<string, string>> | undefined,
+): { readonly meta?: Readonly<Record<string, string>> } {
   if (metaKey === undefined || meta?.[metaKey] === undefined) return {};
   return { meta: { [metaKey]: meta[metaKey] } };
 }
