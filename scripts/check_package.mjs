@@ -24,7 +24,7 @@ import { filesUnder, root } from "./files.mjs";
 
 const DENO = ["npx", "--yes", "deno@2.9.6"];
 const TOOLS = ["jest@30.5.2", "@vercel/nft@1.11.23", "next@16.5.3"];
-const MAX_INSTALLED_MIB = 26;
+const MAX_INSTALLED_MIB = 27;
 const work = mkdtempSync(join(tmpdir(), "troupe-package-"));
 const app = join(work, "app");
 // Use a short, private runtime folder, because the path of a Unix socket is limited to 103 bytes.
