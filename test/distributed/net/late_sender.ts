@@ -7,7 +7,7 @@ export default actor(async (ctx) => {
   return {
     ping() {},
     send(count: number) {
-      queueMicrotask(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 200));
+      queueMicrotask(() => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 80));
       for (let i = 0; i < count; i++) chat.tell.say();
     },
   };
