@@ -158,14 +158,18 @@ export interface PeerHandle {
    */
   verify(options?: { readonly repair?: boolean }): Promise<VerifyReport>;
   /**
-   * Asks the tracker to resign and makes this peer start an election. Resolves when the election
-   * has started. Rejects with the code `not_a_voter` if this peer cannot vote.
+   * Starts an election, like the call without options.
    *
    * With `win`, resolves when the peers follow this peer as their tracker, without an election if
    * they already do. Concurrent calls run in order. Rejects with the code `not_elected` if the peer
    * is down, exits or cannot win.
    */
-  election(options?: PeerElectionOptions): Promise<void>;
+  election(options: PeerElectionOptions | undefined): Promise<void>;
+  /**
+   * Asks the tracker to resign and makes this peer start an election. Resolves when the election
+   * has started. Rejects with the code `not_a_voter` if this peer cannot vote.
+   */
+  election(): Promise<void>;
   /**
    * Cancels the download with the given transfer ID and keeps its verified chunks. Returns `false`
    * if there is no such download.

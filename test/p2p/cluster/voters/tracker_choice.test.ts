@@ -132,3 +132,13 @@ until: 600ms
   const winners = lines.filter(({ kind }) => kind === "election.win").map(({ peer }) => peer);
   assert.deepEqual(winners.slice(-3), ["peer-5", "peer-4", "peer-2"]);
 });
+
+test("election() ignores the argument that it receives as a callback", async () => {
+  for (const value of [null, "peer-1", { signal: "SIGTERM" }]) {
+    await using cluster = await start();
+    const peer = cluster.peer(3);
+    await Promise.resolve(value).then(peer.election.bind(peer));
+    await cluster.time.sleep(2_000);
+    assert.equal(cluster.winners.length, 1);
+  }
+});
