@@ -6,7 +6,7 @@ import process from "node:process";
 import { DEFAULT_PEERS, MAX_PEERS } from "../../p2p/cluster/targets.ts";
 import { runFolderName, RUNS_FOLDER } from "../../lab/run_folder/layout.ts";
 import { Command, InvalidArgumentError, Option } from "commander";
-import type { ClusterOptions, ClusterSettings } from "../../p2p/cluster/api.ts";
+import type { ClusterOptions } from "../../p2p/cluster/api.ts";
 import {
   CLUSTER_PROFILES,
   isUnsafeVoting,
@@ -367,7 +367,7 @@ const ELECTION_SETTINGS = [
 ] as const;
 
 /** Returns the election settings, so that a simulation can recreate the cluster. */
-export function toClusterPlan(settings: ClusterSettings): ClusterPlan {
+export function toClusterPlan(settings: ClusterOptions): ClusterPlan {
   return Object.fromEntries(
     ELECTION_SETTINGS.flatMap((name) =>
       settings[name] === undefined ? [] : [[name, settings[name]]]

@@ -1,6 +1,6 @@
 // Converts `--policy` and `--param` of `troupe up` to cluster options.
 
-import type { ClusterSettings } from "../../p2p/cluster/api.ts";
+import type { ClusterOptions } from "../../p2p/cluster/api.ts";
 import { UsageError } from "../errors.ts";
 import { resolveUserPath } from "../paths.ts";
 
@@ -14,7 +14,7 @@ export interface PolicyOptions {
 export async function resolvePolicyOptions(
   { policy, param = [] }: PolicyOptions,
   cwd: string,
-): Promise<Pick<ClusterSettings, "policy" | "params">> {
+): Promise<Pick<ClusterOptions, "policy" | "params">> {
   if (policy === undefined) {
     if (param.length === 0) return {};
     throw new UsageError("--param has no effect without --policy");

@@ -24,7 +24,7 @@ import type {
 export function createCluster(options: SimulatedClusterOptions): Promise<SimulatedCluster>;
 /** Starts a cluster on a runtime that is chosen at run time, such as in a test of both runtimes. */
 export function createCluster(
-  options: ClusterSettings & Pick<ClusterOptions, "files"> & {
+  options: ClusterSettings & Pick<ClusterOptions, "files" | "policy" | "params"> & {
     readonly runtime: "threads" | "simulation";
   },
 ): Promise<Cluster>;
