@@ -1,13 +1,9 @@
 scenario: download time by interval between arrivals
 teaches: Peers that stay after their download make the swarm faster for everyone who arrives later.
 # Only peer-1 votes, so the cluster keeps its quorum when the other peers leave.
-cluster:
-  peers: 10
-  voters: 1
-  profile: wan
-  latency: 5ms..15ms
-  lines:
-    - { up: 1MiB/s }
+cluster: { peers: 10, voters: 1, profile: wan, latency: 5ms..15ms }
+faults:
+  - { at: 0s, do: bandwidth, who: all, up: 1MiB/s }
 work:
   - { at: 0s, do: add-file, who: 1, file: film.bin, size: 4MiB }
   - at: 1s

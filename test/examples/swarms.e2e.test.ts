@@ -76,11 +76,13 @@ test("the arrivals' experiment prints the mean time from an arrival to the file"
 });
 
 test("the latency experiment prints the time of its download", async () => {
-  const rows = await runMatrix("latency.yaml", "cluster.latency", ["1ms", "100ms"]);
+  // The package ships this file, so users' commands depend on the path of its rate.
+  const rate = ["--set", "faults.0.up=2MiB/s"];
+  const rows = await runMatrix("latency.yaml", "cluster.latency", ["1ms", "100ms"], ...rate);
   for (const { value, printed, events } of rows) {
     const [time, ...others] = downloadTimes(events, 5_000);
     assert.deepEqual(others, []);
     assertFigure(printed[0], time, [parseInt(value), parseInt(value)]);
-    assert.ok(time >= 4_000, `${time} ms for 16 MiB at 4 MiB/s`);
+    assert.ok(time >= 8_000, `${time} ms for 16 MiB at 2 MiB/s`);
   }
 });
