@@ -10,6 +10,7 @@ import { FaultError } from "./resolve_fault.ts";
 import type { FaultInjector } from "../subject.ts";
 import { lastFaultAt } from "../../results/run_result.ts";
 import type { Caveat } from "../notes/run_notes.ts";
+import { describeSkipped } from "../notes/target_caveats.ts";
 import type { Recorder } from "../recorder.ts";
 import type { FiredFault } from "../../results/run_result.ts";
 
@@ -111,6 +112,9 @@ export class FaultRunner implements HeldDown {
       const { caveats = [], ...resolved } = injector.resolve(fault, event, random);
       Object.assign(fired, resolved);
       for (const caveat of caveats) this.#options.onCaveat(fired, caveat);
+      // The scenario itself states that a permanently crashed target is down.
+      const missed = resolved.skipped?.filter((peer) => !this.dead.has(peer)) ?? [];
+      if (missed.length > 0) this.#options.onCaveat(fired, describeSkipped(missed));
       recorder.note(at, "lab.fault", { ...fired });
       ending = injector.inject({ ...resolved, signal: undoing.signal }, this);
     } catch (error) {

@@ -74,7 +74,7 @@ function* findClockReset(fault: FiredFault, outcome: Outcome): Iterable<Caveat> 
 function* findIdleSlowdown(fault: FiredFault, { schedule, result }: Outcome): Iterable<Caveat> {
   const isShort = Number(fault.with["ms"]) < timersOf(schedule.cluster).heartbeat;
   if (result.mode !== "sim" || !isShort) return;
-  const text = "delayed only events that closely followed another, because a simulated peer is " +
+  const text = "did not delay events that reached an idle peer, because a simulated peer is " +
     'busy after each event. To delay every message, use a "link" fault with "delay".';
   yield { kind: "idle-slowdown", text };
 }
@@ -108,7 +108,7 @@ function* findRemovedLine(fault: FiredFault, { schedule, result }: Outcome): Ite
   yield { kind: "removed-line", text: `was also ended by an "undo" of all faults. ${remedy}` };
 }
 
-/** Finds a time limit that passed only because it did not start before `until`. */
+/** Finds a time limit that did not start before `until`, and that an earlier duration exceeded. */
 function* findSuspendedLimits(fault: FiredFault, { schedule, result }: Outcome): Iterable<Caveat> {
   if (!result.undone.includes(fault.id) || (fault.for !== undefined && fault.at >= SETUP_MS)) {
     return;
@@ -118,10 +118,10 @@ function* findSuspendedLimits(fault: FiredFault, { schedule, result }: Outcome):
     if (measurement === undefined || !hasPassed(check, result)) continue;
     const ms = result.stats.samples?.[measurement]?.values.find((value) => value > within);
     if (ms === undefined) continue;
-    const remedy = fault.verb === "bandwidth" ? "Use cluster.lines" : 'End the fault with "for"';
-    const text = `lasted to "until", so the limit of ${within} ms for "${check}" did not apply ` +
-      `to a ${measurement} of ${Math.round(ms)} ms. ${remedy}, or limit ${measurement}.max in ` +
-      "expect.stats.";
+    const remedy = fault.verb === "bandwidth" ? "Use cluster.lines, or limit" : "Limit";
+    const text = `lasted to "until", so the limit of ${within} ms for "${check}" started only ` +
+      `then. The limit did not apply to a ${measurement} of ${Math.round(ms)} ms. ` +
+      `${remedy} ${measurement}.max in expect.stats.`;
     yield { kind: `suspended-${check}`, text };
   }
 }

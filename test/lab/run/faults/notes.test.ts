@@ -101,6 +101,12 @@ const NOTED: readonly (readonly [...Case, note: RegExp])[] = [
     /did not apply to a failover/,
   ],
   [
+    "a failover during another fault, which only a threshold can limit",
+    ["at: 0s, do: link, delay: 1ms", "at: 100ms, do: crash, who: all, for: 1s"],
+    "expect: { eventually: { agreed: 1s } }",
+    /a failover of \d+ ms. Limit failover.max in expect.stats.$/,
+  ],
+  [
     "a download without files left",
     [],
     work("at: every 500ms, do: download, who: 2"),
@@ -131,6 +137,11 @@ const ORDINARY: readonly Case[] = [
   ],
   ["a delay between all threads", ["at: 0s, do: link, who: all, delay: 1ms"], NEIGHBORS],
   ["a crash of all peers", ["at: 0s, do: crash, who: all, for: 500ms"], ""],
+  [
+    "a crash of all peers after a permanent crash",
+    ["at: 0s, do: crash, who: 2, stay: true", "at: 500ms, do: crash, who: all, for: 500ms"],
+    "",
+  ],
   ["a fault that lowers a rate", [line("2KiB/s"), line("1KiB/s")], PAIR],
   ["a download by all peers", [], work("at: 0s, do: download, who: all, file: peer-1-1.bin")],
   ["a removal on all peers", [], work("at: 0s, do: remove-file, who: all, file: peer-1-1.bin")],
