@@ -1,32 +1,19 @@
 // A bounded collection of tombstones (records of deleted files). It keeps the latest tombstone for
 // each combination of file name and shared folder.
 
-import { groupBy } from "../../../actors/util/group_by.ts";
 import { LargeMap } from "../../../actors/util/large_collections.ts";
 import { DAY_MS, MAX_TOMBSTONES, TOMBSTONE_RETENTION_MS } from "../limits.ts";
+import { EvictionOrder } from "./eviction_order.ts";
 import { isSameShare, type Origin, type Tombstone, tombstoneCovers } from "./record.ts";
 
 /** The number of tombstones that are evicted together when the collection is full. */
 const EVICTION_BATCH = 500;
-/** This many of each shared folder's latest tombstones are evicted last. */
-const RESERVED_PER_SHARE = 1_000;
 
 const NONE: readonly Tombstone[] = [];
 
 /** Returns whether a tombstone is past its retention period at the wall-clock time `now`. */
 export function isExpired({ deletedAt }: Tombstone, now: number): boolean {
   return now - deletedAt > TOMBSTONE_RETENTION_MS;
-}
-
-/**
- * Sorts by the time of deletion, because a new tracker receives the longest history last. The reserve
- * protects a quiet shared folder from a busy folder, and from another owner's wrong clock.
- */
-function sortForEviction(tombstones: Iterable<Tombstone>): Tombstone[] {
-  const byAge = [...tombstones].sort((a, b) => a.deletedAt - b.deletedAt);
-  const shares = [...groupBy(byAge, ({ origin }) => origin.by).values()];
-  const reserved = new Set(shares.flatMap((share) => share.slice(-RESERVED_PER_SHARE)));
-  return byAge.filter((each) => !reserved.has(each)).concat([...reserved]);
 }
 
 /** Holds up to {@linkcode MAX_TOMBSTONES} tombstones, and evicts the oldest deletions first. */
@@ -36,6 +23,8 @@ export class TombstoneSet {
   readonly #onEvicted: ((name: string) => void) | undefined;
   /** The day, counted from the Unix epoch, on which expired tombstones were last evicted. */
   #expiredOn: number | undefined;
+  /** Created when the set is full, which most sets never are. */
+  #order: EvictionOrder | undefined;
 
   /** @param onEvicted called with the name of each tombstone that expires or makes room */
   constructor(onEvicted?: (name: string) => void) {
@@ -65,6 +54,7 @@ export class TombstoneSet {
     if (this.#all.size >= MAX_TOMBSTONES) this.#evict();
     this.#byName.set(name, [...this.get(name), tombstone]);
     this.#all.add(tombstone);
+    this.#order?.onAdded(tombstone);
     return true;
   }
 
@@ -88,7 +78,8 @@ export class TombstoneSet {
     const others = this.get(name).filter((other) => other !== tombstone);
     if (others.length > 0) this.#byName.set(name, others);
     else this.#byName.delete(name);
-    this.#all.delete(tombstone);
+    if (this.#all.delete(tombstone)) this.#order?.onDeleted(tombstone);
+    if (this.#order?.isOutdated) this.#order = undefined;
   }
 
   /**
@@ -109,8 +100,8 @@ export class TombstoneSet {
   }
 
   #evict(): void {
-    for (const oldest of sortForEviction(this.#all)) {
-      if (this.#all.size <= MAX_TOMBSTONES - EVICTION_BATCH) return;
+    this.#order ??= new EvictionOrder(this.#all);
+    for (const oldest of this.#order.take(EVICTION_BATCH)) {
       this.delete(oldest);
       this.#onEvicted?.(oldest.name);
     }

@@ -34,3 +34,35 @@ test("a flood of deletions does not evict the earlier deletions of a quiet folde
   const quiet = { by: "quiet", count: 1_000, deletedAt: 1 };
   assert.deepEqual(listLosers(quiet, { by: "busy", count: 100_000, deletedAt: 2 }), ["busy"]);
 });
+
+test("a full TombstoneSet does not examine all tombstones for each eviction", () => {
+  const set = new TombstoneSet();
+  let reads = 0;
+  class Counted {
+    name: string;
+    origin: { by: string; n: number };
+    constructor(n: number) {
+      this.name = `file-${n}`;
+      this.origin = { by: "folder", n };
+    }
+    get deletedAt(): number {
+      reads++;
+      return this.origin.n;
+    }
+  }
+  for (let n = 0; n < MAX_TOMBSTONES + 5_000; n++) set.add(new Counted(n));
+  assert.deepEqual([set.get("file-4999").length, set.get("file-5000").length], [0, 1]);
+  assert.ok(reads < 3 * MAX_TOMBSTONES, `${reads} reads`);
+});
+
+test("repeated deletions of one name do not use up a quiet folder's reserve", () => {
+  const set = new TombstoneSet();
+  let n = 0;
+  const add = (by, name) => set.add({ name, origin: { by, n: ++n }, deletedAt: n });
+  add("quiet", "letter");
+  for (let i = 0; i < MAX_TOMBSTONES; i++) add("busy", `file-${n}`);
+  for (let i = 0; i < 2_000; i++) add("quiet", "lock");
+  for (let i = 0; i < 1_000; i++) add("busy", `file-${n}`);
+  assert.equal(set.get("letter").length, 1);
+  assert.ok(set.size <= MAX_TOMBSTONES);
+});
