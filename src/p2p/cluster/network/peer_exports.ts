@@ -193,7 +193,7 @@ export const PEER_EXPORT_POLICY: ExportPolicy = {
     queued: { args: nothing, answer: z.boolean(), whileReceiving: true },
     uploadState: {
       args: nothing,
-      answer: z.union([z.boolean(), z.literal("sending")]),
+      answer: z.union([z.boolean(), z.enum(["sending", "reading"])]),
       whileReceiving: "sending",
     },
     prioritize: { args: z.tuple([id, z.number()]) },

@@ -39,11 +39,12 @@ const BUSY_ERROR_CODES: readonly string[] = [
  * What a holder has last shown about a request:
  *
  * - `queued`: the request waits in its upload queue
+ * - `reading`: the request waits for its disk, which may be slow or hung
  * - `sending`: a reply is in transit
  * - `working`: it still handles requests, and no other holder has all chunks
  * - `silent`: it ignores probes that another holder answers
  */
-export type Sign = "queued" | "sending" | "working" | "silent" | "none";
+export type Sign = "queued" | "reading" | "sending" | "working" | "silent" | "none";
 
 /** `replace` means that the request stays open, and that an idle holder may be asked as well. */
 export type Verdict = "wait" | "replace" | "drop";
@@ -132,8 +133,8 @@ export class HolderHealth {
       // Asking about the queue each time would add to a slow holder's backlog.
       sign = sign === "working" ? "none" : await this.checkQueue();
       if (sign === "queued") policy?.onOverdueInQueue(this.#id);
+      if (sign === "none" || sign === "reading") onOverdue?.();
       if (sign === "none") {
-        onOverdue?.();
         const hasAlternative = this.#swarm.membersExcept(this.#id).some(({ lacks }) =>
           lacks.size === 0
         );
@@ -190,10 +191,11 @@ export class HolderHealth {
     const ask = (): Promise<unknown> =>
       withExtendableTimeout(clock, timeoutMs, this.#swarm.signal, late, send);
     const reply = await this.query(ask).catch(() => false);
-    if (reply === true) this.#queuedUntil = since;
+    if (reply === true || reply === "reading") this.#queuedUntil = since;
     this.nextCheckAt = clock.now() + intervalMs;
     this.#swarm.wake();
-    return reply === true ? "queued" : reply === "sending" ? "sending" : "none";
+    if (reply === "sending" || reply === "reading") return reply;
+    return reply === true ? "queued" : "none";
   }
 
   recordChunk(): void {

@@ -27,17 +27,25 @@ async function start(files, overrides = {}) {
   return { machines, nas, laptop, [Symbol.dispose]: () => machines[Symbol.dispose]() };
 }
 
-for (const switchHolders of [true, false]) {
-  test(`download() ${switchHolders ? "switches" : "fails"} if a remote holder's disk hangs`, async () => {
-    using network = await start(createFiles(2 * MIB, 1));
-    const { machines, nas, laptop } = network;
-    let outcome;
-    laptop.peer(1).download(FILM, { holder: "nas-1", switchHolders })
-      .then(({ from }) => outcome = Object.keys(from), ({ code }) => outcome = code);
-    await machines.advance(700);
-    nas.backend.disk("nas-1").change({ slow: 1e9 });
-    await machines.advance(switchHolders ? 20_000 : 60_000);
-    assert.deepEqual(outcome, switchHolders ? ["nas-1", "desk-1"] : "incomplete");
+test("download() switches if a remote holder's disk hangs", async () => {
+  using network = await start(createFiles(2 * MIB, 1));
+  const { machines, nas, laptop } = network;
+  let outcome;
+  laptop.peer(1).download(FILM, { holder: "nas-1", switchHolders: true })
+    .then(({ from }) => outcome = Object.keys(from), ({ code }) => outcome = code);
+  await machines.advance(700);
+  nas.backend.disk("nas-1").change({ slow: 1e9 });
+  await machines.advance(20_000);
+  assert.deepEqual(outcome, ["nas-1", "desk-1"]);
+});
+
+// A downloader of 0.7.0 calls only `queued()`.
+for (const [method, overrides] of [["uploadState", {}], ["queued", { uploadState: undefined }]]) {
+  test(`${method}() keeps a download waiting for its only holder's slow disk`, async () => {
+    using network = await start(createFiles(MIB / 2, 1), overrides);
+    network.nas.backend.disk("nas-1").change({ slow: 20_000 });
+    const { from } = await network.laptop.peer(1).download(FILM, { holder: "nas-1" });
+    assert.deepEqual(Object.keys(from), ["nas-1"]);
   });
 }
 
