@@ -127,3 +127,25 @@ test("a disconnect delivers the tells that their sender's reply has overtaken", 
   await second[Symbol.asyncDispose]();
   await eventually("all tells", () => heard === 300);
 });
+
+// The main thread may be busy by the time that the gateway asks for them.
+test("a disconnect sends the main thread's held tells without the gateway's request", async () => {
+  await using north = await createSystem();
+  await using south = await createSystem({ faults: true });
+  let heard = 0;
+  const log = actor(() => ({ say: (text: string) => void (heard += Number(text === "line")) }));
+  await north.spawn(log, undefined, { name: "chat.north" });
+  const options = { ...common, machine: "north", placement: "local" } as const;
+  await using first = await connectMachines(north, options);
+  const second = await connectMachines(south, { ...common, join: first.place.addresses });
+  const proxy = await south.registry.waitFor<Chat>("chat.north", { timeout: 60_000 });
+  await using pause = south.faults.pause(proxy);
+  await assert.rejects(proxy.with({ timeout: 100 }).ask.say("probe"), { code: "timeout" });
+  for (let i = 0; i < 300; i++) proxy.tell.say("line");
+  const sent = proxy.with({ timeout: 5_000 }).ready();
+  const disconnected = second[Symbol.asyncDispose]();
+  await sent;
+  await pause.undo();
+  await disconnected;
+  await eventually("all tells", () => heard === 300);
+});
