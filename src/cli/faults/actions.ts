@@ -144,7 +144,7 @@ export async function injectFault(
   );
   const { defaultTarget, impact } = FAULT_ROWS[parsed.verb];
   const who = impact === "demote" ? "tracker" : defaultPeer;
-  // Imported lazily, because no other fault command needs the scenario writer.
+  // Imported lazily, because most fault commands do not need the scenario writer.
   const { untimedFaultToFile } = await import("../../lab/scenario/to_file.ts");
   const { peers, notes } = await faultCommands.carryOut(
     untimedFaultToFile({ ...(defaultTarget === undefined && { who }), ...parsed }),
@@ -188,8 +188,16 @@ export async function changeLink(
   fault: LinkFault,
   { forMs }: FaultDuration,
 ): Promise<CommandReport> {
-  await faultCommands.link(from, to, fault, { forMs });
-  const { only: _only, ...effects } = fault;
+  const { only, ...effects } = fault;
+  if (only === undefined) await faultCommands.link(from, to, fault, { forMs });
+  else {
+    // A cluster of 0.7.0 rejects `only` in this form, but its `link()` would affect all messages.
+    const { untimedFaultToFile } = await import("../../lab/scenario/to_file.ts");
+    const duration = forMs === undefined ? {} : { for: forMs };
+    await faultCommands.carryOut(
+      untimedFaultToFile({ verb: "link", who: from, with: { ...fault, to }, ...duration }),
+    );
+  }
   const isIdle = from === to || Object.values(effects).every((detail) => !detail);
   const changed = isIdle ? "is unchanged" : `is now faulty${durationSuffix(forMs)}`;
   const text = `the link from ${from} to ${to} ${changed}`;
