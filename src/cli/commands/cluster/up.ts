@@ -168,11 +168,13 @@ async function runInForeground(
    * has been printed, and the variable is `undefined` from then on.
    */
   let startupEvents: SystemEvent[] | undefined = [];
-  // The first election can finish before the control socket opens and takes over this feed.
+  // The first election can finish before the control socket opens and takes over this feed. The
+  // start's other events are left out, because scripts take a `peer.up` event for a restart.
   const feed = new EventFeed();
   let isFeedHandedOver = false;
   const onEvent = (event: SystemEvent): void => {
-    if (!isFeedHandedOver) feed.add(event);
+    const isOfElection = /^(election\.|peer\.role$)/.test(event.kind);
+    if (isOfElection && !isFeedHandedOver) feed.add(event);
     if (/^files\.|^file\.refused/.test(event.kind)) startupEvents?.push(event);
     // Print network events during startup immediately. Problems are printed even with --quiet.
     const narration = startupEvents && /^(network\.|machine\.up)/.test(event.kind)
