@@ -56,6 +56,27 @@ describe("the trace of a running cluster", () => {
     assert.deepEqual(at(25), [["done", 100, ["peer-1"]]]);
   });
 
+  it("ends a download when its peer exits, but not a later download or another peer's", () => {
+    const file = { name: "a.txt", size: 100, done: 40, rate: 7 };
+    const lines = new LiveTraceBuilder(PEERS, 0).convert([
+      happens(10, "download.progress", { ...file, peer: "peer-2", id: "d1" }),
+      happens(11, "download.progress", { ...file, peer: "peer-3", id: "d2" }),
+      happens(20, "peer.down", { peer: "peer-2" }),
+      happens(30, "download.progress", { ...file, peer: "peer-2", id: "d3" }),
+    ]);
+    const at = (t: number) => downloadsAt(lines, t).map(({ id, state }) => `${id} ${state}`);
+    assert.deepEqual(at(15), ["d2 under way", "d1 under way"]);
+    assert.deepEqual(at(35), ["d3 under way", "d2 under way", "d1 failed"]);
+  });
+
+  it("reports the error message of a failed download", () => {
+    const error = { name: "DownloadAbortedError", code: "aborted", message: "it was cancelled" };
+    const lines = new LiveTraceBuilder(PEERS, 0).convert([
+      happens(10, "download.failed", { peer: "peer-2", id: "d1", name: "a.txt", error }),
+    ]);
+    assert.equal(downloadsAt(lines, 20)[0]?.why, "it was cancelled");
+  });
+
   it("includes remote peers, and marks them down when their machine goes down", () => {
     const lines = new LiveTraceBuilder(PEERS, 0);
     const hall = { peer: "hall-1", machine: "hall" };

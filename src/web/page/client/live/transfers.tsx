@@ -38,19 +38,29 @@ function DownloadList(
   { downloads, source }: { readonly downloads: readonly Download[]; readonly source: LiveSource },
 ): JSX.Element {
   // Downloads that run at the same time must not swap places with every progress event.
-  const sorted = downloads.toSorted((a, b) => compareNatural(keyOf(a), keyOf(b)));
+  const active = downloads.filter(({ state }) => state === "under way")
+    .sort((a, b) => compareNatural(keyOf(a), keyOf(b)));
+  const ended = downloads.filter(({ state }) => state !== "under way");
   return (
     <ul class="transfers">
-      {sorted.map((one) => (
+      {[...active, ...ended].map((one) => (
         <li key={keyOf(one)}>
           <strong>{printable(one.name)}</strong> <span class="dim">to</span> {one.peer}{" "}
-          <progress value={one.done} max={Math.max(one.size, 1)} aria-label={printable(one.name)} />
-          {" "}
-          {formatBytes(one.done)} <span class="dim">of</span> {formatBytes(one.size)}{" "}
+          {one.state !== "failed" && <Progress download={one} />}{" "}
           <DownloadStatus download={one} source={source} />
         </li>
       ))}
     </ul>
+  );
+}
+
+function Progress({ download }: { readonly download: Download }): JSX.Element {
+  const { name, done, size } = download;
+  return (
+    <>
+      <progress value={done} max={Math.max(size, 1)} aria-label={printable(name)} />{" "}
+      {formatBytes(done)} <span class="dim">of</span> {formatBytes(size)}
+    </>
   );
 }
 
@@ -62,7 +72,7 @@ function DownloadStatus(
   { download, source }: { readonly download: Download; readonly source: LiveSource },
 ): JSX.Element {
   const { state, why, rate, holders, peer, id } = download;
-  if (state === "failed") return <span class="bad">{printable(why ?? "")}</span>;
+  if (state === "failed") return <span class="bad">failed: {printable(why ?? "")}</span>;
   if (state === "done") return <span class="good">done, from {holders.join(", ") || "here"}</span>;
   return (
     <>
