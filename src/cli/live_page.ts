@@ -43,7 +43,11 @@ async function openClusterPage(cluster: RemoteCluster, port: number): Promise<Pa
     import("../web/page/write_live_page.ts"),
   ]);
   const { name, seed, plan } = cluster.info;
-  const html = await livePage({ name, hasPeerSupervisor: plan?.supervisor !== undefined });
+  const html = await livePage({
+    name,
+    hasPeerSupervisor: plan?.supervisor !== undefined,
+    restartsPeers: plan?.restart !== false,
+  });
   return await openLivePage({
     name,
     now: () => cluster.now(),

@@ -4,6 +4,7 @@ import { open, readFile, stat, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { randomFillSync } from "node:crypto";
 import { makeFolder } from "../actors/runtime/threads/disk/make_folder.ts";
+import { BIG_SAMPLE_NAME } from "../web/live/protocol.ts";
 
 /** Each peer gets a unique file, a file common to all, and files that only some peers have. */
 export async function makeSampleFiles(
@@ -53,7 +54,7 @@ export async function makeBigSample(
   number: number,
   machine: string = "peer",
 ): Promise<void> {
-  await writeFile(join(shared, `${machine}-${number}`, "big_sample.txt"), createBigSampleText());
+  await writeFile(join(shared, `${machine}-${number}`, BIG_SAMPLE_NAME), createBigSampleText());
 }
 
 function createBigSampleText(): string {

@@ -2,6 +2,12 @@
 
 import type { PeerView } from "../../p2p/cluster/api.ts";
 
+/**
+ * The sample file that is big enough to show a download's progress. The name sorts after the other
+ * samples, so that it does not change their numbers in the console's search results.
+ */
+export const BIG_SAMPLE_NAME = "very_big.txt";
+
 /** An event of a running cluster, as the web UI receives it. docs/events.md lists the kinds. */
 export interface LiveEvent {
   readonly kind: string;

@@ -8,6 +8,8 @@ export interface LiveStart {
   readonly name: string;
   /** Whether the peers have their own supervisor, which can be crashed. */
   readonly hasPeerSupervisor: boolean;
+  /** Whether crashed peers are restarted automatically. */
+  readonly restartsPeers: boolean;
 }
 
 /** Returns the HTML of the live page for a running cluster. The page needs the cluster's server. */

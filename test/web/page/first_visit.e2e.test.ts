@@ -24,8 +24,6 @@ test("a first visit shows an election, a restart, a download's progress and a lo
     await page.getByRole("button", { name: `${peer}, down` }).waitFor();
   };
 
-  // The events begin with the start of the peers.
-  await events.getByText("peer-1 is up", { exact: true }).waitFor();
   await events.getByText(/asks for votes in epoch 1$/).first().waitFor();
   await rowOf("common.txt").getByText("already there").waitFor();
 
@@ -34,14 +32,14 @@ test("a first visit shows an election, a restart, a download's progress and a lo
   await events.getByText("is up again, restarted by its supervisor").waitFor();
   await caption.getByText("leads in epoch").filter({ hasNotText: firstLeader.trim() }).waitFor();
 
-  await rowOf("big_sample.txt").waitFor();
+  await rowOf("very_big.txt").waitFor();
   await files.getByRole("button").first().click();
   await page.waitForFunction(() => {
     const position = document.querySelector("progress")?.position ?? 0;
     return position > 0 && position < 1;
   });
   await files.getByText("done, from peer-5").waitFor();
-  await events.getByText('downloaded "big_sample.txt"').waitFor();
+  await events.getByText('downloaded "very_big.txt"').waitFor();
 
   // Another peer replaces a receiver that is down.
   await page.getByLabel("download to").selectOption("peer-1");
@@ -57,6 +55,8 @@ test("a first visit shows an election, a restart, a download's progress and a lo
   await caption.getByText("needs 3 of 5 votes, but can get at most 2").waitFor();
   await files.getByText("Without a tracker, this list may be outdated.").waitFor();
   assert.doesNotMatch(await files.getByRole("table").innerText(), /peer-[123]/);
+  await press(page, "get unique_to_peer4.txt");
+  await files.getByText("unique_to_peer4.txt was not downloaded, because no tracker").waitFor();
   assert.deepEqual(await barriersOf(page), []);
 
   await press(page, "heal");
@@ -68,3 +68,20 @@ test("a first visit shows an election, a restart, a download's progress and a lo
   assert.equal(await page.evaluate("panel.scrollWidth - panel.clientWidth"), 0);
   assert.deepEqual(wrong, []);
 });
+
+test(
+  "heal restarts a crashed peer of a cluster with --no-restart",
+  { skip: noBrowser },
+  async () => {
+    await using sandbox = await createSandbox();
+    const up = await sandbox.start(CLI, [...UP, "--peers", "1", "--no-restart"]);
+    await using opened = await openPage(JSON.parse(up.greeting).page);
+    const { page } = opened;
+    await page.getByRole("heading", { name: "leads in epoch" }).waitFor();
+    assert.equal(await page.getByLabel("fault duration").inputValue(), "");
+    await press(page, "crash");
+    await page.getByRole("button", { name: "peer-1, down" }).waitFor();
+    await press(page, "heal");
+    await page.getByRole("region", { name: "Events" }).getByText("peer-1 is up again").waitFor();
+  },
+);

@@ -5,6 +5,7 @@ import { useState } from "preact/hooks";
 import { printable } from "../../../../actors/util/text.ts";
 import { formatBytes } from "../../../../actors/util/units.ts";
 import type { FoundFile } from "../../../../p2p/peer/reports.ts";
+import { BIG_SAMPLE_NAME } from "../../../live/protocol.ts";
 import { leadersAt } from "../../history/frame.ts";
 import { listRunning, rankReceivers } from "../../live/receivers.ts";
 import type { Player } from "../state/player.ts";
@@ -42,7 +43,7 @@ export function Files(
       if (speed === "slow") await slowDownLine(source, peer, size);
       await source.ask("peer.download", { peer, file: fileId, name });
     } catch (error) {
-      setProblem((error as Error).message);
+      setProblem(describeFailure(error as Error, name, peer));
     }
   };
   return (
@@ -77,7 +78,7 @@ export function Files(
           </tr>
         </thead>
         <tbody>
-          {files.slice(0, MAX_LISTED_FILES).map((file) => (
+          {withBigSampleFirst(files).slice(0, MAX_LISTED_FILES).map((file) => (
             <FileRow
               key={`${file.name} ${file.fileId}`}
               file={{ ...file, holders: listRunning(history, file.holders) }}
@@ -93,6 +94,22 @@ export function Files(
       <LatestTransfers source={source} player={player} />
     </>
   );
+}
+
+/** The big sample sorts last by name, where a first visitor would have to scroll to find it. */
+function withBigSampleFirst(files: readonly FoundFile[]): FoundFile[] {
+  const rank = ({ name }: FoundFile): number => name === BIG_SAMPLE_NAME ? 0 : 1;
+  return files.toSorted((a, b) => rank(a) - rank(b));
+}
+
+/** Replaces the messages that name an actor's address or a file ID, which the list does not show. */
+function describeFailure(error: Error & { code?: string }, name: string, peer: string): string {
+  const failure = `${name} was not downloaded`;
+  if (error.code === "noproc") return `${failure}, because ${peer} exited. Click Get to try again.`;
+  if (error.code === "no_tracker") {
+    return `${failure}, because no tracker responded. Try again when ${peer} has a tracker.`;
+  }
+  return error.message;
 }
 
 /** Injects a bandwidth fault that ends when `peer` has had time to receive `bytes`. */

@@ -185,7 +185,7 @@ export class LiveSource implements Source {
 
   /**
    * Calls a method of the cluster's control socket and returns the result. Rejects with the
-   * server's error message. See docs/control_socket.md for the methods.
+   * server's error message and `code`. See docs/control_socket.md for the methods.
    */
   async ask(method: string, params: Readonly<Record<string, unknown>> = {}): Promise<unknown> {
     const body = JSON.stringify({ method, params });
@@ -195,14 +195,17 @@ export class LiveSource implements Source {
     while (answer.later !== undefined) {
       answer = await parseReply(fetch(`answer?number=${answer.later}`));
     }
-    if (answer.error !== undefined) throw new Error(answer.error.message);
+    if (answer.error !== undefined) {
+      const { message, code } = answer.error;
+      throw Object.assign(new Error(message), { code });
+    }
     return answer.result;
   }
 }
 
 interface ControlReply {
   readonly result?: unknown;
-  readonly error?: { readonly message: string };
+  readonly error?: { readonly message: string; readonly code: string };
   readonly later?: number;
 }
 

@@ -9,9 +9,11 @@ import { Follow } from "./follow.ts";
 import { LiveSource } from "./live_source.ts";
 import { Panels } from "./panels.tsx";
 
-const { name, hasPeerSupervisor } = readJson<LiveStart>("start");
+const { name, hasPeerSupervisor, restartsPeers } = readJson<LiveStart>("start");
 const source = new LiveSource(name, hasPeerSupervisor);
 const stage = new PageState(source);
+// A visitor's first crash shows a restart. Without restarts, only a held crash can be healed.
+if (restartsPeers) stage.faultDuration.value = "default";
 const { player } = stage;
 const follow = new Follow(player, source);
 

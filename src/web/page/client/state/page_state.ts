@@ -79,7 +79,7 @@ export class PageState {
   readonly isPresenting: Signal<boolean> = signal(false);
   /** The IDs of the selected peers, which are the targets of the next fault. */
   readonly selectedPeers: Signal<readonly string[]> = signal([]);
-  readonly faultDuration: Signal<FaultDuration>;
+  readonly faultDuration: Signal<FaultDuration> = signal("");
   /** Whether the advanced view shows every fault button, instead of only the common faults. */
   readonly showsAllFaults: Signal<boolean> = signal(false);
   /** The peer index or the message whose details card is open. */
@@ -127,8 +127,6 @@ export class PageState {
     this.spec = signal(source.scenarios?.spec);
     source.scenarios?.onChange((spec) => this.spec.value = spec);
     this.view = signal(isReport || source.scenarios === undefined ? "desk" : "scene");
-    // The page of a running cluster opens in the advanced view, so a first crash happens there.
-    this.faultDuration = signal(source.scenarios === undefined ? "default" : "");
     this.player = new Player(source, first?.t);
     this.player.prefersReducedMotion = matchMedia("(prefers-reduced-motion: reduce)").matches;
     if (first !== undefined) {
