@@ -69,12 +69,12 @@ describe("the trace of a running cluster", () => {
     assert.deepEqual(at(35), ["d3 under way", "d2 under way", "d1 failed"]);
   });
 
-  it("reports the error message of a failed download", () => {
-    const error = { name: "DownloadAbortedError", code: "aborted", message: "it was cancelled" };
+  it("reports the error code of a failed download", () => {
+    const error = { code: "aborted" };
     const lines = new LiveTraceBuilder(PEERS, 0).convert([
       happens(10, "download.failed", { peer: "peer-2", id: "d1", name: "a.txt", error }),
     ]);
-    assert.equal(downloadsAt(lines, 20)[0]?.why, "it was cancelled");
+    assert.equal(downloadsAt(lines, 20)[0]?.why, "aborted");
   });
 
   it("includes remote peers, and marks them down when their machine goes down", () => {
