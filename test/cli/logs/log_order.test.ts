@@ -3,6 +3,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { takeLast } from "../../../src/cli/commands/cluster/logs.ts";
 import { mergeLogs, Tail } from "../../../src/cli/logs/files.ts";
+import { RepeatedEvents } from "../../../src/cli/logs/repeated_events.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 
 test("long logs are merged in time order, including lines that were written late", async () => {
@@ -23,6 +24,24 @@ test("long logs are merged in time order, including lines that were written late
   for (const { tail } of logs) tail[Symbol.dispose]();
   assert.equal(times.length, peers.length * COUNT);
   assert.equal(times.findIndex((at, i) => at < (times[i - 1] ?? 0)), -1);
+});
+
+test("an event of two peers appears once, even if one log is written later", async () => {
+  await using dir = await tempDir();
+  const peers = ["peer-1", "peer-2"];
+  const kinds = ["fault.injected", "fault.ended"];
+  const lines = kinds.map((kind, atMs) =>
+    JSON.stringify({ v: 1, time: new Date(atMs).toISOString(), atMs, kind, peers })
+  );
+  const logs = peers.map((peer) => ({ peer, tail: new Tail(join(dir.path, `${peer}.log`)) }));
+  const events = new RepeatedEvents();
+  const shown = [];
+  for (const peer of peers) {
+    await dir.write(`${peer}.log`, `${lines.join("\n")}\n`);
+    shown.push(...[...mergeLogs(logs)].filter((line) => !events.add(line)));
+  }
+  for (const { tail } of logs) tail[Symbol.dispose]();
+  assert.deepEqual(shown.map(({ kind }) => kind), kinds);
 });
 
 test("takeLast() handles a long log for any count, including the 0 of logs -f -n 0", () => {

@@ -17,6 +17,7 @@ import {
   TrackerChanges,
 } from "../../logs/log_line.ts";
 import { mergeLogs, openLogSource, Tail, watchFolder } from "../../logs/files.ts";
+import { RepeatedEvents } from "../../logs/repeated_events.ts";
 import { integerParser } from "../../parser/parse_options.ts";
 import type { Style } from "../../io.ts";
 import { exactTime } from "../../../actors/observer/time_of_day.ts";
@@ -112,14 +113,11 @@ async function runLogs(parsed: unknown, context: CommandContext): Promise<number
   );
   const [changes, faults] = [new TrackerChanges(), new FaultDescriptions()];
   const roles = new RepeatedRoles();
-  let last: LogLine | undefined;
+  const events = new RepeatedEvents();
   /** Yields the new lines of all logs in time order, annotated and filtered by the options. */
   function* readNewLines(): Generator<LogLine> {
     for (const line of mergeLogs(tails)) {
-      // An event that concerns several peers appears in each of their logs, so print it only once.
-      const isRepeated = line.raw === last?.raw && line.peer !== last.peer;
-      last = line;
-      if (isRepeated) continue;
+      if (events.add(line)) continue;
       // Annotate before filtering. An annotation, such as the vote count of a new tracker, is built
       // from earlier lines, and the filter may hide those lines.
       const annotated = { ...line, more: changes.add(line), fault: faults.add(line) };
