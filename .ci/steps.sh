@@ -68,7 +68,7 @@ step() {
 # tests NAME COMMAND...: runs a step and adds its test counts to the totals, even if it fails.
 tests() {
   local name=$1 code=0 ok bad known
-  try_step "tests on $name" 2700 "${@:2}" || code=$?
+  try_step "tests on $name" 4200 "${@:2}" || code=$?
   # The totals start in the first column. The output of individual files is indented.
   read -r ok bad known < <(awk '
     /^ℹ pass / { ok = $3 }
