@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, type ActorRef, child, createSystem, supervisor } from "../../src/actor.ts";
 import { simulate } from "../../src/testing.ts";
+import { costly } from "../support/costly.ts";
 
 /** A thread of its own would end with the actor, and take all others with it. */
 const LOCAL = { placement: "local" } as const;
@@ -72,7 +73,7 @@ async function feed(sink: ActorRef<{ take(): void }>, messages: number) {
 }
 
 for (const sender of ["an actor", "code outside actors"]) {
-  test(`ready() makes ${sender} wait for a slow receiver`, async () => {
+  costly.test(`ready() makes ${sender} wait for a slow receiver`, async () => {
     const [messages, capacity, handlingMs] = [1_000, 100, 20];
     await using world = await simulate({ seed: 4 });
     let handled = 0;

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, child, type ProtocolOf, StoreError, supervisor } from "../../src/actor.ts";
 import { constant, everyCrash, everySeed, simulate, type TestWorld } from "../../src/testing.ts";
+import { costly } from "../support/costly.ts";
 
 const PATH = "/data/counters/count.json";
 
@@ -34,7 +35,7 @@ async function read(world: TestWorld): Promise<number> {
   return await ask.get().catch(() => ask.get()).catch(() => ask.get());
 }
 
-test("no crash loses an acknowledged write or leaves a partial one", async () => {
+costly.test("no crash loses an acknowledged write or leaves a partial one", async () => {
   const moments = await everyCrash("c", async (world) => {
     const { ask } = world.registry.via<ProtocolOf<typeof counter>>("c");
     let before = 0;
@@ -51,7 +52,7 @@ test("no crash loses an acknowledged write or leaves a partial one", async () =>
   assert.ok(moments > 20, `${moments} moments`);
 });
 
-test("a value that was read after a kill survives a later power failure", async () => {
+costly.test("a value that was read after a kill survives a later power failure", async () => {
   await everySeed(60, async (world) => {
     const first = await world.spawn(counter, undefined, { name: "c", placement: "local" });
     world.world.disk("c").change({ latency: constant(1) });

@@ -4,6 +4,7 @@ import { failureSignature } from "../../src/actors/simulation/search/shrinking.t
 import { actor, child, fromModule, keyed, supervisor } from "../../src/mod.ts";
 import { simulate } from "../../src/testing.ts";
 import { simulatedStorage } from "../keys/replicas/simulated.ts";
+import { costly } from "../support/costly.ts";
 import { fixture } from "./runtime/support.ts";
 
 const shop = fromModule(fixture("shop.ts"));
@@ -25,7 +26,7 @@ for (const placement of ["local", "thread"] as const) {
 }
 
 for (const replicas of [0, 3]) {
-  test(`deadlock names every key in the cycle (${replicas} replicas)`, async () => {
+  costly.test(`deadlock names every key in the cycle (${replicas} replicas)`, async () => {
     const storage = replicas > 0 && { storage: simulatedStorage(replicas) };
     const root = supervisor({}, [keyed({ name: "shop", start: shop, ...storage })]);
     await using world = await simulate({ seed: 1, root });

@@ -4,6 +4,7 @@ import { readdir } from "node:fs/promises";
 import { test } from "node:test";
 import { RUNTIME } from "../../src/actor.ts";
 import { ROOT } from "../docs/troupe.ts";
+import { costly } from "./costly.ts";
 
 const LIB = new URL("dist/lib/", ROOT);
 
@@ -11,14 +12,18 @@ const LIB = new URL("dist/lib/", ROOT);
  * Threads identify errors by class name. A bundler renames a class if two classes in one file have
  * the same name.
  */
-test("bundling preserves the names of error classes", { skip: RUNTIME === "deno" }, async () => {
-  const parts = (await readdir(LIB)).filter((file) => /^part-.*\.js$/.test(file));
-  const classes = (await Promise.all(parts.map((file) => import(new URL(file, LIB).href))))
-    .flatMap((part) => Object.entries(part as object))
-    .filter(([, value]) => value?.prototype instanceof Error);
-  assert.ok(classes.length > 50, `${classes.length} classes`);
-  for (const [place, { name }] of classes) assert.equal(name, place.split(" ").at(-1));
-});
+costly.test(
+  "bundling preserves the names of error classes",
+  { skip: RUNTIME === "deno" },
+  async () => {
+    const parts = (await readdir(LIB)).filter((file) => /^part-.*\.js$/.test(file));
+    const classes = (await Promise.all(parts.map((file) => import(new URL(file, LIB).href))))
+      .flatMap((part) => Object.entries(part as object))
+      .filter(([, value]) => value?.prototype instanceof Error);
+    assert.ok(classes.length > 50, `${classes.length} classes`);
+    for (const [place, { name }] of classes) assert.equal(name, place.split(" ").at(-1));
+  },
+);
 
 test(
   "no bundle adds a number to the name of an error class",

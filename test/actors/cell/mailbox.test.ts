@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 
 const recorder = actor((ctx) => {
   const items: number[] = [];
@@ -30,7 +31,7 @@ for (const [overflow, kept] of [["drop_newest", [1, 2]], ["drop_oldest", [3, 4]]
   }
 }
 
-test("drop_oldest returns the credits of the messages that it drops", async () => {
+costly.test("drop_oldest returns the credits of the messages that it drops", async () => {
   await using world = await simulate({ seed: 1 });
   const mailbox = { capacity: 1, overflow: "drop_oldest" } as const;
   const ref = await world.spawn(recorder, undefined, { placement: "thread", mailbox });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { costly } from "../../support/costly.ts";
 import fc from "../../support/fast_check.ts";
 import { transfer } from "../../../src/actor.ts";
 import { decode } from "../../../src/actors/codec/decode.ts";
@@ -58,7 +59,7 @@ const value = fc.array(
   return whole;
 });
 
-test("encode() and decode() copy values exactly as structuredClone does", () => {
+costly.test("encode() and decode() copy values exactly as structuredClone does", () => {
   fc.assert(
     fc.property(value, (sent) => {
       assert.deepEqual(seen(carried(sent)), seen(structuredClone(sent)));

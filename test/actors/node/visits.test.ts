@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { it } from "node:test";
 import { actor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 
 /** Two actors keep sending themselves messages. Returns the order in which they finish. */
 async function race(asyncMessages, syncMessages) {
@@ -22,7 +23,7 @@ async function race(asyncMessages, syncMessages) {
   return finished;
 }
 
-it("an actor with async methods handles several messages in each round of a busy thread", async () => {
+costly.test("an actor with async methods handles several messages in each round of a busy thread", async () => {
   assert.deepEqual(await race(100, 10_000), ["async", "sync"]);
 });
 

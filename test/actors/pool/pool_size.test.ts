@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { costly } from "../../support/costly.ts";
 import { BEGUN, CANCELLED, CONNECTIONS } from "../runtime/fixtures/archivist.ts";
 import { all, archive, HOUR } from "./support.ts";
 
@@ -44,7 +45,7 @@ test("a task that arrives while the last thread is being retired still runs", as
   }
 });
 
-test("an added thread that fails to start degrades the pool until the thread is retired", async (t) => {
+costly.test("an added thread that fails to start degrades the pool until the thread is retired", async (t) => {
   const { world, pool, states } = await archive(t, { minSize: 1, idleTimeout: 60_000 }, 1);
   await Promise.all([pool.ask.fetch(5_000), pool.ask.fetch(5_000)]);
   await world.advance(120_000);

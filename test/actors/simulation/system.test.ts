@@ -20,6 +20,7 @@ import {
   NotReachedError,
   StalledError,
 } from "../../../src/actors/simulation/errors.ts";
+import { costly } from "../../support/costly.ts";
 
 const counter = actor(() => {
   let n = 0;
@@ -284,7 +285,7 @@ describe("a simulation with no events left", () => {
     await system.world.settle({ within: 20_000 });
   });
 
-  it("is distinguished from a livelock", async () => {
+  costly.test("is distinguished from a livelock", async () => {
     const system = await createSystem({ runtime: "simulation", seed: 1, latency: constant(0) });
     const restless = actor((ctx: ActorContext) => ({
       go: () => ctx.selfAs<{ go(): void }>().tell.go(),

@@ -6,6 +6,7 @@ import { actor, child, keyed, supervisor } from "../../../src/actor.ts";
 import { kernelId, MAIN } from "../../../src/actors/ids.ts";
 import { internalsOf } from "../../../src/actors/node/context_impl.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 
 /** Far less than the timeout of an ask, which would also end a stall. */
 const RESTART_MS = 2_500;
@@ -133,7 +134,7 @@ it("a call that has waited for long delays a new ask of the restart by only 100 
   assert.ok(Math.max(...delays) < 150, `${delays}`);
 });
 
-it("rejected calls do not fill the buffer for a restarting name", async () => {
+costly.test("rejected calls do not fill the buffer for a restarting name", async () => {
   await using t = await startRestart([named("hub", defineHub())]);
   const { ask } = t.hub.with({ timeout: 60_000 });
   const outcomes = await Promise.all(Array.from({ length: 1_010 }, () => ask.route("second")));
@@ -141,7 +142,7 @@ it("rejected calls do not fill the buffer for a restarting name", async () => {
   assert.equal(await t.hub.ask.route("second").then(() => t.hub.ask.route("first")), "done");
 });
 
-it("calls that wait for one restart share the search for their waiters", async () => {
+costly.test("calls that wait for one restart share the search for their waiters", async () => {
   const count = 100;
   const hub = actor((ctx) => ({
     async route() {

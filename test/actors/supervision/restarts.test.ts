@@ -4,6 +4,7 @@ import { it } from "node:test";
 import { actor, child, supervisor } from "../../../src/actor.ts";
 import { nodeOf } from "../../../src/actors/ids.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 
 it("the messages that init queues precede the calls that waited for a restart", async () => {
   const start = actor(async (ctx) => {
@@ -75,7 +76,7 @@ it("a child that unlinks its parent in init survives the parent's kill", async (
   assert.equal(await survivor.ask.ping(), "pong");
 });
 
-it("troupe's own notifications to exiting threads are not dead letters", async () => {
+costly.test("troupe's own notifications to exiting threads are not dead letters", async () => {
   const start = actor((ctx) => ({ ping() {}, call: () => ctx.registry.via("a").ask.ping() }));
   const letters = [];
   for (let seed = 1; seed <= 20; seed++) {
@@ -91,7 +92,7 @@ it("troupe's own notifications to exiting threads are not dead letters", async (
   assert.deepEqual(letters, []);
 });
 
-it("a tell by name that follows a crash in another thread reaches the restarted actor", async () => {
+costly.test("a tell by name that follows a crash in another thread reaches the restarted actor", async () => {
   const start = actor(() => {
     let notes = 0;
     return { note: () => ++notes, fail: () => Promise.reject(new Error("a bug")) };

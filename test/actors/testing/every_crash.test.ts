@@ -4,6 +4,7 @@ import type { ActorContext } from "../../../src/actor.ts";
 import { actor } from "../../../src/actor.ts";
 import type { TestWorld } from "../../../src/testing.ts";
 import { CrashFailedError, everyCrash } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 
 /** Its two files must both be there or not. */
 const pair = actor((ctx: ActorContext) => ({
@@ -24,7 +25,7 @@ async function making(world: TestWorld): Promise<void> {
 }
 
 describe("everyCrash()", () => {
-  it("tests every crash point and lists the points that fail", async () => {
+  costly.test("tests every crash point and lists the points that fail", async () => {
     const error = await everyCrash("pair", making).catch((error: unknown) => error);
     assert.ok(error instanceof CrashFailedError, String(error));
     assert.ok(error.crashes.some(({ after }) => after === "disk sync folder"));

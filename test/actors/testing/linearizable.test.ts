@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { costly } from "../../support/costly.ts";
 import fc from "../../support/fast_check.ts";
 import type { Model, Operation } from "../../../src/testing.ts";
 import {
@@ -156,7 +157,7 @@ describe("assertLinearizable()", () => {
     ]);
   });
 
-  it("checks a long history quickly, key by key, if the model has keys", () => {
+  costly.test("checks a long history quickly, key by key, if the model has keys", () => {
     const operations = Array.from({ length: 20_000 }, (_, i) => {
       const key = `key ${i % 100}`;
       return i % 200 < 100

@@ -13,6 +13,7 @@ import {
   register,
   workload,
 } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 
 const op = (name: string, args: unknown[], begin: number, end: number, answer?: unknown) =>
   ({ client: "a", name, args, begin, end, answer }) satisfies Operation;
@@ -51,7 +52,7 @@ describe("everySeed()", () => {
     });
   });
 
-  it("lists in its summary only the failures that no seed exercised", async (t) => {
+  costly.test("lists in its summary only the failures that no seed exercised", async (t) => {
     const print = t.mock.method(console, "error", () => {});
     await everySeed(async (world) => {
       const ref = await world.spawn(actor(() => ({ ping() {} })));

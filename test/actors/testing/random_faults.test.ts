@@ -4,6 +4,7 @@ import type { ActorRef } from "../../../src/actor.ts";
 import { actor, child, keyed, sqliteStorage, supervisor } from "../../../src/actor.ts";
 import type { ScheduledFault, SeedOptions, SeedTest, TestWorld } from "../../../src/testing.ts";
 import { everySeed, SeedFailedError, simulate, uniform } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 import { retryWithoutKey } from "./services/faulty.ts";
 
 interface Echo {
@@ -28,7 +29,7 @@ async function failureOf(search: Promise<void>): Promise<SeedFailedError> {
 }
 
 describe("everySeed() with random faults", () => {
-  it("shrinks a failure to its fault, shows the fault and prints a call that replays it", async () => {
+  costly.test("shrinks a failure to its fault, shows the fault and prints a call that replays it", async () => {
     const { test } = retryWithoutKey(false);
     const latency = uniform(0.05, 0.5);
     const { message, seed, story } = await failureOf(everySeed(test, { faults: true, latency }));
@@ -58,7 +59,7 @@ describe("everySeed() with random faults", () => {
     assert.match(message, /No fault was injected[^]*simulate\(\{ seed: 1 \}\)$/);
   });
 
-  it("injects only the requested kinds, and names the actors that it cannot crash", async (t) => {
+  costly.test("injects only the requested kinds, and names the actors that it cannot crash", async (t) => {
     const print = t.mock.method(console, "error", () => {});
     const summaryOf = async (faults: NonNullable<SeedOptions["faults"]>): Promise<string> => {
       await everySeed(12, async (world) => {
@@ -74,7 +75,7 @@ describe("everySeed() with random faults", () => {
     assert.match(await summaryOf({ neverCrash: ["echo"] }), /: \d+ pause\.\n.*no actor crashed/);
   });
 
-  it("names what never crashed after a message, and spares the keys in neverCrash", async (t) => {
+  costly.test("names what never crashed after a message, and spares the keys in neverCrash", async (t) => {
     const print = t.mock.method(console, "error", () => {});
     const root = supervisor({ intensity: 9 }, [
       child({ id: "unused", name: "unused", start: echo }),
@@ -113,7 +114,7 @@ describe("everySeed() with random faults", () => {
     );
   });
 
-  it("advises a later calm() if a supervised key has had no work before it", async () => {
+  costly.test("advises a later calm() if a supervised key has had no work before it", async () => {
     const keys = keyed({ name: "key", start: echo, storage: sqliteStorage(":memory:") });
     const searchWith = (ms: number) =>
       everySeed(10, async (world) => {
@@ -129,7 +130,7 @@ describe("everySeed() with random faults", () => {
     await searchWith(1_000);
   });
 
-  it("fails if no fault can be injected, or if most seeds are inconclusive", async () => {
+  costly.test("fails if no fault can be injected, or if most seeds are inconclusive", async () => {
     await assert.rejects(everySeed(10, (world) => world.advance(1), { faults: true }), {
       code: "search_inconclusive",
       message: /No fault could be injected/,

@@ -5,6 +5,7 @@ import { runInThisContext } from "node:vm";
 import { actor } from "../../../src/actor.ts";
 import type { SeedOptions, SeedTest } from "../../../src/testing.ts";
 import { everySeed, simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 
 const failureOf = (seeds: number, test: SeedTest, options?: SeedOptions): Promise<string> =>
   everySeed(seeds, test, options).then(() => assert.fail("passed"), ({ message }) => message);
@@ -21,7 +22,7 @@ function reportOf(...calls: (() => unknown)[]): Promise<string> {
 }
 
 describe("ctx.real() in simulation", () => {
-  it("runs overlapping calls one at a time, in an order that the seed determines", async () => {
+  costly.test("runs overlapping calls one at a time, in an order that the seed determines", async () => {
     const orderOf = async (seed: number): Promise<string> => {
       let log = "";
       const write = async (name: string): Promise<void> => {
@@ -45,7 +46,7 @@ describe("ctx.real() in simulation", () => {
     assert.deepEqual([...orders].sort(), ["aabb", "bbaa"]);
   });
 
-  it("says if it reordered an actor's calls, and keeps the order of ordered calls", async () => {
+  costly.test("says if it reordered an actor's calls, and keeps the order of ordered calls", async () => {
     const saving = (ordered: boolean): SeedTest => async (world) => {
       let [effects, results] = ["", ""];
       const saver = actor((ctx) => ({

@@ -4,6 +4,7 @@ import { createRemoteProxy } from "../../../src/cli/control/methods.ts";
 import { changeLink } from "../../../src/cli/faults/actions.ts";
 import { LocalFaultCommands } from "../../../src/cli/faults/fault_commands.ts";
 import { createSimulatedCluster } from "../../../src/p2p/cluster/simulated_cluster.ts";
+import { costly } from "../../support/costly.ts";
 
 const FAULT = { blocked: true, delay: 5, duplication: 0.1, only: ["chunk"] };
 
@@ -19,7 +20,7 @@ test("link with only fails on a cluster that would apply it to all messages", as
   await assert.rejects(changeLink(older, "peer-1", "peer-2", FAULT, {}), /unknown key/);
 });
 
-test("link with only injects the stated fault for the stated time", async () => {
+costly.test("link with only injects the stated fault for the stated time", async () => {
   await using cluster = await createSimulatedCluster({ peers: 3, seed: "1" });
   let injected = {};
   cluster.on("fault.link", ({ data }) => injected = data);

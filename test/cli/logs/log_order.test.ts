@@ -4,9 +4,10 @@ import { test } from "node:test";
 import { takeLast } from "../../../src/cli/commands/cluster/logs.ts";
 import { mergeLogs, Tail } from "../../../src/cli/logs/files.ts";
 import { RepeatedEvents } from "../../../src/cli/logs/repeated_events.ts";
+import { costly } from "../../support/costly.ts";
 import { tempDir } from "../../support/temp_dir.ts";
 
-test("long logs are merged in time order, including lines that were written late", async () => {
+costly.test("long logs are merged in time order, including lines that were written late", async () => {
   await using dir = await tempDir();
   const COUNT = 25_000;
   const peers = ["peer-1", "peer-2", "peer-3"];

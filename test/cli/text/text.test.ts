@@ -14,6 +14,7 @@ import {
   padStart,
   truncateToWidth,
 } from "../../../src/cli/text/columns.ts";
+import { costly } from "../../support/costly.ts";
 
 const MIB = 1024 * 1024;
 
@@ -148,7 +149,7 @@ describe("download progress", () => {
   });
 });
 
-it("formats a table with more rows than a function call has arguments", () => {
+costly.test("formats a table with more rows than a function call has arguments", () => {
   const rows = Array.from({ length: 200_000 }, (_, row) => [String(row), "x"]);
   assert.ok(formatTable(["n", "v"], rows).startsWith("N       V\n0       x\n"));
 });

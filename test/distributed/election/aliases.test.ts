@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { termsOf } from "../../../src/p2p/cluster/options.ts";
 import { resolveOptions, timersOf } from "../../../src/distributed/election/mod.ts";
 import { verify } from "../../../src/lab/model/mod.ts";
+import { costly } from "../../support/costly.ts";
 
 const PEER = { peerId: "p1", uri: "peer://1", electorate: ["p1", "p2", "p3"] };
 
@@ -14,7 +15,7 @@ test("the profile sparse and its alias seed have the same timers", () => {
 });
 
 for (const protocol of ["unsafe-voting", "seed-literal"] as const) {
-  test(`${protocol} requires unsafe, logs a warning and can elect two trackers`, () => {
+  costly.test(`${protocol} requires unsafe, logs a warning and can elect two trackers`, () => {
     assert.throws(() => resolveOptions({ ...PEER, protocol }), { field: "protocol" });
     assert.equal(resolveOptions({ ...PEER, protocol, unsafe: true }).warnings.length, 1);
     assert.equal(verify({ protocol }).verdict, "violated");

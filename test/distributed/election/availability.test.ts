@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { firstRecord, isServing } from "../../../src/distributed/election/mod.ts";
+import { costly } from "../../support/costly.ts";
 import {
   boot,
   bootedPeer,
@@ -35,7 +36,7 @@ test("26: a peer that rejoins after isolation keeps its epoch and does not disru
   assert.equal(network.wins.at(-1)!.epoch, epoch);
 });
 
-test("27, 28: split pre-votes and duelling candidates converge", () => {
+costly.test("27, 28: split pre-votes and duelling candidates converge", () => {
   for (let seed = 1; seed <= 100; seed++) {
     const network = new Network({ peers: 4, seed, latency: [1, 30], disk: [0, 5] });
     network.startAll();
@@ -44,7 +45,7 @@ test("27, 28: split pre-votes and duelling candidates converge", () => {
   }
 });
 
-test("the only peer that can reach all others is elected quickly despite competing requests", () => {
+costly.test("the only peer that can reach all others is elected quickly despite competing requests", () => {
   for (let seed = 1; seed <= 30; seed++) {
     const { network, tracker } = settledNetwork({ peers: 15, seed });
     const middle = network.ids.filter((id) => id !== tracker)[seed % 14]!;

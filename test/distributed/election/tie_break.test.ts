@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { precedes } from "../../../src/distributed/election/mod.ts";
+import { costly } from "../../support/costly.ts";
 import {
   bootedPeer,
   type ByHand,
@@ -196,7 +197,7 @@ test("18: the URI takes precedence over the peer ID in a tie-break", () => {
   assert.deepEqual(traced(b, "cede"), [{ kind: "cede", epoch: 1, to: "c" }]);
 });
 
-test("19: when all time out together the smallest URI wins, in one epoch", () => {
+costly.test("19: when all time out together the smallest URI wins, in one epoch", () => {
   for (const peers of [3, 4, 5, 9, 25, 100]) {
     const network = new Network({ peers, seed: 19, latency: [1, 1], disk: [1, 1] });
     network.startAll();

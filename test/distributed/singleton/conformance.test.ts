@@ -1,6 +1,7 @@
 import { test } from "node:test";
 import { singleton, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 import { type Deploy, testConformance } from "./conformance.ts";
 import { UNUSED_STORE } from "./job.ts";
 
@@ -25,7 +26,7 @@ function simulated(options: object, others: readonly string[]): Deploy {
   };
 }
 
-test("singleton() conforms with the built-in election", (t) =>
+costly.test("singleton() conforms with the built-in election", (t) =>
   testConformance(t, simulated({ voters: MACHINES, folder: "/state" }, MACHINES)));
 
 test("singleton() conforms with the simulated lease store", (t) =>

@@ -14,6 +14,7 @@ import {
 } from "../../../src/mod.ts";
 import { AccessDenied } from "../../../src/distributed/singleton/stores/lease_store.ts";
 import { everySeed, simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 import { jobOf, Journal, UNUSED_STORE } from "./job.ts";
 
 type Job = ProtocolOf<ReturnType<typeof jobOf>>;
@@ -73,7 +74,7 @@ test("a test can wait for the first singleton.elected event in every seed", asyn
   });
 });
 
-test("a failover after a crash takes at most 1.2 times ttl, whenever the crash happens", async () => {
+costly.test("a failover after a crash takes at most 1.2 times ttl, whenever the crash happens", async () => {
   await using t = await start();
   for (let offset = 0; offset < TTL / 10; offset += 17) {
     await t.sim.advance(1_000 + offset);

@@ -9,6 +9,7 @@ import {
   type SystemEvent,
 } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 import { jobOf, Journal } from "./job.ts";
 
 type Job = ProtocolOf<ReturnType<typeof jobOf>>;
@@ -102,7 +103,7 @@ test("a minority runs nothing, and a waiting call times out as not delivered", a
   assert.deepEqual(t.journal.recorded, []);
 });
 
-test("the router rejects calls beyond its limit while there is no instance", async () => {
+costly.test("the router rejects calls beyond its limit while there is no instance", async () => {
   await using t = await start();
   await t.cron.ask.epoch();
   for (const voter of VOTERS) t.world.hang(`cron/${voter}`);
@@ -120,7 +121,7 @@ test("the epoch rises after all voters have crashed", async () => {
   assert.ok(await t.cron.ask.epoch() > 1);
 });
 
-test("a failing instance is retried with a growing delay, while its voter keeps voting", async () => {
+costly.test("a failing instance is retried with a growing delay, while its voter keeps voting", async () => {
   const journal = new Journal();
   journal.failsToStart = true;
   await using t = await start({}, journal);

@@ -4,6 +4,7 @@ import { tracingChannel } from "node:diagnostics_channel";
 import { describe, it } from "node:test";
 import { actor, keyed, sqliteStorage, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 import { openOffice, SETTINGS } from "./open_office.ts";
 
 /** Simulates a key with one job, whose specification `define` returns. */
@@ -41,7 +42,7 @@ async function open(define) {
 }
 
 describe("a transaction of run", () => {
-  it("is rejected if it waits behind the job's abort", async () => {
+  costly.test("is rejected if it waits behind the job's abort", async () => {
     let rejection;
     await using key = await open(({ ctx, sleep, set }) => ({
       async run() {
@@ -136,7 +137,7 @@ describe("a failed attempt", () => {
     assert.equal(await key.statusAfter(10_000), "done");
   });
 
-  it("is not retried at the same time as the jobs of other keys", async () => {
+  costly.test("is not retried at the same time as the jobs of other keys", async () => {
     await using office = await openOffice(SETTINGS["on threads"]);
     for (const key of "abcdef") {
       await office.world.registry.via(`office/${key}`).ask.start({ name: key, failures: 1 });

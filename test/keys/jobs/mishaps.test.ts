@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, keyedStatus, refuse, sqliteStorage } from "../../../src/mod.ts";
 import { MemoryStore } from "../../../src/keys/storage/memory_rows.ts";
+import { costly } from "../../support/costly.ts";
 import { delayAll, storageWith } from "../keeper/fake_storage.ts";
 import { openOffice, SETTINGS } from "./open_office.ts";
 
@@ -114,7 +115,7 @@ test("start() rejects an input that is too deep to be retried after a failure", 
   assert.equal(runs, 2);
 });
 
-test("jobs begin together even if their inputs exceed one read", async () => {
+costly.test("jobs begin together even if their inputs exceed one read", async () => {
   const begun = [];
   const start = actor((ctx) => {
     const job = ctx.job("work", {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { actor, jobQueue, keyed, sqliteStorage, storedKeys, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 import { openOffice, SETTINGS } from "./open_office.ts";
 
 for (const [where, setting] of Object.entries(SETTINGS)) {
@@ -17,7 +18,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       return office;
     }
 
-    it("retries the failed jobs of all keys once, and reports progress", async () => {
+    costly.test("retries the failed jobs of all keys once, and reports progress", async () => {
       const keys = Array.from({ length: 35 }, (_, n) => `k${n}`).sort();
       await using office = await failOnKeys(keys);
       const { stored, steps, world } = office;
@@ -37,7 +38,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(await stored.list({ failed: true }), ["y1"]);
     });
 
-    it("retries a job at once, or discards it, so that the later jobs run", async () => {
+    costly.test("retries a job at once, or discards it, so that the later jobs run", async () => {
       await using office = await openOffice(setting);
       const { ask, logAfter, stored } = office;
       const error = { retryAfter: 86_400_000 };
@@ -61,7 +62,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(await logAfter(2_000), ["done x", "done z"]);
     });
 
-    it("does not retry a running job, and discards it only once", async () => {
+    costly.test("does not retry a running job, and discards it only once", async () => {
       await using office = await openOffice(setting);
       const { ask, logAfter, names, stored } = office;
       await ask.startAll([[{ name: "x", ms: 10_000 }], [{ name: "y" }]]);
@@ -73,7 +74,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual([await logAfter(15_000), names("run")], [["done y"], ["x", "y"]]);
     });
 
-    it("lets a key serve calls while a repair waits for its job", async () => {
+    costly.test("lets a key serve calls while a repair waits for its job", async () => {
       await using office = await openOffice(setting, {}, { shutdown: 20_000 });
       const { ask, logAfter, stored, world } = office;
       await ask.start({ name: "render", ms: 15_000 });

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { costly } from "../../support/costly.ts";
 import { openOffice, SETTINGS } from "./open_office.ts";
 
 for (const [where, setting] of Object.entries(SETTINGS)) {
   const open = (...options) => openOffice(setting, ...options);
 
   describe(`a job ${where}`, () => {
-    it("follows the save, runs beside calls, and leaves nothing stored", async () => {
+    costly.test("follows the save, runs beside calls, and leaves nothing stored", async () => {
       await using office = await open();
       const { ask, stored, logAfter, steps } = office;
       await ask.note("before");
@@ -18,7 +19,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(await stored.list(), ["b"]);
     });
 
-    it("is neither started nor cancelled by a refused transaction", async () => {
+    costly.test("is neither started nor cancelled by a refused transaction", async () => {
       await using office = await open();
       const { ask, logAfter } = office;
       await ask.start({ name: "kept", ms: 500 }, { id: "id" });
@@ -26,7 +27,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(await logAfter(5_000), ["done kept"]);
     });
 
-    it("is retried with backoff and the same idempotency key, while streams stay open", async () => {
+    costly.test("is retried with backoff and the same idempotency key, while streams stay open", async () => {
       await using office = await open();
       const { ask, logAfter, steps, failures } = office;
       const stream = (await ask.watch())[Symbol.asyncIterator]();
@@ -40,7 +41,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.equal((await stream.next()).value, "second");
     });
 
-    it("waits for retryAfter, also across a crash, and stays ahead of later jobs", async () => {
+    costly.test("waits for retryAfter, also across a crash, and stays ahead of later jobs", async () => {
       await using office = await open();
       const { ask, logAfter } = office;
       await ask.start({ name: "x", failures: 1, error: { retryAfter: 200_000 } });
@@ -51,7 +52,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(await logAfter(10_000), ["done x", "done y"]);
     });
 
-    it("ends in failed after a refusal, its last attempt or its timeout", async () => {
+    costly.test("ends in failed after a refusal, its last attempt or its timeout", async () => {
       await using office = await open({ maxAttempts: 2, timeout: 3_000 });
       const { ask, logAfter, names } = office;
       await ask.start({ name: "refused", refuses: true });
@@ -68,14 +69,14 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(names("abort"), ["slow", "slow"]);
     });
 
-    it("is retried if done throws, which undoes the changes of done", async () => {
+    costly.test("is retried if done throws, which undoes the changes of done", async () => {
       await using office = await open();
       await office.ask.start({ name: "x", brokenDone: 1, next: { name: "y" } });
       assert.deepEqual(await office.logAfter(5_000), ["done x", "done y"]);
       assert.deepEqual(office.names("run"), ["x", "x", "y"]);
     });
 
-    it("is kept as failed without a working handler, until it is retried or discarded", async () => {
+    costly.test("is kept as failed without a working handler, until it is retried or discarded", async () => {
       await using office = await open();
       const { ask, logAfter, stored, steps } = office;
       await ask.start({ name: "x", refuses: true, brokenFailed: true });
@@ -93,7 +94,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.equal(new Set(runs.map((run) => run.idempotencyKey)).size, 1);
     });
 
-    it("begins in order of due time, within its concurrency, and never early", async () => {
+    costly.test("begins in order of due time, within its concurrency, and never early", async () => {
       await using office = await open({ concurrency: 2 });
       const { ask, logAfter, names, steps } = office;
       await ask.startAll([
@@ -108,7 +109,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.ok(steps("run").at(-1).time - steps("run")[0].time > 49_900);
     });
 
-    it("replaces a waiting job with its ID, but not a job that has begun", async () => {
+    costly.test("replaces a waiting job with its ID, but not a job that has begun", async () => {
       await using office = await open();
       const { ask, logAfter, stored } = office;
       await ask.start({ name: "begun", ms: 5_000 }, { id: 7 });
@@ -121,7 +122,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(await logAfter(10_000), ["done begun", "done other", "done last"]);
     });
 
-    it("is cancelled only if it has not begun, even before a crash", async () => {
+    costly.test("is cancelled only if it has not begun, even before a crash", async () => {
       await using office = await open();
       const { ask, logAfter } = office;
       assert.equal(await ask.startAndCancel({ name: "at once" }, "id"), true);
@@ -134,7 +135,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(await logAfter(20_000), ["done begun"]);
     });
 
-    it("is aborted without done or failed, which lets the next job begin", async () => {
+    costly.test("is aborted without done or failed, which lets the next job begin", async () => {
       await using office = await open();
       const { ask, logAfter, names } = office;
       await ask.start({ name: "x", ms: 5_000, ignoresSignal: true }, { id: "id" });
@@ -165,7 +166,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual([wasCancelled, await logAfter(5_000)], [true, ["unsaved"]]);
     });
 
-    it("gets the shutdown time before a repair, which is not an attempt", async () => {
+    costly.test("gets the shutdown time before a repair, which is not an attempt", async () => {
       await using office = await open({ maxAttempts: 1, concurrency: 2 });
       const { ask, logAfter, stored, steps } = office;
       await ask.startAll([4_000, 20_000, 1].map((ms) => [{ name: ms, ms }]));
@@ -175,7 +176,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(steps("run").map(({ attempt }) => attempt), [1, 1, 1, 1]);
     });
 
-    it("carries meta, survives clear(), and is removed with its key", async () => {
+    costly.test("carries meta, survives clear(), and is removed with its key", async () => {
       await using office = await open();
       const { ref, ask, logAfter, stored, steps } = office;
       const meta = { trace: "7" };
@@ -192,7 +193,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.notEqual(steps("run")[0].idempotencyKey, steps("run")[1].idempotencyKey);
     });
 
-    it("fails if it keeps killing its key, and spares the other jobs", async () => {
+    costly.test("fails if it keeps killing its key, and spares the other jobs", async () => {
       await using office = await open({ concurrency: 2 });
       const { ask, logAfter } = office;
       await ask.startAll([[{ name: "x", ms: 900 }], [{ name: "fatal", ms: 10, kills: true }]]);
@@ -200,7 +201,7 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.deepEqual(log, ["done x", "failed fatal: the key crashed (killed)"]);
     });
 
-    it("rejects misuse with an error that says what to do", async () => {
+    costly.test("rejects misuse with an error that says what to do", async () => {
       await using office = await open();
       const { ask } = office;
       await assert.rejects(ask.startOutside({}), /job\.start\(\) needs a transaction/);

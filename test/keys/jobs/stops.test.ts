@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, keyedStatus, sqliteStorage } from "../../../src/mod.ts";
 import { listKeyProblems, listStoredFacts } from "../../../src/actors/observer/durable_keys.ts";
+import { costly } from "../../support/costly.ts";
 import { storageWith } from "../keeper/fake_storage.ts";
 import { MemoryRows } from "../../../src/keys/storage/memory_rows.ts";
 import { simulatedStorage } from "../replicas/simulated.ts";
@@ -33,7 +34,7 @@ test("a job can ask another key during a shutdown", async () => {
   assert.deepEqual(office.names("done"), ["x"]);
 });
 
-test("a long job delays no call during a move, and the move is not an attempt", async () => {
+costly.test("a long job delays no call during a move, and the move is not an attempt", async () => {
   await using office = await openOffice(SETTINGS["on replicas"], { maxAttempts: 1 });
   const { world, ask, steps } = office;
   await ask.start({ name: "x", ms: 30_000 });
@@ -80,7 +81,7 @@ for (const [maxActive, key] of [[1, "a"], [2, "b"], [3, "b"]]) {
   });
 }
 
-test("a job that the code no longer defines is retried 70 times, and then kept as failed", async () => {
+costly.test("a job that the code no longer defines is retried 70 times, and then kept as failed", async () => {
   let isDefined = true;
   const changing = actor((ctx) => {
     const job = isDefined ? ctx.job("old", { run() {} }) : undefined;
@@ -96,7 +97,7 @@ test("a job that the code no longer defines is retried 70 times, and then kept a
   assert.match(error, /does not define the job "old"/);
 });
 
-test("a key reads nothing about jobs until it starts one, and then a bounded number", async () => {
+costly.test("a key reads nothing about jobs until it starts one, and then a bounded number", async () => {
   const rows = new MemoryRows();
   let read = 0;
   const readEntries = rows.jobs.readEntries.bind(rows.jobs);

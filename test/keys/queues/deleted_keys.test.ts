@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { costly } from "../../support/costly.ts";
 import { named, openMailer, SETTINGS } from "./open_mailer.ts";
 
 const JOBS = {
@@ -13,7 +14,8 @@ const JOBS = {
 
 for (const [where, setting] of Object.entries(SETTINGS)) {
   for (const [what, jobs] of Object.entries(JOBS)) {
-    test(`a key ${where} that is deleted with ${what} does not start again`, async () => {
+    const tier = where === "on replicas" && what !== "a backlog" ? costly : { test };
+    tier.test(`a key ${where} that is deleted with ${what} does not start again`, async () => {
       await using app = await openMailer(setting, { concurrency: 2 });
       await app.ask.start(...jobs);
       await app.world.advance(500);

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { costly } from "../../support/costly.ts";
 import { openMailer, SETTINGS } from "./open_mailer.ts";
 import { keepBusy, open } from "./slow_keys.ts";
 
@@ -25,7 +26,7 @@ for (const [where, replicas] of [["on SQLite", 1], ["on replicas", 3]]) {
   });
 }
 
-test("keys that wait long for an admission all run their jobs", async () => {
+costly.test("keys that wait long for an admission all run their jobs", async () => {
   await using app = await openMailer(() => ({ ...SETTINGS["on SQLite"](), maxActive: 4 }), {
     rate: { max: 1, per: 2_000 },
   });
@@ -59,7 +60,7 @@ test("a key with a long mailbox runs its job before the backlog that has overtak
   assert.ok((await app.runsAfter(20_000)).includes("busy"));
 });
 
-test("a ready key stops if no slot becomes free, and its next offer waits for it", async () => {
+costly.test("a ready key stops if no slot becomes free, and its next offer waits for it", async () => {
   await using app = await open({ rate: { max: 1, per: 60_000 } }, { startMs: 1_000 });
   await app.control.pause();
   for (const key of "abc") await app.keyOf(key).ask.start({ name: key });
@@ -78,7 +79,7 @@ test("a job runs although each call to its busy key replaces it", async () => {
 });
 
 for (const group of ["its own", "the same"]) {
-  test(`a blocked key in ${group} group leaves the rate to the other keys`, async () => {
+  costly.test(`a blocked key in ${group} group leaves the rate to the other keys`, async () => {
     await using app = await open({ rate: { max: 1, per: 500 } }, { hasGroups: true });
     await app.ask.start(...repeat(20, { name: "blocked", group, delay: 100 }));
     app.keyOf("a").tell.block(100_000);
@@ -97,7 +98,7 @@ test("the jobs of a key that was blocked for a moment begin in order, without fu
   assert.deepEqual(await app.runsAfter(2_500), [0, 1, 2, 3]);
 });
 
-test("new jobs do not wait for suspects, even in the key of a suspect", async () => {
+costly.test("new jobs do not wait for suspects, even in the key of a suspect", async () => {
   await using app = await open({ rate: { max: 1, per: 120 } });
   const suspects = keys(8);
   for (const key of suspects) await app.keyOf(key).ask.start({ name: "old", ms: 120_000 });
@@ -122,7 +123,7 @@ test("groups whose attempts fail slowly leave half of the slots to the others", 
   assert.ok((await app.runsAfter(100)).includes("healthy"));
 });
 
-test("the newsletter's concurrency sustains its rate while every request hangs", async () => {
+costly.test("the newsletter's concurrency sustains its rate while every request hangs", async () => {
   // As in the guide, the concurrency is twice the number of attempts that begin within one timeout.
   const limits = { rate: { max: 1, per: 200 }, concurrency: 12 };
   await using app = await open(limits, { timeout: 1_200 });

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { it } from "node:test";
+import { costly } from "../../support/costly.ts";
 import { named, openMailer, SETTINGS } from "./open_mailer.ts";
 
 const countMostWithin = (ms, runs) =>
@@ -126,7 +127,7 @@ export function testRules(where) {
     assert.ok((await app.runsAfter(30_000)).includes("other"));
   });
 
-  it("loses no release of another key if a key stops in done", async () => {
+  costly.test("loses no release of another key if a key stops in done", async () => {
     await using app = await open({ holdAborted: 60_000 });
     await app.control.pause();
     const keys = Array.from({ length: 40 }, (_, n) => `k${n}`);

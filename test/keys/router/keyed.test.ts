@@ -15,6 +15,7 @@ import {
   type SystemEvent,
 } from "../../../src/actor.ts";
 import { everySeed, simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 
 class SoldOut extends Refusal {
   readonly code = "sold_out";
@@ -192,7 +193,7 @@ for (const placement of PLACEMENTS) {
 }
 
 describe("keyed()", () => {
-  it("starts different keys concurrently", async () => {
+  costly.test("starts different keys concurrently", async () => {
     await using app = await open();
     const keys = Array.from({ length: 500 }, (_, i) => String(i));
     const replies = keys.map((key) => app.cart(key).with({ timeout: 100 }).ask.key());
@@ -270,7 +271,7 @@ describe("keyed()", () => {
   });
 
   for (const placement of ["local", "thread"] as const) {
-    it(`keeps the order of a ${placement} actor's asks while its supervisor restarts it`, async () => {
+    costly.test(`keeps the order of a ${placement} actor's asks while its supervisor restarts it`, async () => {
       const client = actor((ctx: ActorContext) => ({
         async send(count: number) {
           const { ask } = ctx.registry.via<Cart>("cart/ada");
@@ -300,7 +301,7 @@ describe("keyed()", () => {
     });
   }
 
-  it("lets an ask time out while a more patient ask waits for the router's restart", async () => {
+  costly.test("lets an ask time out while a more patient ask waits for the router's restart", async () => {
     const client = actor((ctx: ActorContext) => ({
       async measureLongestWait() {
         const cart = ctx.registry.via<Cart>("cart/ada");
@@ -328,7 +329,7 @@ describe("keyed()", () => {
     }, { onCrash: false });
   });
 
-  it("keeps the order of one sender's messages under random faults", async () => {
+  costly.test("keeps the order of one sender's messages under random faults", async () => {
     let log: string[] = [];
     const start = actor((ctx, key: string) => defineCart(log).init(ctx, key));
     const cart = keyed({ name: "cart", start, idleTimeout: 100, placement: { pool: "carts" } });

@@ -4,6 +4,7 @@ import { describe, it } from "node:test";
 import { actor, child, keyed, supervisor } from "../../../src/actor.ts";
 import { CrashReports } from "../../../src/actors/runtime/core/events/crash_reports.ts";
 import { everySeed, simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 import { defineRoom } from "./room.ts";
 
 async function open(options: object) {
@@ -176,7 +177,7 @@ describe("an actor that is not a key", () => {
       assert.equal(await parent.ask.outcome(), "up");
     });
 
-    it(`receives a ${placement} sender's asks by name in order across a restart`, async () => {
+    costly.test(`receives a ${placement} sender's asks by name in order across a restart`, async () => {
       const numbers = Array.from({ length: 60 }, (_, n) => String(n));
       const sender = actor((ctx) => ({
         async send() {

@@ -5,6 +5,7 @@ import { AsyncResource } from "node:async_hooks";
 import { describe, it } from "node:test";
 import { actor, keyed, sqliteStorage, storedKeys, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 import { simulatedStorage } from "../replicas/simulated.ts";
 
 const STORAGES = { SQLite: () => sqliteStorage(":memory:"), replicas: () => simulatedStorage(2) };
@@ -53,7 +54,7 @@ async function changeItself(storage, caller, change) {
 for (const [where, storage] of Object.entries(STORAGES)) {
   describe(`a key on ${where}`, () => {
     for (const caller of ["method", "job", "alarm", "method that stops", "onTerminate"]) {
-      it(`deletes or updates itself once from its ${caller}`, async () => {
+      costly.test(`deletes or updates itself once from its ${caller}`, async () => {
         for (const [change, value] of [[remove, undefined], [increment, 2]]) {
           const outcome = await changeItself(storage, caller, (keys) => void change(keys));
           assert.deepEqual(outcome, { value, runs: 1, warnings: [] });
@@ -62,12 +63,12 @@ for (const [where, storage] of Object.entries(STORAGES)) {
     }
 
     for (const caller of ["method", "job", "alarm"]) {
-      it(`is deleted even if its ${caller} awaits the deletion`, async () => {
+      costly.test(`is deleted even if its ${caller} awaits the deletion`, async () => {
         const { value, runs } = await changeItself(storage, caller, remove);
         assert.deepEqual({ value, runs }, { value: undefined, runs: 1 });
       });
 
-      it(`gets an error and stays unchanged if its ${caller} awaits an update`, async () => {
+      costly.test(`gets an error and stays unchanged if its ${caller} awaits an update`, async () => {
         const codes = [];
         const change = (keys) => increment(keys).catch(({ code }) => void codes.push(code));
         const { value, warnings } = await changeItself(storage, caller, change);
@@ -75,7 +76,7 @@ for (const [where, storage] of Object.entries(STORAGES)) {
         assert.match(warnings.join(), /user\/a failed to change itself .* do not await/);
       });
 
-      it(`stays unchanged if its ${caller} awaits an update in a limiter's context`, async () => {
+      costly.test(`stays unchanged if its ${caller} awaits an update in a limiter's context`, async () => {
         const limit = AsyncResource.bind((task) => task());
         const codes = [];
         const change = (keys) =>
@@ -113,12 +114,12 @@ for (const [where, storage] of Object.entries(STORAGES)) {
       assert.equal(await ask.read(), 7);
     });
 
-    it("keeps the order of its changes", async () => {
+    costly.test("keeps the order of its changes", async () => {
       const change = (keys) => void [keys.set("a", 7), keys.delete("a")];
       assert.equal((await changeItself(storage, "job", change)).value, undefined);
     });
 
-    it("warns of a change that fails after its exit", async () => {
+    costly.test("warns of a change that fails after its exit", async () => {
       const change = (keys) => void keys.update("a", () => Promise.reject(new Error("planted")));
       const { warnings } = await changeItself(storage, "method that stops", change);
       assert.match(warnings.join(), /failed to change itself .* planted/);
@@ -128,7 +129,7 @@ for (const [where, storage] of Object.entries(STORAGES)) {
 
 describe("a job that updates a key through the system's registry", () => {
   for (const [name, storage] of Object.entries(STORAGES)) {
-    it(`causes a warning only for its own key, on ${name}`, async () => {
+    costly.test(`causes a warning only for its own key, on ${name}`, async () => {
       const start = actor(async (ctx) => {
         const count = await ctx.state(0);
         const job = ctx.job("bonus", { run: () => increment(keys) });

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { actor, keyed, sqliteStorage, supervisor } from "../../../src/actor.ts";
 import { MemoryRows } from "../../../src/keys/storage/memory_rows.ts";
 import { everyCrash, simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 import { storageWith } from "../keeper/fake_storage.ts";
 
 const cart = actor(async (ctx) => {
@@ -84,7 +85,7 @@ test("a store's write does not depend on the automatic clearing of an alarm", as
 });
 
 for (const move of ["moveWithSet", "moveWithSend"]) {
-  test(`${move}() keeps the value at every crash point`, () =>
+  costly.test(`${move}() keeps the value at every crash point`, () =>
     everyCrash("cart/ada", async (world) => {
       const ada = await fillCart(world);
       const hasMoved = await world.step("move", () => ada[move]().then(() => true, () => false));

@@ -14,6 +14,7 @@ import {
 } from "../../../src/actor.ts";
 import { MemoryRows } from "../../../src/keys/storage/memory_rows.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 
 const INVALID = { code: "invalid_transaction" };
 const { save } = MemoryRows.prototype;
@@ -316,7 +317,7 @@ test("an outcome covers a duplicate that arrives during the call, and expires", 
   assert.equal(await add(), 2);
 });
 
-test("large changes pause the mailbox, and list() rejects a large result", async (t) => {
+costly.test("large changes pause the mailbox, and list() rejects a large result", async (t) => {
   const { a, log } = await open(t, (ctx) => ({
     add: (id: number) => ctx.entries("e").set(id, "é".repeat(2e6)),
     count: async (limit?: number) => (await ctx.entries("e").list({ limit })).length,

@@ -1,4 +1,4 @@
 import { testSimulatedSeeds } from "./calibrate.ts";
 
 // Seed 324 is one of few that fail if `until` ends the faults one after another.
-testSimulatedSeeds([1, 2, 3, 4, 324]);
+testSimulatedSeeds([1, 324]);

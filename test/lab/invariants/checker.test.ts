@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { describe, it } from "node:test";
+import { costly } from "../../support/costly.ts";
 import { collectGarbage } from "../../support/garbage.ts";
 import type { CheckerSetup, ObservedEvent, Violation } from "../../../src/lab/invariants/mod.ts";
 import { formatViolation, INVARIANTS, TraceChecker } from "../../../src/lab/invariants/mod.ts";
@@ -164,7 +165,7 @@ describe("TraceChecker", () => {
     assert.deepEqual(check(dead, live), [], "c took it along");
   });
 
-  it("uses bounded memory in a long run", () => {
+  costly.test("uses bounded memory in a long run", () => {
     const checker = new TraceChecker({ voters: ["a", "b", "c"], complete: true }, () => {});
     const round = (epoch: number): void => {
       for (const [peer, event] of ELECTION) {

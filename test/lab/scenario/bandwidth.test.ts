@@ -7,6 +7,7 @@ import {
   type TraceLine,
   writeYaml,
 } from "../../../src/lab.ts";
+import { costly } from "../../support/costly.ts";
 
 const parse = async (limits: string) =>
   (await parseScenario(`
@@ -56,7 +57,7 @@ test("the keys upload and download get a hint that distinguishes the rate from t
   await assert.rejects(parse("{ download: 1MiB/s }"), /Use "down" for the rate, or "downloads"/);
 });
 
-test("the summary has a note if a limit's burst carried much of a download", async () => {
+costly.test("the summary has a note if a limit's burst carried much of a download", async () => {
   const cases = {
     "{ up: 1MiB/s }": true,
     "{ down: 4MiB/s }": true,
@@ -76,7 +77,7 @@ test("the summary has a note if a limit's burst carried much of a download", asy
   assert.equal(await hasNote({ ...rest, cluster: { ...cluster, files } }), false);
 });
 
-test("a limited download takes its size less the burst and one chunk, at the rate", async () => {
+costly.test("a limited download takes its size less the burst and one chunk, at the rate", async () => {
   for (const limits of ["{ up: 1MiB/s }", "{ down: 1MiB/s }"]) {
     const lines: TraceLine[] = [];
     await runSchedule(await parse(limits), { seed: 1, mode: "sim", onLine: (l) => lines.push(l) });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseScenario, writeYaml } from "../../../src/lab.ts";
+import { costly } from "../../support/costly.ts";
 
 const parse = (work: string, cluster = "{ voters: 1 }") =>
   parseScenario(`scenario: a\ncluster: ${cluster}\nwork: [{ at: 1s, ${work} }]`);
@@ -39,7 +40,7 @@ test("a range in cluster.limits survives a written file, and keeps the IDs of ac
   assert.deepEqual((await parseScenario(await writeYaml(schedule))).schedule, schedule);
 });
 
-test("a wrong value gets an error that names its key", async () => {
+costly.test("a wrong value gets an error that names its key", async () => {
   const cases = {
     "do: limit": /work\[0\] has no effect. Set at least one of up, down/,
     "do: limit, up: 0": /work\[0\]\.up is 0, expected a positive rate.*or unlimited/,

@@ -15,6 +15,7 @@ import {
   summarise,
   type Unit,
 } from "../../../src/lab/statistics/mod.ts";
+import { costly } from "../../support/costly.ts";
 import { result, systemResult, timedResult } from "./results.ts";
 
 const upTo = (n: number): number[] => Array.from({ length: n }, (_, i) => i + 1);
@@ -56,7 +57,7 @@ describe("the interval of a mean", () => {
     assert.ok(measure("mean", oneEach(rare.map((x) => -x))).ci![0] < 0);
   });
 
-  it("is exact for samples that are all 0 or 1, however often a run repeats its sample", () => {
+  costly.test("is exact for samples that are all 0 or 1, however often a run repeats its sample", () => {
     for (
       const [failures, runs, ...exact] of [
         [0, 20, 0, 0.17],

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { createCluster } from "../../../src/mod.ts";
+import { costly } from "../../support/costly.ts";
 
 const KIB = 2 ** 10;
 const MIB = 2 ** 20;
@@ -29,7 +30,7 @@ async function downloadFrom(rates: number[], size: number, seed: number) {
 }
 
 describe("a download from rate-limited holders", () => {
-  it("takes equal shares from equal holders", async () => {
+  costly.test("takes equal shares from equal holders", async () => {
     for (const [seed, rate] of [512 * KIB, MIB].entries()) {
       const { from } = await downloadFrom([rate, rate, rate, rate], 4 * MIB, seed);
       assert.deepEqual(Object.values(from), [MIB, MIB, MIB, MIB]);
@@ -42,7 +43,7 @@ describe("a download from rate-limited holders", () => {
     assert.ok(ms < 2_100, `${ms} ms`);
   });
 
-  it("reports the rate and the time left although chunks are 26 s apart", async () => {
+  costly.test("reports the rate and the time left although chunks are 26 s apart", async () => {
     const { reports, ms } = await downloadFrom([10_000], 2 * MIB, 1);
     const steady = reports.filter(({ at }) => at > 60_000 && at < ms - 30_000);
     assert.ok(steady.length > 10);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { PROFILES, resolveOptions, timersOf } from "../../../src/distributed/election/mod.ts";
 import { createCluster, type SimulatedClusterOptions } from "../../../src/mod.ts";
+import { costly } from "../../support/costly.ts";
 import { Traffic } from "../../support/crowd.ts";
 import {
   COMMON_FILES,
@@ -29,18 +30,18 @@ test("scaled has valid timers and a bounded heartbeat rate for every size", () =
   }
 });
 
-test("a small cluster runs the same with scaled as with default", async () => {
+costly.test("a small cluster runs the same with scaled as with default", async () => {
   assert.equal(await timeFailover({ profile: "scaled" }), await timeFailover({}));
 });
 
-test("with scaled, a failover takes about the minimum timeout for the number of peers", async () => {
+costly.test("with scaled, a failover takes about the minimum timeout for the number of peers", async () => {
   for (const voters of [32, 3]) {
     const ms = await timeFailover({ profile: "scaled", peers: 32, voters });
     assert.ok(ms > 200 && ms < 350, `${ms} ms with ${voters} voters`);
   }
 });
 
-test("with scaled, a common download and a partition cause only one election", async () => {
+costly.test("with scaled, a common download and a partition cause only one election", async () => {
   const options = { seed: 1, peers: 24, profile: "scaled", files: COMMON_FILES } as const;
   await using cluster = await createCluster({ runtime: "simulation", ...options });
   await downloadEverywhere(cluster);
@@ -80,7 +81,7 @@ for (const [profile, expectedMs] of [["scaled", 7_850], ["default", 5_000]] as c
   });
 }
 
-test("with scaled, peers that search during a failover do not all probe each other", async () => {
+costly.test("with scaled, peers that search during a failover do not all probe each other", async () => {
   const traffic = new Traffic();
   await using cluster = await createCluster({
     runtime: "simulation",
@@ -102,7 +103,7 @@ test("with scaled, peers that search during a failover do not all probe each oth
   assert.ok(probes < searchers.length, `${probes} probes`);
 });
 
-test("timers override single values of scaled", async () => {
+costly.test("timers override single values of scaled", async () => {
   // This minimum is above the default's maximum, so it is valid only with the scaled maximum.
   const ms = await timeFailover({ profile: "scaled", peers: 20, timers: { timeoutMin: 500 } });
   assert.ok(ms > 430 && ms < 550, `${ms} ms`);

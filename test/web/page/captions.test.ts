@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { buildSteps } from "../../../src/web/page/history/steps.ts";
+import { costly } from "../../support/costly.ts";
 import { assertCaptionsHold, formatStep, simulate } from "./caption_claims.ts";
 
 /** Returns the captions of a scenario, one per line, after checking them against the trace. */
@@ -10,7 +11,7 @@ async function narrate(scenario: string, seed = "1"): Promise<string> {
   return buildSteps(run).map(formatStep).join("\n");
 }
 
-test("the captions explain a lost majority and the restart that ends it", async () => {
+costly.test("the captions explain a lost majority and the restart that ends it", async () => {
   const text = await narrate(
     "faults: [{ at: 50ms, do: crash, who: [peer-3, peer-4, peer-5] }]\nuntil: 1100ms",
   );
@@ -20,7 +21,7 @@ test("the captions explain a lost majority and the restart that ends it", async 
   );
 });
 
-test("the captions credit the supervisor only for its own restarts", async () => {
+costly.test("the captions credit the supervisor only for its own restarts", async () => {
   const crash = (more: string) =>
     narrate(
       `cluster: { peers: 3 }\nfaults: [{ at: 10ms, do: crash, who: peer-2${more} }]\nuntil: 700ms`,
@@ -29,7 +30,7 @@ test("the captions credit the supervisor only for its own restarts", async () =>
   assert.doesNotMatch(await crash(", for: 100ms"), /supervisor/);
 });
 
-test("the captions blame a timeout only if a timeout started the election", async () => {
+costly.test("the captions blame a timeout only if a timeout started the election", async () => {
   const elect = (fault: string) => narrate(`faults: [{ at: 50ms, do: ${fault} }]\nuntil: 300ms`);
   assert.match(await elect("crash, who: tracker"), /starts an election\. It received no heartbeat/);
   const forced = await elect("campaign, who: peer-1");
@@ -45,7 +46,7 @@ until: 700ms`);
   assert.doesNotMatch(text, /no other candidate/);
 });
 
-test("a note fills its placeholders from the trace, and keeps unknown ones", async () => {
+costly.test("a note fills its placeholders from the trace, and keeps unknown ones", async () => {
   const scenario = `faults: [{ at: 50ms, do: crash, who: tracker }]
 notes: [{ when: { event: win, nth: 2 }, say: "{previous} has crashed. {peer} wins epoch {epoch}." }]
 until: 300ms`;
@@ -57,7 +58,7 @@ until: 300ms`;
   );
 });
 
-test("notes that spell out a peer name are shown only for the scenario's own seed", async () => {
+costly.test("notes that spell out a peer name are shown only for the scenario's own seed", async () => {
   const scenario = "notes: [{ at: 1ms, say: Watch peer-1. }]\nuntil: 10ms\nruns: { seed: 7 }";
   assert.equal(await narrate(scenario, "7"), "Watch peer-1.");
   assert.equal(await narrate(scenario, "1"), "");

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { chromeTrace } from "../../../src/web/page/chrome_trace.ts";
 import { LINES, sampleResult } from "../../lab/report/sample.ts";
+import { costly } from "../../support/costly.ts";
 
 const result = sampleResult("1", 200);
 const traceEvents = [...chromeTrace(result, LINES)];
@@ -40,7 +41,7 @@ test("chromeTrace() does not depend on the order of the trace lines", () => {
   assert.deepEqual([...chromeTrace(result, late)], traceEvents);
 });
 
-test("chromeTrace() pairs every message of a long trace, even if its receipt is far behind", () => {
+costly.test("chromeTrace() pairs every message of a long trace, even if its receipt is far behind", () => {
   const line = (kind: string, mid: number, t: number) => {
     const data = { mid, to: "peer-1", message: "chunk" };
     return { v: 1, seq: t, t, kind: `message.${kind}`, peer: "peer-1", data } as const;

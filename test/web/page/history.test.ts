@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { costly } from "../../support/costly.ts";
 import fc from "../../support/fast_check.ts";
 import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
 import { renderVotesSection } from "../../../src/lab/report/cluster_run.ts";
@@ -21,7 +22,7 @@ async function historyOf(text: string): Promise<RunHistory> {
   return history;
 }
 
-test("History returns the state at any time, in any query order", async () => {
+costly.test("History returns the state at any time, in any query order", async () => {
   const history = await historyOf(`
 scenario: two trackers, one after the other
 faults:
@@ -189,7 +190,7 @@ test("History matches a receipt that precedes its send, and lists the message as
   ]);
 });
 
-test("History distinguishes a peer that stopped gracefully from a peer that crashed", async () => {
+costly.test("History distinguishes a peer that stopped gracefully from a peer that crashed", async () => {
   const { schedule } = await parseScenario(`
 scenario: departure
 cluster: { peers: 3, voters: 1, files: { per-peer: 1, size: 1KiB } }

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { parseScenario } from "../../../src/lab.ts";
 import { FAULT_OFFERS, HEAL } from "../../../src/web/page/fault_offers.ts";
 import { withFault } from "../../../src/web/page/scenario_text.ts";
+import { costly } from "../../support/costly.ts";
 
 test("withFault() appends a fault and preserves the scenario's comments and formatting", async () => {
   const text = `# My own.
@@ -29,7 +30,7 @@ test("withFault() reports the syntax error in invalid YAML", () => {
   assert.throws(() => withFault("scenario: [x\n", crash, 0), /syntax error first: .*line 2/);
 });
 
-test("every fault button of the web UI produces a valid scenario fault", async () => {
+costly.test("every fault button of the web UI produces a valid scenario fault", async () => {
   let text = "scenario: all\ncluster: { peers: 5 }\n";
   const offers = [...Object.values(FAULT_OFFERS).flat(), HEAL];
   for (const offer of offers) {

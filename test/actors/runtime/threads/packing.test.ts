@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { costly } from "../../../support/costly.ts";
 import fc from "../../../support/fast_check.ts";
 import type { Envelope } from "../../../../src/actors/codec/envelope.ts";
 import type { ActorId } from "../../../../src/actors/mod.ts";
@@ -95,7 +96,7 @@ describe("a packed batch", () => {
     assert.deepEqual(JSON.parse(JSON.stringify(plain.filter(isPlain))), plain);
   });
 
-  it("unpacks to the same envelopes in the same order, across consecutive batches", () => {
+  costly.test("unpacks to the same envelopes in the same order, across consecutive batches", () => {
     fc.assert(fc.property(fc.array(fc.array(envelope)), (batches) => {
       const packer = new Packer();
       for (const batch of batches) {

@@ -5,6 +5,7 @@ import type { ActorContext, ActorRef } from "../../../../src/actor.ts";
 import { actor, refuse } from "../../../../src/actor.ts";
 import type { Happened, SeedOptions, TestWorld } from "../../../../src/testing.ts";
 import { everySeed, SeedFailedError, simulate, uniform } from "../../../../src/testing.ts";
+import { costly } from "../../../support/costly.ts";
 
 const account = actor(() => {
   let balance = 100;
@@ -205,7 +206,7 @@ describe("the report of a stuck test", () => {
     assert.match(message, /was not ready .*\n(.*\n)*.* sockets, .* are not simulated/);
   });
 
-  it("truncates a long list of idle actors", async () => {
+  costly.test("truncates a long list of idle actors", async () => {
     const { message } = await failureOf(async (world) => {
       await Promise.all(Array.from({ length: 50 }, () => world.spawn(account)));
       await world.until("a miracle", () => false);
@@ -274,7 +275,7 @@ describe("the steps of a test", () => {
     assert.equal(await money.ask.read(), left, "money is gone");
   }
 
-  it("are shrunk to a minimal failing set, which can be replayed", async () => {
+  costly.test("are shrunk to a minimal failing set, which can be replayed", async () => {
     const { message, seed } = await failureOf(busyDay, { shrink: true });
     const [, steps] = /The failure needs 2 of 12 steps: (.*)/.exec(message) ?? [];
     assert.ok(steps !== undefined, message);

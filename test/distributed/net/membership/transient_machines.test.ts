@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor } from "../../../../src/actors/mod.ts";
+import { costly } from "../../../support/costly.ts";
 import { Processes } from "../simulated_processes.ts";
 
 const MINUTE = 60_000;
 
-test("a machine that disconnects gracefully is not dialed, even by a newcomer", async () => {
+costly.test("a machine that disconnects gracefully is not dialed, even by a newcomer", async () => {
   using processes = new Processes();
   const seed = await processes.start("seed");
   const web = await processes.start("web", ["seed:1"]);
@@ -19,7 +20,7 @@ test("a machine that disconnects gracefully is not dialed, even by a newcomer", 
   assert.deepEqual(processes.dialed, ["seed:1"]);
 });
 
-test("a crashed machine is forgotten within minutes, although machines keep joining", async () => {
+costly.test("a crashed machine is forgotten within minutes, although machines keep joining", async () => {
   using processes = new Processes();
   const seed = await processes.start("seed");
   const crashed = await processes.start("crashed", ["seed:1"]);

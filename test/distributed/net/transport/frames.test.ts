@@ -4,6 +4,7 @@ import { Refusal, reviveError } from "../../../../src/actor.ts";
 import { inspect } from "node:util";
 import * as cborg from "cborg";
 import * as taglib from "cborg/taglib";
+import { costly } from "../../../support/costly.ts";
 import fc from "../../../support/fast_check.ts";
 import { NoTrackerError } from "../../../../src/p2p/peer/mod.ts";
 import { NetworkError } from "../../../../src/distributed/net/errors.ts";
@@ -97,7 +98,7 @@ test("messages carry undefined, bytes and errors, and invalid messages are rejec
   }));
 });
 
-test("a value is either encoded as between threads, in the same order, or rejected", () => {
+costly.test("a value is either encoded as between threads, in the same order, or rejected", () => {
   const packing = new MessageCodec(cborg, taglib);
   const across = (value: unknown) =>
     (packing.unpack(packing.pack({ k: "answer", n: 1, value })) as { value: unknown }).value;
@@ -177,7 +178,7 @@ test("forwarded peer events are validated by kind and size, and extra fields are
   assert.throws(() => news("election.lag", { peer: "south-1" }), { problem: "protocol" });
 });
 
-test("a greeting proves the passphrase without revealing it, and reports a version mismatch", () => {
+costly.test("a greeting proves the passphrase without revealing it, and reports a version mismatch", () => {
   const right = proverOf(secretOf("correct horse battery"))("between us");
   const wrong = proverOf(secretOf("wrong horse battery"))("between us");
   assert.doesNotThrow(() => checkGreeting(greeting(right), [right], "there"));

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createCluster } from "../../../../src/mod.ts";
 import { countPendingAsks } from "../../../../src/lab/run/cluster/recovery.ts";
+import { costly } from "../../../support/costly.ts";
 
 test("countPendingAsks() counts asks without a timeout, except those that watch the tracker", () => {
   const nodes = [
@@ -12,7 +13,7 @@ test("countPendingAsks() counts asks without a timeout, except those that watch 
   assert.deepEqual(countPendingAsks({ nodes }), { t2: 3 });
 });
 
-test("countPendingAsks() attributes an ask to a paused peer to the asking thread", async () => {
+costly.test("countPendingAsks() attributes an ask to a paused peer to the asking thread", async () => {
   await using cluster = await createCluster({ runtime: "simulation", peers: 3, seed: 7 });
   const { tracker } = await cluster.tracker();
   assert.deepEqual(countPendingAsks(await cluster.inspect()), {});

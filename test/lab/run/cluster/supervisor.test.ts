@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseScenario, runSchedule, writeYaml } from "../../../../src/lab.ts";
+import { costly } from "../../../support/costly.ts";
 
 async function run(cluster: string, fault: string, seed: number) {
   const text = `scenario: s\ncluster: ${cluster}\nfaults: [${fault}]\nuntil: 3s`;
@@ -20,7 +21,7 @@ for (
     ["strategy: rest_for_one", "peer-2", true],
   ] as const
 ) {
-  test(`a crash under ${settings} causes ${isOutage ? "one" : "no"} failover`, async () => {
+  costly.test(`a crash under ${settings} causes ${isOutage ? "one" : "no"} failover`, async () => {
     for (const seed of [1, 2, 3]) {
       const cluster = `{ supervisor: { ${settings}, backoff: ${BACKOFF_MS}ms } }`;
       const { failovers } = await run(cluster, `{ at: 200ms, do: crash, who: ${who} }`, seed);
@@ -29,14 +30,14 @@ for (
   });
 }
 
-test("a supervisor that gives up causes one failover", async () => {
+costly.test("a supervisor that gives up causes one failover", async () => {
   const cluster = "{ supervisor: { intensity: 0, period: 1s } }";
   const { failovers } = await run(cluster, "{ at: 200ms, do: crash, who: follower }", 1);
   assert.equal(failovers.length, 1);
 });
 
 for (const fault of ["do: supervisor", "do: nemesis, mix: [{ do: supervisor }]"]) {
-  test(`{ ${fault} } needs no cluster setting`, async () => {
+  costly.test(`{ ${fault} } needs no cluster setting`, async () => {
     const { failovers } = await run("{}", `{ at: 200ms, ${fault} }`, 1);
     assert.deepEqual(failovers.map(({ all }) => all > 500), [true]);
   });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { concretise, runSchedule, scenario } from "../../../../src/lab.ts";
+import { costly } from "../../../support/costly.ts";
 import { NEIGHBORS, play } from "./support.ts";
 
 /** Rounds down to 100 ms, which hides the time that a thread takes to start. */
@@ -39,7 +40,7 @@ test("`slow` delays a shared thread once", async () => {
   assert.deepEqual(roughly(result.stats.samples!["ping"]!.values), [100]);
 });
 
-test("a pause ends at `until` although a restart waits for the registry", async () => {
+costly.test("a pause ends at `until` although a restart waits for the registry", async () => {
   const { timesOf, result } = await play([
     "at: 500ms, do: pause, who: 3",
     "at: 600ms, do: registry, hold: true",
@@ -49,7 +50,7 @@ test("a pause ends at `until` although a restart waits for the registry", async 
   assert.equal(result.verdict, "pass");
 });
 
-test("a hang ends with its fault", async () => {
+costly.test("a hang ends with its fault", async () => {
   const { timesOf } = await play(["at: 100ms, do: crash, who: 2, how: hang, for: 300ms"]);
   assert.deepEqual(roughly([...timesOf("peer.down"), ...timesOf("peer.up")]), [400, 400]);
 });
@@ -79,7 +80,7 @@ for (
     ["pause", "wipe"],
   ]
 ) {
-  test(`a time limit starts when "${second}" has ended "${first}"`, async () => {
+  costly.test(`a time limit starts when "${second}" has ended "${first}"`, async () => {
     const { result, schedule } = await play(
       [`at: 500ms, who: 2, do: ${first}`, `at: 520ms, who: 2, do: ${second}`],
       "expect: { eventually: { agreed: 5ms } }",

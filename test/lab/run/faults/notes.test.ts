@@ -4,6 +4,7 @@ import { injectFault } from "../../../../src/cli/faults/actions.ts";
 import { LocalFaultCommands } from "../../../../src/cli/faults/fault_commands.ts";
 import { scenario, summarise } from "../../../../src/lab.ts";
 import { findIdleRates } from "../../../../src/lab/run/notes/target_caveats.ts";
+import { costly } from "../../../support/costly.ts";
 import { NEIGHBORS, play } from "./support.ts";
 
 const PAIR = "cluster: { peers: 2, files: { per-peer: 1, size: 1000 } }";
@@ -173,7 +174,7 @@ test("parseScenario() warns of time limits that a bandwidth fault suspends", asy
   assert.deepEqual((await play([line("1KiB/s, for: 1s")], expect)).warnings, []);
 });
 
-test("the `fault` command reports a rate above that of the line", async () => {
+costly.test("the `fault` command reports a rate above that of the line", async () => {
   const texts: string[] = [];
   await scenario("test", async (c) => {
     await c.start({ peers: 2, lines: [{ up: 2_048 }] });

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import type { SystemEvent } from "../../../../src/actor.ts";
 import { createCluster } from "../../../../src/p2p/cluster/mod.ts";
+import { costly } from "../../../support/costly.ts";
 import { InvariantAlarm } from "../../../support/invariant_alarm.ts";
 import type { MakeBed } from "../faults_conformance.ts";
 import { failOverWithTimers, faultsConform } from "../faults_conformance.ts";
@@ -32,7 +32,7 @@ faultsConform("simulation", make);
 messagesConform("simulation", make);
 
 // On real threads, the number of peers that time out within one round depends on the machine's load.
-test("aligned timers expire together, and spread timers do not", async () => {
+costly.test("aligned timers expire together, and spread timers do not", async () => {
   const countPreVotes = async (how: "align" | "spread"): Promise<number> => {
     const timers = { heartbeat: 50, timeoutMin: 400, timeoutMax: 4_400 };
     await using bed = await make({ peers: 5, timers, traceMessages: true });

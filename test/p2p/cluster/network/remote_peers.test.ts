@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimulatedMachines } from "../../../../src/lab/machines/mod.ts";
 import { machineNameOf } from "../../../../src/p2p/cluster/targets.ts";
+import { costly } from "../../../support/costly.ts";
 
 /** Three voters on `server`, and one learner on `phone`. */
 async function start() {
@@ -14,7 +15,7 @@ async function start() {
   return { server, phone, [Symbol.dispose]: () => machines[Symbol.dispose]() };
 }
 
-test("tracker() returns the successor of a tracker that another machine paused", async () => {
+costly.test("tracker() returns the successor of a tracker that another machine paused", async () => {
   using network = await start();
   const { server, phone } = network;
   const old = await phone.tracker();
@@ -48,7 +49,7 @@ async function startWithSpreadVoters(machines: SimulatedMachines) {
   return { phone, agreed, leader, others: voters.filter((name) => name !== leader) };
 }
 
-test("tracker() resolves on a machine that is connected only to the tracker", async () => {
+costly.test("tracker() resolves on a machine that is connected only to the tracker", async () => {
   using machines = new SimulatedMachines(4);
   const { phone, agreed, others } = await startWithSpreadVoters(machines);
   const lost = others.map((name) =>
@@ -59,7 +60,7 @@ test("tracker() resolves on a machine that is connected only to the tracker", as
   assert.deepEqual(await phone.tracker({ timeout: 1 }), agreed);
 });
 
-test("tracker() rejects if the tracker's machine has lost the other voters", async () => {
+costly.test("tracker() rejects if the tracker's machine has lost the other voters", async () => {
   using machines = new SimulatedMachines(4);
   const { leader, others } = await startWithSpreadVoters(machines);
   for (const name of others) await machines.kill(name);

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { SimulatedMachines } from "../../../../src/lab/machines/mod.ts";
 import { parseScenario, runSchedule, type TraceLine } from "../../../../src/lab.ts";
 import { createCluster, nextEvent } from "../../../../src/mod.ts";
+import { costly } from "../../../support/costly.ts";
 
 const WIN = { win: true };
 
@@ -15,7 +16,7 @@ async function start(options: object = {}) {
   return Object.assign(cluster, { winners });
 }
 
-test("election({ win }) makes each voter the tracker in one election", async () => {
+costly.test("election({ win }) makes each voter the tracker in one election", async () => {
   for (const seed of [1, 2, 3]) {
     await using cluster = await start({ seed, downDetector: seed === 2 });
     cluster.faults.link(cluster.peers, cluster.peers, { delay: 2, jitter: 10 });
@@ -70,7 +71,7 @@ test("election({ win }) names the missing voters if there is no quorum", async (
 });
 
 for (const fault of ["crash", "pause"]) {
-  test(`another voter wins after a ${fault} of the chosen peer during its election`, async () => {
+  costly.test(`another voter wins after a ${fault} of the chosen peer during its election`, async () => {
     await using cluster = await start();
     cluster.faults.link(cluster.peers, cluster.peers, { delay: 10 });
     const resigned = nextEvent(cluster, "election.resign");
@@ -105,7 +106,7 @@ test("election({ win }) rejects if it is cancelled or the cluster closes", async
   await closed;
 });
 
-test("election({ win }) succeeds although the voters of other machines veto nobody", async () => {
+costly.test("election({ win }) succeeds although the voters of other machines veto nobody", async () => {
   using machines = new SimulatedMachines(4);
   const clusters = [await machines.start("a")];
   for (const name of "bc") clusters.push(await machines.start(name, { join: ["a"] }));
@@ -117,7 +118,7 @@ test("election({ win }) succeeds although the voters of other machines veto nobo
   }
 });
 
-test("a scenario chooses the tracker with campaign and win", async () => {
+costly.test("a scenario chooses the tracker with campaign and win", async () => {
   const { schedule } = await parseScenario(`
 scenario: chosen trackers
 cluster: { peers: 5, latency: 1ms..5ms }
@@ -133,7 +134,7 @@ until: 600ms
   assert.deepEqual(winners.slice(-3), ["peer-5", "peer-4", "peer-2"]);
 });
 
-test("election() ignores the argument that it receives as a callback", async () => {
+costly.test("election() ignores the argument that it receives as a callback", async () => {
   for (const value of [null, "peer-1", { signal: "SIGTERM" }]) {
     await using cluster = await start();
     const peer = cluster.peer(3);

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { costly } from "../../../support/costly.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 import { addCreationTimes, patchDisk } from "../sync/patch_disk.ts";
 
@@ -28,7 +29,7 @@ function build(world: FoldersWorld, files: Record<string, string>): void {
 }
 
 for (const [name, text] of Object.entries(SECOND_BUILD)) {
-  test(`download() of ${name} waits for a rebuilt folder, and reports the wait`, async () => {
+  costly.test(`download() of ${name} waits for a rebuilt folder, and reports the wait`, async () => {
     await using world = await removeBuild();
     build(world, SECOND_BUILD);
     const notes: unknown[] = [];
@@ -39,14 +40,14 @@ for (const [name, text] of Object.entries(SECOND_BUILD)) {
 }
 
 for (const folder of ["site", ""]) {
-  test(`downloadFolder("${folder}") waits for a rebuilt folder`, async () => {
+  costly.test(`downloadFolder("${folder}") waits for a rebuilt folder`, async () => {
     await using world = await removeBuild();
     build(world, SECOND_BUILD);
     const { failed } = await world.cluster.peer(3).downloadFolder(folder);
     assert.deepEqual([world.downloads(3), failed], [SECOND_BUILD, []]);
   });
 
-  test(`downloadFolder("${folder}") reports a missing shared folder`, async () => {
+  costly.test(`downloadFolder("${folder}") reports a missing shared folder`, async () => {
     await using world = await removeBuild();
     const { failed } = await world.cluster.peer(3).downloadFolder(folder);
     assert.match(failed.map(({ why }) => why).join(), /unavailable|offline/);
@@ -54,7 +55,7 @@ for (const folder of ["site", ""]) {
 }
 
 for (const [method, name] of [["download", "site/index"], ["downloadFolder", "site"]] as const) {
-  test(`${method}() can be cancelled while it waits for a rebuilt folder`, async () => {
+  costly.test(`${method}() can be cancelled while it waits for a rebuilt folder`, async () => {
     await using world = await removeBuild();
     build(world, SECOND_BUILD);
     const peer = world.cluster.peer(3);
@@ -131,7 +132,7 @@ async function beginLongScan(otherFiles = {}, symlinks = {}): Promise<FoldersWor
   return world;
 }
 
-test("download() waits for a file that changed while its owner scans other files", async () => {
+costly.test("download() waits for a file that changed while its owner scans other files", async () => {
   await using world = await beginLongScan();
   world.save("site/index", "second");
   await world.cluster.peer(3).download("site/index");
@@ -185,7 +186,7 @@ test("download() names an owner whose disk never answers", async () => {
   assert.deepEqual(unconfirmedBy, ["peer-1"]);
 });
 
-test("downloadFolder() waits for the owner's long scan, and reports the wait", async () => {
+costly.test("downloadFolder() waits for the owner's long scan, and reports the wait", async () => {
   await using world = await beginLongScan();
   world.save("site/index", "second");
   const notes = new Set();
@@ -225,7 +226,7 @@ test("downloadFolder() does not take entries that cannot be shared for changes",
   assert.ok(ms < 3_000, `${ms} virtual milliseconds`);
 });
 
-test("downloadFolder() includes a file that replaced a rejected symlink during a scan", async () => {
+costly.test("downloadFolder() includes a file that replaced a rejected symlink during a scan", async () => {
   await using world = await beginLongScan({}, { "site/python": "/bin/python" });
   await world.cluster.disk(1).direct.remove(world.own("site/python"));
   world.save("site/python", "copy");
@@ -233,28 +234,28 @@ test("downloadFolder() includes a file that replaced a rejected symlink during a
   assert.deepEqual(world.downloads(3), { ...FIRST_BUILD, "site/python": "copy" });
 });
 
-test("downloadFolder() forgets a rejected file that was deleted during a scan", async () => {
+costly.test("downloadFolder() forgets a rejected file that was deleted during a scan", async () => {
   await using world = await beginLongScan({ "site/a\nb": "" });
   await world.cluster.disk(1).direct.remove(world.own("site/a\nb"));
   const { failed } = await world.cluster.peer(3).downloadFolder("site");
   assert.deepEqual(failed, []);
 });
 
-test("downloadFolder() obeys an ignore rule that was added during the owner's long scan", async () => {
+costly.test("downloadFolder() obeys an ignore rule that was added during the owner's long scan", async () => {
   await using world = await beginLongScan();
   world.save(".troupeignore", "*.js\n");
   await world.cluster.peer(3).downloadFolder("site");
   assert.deepEqual(world.downloads(3), { "site/index": "first" });
 });
 
-test("downloadFolder() includes a file that was added during the owner's long scan", async () => {
+costly.test("downloadFolder() includes a file that was added during the owner's long scan", async () => {
   await using world = await beginLongScan();
   world.save("site/new/page", "new");
   await world.cluster.peer(3).downloadFolder("site");
   assert.deepEqual(world.downloads(3), { ...FIRST_BUILD, "site/new/page": "new" });
 });
 
-test("downloadFolder() omits a file that was deleted during the owner's long scan", async () => {
+costly.test("downloadFolder() omits a file that was deleted during the owner's long scan", async () => {
   await using world = await beginLongScan();
   const { cluster } = world;
   await cluster.disk(1).direct.remove(`${cluster.folders(1).shared}/site/first.js`);
@@ -262,7 +263,7 @@ test("downloadFolder() omits a file that was deleted during the owner's long sca
   assert.deepEqual(world.downloads(3), { "site/index": "first" });
 });
 
-test("downloads that wait for one owner's disk do not delay another owner's file", async () => {
+costly.test("downloads that wait for one owner's disk do not delay another owner's file", async () => {
   const names = Array.from({ length: 20 }, (_, i) => `file-${i}`);
   await using world = await FoldersWorld.start(Object.fromEntries(names.map((n) => [n, n])));
   const { cluster } = world;
@@ -277,7 +278,7 @@ test("downloads that wait for one owner's disk do not delay another owner's file
   assert.ok(ms < 3_000, `${ms} virtual milliseconds`);
 });
 
-test("downloadFolder() names an owner whose scan outlasts the wait, but is not partial", async () => {
+costly.test("downloadFolder() names an owner whose scan outlasts the wait, but is not partial", async () => {
   await using world = await beginLongScan();
   world.cluster.faults.disk(1, { slow: 600_000 });
   const { partial, unconfirmedBy } = await world.cluster.peer(2).downloadFolder("site");

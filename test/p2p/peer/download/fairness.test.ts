@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { costly } from "../../../support/costly.ts";
 import { createFiles, FOLDER, MIB } from "../../../support/crowd.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 
@@ -9,7 +10,7 @@ const limits = { upBytesPerSecond: MIB };
 const SINGLE = new Uint8Array(2 * MIB).map((_, i) => i % 251);
 
 for (const [count, size, traceMessages] of [[18, 600_000, true], [10, 2_200_000, false]]) {
-  test(`a file gets about half of a holder beside a folder with files of ${size} bytes`, async () => {
+  costly.test(`a file gets about half of a holder beside a folder with files of ${size} bytes`, async () => {
     const files = { ...createFiles(count * size, count), single: SINGLE };
     await using world = await FoldersWorld.start(files, { limits, traceMessages });
     const peer = world.cluster.peer(2);
@@ -33,7 +34,7 @@ test("a file takes the next free slot of a folder under a limit on concurrent do
 });
 
 for (const name of ["notes/plan", `${FOLDER}/plan`]) {
-  test(`an edit of ${name} does not wait for the larger files in ${FOLDER}/`, async () => {
+  costly.test(`an edit of ${name} does not wait for the larger files in ${FOLDER}/`, async () => {
     const files = { ...createFiles(9 * MIB, 16), "notes/plan": "old" };
     await using world = await FoldersWorld.start(files, { limits: { upBytesPerSecond: MIB / 4 } });
     const { cluster } = world;

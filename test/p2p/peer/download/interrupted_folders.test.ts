@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { nextEvent } from "../../../../src/mod.ts";
+import { costly } from "../../../support/costly.ts";
 import { createFiles, FOLDER, MIB } from "../../../support/crowd.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 
@@ -21,7 +22,7 @@ test("the small files of a folder wait for their holder's restart", async () => 
   assert.deepEqual([files, failed], [35, []]);
 });
 
-test("the files of a folder that have not begun wait for their holder's restart", async () => {
+costly.test("the files of a folder that have not begun wait for their holder's restart", async () => {
   await using world = await start(createFiles(6_000_000, 22));
   const { cluster } = world;
   // A file is then still being saved at the crash, and the next file begins without a holder.
@@ -34,7 +35,7 @@ test("the files of a folder that have not begun wait for their holder's restart"
 });
 
 for (const size of [100_000, 270_000]) {
-  test(`files of ${size} bytes share one wait for a holder that does not return`, async () => {
+  costly.test(`files of ${size} bytes share one wait for a holder that does not return`, async () => {
     await using world = await start(createFiles(60 * size, 60));
     const download = world.cluster.peer(2).downloadFolder(FOLDER);
     await world.cluster.time.sleep(1_500);
@@ -46,7 +47,7 @@ for (const size of [100_000, 270_000]) {
 }
 
 for (const count of [10, 40]) {
-  test(`an interrupted update of ${count} files lists the old files as failed`, async () => {
+  costly.test(`an interrupted update of ${count} files lists the old files as failed`, async () => {
     await using world = await start(createFiles(10 * count, count));
     const { cluster } = world;
     await cluster.peer(2).downloadFolder(FOLDER);

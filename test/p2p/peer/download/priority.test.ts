@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createCluster } from "../../../../src/mod.ts";
+import { costly } from "../../../support/costly.ts";
 import { createFiles, FOLDER, MIB } from "../../../support/crowd.ts";
 
 /** Starts two peers with an upload limit. The first peer shares `files`. */
@@ -22,7 +23,7 @@ async function start(files: Record<string, string | Uint8Array>, limits = {}) {
 }
 
 for (const [urgent, folder] of [[10, 0], [0, -1]] as const) {
-  test(`download() with the priority ${urgent} passes a folder with the priority ${folder}`, async () => {
+  costly.test(`download() with the priority ${urgent} passes a folder with the priority ${folder}`, async () => {
     await using cluster = await start({ ...createFiles(8 * MIB, 16), urgent: "now" });
     const rest = cluster.peer(2).downloadFolder(FOLDER, { priority: folder });
     await cluster.time.sleep(500);
@@ -44,7 +45,7 @@ async function countFilesBeforeUrgent(limits: { downloads?: number }): Promise<n
   return names.indexOf("urgent");
 }
 
-test("an urgent download does not wait for the slots that a folder's files share", async () => {
+costly.test("an urgent download does not wait for the slots that a folder's files share", async () => {
   assert.equal(await countFilesBeforeUrgent({}), 0);
 });
 
@@ -52,7 +53,7 @@ test("an urgent download obeys the limit on concurrent downloads", async () => {
   assert.equal(await countFilesBeforeUrgent({ downloads: 1 }), 1);
 });
 
-test("a single file does not pass a queued folder with a higher priority", async () => {
+costly.test("a single file does not pass a queued folder with a higher priority", async () => {
   await using cluster = await start({
     ...createFiles(20 * MIB, 8),
     "urgent/file": new Uint8Array(MIB / 2).fill(1),
@@ -70,7 +71,7 @@ test("a single file does not pass a queued folder with a higher priority", async
   assert.ok(names.indexOf("single") > 0, `the order was ${names}`);
 });
 
-test("folders with rising priorities do not multiply the concurrent downloads", async () => {
+costly.test("folders with rising priorities do not multiply the concurrent downloads", async () => {
   const contents = Object.values(createFiles(12 * MIB, 40));
   await using cluster = await start(
     Object.fromEntries(contents.map((content, i) => [`${i}/file`, content])),
@@ -101,7 +102,7 @@ async function timeShortDownload(priority: number): Promise<number> {
   return ms;
 }
 
-test("a long download with a higher priority does not delay a short download", async () => {
+costly.test("a long download with a higher priority does not delay a short download", async () => {
   const [ms, usualMs] = [await timeShortDownload(1), await timeShortDownload(0)];
   assert.ok(ms < 1.1 * usualMs, `${ms} ms instead of ${usualMs} ms`);
 });
@@ -125,7 +126,7 @@ async function timeSecondAttempt(firstPriority: number): Promise<number> {
   return ms;
 }
 
-test("a download does not inherit the priority of a cancelled download", async () => {
+costly.test("a download does not inherit the priority of a cancelled download", async () => {
   const [ms, usualMs] = [await timeSecondAttempt(10), await timeSecondAttempt(0)];
   assert.ok(Math.abs(ms / usualMs - 1) < 0.1, `${ms} ms instead of ${usualMs} ms`);
 });

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { SimulatedMachines } from "../../../../src/lab/machines/mod.ts";
 import { peer } from "../../../../src/p2p/peer/peer.ts";
+import { costly } from "../../../support/costly.ts";
 import { createFiles, FOLDER, MIB } from "../../../support/crowd.ts";
 
 const FILM = `${FOLDER}/0`;
@@ -27,7 +28,7 @@ async function start(files, overrides = {}) {
   return { machines, nas, laptop, [Symbol.dispose]: () => machines[Symbol.dispose]() };
 }
 
-test("download() switches if a remote holder's disk hangs", async () => {
+costly.test("download() switches if a remote holder's disk hangs", async () => {
   using network = await start(createFiles(2 * MIB, 1));
   const { machines, nas, laptop } = network;
   let outcome;
@@ -41,7 +42,7 @@ test("download() switches if a remote holder's disk hangs", async () => {
 
 // A downloader of 0.7.0 calls only `queued()`.
 for (const [method, overrides] of [["uploadState", {}], ["queued", { uploadState: undefined }]]) {
-  test(`${method}() keeps a download waiting for its only holder's slow disk`, async () => {
+  costly.test(`${method}() keeps a download waiting for its only holder's slow disk`, async () => {
     using network = await start(createFiles(MIB / 2, 1), overrides);
     network.nas.backend.disk("nas-1").change({ slow: 20_000 });
     const { from } = await network.laptop.peer(1).download(FILM, { holder: "nas-1" });
@@ -49,7 +50,7 @@ for (const [method, overrides] of [["uploadState", {}], ["queued", { uploadState
   });
 }
 
-test("small requests pass a folder at a remote holder", async () => {
+costly.test("small requests pass a folder at a remote holder", async () => {
   using network = await start({ ...createFiles(9 * MIB, 16), single: "a", "notes/plan": "b" });
   const downloader = network.laptop.peer(1);
   const folder = downloader.downloadFolder(FOLDER);
@@ -73,7 +74,7 @@ async function countRequests(uploadState) {
   return [counts.duplicated, counts.wasted];
 }
 
-test("a withdrawn request counts as wasted only if the remote holder is already sending", async () => {
+costly.test("a withdrawn request counts as wasted only if the remote holder is already sending", async () => {
   assert.deepEqual(await countRequests(() => "sending"), [2, 2]);
   assert.deepEqual(await countRequests(() => true), [2, 0]);
 });

@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { costly } from "../../../support/costly.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 
 /** Lets the third peer, which is not the tracker, share `count` files of `size` bytes. */
@@ -14,7 +15,7 @@ async function share(count: number, size: number): Promise<FoldersWorld> {
 
 for (const [count, size] of [[40, 100], [5, 2_000_000]] as const) {
   for (const part of ["thread", "disk"]) {
-    test(`${count} files of ${size} bytes arrive from the only holder, whose ${part} is slow`, async () => {
+    costly.test(`${count} files of ${size} bytes arrive from the only holder, whose ${part} is slow`, async () => {
       await using world = await share(count, size);
       const { cluster } = world;
       if (part === "thread") cluster.faults.slow(3, 200);
@@ -25,7 +26,7 @@ for (const [count, size] of [[40, 100], [5, 2_000_000]] as const) {
   }
 }
 
-test("small files arrive if the threads of both holders are slow", async () => {
+costly.test("small files arrive if the threads of both holders are slow", async () => {
   await using world = await share(40, 100);
   const { cluster } = world;
   await cluster.peer(4).downloadFolder("d");
@@ -35,7 +36,7 @@ test("small files arrive if the threads of both holders are slow", async () => {
   assert.deepEqual([files, failed], [40, []]);
 });
 
-test("a slow holder stays in use while another peer has only part of the file", async () => {
+costly.test("a slow holder stays in use while another peer has only part of the file", async () => {
   await using world = await share(2, 2_000_000);
   const { cluster } = world;
   cluster.faults.disk(3, { slow: 5_000 });
@@ -60,7 +61,7 @@ test("small files arrive from another holder if a holder's disk hardly responds"
 for (const size of [100, 2_000_000]) {
   for (const holder of [undefined, "peer-3"]) {
     const outcome = holder === undefined ? "switches to" : "with a chosen holder ignores";
-    test(`a slow download of ${size} bytes ${outcome} a holder that starts later`, async () => {
+    costly.test(`a slow download of ${size} bytes ${outcome} a holder that starts later`, async () => {
       await using world = await share(1, size);
       const { cluster } = world;
       await cluster.peer(4).downloadFolder("d");

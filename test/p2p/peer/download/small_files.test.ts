@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { costly } from "../../../support/costly.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 
 /** Enough files for the write-ahead log. */
@@ -44,7 +45,7 @@ test("a peer lists the small files that a running download has just saved", asyn
   assert.deepEqual(await listNames(world), SAVED_NAMES);
 });
 
-test("the saved files of an interrupted download count as downloads after power failures", async () => {
+costly.test("the saved files of an interrupted download count as downloads after power failures", async () => {
   await using world = await startSlowDownload();
   for (let failures = 0; failures < 2; failures++) {
     await cutPower(world);
@@ -60,7 +61,7 @@ test("the saved files of an interrupted download count as downloads after power 
   assert.equal(world.downloads()["d/7"], "changed");
 });
 
-test("a graceful stop removes the log and keeps the saved small files shared", async () => {
+costly.test("a graceful stop removes the log and keeps the saved small files shared", async () => {
   await using world = await startSlowDownload();
   await world.cluster.stop(2);
   assert.deepEqual(listLogs(world), []);
@@ -69,7 +70,7 @@ test("a graceful stop removes the log and keeps the saved small files shared", a
   assert.deepEqual(await listNames(world), SAVED_NAMES);
 });
 
-test("recovery from the log does not delete a file that the user restored", async () => {
+costly.test("recovery from the log does not delete a file that the user restored", async () => {
   await using world = await FoldersWorld.start(FILES);
   const { cluster } = world;
   await cluster.peer(2).downloadFolder("d", { follow: true });
@@ -101,7 +102,7 @@ test("another peer can choose a peer as its source when that peer's download ret
   assert.deepEqual(world.downloads(3), FILES);
 });
 
-test("small files cross a throttled upload only once", async () => {
+costly.test("small files cross a throttled upload only once", async () => {
   const files = Array.from({ length: 30 }, (_, i) => [`d/${i}`, `${i} `.repeat(30_000)] as const);
   const size = files.reduce((sum, [, text]) => sum + text.length, 0);
   await using world = await FoldersWorld.start(Object.fromEntries(files), { watch: false });

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { runLine } from "../../../../src/cli/console/run_line.ts";
 import { ConsoleSession, type SessionOptions } from "../../../../src/cli/console/session.ts";
+import { costly } from "../../../support/costly.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 import { addCreationTimes } from "../sync/patch_disk.ts";
 
@@ -21,7 +22,7 @@ async function replaceShare(world: FoldersWorld, files: Record<string, string>):
   for (const [name, text] of Object.entries(files)) world.save(name, text);
 }
 
-test("a replaced directory without any former file is offline until the user confirms", async () => {
+costly.test("a replaced directory without any former file is offline until the user confirms", async () => {
   await using world = await follow();
   const { cluster } = world;
   const { shared } = cluster.folders(1);
@@ -100,7 +101,7 @@ test("stray files on a mount point inside a shared folder delete nothing", async
 });
 
 for (const place of ["the system disk", "a mounted disk"]) {
-  test(`a folder that is rebuilt on ${place} keeps syncing`, async () => {
+  costly.test(`a folder that is rebuilt on ${place} keeps syncing`, async () => {
     await using world = await FoldersWorld.start({}, { peers: 2 });
     using _times = addCreationTimes(world);
     const [{ cluster }, disk] = [world, world.cluster.disk(1)];

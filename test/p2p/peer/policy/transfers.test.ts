@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Policy, PolicyPeer } from "../../../../src/mod.ts";
+import { costly } from "../../../support/costly.ts";
 import { createFiles, FOLDER, OWNER, Traffic } from "../../../support/crowd.ts";
 import { CHUNK, startWith } from "./support.ts";
 
@@ -14,7 +15,7 @@ const BOTTLENECKS = {
 };
 
 for (const [name, bottleneck] of Object.entries(BOTTLENECKS)) {
-  test(`chunks arrive in the order of chooseChunk() under ${name}`, async () => {
+  costly.test(`chunks arrive in the order of chooseChunk() under ${name}`, async () => {
     const order = [5, 2, 7, 0, 3, 6, 1, 4];
     const { peer, uploads } = new Traffic();
     // The holder has no hook, and each downloader expects every choice to take effect.
@@ -54,7 +55,7 @@ test("chooseChunk() is offered only chunks and copies that exist", async () => {
   assert.deepEqual([...seenCopies].sort(), [1, 2, 3]);
 });
 
-test("chooseChunk() orders the bundles of a folder", async () => {
+costly.test("chooseChunk() orders the bundles of a folder", async () => {
   const listBundles = async (position: number) => {
     const { peer, uploads } = new Traffic();
     await using cluster = await startWith(
@@ -70,7 +71,7 @@ test("chooseChunk() orders the bundles of a folder", async () => {
 });
 
 for (const name of ["lines", "upload limits"] as const) {
-  test(`a strict ranking in chooseUpload() serves one peer after another under ${name}`, async () => {
+  costly.test(`a strict ranking in chooseUpload() serves one peer after another under ${name}`, async () => {
     const { peer, uploads } = new Traffic();
     await using cluster = await startWith(({ id, now }) => {
       if (id !== OWNER) return {};
@@ -104,7 +105,7 @@ test("chooseUpload() sees the bytes of chunks and bundles in both directions", a
 for (const [what, count] of [["file", 1], ["folder of small files", 10]] as const) {
   const options = { files: { [OWNER]: createFiles(4 * CHUNK, count) } };
 
-  test(`a refused ${what} waits, is reported, and arrives when the policy relents`, async () => {
+  costly.test(`a refused ${what} waits, is reported, and arrives when the policy relents`, async () => {
     const { peer, uploads } = new Traffic();
     let isRefusing = true;
     await using cluster = await startWith(
@@ -150,7 +151,7 @@ test("the error of a download that is refused for hours names the policy", async
   await rejection;
 });
 
-test("a policy without hooks leaves every upload unchanged", async () => {
+costly.test("a policy without hooks leaves every upload unchanged", async () => {
   const listUploads = async (options: object) => {
     const { peer, uploads } = new Traffic();
     await using cluster = await startWith(() => ({}), {

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskError } from "../../../../src/actors/mod.ts";
 import { MIN_LOGGED_FILES } from "../../../../src/p2p/sharing/download/write_ahead_log.ts";
+import { costly } from "../../../support/costly.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 import { patchDisk } from "./patch_disk.ts";
 
@@ -31,7 +32,7 @@ async function readNote({ cluster }: FoldersWorld): Promise<string | undefined> 
   return (await cluster.peer(2).status()).transfers[0]?.note;
 }
 
-test("a renamed folder takes one rename, and its files stay in sync", async () => {
+costly.test("a renamed folder takes one rename, and its files stay in sync", async () => {
   const renamed: string[] = [];
   await using world = await follow(filesIn("d/old"), (name) => renamed.push(name));
   await world.rename("d/old", "d/new");
@@ -75,7 +76,7 @@ test("folders and single files with equal contents can move at the same time", a
 });
 
 for (const [what, name] of [["edit", "d/old/a"], ["own file", "d/old/deep/mine"]] as const) {
-  test(`the user's ${what} in a renamed folder keeps its name`, async () => {
+  costly.test(`the user's ${what} in a renamed folder keeps its name`, async () => {
     await using world = await follow(filesIn("d/old"));
     world.edit(name, "mine");
     await world.rename("d/old", "d/new");
@@ -114,7 +115,7 @@ test("the files move one by one if the disk cannot rename their folder", async (
 });
 
 for (const delayMs of [0, 1, 3, 10, 30, 1_000]) {
-  test(`new downloads survive a power failure ${delayMs} ms into their folder's rename`, async () => {
+  costly.test(`new downloads survive a power failure ${delayMs} ms into their folder's rename`, async () => {
     const loggedIn = (folder: string): Record<string, string> =>
       Object.fromEntries(
         Array.from({ length: 2 * MIN_LOGGED_FILES }, (_, n) => [`${folder}/${n}`, `file ${n}`]),

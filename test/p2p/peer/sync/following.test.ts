@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { transfers } from "../../../../src/cli/console/commands/state.ts";
 import { ConsoleSession, type SessionOptions } from "../../../../src/cli/console/session.ts";
 import type { TransferStatus } from "../../../../src/mod.ts";
+import { costly } from "../../../support/costly.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 import { bytes } from "../../cluster/support.ts";
 import { FIRST_FOLLOW_FORMAT } from "./first_follow_format.ts";
@@ -57,7 +58,7 @@ test("the status of a followed folder counts files and folders separately", asyn
   assert.equal((await statusOf(world)).note, "2 files and 1 folder deleted locally");
 });
 
-test("a large download delays no small change, and stops when its owner deletes the file", async () => {
+costly.test("a large download delays no small change, and stops when its owner deletes the file", async () => {
   await using world = await follow({ "d/note": "1", "e/other": "e" });
   const peer = world.cluster.peer(2);
   await peer.limit({ downBytesPerSecond: MIB / 8 });
@@ -164,7 +165,7 @@ test("old versions are purged to stay within their limit and to make room for a 
   assert.equal((await statusOf(world)).note, "up to date");
 });
 
-test("downloadFolder() waits for an owner that is still scanning, and names that owner", async () => {
+costly.test("downloadFolder() waits for an owner that is still scanning, and names that owner", async () => {
   await using world = await FoldersWorld.start({ "d/a": "a" });
   await world.cluster.stop(1);
   for (let i = 0; i < 60; i++) world.save(`big/${i}`, `${i}`);
@@ -177,7 +178,7 @@ test("downloadFolder() waits for an owner that is still scanning, and names that
   assert.ok(notes.includes("waiting for peer-1 to announce the folder"), notes.join());
 });
 
-test("downloadFolder() reports a growing progress and the time that is left", async () => {
+costly.test("downloadFolder() reports a growing progress and the time that is left", async () => {
   const limits = { downBytesPerSecond: MIB };
   await using world = await FoldersWorld.start({ "d/film": bytes(5 * MIB), "d/a": "a" }, {
     limits,
@@ -242,7 +243,7 @@ test("a followed folder in the first on-disk format continues after an upgrade",
   );
 });
 
-test("deleted files are exempt from the size limit until the day after next", async () => {
+costly.test("deleted files are exempt from the size limit until the day after next", async () => {
   const size = 100_000;
   const files = Object.fromEntries([1, 2, 3, 4].map((n) => [`d/${n}`, bytes(size, n)]));
   await using world = await follow({ ...files, "d/log": "1" }, { peers: 2 });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DiskError } from "../../../../src/actors/mod.ts";
+import { costly } from "../../../support/costly.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 import { patchDisk } from "./patch_disk.ts";
 
@@ -39,7 +40,7 @@ const FAULTS: Readonly<Record<string, (world: FoldersWorld) => Disposable>> = {
 };
 
 for (const [situation, injectFault] of Object.entries(FAULTS)) {
-  test(`a followed folder resumes after a start at which ${situation}`, async () => {
+  costly.test(`a followed folder resumes after a start at which ${situation}`, async () => {
     await using world = await FoldersWorld.start({ "d/a": "1", "d/b": "1", "e/a": "1" });
     const { cluster } = world;
     await cluster.peer(2).downloadFolder("d", { follow: true });
@@ -113,7 +114,7 @@ test("a download keeps the follows and records of a disk that was mounted after 
   assert.deepEqual(await listShared(world), ["d/a", "d/b", "e/a", "f/a"]);
 });
 
-test("the records of a mounted disk replace the records of the files that it hides", async () => {
+costly.test("the records of a mounted disk replace the records of the files that it hides", async () => {
   await using world = await startOnEmptyMountPoint();
   world.save("d/a", "second");
   await world.pass(3_000);
@@ -137,7 +138,7 @@ test("a follow that ended while its disk was absent does not resume with the dis
   assert.deepEqual(await listFollows(world), []);
 });
 
-test("a followed folder downloads the files that a mounted disk hides, and is saved there", async () => {
+costly.test("a followed folder downloads the files that a mounted disk hides, and is saved there", async () => {
   await using world = await startOnEmptyMountPoint();
   await world.cluster.peer(2).downloadFolder("f", { follow: true });
   mountDownloads(world, "stick");
@@ -194,7 +195,7 @@ test("follows are saved on a mounted disk after its stored jobs were briefly unr
   assert.deepEqual(await listFollows(world), ["follow:d/", "follow:f/"]);
 });
 
-test("a checkpoint keeps the unread write-ahead log of a disk that was just mounted", async () => {
+costly.test("a checkpoint keeps the unread write-ahead log of a disk that was just mounted", async () => {
   const files = Object.fromEntries(Array.from({ length: 80 }, (_, i) => [`d/${i}`, `${i}`]));
   await using world = await FoldersWorld.start(files, { watch: false });
   const { cluster } = world;

@@ -5,6 +5,7 @@ import { test } from "node:test";
 import { SimulatedMachines } from "../../../../src/lab/machines/mod.ts";
 import { peer } from "../../../../src/p2p/peer/peer.ts";
 import { MAX_ANNOUNCEMENT_ENTRIES, readAnnouncement } from "../../../../src/p2p/sharing/mod.ts";
+import { costly } from "../../../support/costly.ts";
 
 const DELETED = Array.from({ length: 450 }, (_, i) => `docs/${i}`);
 
@@ -74,7 +75,7 @@ test("a reconnection repeats at most one page of old deletions, and delivers new
   assert.ok(listed < 5, `${listed} were listed`);
 });
 
-test("a tracker of 0.7.0, which may have evicted fresh deletions, gets all deletions again", async () => {
+costly.test("a tracker of 0.7.0, which may have evicted fresh deletions, gets all deletions again", async () => {
   using network = await start(({ receipt: _, ...reply }) => reply);
   assert.deepEqual(await network.interrupt(), ["docs/kept"]);
   assert.ok(network.tombstones.announced >= DELETED.length);

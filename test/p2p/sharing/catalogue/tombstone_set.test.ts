@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { TombstoneSet } from "../../../../src/p2p/sharing/catalogue/tombstone_set.ts";
 import { MAX_TOMBSTONES } from "../../../../src/p2p/sharing/limits.ts";
+import { costly } from "../../../support/costly.ts";
 
-test("a full TombstoneSet evicts exactly its 500 oldest tombstones", () => {
+costly.test("a full TombstoneSet evicts exactly its 500 oldest tombstones", () => {
   const evicted = [];
   const set = new TombstoneSet((name) => evicted.push(name));
   const add = (n) => set.add({ name: `file-${n}`, origin: { by: "folder", n }, deletedAt: 0 });
@@ -25,17 +26,17 @@ function listLosers(...folders: { by: string; count: number; deletedAt: number }
   return [...losers];
 }
 
-test("old deletions that arrive late do not evict fresh deletions", () => {
+costly.test("old deletions that arrive late do not evict fresh deletions", () => {
   const fresh = { by: "fresh", count: 60_000, deletedAt: 2 };
   assert.deepEqual(listLosers(fresh, { by: "old", count: 41_000, deletedAt: 1 }), ["old"]);
 });
 
-test("a flood of deletions does not evict the earlier deletions of a quiet folder", () => {
+costly.test("a flood of deletions does not evict the earlier deletions of a quiet folder", () => {
   const quiet = { by: "quiet", count: 1_000, deletedAt: 1 };
   assert.deepEqual(listLosers(quiet, { by: "busy", count: 100_000, deletedAt: 2 }), ["busy"]);
 });
 
-test("a full TombstoneSet does not examine all tombstones for each eviction", () => {
+costly.test("a full TombstoneSet does not examine all tombstones for each eviction", () => {
   const set = new TombstoneSet();
   let reads = 0;
   class Counted {

@@ -17,6 +17,7 @@ import {
   NoSpaceError,
 } from "../../../../src/p2p/sharing/mod.ts";
 import { toFileVersion } from "../../../../src/p2p/sharing/manifest/build_manifest.ts";
+import { costly } from "../../../support/costly.ts";
 import { bound } from "../bound_disk.ts";
 import { hashing, manifestOf, wait, world } from "../download_world.ts";
 
@@ -158,7 +159,7 @@ describe("download() with unreliable holders", () => {
     assert.ok(w.clock.now() < 60_000, `${w.clock.now()} ms`);
   });
 
-  it("bounds the number of buffers when many holders queue requests", async () => {
+  costly.test("bounds the number of buffers when many holders queue requests", async () => {
     const w = world(1_000);
     const slow = Object.fromEntries(
       Array.from({ length: 40 }, (_, i) => [`${i}`, { ms: 100_000 }]),
@@ -169,7 +170,7 @@ describe("download() with unreliable holders", () => {
     assert.ok(w.mostInFlight > 3 && w.mostInFlight <= 12, `${w.mostInFlight}`);
   });
 
-  it("gives up after an hour on a holder that only reports its requests as queued", async () => {
+  costly.test("gives up after an hour on a holder that only reports its requests as queued", async () => {
     const w = world(16);
     const askQueued = (): Promise<boolean> => Promise.resolve(true);
     const holders = { a: { deeds: ["hang", "hang", "hang"] as const } };
@@ -572,7 +573,7 @@ describe("download() on a failing or full disk", () => {
     assert.deepEqual(w.disk.bytesOf(FINAL), w.content);
   });
 
-  it("never leaves unverified data under the final name, and succeeds on the next attempt", async () => {
+  costly.test("never leaves unverified data under the final name, and succeeds on the next attempt", async () => {
     for (let at = 0; at < 80; at++) {
       const w = world(100);
       let count = 0;

@@ -8,6 +8,7 @@ import {
   saveSmall,
   WriteAheadLog,
 } from "../../../../src/p2p/sharing/mod.ts";
+import { costly } from "../../../support/costly.ts";
 import { hashing } from "../download_world.ts";
 import { MemoryDisk } from "../memory_disk.ts";
 import { virtualClock } from "../virtual_clock.ts";
@@ -72,7 +73,7 @@ describe("WriteAheadLog", () => {
     assert.deepEqual(logsOn(disk), [`${ROOT}/.troupe/1.log`]);
   });
 
-  it("keeps files intact after a crash at any point, and restores every file that was reported as saved", async () => {
+  costly.test("keeps files intact after a crash at any point, and restores every file that was reported as saved", async () => {
     let survived = 0;
     for (let at = 1; at < 500; at += 4) {
       const { disk, ports, log, small, save } = world();
