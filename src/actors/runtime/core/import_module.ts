@@ -7,8 +7,21 @@ import { isError, isErrorOf } from "../../util/is_error.ts";
 
 export type ModuleExports = Readonly<Record<string, unknown>>;
 
+let prepareImport: ((url: string) => Promise<void>) | undefined;
+
+/** Sets the function that registers the module loader that this thread needs for a module. */
+export function beforeEachImport(prepare: (url: string) => Promise<void>): void {
+  prepareImport = prepare;
+}
+
 /** Rejects with the module's own error, or with a load error that locates any syntax error. */
 export async function importModule(url: string): Promise<ModuleExports> {
+  if (prepareImport !== undefined) await prepareImport(url);
+  return await importUnprepared(url);
+}
+
+/** Like {@linkcode importModule}, but skips the preparation, which needs imports of its own. */
+export async function importUnprepared(url: string): Promise<ModuleExports> {
   try {
     return await import(url);
   } catch (error) {
@@ -138,11 +151,10 @@ function modulesBeingLoaded(): Set<string> {
 /** Loads the definition of an actor that another thread spawns into this thread. */
 export async function loadForRemoteSpawn(
   source: ModuleSource,
-  load: (url: string) => Promise<ModuleExports>,
 ): Promise<ActorDefinition<never, Protocol>> {
   modulesBeingLoaded().add(source.url);
   try {
-    return await loadDefinition(source, load);
+    return await loadDefinition(source);
   } finally {
     modulesBeingLoaded().delete(source.url);
   }
