@@ -1,6 +1,6 @@
 // Collects each peer's line, limits and transfers from a trace, one trace line at a time.
 
-import type { LineRates } from "../../p2p/cluster/faults/lines.ts";
+import { combineRates, type LineRates } from "../../p2p/cluster/faults/lines.ts";
 import type { LabEventMap } from "../../p2p/cluster/events/fault_events.ts";
 import type { TransferStatus } from "../../p2p/peer/reports.ts";
 import type { TraceLine } from "../results/run_result.ts";
@@ -56,9 +56,7 @@ export class PeerActivities {
     this.#rates.set(peer, all);
     if (rates === undefined) all.delete(source);
     else all.set(source, rates);
-    const lowest = (direction: keyof LineRates): number =>
-      Math.min(...[...all.values()].map((one) => one[direction] ?? Infinity));
-    this.#of(peer).line.push([t, { up: lowest("up"), down: lowest("down") }]);
+    this.#of(peer).line.push([t, combineRates([...all.values()])]);
   }
 
   #addTransferEvent(peer: string, { kind, t, inc, data = {} }: TraceLine): void {

@@ -11,7 +11,7 @@ import type { ClusterEventMap } from "../events/event_map.ts";
 import { resolveLines } from "../line_settings.ts";
 import type { PeerSpecs } from "../peers/peer_specs.ts";
 import type { DetailsOf } from "./fault_table.ts";
-import { type LineRates, Lines } from "./lines.ts";
+import { combineRates, type LineRates, Lines } from "./lines.ts";
 
 /** An ongoing `bandwidth` fault. */
 export interface BandwidthFault extends DetailsOf<"bandwidth"> {
@@ -56,12 +56,11 @@ export class Bandwidth {
     }
   }
 
-  /** Applies all ongoing faults. The lowest rate of a line's setting and its faults wins. */
+  /** Applies all ongoing faults. */
   update(faults: readonly BandwidthFault[]): void {
     const rates = new Map(this.#baseRates);
-    for (const { peer, up = Infinity, down = Infinity } of faults) {
-      const other = rates.get(peer) ?? { up, down };
-      rates.set(peer, { up: Math.min(up, other.up), down: Math.min(down, other.down) });
+    for (const fault of faults) {
+      rates.set(fault.peer, combineRates([rates.get(fault.peer) ?? {}, fault]));
     }
     this.#rates = rates;
     this.#lines ??= this.#createLines();

@@ -8,6 +8,14 @@ export interface LineRates {
   readonly down: number;
 }
 
+/** Combines a line's setting and its ongoing faults. In each direction, the lowest rate wins. */
+export function combineRates(all: readonly Partial<LineRates>[]): LineRates {
+  return {
+    up: Math.min(...all.map(({ up = Infinity }) => up)),
+    down: Math.min(...all.map(({ down = Infinity }) => down)),
+  };
+}
+
 /** A reply that is crossing the sender's uplink and the receiver's downlink. */
 interface Flow {
   readonly from: string;
