@@ -60,7 +60,9 @@ export const ELECTIONS: Rows<ElectionSteps & VoterEvents> = {
     message: ({ peer, recordProblem: problem, why }) =>
       problem ?? `${peer} cannot vote${reasonSuffix(why)}`,
     level: "headline",
-    tone: "bad",
+    // A peer outside the voter set is a learner by design.
+    tone: ({ text }) =>
+      ["not_in_electorate", "removed"].includes(text("why") ?? "") ? "plain" : "bad",
     story: true,
   },
   "election.voter": {
