@@ -21,6 +21,8 @@ export interface EmbeddedRun {
   readonly spec: RunSpec;
   /** Whether simulating `spec` repeats the run exactly. False for a run on real threads. */
   readonly repeats: boolean;
+  /** Set if the run has a policy, which a browser cannot simulate. */
+  readonly hasPolicy?: boolean;
 }
 
 export interface RunWithLines extends EmbeddedRun {

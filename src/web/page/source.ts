@@ -26,6 +26,8 @@ export interface Source {
 export interface SourceCapabilities {
   /** Whether the source can go back in time: inject a fault in the past and rerun from there. */
   readonly back: boolean;
+  /** Set if the source can only replay saved runs. The page then offers no way to change a run. */
+  readonly onlyReplay?: boolean;
   /** Returns the reason why the source cannot inject this kind of fault, or undefined if it can. */
   refusal(verb: FaultVerb): string | undefined;
 }

@@ -55,7 +55,7 @@ export function App(
       {view !== "stories" && <Timeline stage={stage} />}
       {view === "desk" && (
         <>
-          <FaultBar stage={stage} />
+          {!stage.source.can.onlyReplay && <FaultBar stage={stage} />}
           <EventLog stage={stage} />
           {scenarios && <ScenarioEditor stage={stage} scenarios={scenarios} />}
           {children}
@@ -76,6 +76,8 @@ function installListeners(stage: PageState): () => void {
     const key = resolveShortcut(event);
     const target = event.target as Element;
     if (key === undefined || stage.dialog.value !== undefined) return;
+    // While a report's player is folded, the keys scroll the page.
+    if (document.querySelector("details:not([open]) #app") !== null) return;
     if (target.matches("textarea, select, input:not([type=range], [type=checkbox])")) return;
     // Keep the default action of Space on a focused button, checkbox or summary.
     if (key === " " && target.matches("button, [type=checkbox], summary")) return;
@@ -111,6 +113,15 @@ function Header({ stage }: { readonly stage: PageState }): JSX.Element {
       <Phrase text={name} />
     </button>
   );
+  const help = button("Help", () => stage.dialog.value = "help");
+  if (stage.source.can.onlyReplay) {
+    return (
+      <nav class="head" aria-label="Page">
+        {help}
+        <p class="name">A recording. A policy cannot run in the browser.</p>
+      </nav>
+    );
+  }
   // Only the copy of this page on the documentation site has a `rel=home` link.
   const siteUrl = document.querySelector("link[rel=home]")?.getAttribute("href");
   const toggle = (to: typeof view) => (): void => stage.switchView(view === to ? "scene" : to);
@@ -122,7 +133,7 @@ function Header({ stage }: { readonly stage: PageState }): JSX.Element {
       {stage.source.scenarios && button("Stories", toggle("stories"), view === "stories")}
       {stage.source.scenarios && button("Share", () => stage.dialog.value = "share")}
       {button(view === "desk" ? "Simple" : "Advanced", toggle("desk"))}
-      {button("Help", () => stage.dialog.value = "help")}
+      {help}
       {view === "desk" && (
         <>
           {button("Present", () => stage.setPresenting(true))}

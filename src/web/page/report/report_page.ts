@@ -39,6 +39,7 @@ async function prepareEmbeddedRun(
     ms: result.ms,
     spec: await createRunSpec(schedule, seed, { mode, fired }),
     repeats: mode === "sim",
+    hasPolicy: schedule.cluster.policy !== undefined,
     ...limitTraceLines(lines),
   };
 }

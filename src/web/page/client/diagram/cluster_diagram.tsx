@@ -101,7 +101,7 @@ export function ClusterDiagram({ stage }: { readonly stage: PageState }): JSX.El
       aria-label="Cluster"
       onPointerDown={begin}
       onPointerMove={(event) => {
-        if (line.value && event.pointerType !== "touch") {
+        if (line.value && event.pointerType !== "touch" && !stage.source.can.onlyReplay) {
           line.value = [line.value[0], pointOf(event)];
         }
       }}
@@ -118,7 +118,7 @@ export function ClusterDiagram({ stage }: { readonly stage: PageState }): JSX.El
           isStill: !player.isMoving.value,
           peer: (peer) => stage.clickPeer(peer),
           message: (message) => stage.openCard(message),
-          wall: () => stage.healNetwork(),
+          wall: stage.source.can.onlyReplay ? undefined : () => stage.healNetwork(),
         }}
       >
         {line.value && (
@@ -255,7 +255,8 @@ function MessageCard(
     getPeerPosition(to, sizes),
     0.25 + part / 2,
   );
-  const canChange = stage.source.can.back && stage.source.can.refusal("link") === undefined &&
+  const { can } = stage.source;
+  const canChange = can.back && !can.onlyReplay && can.refusal("link") === undefined &&
     lost === undefined && message.sent > 0;
   return (
     <Card

@@ -29,7 +29,7 @@ interface RingInteraction {
   readonly isStill: boolean;
   peer(peer: number): void;
   message(message: Message): void;
-  wall(): void;
+  readonly wall: (() => void) | undefined;
 }
 
 interface RingProps {
@@ -167,7 +167,7 @@ export function Ring(props: RingProps): JSX.Element {
         {walls.length > 0 && (
           <g
             class="wall"
-            {...touch && getButtonAttributes("Network fault: select to heal", touch.wall)}
+            {...touch?.wall && getButtonAttributes("Network fault: select to heal", touch.wall)}
           >
             {walls.map((wall, i) => <PartitionWall key={i} wall={wall} weight={sizes.weight} />)}
           </g>

@@ -173,7 +173,7 @@ export class PageState {
   /** Switches to another view. Playback pauses while the story gallery is open. */
   switchView(view: View): void {
     const before = this.view.value;
-    if (view === before) return;
+    if (view === before || this.source.can.onlyReplay) return;
     this.#closeCard();
     const location = this.source.scenarios && this.location;
     if (view === "stories") this.#pause();
@@ -188,6 +188,7 @@ export class PageState {
 
   /** Turns presentation mode, which uses fullscreen and large text, on or off. */
   setPresenting(isOn: boolean): void {
+    if (this.source.can.onlyReplay) return;
     this.isPresenting.value = isOn;
     if (isOn && this.view.value === "desk") this.switchView("scene");
     // If the browser denies fullscreen, presentation mode still works in the window.
@@ -351,6 +352,7 @@ export class PageState {
   /** Injects a fault at the playback position, then positions playback to show the effect. */
   #inject(fault: ManualFault): void {
     const { player, source } = this;
+    if (source.can.onlyReplay) return;
     if (this.view.value === "stories" || this.view.value === "pair") return;
     // Time 0 is the end of the first election. Faults cannot be injected before that, so clamp
     // negative times to 0.

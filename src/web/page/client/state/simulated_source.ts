@@ -187,13 +187,7 @@ export class SimulatedSource implements Source, ScenarioControls {
  * any point of a saved run and see how the run continues.
  */
 export class SavedRunSource extends SimulatedSource {
-  override readonly can: SourceCapabilities = {
-    back: true,
-    refusal: () =>
-      this.#shown?.repeats === false
-        ? "A run on real threads cannot be changed. Switch to the simulated run first"
-        : undefined,
-  };
+  override readonly can: SourceCapabilities;
   readonly runs: readonly EmbeddedRun[];
   readonly #loadTrace: (index: number) => Promise<string>;
   /**
@@ -214,6 +208,14 @@ export class SavedRunSource extends SimulatedSource {
     linesOf: (index: number) => Promise<string>,
   ) {
     super(script, runs[0].spec);
+    this.can = {
+      back: true,
+      onlyReplay: runs[0].hasPolicy === true,
+      refusal: () =>
+        this.#shown?.repeats === false
+          ? "A run on real threads cannot be changed. Switch to the simulated run first"
+          : undefined,
+    };
     this.runs = runs;
     this.#loadTrace = linesOf;
     this.#nextRun = runs[0];

@@ -132,21 +132,28 @@ const SYMBOL_LEGEND: readonly (readonly [sign: string, meaning: string])[] = [
 const SHORTCUT_LEGEND: readonly (readonly [key: string, what: string])[] = [
   ["Space", "continue, play or pause"],
   ["← →", "previous or next step or event"],
-  ["PgUp PgDn", "previous or next step"],
   ["Home End", "go to the start or the end"],
-  ["m", "advanced or simple view"],
-  ["l", "presentation mode"],
-  ["z y", "undo, redo"],
   ["[ ]", "slower, faster"],
   ["+ - 0", "zoom in, zoom out, reset zoom"],
   ["1 to 9", "select a peer"],
   ["Esc", "clear the selection"],
 ];
 
+/** A page that only replays saved runs lacks these shortcuts. */
+const INTERACTIVE_SHORTCUT_LEGEND: typeof SHORTCUT_LEGEND = [
+  ["PgUp PgDn", "previous or next step"],
+  ["m", "advanced or simple view"],
+  ["l", "presentation mode"],
+  ["z y", "undo, redo"],
+  ...[...Object.values(FAULT_OFFERS).flat(), HEAL].flatMap(({ key, name }) =>
+    key === undefined ? [] : [[key, name] as const]
+  ),
+];
+
 export function HelpDialog({ stage }: { readonly stage: PageState }): JSX.Element {
-  const offers = [...Object.values(FAULT_OFFERS).flat(), HEAL].filter(({ key }) =>
-    key !== undefined
-  );
+  const shortcuts = stage.source.can.onlyReplay
+    ? SHORTCUT_LEGEND
+    : [...SHORTCUT_LEGEND, ...INTERACTIVE_SHORTCUT_LEGEND];
   return (
     <Dialog stage={stage} title="Symbols and shortcuts">
       <ul class="signs">
@@ -157,9 +164,7 @@ export function HelpDialog({ stage }: { readonly stage: PageState }): JSX.Elemen
         ))}
       </ul>
       <dl class="keys">
-        {[...SHORTCUT_LEGEND, ...offers.map(({ key, name }) => [key!, name] as const)].map((
-          [key, what],
-        ) => (
+        {shortcuts.map(([key, what]) => (
           <div key={key}>
             <dt>
               <kbd>{key}</kbd>

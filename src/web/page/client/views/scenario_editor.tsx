@@ -33,6 +33,7 @@ export function ScenarioEditor(
     if (isLonger) element.scrollTop = element.scrollHeight;
   });
   const { text, seed, without = false } = stage.spec.value!;
+  const { onlyReplay = false } = stage.source.can;
   const lesson = stage.player.loaded.value?.run.lesson;
   return (
     <section class="side-panel" aria-label="Scenario">
@@ -41,24 +42,7 @@ export function ScenarioEditor(
       )}
       <div class="bar">
         <h2>Scenario</h2>
-        <label>
-          seed{" "}
-          <input
-            type="number"
-            min="0"
-            value={seed}
-            onChange={(event) =>
-              event.currentTarget.validity.valid && event.currentTarget.value !== "" &&
-              stage.play({ ...scenarios.spec, seed: event.currentTarget.value })}
-          />
-        </label>
-        <button
-          type="button"
-          onClick={() => stage.play({ ...scenarios.spec, seed: String(Number(seed) + 1) })}
-        >
-          next
-        </button>
-        <button type="button" onClick={() => stage.dialog.value = "seeds"}>200 seeds</button>
+        {!onlyReplay && <SeedControls stage={stage} scenarios={scenarios} />}
         <button
           type="button"
           onClick={() =>
@@ -91,6 +75,7 @@ export function ScenarioEditor(
         ref={field}
         aria-label="scenario source (YAML)"
         spellcheck={false}
+        readOnly={onlyReplay}
         defaultValue={text}
         onInput={(event) => {
           const { value } = event.currentTarget;
@@ -107,11 +92,39 @@ export function ScenarioEditor(
   );
 }
 
+function SeedControls(
+  { stage, scenarios }: { readonly stage: PageState; readonly scenarios: ScenarioControls },
+): JSX.Element {
+  const { seed } = stage.spec.value!;
+  return (
+    <>
+      <label>
+        seed{" "}
+        <input
+          type="number"
+          min="0"
+          value={seed}
+          onChange={(event) =>
+            event.currentTarget.validity.valid && event.currentTarget.value !== "" &&
+            stage.play({ ...scenarios.spec, seed: event.currentTarget.value })}
+        />
+      </label>
+      <button
+        type="button"
+        onClick={() => stage.play({ ...scenarios.spec, seed: String(Number(seed) + 1) })}
+      >
+        next
+      </button>
+      <button type="button" onClick={() => stage.dialog.value = "seeds"}>200 seeds</button>
+    </>
+  );
+}
+
 function SavedRunPicker(
   { stage, source }: { readonly stage: PageState; readonly source: SavedRunSource },
 ): JSX.Element {
   void stage.player.loaded.value;
-  const { runs, shown } = source;
+  const { runs, shown, can } = source;
   return (
     <div class="bar" role="group" aria-label="displayed run">
       {runs.map((run) => (
@@ -128,16 +141,20 @@ function SavedRunPicker(
           {run.repeats && `, seed ${run.spec.seed}`}
         </button>
       ))}
-      <button
-        type="button"
-        title="simulate the same scenario in this page"
-        aria-pressed={shown === undefined}
-        onClick={() => source.simulate()}
-      >
-        simulated
-      </button>
+      {!can.onlyReplay && (
+        <button
+          type="button"
+          title="simulate the same scenario in this page"
+          aria-pressed={shown === undefined}
+          onClick={() => source.simulate()}
+        >
+          simulated
+        </button>
+      )}
       {shown !== undefined && shown.leftOut > 0 && (
-        <span class="dim">{shown.leftOut} events are omitted. Simulate the run to see them.</span>
+        <span class="dim">
+          {shown.leftOut} events are omitted.{!can.onlyReplay && " Simulate the run to see them."}
+        </span>
       )}
     </div>
   );
