@@ -87,7 +87,7 @@ function listFailovers(result: RunResult): FailoverCells[] {
  * @param settings the values of a matrix setting, each appended as an extra column
  */
 export function sampleCsvLines(
-  results: readonly RunResult[],
+  results: readonly Pick<RunResult, "name" | "seed" | "stats">[],
   metrics: readonly Metric[],
   settings: Readonly<Record<string, string>> = {},
 ): string[] {
@@ -109,7 +109,8 @@ export function sampleCsvLines(
   return formatLines([...SAMPLE_COLUMNS, ...Object.keys(settings), "peer"], rows);
 }
 
-function formatLines(head: readonly string[], rows: readonly (readonly Cell[])[]): string[] {
+/** Returns CSV lines (RFC 4180): a header, and one line for each row. */
+export function formatLines(head: readonly string[], rows: readonly (readonly Cell[])[]): string[] {
   return [head, ...rows].map((row) => row.map(escapeCell).join(","));
 }
 

@@ -18,6 +18,8 @@ export const RUN_FILES = {
   results: "results.ndjson",
   events: "events.ndjson",
   runs: "runs",
+  /** A copy of the policy module, for the report. It is never imported. */
+  policy: "policy.txt",
   /**
    * The chart that compares all combinations of settings in a `--matrix` run. Each combination has
    * its own folder, and only the last folder gets this file.

@@ -2,6 +2,7 @@
 
 import { dirname } from "node:path";
 import { measuredMs, type RunResult, type Verdict } from "../results/run_result.ts";
+import type { Schedule } from "../scenario/mod.ts";
 import {
   computeMatrixFigures,
   FAILOVER,
@@ -30,6 +31,8 @@ export interface MatrixRow extends MatrixFigures {
   readonly notes?: readonly string[];
   /** The pooled samples of each metric that `measure` selects, or else of `failover`, by name. */
   readonly samples?: Readonly<Record<string, SampleSet>>;
+  /** The measurements of each seed. */
+  readonly results?: readonly MatrixRun[];
 }
 
 /** A statistic that `measure` selects. */
@@ -44,6 +47,8 @@ export interface SelectedStat {
 /** The results of a `--matrix` run, which runs one scenario with many combinations of settings. */
 export interface Matrix extends Pick<MatrixMembership, "scenario" | "planned" | "impossible"> {
   readonly v: 1;
+  /** The schedule of the first setting, which has the faults and actions that the settings name. */
+  readonly schedule?: Schedule;
   /** The statistics that replace the default columns. */
   readonly measure?: readonly SelectedStat[];
   /**
@@ -98,7 +103,8 @@ export async function compareMembers(members: readonly MatrixMember[]): Promise<
     notes.push(mergeRunNotes(results));
     deadLetters.push(results.filter(({ stats }) => stats.system?.deadLetters).length);
   }
-  const { measure: names = [] } = await members[0]!.folder.schedule();
+  const schedule = await members[0]!.folder.schedule();
+  const { measure: names = [] } = schedule;
   const recorded = listRecorded(settings.flat());
   const stats = names.map((name) => lookUpStat(name, recorded));
   const known = stats.filter((stat) => stat !== undefined);
@@ -120,11 +126,20 @@ export async function compareMembers(members: readonly MatrixMember[]): Promise<
     ...(missingFault[i]! > 0 && { runsMissingFault: missingFault[i]! }),
     ...(deadLetters[i]! > 0 && { runsWithDeadLetters: deadLetters[i]! }),
     ...(notes[i]!.length > 0 && { notes: notes[i]! }),
+    results: settings[i]!,
     samples: Object.fromEntries(
       metrics.map(({ name, samples }) => [name, poolSamples(settings[i]!.map(samples))]),
     ),
   }));
-  return { v: 1, scenario, planned, impossible, ...(measure.length > 0 && { measure }), rows };
+  return {
+    v: 1,
+    scenario,
+    schedule,
+    planned,
+    impossible,
+    ...(measure.length > 0 && { measure }),
+    rows,
+  };
 }
 
 function isMissingFault({ checks }: RunResult): boolean {

@@ -30,8 +30,9 @@ export const show: CliCommand = {
         import("../../../lab/run_folder/matrix.ts"),
         import("../../../lab/report/matrix.ts"),
       ]);
-      const table = await compareMembers(await requireMatrixMembers(run));
-      const rows = table.rows.map(({ samples: _samples, ...row }) => row);
+      const members = await requireMatrixMembers(run);
+      const { schedule: _schedule, ...table } = await compareMembers(members);
+      const rows = table.rows.map(({ samples: _samples, results: _results, ...row }) => row);
       io.stdout.write(
         json
           ? jsonLine({ ...table, rows })
