@@ -22,7 +22,7 @@ import process from "node:process";
 import { pathToFileURL } from "node:url";
 import { filesUnder, root } from "./files.mjs";
 
-const DENO = ["npx", "--yes", "deno@2.9.6"];
+const DENO = JSON.parse(readFileSync(join(root, "package.json"), "utf8")).scripts.deno.split(" ");
 const TOOLS = ["jest@30.5.2", "@vercel/nft@1.11.23", "next@16.5.3"];
 const MAX_INSTALLED_MIB = 27;
 const work = mkdtempSync(join(tmpdir(), "troupe-package-"));

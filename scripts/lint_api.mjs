@@ -1,4 +1,5 @@
 // Checks that every public symbol has a doc comment and explicit types: `npm run lint:api`.
+// This script runs on Deno.
 //
 // This is `deno doc --lint` without its rule `private-type-ref`, which cannot be turned off. That
 // rule demands an export for every helper type in a signature, although users never name those.
@@ -8,9 +9,8 @@ import { root } from "./files.mjs";
 
 const ENTRY_MODULES = ["src/mod.ts", "src/actor.ts", "src/lab.ts", "src/testing.ts"];
 
-const { status, stderr } = spawnSync(`deno doc --lint ${ENTRY_MODULES.join(" ")}`, {
+const { status, stderr } = spawnSync(process.execPath, ["doc", "--lint", ...ENTRY_MODULES], {
   cwd: root,
-  shell: true,
   encoding: "utf8",
   env: { ...process.env, NO_COLOR: "1" },
 });

@@ -31,7 +31,7 @@ function nodeHere(): Other {
 /** The version is that of the package's own scripts. */
 function denoHere(): Other {
   const { scripts } = JSON.parse(readFileSync(new URL("package.json", ROOT), "utf8"));
-  const [pinned = "deno"] = /deno@\S+/.exec(scripts["test:deno"]) ?? [];
+  const [pinned = "deno"] = /deno@\S+/.exec(scripts.deno) ?? [];
   const deno = outputOf("npx", ["--yes", pinned, "eval", "console.log(Deno.execPath())"]);
   if (deno === undefined) return { missing: `npx does not get ${pinned}` };
   const main = fileURLToPath(new URL("src/cli/main.ts", ROOT));
