@@ -33,13 +33,13 @@ skip_stage() {
 }
 
 run_stage() {
-  local began=$SECONDS checkout=$PWD skip_reason=""
+  local began=$SECONDS checkout=$PWD skip_reason="" stage_details=""
   "stage_$1"
   cd "$checkout"
   if [ -n "$skip_reason" ]; then
     summary+="stage $1: skipped, because $skip_reason"$'\n'
   else
-    summary+="stage $1: $((SECONDS - began)) s"$'\n'
+    summary+="stage $1: $((SECONDS - began)) s"$'\n'$stage_details
   fi
 }
 
@@ -65,17 +65,19 @@ step() {
   try_step "$@" || true
 }
 
-# tests NAME COMMAND...: runs a step and adds its test counts to the totals, even if it fails.
+# tests NAME COMMAND...: runs a step and adds its test counts to the totals, even if it fails. The
+# summary repeats the counts and the costliest files below the time of the stage.
 tests() {
-  local name=$1 code=0 ok bad known
+  local name=$1 code=0 ok bad known costliest
   try_step "tests on $name" 4200 "${@:2}" || code=$?
   # The totals start in the first column. The output of individual files is indented.
   read -r ok bad known < <(awk '
-    /^ℹ pass / { ok = $3 }
-    /^ℹ (fail|cancelled) / { bad += $3 }
+    /^[0-9]+ passed, [0-9]+ failed$/ { ok = $1; bad = $3 }
     /^ℹ known_issues / { known = $3 }
     END { print ok + 0, bad + 0, known + 0 }' "$logs/last")
-  summary+="  $name: $ok passed, $bad failed, $known known issues"$'\n'
+  stage_details+="  $name: $ok passed, $bad failed, $known known issues"$'\n'
+  costliest=$(sed -n '/^Costliest files/,/^$/s/^./  &/p' "$logs/last")
+  [ -z "$costliest" ] || stage_details+=$costliest$'\n'
   passed=$((passed + ok))
   failed=$((failed + bad))
   if [ "$code" -eq 0 ] && { [ "$ok" -eq 0 ] || [ "$bad" -ne 0 ]; }; then

@@ -30,7 +30,7 @@ jobs:
       - name: Install the programs that the tests start
         run: |
           sudo apt-get update
-          sudo apt-get install -y postgresql pgbouncer redis-server tmux zsh fish wine wine64
+          sudo apt-get install -y postgresql pgbouncer redis-server parallel tmux zsh fish wine wine64
       - uses: mamba-org/setup-micromamba@v2
       - run: ${{ matrix.command }}
         env:

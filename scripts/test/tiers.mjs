@@ -22,8 +22,8 @@ export const DEFAULT_TIERS = ["smoke", "unit"];
 export const ALL_TIERS = Object.keys(TIERS).filter((tier) => tier !== "nightly");
 
 /**
- * Parts of the paths of the tests whose result depends on the runtime. CI runs these tests on Deno
- * and on the newest Node as well.
+ * Parts of the paths of the tests whose result depends on the runtime. `.ci/run all` runs these
+ * tests on Deno and on the newest Node as well.
  */
 export const RUNTIME_TESTS = [
   // Threads

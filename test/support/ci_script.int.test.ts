@@ -9,7 +9,7 @@ import { describe, it } from "node:test";
 import { root } from "../root.ts";
 import { tempDir } from "./temp_dir.ts";
 
-const PASSING_TESTS = "printf 'ℹ pass 3\\nℹ fail 0\\nℹ known_issues 2\\n'";
+const PASSING_TESTS = "printf 'ℹ known_issues 2\\n3 passed, 0 failed\\n'";
 
 describe(".ci/run", { skip: process.platform !== "linux" }, () => {
   it("counts known issues apart from the tests that pass", async () => {
@@ -18,11 +18,26 @@ describe(".ci/run", { skip: process.platform !== "linux" }, () => {
     assert.match(stdout, /slow: 3 passed, 0 failed, 2 known issues\n[^]*\n6 passed, 0 failed\n$/);
   });
 
+  it("lists the costliest files below the time of each stage", async () => {
+    const list = "Costliest files (elapsed time):\n  9.5 s  a.test.ts\n  2.0 s  b.test.ts\n";
+    const { stdout } = await run(["test", "slow"], { test: `echo '${list}'; ${PASSING_TESTS}` });
+    assert.match(
+      stdout,
+      /^stage test: \d+ s\n.*3 passed.*\n +Costliest.*\n +9.5 s +a.*\n +2.0 s +b.*\nstage slow: /m,
+    );
+  });
+
+  it("includes the costly tests in npm test", async () => {
+    const test = `[ "$TEST_COSTLY" = 1 ] && ${PASSING_TESTS}`;
+    const { status, stdout } = await run(["test"], { test });
+    assert.equal(status, 0, stdout);
+  });
+
   it("finishes all steps and stages before it reports the failures", async () => {
     const { status, stdout } = await run(["static", "test", "slow"], {
       "run lint": "echo unused variable; exit 1",
       "run purity": "exit 3",
-      "test": "printf 'ℹ pass 1\\nℹ fail 2\\n'; exit 1",
+      "test": "echo 1 passed, 2 failed; exit 1",
     });
     assert.equal(status, 1, stdout);
     assert.match(stdout, /FAILED: lint .*\n +unused variable\nFAILED: purity [^]*FAILED: tests/);
@@ -68,7 +83,7 @@ async function run(stages: readonly string[], commands: Record<string, string> =
   }
   return spawnSync("bash", [".ci/run", ...stages], {
     cwd: project.path,
-    env: { ...process.env, PATH: `${project.path}:${process.env["PATH"]}` },
+    env: { ...process.env, TEST_COSTLY: "0", PATH: `${project.path}:${process.env["PATH"]}` },
     encoding: "utf8",
   });
 }
