@@ -121,3 +121,7 @@ enqueue in the same transaction with prisma:
   - own_tables
 customer was charged twice after a retry:
   - durable_keys#retry-a-request-without-charging-twice
+different upload speeds:
+  - scenarios#physical-lines
+which peer finished first:
+  - measurements#results-by-peer
