@@ -4,6 +4,7 @@ import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { isCode } from "../../../lab/code/load_scenario.ts";
 import type { RunOptions, RunResult, TraceLine } from "../../../lab/run/mod.ts";
+import type { Schedule } from "../../../lab/scenario/schedule.ts";
 import { UsageError } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { formatVerdict, VERDICT_LABELS } from "../../lab/summary_lines.ts";
@@ -60,7 +61,6 @@ export const replay: CliCommand = {
     // targets.
     const same = verdict?.mode === "live" ? concretise(schedule, before.fired) : schedule;
     const isSystem = schedule.system !== undefined;
-    const hasModule = isSystem || schedule.cluster.policy !== undefined;
     const formatter = isSystem ? new SystemTraceFormatter(out) : new ClusterTraceFormatter(out);
     const origin = isSystem ? "the system had started" : "the first tracker was elected";
     if (!json) {
@@ -86,7 +86,7 @@ export const replay: CliCommand = {
         );
         if (details !== undefined) io.stdout.write(`${details.replace(/^/gm, "      ")}\n`);
       }
-      io.stdout.write(`${describeReproduction(before, again, hasModule)}\n`);
+      io.stdout.write(`${describeReproduction(before, again, schedule)}\n`);
     }
     if (again.verdict === "fail") return EXIT.failed;
     return again.verdict === "pass" ? EXIT.ok : EXIT.inconclusive;
@@ -142,7 +142,7 @@ function fingerprint({ fired, stats, ms }: RunResult, original: RunResult): stri
 }
 
 /** For live runs, only the verdicts are compared. */
-function describeReproduction(before: RunResult, again: RunResult, hasModule: boolean): string {
+function describeReproduction(before: RunResult, again: RunResult, schedule: Schedule): string {
   if (before.mode === "live") {
     const [now, then] = [again, before].map(({ verdict }) => VERDICT_LABELS[verdict]);
     return `live runs are not deterministic; verdict: ${now}${
@@ -152,9 +152,13 @@ function describeReproduction(before: RunResult, again: RunResult, hasModule: bo
   if (fingerprint(before, before) === fingerprint(again, before)) {
     return "identical to the original run, event for event";
   }
-  const cause = hasModule
-    ? "the code has changed, or keeps state between runs"
-    : "troupe or the scenario has changed";
-  return `NOT identical to the original run: ${cause}\n` +
+  return `NOT identical to the original run: ${listPossibleCauses(schedule)}\n` +
     "If another version of troupe saved the run, the version may be the cause. See the changelog.";
+}
+
+function listPossibleCauses({ system, cluster }: Schedule): string {
+  if (system !== undefined) return "the code has changed, or keeps state between runs";
+  if (cluster.policy === undefined) return "troupe or the scenario has changed";
+  return "the policy has changed, keeps state between runs, or calls Math.random() or Date.now() " +
+    "instead of the random() and now() of its context";
 }
