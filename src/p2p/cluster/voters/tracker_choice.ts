@@ -56,7 +56,7 @@ export class TrackerChoice {
     using _exit = events.on("peer.down", ({ data }) => {
       if (data.peer === id) fail(EXITED);
     });
-    if (!events.view.get(id)?.up) fail("it is down. Restart it, or choose another peer");
+    if (events.isDown(id)) fail("it is down. Restart it, or choose another peer");
     try {
       await backend.wait(`the election of ${id}`, this.#campaignUntilElected(id, signal));
     } catch (error) {
@@ -72,9 +72,17 @@ export class TrackerChoice {
     const remoteVoters = this.#listVoters().filter(({ machine }) => machine !== undefined);
     const attempts = MAX_ATTEMPTS + remoteVoters.length;
     for (let attempt = 0; attempt < attempts; attempt++) {
+      const opponents = new Set<string>();
+      using _vetoes = this.#cluster.events.on("peer.veto", ({ data }) => {
+        if (data.why === "policy" && data.candidate === id) opponents.add(data.peer);
+      });
       await this.#campaign(id, signal);
       const { tracker } = await this.#awaitAgreement({ timeout: Infinity, signal });
       if (tracker === id) return;
+      // A peer that only a minority vetoes may have lost by chance, and gets another attempt.
+      if (opponents.has(id) || opponents.size >= this.#listVoters().length / 2) {
+        throw new NotElectedError(id, `it cannot reach a quorum. ${describeVeto(id)}`);
+      }
     }
     throw new NotElectedError(id, `it failed in ${attempts} attempts. ${this.#explainDefeat(id)}`);
   }
@@ -124,7 +132,7 @@ export class TrackerChoice {
 
   #explainDefeat(id: string): string {
     const { events } = this.#cluster;
-    if (events.vetoes.wasVetoedLately(id)) return `The policy's supports() vetoed ${id}`;
+    if (events.vetoes.wasVetoedLately(id)) return describeVeto(id);
     const [diskProblem] = describeRecordProblems(
       events.recordProblems.filter(({ peer }) => peer === id),
     );
@@ -134,4 +142,8 @@ export class TrackerChoice {
       ? `There is no agreed tracker: ${describeDisagreement(this.#cluster.view())}`
       : `The tracker is ${agreed.tracker}. Check whether ${id} is paused, slow or partitioned`;
   }
+}
+
+function describeVeto(id: string): string {
+  return `The policy's supports() vetoed ${id}`;
 }

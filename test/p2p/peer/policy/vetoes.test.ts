@@ -69,6 +69,22 @@ test("election({ win }) does not override supports()", async () => {
   assert.notEqual((await cluster.tracker()).tracker, "peer-3");
 });
 
+test("election({ win }) deposes only one tracker if vetoes deny the peer a quorum", async () => {
+  for (const vetoes of [byAll(["peer-3"]), { ...byAll(["peer-3"]), "peer-3": [] }]) {
+    await using cluster = await start({ vetoes });
+    await cluster.tracker();
+    await assert.rejects(cluster.peer(3).election({ win: true }), { code: "not_elected" });
+    assert.equal(cluster.listEvents("election.win").length, 2);
+  }
+});
+
+test("election({ win }) elects a peer that only a minority vetoes", async () => {
+  await using cluster = await start({ vetoes: { "peer-1": ["peer-3"], "peer-2": ["peer-3"] } });
+  await cluster.peer(4).election({ win: true });
+  await cluster.peer(3).election({ win: true });
+  assert.equal((await cluster.tracker()).tracker, "peer-3");
+});
+
 test("the check agreed names the vetoes", async () => {
   const { schedule } = await parseScenario("scenario: s\nuntil: 1s\nexpect: { always: [agreed] }");
   const cluster = { peers: 5, policy: fileURLToPath(policy) };
