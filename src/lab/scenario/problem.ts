@@ -156,7 +156,15 @@ export function explainIssue(issue: ZodIssue, data: unknown, schema: object): Mi
   }
   const expected = (node && describeExpectedValue(node)) ?? describeLimits(issue);
   const found = value === null ? "empty" : show(value);
-  return [{ path, message: `${where} is ${found}, expected ${expected}` }];
+  const advice = isQuotedLiteral(value, node) ? ". Remove the quotes." : "";
+  return [{ path, message: `${where} is ${found}, expected ${expected}${advice}` }];
+}
+
+/** Returns whether `value` is a number or a boolean in quotes, and `node` expects that type. */
+function isQuotedLiteral(value: unknown, { type }: SchemaNode = {}): boolean {
+  if (typeof value !== "string") return false;
+  if (type === "boolean") return /^(true|false)$/i.test(value);
+  return (type === "number" || type === "integer") && /^-?\d+(\.\d+)?$/.test(value);
 }
 
 /** Describes the `rest` of a number that a comma has turned into a key of the mapping at `path`. */

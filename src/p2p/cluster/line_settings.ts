@@ -4,7 +4,7 @@ import { InvalidOptionError, keyedRandom } from "../../actors/mod.ts";
 import { checkNumber, unknownOption } from "../../actors/validate.ts";
 import type { LineRate, LineSetting, Target } from "./api.ts";
 import type { LineRates } from "./faults/lines.ts";
-import { parsePeerRange } from "./peer_range.ts";
+import { parsePeerRange, suggestPeerRange } from "./peer_range.ts";
 
 const KEYS: readonly string[] = ["who", "up", "down"] satisfies (keyof LineSetting)[];
 const EXPECTED_RATE = "a positive number of bytes per second";
@@ -31,7 +31,9 @@ function checkLine(line: LineSetting, field: string, peers: readonly string[]): 
   for (const target of targetsOf(line)) {
     if (findPeers(target, peers).length > 0) continue;
     const expected = `all, or a peer or a range of peers within 1..${peers.length}`;
-    throw new InvalidOptionError(`${field}.who`, target, expected);
+    const range = suggestPeerRange(String(target));
+    const advice = range === undefined ? {} : { hint: `Did you mean "${range}"?` };
+    throw new InvalidOptionError(`${field}.who`, target, expected, advice);
   }
 }
 
@@ -41,6 +43,44 @@ function checkRate(rate: LineRate, field: string): void {
   }
   checkNumber(rate.min, `${field}.min`, { above: 0 }, EXPECTED_RATE);
   checkNumber(rate.max, `${field}.max`, { from: rate.min });
+}
+
+/** A key of an entry in `lines` that affects no peer. */
+export interface IneffectiveLine {
+  readonly index: number;
+  readonly key: keyof LineSetting;
+  /** The text of the warning, which begins with the key's path, such as `lines[0].up`. */
+  readonly message: string;
+}
+
+/** Finds the entries of valid `lines` that name no peer, and the rates that later entries replace. */
+export function findIneffectiveLines(
+  lines: readonly LineSetting[],
+  peers: readonly string[],
+): IneffectiveLine[] {
+  const found: IneffectiveLine[] = [];
+  const setLater = { up: new Set<string>(), down: new Set<string>() };
+  for (const [index, line] of [...lines.entries()].reverse()) {
+    const report = (key: keyof LineSetting, why: string): void => {
+      found.push({ index, key, message: `lines[${index}].${key} ${why}` });
+    };
+    const targets = peersOfLine(line, peers);
+    if (targets.length === 0) {
+      report("who", 'is empty, so the entry has no effect. Omit "who" to select all peers.');
+      continue;
+    }
+    for (const direction of ["down", "up"] as const) {
+      if (line[direction] === undefined) continue;
+      if (targets.every((peer) => setLater[direction].has(peer))) {
+        report(
+          direction,
+          "has no effect, because the last matching entry wins. Put the general entry first.",
+        );
+      }
+      for (const peer of targets) setLater[direction].add(peer);
+    }
+  }
+  return found.reverse();
 }
 
 /** Returns the IDs of the peers to which `line` applies. */

@@ -9,3 +9,9 @@ export function parsePeerRange(word: string): readonly [first: number, last: num
     [];
   return first === undefined ? undefined : [Number(first), Number(last)];
 }
+
+/** Returns the range that a word such as `4-5` probably means, or undefined for any other word. */
+export function suggestPeerRange(word: string): string | undefined {
+  const [, first, last] = /^((?:peer-)?\d+)\s*[-–]\s*((?:peer-)?\d+)$/.exec(word) ?? [];
+  return first === undefined ? undefined : `${first}..${last}`;
+}
