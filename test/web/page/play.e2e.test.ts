@@ -190,7 +190,7 @@ test("a slow line is added to the scenario, and shown until it is healed", optio
   await scenarioIs(page, /do: bandwidth.*up: 256KiB\/s, down: 256KiB\/s/);
   await page.getByRole("button", { name: /^peer-3, tracker, slow line/ }).waitFor();
   const log = page.getByRole("region", { name: "Events" });
-  await log.getByText("peer-3 (up 256 KiB/s, down 256 KiB/s)").waitFor();
+  await log.getByText("peer-3 (uplink 256 KiB/s, downlink 256 KiB/s)").waitFor();
   await press(page, "heal");
   await log.getByText(/256 KiB\/s\) is over/).waitFor();
   assert.equal(await page.getByRole("button", { name: /^peer-3.*slow line/ }).count(), 0);
