@@ -68,6 +68,8 @@ export interface ClusterBackend {
   readonly peer: ActorDefinition<never, Protocol>;
   /** Whether shared folders are watched by default. */
   readonly watches: boolean;
+  /** Whether `peer.held` is emitted. In a simulation, it would change the traces of saved seeds. */
+  readonly reportsHolds: boolean;
   /** Locks the cluster's folders against other clusters. */
   lockFolders(): void;
   open(opening: SystemOpenOptions): Promise<ActorSystem>;

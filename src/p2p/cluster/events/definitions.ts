@@ -76,6 +76,7 @@ export const EVENT_GROUPS: Readonly<Record<Group, Readonly<Record<string, EventD
     "policy.failed": {"fields":{"why":"text"},"when":"A hook of the cluster's policy threw or returned an invalid value, so the peer crashes."},
     "policy.refused": {"fields":{"requester":"peer"},"when":"The policy's `chooseUpload` has refused the waiting peer `requester` for two seconds."},
     "peer.down": {"fields":{"reason":"object"},"when":"A peer's thread exited."},
+    "peer.held": {"fields":{},"when":"A peer is about to be stopped, or to be crashed with `hold` or `for`. Its supervisor does not restart it, even if `supervisor.restart` follows. Emitted only on real threads."},
     "peer.stopped": {"fields":{"by":"text"},"when":"Another machine stopped a peer."},
     "peer.veto": {"fields":{"candidate":"peer","epoch":"number","why":"text"},"when":"A peer withheld its support from `candidate`, which may be the peer itself. `why` is `policy` if the policy's `supports` returned `false`, or `choice` if another peer was chosen as the tracker. Repeated vetoes of a candidate for the same epoch are not reported."},
     "peer.role": {"fields":{"role":"text","epoch":"number","tracker":"peer"},"when":"A peer's role, epoch or tracker changed."},
