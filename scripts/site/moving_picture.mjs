@@ -27,7 +27,7 @@ const COLOURS = {
   ink: ["#1a1d24", "#f1efe9"],
   quiet: ["#5d6370", "#a4abb8"],
   e1: ["#1f66d6", "#86b8ff"],
-  e2: ["#c2470a", "#ff9a5e"],
+  e2: ["#17753f", "#5fd38a"],
 };
 
 /** The image size and the positions of the ring and the caption, for each layout. */

@@ -45,7 +45,7 @@ async function openClusterPage(cluster: RemoteCluster, port: number): Promise<Pa
   const { name, seed, plan } = cluster.info;
   const html = await livePage({
     name,
-    hasPeerSupervisor: plan?.supervisor !== undefined,
+    supervisor: plan?.supervisor,
     restartsPeers: plan?.restart !== false,
   });
   return await openLivePage({

@@ -30,6 +30,8 @@ export function describeRun({ name, teaches, notes, cluster, faults, until }: Sc
     until,
     ...(manual.length > 0 && { touched: Math.min(...manual) }),
     rules: resolveElectionRules(cluster),
+    ...(cluster.supervisor &&
+      { supervisor: { strategy: cluster.supervisor.strategy, peers: planPeerIds(cluster) } }),
   };
 }
 

@@ -52,6 +52,14 @@ export interface RunListener {
   reportProblems(lines: readonly string[]): void;
 }
 
+/** A supervisor that has only peers as its children. */
+export interface PeerSupervisor {
+  /** The restart strategy, such as `one_for_all`. Default: `one_for_one`. */
+  readonly strategy?: string | undefined;
+  /** The IDs of the supervised peers, in start order. */
+  readonly peers: readonly string[];
+}
+
 /** The metadata of a run that is known before the run starts. */
 export interface RunInfo {
   readonly name: string;
@@ -67,6 +75,8 @@ export interface RunInfo {
   readonly touched?: number;
   /** The election settings. Undefined if they are unknown, as for a running cluster. */
   readonly rules?: ElectionRules;
+  /** Undefined unless the peers have their own supervisor below the root. */
+  readonly supervisor?: PeerSupervisor | undefined;
   /**
    * Set if the scenario demonstrates an election rule by running once without the rule and once
    * with it. `rule` names the rule, and `isLacking` is true for the run without it.

@@ -2,12 +2,13 @@
 
 import { html, htmlPage, jsonIsland } from "../../lab/report/html.ts";
 import { readPageAssets } from "./page_parts.ts";
+import type { PeerSupervisor } from "./source.ts";
 
 /** The data that is embedded in the live page. The page fetches all other data from its server. */
 export interface LiveStart {
   readonly name: string;
-  /** Whether the peers have their own supervisor, which can be crashed. */
-  readonly hasPeerSupervisor: boolean;
+  /** Set if the peers have their own supervisor, which can be crashed. */
+  readonly supervisor: Pick<PeerSupervisor, "strategy"> | undefined;
   /** Whether crashed peers are restarted automatically. */
   readonly restartsPeers: boolean;
 }

@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import type { Locator } from "playwright-core";
 import { createSandbox } from "../../actors/observer/processes.ts";
 import { noBrowser, openPage } from "../../support/browser.ts";
-import { barriersOf, press } from "./played.ts";
+import { eventually } from "../../support/eventually.ts";
+import { barriersOf, PATIENT, press } from "./played.ts";
 
 const CLI = "../../../src/cli/main.ts";
 const UP = ["up", "--page", "--no-console", "--json", "--profile", "lan"];
@@ -21,8 +23,14 @@ test("a first visit shows an election, a restart, a download's progress and a lo
   const crash = async (peer: string) => {
     await page.getByRole("button", { name: new RegExp(`^${peer}, `) }).click();
     await press(page, "crash");
-    await page.getByRole("button", { name: `${peer}, down` }).waitFor();
+    const disc = page.getByRole("button", { name: `${peer}, down` });
+    assert.equal(await disc.getAttribute("aria-label"), `${peer}, down, crashed`);
   };
+  const stepBackTo = (target: Locator) =>
+    eventually("an earlier state", async () => {
+      await press(page, "previous event");
+      return await target.count() > 0;
+    }, PATIENT);
 
   await events.getByText(/asks for votes in epoch 1$/).first().waitFor();
   await rowOf("common.txt").getByText("already there").waitFor();
@@ -30,6 +38,16 @@ test("a first visit shows an election, a restart, a download's progress and a lo
   const firstLeader = await caption.getByRole("heading", { name: "leads in epoch" }).innerText();
   await press(page, "crash");
   await events.getByText("is up again, restarted by its supervisor").waitFor();
+
+  // The wait for the supervisor is short, so pause and step back to it.
+  const time = page.getByRole("region", { name: "Time" });
+  await time.getByRole("button", { name: "pause" }).click();
+  await time.getByRole("button", { name: "play" }).waitFor();
+  const downPeer = page.getByRole("button", { name: /^peer-\d, down/ });
+  await stepBackTo(downPeer);
+  assert.match(await downPeer.getAttribute("aria-label") ?? "", /awaits supervisor/);
+  await page.getByRole("button", { name: "back to live" }).click();
+  await time.getByRole("button", { name: "pause" }).waitFor();
   await caption.getByText("leads in epoch").filter({ hasNotText: firstLeader.trim() }).waitFor();
 
   await rowOf("very_big.txt").waitFor();
@@ -38,7 +56,11 @@ test("a first visit shows an election, a restart, a download's progress and a lo
     const position = document.querySelector("progress")?.position ?? 0;
     return position > 0 && position < 1;
   });
+  const arrow = page.getByRole("img", { name: "peer-5 sends very_big.txt to peer-" });
+  await arrow.waitFor();
   await files.getByText("done, from peer-5").waitFor();
+  assert.equal(await arrow.count(), 0);
+  await events.locator("li:not(.bad)", { hasText: /\(downlink [^)]+\)$/ }).waitFor();
   await events.getByText('downloaded "very_big.txt"').waitFor();
 
   // Another peer replaces a receiver that is down.
@@ -64,7 +86,10 @@ test("a first visit shows an election, a restart, a download's progress and a lo
   await rowOf("unique_to_peer3.txt").getByText("peer-3").waitFor();
   assert.doesNotMatch(await caption.innerText(), /votes/);
 
-  await page.setViewportSize({ width: 390, height: 800 });
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.evaluate("scrollTo(0, 0); panel.scrollTop = 0");
+  const button = (await page.getByRole("button", { name: "get slowly" }).boundingBox())!;
+  assert.ok(button.y + button.height <= 844, "Get slowly is on a phone's first screen");
   assert.equal(await page.evaluate("panel.scrollWidth - panel.clientWidth"), 0);
   assert.deepEqual(wrong, []);
 });

@@ -24,6 +24,11 @@ interface BlockedLinks {
 
 /** The verbs of the faults that stay active until they are undone. */
 const LASTING_VERBS = verbsWhere(({ resource }) => resource !== undefined);
+/**
+ * The longest link fault that is assumed to target a single message. The diagram does not draw such
+ * a short fault as a blocked link.
+ */
+const SINGLE_MESSAGE_FAULT_MS = 2;
 
 /** Collects the faults and blocked links of a run. Times are in milliseconds of run time. */
 export class FaultIndex {
@@ -44,6 +49,12 @@ export class FaultIndex {
 
   at(t: number): FaultPeriod[] {
     return this.all.filter(({ from, to }) => from <= t && t < to);
+  }
+
+  blockedLinksAt(t: number): BlockedLinks["blockedLinks"] {
+    return this.cuts
+      .filter(({ from, to }) => from <= t && t < to && to - from > SINGLE_MESSAGE_FAULT_MS)
+      .flatMap((cut) => cut.blockedLinks);
   }
 
   /** Records a `fault.*` event from the cluster or a `lab.*` event from the scenario runner. */

@@ -3,6 +3,7 @@
 import { FAULT_ROWS, type FaultVerb } from "../../../p2p/cluster/faults/fault_table.ts";
 import type { RunInfo } from "../source.ts";
 import { indexAfter } from "./by_time.ts";
+import { type Flow, flowsAt } from "./flows.ts";
 import type { RunHistory } from "./history.ts";
 import type { Message } from "./messages.ts";
 import type { Pace, Span } from "./pace.ts";
@@ -16,6 +17,7 @@ export interface IndexedRun {
 export interface Frame {
   readonly peers: readonly PeerFrame[];
   readonly inFlight: readonly MessageInFlight[];
+  readonly flows: readonly Flow[];
   /** The trackers that are not paused, highest epoch first. */
   readonly leaders: readonly { readonly peer: number; readonly epoch: number }[];
   readonly voters: number;
@@ -61,6 +63,8 @@ export interface PeerFrame {
   /** A short status label, such as `crashed` or `tracker, paused`. */
   readonly tag: string;
   readonly isAsleep: boolean;
+  /** Whether the peer is down, and its supervisor is going to restart it. */
+  readonly awaitsRestart: boolean;
   /** The speech bubble text that explains why the peer has just rejected a vote request. */
   readonly rejectionText: string | undefined;
 }
@@ -114,11 +118,6 @@ const WINNER_DISPLAY_MS = 700;
 const MAX_FLIGHT_FRACTION = 0.36;
 /** Heartbeats with a shorter playback time are hidden, because they would only flicker. */
 const MIN_VISIBLE_FLIGHT_MS = 60;
-/**
- * The longest link fault that is assumed to target a single message. The diagram does not draw such
- * a short fault as a blocked link.
- */
-const SINGLE_MESSAGE_FAULT_MS = 2;
 /** How many candidates are drawn enlarged, for up to eight peers (`few`) and for more (`many`). */
 const MAX_ENLARGED_CANDIDATES = { few: 4, many: 1 };
 
@@ -178,9 +177,7 @@ export function electorateAt(
 
 /** Returns the sides of the partition at time `t`, or else the individually blocked links. */
 export function partitionAt(history: RunHistory, t: number): Pick<Frame, "sides" | "blocked"> {
-  const blockedLinks = history.faults.cuts
-    .filter(({ from, to }) => from <= t && t < to && to - from > SINGLE_MESSAGE_FAULT_MS)
-    .flatMap((cut) => cut.blockedLinks);
+  const blockedLinks = history.faults.blockedLinksAt(t);
   if (blockedLinks.length === 0) return { sides: [], blocked: [] };
   const all = [...history.peers.keys()];
   const cut = new Set(blockedLinks.map(([from, to]) => from * all.length + to));
@@ -292,6 +289,7 @@ class FrameBuilder {
           ) ?? [],
         tag: state.join(", "),
         isAsleep,
+        awaitsRestart: role === "down" && history.restarts.isExpected(id, t),
         rejectionText: refusal?.from === peer
           ? describeRejection(history.messages.getRejectionReason(refusal)!)
           : undefined,
@@ -300,6 +298,7 @@ class FrameBuilder {
     return {
       peers,
       inFlight,
+      flows: flowsAt(history, t),
       leaders: leadersAt(history, t),
       ...electorateAt(this.#run, t),
       ...cut,

@@ -6,9 +6,12 @@ import { matchesEventKind } from "../../../lab/run/triggers.ts";
 import type { TraceLine } from "../../../lab/run/mod.ts";
 import type { PlannedNote } from "../../../lab/scenario/mod.ts";
 import { peerOf } from "../../../p2p/peer/args.ts";
+import type { PeerSupervisor } from "../source.ts";
 import { indexAfter, indexBefore, insertByTime } from "./by_time.ts";
 import { FaultIndex } from "./faults.ts";
 import { MessageIndex } from "./messages.ts";
+import { RestartIndex } from "./restarts.ts";
+import { TransferIndex } from "./transfers.ts";
 
 /**
  * A period, in milliseconds of run time, in which a peer keeps one role and one epoch. `to` is
@@ -66,6 +69,8 @@ export class RunHistory {
   readonly lanes: readonly RolePeriod[][];
   readonly messages: MessageIndex;
   readonly faults: FaultIndex;
+  readonly restarts: RestartIndex;
+  readonly transfers: TransferIndex;
   /** The events that have a human-readable description, sorted by time. */
   readonly events: DescribedEvent[] = [];
   /** All trace lines, sorted by time. */
@@ -95,6 +100,7 @@ export class RunHistory {
     peers: readonly string[],
     notes: readonly PlannedNote[] = [],
     earliest: number = -Infinity,
+    supervisor?: PeerSupervisor,
   ) {
     this.#earliest = earliest;
     this.peers = peers;
@@ -110,6 +116,8 @@ export class RunHistory {
     this.#peerIndexes = new Map(peers.map((id, index) => [id, index]));
     this.messages = new MessageIndex(this.#peerIndexes);
     this.faults = new FaultIndex(this.#peerIndexes);
+    this.restarts = new RestartIndex(supervisor);
+    this.transfers = new TransferIndex(this.#peerIndexes);
   }
 
   /** The start of the timeline. It is negative if it includes the cluster's startup, or else 0. */
@@ -143,10 +151,12 @@ export class RunHistory {
     const { kind, t, data = {} } = line;
     if (FILE_LIST_KINDS.test(kind)) this.files = line.seq;
     if (MAJOR_EVENT_KINDS.test(kind)) insertByTime(this.majorEvents, line, (event) => event.t);
+    this.restarts.add(line);
     const peer = this.#peerIndexes.get(line.peer ?? "");
     if (/^(fault|lab)\./.test(kind)) return this.faults.add(line);
     if (peer === undefined) return;
     if (kind.startsWith("message.")) return this.messages.add(line, peer);
+    this.transfers.add(line, peer);
     const before = this.lanes[peer]!.at(-1);
     const epoch = line.epoch ?? before?.epoch ?? 0;
     switch (kind) {

@@ -18,12 +18,13 @@ import {
   computeRingSizes,
   distance,
   findSeparatedPeers,
+  getOverlayStyle,
   getPeerPosition,
   interpolate,
   VIEW_BOX,
 } from "./geometry.ts";
 import type { LoadedRun } from "../state/player.ts";
-import { getOverlayStyle, MESSAGE_LABELS, Ring } from "./ring.tsx";
+import { MESSAGE_LABELS, Ring } from "./ring.tsx";
 import type { PageState } from "../state/page_state.ts";
 import { formatSpan } from "../times.ts";
 

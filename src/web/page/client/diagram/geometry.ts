@@ -9,6 +9,12 @@ export type Point = readonly [x: number, y: number];
 export const VIEW_BOX = { x: 56, y: 52, size: 888 };
 export const CENTER: Point = [500, 500];
 
+/** Converts diagram coordinates to the CSS properties `--x` and `--y` that position an overlay. */
+export function getOverlayStyle([x, y]: Point): Record<string, string> {
+  const part = (units: number): string => `${(100 * units / VIEW_BOX.size).toFixed(2)}%`;
+  return { "--x": part(x - VIEW_BOX.x), "--y": part(y - VIEW_BOX.y) };
+}
+
 /**
  * The dimensions of the cluster diagram for `count` peers. `ring` is the radius of the circle on
  * which the peers sit. `follower`, `tracker` and `candidate` are the radii of the disc of a peer in

@@ -1,11 +1,12 @@
-// Renders one frame of the cluster diagram as SVG: peers, timeout arcs, votes, messages and
-// partition walls. CSS transitions animate the discrete changes between frames.
+// Renders one frame of the cluster diagram as SVG: peers, timeout arcs, votes, messages,
+// downloads and partition walls. CSS transitions animate the discrete changes between frames.
 
 import type { ComponentChildren, JSX, SVGAttributes } from "preact";
 import { useId } from "preact/hooks";
 import { printable } from "../../../../actors/util/text.ts";
 import type { Message } from "../../history/messages.ts";
 import type { Frame, MessageInFlight, PeerFrame } from "../../history/frame.ts";
+import { FlowArrows, FlowLabel } from "./flow_arrows.tsx";
 import type { Point, RingSizes, Wall } from "./geometry.ts";
 import {
   assignLabelCorners,
@@ -13,6 +14,7 @@ import {
   computeWalls,
   distance,
   findWallCrossing,
+  getOverlayStyle,
   getPeerPosition,
   interpolate,
   offsetLeft,
@@ -51,13 +53,7 @@ interface RingProps {
 
 /** Returns the CSS color of an epoch. Six colors repeat, and epoch 0 is gray. */
 export function epochColor(epoch: number): string {
-  return epoch > 0 ? `var(--e${(epoch - 1) % 6 + 1})` : "var(--quiet)";
-}
-
-/** Converts diagram coordinates to the CSS properties `--x` and `--y` that position an overlay. */
-export function getOverlayStyle([x, y]: Point): Record<string, string> {
-  const part = (units: number): string => `${(100 * units / VIEW_BOX.size).toFixed(2)}%`;
-  return { "--x": part(x - VIEW_BOX.x), "--y": part(y - VIEW_BOX.y) };
+  return epoch > 0 ? `var(--epoch${(epoch - 1) % 6 + 1})` : "var(--quiet)";
 }
 
 /** Abbreviates a peer ID for its disc: `peer-3` becomes `3`, and `hall-3` becomes `h3`. */
@@ -121,7 +117,7 @@ function layOutPeers({ peers }: Frame, sizes: RingSizes): PositionedPeer[] {
 
 export function Ring(props: RingProps): JSX.Element {
   const { picture, sizes, lit, isAsking, drawn, isMute, touch, children } = props;
-  const { inFlight, sides, voters, quorum } = picture;
+  const { inFlight, flows, sides, voters, quorum } = picture;
   const clip = useId();
   const peers = layOutPeers(picture, sizes);
   const walls = computeWalls(picture, sizes, drawn);
@@ -163,6 +159,7 @@ export function Ring(props: RingProps): JSX.Element {
             )
           )}
         </g>
+        <FlowArrows flows={flows} peers={peers} weight={sizes.weight} />
         {isAsking && <text class="query" x="500" y="510" aria-hidden="true">?</text>}
         {walls.length > 0 && (
           <g
@@ -196,6 +193,7 @@ export function Ring(props: RingProps): JSX.Element {
       </svg>
       {!isMute && (
         <div class="over">
+          <FlowLabel flows={flows} peers={peers} weight={sizes.weight} />
           {peers.map((positioned, peer) => (
             <PeerLabels key={positioned.id} {...props} positioned={positioned} peer={peer} />
           ))}
@@ -219,6 +217,8 @@ export function Ring(props: RingProps): JSX.Element {
 /** The smallest disc radius that fits an epoch label, in diagram units. */
 const MIN_EPOCH_RADIUS = 24;
 
+const AWAITING_RESTART_LABEL = "awaits supervisor";
+
 type PeerProps = RingProps & { readonly positioned: PositionedPeer; readonly peer: number };
 
 function Peer(props: PeerProps & { readonly isLit: boolean }): JSX.Element {
@@ -240,6 +240,7 @@ function Peer(props: PeerProps & { readonly isLit: boolean }): JSX.Element {
   const epochLabel = isCrowd ? `e${epoch}` : `epoch ${epoch}`;
   const epochSize = isCandidate ? 0.17 : isCrowd ? 0.46 : 2.55 / epochLabel.length;
   const state = [...new Set([role, ...tag.split(", ")])].filter((word) => word !== "");
+  if (positioned.awaitsRestart) state.push(AWAITING_RESTART_LABEL);
   const label = `${printable(id)}, ${state.join(", ")}${role === "down" ? "" : `, epoch ${epoch}`}`;
   const kinds = { campaigning: isCandidate, ringed: hasRing, asleep: isAsleep, dimmed: !isLit };
   return (
@@ -273,7 +274,9 @@ function Peer(props: PeerProps & { readonly isLit: boolean }): JSX.Element {
           {role === "tracker" && !hasRing && !isCandidate && (
             <circle class="halo" r={radius + 14 * weight} />
           )}
-          <circle class="disc" r={radius} />
+          {positioned.awaitsRestart
+            ? <RestartMark radius={radius} />
+            : <circle class="disc" r={radius} />}
           <text class="sign" font-size={letters} style={{ transform: toTranslate([0, signY]) }}>
             {sign}
           </text>
@@ -296,6 +299,16 @@ function Peer(props: PeerProps & { readonly isLit: boolean }): JSX.Element {
           {isCrowd ? <VoteTicks {...props} /> : <VoteSlots {...props} />}
         </g>
       )}
+    </g>
+  );
+}
+
+/** A circular arrow, which replaces the disc of a peer that waits for its supervisor. */
+function RestartMark({ radius }: { readonly radius: number }): JSX.Element {
+  return (
+    <g class="restart" transform={`scale(${radius / 100})`}>
+      <path class="turn" d="M77-64A100 100 0 1 1 0-100" />
+      <path d="M-4-130L46-96L-4-70z" />
     </g>
   );
 }
@@ -389,6 +402,7 @@ function PeerLabels({ positioned, peer, sizes, guess }: PeerProps): JSX.Element 
           }}
         >
           {tag}
+          {positioned.awaitsRestart && <b>{AWAITING_RESTART_LABEL}</b>}
         </p>
       )}
       {rejectionText !== undefined && (

@@ -1,7 +1,7 @@
 // Keeps the view of a live cluster slightly behind real time, using as few frames as possible.
 
-import type { ReadonlySignal, Signal } from "@preact/signals";
-import { effect, signal } from "@preact/signals";
+import type { ReadonlySignal } from "@preact/signals";
+import { effect } from "@preact/signals";
 import type { LoadedRun, Player } from "../state/player.ts";
 import type { LiveSource } from "./live_source.ts";
 
@@ -27,17 +27,12 @@ function isHistoryFull({ known, history }: LoadedRun): boolean {
   return known > MAX_HISTORY_MS || history.lines.length > MAX_HISTORY_LINES;
 }
 
-/** Keeps a player at the live position until the user seeks or starts playback. */
+/** Keeps a player at the live position until the user pauses, plays or seeks. */
 export class Follow {
   readonly #player: Player;
   readonly #source: LiveSource;
-  readonly #isFollowing: Signal<boolean> = signal(true);
   /** The estimated value of `performance.now()` at run time 0. */
   #runStartedAt = Infinity;
-  /**
-   * The position that this class last displayed. If the player's differs, the user has moved it.
-   */
-  #lastSetPosition: number | undefined;
   #timer: ReturnType<typeof setTimeout> | undefined;
   /** The `performance.now()` time at which the next frame is due. */
   #nextFrameAt = Infinity;
@@ -45,7 +40,7 @@ export class Follow {
   constructor(player: Player, source: LiveSource) {
     this.#player = player;
     this.#source = source;
-    if (player.playing.value) player.toggle();
+    player.follow(0);
     let run: unknown;
     effect(() => {
       const loaded = player.loaded.value;
@@ -54,7 +49,6 @@ export class Follow {
       // Each update from the server yields an estimate of when the run started. Network delay can
       // only make an estimate too late, so keep the earliest estimate.
       this.#runStartedAt = loaded.run === run ? Math.min(this.#runStartedAt, start) : start;
-      if (loaded.run !== run) this.#lastSetPosition = undefined;
       const rest = loaded.run === run ? this.#getFrameDelay(this.#now) : 0;
       run = loaded.run;
       this.#trimHistory();
@@ -65,14 +59,12 @@ export class Follow {
 
   /** Whether the playback position keeps up with the running cluster. */
   get on(): ReadonlySignal<boolean> {
-    return this.#isFollowing;
+    return this.#player.following;
   }
 
   /** Jumps to the present, and follows the running cluster from then on. */
   now(): void {
-    if (this.#player.playing.value) this.#player.toggle();
-    this.#lastSetPosition = undefined;
-    this.#isFollowing.value = true;
+    this.#player.follow(this.#now);
     this.#trimHistory();
     this.#scheduleFrame(0);
   }
@@ -85,7 +77,7 @@ export class Follow {
   #trimHistory(): void {
     const loaded = this.#player.loaded.peek();
     const isFull = loaded !== undefined && isHistoryFull(loaded);
-    if (!this.#isFollowing.peek()) isFull && this.#source.suspend();
+    if (!this.on.peek()) isFull && this.#source.suspend();
     else if (isFull || this.#source.outdated) this.#source.reload();
   }
 
@@ -112,17 +104,8 @@ export class Follow {
   }
 
   readonly #onFrame = (): void => {
-    const { loaded, t, playing } = this.#player;
-    if (loaded.value !== undefined) {
-      if (
-        playing.value || (this.#lastSetPosition !== undefined && t.value !== this.#lastSetPosition)
-      ) {
-        this.#isFollowing.value = false;
-        return;
-      }
-      this.#player.seek(this.#now);
-      this.#lastSetPosition = t.value;
-    }
+    if (!this.on.value) return;
+    this.#player.follow(this.#now);
     this.#scheduleFrame(this.#getFrameDelay(this.#now));
   };
 }

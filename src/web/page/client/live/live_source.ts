@@ -10,6 +10,7 @@ import { toScenarioEntry } from "../../live/fault_line.ts";
 import { indexAfter, insertByTime } from "../../history/by_time.ts";
 import { LiveTraceBuilder } from "../../live/live_trace.ts";
 import type { ManualFault, RunListener, Source, SourceCapabilities } from "../../source.ts";
+import type { LiveStart } from "../../write_live_page.ts";
 
 /** The time between polls for events. Browsers throttle this timer in hidden tabs. */
 const POLL_INTERVAL_MS = 250;
@@ -29,13 +30,13 @@ export class LiveSource implements Source {
     back: false,
     refusal: (verb) => {
       if (verb === "clock") return "Clock faults are available only in a simulation";
-      return verb === "supervisor" && !this.#hasPeerSupervisor
+      return verb === "supervisor" && this.#supervisor === undefined
         ? "To crash the supervisor, start the cluster with troupe up --strategy one_for_one"
         : undefined;
     },
   };
   readonly #name: string;
-  readonly #hasPeerSupervisor: boolean;
+  readonly #supervisor: LiveStart["supervisor"];
   /** The number of the last received event. Undefined makes the next poll reload the history. */
   #lastEventNumber: number | undefined;
   #isSuspended = false;
@@ -45,9 +46,9 @@ export class LiveSource implements Source {
   #wallTimes: { readonly t: number; readonly date: number }[] = [];
   readonly #isResponding: Signal<boolean> = signal(true);
 
-  constructor(name: string, hasPeerSupervisor: boolean) {
+  constructor(name: string, supervisor: LiveStart["supervisor"]) {
     this.#name = name;
-    this.#hasPeerSupervisor = hasPeerSupervisor;
+    this.#supervisor = supervisor;
   }
 
   /** Whether the server answers, that is, whether the most recent poll succeeded. */
@@ -141,7 +142,8 @@ export class LiveSource implements Source {
         this.#localPeers = lines.peers.flatMap(({ id, machine }) =>
           machine === undefined ? id : []
         );
-        listener.begin({ name: this.#name, peers, earliest: 0 });
+        const supervisor = this.#supervisor && { ...this.#supervisor, peers: this.#localPeers };
+        listener.begin({ name: this.#name, peers, earliest: 0, supervisor });
       }
       this.#outdated = peers.join("\n") !== known;
       // The second argument is the time up to which the trace is complete. That is normally the

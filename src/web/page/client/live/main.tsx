@@ -9,8 +9,8 @@ import { Follow } from "./follow.ts";
 import { LiveSource } from "./live_source.ts";
 import { Panels } from "./panels.tsx";
 
-const { name, hasPeerSupervisor, restartsPeers } = readJson<LiveStart>("start");
-const source = new LiveSource(name, hasPeerSupervisor);
+const { name, supervisor, restartsPeers } = readJson<LiveStart>("start");
+const source = new LiveSource(name, supervisor);
 const stage = new PageState(source);
 // A visitor's first crash shows a restart. Without restarts, only a held crash can be healed.
 if (restartsPeers) stage.faultDuration.value = "default";

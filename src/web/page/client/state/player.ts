@@ -42,7 +42,7 @@ export interface LoadedRun extends IndexedRun {
 }
 
 export function indexTrace({ run, lines }: Trace): IndexedRun {
-  const history = new RunHistory(run.peers, run.notes);
+  const history = new RunHistory(run.peers, run.notes, run.earliest, run.supervisor);
   history.add(lines, lines.at(-1)?.t ?? 0);
   return { run, history };
 }
@@ -60,6 +60,7 @@ export class Player implements RunListener {
   readonly #loaded: Signal<LoadedRun | undefined> = signal(undefined);
   readonly #t: Signal<number> = signal(0);
   readonly #playing: Signal<boolean> = signal(true);
+  readonly #following: Signal<boolean> = signal(false);
   readonly #speed: Signal<number>;
   readonly #slowing: Signal<boolean>;
   readonly #problems: Signal<readonly string[]> = signal([]);
@@ -170,6 +171,11 @@ export class Player implements RunListener {
     return this.#playing;
   }
 
+  /** Whether the position keeps up with a running cluster. See {@linkcode Player.follow}. */
+  get following(): ReadonlySignal<boolean> {
+    return this.#following;
+  }
+
   get speed(): ReadonlySignal<number> {
     return this.#speed;
   }
@@ -207,7 +213,7 @@ export class Player implements RunListener {
     if (this.#pendingFaults.value === 0) this.#injectedAt = undefined;
     this.#incomingRun = {
       run,
-      history: new RunHistory(run.peers, run.notes, run.earliest),
+      history: new RunHistory(run.peers, run.notes, run.earliest, run.supervisor),
       ...(shown !== undefined && from !== undefined &&
         { before: { history: shown.history, from } }),
     };
@@ -268,10 +274,11 @@ export class Player implements RunListener {
   /** Toggles between playing and paused. At the end of the run, restarts from the beginning. */
   toggle(): void {
     if (this.isHeld.value) return this.nextStep();
+    if (this.#following.value) return this.setPlaying(false);
     const loaded = this.#loaded.value;
-    if (!this.#playing.value && loaded !== undefined && this.#t.value >= loaded.known) {
-      this.#t.value = this.beginning;
-    }
+    // A running cluster has no end.
+    const isAtEnd = this.source.can.back && loaded !== undefined && this.#t.value >= loaded.known;
+    if (!this.#playing.value && isAtEnd) this.#t.value = this.beginning;
     this.#isStartedByUser = true;
     this.setPlaying(!this.#playing.value);
   }
@@ -280,6 +287,7 @@ export class Player implements RunListener {
   #isStartedByUser = false;
 
   setPlaying(isRunning: boolean): void {
+    this.#following.value = false;
     this.#playing.value = isRunning;
     this.#requestFrame();
   }
@@ -316,6 +324,21 @@ export class Player implements RunListener {
 
   /** `Infinity` means the end of the run, even if it is not simulated yet. */
   seek(t: number): void {
+    this.#following.value = false;
+    this.#moveTo(t);
+  }
+
+  /**
+   * Shows `t` as the present of a running cluster. The caller advances the position with further
+   * calls, until the user pauses, plays or seeks.
+   */
+  follow(t: number): void {
+    this.#playing.value = false;
+    this.#following.value = true;
+    this.#moveTo(t);
+  }
+
+  #moveTo(t: number): void {
     const loaded = this.#loaded.value;
     const isLater = (t === Infinity && this.#ending.value === undefined) ||
       this.#isAwaitingRun.value;

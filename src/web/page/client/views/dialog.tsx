@@ -122,6 +122,8 @@ const SYMBOL_LEGEND: readonly (readonly [sign: string, meaning: string])[] = [
   ["A tracker's ring", "is the time left on its lease. Replies from a majority renew the lease."],
   ["A large disc", "is a candidate. It wins when votes fill its slots up to the line."],
   ["A dashed message", "is a pre-vote. A cross marks a rejected request."],
+  ["An arrow", "is a download, from holder to receiver. It fills up as the file arrives."],
+  ["A circular arrow", "is a peer that waits for its supervisor to restart it."],
   ["A wall", "is a network partition. Drag across the circle to add one, and click it to heal it."],
   [
     "In the timelines,",

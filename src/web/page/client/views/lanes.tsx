@@ -410,6 +410,6 @@ class ThemeColors {
 
   /** Returns the color of an epoch. Matches `epochColor`, which the SVG diagram uses. */
   epoch(epoch: number): string {
-    return this.get(epoch > 0 ? `e${(epoch - 1) % 6 + 1}` : "quiet");
+    return this.get(epoch > 0 ? `epoch${(epoch - 1) % 6 + 1}` : "quiet");
   }
 }

@@ -73,7 +73,7 @@ function IconButton(
 export function Timeline({ stage }: { readonly stage: PageState }): JSX.Element {
   const { player } = stage;
   const isAdvanced = stage.view.value === "desk";
-  const isMoving = player.isMoving.value;
+  const isMoving = player.isMoving.value || player.following.value;
   return (
     <section class="time" aria-label="Time">
       <div class="transport">
