@@ -5,18 +5,18 @@ const LONG_REFUSAL_MS = 2_000;
 /** The hook is not called while no peer waits, so a refusal that is not repeated has ended. */
 const EXPIRY_MS = 2_000;
 
-interface Refusal {
+interface RefusalPeriod {
   readonly since: number;
   readonly lastAt: number;
 }
 
-function isLong({ since, lastAt }: Refusal): boolean {
+function isLong({ since, lastAt }: RefusalPeriod): boolean {
   return lastAt - since >= LONG_REFUSAL_MS;
 }
 
 /** All times are milliseconds on one clock. */
 export class Refusals {
-  readonly #byPeer = new Map<string, Refusal>();
+  readonly #byPeer = new Map<string, RefusalPeriod>();
 
   /** Records that `peer` was refused. Returns whether the refusal has just become long. */
   add(peer: string, now: number): boolean {
@@ -36,7 +36,7 @@ export class Refusals {
       .map(([peer]) => peer);
   }
 
-  #find(peer: string, now: number): Refusal | undefined {
+  #find(peer: string, now: number): RefusalPeriod | undefined {
     const refusal = this.#byPeer.get(peer);
     return refusal !== undefined && now - refusal.lastAt <= EXPIRY_MS ? refusal : undefined;
   }

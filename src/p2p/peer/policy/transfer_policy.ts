@@ -9,7 +9,7 @@ import type { UploadPolicy } from "../../sharing/upload/upload_queue.ts";
 import type { PeerDirectory } from "../directory.ts";
 import type { PolicyChunk, PolicyPeer } from "./api.ts";
 import { checkUploadSlots } from "./module.ts";
-import type { PeerPolicy } from "./peer_policy.ts";
+import type { HookRunner } from "./hook_runner.ts";
 import { Refusals } from "./refusals.ts";
 
 interface TransferPorts {
@@ -21,21 +21,21 @@ interface TransferPorts {
 
 export class TransferPolicy implements DownloadPolicy, UploadPolicy {
   readonly chooseChunk: DownloadPolicy["chooseChunk"];
-  readonly chooseRequester: UploadPolicy["chooseRequester"];
+  readonly chooseUpload: UploadPolicy["chooseUpload"];
   readonly staysInQueues: boolean;
   readonly spreadsChunks: boolean;
-  readonly #policy: PeerPolicy;
+  readonly #policy: HookRunner;
   readonly #ports: TransferPorts;
   readonly #peers = new Map<string, PolicyPeer>();
   readonly #refusals = new Refusals();
   /** When a request to each holder last outlasted a timeout in the holder's queue. */
   readonly #overdueAt = new Map<string, number>();
 
-  constructor(policy: PeerPolicy, ports: TransferPorts) {
+  constructor(policy: HookRunner, ports: TransferPorts) {
     this.#policy = policy;
     this.#ports = ports;
     if (policy.has("chooseChunk")) this.chooseChunk = this.#chooseChunk.bind(this);
-    if (policy.has("chooseUpload")) this.chooseRequester = this.#chooseRequester.bind(this);
+    if (policy.has("chooseUpload")) this.chooseUpload = this.#chooseUpload.bind(this);
     this.staysInQueues = policy.isUsedInCluster("chooseUpload");
     this.spreadsChunks = !policy.isUsedInCluster("chooseChunk") && !policy.has("chooseUpload");
   }
@@ -84,7 +84,7 @@ export class TransferPolicy implements DownloadPolicy, UploadPolicy {
     return this.#policy.call("chooseChunk", { holder, chunks: [...chunks] }, chunks).index;
   }
 
-  #chooseRequester(requesters: readonly string[]): string | undefined {
+  #chooseUpload(requesters: readonly string[]): string | undefined {
     const peers = requesters.map((requester) => this.#findRequester(requester));
     // An unknown requester has exited, or waits until the registry has reported it.
     const waiting = peers.filter((peer) => peer !== undefined);

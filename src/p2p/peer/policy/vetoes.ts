@@ -5,7 +5,7 @@ import type { ActorContext } from "../../../actors/mod.ts";
 import type { Message } from "../../../distributed/election/mod.ts";
 import { peerOf } from "../args.ts";
 import type { PeerEvents } from "../events.ts";
-import type { PeerPolicy } from "./peer_policy.ts";
+import type { HookRunner } from "./hook_runner.ts";
 import { VetoHistory } from "./veto_history.ts";
 
 /** The method of a peer with which its own cluster chooses the tracker. */
@@ -20,7 +20,7 @@ export class Vetoes {
   readonly #ctx: ActorContext;
   readonly #self: string;
   /** Undefined unless the policy has the hook `supports`. */
-  readonly #policy: PeerPolicy | undefined;
+  readonly #policy: HookRunner | undefined;
   readonly #listRunningVoters: () => string[];
   readonly #history = { policy: new VetoHistory(), choice: new VetoHistory() };
   #favorite: { readonly candidate: string; readonly until: number } | undefined;
@@ -29,7 +29,7 @@ export class Vetoes {
   constructor(
     ctx: ActorContext,
     self: string,
-    policy: PeerPolicy | undefined,
+    policy: HookRunner | undefined,
     listRunningVoters: () => string[],
   ) {
     this.#ctx = ctx;

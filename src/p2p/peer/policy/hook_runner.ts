@@ -19,7 +19,7 @@ const EXPECTED_RESULTS: Readonly<Record<HookName, string>> = {
   supports: "true or false",
 };
 
-export class PeerPolicy {
+export class HookRunner {
   readonly #ctx: ActorContext;
   readonly #id: string;
   readonly #loaded: LoadedPolicy;
@@ -27,8 +27,8 @@ export class PeerPolicy {
   #hasFailed = false;
 
   /** @throws Error if the module cannot be imported, throws or returns invalid hooks */
-  static async start(ctx: ActorContext, id: string, loaded: LoadedPolicy): Promise<PeerPolicy> {
-    const policy = new PeerPolicy(ctx, id, loaded);
+  static async start(ctx: ActorContext, id: string, loaded: LoadedPolicy): Promise<HookRunner> {
+    const policy = new HookRunner(ctx, id, loaded);
     const random = ctx.random.stream(`policy ${id}`);
     const startedAt = ctx.clock.now();
     const now = (): number => ctx.clock.now() - startedAt;
