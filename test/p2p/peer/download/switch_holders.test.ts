@@ -35,6 +35,17 @@ for (const [title, inject] of Object.entries(FAULTS)) {
   });
 }
 
+test("download() with switchHolders leaves an upload slot that a hung read occupies", async () => {
+  await using world = await FoldersWorld.start({ film: FILM }, { peers: 4 });
+  const { cluster } = world;
+  await cluster.peer(2).download("film");
+  await cluster.peer(2).limit({ uploads: 1 });
+  cluster.faults.disk(2, { slow: 600_000 });
+  const options = { holder: "peer-2", switchHolders: true };
+  const done = await Promise.all([3, 4].map((n) => cluster.peer(n).download("film", options)));
+  for (const { ms } of done) assert.ok(ms < 30_000, `${ms} virtual milliseconds`);
+});
+
 test("download() with switchHolders uses only its holder while that works", async () => {
   await using world = await beginDownload({ switchHolders: true });
   assert.deepEqual((await world.done).from, { "peer-2": FILM.length });
