@@ -4,11 +4,16 @@ import { parseScenario } from "../../../src/lab.ts";
 import type { Mode } from "../../../src/lab/results/run_result.ts";
 import { estimateMemory } from "../../../src/lab/run/cluster/memory_estimate.ts";
 
-/** Returns the estimate in whole GiB. */
-async function estimate(cluster: string, work: readonly string[], mode: Mode = "sim") {
+/** Returns the estimate in whole GiB, or in another `unit`. */
+async function estimate(
+  cluster: string,
+  work: readonly string[],
+  mode: Mode = "sim",
+  unit = 2 ** 30,
+) {
   const entries = work.map((entry) => `{ ${entry} }`).join(", ");
   const text = `scenario: s\ncluster: { ${cluster} }\nwork: [${entries}]\nuntil: 10s`;
-  return Math.round(estimateMemory((await parseScenario(text)).schedule, mode) / 2 ** 30);
+  return Math.round(estimateMemory((await parseScenario(text)).schedule, mode) / unit);
 }
 
 const ADD_ONE = "at: 1s, do: add-file, who: 1, file: a.bin, size: 1GiB";
@@ -25,6 +30,13 @@ describe("estimateMemory()", () => {
       await estimate("peers: 5", [ADD_MANY, "at: every 2s, do: download, count: 2"]),
       10,
     );
+  });
+
+  it("counts up to 64 MiB of the files that are only hashed", async () => {
+    const inMib = (size: string) =>
+      estimate("peers: 5", [ADD_ONE.replace("1GiB", size)], "sim", 2 ** 20);
+    const base = await inMib("1KiB");
+    assert.deepEqual([await inMib("10MiB") - base, await inMib("1GiB") - base], [10, 64]);
   });
 
   it("counts a file once, and buffers for each peer", async () => {

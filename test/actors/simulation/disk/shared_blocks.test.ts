@@ -44,11 +44,16 @@ describe("shared blocks", () => {
         return real.sha256Hex!(data);
       },
     });
+    const unstored = withFlippedBit(0);
+    for (const bytes of [unstored, unstored.slice()]) {
+      assert.equal(hashing.sha256Hex!(bytes), real.sha256Hex!(unstored));
+    }
+    assert.equal(hashed, 1, "a block that no disk stores");
     const stored = sharedCopy(createBlock());
     for (const bytes of [createBlock(), createBlock()]) {
       assert.equal(hashing.sha256Hex!(bytes), real.sha256Hex!(stored));
     }
-    assert.equal(hashed, 1);
+    assert.equal(hashed, 2);
     for (const damaged of UNSAMPLED.map(withFlippedBit)) {
       assert.equal(hashing.sha256Hex!(damaged), real.sha256Hex!(damaged));
     }
