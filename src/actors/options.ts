@@ -1,5 +1,6 @@
 // The options of spawns, mailboxes, asks and stops, with their defaults.
 
+import type { Abortable } from "./cell/lifetime.ts";
 import type { ExitReason } from "./exit_reason.ts";
 
 /**
@@ -213,3 +214,8 @@ export const DEFAULT_ASK_TIMEOUT = 5_000;
 
 /** The default time limit for starting an actor, in milliseconds. */
 export const DEFAULT_START_TIMEOUT = 15_000;
+
+/** The options of a call inside the runtime, whose signal may be lazy. */
+export interface RuntimeCallOptions extends Omit<CallOptions, "signal"> {
+  readonly signal?: Abortable;
+}

@@ -1,11 +1,12 @@
 // Validates user input at the API boundary, so that the caller gets the error. A later failure
 // would crash an unrelated actor or the whole process.
 
+import { LazyAbortSignal } from "./cell/lifetime.ts";
 import { InvalidOptionError, show } from "./errors.ts";
 import { checkSqlTransaction } from "./refs/sql_transaction.ts";
 import { nearest } from "./util/text.ts";
 import type { ExitReason } from "./exit_reason.ts";
-import type { CallOptions } from "./options.ts";
+import type { RuntimeCallOptions } from "./options.ts";
 import { checkBuffers } from "./codec/transfer.ts";
 import { isError } from "./util/is_error.ts";
 
@@ -203,7 +204,7 @@ function warn(text: string): void {
 /** The call options that only troupe itself passes. */
 const INTERNAL_CALL_OPTIONS = ["undo"];
 
-export const CALL_OPTIONS: readonly (keyof CallOptions)[] = [
+export const CALL_OPTIONS: readonly (keyof RuntimeCallOptions)[] = [
   "timeout",
   "signal",
   "meta",
@@ -218,13 +219,13 @@ export const CALL_OPTIONS: readonly (keyof CallOptions)[] = [
  * @throws InvalidOptionError naming the invalid option
  */
 export function checkCallOptions(
-  options: CallOptions,
+  options: RuntimeCallOptions,
   known: readonly string[] = CALL_OPTIONS,
 ): void {
   checkOptions(options);
   checkSpelling(options, known, INTERNAL_CALL_OPTIONS);
   const { signal, meta, transfer, background } = options;
-  checkSignal(signal);
+  if (!(signal instanceof LazyAbortSignal)) checkSignal(signal);
   if (transfer !== undefined) checkBuffers(transfer, "transfer");
   if (background !== undefined && typeof background !== "boolean") {
     throw new InvalidOptionError("background", background, "true or false");
@@ -242,7 +243,7 @@ const REF_OPTIONS = [...CALL_OPTIONS, "idempotencyKey", "delay", "transaction"];
 export const DELAY_RANGE = { unit: "milliseconds", from: 0, to: 1e12 } as const;
 
 /** @throws InvalidOptionError unless `options` are valid for `ref.with()` */
-export function checkRefOptions(options: CallOptions): void {
+export function checkRefOptions(options: RuntimeCallOptions): void {
   checkCallOptions(options, REF_OPTIONS);
   if (options.idempotencyKey !== undefined) checkIdempotencyKey(options.idempotencyKey);
   if (options.delay !== undefined) checkNumber(options.delay, "delay", DELAY_RANGE);

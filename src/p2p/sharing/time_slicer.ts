@@ -1,7 +1,13 @@
 // Splits long work across event loop iterations so that heartbeats are not delayed, and applies
 // timeouts to requests.
 
-import { type Clock, offAbort, onAbort } from "../../actors/mod.ts";
+import {
+  type Abortable,
+  type Clock,
+  LazyAbortSignal,
+  offAbort,
+  onAbort,
+} from "../../actors/mod.ts";
 
 /** Reading and hashing this much takes about 5 ms, well below a heartbeat interval. */
 export const BYTES_PER_YIELD: number = 4 * 2 ** 20;
@@ -105,14 +111,14 @@ export class Turnstile {
 export function withExtendableTimeout<T>(
   clock: Pick<Clock, "setTimeout">,
   ms: number,
-  signal: AbortSignal,
+  signal: Abortable,
   createTimeoutError: () => Error,
-  work: (signal: AbortSignal) => Promise<T>,
+  work: (signal: Abortable) => Promise<T>,
   requestExtension?: () => Promise<number>,
 ): Promise<T> {
   return new Promise((resolve, reject) => {
     if (signal.aborted) return reject(signal.reason);
-    const inner = new AbortController();
+    const inner = new LazyAbortSignal();
     let ended = false;
     const end = (settle: () => void): void => {
       ended = true;
@@ -122,7 +128,7 @@ export function withExtendableTimeout<T>(
     };
     const abort = (reason: unknown): void => {
       end(() => reject(reason));
-      inner.abort(reason);
+      inner.abort(() => reason);
     };
     const cancel = (): void => abort(signal.reason);
     const timeUp = async (): Promise<void> => {
@@ -133,7 +139,7 @@ export function withExtendableTimeout<T>(
     };
     let timer = clock.setTimeout(() => void timeUp(), ms);
     onAbort(signal, cancel);
-    callAsync(work, inner.signal).then(
+    callAsync(work, inner).then(
       (value) => end(() => resolve(value)),
       (error) => end(() => reject(error)),
     );
@@ -142,8 +148,8 @@ export function withExtendableTimeout<T>(
 
 /** Calls `work`, and converts a synchronous exception into a rejected promise. */
 async function callAsync<T>(
-  work: (signal: AbortSignal) => Promise<T>,
-  signal: AbortSignal,
+  work: (signal: Abortable) => Promise<T>,
+  signal: Abortable,
 ): Promise<T> {
   return await work(signal);
 }

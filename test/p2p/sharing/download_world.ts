@@ -1,3 +1,4 @@
+import { onAbort } from "../../../src/actors/cell/lifetime.ts";
 import type { Disk, Hashing } from "../../../src/actors/mod.ts";
 import { DiskError, keyedRandom } from "../../../src/actors/mod.ts";
 import { platformHashing } from "../../../src/actors/runtime/core/platform.ts";
@@ -108,7 +109,7 @@ export function world(
         fetch: async (holder, index, buffer, signal) => {
           it.asked.push({ holder, index });
           it.mostInFlight = Math.max(it.mostInFlight, inFlight.add(signal).size);
-          signal.addEventListener("abort", () => inFlight.delete(signal));
+          onAbort(signal, () => inFlight.delete(signal));
           try {
             const { has, ms = 1 } = holders[holder]!;
             await wait(clock, ms);

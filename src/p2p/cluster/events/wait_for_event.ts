@@ -1,7 +1,6 @@
 // Waits for one event with a time limit, for scripts, scenario programs and the cluster itself.
 
-import { offAbort, onAbort } from "../../../actors/cell/lifetime.ts";
-import { TroupeError } from "../../../actors/mod.ts";
+import { type Abortable, TroupeError } from "../../../actors/mod.ts";
 import { rejectWithAwaitingFrames } from "../../../actors/util/awaiting_frames.ts";
 
 interface EventWait<E> {

@@ -2,7 +2,7 @@
 // but not for an owner that is silent.
 
 import { unlessAborted } from "../../../actors/clock.ts";
-import type { Clock } from "../../../actors/mod.ts";
+import type { Abortable, Clock } from "../../../actors/mod.ts";
 import { HolderStalledError } from "../../sharing/errors.ts";
 import { withExtendableTimeout } from "../../sharing/time_slicer.ts";
 import { REQUEST_LABELS } from "../open_requests.ts";
@@ -51,7 +51,7 @@ export async function askToCatchUp(
   let isWaiting = false;
   let hasEnded = false;
 
-  function ask(args: CatchUpArgs, timeout: number, stop: AbortSignal): Promise<Reply> {
+  function ask(args: CatchUpArgs, timeout: number, stop: Abortable): Promise<Reply> {
     const send: Send<Reply> = (peer) => peer.with({ timeout }).ask.catchUp(...args);
     return links.request(id, ref, send, stop, REQUEST_LABELS.catchUp(name));
   }

@@ -1,5 +1,6 @@
 // Decides whether a download waits for a holder, also asks another holder, or drops the holder.
 
+import type { Abortable } from "../../../actors/mod.ts";
 import {
   BadChunkError,
   BadManifestError,
@@ -120,8 +121,8 @@ export class HolderHealth {
    */
   async request<T>(
     what: string,
-    signal: AbortSignal,
-    send: (signal: AbortSignal) => Promise<T>,
+    signal: Abortable,
+    send: (signal: Abortable) => Promise<T>,
     usualMs?: number,
   ): Promise<T> {
     const { clock, isServing, onOverdue, policy } = this.#options;
@@ -187,7 +188,7 @@ export class HolderHealth {
     const { timeoutMs, intervalMs } = QUEUE_CHECK;
     const since = clock.now();
     const late = (): Error => new HolderStalledError(this.#id, "a reply", timeoutMs);
-    const send = (signal: AbortSignal): Promise<unknown> => askQueued(this.#id, signal);
+    const send = (signal: Abortable): Promise<unknown> => askQueued(this.#id, signal);
     const ask = (): Promise<unknown> =>
       withExtendableTimeout(clock, timeoutMs, this.#swarm.signal, late, send);
     const reply = await this.query(ask).catch(() => false);

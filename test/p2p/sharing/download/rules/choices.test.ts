@@ -75,3 +75,16 @@ test("a duplicate goes to the fastest idle holder, and the oldest request comes 
   assert.deepEqual(chooseDuplicateRequest(open, idle, 49), { at: 50 });
   assert.deepEqual(chooseDuplicateRequest(open, idle, 50), { holder: "fast", index: 1 });
 });
+
+test("of equally old requests, the first is duplicated, and never at a busy holder", () => {
+  const all = [
+    holder("busy", { msPerChunk: 1, inFlight: 2, window: 2 }),
+    holder("fast", { msPerChunk: 10, lacks: new Set([7]) }),
+    holder("slow", { msPerChunk: 40 }),
+  ];
+  const open = [7, 3].map((index) => ({ index, holder: "a", since: 0 }));
+  for (const holders of [all, all.toReversed()]) {
+    assert.deepEqual(chooseDuplicateRequest(open, holders, 100), { holder: "slow", index: 7 });
+    assert.deepEqual(chooseDuplicateRequest(open.slice(0, 1), holders, 0), { at: 80 });
+  }
+});

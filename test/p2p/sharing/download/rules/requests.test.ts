@@ -1,6 +1,7 @@
 // Tests when the scheduler requests which chunk, with scripted holders.
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
+import { onAbort } from "../../../../../src/actors/cell/lifetime.ts";
 import { rotateRandomly, schedule } from "../../../../../src/p2p/sharing/download/scheduler.ts";
 import { createSwarm, createTime, never } from "./support.ts";
 
@@ -28,7 +29,7 @@ function start(count: number, speeds: Record<string, number>, more = {}, chunks 
       fetch(holder, index, buffer, signal) {
         requests.push(`${holder}${index}@${clock.now()}`);
         buffers.add(buffer);
-        signal.onabort = () => cancelled.push(`${holder}${index}: ${signal.reason.message}`);
+        onAbort(signal, () => cancelled.push(`${holder}${index}: ${signal.reason.message}`));
         return speeds[holder] === Infinity ? never() : after(speeds[holder]!, buffer);
       },
       verify: (_holder, index, buffer) => ({
