@@ -1,6 +1,7 @@
 // Waits for one event with a time limit, for scripts, scenario programs and the cluster itself.
 
-import { type Abortable, TroupeError } from "../../../actors/mod.ts";
+import { offAbort, onAbort } from "../../../actors/cell/lifetime.ts";
+import { TroupeError } from "../../../actors/mod.ts";
 import { rejectWithAwaitingFrames } from "../../../actors/util/awaiting_frames.ts";
 
 interface EventWait<E> {
