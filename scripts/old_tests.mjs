@@ -122,7 +122,9 @@ async function runTests(paths) {
     passed += counts.pass;
     if (ok) continue;
     failedFiles++;
-    const [missing] = counts.pass === 0 ? MISSING_MODULE.exec(output) ?? [] : [];
+    const [missing] = counts.pass === 0
+      ? MISSING_MODULE.exec(output + failures.join("\n")) ?? []
+      : [];
     const details = missing === undefined ? failures.join("\n") : `cannot load: ${missing}`;
     console.log(details.replace(/^/gm, "    "));
   }

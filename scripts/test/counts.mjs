@@ -1,8 +1,15 @@
-import { stripVTControlCharacters } from "node:util";
+// Reads the counts of tests from the report of each runtime. The reports have no color codes.
 
 /**
  * @typedef {Record<"tests" | "suites" | "pass" | "fail" | "cancelled" | "skipped" | "todo",
  * number>} Counts
+ */
+
+/**
+ * @typedef {object} Summary
+ * @property {string} text The output without the runtime's final summary.
+ * @property {boolean} isComplete Whether the process has printed that summary.
+ * @property {Counts} counts Without a summary, only `pass` is reliable.
  */
 
 /** @type {Readonly<Counts>} */
@@ -10,24 +17,24 @@ export const none = { tests: 0, suites: 0, pass: 0, fail: 0, cancelled: 0, skipp
 
 /**
  * Removes the final summary from the output of a Node test process and parses its counts, so that
- * the runner can print one total. `counts` is undefined if the process exited before its summary.
+ * the runner can print one total.
  *
  * @param {string} output
- * @returns {{ text: string, counts: Counts | undefined }}
+ * @returns {Summary}
  */
 export function withoutNodeSummary(output) {
   /** @type {Counts | undefined} */
   let counts;
-  const plain = stripVTControlCharacters(output);
   // The summary can continue a line that a test left unfinished.
-  const text = plain.replace(/ℹ tests \d+\n(?:ℹ \w+ [\d.]+\n)+/g, (summary) => {
+  const text = output.replace(/ℹ tests \d+\n(?:ℹ \w+ [\d.]+\n)+/g, (summary) => {
     const lines = summary.matchAll(/^ℹ (\w+) (\d+)$/gm);
     counts = /** @type {Counts} */ (Object.fromEntries(
       [...lines].map(([, key, count]) => [key, Number(count)]),
     ));
     return "";
   });
-  return { text, counts };
+  if (counts === undefined) return countPassed(output, /✔ .* \(\d+ms\)$/gm);
+  return { text, counts, isComplete: true };
 }
 
 /**
@@ -35,15 +42,15 @@ export function withoutNodeSummary(output) {
  * because Deno counts a suite as a test and the suite's tests as steps.
  *
  * @param {string} output
- * @returns {{ text: string, counts: Counts | undefined }}
+ * @returns {Summary}
  */
 export function withoutDenoSummary(output) {
   const counts = { ...none };
-  let ended = false;
+  let isComplete = false;
   let indentBefore = 0;
-  const lines = stripVTControlCharacters(output).split("\n").filter((line) => {
+  const lines = output.split("\n").filter((line) => {
     if (/^(ok|FAILED) \| \d+ passed/.test(line)) {
-      ended = true;
+      isComplete = true;
       return false;
     }
     const result = /^( *)\S.* \.\.\. (ok|FAILED|ignored|cancelled)( \(.*\))?$/.exec(line);
@@ -58,27 +65,35 @@ export function withoutDenoSummary(output) {
     }
     return true;
   });
-  return { text: `${lines.join("\n").trim()}\n`, counts: ended ? counts : undefined };
+  return { text: `${lines.join("\n").trim()}\n`, counts, isComplete };
 }
 
 /**
  * Like {@linkcode withoutNodeSummary}, but for `bun test`.
  *
  * @param {string} output
- * @returns {{ text: string, counts: Counts | undefined }}
+ * @returns {Summary}
  */
 export function withoutBunSummary(output) {
   const summary = /(?:^ *\d+ \w.*\n)+Ran (\d+) tests? across .*\n/gm;
-  const plain = stripVTControlCharacters(output);
-  const [lines, tests] = [...plain.matchAll(summary)].at(-1) ?? [];
-  if (lines === undefined) return { text: plain, counts: undefined };
+  const [lines, tests] = [...output.matchAll(summary)].at(-1) ?? [];
+  if (/^error: regex .* matched 0 tests/m.test(output)) {
+    return { text: "", counts: none, isComplete: true };
+  }
+  if (lines === undefined) return countPassed(output, /^(\(pass\)|✓) /gm);
   /** @param {string} outcome */
   const total = (outcome) => Number(new RegExp(`^ *(\\d+) ${outcome}$`, "m").exec(lines)?.[1] ?? 0);
   const outcomes = { pass: total("pass"), fail: total("fail"), skipped: total("skip") };
   return {
-    text: plain.replace(summary, ""),
+    text: output.replace(summary, ""),
     counts: { ...none, tests: Number(tests), ...outcomes },
+    isComplete: true,
   };
+}
+
+/** @param {string} text a report without a summary @param {RegExp} passed @returns {Summary} */
+function countPassed(text, passed) {
+  return { text, counts: { ...none, pass: text.match(passed)?.length ?? 0 }, isComplete: false };
 }
 
 /** @param {Counts} counts @param {string | undefined} outcome */

@@ -1,92 +1,41 @@
-import { spawn } from "node:child_process";
-import { readFileSync } from "node:fs";
-import { join } from "node:path";
-import process from "node:process";
-import { stripVTControlCharacters } from "node:util";
-import { root } from "../files.mjs";
-import { mapStackTraces } from "../source_places.mjs";
-import { none, withoutBunSummary, withoutDenoSummary, withoutNodeSummary } from "./counts.mjs";
-import { failuresIn } from "./failures.mjs";
-import { findLastNotice, splitByFile, withoutNotices } from "./sections.mjs";
+// Runs the test files of one process, and reports each failure when it occurs.
+import { runtime } from "./runtime.mjs";
+import { splitByFile } from "./sections.mjs";
+import { startProcess } from "./test_process.mjs";
+import { Transcript } from "./transcript.mjs";
+import { countResults, findProcessFailure } from "./verdict.mjs";
+
+/** Matches a stack frame of the runtime or the runner, and keeps a brace that follows it. */
+const INTERNAL_FRAME = /\n +at (?:.*[( ])?(?:node:|ext:|\S*\/scripts\/test\/)\S+/g;
 
 /**
- * The settings for running test files on this runtime. Deno runs the sources, and the others run the
- * build.
+ * @typedef {object} Failure
+ * @property {readonly string[]} paths The file, or all files that may be the cause.
+ * @property {string} title The title of the test, or a description of another failure.
+ * @property {string} details
  */
-export const runtime = "deno" in process.versions
-  ? {
-    name: `Deno ${process.versions.deno}`,
-    /** @param {string} path */
-    moduleOf: (path) => path,
-    args: [
-      "test",
-      "-A",
-      "--no-check",
-      "--preload=test/support/settled.ts",
-      // scripts/coverage.mjs writes one report for all processes.
-      ...process.env.DENO_COVERAGE_DIR ? ["--coverage-raw-data-only"] : [],
-      // Given several files, Deno would load and optimize the library again for each.
-      "scripts/test/together.mjs",
-      "--",
-    ],
-    sharesProcesses: true,
-    reportStream: "stdout",
-    withoutSummary: withoutDenoSummary,
-    /** @param {string} text */
-    withSourcePlaces: (text) => text,
-  }
-  : "bun" in process.versions
-  ? {
-    name: `Bun ${process.versions.bun}`,
-    /** @param {string} path */
-    moduleOf: (path) => `./dist/${path.slice(0, -".ts".length)}.js`,
-    // As on Node, only the deadline of the process limits a test.
-    args: ["test", "--timeout=0"],
-    sharesProcesses: false,
-    reportStream: "stderr",
-    withoutSummary: withoutBunSummary,
-    /** @param {string} text */
-    withSourcePlaces: (text) => text,
-  }
-  : {
-    name: `Node ${process.versions.node}`,
-    /** @param {string} path */
-    moduleOf: (path) => `dist/${path.slice(0, -".ts".length)}.js`,
-    args: ["--test-reporter=spec", "scripts/test/together.mjs"],
-    sharesProcesses: true,
-    reportStream: "stdout",
-    withoutSummary: withoutNodeSummary,
-    withSourcePlaces: mapStackTraces,
-  };
-
-/** Matches Node's report of a failed suite, hook or import, or of an error after the end of a test. */
-const UNCOUNTED_FAILURE =
-  /^✖ failing tests:$|^✖ did not finish loading: |^ℹ (Error|Warning): .* asynchronous activity/m;
-
-/** Newer runtimes silently omit the other tests of a process that has such a test. */
-const FOCUSED_TEST = /^\s*(test|it|describe)\.only\(/m;
-
-/** @type {Set<() => void>} */
-const running = new Set();
-
-// Each test process has its own process group, so Ctrl+C or a canceled CI step does not reach it.
-// Kill the test processes explicitly.
-for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
-  process.once(signal, () => {
-    for (const kill of running) kill();
-    process.exit(130);
-  });
-}
 
 /**
+ * @typedef {object} Options
+ * @property {string} [pattern] A regular expression that selects tests by title.
+ * @property {AbortSignal} [signal] Kills the process, which does not count as a failure.
+ * @property {(index: number) => void} [onFile] Called when a file's tests begin.
+ * @property {(failure: Failure) => void} [onFailure]
+ */
+
+/**
+ * `scripts/old_tests.mjs` of later releases reads `ok`, `output`, `failures` and `counts`.
+ *
  * @typedef {object} Result
  * @property {boolean} ok
+ * @property {boolean} wasStopped Whether the signal killed the process.
  * @property {number} ms
- * @property {string} output
- * @property {string} failedOutput The output without the results of the files that passed.
- * @property {readonly string[]} failures A short description of each failure.
- * @property {readonly string[]} failedFiles
+ * @property {readonly { path: string, ms?: number, cpuMs?: number }[]} files
+ * @property {string} output Every result and every printed line.
+ * @property {string} laterOutput What the failed files printed after their last failure.
+ * @property {readonly string[]} failures The title and the details of each failure.
  * @property {import("./counts.mjs").Counts} counts
+ * @property {number} omitted The number of costly tests that did not run.
  */
 
 /**
@@ -95,193 +44,87 @@ for (const signal of /** @type {const} */ (["SIGINT", "SIGTERM", "SIGHUP"])) {
  *
  * @param {readonly string[]} files paths relative to the repository root
  * @param {number} timeoutMs
- * @param {(index: number) => void} [onFile] called when a shared process begins a file's tests
+ * @param {Options} [options]
  * @returns {Promise<Result>}
  */
-export async function runTestFiles(files, timeoutMs, onFile = () => {}) {
+export async function runTestFiles(files, timeoutMs, options = {}) {
   const startedAt = performance.now();
-  const { output, report, exit, late } = await runProcess(files, timeoutMs, onFile);
-  const summary = runtime.withoutSummary(withoutNotices(report));
-  const isComplete = summary.counts !== undefined;
-  const { sections } = splitByFile(summary.text, files, isComplete);
-  const counts = summary.counts && withoutHeadings(summary.counts, sections.length);
+  const transcript = new Transcript(runtime.reportStream);
+  /** @type {Failure[]} */
+  const failures = [];
+  /** @param {Failure} failure */
+  function onFailure({ paths, title, details }) {
+    const readable = runtime.withSourcePlaces(details.replace(INTERNAL_FRAME, ""));
+    failures.push({ paths, title, details: readable });
+    options.onFailure?.(failures.at(-1));
+  }
 
-  const printed = runtime.withoutSummary(withoutNotices(output)).text;
-  const { text, briefText } = splitByFile(printed, files, isComplete);
+  const ending = await watchProcess(files, timeoutMs, transcript, { ...options, onFailure });
+  const wasStopped = options.signal?.aborted ?? false;
+  const laterOutput = failures.map(({ paths: [path] }) => takeOutput(transcript, files, path));
+  const processFailure = wasStopped ? undefined : findProcessFailure(files, transcript, {
+    ...ending,
+    hasFailedTest: failures.length > 0,
+    isFiltered: options.pattern !== undefined,
+  });
+  if (processFailure !== undefined) onFailure(processFailure);
 
-  // A process that ran to its end may have failed because of any file.
-  const notice = findLastNotice(output);
-  const stoppedEarly = late || counts === undefined || notice?.phase === "loading";
-  const suspects = stoppedEarly && notice !== undefined ? [files[notice.index]] : files;
-  const reason = late
-    ? describeTimeout(files, timeoutMs)
-    : findUncountedFailure(text, counts, exit);
-  const failure = reason === undefined
-    ? findMissingTests(files, sections)
-    : { paths: suspects, reason };
-  const total = withFailure(counts, failure === undefined ? 0 : 1);
-  const ok = total.fail + total.cancelled === 0;
-  const shown = ok ? text : runtime.withSourcePlaces(text);
-  const failures = failure === undefined ? [] : [`✖ ${failure.paths.join(", ")} ${failure.reason}`];
-  const failedFiles = new Set([
-    ...sections.filter((section) => section.failed).map((section) => section.path),
-    ...failure?.paths ?? [],
-  ]);
-  const ending = failures.map((line) => `${line}\n`).join("");
+  const ms = performance.now() - startedAt;
+  const counts = countResults(files, transcript);
+  // A file with its own process also pays for starting that process.
+  const ownTime = files.length === 1 ? { ms } : {};
   return {
-    ok,
-    ms: performance.now() - startedAt,
-    output: shown + ending,
-    failedOutput: ok ? "" : runtime.withSourcePlaces(briefText) + ending,
-    failures: ok ? [] : [...failuresIn(runtime.withSourcePlaces(summary.text)), ...failures],
-    failedFiles: ok ? [] : failedFiles.size > 0 ? [...failedFiles] : suspects,
-    counts: total,
+    ok: failures.length === 0,
+    wasStopped,
+    ms,
+    files: files.map((path, index) => ({ path, ...transcript.measure(index), ...ownTime })),
+    output: splitByFile(runtime.withoutSummary(transcript.output).text, files).text,
+    laterOutput: laterOutput.join(""),
+    failures: failures.map(({ title, details }) => `✖ ${title}\n${details}`),
+    // The runtimes count neither a failed hook nor a failure of the process.
+    counts: { ...counts, fail: Math.max(counts.fail, failures.length - counts.cancelled) },
+    omitted: transcript.omitted,
   };
 }
 
 /**
- * `output` has the lines of stdout and stderr in the order of their arrival, which can differ from
- * the order of the writes. The results are therefore parsed from `report`, which has only the stream
- * on which the runtime reports them.
+ * Fills `transcript` and reports the failed tests, until the process has exited.
  *
  * @param {readonly string[]} files
  * @param {number} timeoutMs
- * @param {(index: number) => void} onFile
- * @returns {Promise<{ output: string, report: string, exit: number | string, late: boolean }>}
+ * @param {Transcript} transcript
+ * @param {Options} options
  */
-async function runProcess(files, timeoutMs, onFile) {
-  const grouped = process.platform !== "win32";
-  const args = [...runtime.args, ...files.map(runtime.moduleOf)];
-  const child = spawn(process.execPath, args, {
-    cwd: root,
-    stdio: ["ignore", "pipe", "pipe"],
-    detached: grouped,
-  });
-
-  let late = false;
-  const kill = () => {
-    try {
-      if (grouped && child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
-      else child.kill("SIGKILL");
-    } catch {
-      // The process group has already exited.
+async function watchProcess(files, timeoutMs, transcript, { pattern, signal, onFile, onFailure }) {
+  const args = [...runtime.listArgs(pattern), ...files.map(runtime.moduleOf)];
+  const { kill, exited } = startProcess(args, (stream, line) => {
+    if (signal?.aborted) return;
+    const notice = transcript.add(stream, line, performance.now());
+    if (notice?.kind === "running") {
+      deadline.refresh();
+      onFile?.(notice.index);
+    } else if (notice?.kind === "failed") {
+      const path = files[notice.index];
+      const details = `${notice.error}\n\n${takeOutput(transcript, files, path)}`.trim();
+      onFailure?.({ paths: [path], title: notice.title, details });
     }
-    // A process that left the group can keep the pipes open, which would block the `close` event.
-    child.stdout.destroy();
-    child.stderr.destroy();
-  };
-  const startDeadline = () =>
-    setTimeout(() => {
-      late = true;
-      kill();
-    }, timeoutMs);
-  let deadline = startDeadline();
-
-  let output = "";
-  let report = "";
-  for (const stream of [child.stdout, child.stderr]) {
-    readWholeLines(stream, (text) => {
-      output += text;
-      if (stream === child[runtime.reportStream]) report += text;
-      const notice = findLastNotice(text);
-      if (notice?.phase !== "running") return;
-      clearTimeout(deadline);
-      deadline = startDeadline();
-      onFile(notice.index);
-    });
-  }
-
-  running.add(kill);
-  const exit = await new Promise((resolve, reject) => {
-    child.once("error", reject);
-    child.once("close", (code, signal) => resolve(signal ?? code));
   });
-  running.delete(kill);
+
+  /** @type {number | undefined} */
+  let exceededMs;
+  const deadline = setTimeout(() => {
+    exceededMs = timeoutMs;
+    kill();
+  }, timeoutMs);
+  signal?.addEventListener("abort", kill);
+  const exit = await exited;
+  signal?.removeEventListener("abort", kill);
   clearTimeout(deadline);
-  return {
-    output: stripVTControlCharacters(output),
-    report: stripVTControlCharacters(report),
-    exit,
-    late,
-  };
+  return { exit, exceededMs };
 }
 
-/**
- * Calls `onLines` only with whole lines. A full pipe delivers parts of lines, between which the
- * output of another stream must not appear.
- *
- * @param {import("node:stream").Readable} stream
- * @param {(text: string) => void} onLines
- */
-function readWholeLines(stream, onLines) {
-  let rest = "";
-  stream.setEncoding("utf8").on("data", (text) => {
-    const end = text.lastIndexOf("\n") + 1;
-    if (end > 0) onLines(rest + text.slice(0, end));
-    rest = end > 0 ? text.slice(end) : rest + text;
-  });
-  stream.on("close", () => {
-    if (rest !== "") onLines(`${rest}\n`);
-  });
-}
-
-/** @param {readonly string[]} files @param {number} timeoutMs */
-function describeTimeout(files, timeoutMs) {
-  const opener = files.length > 1 ? "it or an earlier file of its process" : "it";
-  return `did not end within ${timeoutMs} ms: a test hangs, something that ${opener} opened was never closed, or the machine is too busy (TEST_FILE_TIMEOUT_MS gives it longer)`;
-}
-
-/**
- * Returns a file that hides tests or has none.
- *
- * @param {readonly string[]} files
- * @param {readonly { path: string, hasTests: boolean }[]} sections
- */
-function findMissingTests(files, sections) {
-  const focused = files.find((path) => FOCUSED_TEST.test(readFileSync(join(root, path), "utf8")));
-  if (focused !== undefined) {
-    return { paths: [focused], reason: "uses .only(), which can hide other tests" };
-  }
-  const empty = sections.find((section) => !section.hasTests);
-  return empty && { paths: [empty.path], reason: "has no tests" };
-}
-
-/**
- * Subtracts the tests that only mark the beginning of a file.
- *
- * @param {import("./counts.mjs").Counts} counts
- * @param {number} headings
- */
-function withoutHeadings(counts, headings) {
-  return { ...counts, tests: counts.tests - headings, pass: counts.pass - headings };
-}
-
-/**
- * Describes the failure of a test process whose counts show none. Exit code 0 proves nothing,
- * because a test can reset it.
- *
- * @param {string} output
- * @param {import("./counts.mjs").Counts | undefined} counts
- * @param {number | string} exit the exit code or signal
- */
-function findUncountedFailure(output, counts, exit) {
-  const status = typeof exit === "number" ? `exit code ${exit}` : exit;
-  if (counts === undefined) return `ended without reporting its results (${status})`;
-  if (counts.fail + counts.cancelled > 0) return undefined;
-  if (exit !== 0 || UNCOUNTED_FAILURE.test(output)) {
-    return `failed outside of its tests (${status})`;
-  }
-  return counts.tests + counts.suites === 0 ? "has no tests" : undefined;
-}
-
-/**
- * Adds failures that occurred outside any test, such as a timeout, to `counts`.
- *
- * @param {import("./counts.mjs").Counts | undefined} counts
- * @param {number} failures
- * @returns {import("./counts.mjs").Counts}
- */
-function withFailure(counts, failures) {
-  const { tests, fail, ...rest } = { ...none, ...counts };
-  return { tests: tests + failures, fail: fail + failures, ...rest };
+/** @param {Transcript} transcript @param {readonly string[]} files @param {string} path */
+function takeOutput(transcript, files, path) {
+  const printed = transcript.takePrinted(files.indexOf(path));
+  return printed === "" ? "" : `Output of ${path}:\n${printed}\n`;
 }

@@ -36,7 +36,12 @@ function deal(paths, maxProcesses) {
   return Array.from({ length: count }, (_, turn) => paths.filter((_, i) => i % count === turn));
 }
 
+/** Names the files of one process. @param {readonly string[]} paths */
+export function nameGroup(paths) {
+  return paths.length > 1 ? `${topFolderOf(paths[0])}, ${paths.length} files` : paths[0];
+}
+
 /** Returns a folder such as `test/keys`. @param {string} path */
-export function topFolderOf(path) {
+function topFolderOf(path) {
   return path.split("/", 2).join("/");
 }

@@ -1,63 +1,34 @@
 import assert from "node:assert/strict";
-import { it } from "node:test";
+import { test } from "node:test";
 import { ROOT } from "../docs/troupe.ts";
+import fc from "./fast_check.ts";
 
-const { failuresIn } = await import(new URL("scripts/test/failures.mjs", ROOT).href);
+const { formatNotice, parseLine } = await import(new URL("scripts/test/notices.mjs", ROOT).href);
+const { Transcript } = await import(new URL("scripts/test/transcript.mjs", ROOT).href);
 
-const ON_NODE = `✔ fine (0.9ms)
-✖ sums (4.8ms)
-  AssertionError: 1 !== 2
+test("parseLine() extracts a failure's title and message, also after an unfinished line", () => {
+  const text = fc.oneof(
+    fc.string({ unit: "binary-ascii" }),
+    fc.constant(formatNotice({ kind: "omitted" })),
+  );
+  fc.assert(fc.property(fc.string(), text, text, (unfinished, title, error) => {
+    const notice = { kind: "failed", index: 1, title, error };
+    const line = unfinished + formatNotice(notice);
+    assert.deepEqual(parseLine(line), { text: unfinished && `${unfinished}\n`, notice });
+    const truncated = `${line.slice(0, -2)}\n`;
+    assert.deepEqual(parseLine(truncated), { text: truncated });
+  }));
+});
 
-✖ failing tests:
-
-test at dist/test/a.test.js:3:1
-✖ sums (4.8ms)
-  AssertionError: Expected values to be strictly equal:
-
-  1 !== 2
-
-      at TestContext.<anonymous> (test/a.test.ts:3:36)
-      at Test.run (node:internal/test_runner/test:796:25) {
-    code: 'ERR_ASSERTION'
+test("Transcript attributes printed lines to their files even if one stream lags", () => {
+  const transcript = new Transcript("stdout");
+  for (const stream of ["stdout", "stderr"]) {
+    for (const index of [0, 1]) {
+      transcript.add(stream, formatNotice({ kind: "running", index, cpuMs: 0 }), 0);
+      transcript.add(stream, `${stream} of ${index}\n`, 0);
+    }
   }
-
-test at dist/test/a.test.js:6:1
-✖ never ends (9.9ms)
-  'Promise resolution is still pending but the event loop has already resolved'
-`;
-
-const ON_DENO = `fine ... ok (2ms)
-sums ... FAILED (21ms)
-
- ERRORS${" "}
-
-sums => ./test/a.test.ts:3:1
-error: AssertionError: 1 !== 2
-    at NodeTestContext.<anonymous> (file:///test/a.test.ts:3:36)
-
-a suite ... a test => ./test/a.test.ts:4:1
-error: TypeError: no such thing
-
- FAILURES${" "}
-
-sums => ./test/a.test.ts:3:1
-`;
-
-it("failuresIn() extracts each failure's message and location from Node and Deno output", () => {
-  assert.deepEqual(failuresIn(ON_NODE), [
-    `✖ sums (4.8ms)
-  AssertionError: Expected values to be strictly equal:
-  1 !== 2
-      at TestContext.<anonymous> (test/a.test.ts:3:36)`,
-    `✖ never ends (9.9ms)
-  'Promise resolution is still pending but the event loop has already resolved'`,
-  ]);
-  assert.deepEqual(failuresIn(ON_DENO), [
-    `sums => ./test/a.test.ts:3:1
-error: AssertionError: 1 !== 2
-    at NodeTestContext.<anonymous> (file:///test/a.test.ts:3:36)`,
-    `a suite ... a test => ./test/a.test.ts:4:1
-error: TypeError: no such thing`,
-  ]);
-  assert.deepEqual(failuresIn("✔ fine (0.9ms)\n"), []);
+  assert.equal(transcript.takePrinted(0), "stdout of 0\nstderr of 0");
+  assert.equal(transcript.takePrinted(1), "stdout of 1\nstderr of 1");
+  assert.equal(transcript.takePrinted(1), "");
 });

@@ -1,24 +1,11 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
-import { cpSync, readFileSync } from "node:fs";
-import { extname, join } from "node:path";
+import { extname } from "node:path";
 import process from "node:process";
 import { describe, test } from "node:test";
 import { root } from "../root.ts";
-import { tempDir } from "./temp_dir.ts";
+import { IS_BUN, IS_DENO, IS_NODE, PASSES, run, RUNNER } from "./runner_project.ts";
 
-const IS_DENO = "deno" in process.versions;
-const IS_BUN = "bun" in process.versions;
-const IS_NODE = !IS_DENO && !IS_BUN;
-
-const RUNNER = [...IS_DENO ? ["run", "-A"] : [], "scripts/test.mjs"];
-
-const PREAMBLE = `import process from "node:process";
-import { after, before, describe, it, test } from "node:test";
-const fail = () => { throw new Error("planted"); };
-const pause = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
-`;
-const PASSES = 'test("passes", () => pause(20));';
 /** On Node, this hides every failure from a runner that trusts the exit code. */
 const RESETS_EXIT_CODE = IS_NODE ? 'process.on("exit", () => process.exitCode = 0);' : "";
 const FALSE_SUMMARIES =
@@ -46,12 +33,12 @@ const FAULTS = {
 test("the runner passes files whose tests pass or are skipped", async () => {
   const { status, stdout } = await run([PASSES, 'test("a", { skip: true }, fail);']);
   assert.equal(status, 0, stdout);
-  assert.match(stdout, /^ℹ pass 1\nℹ fail 0\nℹ cancelled 0\nℹ skipped 1$/m);
+  assert.match(stdout, /^ℹ skipped 1$[^]*^1 passed, 0 failed$/m);
 });
 
 test("a passing run prints progress and ends with the verdict, without the tests' output", async () => {
   const { stdout } = await run([PASSES, 'test("a", () => console.error("provoked"));']);
-  assert.match(stdout, /^✔ test\/sample.* 2 of 2\)$/m);
+  assert.match(stdout, /^✔ test\/sample.* \((\d{1,3} ms|\d+\.\d s)\)$/m);
   assert.doesNotMatch(stdout, /passes|provoked/);
   assert.match(stdout, /\n2 passed, 0 failed\n$/);
 });
@@ -97,7 +84,7 @@ describe("a report whose lines alternate with those of stderr", { skip: !IS_NODE
   test("lists only the test that failed, and keeps the lines of stderr", async () => {
     const { stdout } = await run([alternates + PASSES, 'test("a", fail);']);
     assert.match(stdout, /^ +noise$/m);
-    assert.match(stdout, /✖ summary:\n\ntest\/sample\/1.test.ts: ✖ a .*\n\n1 passed, 1 failed\n$/);
+    assert.match(stdout, /✖ summary:\n\ntest\/sample\/1.test.ts: ✖ a\n\n1 passed, 1 failed\n$/);
   });
 });
 
@@ -193,7 +180,7 @@ test("--verbose lists the results of a shared process by file, and counts only t
   const { status, stdout } = await run([PASSES, PASSES], { args: [...RUNNER, "--verbose"] });
   assert.equal(status, 0, stdout);
   assert.match(stdout, /sample\/0.test.ts\n.*passes[^]*sample\/1.test.ts\n.*passes/);
-  assert.match(stdout, /^ℹ tests 2\nℹ suites 0\nℹ pass 2$/m);
+  assert.match(stdout, /^2 passed, 0 failed$/m);
   assert.doesNotMatch(stdout, /\[troupe/);
 });
 
@@ -233,13 +220,14 @@ test(
 test("the runner counts a known issue apart from the tests that pass", async () => {
   const { status, stdout } = await runKnownIssues("fail", "async () => fail()");
   assert.equal(status, 0, stdout);
-  assert.match(stdout, /^ℹ pass 0$[^]*^ℹ known_issues 2$/m);
+  assert.match(stdout, /^ℹ known_issues 2$[^]*^0 passed, 0 failed$/m);
 });
 
 test("the runner fails if the test of a known issue passes or fails for another reason", async () => {
   const { status, stdout } = await runKnownIssues("() => {}", "() => misspelled()");
   assert.equal(status, 1, stdout);
-  assert.match(stdout, /^ℹ fail 2$[^]*^ℹ known_issues 0$/m);
+  assert.match(stdout, /^0 passed, 2 failed$/m);
+  assert.doesNotMatch(stdout, /ℹ known_issues/);
   assert.match(stdout, /The test passed/);
   assert.match(stdout, /another reason.*misspelled/);
 });
@@ -252,7 +240,7 @@ test("the runner starts a file that depends on real timers after the others have
   const pathOf = (index: number) => `sample/a.${["nightly", "slow", "int"][index]}`;
   const { status, stdout } = await run([checks, ends("slow"), ends("int")], { pathOf });
   assert.equal(status, 0, stdout);
-  assert.match(stdout, /^ℹ pass 3$/m);
+  assert.match(stdout, /^3 passed, 0 failed$/m);
 });
 
 test("the runner prints its help, and --quick leaves out the slower tiers of a folder", () => {
@@ -265,10 +253,94 @@ test("the runner prints its help, and --quick leaves out the slower tiers of a f
   assert.match(runner("--quick", "test_runner.int.").stderr, /No selected test file is in a quick/);
 });
 
+test("a failure's details appear once, and its headline names only its own file", async () => {
+  const { stdout } = await run([
+    'test("warns", () => console.error("provoked"));',
+    'describe("suite", () => { it("first", () => { throw new Error("re" + "ason"); }); });',
+    'test("second", fail);',
+  ]);
+  assert.equal(stdout.match(/reason/g)?.length, 1, stdout);
+  assert.doesNotMatch(stdout, /provoked|node:internal|ext:/);
+  assert.deepEqual(stdout.split("✖ summary:")[1].match(/^test.*/gm)?.sort(), [
+    "test/sample/1.test.ts: ✖ suite > first",
+    "test/sample/2.test.ts: ✖ second",
+  ]);
+});
+
+test("--bail prints the first failure while its file still runs, and stops every process", async () => {
+  const waits = 'test("waits", () => pause(600_000));';
+  const { status, stdout } = await run([`${PASSES} test("a", fail); ${waits}`, waits, waits, ""], {
+    args: [...RUNNER, "--bail", "test/"],
+    pathOf: (index) => `sample/${["a", "b", "c.int", "d.nightly"][index]}`,
+  });
+  assert.equal(status, 1, stdout);
+  assert.match(stdout, /rror: planted/);
+  assert.match(stdout, /summary:\n\ntest\/sample\/a.test.ts: ✖ a\n\n1 passed, 1 failed\n$/);
+});
+
+describe("-t", () => {
+  const files = [
+    'test("wanted", () => {}); test("other", fail);',
+    'describe("a", () => { it("is wanted", () => {}); it("other", fail); });',
+    'describe("wanted suite", () => { describe("b", () => { it("c", () => {}); }); });',
+    'describe("other", () => { it("d", fail); });',
+  ];
+
+  test("runs only the tests and suites whose title matches", async () => {
+    const { stdout } = await run(files, { args: [...RUNNER, "-t", "wan.ed"] });
+    assert.match(stdout, /\n3 passed, 0 failed\n$/);
+  });
+
+  test("fails if no title matches", async () => {
+    const { status, stdout } = await run(files, { args: [...RUNNER, "-t", "misspelled"] });
+    assert.equal(status, 1, stdout);
+    assert.match(stdout, /No test ran/);
+  });
+
+  test("still reports a file that does not load", async () => {
+    const { stdout } = await run([files[0], "fail();"], { args: [...RUNNER, "-t", "wanted"] });
+    assert.match(stdout, /planted[^]*\n1 passed, 1 failed\n$/);
+  });
+});
+
+describe("costly tests", () => {
+  const helper = new URL(`costly${extname(import.meta.url)}`, import.meta.url);
+  const files = [
+    PASSES,
+    `import { costly } from "${helper}";
+     costly.test("a", () => {});
+     describe("b", () => { costly.test("c", () => {}); });`,
+  ];
+
+  test("are counted under Not run in the quick suite, and not as skipped", async () => {
+    const { stdout } = await run(files, { args: RUNNER });
+    assert.match(stdout, /Not run:\n {2}2 costly tests: [^]*\n1 passed, 0 failed\n$/);
+    assert.doesNotMatch(stdout, /skipped/);
+  });
+
+  test("run with a selection, or with TEST_COSTLY=1", async () => {
+    for (const options of [{}, { args: RUNNER, variables: { TEST_COSTLY: "1" } }]) {
+      assert.match((await run(files, options)).stdout, /\n3 passed, 0 failed\n$/);
+    }
+  });
+});
+
+test("the runner lists ten costliest files, and those above the CPU budget without failing", {
+  skip: IS_BUN,
+}, async () => {
+  const uses = (seconds: number) =>
+    `test("a", () => { process.cpuUsage = () => ({ user: ${seconds}e6, system: 0 }); });`;
+  const files = [...Array(9).fill(uses(0)), uses(3), uses(4), uses(9)];
+  const pathOf = (index: number) => `sample/${10 + index}`;
+  const { status, stdout } = await run(files, { args: RUNNER, pathOf });
+  assert.equal(status, 0, stdout);
+  assert.match(stdout, /^Costliest files.*\n( +[\d.]+ s {2}test\/sample\S+\n){10}\n/m);
+  assert.match(stdout, /^2 files above the budget.*\n +5.0 s .*21.test.ts\n +3.0 s .*19.test.ts$/m);
+});
+
 async function assertFails(files: readonly string[], timeoutMs?: number): Promise<void> {
   const { status, stdout } = await run(files, { timeoutMs });
   assert.equal(status, 1, stdout);
-  assert.match(stdout, /^ℹ (fail|cancelled) [1-9]/m);
   assert.match(stdout, /^✖ summary:\n\ntest\/sample/m);
   assert.match(stdout, /\n\d+ passed, [1-9]\d* failed\n$/);
 }
@@ -279,41 +351,4 @@ function runKnownIssues(...bodies: string[]) {
     `import { knownIssue } from "${helper}"; knownIssue("a", { failsWith: /planted/ }, ${body});`
   );
   return run(files, { pathOf: (index) => `known_issues/${index}` });
-}
-
-interface RunOptions {
-  /** The arguments of the runtime. */
-  readonly args?: readonly string[];
-  readonly timeoutMs?: number | undefined;
-  readonly variables?: object;
-  /** Returns the path of a file below `test/`, without `.test.ts`. */
-  readonly pathOf?: (index: number) => string;
-}
-
-/** Runs a copy of the runner, on this runtime, in a project whose test files contain `files`. */
-async function run(files: readonly string[], options: RunOptions = {}) {
-  const { timeoutMs = 60_000, variables, pathOf = (index) => `sample/${index}` } = options;
-  await using project = await tempDir();
-  for (const path of ["scripts", "src/cli/runtime_version.ts", "test/support/settled.ts"]) {
-    cpSync(join(root(), path), join(project.path, path), { recursive: true });
-  }
-  await project.write("package.json", '{ "type": "module" }');
-  const denoConfig = JSON.parse(readFileSync(join(root(), "deno.json"), "utf8"));
-  await project.write("deno.json", JSON.stringify({ test: denoConfig.test }));
-  await project.write("src/testing.ts", "");
-  for (const [index, code] of files.entries()) {
-    await project.write(`test/${pathOf(index)}.test.ts`, PREAMBLE + code);
-    await project.write(`dist/test/${pathOf(index)}.test.js`, PREAMBLE + code);
-  }
-  // With this variable, Node would report to the outer test run.
-  const { NODE_TEST_CONTEXT: _, ...env } = process.env;
-  return spawnSync(
-    process.execPath,
-    options.args ?? [...RUNNER, "test/"],
-    {
-      cwd: project.path,
-      env: { ...env, ...variables, TEST_FILE_TIMEOUT_MS: String(timeoutMs) },
-      encoding: "utf8",
-    },
-  );
 }
