@@ -3,7 +3,7 @@
 import { InvalidOptionError } from "../../actors/mod.ts";
 import { nearest } from "../../actors/util/text.ts";
 import type { RunStats, Samples } from "../results/run_result.ts";
-import { PEER_METRICS, restrictMetric, splitGroup } from "./peer_groups.ts";
+import { addUpSent, PEER_METRICS, restrictMetric, splitGroup } from "./peer_groups.ts";
 
 export type Unit = Samples["unit"];
 
@@ -193,6 +193,7 @@ export const METRICS: readonly Metric[] = [
     "bytes downloaded",
     perClusterRun(({ downloads }) => downloads.bytes),
   ),
+  defineMetric("bytes.sent", "bytes", "bytes sent", (stats) => addUpSent(stats)),
   // A run without noticeable delay emits no lag event, which counts as 0.
   defineMetric("lag", "ms", "largest event loop delay", perClusterRun(({ lag }) => lag ?? 0)),
 ];

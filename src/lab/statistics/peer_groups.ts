@@ -1,6 +1,6 @@
 // Restricts a metric to a group of peers, as in `download.time(2..4)` or `bytes(not riders)`.
 
-import type { PeerStats } from "../results/run_result.ts";
+import type { PeerStats, RunStats } from "../results/run_result.ts";
 import { parsePeerRange } from "../../p2p/cluster/peer_range.ts";
 import { sum } from "./descriptive.ts";
 import type { Metric, SampleSet } from "./metrics.ts";
@@ -13,7 +13,12 @@ const TOTALS: ReadonlyMap<string, "done" | "failed" | "bytes"> = new Map([
 ]);
 
 /** The metrics that can be restricted to a group. */
-export const PEER_METRICS: readonly string[] = ["download.time", "search.time", ...TOTALS.keys()];
+export const PEER_METRICS: readonly string[] = [
+  "download.time",
+  "search.time",
+  ...TOTALS.keys(),
+  "bytes.sent",
+];
 
 /** Splits a name such as `download.time(riders).mean` into `download.time.mean` and `riders`. */
 export function splitGroup(name: string): { readonly base: string; readonly group?: string } {
@@ -84,11 +89,21 @@ export function restrictMetric(metric: Metric, group: string): Metric {
         return { values: [], unfinished: [] };
       }
       const isMember = (peer: string): boolean => isInGroup(peer, group, peers);
+      if (metric.name === "bytes.sent") return addUpSent(run.stats, isMember);
       return field === undefined
         ? filterSamples(metric.samples(run), isMember)
         : addUp(peers.downloads.filter(({ peer }) => isMember(peer)), field);
     },
   };
+}
+
+/** Returns the sample of `bytes.sent` for some peers, or none if the run did not count it. */
+export function addUpSent(
+  { traffic }: RunStats,
+  isMember: (peer: string) => boolean = () => true,
+): SampleSet {
+  const members = traffic?.filter(({ peer }) => isMember(peer));
+  return { values: members ? [sum(members.map(({ sent }) => sent))] : [], unfinished: [] };
 }
 
 function filterSamples(

@@ -75,6 +75,12 @@ export interface PeerStatus {
     readonly detached: number;
   };
   /**
+   * The bytes of file data that the peer has sent since its cluster started, including bundles and
+   * data that the receiver discarded. A restart of the peer keeps the count. Absent if the peer runs
+   * a release up to 0.8.0.
+   */
+  readonly bytesSent?: number;
+  /**
    * Why syncing has stopped or the file index cannot be saved, and the vetoes of a policy while there
    * is no tracker. Absent if there is no problem.
    */

@@ -14,6 +14,7 @@ import {
 import { applyInvocationToText } from "../../invocation.ts";
 import { fromWire } from "../../../actors/control/event_wire.ts";
 import { printable } from "../../../actors/util/text.ts";
+import { formatBytes } from "../../../actors/util/units.ts";
 import type { RemoteCluster } from "../../control/remote_cluster.ts";
 import { timerSettingsOf } from "../../control/cli_cluster.ts";
 import { EXIT } from "../../exit_codes.ts";
@@ -135,6 +136,8 @@ function formatStatusTable(
   { called }: CommandContext["io"],
 ): string {
   const right = "right" as const;
+  const showsSent = peers.some(({ status }) => (status?.bytesSent ?? 0) > 0);
+  const formatSent = (bytes?: number): string => bytes === undefined ? "?" : formatBytes(bytes);
   const table = formatTable(
     [
       "peer",
@@ -147,6 +150,7 @@ function formatStatusTable(
         align: right,
       },
       { title: "starts", align: right },
+      ...showsSent ? [{ title: "sent", align: right }] : [],
     ],
     peers.map(({ id, up, role, epoch, tracker, status }) => [
       id,
@@ -156,6 +160,7 @@ function formatStatusTable(
       up ? String(status?.files ?? "?") : "-",
       up ? String(status?.transfers.length ?? "?") : "-",
       up ? String(status?.incarnation ?? "?") : "-",
+      ...showsSent ? [up ? formatSent(status?.bytesSent) : "-"] : [],
     ]),
   );
   const transfers = peers.flatMap(({ id, status }) =>

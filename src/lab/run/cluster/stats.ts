@@ -1,6 +1,7 @@
 // Computes the statistics of one run of the built-in cluster.
 
 import { groupBy } from "../../../actors/util/group_by.ts";
+import type { Traffic } from "../../../p2p/peer/traffic.ts";
 import type { SeenDownload } from "../../results/observations.ts";
 import {
   inOrder,
@@ -21,6 +22,7 @@ import {
 } from "../samples.ts";
 import { clusterOutages } from "./cluster_outages.ts";
 import { measurePhases } from "./failovers.ts";
+import { planPeerIds } from "./stage.ts";
 
 /** The names that a cluster run measures, which the user's own samples cannot have. */
 export const CLUSTER_MEASUREMENTS: readonly string[] = [
@@ -47,6 +49,7 @@ interface ClusterRun {
   readonly missedArrivals?: number;
   readonly searches: readonly PeerInterval[];
   readonly targets: PeerStats["targets"];
+  readonly traffic: Traffic;
   readonly userSamples: NamedSamples;
   readonly end: RunEnd;
 }
@@ -89,6 +92,7 @@ export function computeRunStats(run: ClusterRun): RunStats {
         targets: run.targets,
       },
     }),
+    traffic: listTraffic(run.traffic, planPeerIds(plan)),
     ...(lag !== undefined && { lag }),
     samples: {
       ...outageSamples(outages, end, messages),
@@ -99,6 +103,15 @@ export function computeRunStats(run: ClusterRun): RunStats {
       ...run.userSamples,
     },
   };
+}
+
+function listTraffic(traffic: Traffic, peers: readonly string[]): NonNullable<RunStats["traffic"]> {
+  return peers.map((peer) => {
+    // Peers on threads may still be sending. In this order, the waste is never negative.
+    const delivered = traffic.read(peer, "delivered");
+    const sent = traffic.read(peer, "sent");
+    return { peer, sent, wasted: sent - delivered, received: traffic.read(peer, "received") };
+  }).filter(({ sent, received }) => sent + received > 0);
 }
 
 function totalsByPeer(
