@@ -56,7 +56,7 @@ export class TrackerChoice {
     using _exit = events.on("peer.down", ({ data }) => {
       if (data.peer === id) fail(EXITED);
     });
-    if (events.isDown(id)) fail("it is down. Restart it, or choose another peer");
+    if (!events.view.get(id)?.up) fail("it is down. Restart it, or choose another peer");
     try {
       await backend.wait(`the election of ${id}`, this.#campaignUntilElected(id, signal));
     } catch (error) {

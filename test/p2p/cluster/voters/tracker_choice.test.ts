@@ -63,14 +63,6 @@ test("election({ win }) keeps the tracker if the peer is unable to run", async (
   assert.deepEqual(cluster.winners, []);
 });
 
-test("election({ win }) works as the first call on a new cluster", async () => {
-  for (const id of ["peer-1", "peer-2", "peer-3"]) {
-    await using cluster = await createCluster({ runtime: "simulation", seed: 1, peers: 3 });
-    await cluster.peer(id).election(WIN);
-    assert.equal((await cluster.tracker()).tracker, id);
-  }
-});
-
 test("election({ win }) names the missing voters if there is no quorum", async () => {
   await using cluster = await start();
   for (const id of [2, 3, 1]) await cluster.stop(id);

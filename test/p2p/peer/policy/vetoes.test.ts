@@ -79,7 +79,9 @@ test("election({ win }) deposes only one tracker if vetoes deny the peer a quoru
 });
 
 test("election({ win }) elects a peer that only a minority vetoes", async () => {
-  await using cluster = await start({ vetoes: { "peer-1": ["peer-3"], "peer-2": ["peer-3"] } });
+  await using cluster = await start({
+    vetoes: { ...byAll([]), "peer-1": ["peer-3"], "peer-2": ["peer-3"] },
+  });
   await cluster.peer(4).election({ win: true });
   await cluster.peer(3).election({ win: true });
   assert.equal((await cluster.tracker()).tracker, "peer-3");
