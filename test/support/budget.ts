@@ -1,13 +1,13 @@
 import process from "node:process";
 
 /**
- * Returns the size of a search: `full` in `npm run nightly`, and `quick` in every other run.
+ * Returns the size or the inputs of a search: `full` in `npm run nightly`, and `quick` in other runs.
  *
  * @example
  * ```ts
  * fc.assert(property, { numRuns: budget(500, 20_000) });
  * ```
  */
-export function budget(quick: number, full: number): number {
+export function budget<T>(quick: T, full: T): T {
   return process.env["TEST_BUDGET"] === "full" ? full : quick;
 }

@@ -3,9 +3,11 @@
 import assert from "node:assert/strict";
 import { scenario } from "../../../src/lab.ts";
 import { openCluster } from "../../../src/lab/run/cluster/cluster_subject.ts";
-import { Dice, drawFaults, SLOT_MS, SLOTS } from "./draw.ts";
+import { Dice, type Fault, SLOT_MS, SLOTS } from "./draw.ts";
+import { type Expectation, listDifferences } from "./expectations.ts";
 import { isActive, listFirings } from "./model.ts";
 import { CLUSTER, toSchedule } from "./observe.ts";
+import { compareEveryFault } from "./rounds.ts";
 
 const FILE_BYTES = 32_000;
 /** In bytes per second. */
@@ -13,24 +15,48 @@ const RATES = [80_000, 160_000, 320_000];
 /** The time for the other steps of a download, such as the search. */
 const OVERHEAD_MS = 40;
 
-function assertRate(ms: number, rate: number, context: string): void {
-  const stated = 1_000 * FILE_BYTES / rate;
-  assert.ok(
-    ms >= stated && ms <= stated + OVERHEAD_MS,
-    `a download took ${ms} ms instead of ${stated} ms ${context}`,
-  );
+interface Download {
+  readonly holder: string;
+  readonly receiver: string;
+  readonly start: number;
+  readonly ms: number;
 }
 
-export async function calibrateBandwidth(seed: number): Promise<void> {
+function expectRate(what: string, ms: number, rate: number): Expectation {
+  const least = 1_000 * FILE_BYTES / rate;
+  return { what, seen: ms, least, most: least + OVERHEAD_MS };
+}
+
+/** Returns the faults that were compared. */
+export function calibrateBandwidth(seed: number): Promise<Fault[]> {
   const dice = new Dice(seed);
-  const faults = drawFaults(
-    dice,
-    () => ({
-      do: "bandwidth",
-      who: dice.members(),
-      [dice.pick("up", "down")]: dice.pick(...RATES),
-    }),
-  );
+  const drawEffect = (): Fault => ({
+    do: "bandwidth",
+    who: dice.members(),
+    [dice.pick("up", "down")]: dice.pick(...RATES),
+  });
+  return compareEveryFault(dice, drawEffect, async (faults) => {
+    const downloads = await observeDownloads(faults, dice, seed);
+    return (stated) => downloads.map((download) => compareDownload(download, stated));
+  });
+}
+
+function compareDownload(
+  { holder, receiver, start, ms }: Download,
+  faults: readonly Fault[],
+): Expectation {
+  const rates = listFirings(faults).filter((firing) => isActive(firing, start))
+    .map(({ who, up, down }) => who.includes(up ? holder : receiver) ? up ?? down : Infinity);
+  const what = `download time from ${holder} to ${receiver} at ${start} ms`;
+  return expectRate(what, ms, Math.min(...rates));
+}
+
+async function observeDownloads(
+  faults: readonly Fault[],
+  dice: Dice,
+  seed: number,
+): Promise<Download[]> {
+  const downloads: Download[] = [];
   const files = { "per-peer": SLOTS, size: FILE_BYTES };
   const schedule = await toSchedule({ cluster: { ...CLUSTER, files }, faults });
   await using run = await openCluster({ seed: String(seed), mode: "sim", plan: schedule.cluster });
@@ -38,18 +64,13 @@ export async function calibrateBandwidth(seed: number): Promise<void> {
     for (let slot = 0; slot < SLOTS; slot++) {
       const start = slot * SLOT_MS + 200;
       const [holder, receiver] = [dice.pick("peer-1", "peer-2"), dice.pick("peer-3", "peer-4")];
-      const rates = listFirings(faults).filter((firing) => isActive(firing, start))
-        .map(({ who, up, down }) => who.includes(up ? holder : receiver) ? up ?? down : Infinity);
       await run.until(start);
       await run.subject.cluster.peer(receiver).download(`${holder}-${slot + 1}.bin`);
-      assertRate(
-        run.now() - start,
-        Math.min(...rates),
-        `at ${start} ms from ${holder} to ${receiver}: ${JSON.stringify(faults)}`,
-      );
+      downloads.push({ holder, receiver, start, ms: run.now() - start });
     }
   };
   await Promise.all([run.play(schedule), run.subject.time.wait("downloads", downloadInEachSlot())]);
+  return downloads;
 }
 
 /** The end of a program ends its faults, but only after the program's last step. */
@@ -64,6 +85,9 @@ export async function calibrateProgram(seed: number): Promise<void> {
     await c.cluster.peer("peer-2").download("peer-1-1.bin");
     ms = c.cluster.time.now() - start;
   }).run({ seed, mode: "sim" });
-  assertRate(ms, up, "as the last step of a program");
-  assertRate(result.stats.samples!["download.time"].values[0], up, "according to the result");
+  const expectations = [
+    expectRate("the last step of a program", ms, up),
+    expectRate("the result", result.stats.samples!["download.time"].values[0], up),
+  ];
+  assert.deepEqual(listDifferences(expectations), []);
 }

@@ -2,19 +2,18 @@ import { AssertionError } from "node:assert";
 import { availableParallelism, loadavg } from "node:os";
 import { test } from "node:test";
 import { calibrate } from "./calibrate.ts";
-
-/** Together, these seeds have every kind of fault that real threads support. */
-const SEEDS = [1, 2, 3];
+import { THREAD_SEEDS } from "./seeds.ts";
 
 /** A difference that an overloaded machine causes disappears in a slower run. A defect does not. */
 const SCALES = [2, 8];
 
-for (const seed of SEEDS) {
+for (const seed of THREAD_SEEDS) {
   test(`seed ${seed}: the lab delivers the stated faults on real threads`, async (t) => {
     let difference: AssertionError | undefined;
     for (const scale of SCALES) {
       try {
-        return await calibrate("threads", seed, scale);
+        await calibrate("threads", seed, scale);
+        return;
       } catch (error) {
         if (!(error instanceof AssertionError)) throw error;
         difference = error;

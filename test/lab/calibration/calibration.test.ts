@@ -1,4 +1,4 @@
 import { testSimulatedSeeds } from "./calibrate.ts";
+import { QUICK_SEEDS } from "./seeds.ts";
 
-// Seed 324 is one of few that fail if `until` ends the faults one after another.
-testSimulatedSeeds([1, 324]);
+testSimulatedSeeds(QUICK_SEEDS);

@@ -101,6 +101,22 @@ export function drawEffect(dice: Dice, subject: Subject): Fault {
   return { who: dice.members(), ...dice.pick(...effects) };
 }
 
+/** The parameters that select one of a verb's effects. */
+const EFFECT_KEYS: Readonly<Record<string, readonly string[]>> = {
+  link: ["delay", "jitter", "reorder", "loss", "duplicate", "block", "hold"],
+  partition: ["groups", "cuts"],
+  clock: ["rate", "skew", "jump"],
+  pause: ["asleep"],
+  bandwidth: ["up", "down"],
+};
+
+/** Returns the verb and the effect of an entry, such as `link block` or `crash hang`. */
+export function kindOf(entry: Fault): string {
+  const effect = entry.mix?.[0] ?? entry;
+  const keys = EFFECT_KEYS[effect.do]?.filter((key) => key in effect) ?? [];
+  return [effect.do, effect.how, effect.fault, effect.shape, ...keys].filter(Boolean).join(" ");
+}
+
 /** Returns the keys that determine how long a fault lasts. An `undo` can end it earlier. */
 function drawEnd(dice: Dice, effect: Fault): Fault {
   const timed = { for: dice.pick(1, 2, 3) * SLOT_MS };
@@ -113,13 +129,17 @@ function drawEnd(dice: Dice, effect: Fault): Fault {
   return dice.pick<Fault>(timed, {});
 }
 
-export function drawFaults(dice: Dice, nextEffect: () => Fault): Fault[] {
-  return Array.from({ length: dice.pick(2, 3, 4, 5) }).flatMap((_, i) => {
+export function drawFaults(
+  dice: Dice,
+  nextEffect: (index: number) => Fault,
+  count = dice.pick(2, 3, 4, 5),
+): Fault[] {
+  return Array.from({ length: count }).flatMap((_, i) => {
     const id = `fault-${i}`;
     // Each fault has its own offset in the slot, so the order of two faults is never in doubt.
     const at = dice.pick(1, 2, 3) * SLOT_MS + 10 * (i + 1);
     const repeated = { at: `every ${SLOT_MS}ms`, from: at - SLOT_MS, until: at + 1.5 * SLOT_MS };
-    const effect = nextEffect();
+    const effect = nextEffect(i);
     const fault = { ...effect, ...drawEnd(dice, effect) };
     const entry = {
       id,

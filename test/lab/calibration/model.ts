@@ -10,6 +10,8 @@ const RESTART_MS = 330;
 const RETRY_MS = 500;
 /** The first delay before the supervisor of the peers restarts. */
 const SUPERVISOR_BACKOFF_MS = 500;
+/** A hung peer is killed after this time. */
+const HANG_MS = 2_000;
 
 interface Period {
   readonly start: number;
@@ -85,11 +87,13 @@ export class Model {
   readonly firings: readonly Firing[];
   readonly #subject: Subject;
   readonly #obstacles: readonly Period[];
+  readonly #changes: readonly number[];
   readonly #hits: Hit[] = [];
 
   constructor(subject: Subject, faults: readonly Fault[]) {
     this.#subject = subject;
     this.firings = listFirings(faults);
+    this.#changes = this.firings.flatMap(({ start, end }) => [start, end]).sort((a, b) => a - b);
     this.#obstacles = listObstacles(subject, this.firings);
     for (const firing of this.firings) {
       const isRejected = firing.do === "supervisor" &&
@@ -103,7 +107,10 @@ export class Model {
     const life = this.life(member, firing.start);
     const needsRunning = ["crash", "pause", "clock", "supervisor"].includes(firing.do) &&
       !firing.stay;
-    if (needsRunning && life === "down") return;
+    // A hung peer does not tick, but it can be a target until it is killed.
+    const mayBeHung = this.active("crash", member, firing.start)
+      .some(({ how, start }) => how === "hang" && firing.start < start + HANG_MS);
+    if (needsRunning && life === "down" && !mayBeHung) return;
     const isCertain = !needsRunning || life === "up";
     for (const earlier of this.#hits.filter((hit) => isActive(hit, firing.start))) {
       const endsPause = earlier.do === "pause" && endsLife(firing) &&
@@ -134,7 +141,7 @@ export class Model {
     const isPerActor = verb === "disk" && this.#subject !== "threads";
     const targets = isPerActor ? [member] : this.threadOf(member);
     const hits = this.#hits.filter((hit) => hit.do === verb && targets.includes(hit.member));
-    return [...new Map(hits.map((hit) => [hit.start, hit])).values()];
+    return hits.filter((hit, i) => hit.start !== hits[i + 1]?.start);
   }
 
   active(verb: string, member: string, t: number): Hit[] {
@@ -174,8 +181,7 @@ export class Model {
 
   /** Returns the times at which a fault begins or ends, between `from` and `to`, in order. */
   changes(from: number, to: number): number[] {
-    const times = this.firings.flatMap(({ start, end }) => [start, end]);
-    return times.filter((t) => from <= t && t <= to).sort((a, b) => a - b);
+    return this.#changes.filter((t) => from <= t && t <= to);
   }
 
   /** Returns how far the monotonic clock of `member` advances from `from` to `to`. */

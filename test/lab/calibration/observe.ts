@@ -3,12 +3,12 @@
 import { fileURLToPath } from "node:url";
 import { moduleUrl } from "../../../src/actor.ts";
 import { parseScenario, type Schedule } from "../../../src/lab.ts";
-import { openCluster } from "../../../src/lab/run/cluster/cluster_subject.ts";
+import { type ClusterSubject, openCluster } from "../../../src/lab/run/cluster/cluster_subject.ts";
 import type { Experiment } from "../../../src/lab/run/experiment.ts";
 import { openSystem, type SystemSubject } from "../../../src/lab/system/system_subject.ts";
 import { peer } from "../../../src/p2p/peer/mod.ts";
 import { type Fault, SLOT_MS, SLOTS, type Subject, UNTIL_MS } from "./draw.ts";
-import { LATENCY_MS, type Reading, sink, startProbe } from "./probe.ts";
+import { DISK_LATENCY_MS, LATENCY_MS, MEMBERS, type Reading, sink, startProbe } from "./probe.ts";
 
 export const CLUSTER = {
   latency: LATENCY_MS,
@@ -60,6 +60,10 @@ export async function observe(
   await using run: Experiment = subject === "cluster"
     ? await openCluster({ ...options, plan: schedule.cluster, mutant: probedPeer })
     : await openSystem(schedule, options);
+  if (subject === "cluster") {
+    const { cluster } = run.subject as ClusterSubject;
+    for (const member of MEMBERS) cluster.disk(member).change({ latency: () => DISK_LATENCY_MS });
+  }
   const readings: Reading[] = [];
   if (subject === "threads") {
     (run.subject as SystemSubject).host.system.on("probe", ({ data }) => {

@@ -1,6 +1,6 @@
 // The instrument of the calibration, which runs inside each member. On every tick, a probe reads
-// its clocks, sends messages to the other members and writes to its disk. This file is also the
-// module of the `system` scenarios.
+// its clocks, sends messages to the other members, asks the registry and writes to its disk. This
+// file is also the module of the `system` scenarios.
 
 import {
   actor,
@@ -18,6 +18,9 @@ export const MEMBERS = ["peer-1", "peer-2", "peer-3", "peer-4", "peer-5"];
 export const SHARING_MEMBERS = ["peer-4", "peer-5"];
 export const TICK_MS = 41;
 export const LATENCY_MS = 1;
+export const DISK_LATENCY_MS = 0.5;
+/** The time between the two timers of each tick. */
+export const TIMER_GAP_MS = 0.001;
 
 /** `only` can select `announce` in both subjects, because a cluster has a message of that name. */
 export const METHODS = ["ping", "announce"];
@@ -67,10 +70,11 @@ export function startProbe(ctx: ActorContext, { member, folder, prefix, scale }:
     const id = `${self.id}/${count++}`;
     report("tick", id);
     // The gap between two timers that are due together shows how long an event takes.
-    for (const ms of [3, 3.01]) clock.setTimeout(() => report("timer", id), ms);
+    for (const ms of [3, 3 + TIMER_GAP_MS]) clock.setTimeout(() => report("timer", id), ms);
     for (const { tell } of others) {
       for (const method of METHODS) tell[method](id, member === BUSY_MEMBER ? BALLAST : "");
     }
+    registry.list().then(() => report("names", id), () => {});
     disk.makeDirectory(`${folder}/probe`).then(
       () => report("disk", id, "ok"),
       (error) => report("disk", id, error.code),
@@ -90,6 +94,7 @@ const url = moduleUrl("./probe.ts", import.meta.url);
 
 export const options: SystemModule["options"] = {
   latency: () => LATENCY_MS,
+  disk: { latency: () => DISK_LATENCY_MS },
   threads: { shared: { size: 1 } },
 };
 
