@@ -10,7 +10,7 @@ import { compareNatural } from "../../actors/util/text.ts";
 import { openIfRotated } from "../../p2p/cluster/folders/log_rotation.ts";
 import { latestLogs, LOGS } from "../../p2p/cluster/folders/private_folder.ts";
 import { resolvePeerArgument } from "../faults/arguments.ts";
-import { NoClusterError, UsageError } from "../errors.ts";
+import { codeOf, NoClusterError, UsageError } from "../errors.ts";
 import type { RemoteCluster } from "../control/remote_cluster.ts";
 import {
   connectToCluster,
@@ -24,6 +24,7 @@ import { type LogLine, readLogLine } from "./log_line.ts";
 /** A folder of peer logs, which belongs to a running cluster or to a saved run. */
 interface LogSource extends AsyncDisposable {
   readonly folder: string;
+  /** A saved run lists the peers that have a log now, which a rotation can change. */
   readonly peers: readonly string[];
   /** The running cluster that writes the logs, or `undefined` for a saved run. */
   readonly cluster?: RemoteCluster;
@@ -61,19 +62,30 @@ export async function openLogSource(
 function folderSource(run: string): LogSource {
   const folder = join(run, LOGS);
   if (!existsSync(folder)) throw new UsageError(`There are no logs in ${run}`);
-  const peers = readdirSync(folder).filter((file) => file.endsWith(".log"))
-    .map((file) => basename(file, ".log"))
-    .sort(compareNatural);
   return {
     folder,
-    peers,
+    get peers() {
+      return listLoggedPeers(folder);
+    },
     ended: new AbortController().signal,
     resolvePeer: (word) =>
       /^\d+$/.test(word)
-        ? peers.find((peer) => peer.endsWith(`-${Number(word)}`)) ?? `peer-${Number(word)}`
+        ? listLoggedPeers(folder).find((peer) => peer.endsWith(`-${Number(word)}`)) ??
+          `peer-${Number(word)}`
         : word,
     [Symbol.asyncDispose]: () => Promise.resolve(),
   };
+}
+
+function listLoggedPeers(folder: string): string[] {
+  try {
+    return readdirSync(folder).filter((file) => file.endsWith(".log"))
+      .map((file) => basename(file, ".log"))
+      .sort(compareNatural);
+  } catch (error) {
+    if (codeOf(error) === "ENOENT") return [];
+    throw error;
+  }
 }
 
 /** Disposing of the result closes the connection to the cluster. */
@@ -89,6 +101,8 @@ function clusterSource(cluster: RemoteCluster): LogSource {
 }
 
 const READ_BUFFER_BYTES = 256 * 1024;
+/** This much of a log includes the time of its first line. */
+const HEAD_BYTES = 128;
 
 /** Reads the new lines of a growing file, which may be rotated or missing, like `tail -F`. */
 export class Tail implements Disposable {
@@ -98,6 +112,8 @@ export class Tail implements Disposable {
   #file: number | undefined;
   #position = 0;
   #rest = "";
+  /** The beginning of the file at the last read. */
+  #head = "";
 
   constructor(path: string) {
     this.#path = path;
@@ -124,8 +140,10 @@ export class Tail implements Disposable {
   }
 
   *#read(file: number): Generator<string> {
-    // A log only grows, so a shorter file has been truncated and must be read from the start.
-    if (fstatSync(file).size < this.#position) this.#rewind();
+    // A log only grows, so a file that is shorter or begins differently has been truncated.
+    const head = this.#buffer.toString("latin1", 0, readSync(file, this.#buffer, 0, HEAD_BYTES, 0));
+    if (fstatSync(file).size < this.#position || !head.startsWith(this.#head)) this.#rewind();
+    this.#head = head;
     for (;;) {
       const size = readSync(file, this.#buffer, 0, READ_BUFFER_BYTES, this.#position);
       if (size === 0) return;
@@ -172,7 +190,7 @@ const LINES_PER_BATCH = 10_000;
  */
 const MAX_LOG_DELAY_MS = 2_000;
 
-interface PeerLog {
+export interface PeerLog {
   readonly peer: string;
   readonly tail: Tail;
 }

@@ -1,20 +1,24 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { syncBuiltinESMExports } from "node:module";
+import { dirname } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import type { SystemEvent } from "../../../src/actor.ts";
 import { Tail } from "../../../src/cli/logs/files.ts";
 import { createCluster } from "../../../src/mod.ts";
 import { LogFiles } from "../../../src/p2p/cluster/folders/log_files.ts";
+import { eventually } from "../../support/eventually.ts";
 import { tempDir } from "../../support/temp_dir.ts";
+import { run } from "../fake_io.ts";
 
 async function openLog() {
   const dir = await tempDir();
-  const path = `${dir.path}/peer-1.log`;
+  const path = await dir.write("logs/peer-1.log", "");
   const files = new LogFiles();
   files.open("peer-1", path);
   return {
+    run: dir.path,
     path,
     files,
     async write(kind: string) {
@@ -34,6 +38,7 @@ const kindsOf = (lines: Iterable<string>) => [...lines].map((line) => JSON.parse
 const ROTATIONS: Record<string, (path: string) => void> = {
   renamed: (path) => fs.renameSync(path, `${path}.1`),
   deleted: (path) => fs.rmSync(path),
+  "deleted with its folder": (path) => fs.rmSync(dirname(path), { recursive: true }),
   replaced(path) {
     fs.renameSync(path, `${path}.1`);
     fs.writeFileSync(path, "");
@@ -56,6 +61,34 @@ for (const [how, rotate] of Object.entries(ROTATIONS)) {
     assert.deepEqual(kindsOf(lateTail.lines()), ["new"]);
   });
 }
+
+test("following misses nothing if a truncated log outgrows its old size between two reads", async () => {
+  await using log = await openLog();
+  using tail = new Tail(log.path);
+  await log.write("old");
+  assert.deepEqual(kindsOf(tail.lines()), ["old"]);
+  fs.truncateSync(log.path);
+  await log.write("one");
+  await log.write("two");
+  assert.deepEqual(kindsOf(tail.lines()), ["one", "two"]);
+});
+
+test("logs --follow --run finds a log that was rotated before its start", async () => {
+  await using log = await openLog();
+  await log.write("before");
+  // The line of another peer shows that the command has started.
+  fs.renameSync(log.path, log.path.replace("peer-1", "peer-2"));
+  let output = "";
+  let stop;
+  const done = run(["logs", "-f", "--run", log.run, "--level", "all", "--json"], {
+    wrote: (text) => output = text,
+    stopper: (given) => stop = given,
+  });
+  await eventually("the first line", () => output !== "");
+  await log.write("after");
+  stop("SIGINT");
+  assert.deepEqual(kindsOf((await done).stdout.trimEnd().split("\n")), ["before", "after"]);
+});
 
 test("logging resumes on a new line after the disk was full", {
   skip: "deno" in process.versions && "Deno cannot replace an imported function",

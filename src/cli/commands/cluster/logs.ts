@@ -16,7 +16,7 @@ import {
   RepeatedRoles,
   TrackerChanges,
 } from "../../logs/log_line.ts";
-import { mergeLogs, openLogSource, Tail, watchFolder } from "../../logs/files.ts";
+import { mergeLogs, openLogSource, type PeerLog, Tail, watchFolder } from "../../logs/files.ts";
 import { RepeatedEvents } from "../../logs/repeated_events.ts";
 import { integerParser } from "../../parser/parse_options.ts";
 import type { Style } from "../../io.ts";
@@ -97,26 +97,30 @@ async function runLogs(parsed: unknown, context: CommandContext): Promise<number
   if (cluster === undefined && source.cluster !== undefined) {
     await confirmImplicitCluster(source.cluster, context, "looks");
   }
-  const peers = context.args.length === 0 ? source.peers : context.args.map(source.resolvePeer);
-  const tails = peers.map((peer) => {
-    const path = join(source.folder, `${peer}.log`);
+  const pathOf = (peer: string): string => join(source.folder, `${peer}.log`);
+  const named = context.args.map(source.resolvePeer);
+  for (const peer of named) {
     // After a rotation, a peer has no log until its next event.
-    if (!source.peers.includes(peer) && !existsSync(path)) {
+    if (!source.peers.includes(peer) && !existsSync(pathOf(peer))) {
       throw new UsageError(`No log for ${peer} was found in ${source.folder}`);
     }
-    return { peer, tail: new Tail(path) };
-  });
-  const print = createLinePrinter(
-    options,
-    context,
-    Math.max(0, ...peers.map((peer) => peer.length)),
-  );
+  }
+  const tails = new Map<string, PeerLog>();
+  let width = 0;
+  const openNewLogs = (): void => {
+    for (const peer of named.length > 0 ? named : source.peers) {
+      if (!tails.has(peer)) tails.set(peer, { peer, tail: new Tail(pathOf(peer)) });
+      width = Math.max(width, peer.length);
+    }
+  };
+  const print = (line: LogLine): void => printLine(line, context, width);
   const [changes, faults] = [new TrackerChanges(), new FaultDescriptions()];
   const roles = new RepeatedRoles();
   const events = new RepeatedEvents();
   /** Yields the new lines of all logs in time order, annotated and filtered by the options. */
   function* readNewLines(): Generator<LogLine> {
-    for (const line of mergeLogs(tails)) {
+    openNewLogs();
+    for (const line of mergeLogs([...tails.values()])) {
       if (events.add(line)) continue;
       // Annotate before filtering. An annotation, such as the vote count of a new tracker, is built
       // from earlier lines, and the filter may hide those lines.
@@ -139,7 +143,7 @@ async function runLogs(parsed: unknown, context: CommandContext): Promise<number
     if (source.cluster !== undefined) printStopped(source.cluster, context);
     return EXIT.ok;
   } finally {
-    for (const { tail } of tails) tail[Symbol.dispose]();
+    for (const { tail } of tails.values()) tail[Symbol.dispose]();
   }
 }
 
@@ -159,17 +163,11 @@ export function takeLast<T>(lines: Iterable<T>, count: number): T[] {
 }
 
 /** `width` is the width to which the peer's name is padded. */
-function createLinePrinter(
-  _options: LogsOptions,
-  { io, out, json }: CommandContext,
-  width: number,
-): (line: LogLine) => void {
-  return (line) => {
-    if (json) return void io.stdout.write(`${line.raw}\n`);
-    const prefix = peerColor(line.peer, out)(line.peer.padEnd(width));
-    const time = exactTime(new Date(line.time));
-    io.stdout.write(`${prefix} ${out.dim(`| ${time}`)} ${describeLogLine(line)}\n`);
-  };
+function printLine(line: LogLine, { io, out, json }: CommandContext, width: number): void {
+  if (json) return void io.stdout.write(`${line.raw}\n`);
+  const prefix = peerColor(line.peer, out)(line.peer.padEnd(width));
+  const time = exactTime(new Date(line.time));
+  io.stdout.write(`${prefix} ${out.dim(`| ${time}`)} ${describeLogLine(line)}\n`);
 }
 
 function peerColor(peer: string, style: Style): (text: string) => string {
