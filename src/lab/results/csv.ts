@@ -114,13 +114,16 @@ export function formatLines(head: readonly string[], rows: readonly (readonly Ce
   return [head, ...rows].map((row) => row.map(escapeCell).join(","));
 }
 
+const NEGATIVE_NUMBER = /^-(\d+(\.\d*)?|\.\d+)(e[+-]?\d+)?$/i;
+
 /**
  * Escapes a CSV cell. A string that starts like a formula gets a leading apostrophe, so that a
- * spreadsheet does not execute it.
+ * spreadsheet does not execute it. A negative number, such as a matrix value, stays a number.
  */
 function escapeCell(value: Cell): string {
-  const text = typeof value === "string" && /^[=+\-@\t\r]/.test(value)
-    ? `'${value}`
-    : String(value);
+  const text =
+    typeof value === "string" && /^[=+\-@\t\r]/.test(value) && !NEGATIVE_NUMBER.test(value)
+      ? `'${value}`
+      : String(value);
   return /[",\r\n]/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
