@@ -146,3 +146,40 @@ await cluster.close();`,
     assert.equal(stdout, "peer-1\n");
   }
 });
+
+test("under tsx, a TypeScript policy or system loads in peers and in the workers of a sweep", {
+  skip: RUNTIME === "deno" && "it knows TypeScript",
+}, async () => {
+  await using dir = await tempDir();
+  const urlOf = (path: string) =>
+    JSON.stringify(moduleUrl(`../../../../src/${path}`, import.meta.url));
+  await dir.write("package.json", '{ "type": "module" }');
+  // No version of Node loads an enum by default.
+  await dir.write(
+    "rules.ts",
+    `import { supervisor } from ${urlOf("actor.ts")};
+enum Chosen { Peer = "peer-1" }
+export const root = supervisor({}, []);
+export default () => ({ supports: ({ candidate }) => candidate === Chosen.Peer });`,
+  );
+  const main = await dir.write(
+    "main.mjs",
+    `import { createCluster } from ${urlOf("mod.ts")};
+import { parseScenario } from ${urlOf("lab.ts")};
+import { JobPool } from ${urlOf("lab/jobs/job_pool.ts")};
+const cluster = await createCluster({ peers: 1, profile: "crowd", policy: "rules.ts" });
+console.log(cluster.peers.join());
+await cluster.close();
+const pool = new JobPool(new URL(${urlOf("lab/run/job.ts")}), 1);
+for (const subject of [{ system: "rules.ts" }, { cluster: { peers: 1, policy: "rules.ts" } }]) {
+  const text = JSON.stringify({ scenario: "s", until: "100ms", ...subject });
+  const { schedule } = await parseScenario(text, { folder: "." });
+  console.log((await pool.run({ schedule, seed: "1" })).verdict);
+}
+await pool[Symbol.asyncDispose]();`,
+  );
+  const args = ["--import", import.meta.resolve("tsx"), main];
+  const options = { cwd: dir.path, timeout: 90_000 };
+  const { stdout } = await promisify(execFile)(process.execPath, args, options);
+  assert.equal(stdout, "peer-1\nok\nok\n");
+});
