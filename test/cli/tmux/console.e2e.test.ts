@@ -118,3 +118,24 @@ test(
     await eventually("the socket is gone", () => socketNames(terminal.env).length === 0);
   },
 );
+
+test("a policy's console output stays above the progress bar", { skip: NO_TERMINAL }, async () => {
+  await using terminal = await Terminal.open();
+  await terminal.dir.write("film.bin", "x".repeat(2 ** 21));
+  await terminal.dir.write(
+    "rules.mjs",
+    `let count = 0;
+export default () => ({
+  chooseChunk({ chunks }) {
+    console[++count % 2 === 0 ? "log" : "error"]("choice", count);
+    return chunks[0];
+  },
+});`,
+  );
+  await terminal.type(`${TROUPE} up -n 2 --profile lan --share peer-2=film.bin --policy rules.mjs`);
+  await terminal.see(/peer-1 e\d+ \S+>$/);
+  await terminal.type("limit down 1MiB/s");
+  await terminal.type("get film.bin");
+  const screen = await terminal.see(/downloaded film.bin/);
+  assert.deepEqual(screen.match(/(?<=^choice )\d$/gm), [..."12345678"], screen);
+});

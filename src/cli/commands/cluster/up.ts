@@ -29,6 +29,7 @@ import { ConsoleError, errorText, UsageError } from "../../errors.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { canRedraw } from "../../io.ts";
 import { warnAmbiguousRates } from "../../limits.ts";
+import { redirectConsole } from "../../../actors/runtime/threads/redirect_console.ts";
 import { createLiveRegion, createProgressRegion } from "../../terminal/live_region.ts";
 import { clockStart, threadClock } from "../../../actors/runtime/threads/clock.ts";
 import { makeFolder } from "../../../actors/runtime/threads/disk/make_folder.ts";
@@ -155,6 +156,7 @@ async function runInForeground(
   const terminal = options.console && canRedraw(io.stdin, io.env) && canRedraw(io.stdout, io.env);
   const out = terminal ? io.stdout : io.stderr;
   using region = createLiveRegion(out, io.env, terminal);
+  using _console = terminal ? redirectConsole((text) => region.log(text)) : undefined;
   const alarm = (violation: Violation): void =>
     region.log(
       context.err.red(
