@@ -7,7 +7,7 @@ function named(name, start) {
   return child({ id: name, name, start });
 }
 
-knownIssue("An ask that `init` does not await can keep a call from waiting for a restart", {
+knownIssue("A nested restart can stall on a call, or reject it needlessly", {
   failsWith: /noproc/,
 }, async () => {
   const leaf = actor(() => ({ ping: () => "pong", fail: () => Promise.reject(new Error("bug")) }));

@@ -3,7 +3,7 @@ import { actor } from "../../src/actor.ts";
 import { simulate } from "../../src/testing.ts";
 import { knownIssue } from "../support/known_issue.ts";
 
-knownIssue("Interleaving methods that share a timer or queue can pass on the wrong `meta`", {
+knownIssue("A shared limiter or timer can run a task with the wrong transaction or `meta`", {
   failsWith: /inherited the meta of another request/,
 }, async () => {
   const echo = actor((ctx) => ({ getTenant: () => ctx.request.meta.tenant }));

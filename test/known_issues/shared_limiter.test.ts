@@ -4,7 +4,7 @@ import { actor, keyed, refuse, sqliteStorage, supervisor } from "../../src/actor
 import { simulate } from "../../src/testing.ts";
 import { knownIssue } from "../support/known_issue.ts";
 
-knownIssue("A message from a limiter's task can escape its transaction", {
+knownIssue("A shared limiter or timer can run a task with the wrong transaction or `meta`", {
   failsWith: /the balances are 100,130/,
 }, async () => {
   // A busy limiter starts a task in the async context of the previous task.

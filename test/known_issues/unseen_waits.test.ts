@@ -33,7 +33,7 @@ const UNSEEN_WAITS = [
 ];
 
 for (const { subscribe, whileDown, downMs = 10 } of UNSEEN_WAITS) {
-  knownIssue("A nested restart can stall on a call that waits for it", {
+  knownIssue("A nested restart can stall on a call, or reject it needlessly", {
     failsWith: /the leaf has restarted/,
   }, async () => {
     let isRestart = false;

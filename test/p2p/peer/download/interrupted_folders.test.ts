@@ -1,4 +1,4 @@
-// The only holder of a folder crashes or stops during the folder's download.
+// The only holder of a folder crashes, stops or deletes files during the folder's download.
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -34,9 +34,11 @@ costly.test("the files of a folder that have not begun wait for their holder's r
   assert.deepEqual([files, failed], [22, []]);
 });
 
-for (const size of [100_000, 270_000]) {
-  costly.test(`files of ${size} bytes share one wait for a holder that does not return`, async () => {
+for (const [size, downloads] of [[100_000], [270_000], [270_000, 1]]) {
+  const where = downloads ? " in one slot" : "";
+  costly.test(`files of ${size} bytes${where} share one wait for a holder that does not return`, async () => {
     await using world = await start(createFiles(60 * size, 60));
+    if (downloads) await world.cluster.peer(2).limit({ downloads });
     const download = world.cluster.peer(2).downloadFolder(FOLDER);
     await world.cluster.time.sleep(1_500);
     await world.cluster.stop(3);
@@ -46,8 +48,8 @@ for (const size of [100_000, 270_000]) {
   });
 }
 
-for (const count of [10, 40]) {
-  costly.test(`an interrupted update of ${count} files lists the old files as failed`, async () => {
+for (const [count, mode] of [[10, "replace"], [40, "replace"], [10, "follow"], [40, "follow"]]) {
+  costly.test(`an interrupted update of ${count} files with ${mode} lists the old files as failed`, async () => {
     await using world = await start(createFiles(10 * count, count));
     const { cluster } = world;
     await cluster.peer(2).downloadFolder(FOLDER);
@@ -58,7 +60,7 @@ for (const count of [10, 40]) {
     await world.pass(5_000);
     await cluster.peer(3).refresh();
 
-    const update = cluster.peer(2).downloadFolder(FOLDER, { replace: true });
+    const update = cluster.peer(2).downloadFolder(FOLDER, { [mode]: true });
     await cluster.time.sleep(1_500);
     await cluster.stop(3);
     const { failed, already } = await update;
@@ -67,7 +69,21 @@ for (const count of [10, 40]) {
 
     await cluster.restart(3);
     await world.pass(15_000);
-    await cluster.peer(2).downloadFolder(FOLDER, { replace: true });
+    if (mode === "replace") await cluster.peer(2).downloadFolder(FOLDER, { replace: true });
     assert.deepEqual(listOld(), []);
   });
 }
+
+costly.test("small files that their owner deletes meanwhile do not wait for a holder", async () => {
+  const all = createFiles(3_500_000, 175);
+  await using world = await start(all);
+  const { cluster } = world;
+  const download = cluster.peer(2).downloadFolder(FOLDER);
+  await cluster.time.sleep(200);
+  for (const name of Object.keys(all).slice(75)) {
+    await cluster.disk(3).direct.remove(world.own(name, 3));
+  }
+  await cluster.peer(3).refresh();
+  const { failed, ms } = await download;
+  assert.ok(failed.length === 0 && ms < 5_000, `${failed.length} files failed after ${ms} ms`);
+});

@@ -4,11 +4,12 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
-import type { Disk } from "../../../../src/actors/mod.ts";
+import { type Disk, keyedRandom } from "../../../../src/actors/mod.ts";
 import type { DiskControls } from "../../../../src/actors/simulation/api.ts";
 import { withoutNumber } from "../../../../src/p2p/sharing/mod.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 import { budget } from "../../../support/budget.ts";
+import { createFiles, FOLDER, MIB } from "../../../support/crowd.ts";
 
 const SEEDS = Number(process.env["TROUPE_SEEDS"] ?? budget(6, 20));
 const FIRST_SEED = Number(process.env["TROUPE_FIRST_SEED"] ?? 1);
@@ -470,9 +471,9 @@ class Scenario {
 }
 
 const seeds = Array.from({ length: SEEDS }, (_, i) => FIRST_SEED + i);
-if (process.env["TROUPE_SEEDS"] === undefined) seeds.push(...REGRESSION_SEEDS);
+const regressionSeeds = process.env["TROUPE_SEEDS"] === undefined ? REGRESSION_SEEDS : [];
 
-for (const seed of new Set(seeds)) {
+for (const seed of new Set([...seeds, ...regressionSeeds])) {
   test(`a followed folder converges and loses nothing (seed ${seed})`, async () => {
     await using world = await FoldersWorld.start({ "d/readme": "owner 0" }, { seed });
     const scenario = new Scenario(world, seed);
@@ -484,5 +485,53 @@ for (const seed of new Set(seeds)) {
       console.log(scenario.log.join("\n"));
       throw error;
     }
+  });
+}
+
+/** Allows for the transfer and for one wait of about five seconds, but not for several waits. */
+const CONVERGENCE_LIMIT_MS = 10_000;
+
+for (const seed of seeds) {
+  const ownerLeaves = seed % 2 === 0;
+  const change = ownerLeaves ? "leaves" : "changes many small files";
+  test(`a followed folder converges soon if its owner ${change} (seed ${seed})`, async () => {
+    const random = keyedRandom(seed);
+    const [count, size] = ownerLeaves ? [10, LARGE_BYTES] : [150, 20_000];
+    const files = createFiles(count * size, count);
+    // The first peer is the only voter, so no election adds to the time.
+    const owner = THIRD;
+    await using world = await FoldersWorld.start({}, {
+      seed,
+      voters: 1,
+      limits: { upBytesPerSecond: MIB },
+      files: { [`peer-${owner}`]: files },
+    });
+    const { cluster } = world;
+    const follower = cluster.peer(FOLLOWER);
+    await follower.limit([{}, { downloads: 1 }, { downBytesPerSecond: MIB }][seed % 3]);
+    const following = follower.downloadFolder(FOLDER, { follow: true });
+    await cluster.time.sleep(50 + random.below(500));
+
+    if (ownerLeaves) {
+      await cluster.stop(owner);
+      const { failed, ms } = await following;
+      assert.ok(
+        failed.length > 0 && ms < CONVERGENCE_LIMIT_MS,
+        `${failed.length} files failed after ${ms} ms`,
+      );
+      await cluster.restart(owner);
+    } else {
+      for (const name of Object.keys(files)) {
+        const choice = random.below(5);
+        if (choice < 2) world.save(name, `new ${name}`, owner);
+        else if (choice < 4) await cluster.disk(owner).direct.remove(world.own(name, owner));
+      }
+    }
+    await world.pass(CONVERGENCE_LIMIT_MS);
+    assert.deepEqual(
+      await readTree(cluster.disk(FOLLOWER).direct, cluster.folders(FOLLOWER).downloads, FOLDER),
+      await readTree(cluster.disk(owner).direct, cluster.folders(owner).shared, FOLDER),
+    );
+    assert.equal((await follower.status()).transfers[0].note, "up to date");
   });
 }
