@@ -181,5 +181,5 @@ await pool[Symbol.asyncDispose]();`,
   const args = ["--import", import.meta.resolve("tsx"), main];
   const options = { cwd: dir.path, timeout: 90_000 };
   const { stdout } = await promisify(execFile)(process.execPath, args, options);
-  assert.equal(stdout, "peer-1\nok\nok\n");
+  assert.equal(stdout, "peer-1\npass\npass\n");
 });
