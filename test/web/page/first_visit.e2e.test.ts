@@ -4,7 +4,7 @@ import type { Locator } from "playwright-core";
 import { createSandbox } from "../../actors/observer/processes.ts";
 import { noBrowser, openPage } from "../../support/browser.ts";
 import { eventually } from "../../support/eventually.ts";
-import { barriersOf, PATIENT, press } from "./played.ts";
+import { barriersOf, PATIENT, press, seek } from "./played.ts";
 
 const CLI = "../../../src/cli/main.ts";
 const UP = ["up", "--page", "--no-console", "--json", "--profile", "lan"];
@@ -45,6 +45,8 @@ test("a first visit shows an election, a restart, a download's progress and a lo
   await time.getByRole("button", { name: "play" }).waitFor();
   const downPeer = page.getByRole("button", { name: /^peer-\d, down/ });
   await stepBackTo(downPeer);
+  await press(page, "next event");
+  await seek(page, Number(await page.getByLabel("moment").inputValue()) - 1);
   assert.match(await downPeer.getAttribute("aria-label") ?? "", /awaits supervisor/);
   await page.getByRole("button", { name: "back to live" }).click();
   await time.getByRole("button", { name: "pause" }).waitFor();
@@ -88,7 +90,13 @@ test("a first visit shows an election, a restart, a download's progress and a lo
 
   await page.setViewportSize({ width: 390, height: 844 });
   await page.evaluate("scrollTo(0, 0); panel.scrollTop = 0");
-  const button = (await page.getByRole("button", { name: "get slowly" }).boundingBox())!;
+  // The list can replace its rows while the new tracker's file index fills.
+  const getSlowly = page.getByRole("button", { name: "get slowly" });
+  const button = await eventually(
+    "the button",
+    async () => await getSlowly.boundingBox() ?? undefined,
+    PATIENT,
+  );
   assert.ok(button.y + button.height <= 844, "Get slowly is on a phone's first screen");
   assert.equal(await page.evaluate("panel.scrollWidth - panel.clientWidth"), 0);
   assert.deepEqual(wrong, []);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { flowsAt } from "../../../src/web/page/history/flows.ts";
+import { costly } from "../../support/costly.ts";
 import { indexEvents, simulateFrames } from "./frames.ts";
 
 const PEERS = ["a", "b", "c"];
@@ -18,7 +19,7 @@ function arrowsAfter(...events: object[]): string[] {
     .map(({ holder, receiver }) => `${PEERS[holder]}>${PEERS[receiver]}`);
 }
 
-test("the diagram shows a download from its holder to its receiver while it runs", async () => {
+costly.test("the diagram shows a download from its holder to its receiver while it runs", async () => {
   const frameAt = await simulateFrames({
     cluster: { peers: 2, lines: [{ up: "16KiB/s" }] },
     work: [

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { costly } from "../../support/costly.ts";
 import { indexEvents, simulateFrames } from "./frames.ts";
 
 const CRASH = { at: "10ms", do: "crash", who: 2 };
@@ -17,7 +18,7 @@ const CASES: readonly [title: string, cluster: object, faults: object[], marked:
 ];
 
 for (const [title, cluster, faults, marked] of CASES) {
-  test(`the diagram marks exactly the peers that restart after ${title}`, async () => {
+  costly.test(`the diagram marks exactly the peers that restart after ${title}`, async () => {
     const frameAt = await simulateFrames({
       cluster: { peers: 3, ...cluster },
       faults,

@@ -159,7 +159,7 @@ export function Ring(props: RingProps): JSX.Element {
             )
           )}
         </g>
-        <FlowArrows flows={flows} peers={peers} weight={sizes.weight} />
+        <FlowArrows flows={flows} peers={peers} sizes={sizes} />
         {isAsking && <text class="query" x="500" y="510" aria-hidden="true">?</text>}
         {walls.length > 0 && (
           <g
@@ -193,7 +193,7 @@ export function Ring(props: RingProps): JSX.Element {
       </svg>
       {!isMute && (
         <div class="over">
-          <FlowLabel flows={flows} peers={peers} weight={sizes.weight} />
+          <FlowLabel flows={flows} peers={peers} sizes={sizes} />
           {peers.map((positioned, peer) => (
             <PeerLabels key={positioned.id} {...props} positioned={positioned} peer={peer} />
           ))}

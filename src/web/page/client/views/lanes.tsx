@@ -4,6 +4,7 @@
 import { signal, useSignalEffect } from "@preact/signals";
 import type { CanvasHTMLAttributes, JSX } from "preact";
 import { useEffect, useMemo, useRef } from "preact/hooks";
+import { toneOfFault } from "../../../../p2p/cluster/events/kinds/faults.ts";
 import { DEFAULT_PEERS } from "../../../../p2p/cluster/targets.ts";
 import { clockTime, exactTime } from "../../../../actors/observer/time_of_day.ts";
 import type { TraceLine } from "../../../../lab/run/mod.ts";
@@ -217,7 +218,7 @@ function drawFaults(
     const { from, to, verb, peers } = fault;
     if (!inView(fault, plan)) continue;
     const [x0, x1] = [x(from), x(Math.min(to, plan.to))];
-    context.fillStyle = colours.get("fail");
+    context.fillStyle = colours.get(toneOfFault(verb) === "bad" ? "fail" : "quiet");
     context.globalAlpha = 0.13;
     if (x1 > x0) {
       for (const peer of peers.length > 0 ? peers : all.keys()) {
