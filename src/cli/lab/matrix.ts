@@ -4,15 +4,9 @@
 import { pluralize, printable } from "../../actors/util/text.ts";
 import type { MatrixTable } from "../../lab/report/matrix.ts";
 import type { MatrixSettings } from "../../lab/run_folder/layout.ts";
+import type { Axis } from "../../lab/sweep/plan.ts";
 import { UsageError } from "../errors.ts";
 import { formatTable } from "../text/columns.ts";
-
-/**
- * One dimension of a parameter sweep, as a list of the settings to try. Each `--matrix key=a,b,c`
- * option is one dimension. All `--pair` options together form one dimension, in which their values
- * advance in step.
- */
-type Axis = readonly MatrixSettings[];
 
 /** @throws UsageError unless `text` has the form `key=value` */
 function parseAssignment(option: string, text: string): readonly [key: string, value: string] {
@@ -28,6 +22,25 @@ export function parseSetOptions(sets: readonly string[]): MatrixSettings {
   return Object.fromEntries(sets.map((text) => parseAssignment("--set", text)));
 }
 
+/** A quoted string at a position where YAML expects a key or a value. */
+const QUOTED_STRING = /(?<=^\s*|[[{,:]\s*)("(\\.|[^"\\])*"|'([^']|'')*'(?!'))/g;
+const OPENING_QUOTE = /(^|[[{,:])\s*["']/;
+
+/** Splits at commas, except within a value that is a YAML list, mapping or quoted string. */
+function splitValues(text: string): string[] {
+  const values: string[] = [];
+  for (const part of text.split(",")) {
+    values.push(isUnclosed(values.at(-1) ?? "") ? `${values.pop()},${part}` : part);
+  }
+  return values;
+}
+
+function isUnclosed(value: string): boolean {
+  if (!/^\s*["'[{]/.test(value)) return false;
+  const rest = value.replace(QUOTED_STRING, "");
+  return OPENING_QUOTE.test(rest) || rest.split(/[[{]/).length > rest.split(/[\]}]/).length;
+}
+
 /** @throws UsageError if a key is repeated, or the `--pair` lists cannot be zipped */
 export function parseAxes(matrix: readonly string[], pair: readonly string[]): Axis[] {
   const keys = new Set<string>();
@@ -39,7 +52,7 @@ export function parseAxes(matrix: readonly string[], pair: readonly string[]): A
       );
     }
     keys.add(key);
-    return values.split(",").map((value) => ({ [key]: value.trim() }));
+    return splitValues(values).map((value) => ({ [key]: value.trim() }));
   };
   const axes = matrix.map((text) => listOf("--matrix", text));
   const paired = pair.map((text) => listOf("--pair", text));
@@ -57,21 +70,6 @@ export function parseAxes(matrix: readonly string[], pair: readonly string[]): A
     throw new UsageError(`--pair has ${counts}. All lists must have the same length.`);
   }
   return [...axes, first.map((_, i) => Object.assign({}, ...paired.map((list) => list[i])))];
-}
-
-/**
- * Returns the Cartesian product of `axes`, in which the last axis varies fastest. Without axes,
- * returns one empty combination.
- */
-export function combinations(axes: readonly Axis[]): MatrixSettings[] {
-  return axes.reduce<MatrixSettings[]>(
-    (all, axis) => all.flatMap((one) => axis.map((step) => ({ ...one, ...step }))),
-    [{}],
-  );
-}
-
-export function includesSettings(settings: MatrixSettings, step: MatrixSettings): boolean {
-  return Object.entries(step).every(([key, value]) => settings[key] === value);
 }
 
 export function matrixLines({ head, settings, rows, notes }: MatrixTable): string[] {

@@ -25,8 +25,8 @@ export async function warnOfMemory(
 ): Promise<Problem[]> {
   if (!mayReadMemorySize()) return [];
   const { estimateMemory } = await import("../../lab/run/cluster/memory_estimate.ts");
-  const { machineMemory } = await import("../../lab/run/run_workers.ts");
-  const [needed, available] = [estimateMemory(schedule, mode), machineMemory()];
+  const { machineLimits } = await import("../../lab/jobs/machine_limits.ts");
+  const [needed, available] = [estimateMemory(schedule, mode), machineLimits().memoryBytes];
   if (needed * parallel <= available) return [];
   const remedy = needed <= available
     ? `Pass --jobs ${Math.floor(available / needed)} or less`

@@ -58,7 +58,7 @@ export function formatVerdict(
 
 export function summaryLines(input: SummaryInput, style: Style): string[] {
   const { schedule, verdict, summary } = input;
-  const { seeds } = verdict;
+  const { seeds, shard } = verdict;
   const range = seeds.length === 1 ? seeds[0] : `${seeds[0]}..${seeds.at(-1)}`;
   const { peers = DEFAULT_PEERS, protocol = "troupe", policy } = schedule.cluster;
   const rules = policy === undefined ? "" : `   policy ${printable(basename(policy))}`;
@@ -67,7 +67,8 @@ export function summaryLines(input: SummaryInput, style: Style): string[] {
     ? `${pluralize(peers, "peer")}   protocol ${protocol}${rules}`
     : `system ${printable(basename(schedule.system))}`;
   const name = style.bold(printable(schedule.name));
-  const head = `${name}   ${runs} ${verdict.mode}   ${subject}   seed ${range}`;
+  const part = shard === undefined ? `seed ${range}` : `shard ${shard.index}/${shard.count}`;
+  const head = `${name}   ${runs} ${verdict.mode}${formatReused(verdict)}   ${subject}   ${part}`;
   if (summary === undefined) return [head, "", "  no run finished"];
   return [
     head,
@@ -82,6 +83,10 @@ export function summaryLines(input: SummaryInput, style: Style): string[] {
     "",
     ...endLines(input, summary, style),
   ];
+}
+
+function formatReused({ reused }: VerdictFile): string {
+  return reused === undefined ? "" : ` (${reused} reused)`;
 }
 
 function checkLines(
@@ -281,7 +286,7 @@ export function shortSummaryLines(input: SummaryInput, style: Style): string[] {
   const runs = pluralize(summary?.runs.all ?? 0, "run");
   const line = `${formatVerdict(verdict.verdict, style)}  ${
     printable(schedule.name)
-  }   ${runs}, ${took}`;
+  }   ${runs}, ${took}${formatReused(verdict)}`;
   const { fails } = schedule;
   if (verdict.verdict === "pass" && fails === undefined && !summary?.runs.inconclusive) {
     return [line];

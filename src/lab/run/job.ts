@@ -1,7 +1,27 @@
-// Worker thread of `runMany()` and `fuzz()`: simulates one schedule with one seed for each task.
+// Worker thread of `troupe run`, `runMany()` and `fuzz()`: simulates one run for each task.
 
 import { serveJobs } from "../jobs/job_pool.ts";
 import type { RunTask } from "./run_workers.ts";
 import { runSchedule } from "./run_schedule.ts";
+import { runWithTrace, type TracedResult } from "./trace_file.ts";
 
-serveJobs(({ schedule, seed }: RunTask) => runSchedule(schedule, { seed, mode: "sim" }));
+const CANCEL_CHECK_INTERVAL_MS = 50;
+
+serveJobs(async ({ schedule, seed, tracePath, cancelFlag }: RunTask): Promise<TracedResult> => {
+  const controller = new AbortController();
+  const { signal } = controller;
+  const checkFlag = (): void => {
+    if (cancelFlag !== undefined && Atomics.load(cancelFlag, 0) !== 0) controller.abort();
+  };
+  checkFlag();
+  signal.throwIfAborted();
+  const timer = setInterval(checkFlag, CANCEL_CHECK_INTERVAL_MS);
+  try {
+    return await runWithTrace(
+      tracePath,
+      (tracing) => runSchedule(schedule, { seed, mode: "sim", signal, ...tracing }),
+    );
+  } finally {
+    clearInterval(timer);
+  }
+});

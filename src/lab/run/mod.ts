@@ -9,5 +9,4 @@ export { concretise } from "./faults/fired_faults.ts";
 export { failoversOf } from "./cluster/failovers.ts";
 export { FaultError } from "./faults/resolve_fault.ts";
 export { RefusedFaultError } from "./cluster/stage.ts";
-export { type ManyOptions, runMany, runWithWorkers } from "./run_many.ts";
-export { RunWorkers } from "./run_workers.ts";
+export { type ManyOptions, runMany } from "./run_many.ts";

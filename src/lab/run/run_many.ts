@@ -4,7 +4,7 @@ import { unlessAborted } from "../../actors/clock.ts";
 import type { Schedule } from "../scenario/schedule.ts";
 import type { RunOptions } from "./run_schedule.ts";
 import { runSchedule } from "./run_schedule.ts";
-import { RunWorkers, TASKS_PER_WORKER } from "./run_workers.ts";
+import { RunWorkers } from "./run_workers.ts";
 import { SeedQueue } from "./seed_queue.ts";
 import { checkMode } from "./cluster/stage.ts";
 import type { Mode, RunResult, TraceLine } from "../results/run_result.ts";
@@ -41,9 +41,6 @@ export interface ManyOptions {
   readonly folder?: (seed: string) => string;
 }
 
-/** How often a simulation on the current thread checks whether workers should join it. */
-const WORKER_CHECK_INTERVAL_MS = 250;
-
 /**
  * Runs a schedule once for each seed and returns the results in seed order. If the runs stop early,
  * returns the results so far.
@@ -52,16 +49,6 @@ const WORKER_CHECK_INTERVAL_MS = 250;
  * @throws Any error that a run throws.
  */
 export async function runMany(schedule: Schedule, options: ManyOptions): Promise<RunResult[]> {
-  await using workers = new RunWorkers(options.jobs ?? 1, options.seeds.length);
-  return await runWithWorkers(schedule, options, workers);
-}
-
-/** Like {@linkcode runMany}, with workers that outlive the call. */
-export async function runWithWorkers(
-  schedule: Schedule,
-  options: Omit<ManyOptions, "jobs">,
-  workers: RunWorkers,
-): Promise<RunResult[]> {
   const { mode, signal, onLine, folder, run } = options;
   checkMode(mode);
   const queue = new SeedQueue(options.seeds.map(String), options);
@@ -75,33 +62,13 @@ export async function runWithWorkers(
     };
     return run?.(runOptions) ?? runSchedule(schedule, runOptions);
   };
-  if (mode === "live" || run !== undefined) {
-    await queue.work(runHere);
-    return queue.finish();
-  }
-  const here = queue.work((seed) => {
-    workers.countRun();
-    return runHere(seed);
+  const isSequential = mode === "live" || run !== undefined;
+  await using workers = new RunWorkers(isSequential ? 1 : options.jobs ?? 1);
+  workers.expect(options.seeds.length);
+  await queue.start(workers, (seed, worker) => {
+    if (worker === undefined) return runHere(seed);
+    // An abort need not wait for the worker, because disposal terminates it.
+    return unlessAborted(worker.run({ schedule, seed }, undefined), signal);
   });
-  const elsewhere: Promise<void>[] = [];
-  let workerCount = 0;
-  const addWorkers = (): void => {
-    const pool = workers.findPool();
-    if (pool === undefined) return;
-    const runOnWorker = (seed: string): Promise<RunResult> =>
-      unlessAborted(pool.run({ schedule, seed }), signal);
-    const added = pool.size - workerCount;
-    workerCount = pool.size;
-    for (let task = 0; task < added * TASKS_PER_WORKER; task++) {
-      // The last seeds are not queued behind a running task, because another thread may be free.
-      elsewhere.push(queue.work(runOnWorker, task < added ? 0 : pool.size + 1));
-    }
-  };
-  addWorkers();
-  const timer = setInterval(addWorkers, WORKER_CHECK_INTERVAL_MS);
-  await here;
-  clearInterval(timer);
-  await Promise.all(elsewhere);
-  workers.finishRuns(options.seeds.length);
-  return queue.finish();
+  return await queue.finish();
 }

@@ -1,12 +1,18 @@
-// Hands out the seeds of `runMany()` to concurrent threads, and reports their results in order.
+// Starts the seeds of one schedule as threads become free, and reports their results in order.
 
 import type { RunResult } from "../results/run_result.ts";
+import type { RunWorker, RunWorkers, ThreadLease } from "./run_workers.ts";
 
 interface SeedQueueOptions {
-  readonly bail?: boolean;
-  readonly signal?: AbortSignal;
+  readonly bail?: boolean | undefined;
+  readonly signal?: AbortSignal | undefined;
+  /** The results of the seeds that need not run. */
+  readonly reused?: ReadonlyMap<string, RunResult> | undefined;
   readonly onResult?: (result: RunResult) => void;
 }
+
+/** Runs `seed` on `worker`, or else on the current thread. */
+type RunSeed = (seed: string, worker: RunWorker | undefined) => Promise<RunResult>;
 
 /** The results, and the failure or error that ends the queue, are those of a sequential run. */
 export class SeedQueue {
@@ -15,7 +21,7 @@ export class SeedQueue {
   readonly #reported: RunResult[] = [];
   /** Results that wait for an earlier seed, by index. */
   readonly #early = new Map<number, RunResult>();
-  #next = 0;
+  readonly #running = new Set<Promise<void>>();
   /** The index of the first seed whose result is not wanted. */
   #end: number;
   #failure: { readonly error: unknown } | undefined;
@@ -26,20 +32,38 @@ export class SeedQueue {
     this.#end = seeds.length;
   }
 
-  /** Runs one seed after another until only `leave` seeds are left. Never rejects. */
-  async work(run: (seed: string) => Promise<RunResult>, leave: number = 0): Promise<void> {
-    const { bail, signal } = this.#options;
-    while (this.#next + leave < this.#end && !signal?.aborted) {
-      const index = this.#next++;
-      try {
-        const result = await run(this.#seeds[index]!);
-        if (bail && result.verdict === "fail") this.#endAt(index + 1, undefined);
-        this.#early.set(index, result);
-      } catch (error) {
-        if (!signal?.aborted) this.#endAt(index + 1, { error });
+  /** Resolves when the last wanted seed has started. */
+  async start(workers: RunWorkers, run: RunSeed): Promise<void> {
+    for (let index = 0; this.#isWanted(index); index++) {
+      const reused = this.#options.reused?.get(this.#seeds[index]!);
+      if (reused !== undefined) {
+        this.#accept(index, reused);
+        continue;
       }
-      this.#reportInOrder();
+      const running = this.#run(index, await workers.acquire(), run);
+      this.#running.add(running);
+      void running.then(() => this.#running.delete(running));
     }
+  }
+
+  #isWanted(index: number): boolean {
+    return index < this.#end && !this.#options.signal?.aborted;
+  }
+
+  async #run(index: number, lease: ThreadLease, run: RunSeed): Promise<void> {
+    using thread = lease;
+    if (!this.#isWanted(index)) return;
+    try {
+      this.#accept(index, await run(this.#seeds[index]!, thread.worker));
+    } catch (error) {
+      if (!this.#options.signal?.aborted) this.#endAt(index + 1, { error });
+    }
+  }
+
+  #accept(index: number, result: RunResult): void {
+    if (this.#options.bail && result.verdict === "fail") this.#endAt(index + 1, undefined);
+    this.#early.set(index, result);
+    this.#reportInOrder();
   }
 
   #endAt(end: number, failure: { readonly error: unknown } | undefined): void {
@@ -66,11 +90,13 @@ export class SeedQueue {
   }
 
   /**
-   * Returns the results after all `work` has ended. After an abort, these are all finished runs.
+   * Waits for the runs of `start()`, and returns the results. After an abort, these are all
+   * finished runs.
    *
    * @throws The error of the first run that threw.
    */
-  finish(): RunResult[] {
+  async finish(): Promise<RunResult[]> {
+    await Promise.all(this.#running);
     if (this.#failure !== undefined) throw this.#failure.error;
     const afterGaps = [...this.#early.keys()].filter((index) => index < this.#end);
     for (const index of afterGaps.sort((a, b) => a - b)) this.#report(index);

@@ -13,6 +13,9 @@ export const LATEST_LINK = "latest";
 /** The names of the entries in a saved run's folder. */
 export const RUN_FILES = {
   schedule: "schedule.json",
+  inputs: "inputs.json",
+  /** Exists if `--reuse` has found that the results no longer match the code. */
+  stale: "stale.txt",
   verdict: "verdict.json",
   summary: "summary.json",
   results: "results.ndjson",
@@ -46,7 +49,34 @@ export interface VerdictFile {
   readonly file?: string;
   /** Set if this run is part of a matrix. */
   readonly matrix?: MatrixMembership;
+  /** Set by `--shard`. `seeds` then lists only the seeds of that shard. */
+  readonly shard?: Shard;
+  /** Number of results that `--reuse` took from other saved runs. Absent if it took none. */
+  readonly reused?: number;
 }
+
+/** One of `count` parts of a sweep. `index` starts at 1. */
+export interface Shard {
+  readonly index: number;
+  readonly count: number;
+}
+
+/** The contents of `inputs.json`: everything besides the seed that determines a result. */
+export interface InputsFile {
+  readonly v: 1;
+  /** The version of troupe. */
+  readonly version: string;
+  readonly mode: Mode;
+  /** A hash of the schedule, without its thresholds and the location of its module. */
+  readonly scenario: string;
+  /** The thresholds that each result includes. Only a single run judges its own thresholds. */
+  readonly thresholds: readonly string[];
+  /** A hash of the policy, the system or the scenario program, if there is one. */
+  readonly code?: string;
+}
+
+/** The key in `schedule.json` for the path of the system or the policy within the project. */
+export const MODULE_IN_PROJECT = "systemInProject";
 
 /** Overrides for a scenario file, by path such as `cluster.peers`, as the user typed them. */
 export type MatrixSettings = Readonly<Record<string, string>>;

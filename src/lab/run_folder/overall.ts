@@ -45,6 +45,15 @@ export function evaluateThresholds(
   }));
 }
 
+/** Returns the schedule's statistic checks as inconclusive, for a shard that lacks some seeds. */
+export function deferThresholds(schedule: Schedule): CheckResult[] {
+  return schedule.checks.filter(({ check }) => check === "stat").map((planned) => ({
+    check: formatCheckName(planned),
+    verdict: "inconclusive",
+    message: "not judged until the shards are combined",
+  }));
+}
+
 /**
  * Returns whether the failed check `check` is the one that the scenario expects to fail, which its
  * `fails` key names. Only the first word of `check` is compared, so `failover.p99` matches

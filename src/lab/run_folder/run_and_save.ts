@@ -1,32 +1,55 @@
 // Runs a schedule with many seeds and saves the results in a folder.
 
-import type { RunOptions } from "../run/mod.ts";
-import type { Mode, RunResult, TraceLine } from "../results/run_result.ts";
-import { runSchedule, runWithWorkers, RunWorkers } from "../run/mod.ts";
+import { toError } from "../../actors/mod.ts";
+import type { Mode, RunResult } from "../results/run_result.ts";
+import { type RunOptions, runSchedule } from "../run/mod.ts";
+import { type RunWorker, RunWorkers } from "../run/run_workers.ts";
+import { SeedQueue } from "../run/seed_queue.ts";
+import { runWithTrace } from "../run/trace_file.ts";
 import type { Schedule } from "../scenario/mod.ts";
-import type { Summary } from "../statistics/mod.ts";
-import { summarise } from "../statistics/mod.ts";
-import type { MatrixMembership, VerdictFile } from "./layout.ts";
-import { evaluateThresholds, overallVerdict, scheduleForEachRun } from "./overall.ts";
-import type { EventSink, RunFolderWriter } from "./write.ts";
+import { findWorstSeed, summarise, type Summary } from "../statistics/mod.ts";
+import type { MatrixMembership, Shard, VerdictFile } from "./layout.ts";
+import {
+  deferThresholds,
+  evaluateThresholds,
+  overallVerdict,
+  scheduleForEachRun,
+} from "./overall.ts";
+import type { RunFolderWriter } from "./write.ts";
 
-interface RunAndSaveOptions {
+/** Finished runs that take the place of new runs. */
+export interface ReusedRuns {
+  readonly results: ReadonlyMap<string, RunResult>;
+  /** The paths of their existing traces, by seed. */
+  readonly traces: ReadonlyMap<string, string>;
+  /** The schedules that a scenario program produced in those runs. */
+  readonly schedules: readonly Schedule[];
+}
+
+export interface RunAndSaveOptions {
   readonly writer: RunFolderWriter;
   readonly seeds: readonly string[];
   readonly mode: Mode;
   readonly time: Date;
-  /** Default: all runs execute in the current thread. */
+  /** Only for simulations without `run`. Default: all runs execute in the current thread. */
   readonly workers?: RunWorkers;
   readonly bail?: boolean;
   /** Whether to save event traces. Default: `true`. */
   readonly trace?: boolean;
+  /** Cancels the runs. The worst finished seed is still repeated, so that a report has a trace. */
   readonly signal?: AbortSignal;
+  /** Cancels the repeat of the worst seed. */
+  readonly repeatSignal?: AbortSignal;
   /** Path of the scenario file, as the user typed it. */
   readonly file?: string;
   /** The command that reruns all seeds. */
   readonly again?: string;
   /** Set if this run is part of a matrix. */
-  readonly matrix?: MatrixMembership;
+  readonly matrix?: MatrixMembership | undefined;
+  readonly shard?: Shard | undefined;
+  /** The number of seeds in all shards. Default: the length of `seeds`. */
+  readonly totalRuns?: number;
+  readonly reused?: ReusedRuns | undefined;
   /**
    * The name by which the run's folder is called in the printed `troupe replay` commands. Default:
    * the folder's ID, which is enough for runs in `.troupe/runs`.
@@ -39,11 +62,16 @@ interface RunAndSaveOptions {
   readonly run?: (
     options: RunOptions,
   ) => Promise<{ readonly result: RunResult; readonly schedule: Schedule }>;
+  /** Called after each run, with its worker. If it throws, the result and trace are dropped. */
+  readonly checkRun?: (worker: RunWorker | undefined) => void;
+  /** Called when no further seed needs a thread. */
+  readonly onAllStarted?: () => void;
   readonly onResult?: (result: RunResult) => void;
-  readonly onLine?: (seed: string, line: TraceLine) => void;
+  /** Called if a trace cannot be saved. The result is saved nevertheless. */
+  readonly onTraceError?: (path: string, message: string) => void;
 }
 
-interface SavedOutcome {
+export interface SavedOutcome {
   readonly verdict: VerdictFile;
   readonly results: readonly RunResult[];
   readonly summary: Summary | undefined;
@@ -53,51 +81,59 @@ interface SavedOutcome {
 
 /**
  * Runs a schedule with each seed and saves every result. Saves the full trace of live runs and of a
- * single run. For several simulated runs, reruns the worst seed and saves only its trace.
+ * single run. For several simulated runs, reruns the worst seed and saves only its trace, unless
+ * the worst seed may be in another shard.
  */
 export async function runAndSave(
   planned: Schedule,
   options: RunAndSaveOptions,
 ): Promise<SavedOutcome> {
-  const { writer, seeds, mode, time, signal, file, again, matrix, called = writer.id } = options;
-  const one = scheduleForEachRun(planned, seeds.length);
-  let schedule = planned;
-  const program = options.run && (async (runOptions: RunOptions): Promise<RunResult> => {
-    const ran = await options.run!(runOptions);
-    if (schedule === planned || ran.schedule.until > schedule.until) {
-      schedule = { ...ran.schedule, ...(planned.measure && { measure: planned.measure }) };
-    }
-    return ran.result;
+  const { writer, seeds, mode, signal, bail, reused, trace = true } = options;
+  const { workers = new RunWorkers(1), totalRuns = seeds.length } = options;
+  const runner = new SeedRunner(planned, totalRuns, options);
+  for (const schedule of reused?.schedules ?? []) await runner.keepIfLongest(schedule);
+  const tracesAll = trace && (mode === "live" || totalRuns === 1);
+  const queue = new SeedQueue(seeds, {
+    bail,
+    signal,
+    reused: reused?.results,
+    onResult(result) {
+      writer.result(result);
+      options.onResult?.(result);
+    },
   });
-  const { trace = true } = options;
-  const all = trace && (mode === "live" || seeds.length === 1);
-  const results = await withTraceCollector(writer, async (traces) => {
-    return await runWithWorkers(one, {
-      seeds,
-      mode,
-      ...(program && { run: program }),
-      ...(options.bail !== undefined && { bail: options.bail }),
-      ...(signal && { signal }),
-      ...((all || options.onLine) && {
-        onLine: (seed, line) => {
-          if (all) traces.add(seed, line);
-          options.onLine?.(seed, line);
-        },
-      }),
-      ...(mode === "live" && { folder: (seed) => writer.runPath(seed) }),
-      onResult: (result) => {
-        writer.result(result);
-        if (all) traces.end(result.seed);
-        options.onResult?.(result);
-      },
-    }, options.workers ?? new RunWorkers(1, seeds.length));
-  });
-  const summary = results.length === 0
-    ? undefined
-    : summarise(results, schedule.cluster, schedule.measure);
-  const worst = summary?.worst ?? results[0]?.seed;
-  const thresholds = evaluateThresholds(schedule, results);
-  const seed = worst ?? seeds[0];
+  await queue.start(workers, (seed, worker) => runner.run(seed, worker, tracesAll, signal));
+  options.onAllStarted?.();
+  const results = await queue.finish();
+  const outcome = judgeRuns(runner.schedule, results, totalRuns, options);
+  await writer.finish(outcome.verdict, outcome.summary);
+  // The remaining traces come last, so that a forced exit loses nothing else.
+  const worst = chooseTracedSeed(results);
+  if (tracesAll) {
+    for (const { seed } of results) await runner.copyReusedTrace(seed);
+  } else if (trace && worst !== undefined && seeds.length === totalRuns) {
+    if (reused?.traces.has(worst)) await runner.copyReusedTrace(worst);
+    else await runner.repeatWithTrace(worst, workers);
+  }
+  return outcome;
+}
+
+/** Returns the seed whose trace a simulation saves. `results` must be in seed order. */
+export function chooseTracedSeed(results: readonly RunResult[]): string | undefined {
+  return findWorstSeed(results) ?? results[0]?.seed;
+}
+
+function judgeRuns(
+  schedule: Schedule,
+  results: readonly RunResult[],
+  totalRuns: number,
+  options: RunAndSaveOptions,
+): SavedOutcome {
+  const { writer, seeds, mode, time, file, again, matrix, shard, called = writer.id } = options;
+  const isPartial = seeds.length < totalRuns;
+  const thresholds = isPartial ? deferThresholds(schedule) : evaluateThresholds(schedule, results);
+  const seed = chooseTracedSeed(results) ?? seeds[0];
+  const reused = results.filter(({ seed }) => options.reused?.results.has(seed)).length;
   const verdict: VerdictFile = {
     v: 1,
     name: schedule.name,
@@ -110,55 +146,99 @@ export async function runAndSave(
     ...(again !== undefined && { again }),
     ...(file !== undefined && { file }),
     ...(matrix && { matrix }),
+    ...(shard && { shard }),
+    ...(reused > 0 && { reused }),
   };
-  if (schedule !== planned) await writer.schedule(schedule);
-  await writer.finish(verdict, summary);
-  if (trace && !all && worst !== undefined) {
-    // This run ignores `signal`, so that the report of an interrupted run has a trace too. It comes
-    // last, so that a forced exit loses nothing else.
-    await withTraceCollector(writer, async (traces) => {
-      const onLine = (line: TraceLine): void => traces.add(worst, line);
-      const runOptions = { seed: worst, mode, onLine };
-      await (program === undefined ? runSchedule(one, runOptions) : program(runOptions));
-    });
+  if (results.length === 0) return { verdict, results, summary: undefined, schedule };
+  const summary = summarise(results, schedule.cluster, schedule.measure);
+  const notes = isPartial
+    ? [`This shard has only ${seeds.length} of the ${totalRuns} runs.`, ...summary.notes]
+    : summary.notes;
+  return { verdict, results, summary: { ...summary, notes }, schedule };
+}
+
+/** Performs the single runs of {@linkcode runAndSave}, and saves their traces. */
+class SeedRunner {
+  /** For a scenario program, the schedule of its longest run so far. */
+  schedule: Schedule;
+  readonly #planned: Schedule;
+  readonly #ofEachRun: Schedule;
+  readonly #options: RunAndSaveOptions;
+
+  constructor(planned: Schedule, totalRuns: number, options: RunAndSaveOptions) {
+    this.schedule = planned;
+    this.#planned = planned;
+    this.#ofEachRun = scheduleForEachRun(planned, totalRuns);
+    this.#options = options;
   }
-  return { verdict, results, summary, schedule };
-}
 
-/** Writes the trace lines of runs to one file for each seed. */
-interface TraceCollector {
-  add(seed: string, line: TraceLine): void;
-  /** Completes the trace of the finished run with `seed`. */
-  end(seed: string): void;
-}
+  async run(
+    seed: string,
+    worker: RunWorker | undefined,
+    isTraced: boolean,
+    signal: AbortSignal | undefined,
+  ): Promise<RunResult> {
+    const { writer, mode, checkRun, onTraceError } = this.#options;
+    const tracePath = isTraced ? writer.tracePath(seed) : undefined;
+    const runOptions: RunOptions = {
+      seed,
+      mode,
+      ...(signal && { signal }),
+      ...(mode === "live" && { folder: writer.runPath(seed) }),
+    };
+    const running = worker?.run({ schedule: this.#ofEachRun, seed, tracePath }, signal) ??
+      runWithTrace(tracePath, (tracing) => this.#runHere({ ...runOptions, ...tracing }));
+    // Also check a run that threw, because an edited module may be the cause.
+    await running.catch(() => {});
+    try {
+      checkRun?.(worker);
+    } catch (error) {
+      await writer.deleteTrace(seed);
+      throw error;
+    }
+    const { traceError, ...result } = await running;
+    if (traceError !== undefined) onTraceError?.(writer.tracePath(seed), traceError);
+    return result;
+  }
 
-/** Calls `work` with a trace collector, and waits until all collected traces have been written. */
-async function withTraceCollector<T>(
-  writer: RunFolderWriter,
-  work: (traces: TraceCollector) => Promise<T>,
-): Promise<T> {
-  const sinks = new Map<string, EventSink>();
-  const written = new Map<string, Promise<void>>();
-  const sinkOf = (seed: string): EventSink => {
-    if (!sinks.has(seed)) sinks.set(seed, writer.events(seed));
-    return sinks.get(seed)!;
-  };
-  const traces: TraceCollector = {
-    add(seed, line) {
-      if (!written.has(seed)) sinkOf(seed).write(line);
-    },
-    end(seed) {
-      const writing = Promise.resolve(sinkOf(seed)[Symbol.asyncDispose]());
-      // Prevent an unhandled rejection. The `finally` block below reports any write error.
-      writing.catch(() => {});
-      sinks.delete(seed);
-      written.set(seed, writing);
-    },
-  };
-  try {
-    return await work(traces);
-  } finally {
-    for (const seed of [...sinks.keys()]) traces.end(seed);
-    await Promise.all(written.values());
+  async #runHere(runOptions: RunOptions): Promise<RunResult> {
+    const { run } = this.#options;
+    if (run === undefined) return await runSchedule(this.#ofEachRun, runOptions);
+    const { result, schedule } = await run(runOptions);
+    await this.keepIfLongest(schedule);
+    return result;
+  }
+
+  /** Saves a program's schedule at once, so that the results of a killed process have one. */
+  async keepIfLongest({ measure: _replaced, ...schedule }: Schedule): Promise<void> {
+    if (this.schedule !== this.#planned && schedule.until <= this.schedule.until) return;
+    const { measure } = this.#planned;
+    this.schedule = { ...schedule, ...(measure && { measure }) };
+    await this.#options.writer.schedule(this.schedule);
+  }
+
+  async repeatWithTrace(seed: string, workers: RunWorkers): Promise<void> {
+    const { writer, repeatSignal } = this.#options;
+    workers.expect(1);
+    using thread = await workers.acquire();
+    try {
+      repeatSignal?.throwIfAborted();
+      await this.run(seed, thread.worker, true, repeatSignal);
+    } catch (error) {
+      if (!repeatSignal?.aborted) throw error;
+      await writer.deleteTrace(seed);
+    }
+  }
+
+  async copyReusedTrace(seed: string): Promise<void> {
+    const { writer, reused, onTraceError } = this.#options;
+    const source = reused?.traces.get(seed);
+    if (source === undefined) return;
+    try {
+      await writer.copyTrace(seed, source);
+    } catch (error) {
+      await writer.deleteTrace(seed);
+      onTraceError?.(writer.tracePath(seed), toError(error).message);
+    }
   }
 }

@@ -29,7 +29,7 @@ export async function readScenario(path: string, options: ReadOptions = {}): Pro
 }
 
 /** Stops reading at the size limit, which also works for a pipe, whose size is unknown. */
-async function readLimited(path: string, name: string): Promise<Uint8Array> {
+export async function readLimited(path: string, name: string): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let size = 0;
   for await (const chunk of createReadStream(path)) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { RunResult } from "../../../src/lab.ts";
-import { countUsefulWorkers } from "../../../src/lab/run/run_workers.ts";
+import { countUsefulWorkers, RunWorkers } from "../../../src/lab/run/run_workers.ts";
 import { SeedQueue } from "../../../src/lab/run/seed_queue.ts";
 
 /** Starts the seeds a, b and c at once, and ends them in reverse order with `outcomes`. */
@@ -15,12 +15,11 @@ async function finishInReverse(outcomes: Record<string, string>, options = {}) {
     if (outcomes[seed] === "throw") throw new Error(seed);
     return { seed, verdict: outcomes[seed] ?? "pass" } as RunResult;
   };
-  const threads = [queue.work(run), queue.work(run), queue.work(run)];
-  for (const i of [2, 1, 0]) {
-    endings[i]!();
-    await threads[i];
-  }
-  assert.deepEqual(queue.finish().map(({ seed }) => seed), reported);
+  await using workers = new RunWorkers(3);
+  workers.expect(3);
+  await queue.start(workers, run);
+  for (const end of endings.reverse()) end();
+  assert.deepEqual((await queue.finish()).map(({ seed }) => seed), reported);
   return reported;
 }
 

@@ -3,14 +3,7 @@ import { getEventListeners } from "node:events";
 import { test } from "node:test";
 import { InvalidOptionError } from "../../../src/actor.ts";
 import type { RunResult, TraceLine } from "../../../src/lab/run/mod.ts";
-import {
-  concretise,
-  failoversOf,
-  runMany,
-  runSchedule,
-  runWithWorkers,
-  RunWorkers,
-} from "../../../src/lab/run/mod.ts";
+import { concretise, failoversOf, runMany, runSchedule } from "../../../src/lab/run/mod.ts";
 import { scheduleOf } from "./support.ts";
 
 const crashes = scheduleOf({
@@ -328,21 +321,12 @@ test("runMany() rejects with the same class and code on worker threads", async (
   }
 });
 
-test("workers that join while seeds are running do not change the results", async (t) => {
-  t.mock.timers.enable({ apis: ["setInterval"] });
+test("runMany() returns the same results with worker threads", async () => {
   const schedule = scheduleOf({ cluster: { peers: 3 }, until: 100 });
   const options = { seeds: [1, 2, 3, 4, 5, 6, 7, 8], mode: "sim" } as const;
-  await using workers = new RunWorkers(2, options.seeds.length);
-  const pool = workers.findPool()!;
-  const sent = t.mock.method(pool, "run");
-  const running = runWithWorkers(schedule, options, workers);
-  assert.equal(sent.mock.callCount(), 2);
-  pool.growTo(2);
-  t.mock.timers.tick(1_000);
-  assert.equal(sent.mock.callCount(), 4);
   const timeless = (results: RunResult[]) => results.map((result) => ({ ...result, tookMs: 0 }));
-  assert.deepEqual(timeless(await running), timeless(await runMany(schedule, options)));
-  await assert.rejects(pool.run({ schedule, seed: "9" }), /closed/);
+  const parallel = await runMany(schedule, { ...options, jobs: 2 });
+  assert.deepEqual(timeless(parallel), timeless(await runMany(schedule, options)));
 });
 
 test("runMany() accepts seeds as numbers or strings", async () => {

@@ -3,6 +3,7 @@
 import { Option } from "commander";
 import { join } from "node:path";
 import { type MatrixSettings, RUNS_FOLDER, shortKeys } from "../../../lab/run_folder/layout.ts";
+import type { RunFolder } from "../../../lab/run_folder/read.ts";
 import type { Io } from "../../io.ts";
 import { applyInvocationToText } from "../../invocation.ts";
 import { UsageError } from "../../errors.ts";
@@ -84,7 +85,7 @@ export const runs: CliCommand = {
         folder.id,
         verdict === undefined ? "interrupted" : formatVerdict(verdict.verdict, out).trim(),
         verdict?.mode ?? "",
-        String(verdict?.seeds.length ?? ""),
+        verdict === undefined ? "" : await formatRunCount(folder, verdict.seeds.length),
         printable(verdict?.matrix?.scenario ?? schedule.name),
       ]);
       settings.push(verdict?.matrix?.settings ?? {});
@@ -106,6 +107,12 @@ export const runs: CliCommand = {
     return EXIT.ok;
   },
 };
+
+/** Ctrl+C and `--bail` can end a run before its last seed. */
+async function formatRunCount(folder: RunFolder, planned: number): Promise<string> {
+  const finished = (await folder.summary())?.runs.all ?? 0;
+  return finished < planned ? `${finished} of ${planned}` : String(planned);
+}
 
 async function explainEmptyList(
   { verdict, name }: RunsOptions,

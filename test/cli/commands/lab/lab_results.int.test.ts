@@ -195,19 +195,22 @@ describe("saved runs", () => {
   });
 
   it(
-    "fail with ENOSPC if the disk is full",
+    "keep their verdict if only the trace does not fit",
     { skip: !existsSync("/dev/full") },
     async () => {
       await using dir = await tempDir();
       const schedule = crash("fast");
       const time = new Date(0);
-      const writing = async (): Promise<void> => {
-        await using writer = await RunFolderWriter.create(dir.path, schedule, { now: time });
-        await mkdir(writer.runPath("1"), { recursive: true });
-        await symlink("/dev/full", join(writer.runPath("1"), "events.ndjson"));
-        await runAndSave(schedule, { writer, seeds: ["1"], mode: "sim", time });
-      };
-      await assert.rejects(writing(), { code: "ENOSPC" });
+      await using writer = await RunFolderWriter.create(dir.path, schedule, { now: time });
+      await mkdir(writer.runPath("1"), { recursive: true });
+      await symlink("/dev/full", writer.tracePath("1"));
+      let reported = "";
+      const onTraceError = (_path: string, message: string) => void (reported = message);
+      await runAndSave(schedule, { writer, seeds: ["1"], mode: "sim", time, onTraceError });
+      assert.match(reported, /ENOSPC/);
+      const [saved] = await listRuns(dir.path);
+      assert.equal((await saved!.verdict())?.verdict, "pass");
+      assert.deepEqual(await saved!.tracedSeeds(), []);
     },
   );
 

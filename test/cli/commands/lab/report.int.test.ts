@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
+import { TraceFile } from "../../../../src/lab/run/trace_file.ts";
 import { RunFolderWriter } from "../../../../src/lab/run_folder/mod.ts";
 import { LINES, sampleInput } from "../../../lab/report/sample.ts";
 import { tempDir } from "../../../support/temp_dir.ts";
@@ -12,10 +13,9 @@ async function keep(root: string): Promise<RunFolderWriter> {
   const { schedule, results } = sampleInput(2);
   const writer = await RunFolderWriter.create(root, schedule, { now: new Date() });
   for (const result of results) writer.result(result);
-  {
-    await using events = writer.events("42");
-    for (const line of LINES) events.write(line);
-  }
+  const events = new TraceFile(writer.tracePath("42"));
+  for (const line of LINES) events.write(line);
+  await events.close();
   const check = { check: "failover.p99 < 100", verdict: "fail", message: "too slow" } as const;
   await writer.finish({
     v: 1,

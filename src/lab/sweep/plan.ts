@@ -1,0 +1,213 @@
+// Reads the inputs of a sweep once, and lists all of its settings with their seeds.
+
+import { dirname, resolve } from "node:path";
+import { type CodeScenario, isCode, loadScenario } from "../code/mod.ts";
+import type { Mode } from "../results/run_result.ts";
+import {
+  formatSettings,
+  type MatrixMembership,
+  type MatrixSettings,
+  type Shard,
+} from "../run_folder/layout.ts";
+import { parseScenario, type ReadScenario, type Schedule } from "../scenario/mod.ts";
+import { type Problem, ScenarioError } from "../scenario/problem.ts";
+import { decodeScenarioText, readLimited } from "../scenario/read_scenario.ts";
+import { type CodeSnapshot, CodeSnapshots } from "./code_snapshot.ts";
+
+/**
+ * One dimension of a parameter sweep, as a list of the settings to try. Each `--matrix key=a,b,c`
+ * option is one dimension. All `--pair` options together form one dimension, in which their values
+ * advance in step.
+ */
+export type Axis = readonly MatrixSettings[];
+
+/** A scenario with one combination of settings. Its runs are saved in one folder. */
+export interface Setting {
+  /** Path of the scenario file, as the user typed it. */
+  readonly file: string;
+  /** The content of `file` from which the schedule was parsed. */
+  readonly bytes: Uint8Array;
+  readonly schedule: Schedule;
+  /** Present if the scenario is written in code. */
+  readonly program?: CodeScenario | undefined;
+  /** The files of the policy, the system or the program. */
+  readonly code?: CodeSnapshot | undefined;
+  readonly mode: Mode;
+  /** The seeds that this command runs. */
+  readonly seeds: readonly string[];
+  /** The seeds of all shards. */
+  readonly allSeeds: readonly string[];
+  /** The settings that override the values in the file. */
+  readonly set: MatrixSettings;
+  readonly warnings: readonly Problem[];
+  /** Present if the setting is part of a matrix. The settings of a matrix are consecutive. */
+  readonly matrix?: Omit<MatrixMembership, "id">;
+}
+
+interface PlanOptions {
+  readonly cwd: string;
+  readonly axes: readonly Axis[];
+  readonly set: MatrixSettings;
+  /** `mode`, `seed` and `runs` override the values in each file. */
+  readonly mode?: Mode | undefined;
+  readonly seed?: number | undefined;
+  readonly runs?: number | undefined;
+}
+
+interface ScenarioSource extends Pick<Setting, "file" | "bytes"> {
+  readonly path: string;
+  readonly snapshots: CodeSnapshots;
+}
+
+/**
+ * Returns a setting for each file and each valid combination of `axes`.
+ *
+ * @throws ScenarioError if a file is invalid, or a value of an axis is invalid in every combination
+ */
+export async function planSweep(
+  files: readonly string[],
+  options: PlanOptions,
+): Promise<Setting[]> {
+  const snapshots = new CodeSnapshots();
+  const settings: Setting[][] = [];
+  for (const file of files) {
+    const path = resolve(options.cwd, file);
+    const bytes = await readLimited(path, file);
+    settings.push(await planFile({ file, path, bytes, snapshots }, options));
+  }
+  return settings.flat();
+}
+
+/** Deals the runs of `plan` to the shards in turn, and returns the part of one shard. */
+export function selectShard<T extends Pick<Setting, "seeds">>(
+  plan: readonly T[],
+  { index, count }: Shard,
+): T[] {
+  let position = 0;
+  const isInShard = (): boolean => position++ % count === index - 1;
+  return plan.map((setting) => ({ ...setting, seeds: setting.seeds.filter(isInShard) }))
+    .filter(({ seeds }) => seeds.length > 0);
+}
+
+export function countRuns(plan: readonly Setting[]): number {
+  return plan.reduce((sum, { seeds }) => sum + seeds.length, 0);
+}
+
+/** A live run needs the machine for itself, and a program cannot be sent to another thread. */
+export function canUseWorkers({ mode, program }: Setting): boolean {
+  return mode === "sim" && program === undefined;
+}
+
+async function planFile(source: ScenarioSource, options: PlanOptions): Promise<Setting[]> {
+  const { axes, set } = options;
+  if (axes.length === 0) return await planCombination(source, set, options);
+  const possible: { readonly settings: MatrixSettings; readonly planned: Setting[] }[] = [];
+  const refused: { readonly settings: MatrixSettings; readonly error: ScenarioError }[] = [];
+  for (const settings of combinations(axes)) {
+    try {
+      possible.push({
+        settings,
+        planned: await planCombination(source, { ...set, ...settings }, options),
+      });
+    } catch (error) {
+      if (!(error instanceof ScenarioError)) throw error;
+      refused.push({ settings, error });
+    }
+  }
+  // Invalid combinations of settings are normally skipped. But if a `--matrix` value appears in no
+  // valid combination, the value itself is wrong, so report an error.
+  const wrong = axes.flat().find((step) =>
+    !possible.some(({ settings }) => includesSettings(settings, step))
+  );
+  if (wrong !== undefined) {
+    const { settings, error } = refused.find(({ settings }) => includesSettings(settings, wrong))!;
+    const named = (message: string): string => `${message} (with ${formatSettings(settings)})`;
+    throw new ScenarioError(error.problems.map((one) => ({ ...one, message: named(one.message) })));
+  }
+  const impossible = refused.map(({ settings, error }) => ({
+    settings,
+    why: error.problems[0]!.message,
+  }));
+  return possible[0]!.planned.flatMap(({ schedule: { name: scenario } }, i) =>
+    possible.map(({ settings, planned }, index): Setting => {
+      const one = planned[i]!;
+      return {
+        ...one,
+        schedule: { ...one.schedule, name: `${one.schedule.name} ${formatSettings(settings)}` },
+        matrix: { scenario, settings, place: index, planned: possible.length, impossible },
+      };
+    })
+  );
+}
+
+/**
+ * Returns the Cartesian product of `axes`, in which the last axis varies fastest. Without axes,
+ * returns one empty combination.
+ */
+function combinations(axes: readonly Axis[]): MatrixSettings[] {
+  return axes.reduce<MatrixSettings[]>(
+    (all, axis) => all.flatMap((one) => axis.map((step) => ({ ...one, ...step }))),
+    [{}],
+  );
+}
+
+function includesSettings(settings: MatrixSettings, step: MatrixSettings): boolean {
+  return Object.entries(step).every(([key, value]) => settings[key] === value);
+}
+
+/**
+ * Returns the setting for the overrides in `set`. If the file also defines a variant with a safety
+ * rule disabled (`without`), that variant comes first.
+ */
+async function planCombination(
+  source: ScenarioSource,
+  set: MatrixSettings,
+  options: PlanOptions,
+): Promise<Setting[]> {
+  const { file, path, bytes, snapshots } = source;
+  const { schedule, without, runs, warnings, program } = await parseSource(source, set);
+  const first = options.seed ?? runs.seed ?? 1;
+  const count = options.runs ?? (options.seed === undefined ? runs.count : undefined) ?? 1;
+  const seeds = Array.from({ length: count }, (_, i) => String(first + i));
+  const toSetting = (schedule: Schedule, mode: Mode): Setting => {
+    const module = program ? path : schedule.system ?? schedule.cluster.policy;
+    const code = module === undefined ? undefined : snapshots.take(module, schedule.params);
+    return { file, bytes, schedule, program, code, mode, seeds, allSeeds: seeds, set, warnings };
+  };
+  const mode = options.mode ?? runs.mode ?? "sim";
+  if (without === undefined) return [toSetting(schedule, mode)];
+  // Real threads do not support mutants.
+  const variantMode = without.schedule.cluster.mutant === undefined ? mode : "sim";
+  return [toSetting(without.schedule, variantMode), toSetting(schedule, mode)];
+}
+
+type ParsedSource = ReadScenario & Pick<Setting, "program">;
+
+async function parseSource(
+  { file: name, path, bytes }: ScenarioSource,
+  set: MatrixSettings,
+): Promise<ParsedSource> {
+  if (!isCode(path)) {
+    const text = decodeScenarioText(bytes, name);
+    return await parseScenario(text, { set, name, folder: dirname(path) });
+  }
+  const loaded = await loadScenario(path, { set, name });
+  return loaded.kind === "code" ? describeProgram(loaded.scenario) : loaded;
+}
+
+/** The schedule is empty, because the faults are not known before the scenario runs. */
+function describeProgram(program: CodeScenario): ParsedSource {
+  const { name, teaches } = program;
+  const schedule: Schedule = {
+    v: 1,
+    name,
+    ...(teaches !== undefined && { teaches }),
+    cluster: {},
+    faults: [],
+    work: [],
+    checks: [],
+    until: 0,
+    quiet: 0,
+  };
+  return { schedule, runs: {}, warnings: [], program };
+}

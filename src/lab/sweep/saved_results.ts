@@ -1,0 +1,97 @@
+// Finds the saved results whose inputs equal those of a setting.
+
+import { existsSync } from "node:fs";
+import { writeFile } from "node:fs/promises";
+import { join } from "node:path";
+import { toError } from "../../actors/mod.ts";
+import type { RunResult } from "../results/run_result.ts";
+import { type InputsFile, RUN_FILES } from "../run_folder/layout.ts";
+import { listRuns, type RunFolder } from "../run_folder/read.ts";
+import { describeInputs, explainDifference, isSameResult } from "./inputs.ts";
+import type { Setting } from "./plan.ts";
+
+export interface SavedFolder {
+  readonly folder: RunFolder;
+  readonly name: string;
+  readonly inputs: InputsFile | undefined;
+  readonly isStale: boolean;
+}
+
+export interface SavedResults {
+  /** The results for the setting's seeds, in seed order. */
+  readonly results: readonly RunResult[];
+  /** The folder of each result, by seed. */
+  readonly sources: ReadonlyMap<string, RunFolder>;
+  /** Why other results of the setting were ignored. */
+  readonly reasons: readonly string[];
+  /** A seed for which two simulations saved different results. */
+  readonly conflict: string | undefined;
+}
+
+/** Returns the saved runs under `root`, newest first. */
+export async function listSavedFolders(root: string): Promise<SavedFolder[]> {
+  const saved: SavedFolder[] = [];
+  for (const folder of await listRuns(root)) {
+    // Another process may have deleted the folder.
+    const schedule = await folder.schedule().catch(() => undefined);
+    if (schedule === undefined) continue;
+    const isStale = existsSync(join(folder.path, RUN_FILES.stale));
+    saved.push({ folder, name: schedule.name, inputs: await folder.inputs(), isStale });
+  }
+  return saved;
+}
+
+/** If several folders have a seed, the newest result wins. */
+export async function findSavedResults(
+  setting: Setting,
+  saved: readonly SavedFolder[],
+): Promise<SavedResults> {
+  const wanted = describeInputs(setting);
+  const seeds = new Set(setting.seeds);
+  const found = new Map<string, RunResult>();
+  const sources = new Map<string, RunFolder>();
+  const reasons = new Set<string>();
+  let conflict: string | undefined;
+  for (const { folder, name, inputs, isStale } of saved) {
+    const reason = explainDifference(inputs, wanted) ??
+      (isStale ? `an earlier check marked their folders with ${RUN_FILES.stale}` : undefined);
+    if (reason !== undefined) {
+      const isRelated = name === setting.schedule.name || inputs?.scenario === wanted.scenario;
+      if (isRelated) reasons.add(reason);
+      continue;
+    }
+    const results = await folder.results().catch((error) => {
+      reasons.add(toError(error).message);
+      return [];
+    });
+    for (const result of results) {
+      const { seed } = result;
+      const newer = found.get(seed);
+      if (newer === undefined) {
+        found.set(seed, result);
+        if (seeds.has(seed)) sources.set(seed, folder);
+      } else if (setting.mode === "sim" && !isSameResult(newer, result)) {
+        conflict ??= seed;
+      }
+    }
+  }
+  const results = setting.seeds.flatMap((seed) => found.get(seed) ?? []);
+  return { results, sources, reasons: [...reasons], conflict };
+}
+
+/**
+ * Excludes the saved results of a setting from later reuse. Otherwise, the next check could
+ * repeat a new seed, and accept the stale results along with it.
+ */
+export async function markStale(
+  setting: Setting,
+  saved: readonly SavedFolder[],
+  reason: string,
+): Promise<void> {
+  const wanted = describeInputs(setting);
+  for (const { folder, inputs, isStale } of saved) {
+    if (isStale || explainDifference(inputs, wanted) !== undefined) continue;
+    const text = `troupe run --reuse ignores this folder: ${reason}.\n`;
+    await writeFile(join(folder.path, RUN_FILES.stale), text);
+  }
+}

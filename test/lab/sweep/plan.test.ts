@@ -1,0 +1,64 @@
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { keyedRandom } from "../../../src/actors/mod.ts";
+import { parseAxes } from "../../../src/cli/lab/matrix.ts";
+import { formatProgress } from "../../../src/cli/lab/run_progress.ts";
+import { applyQuotas } from "../../../src/lab/jobs/machine_limits.ts";
+import { selectShard } from "../../../src/lab/sweep/plan.ts";
+
+test("shards are disjoint, complete, and balanced in total and within each setting", () => {
+  const plan = [1, 1, 7, 4, 1, 12].map((length, id) => (
+    { id, seeds: Array.from({ length }, (_, i) => `${id}.${i}`) }
+  ));
+  const runsOf = (settings: typeof plan) => settings.flatMap(({ seeds }) => seeds).sort();
+  const assertBalanced = (shards: (typeof plan)[]) => {
+    const sizes = shards.map((shard) => runsOf(shard).length);
+    assert.ok(Math.max(...sizes) - Math.min(...sizes) <= 1, String(sizes));
+  };
+  for (let count = 1; count <= 30; count++) {
+    const shards = Array.from({ length: count }, (_, i) => selectShard(plan, { index: i + 1, count }));
+    assert.deepEqual(runsOf(shards.flat()), runsOf(plan));
+    assertBalanced(shards);
+    for (const { id } of plan) assertBalanced(shards.map((shard) => shard.filter((one) => one.id === id)));
+  }
+});
+
+test("--matrix keeps the commas of lists, mappings and quoted strings", () => {
+  const samples = ["1", "it's", "a[", "[a,b]", "[[1,2],[]]", "{a: 1, b: [2,3]}", "[it's,b]"]
+    .concat('"a,b"', "'a'',b'", '"a\\",b"', '["],",x]', "{a: '},'}");
+  const random = keyedRandom("matrix values");
+  for (let round = 0; round < 200; round++) {
+    const values = Array.from({ length: 3 }, () => samples[random.below(samples.length)]);
+    assert.deepEqual(parseAxes([`key=${values}`], []), [values.map((key) => ({ key }))]);
+  }
+});
+
+test("the progress bar estimates the remaining time", () => {
+  const line = formatProgress({ done: 2, failed: 1, total: 8, elapsedMs: 100 }, "peers=3");
+  assert.equal(line, "  [####------------]  2/8  1 failed  eta 300 ms  peers=3");
+});
+
+test("the limits of cgroups, their ancestors and Slurm lower those of the machine", () => {
+  const limitsWith = (values: Record<string, string>) => {
+    const read = (name: string) => values[name.replace("/sys/fs/cgroup/", "")] ?? "";
+    return Object.values(applyQuotas({ cores: 64, memoryBytes: 2 ** 40 }, read, read));
+  };
+  assert.deepEqual(limitsWith({}), [64, 2 ** 40]);
+  const version2 = {
+    "/proc/self/cgroup": "0::/job/step\n",
+    "job/step/cpu.max": "max 100000\n",
+    "job/step/memory.max": "max\n",
+    "job/memory.max": "4096\n",
+    "cpu.max": "150000 100000\n",
+  };
+  assert.deepEqual(limitsWith(version2), [2, 4096]);
+  const version1 = {
+    "/proc/self/cgroup": "4:memory:/docker/a\n1:cpu,cpuacct:/docker/a\n",
+    "cpu/cpu.cfs_quota_us": "300000\n",
+    "cpu/cpu.cfs_period_us": "100000\n",
+    "memory/memory.limit_in_bytes": "8192\n",
+  };
+  assert.deepEqual(limitsWith(version1), [3, 8192]);
+  assert.deepEqual(limitsWith({ SLURM_CPUS_ON_NODE: "4", SLURM_MEM_PER_CPU: "256" }), [4, 2 ** 30]);
+  assert.deepEqual(limitsWith({ SLURM_CPUS_PER_TASK: "1", SLURM_MEM_PER_NODE: "1" }), [1, 2 ** 20]);
+});
