@@ -69,7 +69,8 @@ for (const page of ["README.md", ...howTo.sort()]) {
   // These tutorials have their own tests, which save the tutorials' files first.
   if (
     commands.length === 0 ||
-    /change_the_rules|find_a_race|run_a_large_sweep|run_an_experiment|test_your_supervision_tree/.test(page)
+    /change_the_rules|find_a_race|run_a_large_sweep|run_an_experiment|test_your_supervision_tree/
+      .test(page)
   ) continue;
   test(
     `the commands of ${page} behave as documented when run in order`,

@@ -83,7 +83,13 @@ function readSourceFile(path: string): SourceFile | undefined {
     // Git may check out the same file with other line endings on Windows.
     const text = readFileSync(path, "utf8").replaceAll("\r\n", "\n");
     const matches = [...text.matchAll(IMPORTED_PATH), ...text.matchAll(SCRIPT_URL)];
-    return { path, text, hash: hashText(text), specifiers: matches.map((match) => match[1]!), stamp };
+    return {
+      path,
+      text,
+      hash: hashText(text),
+      specifiers: matches.map((match) => match[1]!),
+      stamp,
+    };
   } catch {
     return undefined;
   }

@@ -108,7 +108,11 @@ class Sweep implements AsyncDisposable {
     this.#lastStartMs = Math.max(Date.now(), this.#lastStartMs + 1);
     const time = new Date(this.#lastStartMs);
     const policyCode = schedule.cluster.policy && setting.code?.text;
-    await using writer = await RunFolderWriter.create(root, schedule, { now: time, shard, policyCode });
+    await using writer = await RunFolderWriter.create(root, schedule, {
+      now: time,
+      shard,
+      policyCode,
+    });
     this.#folders.set(setting, writer.path);
     if (matrix?.place === 0) this.#matrixId = writer.id;
     await Promise.all([writer.source(file, setting.bytes), writer.inputs(describeInputs(setting))]);

@@ -16,10 +16,15 @@ test("shards are disjoint, complete, and balanced in total and within each setti
     assert.ok(Math.max(...sizes) - Math.min(...sizes) <= 1, String(sizes));
   };
   for (let count = 1; count <= 30; count++) {
-    const shards = Array.from({ length: count }, (_, i) => selectShard(plan, { index: i + 1, count }));
+    const shards = Array.from(
+      { length: count },
+      (_, i) => selectShard(plan, { index: i + 1, count }),
+    );
     assert.deepEqual(runsOf(shards.flat()), runsOf(plan));
     assertBalanced(shards);
-    for (const { id } of plan) assertBalanced(shards.map((shard) => shard.filter((one) => one.id === id)));
+    for (const { id } of plan) {
+      assertBalanced(shards.map((shard) => shard.filter((one) => one.id === id)));
+    }
   }
 });
 

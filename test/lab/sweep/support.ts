@@ -61,12 +61,17 @@ export async function troupe(
   let interrupt: () => void;
   // The binding keeps the callback out of the simulation.
   Reflect.set(globalThis, "onSweepRun", AsyncResource.bind(() => onRun(++runs, interrupt)));
-  const ran = await run(line.split(" "), { cwd, stopper: (stop) => interrupt = () => stop("SIGINT") });
+  const ran = await run(line.split(" "), {
+    cwd,
+    stopper: (stop) => interrupt = () => stop("SIGINT"),
+  });
   Reflect.deleteProperty(globalThis, "onSweepRun");
   return { ...ran, runs };
 }
 
-export function parseLines({ stdout }: Ran): (VerdictFile & { folder: string; summary?: Summary })[] {
+export function parseLines(
+  { stdout }: Ran,
+): (VerdictFile & { folder: string; summary?: Summary })[] {
   return stdout.split("\n").filter(Boolean).map((line) => JSON.parse(line));
 }
 

@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import { spawnSync } from "node:child_process";
+import { readFile, rm } from "node:fs/promises";
+import { join } from "node:path";
+import process from "node:process";
+import { test } from "node:test";
+import { NEEDS_BASH } from "../support/system.ts";
+import { tempDir } from "../support/temp_dir.ts";
+import { typeHere } from "./here.ts";
+import { createSandbox, typeLine } from "./shell.ts";
+import { ROOT } from "./troupe.ts";
+
+const hasParallel = String(spawnSync("parallel", ["--version"]).stdout).startsWith("GNU parallel");
+
+test("the guide's sweep can be extended, and GNU parallel's shards give the same table", {
+  skip: NEEDS_BASH || (!hasParallel && !process.env["CI"] && "GNU parallel is not installed"),
+}, async () => {
+  await using dir = await tempDir();
+  const sandbox = await createSandbox(dir.path);
+  const page = await readFile(new URL("docs/how-to/run_a_large_sweep.md", ROOT), "utf8");
+  await dir.write("sweep.yaml", /^```yaml\n([^]*?)^```$/m.exec(page)![1]!);
+  const [direct, extend, shards, combine] = page.match(/^(parallel )?npx troupe .*/gm)!;
+  const print = async (line = "", type = typeHere): Promise<string> => {
+    const { code, output, stdout } = await type(line.replace("npx ", ""), sandbox);
+    assert.equal(code, 0, `$ ${line}\n${output}`);
+    return stdout;
+  };
+  const tableOf = (stdout: string): string => /^PEERS[^]*figure/m.exec(stdout)![0];
+  const table = tableOf(await print(direct));
+  assert.ok((await print(extend)).includes(/^Reused .*/m.exec(page)![0]));
+  await rm(join(dir.path, ".troupe"), { recursive: true });
+  await print(shards, typeLine);
+  const combined = await print(combine);
+  assert.match(combined, /^Reused 12 of 12 runs\.$/m);
+  assert.equal(tableOf(combined), table);
+});

@@ -1,0 +1,132 @@
+import assert from "node:assert/strict";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { existsSync, writeFileSync } from "node:fs";
+import { readFile, realpath } from "node:fs/promises";
+import { join } from "node:path";
+import { test } from "node:test";
+import { findRun, listRuns } from "../../../src/lab/run_folder/mod.ts";
+import { run } from "../../cli/fake_io.ts";
+import { createSandbox, typeLine } from "../../docs/shell.ts";
+import { ON_DENO, PROGRAM } from "../../docs/troupe.ts";
+import { eventually } from "../../support/eventually.ts";
+import { NEEDS_BASH } from "../../support/system.ts";
+import { createProject, describeSweep, FILES, parseLines, troupe } from "./support.ts";
+
+const SWEEP = "run s.yaml --json --runs 3 --matrix params.size=1,2,3";
+const WITHOUT_THRESHOLD = { "s.yaml": FILES["s.yaml"].replace(/^expect.*/m, "") };
+
+test("threads share settings with one seed, and --bail leaves the folders of one thread", async () => {
+  await using dir = await createProject(WITHOUT_THRESHOLD);
+  const sweep = `${SWEEP},4,5 --runs 1 --bail --set params.failing=2`;
+  const parallel = await troupe(dir, `${sweep} --jobs 2`);
+  const folders = parseLines(parallel).map(({ folder }) => join(dir.path, folder)).reverse();
+  assert.deepEqual((await listRuns(dir.path)).map(({ path }) => path), folders);
+  assert.equal(await realpath(join(dir.path, ".troupe/runs/latest")), folders[0]);
+  const sequential = await troupe(dir, `${sweep} --jobs 1`);
+  assert.deepEqual([sequential.code, sequential.runs], [1, 2]);
+  assert.deepEqual(await describeSweep(dir, parallel), await describeSweep(dir, sequential));
+});
+
+test("Ctrl+C keeps the runs of later settings that finished while a worker was busy", async () => {
+  const endlessOnWorker = `import { isMainThread } from "node:worker_threads";
+    export const pause = async (run) => { while (!isMainThread) await run.sleep(1); };`;
+  await using dir = await createProject({
+    "s.yaml": WITHOUT_THRESHOLD["s.yaml"].replace("10ms", "20h"),
+    "system.mjs": endlessOnWorker +
+      FILES["system.mjs"].replace("if (size === failing)", "return pause(run); $&"),
+  });
+  const ran = await troupe(dir, `${SWEEP} --jobs 2 --no-trace`, (runs, interrupt) => {
+    if (runs === 6) interrupt();
+  });
+  assert.equal(ran.code, 130);
+  assert.deepEqual(parseLines(ran).map(({ summary }) => summary?.runs.all), [1, 3, 1]);
+  assert.match((await troupe(dir, "runs")).stdout, /sim +1 of 3 .*\n.* sim +3 .*\n.* sim +1 of 3 /);
+});
+
+test("one progress bar counts the runs of all settings", async () => {
+  await using dir = await createProject();
+  const { stderr } = await run(SWEEP.split(" "), {
+    cwd: dir.path,
+    tty: true,
+    env: { TERM: "xterm" },
+  });
+  assert.match(stderr, /\] {2}0\/9 {2}size=1 \(1 of 3\)/);
+});
+
+test("an edit of the scenario during a sweep changes neither its runs nor its copies", async () => {
+  await using dir = await createProject();
+  const { code } = await troupe(dir, `${SWEEP} --jobs 1`, () => {
+    writeFileSync(join(dir.path, "s.yaml"), "edited");
+    writeFileSync(join(dir.path, "system.mjs"), FILES["system.mjs"]);
+  });
+  assert.equal(code, 0);
+  const { path } = await findRun(dir.path, "latest");
+  assert.equal(await readFile(join(path, "s.yaml"), "utf8"), FILES["s.yaml"]);
+});
+
+test("an edit of a system's import stops the sweep, which resumes once it is undone", async () => {
+  await using dir = await createProject();
+  const sweep = `${SWEEP} --jobs 1 --no-trace`;
+  const stopped = await troupe(dir, sweep, (runs) => {
+    if (runs === 5) writeFileSync(join(dir.path, "imported.mjs"), "edited");
+  });
+  assert.deepEqual([stopped.code, stopped.runs], [3, 5]);
+  assert.match(stopped.stderr, /imported\.mjs changed during the run\. Stopping/);
+  await dir.write("imported.mjs", FILES["imported.mjs"]);
+  const resumed = await troupe(dir, `${sweep} --reuse`);
+  assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [3, 1, undefined]);
+});
+
+test("a simulation outlasts an edit of its policy, unless a new worker imports it", async () => {
+  const policy = "export default () => (globalThis.onSweepRun?.(), {});";
+  for (const [jobs, code] of [[1, 0], [2, 3]]) {
+    await using dir = await createProject({
+      "s.yaml": "scenario: s\ncluster: { peers: 1, policy: ./rules.mjs }\nuntil: 10ms\n",
+      "rules.mjs": policy,
+    });
+    const ran = await troupe(dir, `run s.yaml --runs 2 --matrix until=1s,2s --jobs ${jobs}`, () => {
+      const hasStarted = existsSync(join(dir.path, ".troupe"));
+      if (hasStarted) writeFileSync(join(dir.path, "rules.mjs"), `${policy} // edited`);
+    });
+    assert.equal(ran.code, code, ran.stderr);
+    assert.match(ran.stderr, /rules\.mjs changed during the run/);
+    assert.equal(await (await findRun(dir.path, "latest")).policyCode(), policy);
+  }
+});
+
+test("--reuse continues the sweep of a killed process", async (t) => {
+  const hangInFifthRun = `let runs = 0;
+    globalThis.onSweepRun ??= () => {
+      if (++runs === 5) Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0);
+    };`;
+  await using dir = await createProject({ "system.mjs": FILES["system.mjs"] + hangInFifthRun });
+  const sweep = `${SWEEP} --jobs 1 --no-trace`;
+  const [program, ...args] = [...PROGRAM, ...sweep.split(" ")];
+  const child = spawn(program!, args, { cwd: dir.path, stdio: "ignore" });
+  t.after(() => void child.kill("SIGKILL"));
+  await eventually("a result of the second setting", async () => {
+    const folders = await listRuns(dir.path);
+    return folders.length === 2 && (await folders[0]!.results()).length === 1;
+  });
+  child.kill("SIGKILL");
+  await once(child, "close");
+  const resumed = await troupe(dir, `${sweep} --reuse`);
+  assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [3, 1, undefined]);
+  assert.deepEqual(
+    await describeSweep(dir, resumed),
+    await describeSweep(dir, await troupe(dir, sweep)),
+  );
+});
+
+test("a result that cannot be written stops the sweep without a verdict", {
+  skip: NEEDS_BASH || (ON_DENO && "the size limit would also apply to Deno's cache"),
+}, async () => {
+  await using dir = await createProject();
+  const line = `ulimit -f 8; troupe ${SWEEP} --runs 50 --jobs 1`;
+  const { code, output } = await typeLine(line, await createSandbox(dir.path));
+  assert.equal(code, 2);
+  assert.match(output, /EFBIG.*results\.ndjson/);
+  const folders = await listRuns(dir.path);
+  assert.deepEqual(await Promise.all(folders.map((folder) => folder.verdict())), [undefined]);
+});
