@@ -205,10 +205,10 @@ export class LocalFaultCommands implements FaultCommands {
       injector: createClusterInjector(this.#cluster),
       seed,
       by: this.#held.by,
-      onCaveat: (_fault, { text }) => this.#notes.push(`The fault ${text}`),
+      onNote: (_fault, { text }) => this.#notes.push(`The fault ${text}`),
       // Pass a no-op recorder. The runner does not need to log the faults, because the cluster
       // emits its own fault events.
-      recorder: { note: () => 0 },
+      recorder: { record: () => 0 },
       now: () => time.now(),
       at: (when, fn) => time.at(when, fn),
     });

@@ -8,8 +8,8 @@ import type { PlannedFault, Schedule, Trigger } from "../scenario/schedule.ts";
 import { armTrigger, type TriggerCallback } from "./triggers.ts";
 import { randomForFiring } from "./randomness.ts";
 import { FaultRunner } from "./faults/fault_runner.ts";
-import { findOutcomeCaveats } from "./notes/outcome_caveats.ts";
-import { RunNotes } from "./notes/run_notes.ts";
+import { findOutcomeNotes } from "../notes/outcome_notes.ts";
+import { RunNotes } from "../notes/run_notes.ts";
 import type { Recorder } from "./recorder.ts";
 import type { RunOptions } from "./run_schedule.ts";
 import type { RunEnd } from "./samples.ts";
@@ -77,7 +77,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
       injector: subject,
       recorder,
       seed,
-      onCaveat: ({ planned, verb }, caveat) => this.notes.add(planned, verb, caveat),
+      onNote: ({ planned, verb }, note) => this.notes.add(planned, verb, note),
       now: () => this.now(),
       at: (time, fn) => this.at(time, fn),
     });
@@ -233,8 +233,8 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
       tookMs: performance.now() - realStartTime,
     };
     for (const fault of fired) {
-      for (const caveat of findOutcomeCaveats(fault, { schedule, result, starts: this.#starts })) {
-        this.notes.add(fault.planned, fault.verb, caveat);
+      for (const note of findOutcomeNotes(fault, { schedule, result, starts: this.#starts })) {
+        this.notes.add(fault.planned, fault.verb, note);
       }
     }
     const notes = this.notes.all;

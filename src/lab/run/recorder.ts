@@ -80,7 +80,7 @@ export class Recorder {
   }
 
   /** Records an action of the run itself at `t` milliseconds, and returns its sequence number. */
-  note<K extends keyof LabEventMap>(t: number, kind: K, data: LabEventMap[K]): number {
+  record<K extends keyof LabEventMap>(t: number, kind: K, data: LabEventMap[K]): number {
     const seq = ++this.#seq;
     if (kind === "lab.fault") {
       this.#causes.recordFault((data as LabEventMap["lab.fault"]).peers, seq);

@@ -14,7 +14,7 @@ import {
   type SampleSet,
   type Unit,
 } from "../statistics/mod.ts";
-import { mergeRunNotes } from "../statistics/run_notes.ts";
+import { mergeRunNotes } from "../notes/summary_notes.ts";
 import type { MatrixMembership, MatrixSettings, VerdictFile } from "./layout.ts";
 import { listRunsIn, type RunFolder } from "./read.ts";
 

@@ -7,8 +7,8 @@ import type { FaultTarget, SystemFaults, Undo } from "../../actors/runtime/mod.t
 import { type EndFault, haveEnded } from "../run/faults/inject.ts";
 import { listDirections } from "../run/faults/link_directions.ts";
 import type { ResolvedFault, UntimedFault } from "../run/faults/resolve_fault.ts";
-import { addCaveats, FaultError, pickFromMix, resolveFault } from "../run/faults/resolve_fault.ts";
-import { findSharedThread } from "../run/notes/target_caveats.ts";
+import { addNotes, FaultError, pickFromMix, resolveFault } from "../run/faults/resolve_fault.ts";
+import { findSharedThread } from "../notes/target_notes.ts";
 import { suggestAlternatives } from "../scenario/problem.ts";
 import { type Cuts, cutsBetween } from "../scenario/shapes.ts";
 
@@ -76,7 +76,7 @@ export function resolveSystemFault(
   const found = resolveFault(fault, pool, event, random);
   const resolved = groups === undefined ? found : limitToGroups(found);
   const isToAll = verb === "link" && [to ?? "all"].flat().includes("all");
-  return addCaveats(resolved, findSharedThread(resolved, createThreadLookup(targets), isToAll));
+  return addNotes(resolved, findSharedThread(resolved, createThreadLookup(targets), isToAll));
 }
 
 function limitToGroups(resolved: ResolvedFault): ResolvedFault {

@@ -146,7 +146,7 @@ export class SystemSubject implements Subject {
     const now = (): number => run.now();
     this.#history = new TracedHistory(
       now,
-      (data) => run.recorder.note(now(), "lab.operation", data),
+      (data) => run.recorder.record(now(), "lab.operation", data),
     );
     const recorder = this.host.simulated?.recorder;
     if (recorder) {
@@ -193,7 +193,7 @@ export class SystemSubject implements Subject {
   #traceMessage(entry: TraceEntry): void {
     const { kind, by, to, method, at, came } = entry;
     const data = { kind, from: by, to, method, text: describeEntry(entry).slice(by.length + 1) };
-    this.#run.recorder.note((came ?? at) - this.#run.start, "lab.message", data);
+    this.#run.recorder.record((came ?? at) - this.#run.start, "lab.message", data);
   }
 
   /** Calls the module's `work` function. Disposing of the result aborts `run.signal`. */

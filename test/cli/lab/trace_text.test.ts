@@ -99,9 +99,9 @@ test("a fault that fails while it is being undone is recorded only once", async 
   };
   const desk = new FaultRunner({
     injector: createClusterInjector(cluster as unknown as Cluster),
-    recorder: { note: (_t: number, kind: string) => notes.push(kind) } as unknown as Recorder,
+    recorder: { record: (_t: number, kind: string) => notes.push(kind) } as unknown as Recorder,
     seed: "1",
-    onCaveat() {},
+    onNote() {},
     now: () => 0,
     at: () => ({ [Symbol.dispose]() {} }),
   });

@@ -9,8 +9,8 @@ import { randomForFiring, roundToGrid } from "../randomness.ts";
 import { FaultError } from "./resolve_fault.ts";
 import type { FaultInjector } from "../subject.ts";
 import { lastFaultAt } from "../../results/run_result.ts";
-import type { Caveat } from "../notes/run_notes.ts";
-import { describeSkipped } from "../notes/target_caveats.ts";
+import type { NoteDraft } from "../../notes/run_notes.ts";
+import { describeSkipped } from "../../notes/target_notes.ts";
 import type { Recorder } from "../recorder.ts";
 import type { FiredFault } from "../../results/run_result.ts";
 
@@ -19,7 +19,7 @@ interface FaultRunnerOptions {
   /** Chooses targets and injects the faults. */
   readonly injector: FaultInjector;
   /** Records each fault in the event trace. */
-  readonly recorder: Pick<Recorder, "note">;
+  readonly recorder: Pick<Recorder, "record">;
   /** The seed for random targets and durations. */
   readonly seed: string;
   /**
@@ -29,7 +29,7 @@ interface FaultRunnerOptions {
    */
   readonly by?: HeldDown["by"];
   /** Called for each way in which a fault differs from what was planned. */
-  onCaveat(fault: FiredFault, caveat: Caveat): void;
+  onNote(fault: FiredFault, note: NoteDraft): void;
   /** Returns the current time. */
   now(): number;
   /** Calls `fn` at `time`. Dispose of the result to cancel the call. */
@@ -109,16 +109,16 @@ export class FaultRunner implements HeldDown {
     let ending: Promise<EndFault | undefined>;
     try {
       const random = randomForFiring(seed, fault.id, count);
-      const { caveats = [], ...resolved } = injector.resolve(fault, event, random);
+      const { notes = [], ...resolved } = injector.resolve(fault, event, random);
       Object.assign(fired, resolved);
-      for (const caveat of caveats) this.#options.onCaveat(fired, caveat);
+      for (const note of notes) this.#options.onNote(fired, note);
       // The scenario itself states that a permanently crashed target is down.
       const missed = resolved.skipped?.filter((peer) => !this.dead.has(peer)) ?? [];
-      if (missed.length > 0) this.#options.onCaveat(fired, describeSkipped(missed));
-      recorder.note(at, "lab.fault", { ...fired });
+      if (missed.length > 0) this.#options.onNote(fired, describeSkipped(missed));
+      recorder.record(at, "lab.fault", { ...fired });
       ending = injector.inject({ ...resolved, signal: undoing.signal }, this);
     } catch (error) {
-      recorder.note(at, "lab.fault", { ...fired });
+      recorder.record(at, "lab.fault", { ...fired });
       ending = Promise.reject(error);
     }
     const lasting: ActiveFault = { fired, ending, undoing };
@@ -162,7 +162,7 @@ export class FaultRunner implements HeldDown {
 
   #recordEnd(fired: Writable<FiredFault>, time: number): void {
     fired.undoneAt = time;
-    this.#options.recorder.note(time, "lab.undone", { id: fired.id });
+    this.#options.recorder.record(time, "lab.undone", { id: fired.id });
   }
 
   /**
@@ -181,7 +181,7 @@ export class FaultRunner implements HeldDown {
     // If a fault is undone before its injection finishes, the same error arrives here twice.
     if (fired.failed !== undefined) return;
     fired.failed = toError(error).message;
-    this.#options.recorder.note(this.#options.now(), "lab.failed", {
+    this.#options.recorder.record(this.#options.now(), "lab.failed", {
       id: fired.id,
       why: fired.failed,
     });

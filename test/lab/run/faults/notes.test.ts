@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { injectFault } from "../../../../src/cli/faults/actions.ts";
 import { LocalFaultCommands } from "../../../../src/cli/faults/fault_commands.ts";
 import { scenario, summarise } from "../../../../src/lab.ts";
-import { findIdleRates } from "../../../../src/lab/run/notes/target_caveats.ts";
+import { findIdleRates } from "../../../../src/lab/notes/target_notes.ts";
 import { costly } from "../../../support/costly.ts";
 import { NEIGHBORS, play } from "./support.ts";
 
@@ -188,8 +188,8 @@ costly.test("the `fault` command reports a rate above that of the line", async (
 });
 
 test("findIdleRates() reports that `down` ignores other machines", () => {
-  const [caveat] = findIdleRates({ down: 1 }, [{ up: Infinity, down: Infinity }], true);
-  assert.match(caveat!.text, /other machines/);
+  const [note] = findIdleRates({ down: 1 }, [{ up: Infinity, down: Infinity }], true);
+  assert.match(note!.text, /other machines/);
 });
 
 test("concurrent requests by name and by ID count as one download", async () => {

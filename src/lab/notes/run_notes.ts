@@ -1,9 +1,10 @@
 // Collects the notes of a run, which report faults and actions that did not do what they state.
 
-import type { RunNote } from "../../results/run_result.ts";
+import { pluralize } from "../../actors/util/text.ts";
+import type { RunNote } from "../results/run_result.ts";
 
 /** A note that lacks its subject. `text` continues a sentence, and ends with a remedy. */
-export interface Caveat {
+export interface NoteDraft {
   readonly kind: string;
   readonly text: string;
 }
@@ -17,10 +18,15 @@ export class RunNotes {
   }
 
   /** Adds a note about the planned fault or action `id`, whose `do` key is `verb`. */
-  add(id: string, verb: string, { kind, text }: Caveat): void {
+  add(id: string, verb: string, { kind, text }: NoteDraft): void {
     const topic = `${id} ${kind}`;
     if (this.#notes.has(topic)) return;
     const word = verb.replace(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
     this.#notes.set(topic, { topic, message: `${id} (${word}) ${text}` });
   }
+}
+
+/** Returns the beginning of a note, such as `In 3 of 20 runs`. */
+export function inRuns(count: number, total: number): string {
+  return `In ${count} of ${pluralize(total, "run")}`;
 }

@@ -1,9 +1,9 @@
 // Finds the faults of a finished run whose effect or duration differed from the scenario's text.
 
-import { timersOf } from "../../../distributed/election/mod.ts";
-import type { FiredFault, RunResult } from "../../results/run_result.ts";
-import type { Schedule } from "../../scenario/schedule.ts";
-import type { Caveat } from "./run_notes.ts";
+import { timersOf } from "../../distributed/election/mod.ts";
+import type { FiredFault, RunResult } from "../results/run_result.ts";
+import type { Schedule } from "../scenario/schedule.ts";
+import type { NoteDraft } from "./run_notes.ts";
 
 /** A finished run. */
 interface Outcome {
@@ -25,7 +25,7 @@ const LIMITED_MEASUREMENTS: ReadonlyMap<string, string> = new Map([
   ["downloads", "download.time"],
 ]);
 
-export function* findOutcomeCaveats(fault: FiredFault, outcome: Outcome): Iterable<Caveat> {
+export function* findOutcomeNotes(fault: FiredFault, outcome: Outcome): Iterable<NoteDraft> {
   if (fault.failed !== undefined) return;
   if (fault.verb === "crash") yield* findLateRestart(fault, outcome);
   if (fault.verb === "clock") yield* findClockReset(fault, outcome);
@@ -47,7 +47,7 @@ function listRestarts(
   });
 }
 
-function* findLateRestart(fault: FiredFault, outcome: Outcome): Iterable<Caveat> {
+function* findLateRestart(fault: FiredFault, outcome: Outcome): Iterable<NoteDraft> {
   const { id, at, undoneAt } = fault;
   if (undoneAt === undefined || outcome.result.undone.includes(id)) return;
   for (const [peer, time] of listRestarts(fault, outcome)) {
@@ -59,7 +59,7 @@ function* findLateRestart(fault: FiredFault, outcome: Outcome): Iterable<Caveat>
   }
 }
 
-function* findClockReset(fault: FiredFault, outcome: Outcome): Iterable<Caveat> {
+function* findClockReset(fault: FiredFault, outcome: Outcome): Iterable<NoteDraft> {
   const { undoneAt = Infinity, with: { rate = 1, jump = 0 } } = fault;
   if (rate === 1 && jump === 0) return;
   for (const [peer, time] of listRestarts(fault, outcome)) {
@@ -71,7 +71,7 @@ function* findClockReset(fault: FiredFault, outcome: Outcome): Iterable<Caveat> 
 }
 
 /** A simulated peer is busy after each event, so a short delay is over before the next heartbeat. */
-function* findIdleSlowdown(fault: FiredFault, { schedule, result }: Outcome): Iterable<Caveat> {
+function* findIdleSlowdown(fault: FiredFault, { schedule, result }: Outcome): Iterable<NoteDraft> {
   const isShort = Number(fault.with["ms"]) < timersOf(schedule.cluster).heartbeat;
   if (result.mode !== "sim" || !isShort) return;
   const text = "did not delay events that reached an idle peer, because a simulated peer is " +
@@ -80,7 +80,10 @@ function* findIdleSlowdown(fault: FiredFault, { schedule, result }: Outcome): It
 }
 
 /** A reordered message is late by one latency, which is tiny by default. */
-function* findIdleReordering(fault: FiredFault, { schedule, result }: Outcome): Iterable<Caveat> {
+function* findIdleReordering(
+  fault: FiredFault,
+  { schedule, result }: Outcome,
+): Iterable<NoteDraft> {
   if (!fault.with["reordering"] || schedule.cluster.latency !== undefined) return;
   if (result.fired.some(({ with: { delay, jitter } }) => delay || jitter)) return;
   const text = "could reorder only messages that were sent at almost the same time. " +
@@ -89,7 +92,7 @@ function* findIdleReordering(fault: FiredFault, { schedule, result }: Outcome): 
 }
 
 /** Finds a `bandwidth` fault that was probably meant as a permanent line. */
-function* findRemovedLine(fault: FiredFault, { schedule, result }: Outcome): Iterable<Caveat> {
+function* findRemovedLine(fault: FiredFault, { schedule, result }: Outcome): Iterable<NoteDraft> {
   if (fault.for !== undefined) return;
   const remedy = "Use cluster.lines for a line that lasts.";
   if (result.undone.includes(fault.id)) {
@@ -109,7 +112,10 @@ function* findRemovedLine(fault: FiredFault, { schedule, result }: Outcome): Ite
 }
 
 /** Finds a time limit that did not start before `until`, and that an earlier duration exceeded. */
-function* findSuspendedLimits(fault: FiredFault, { schedule, result }: Outcome): Iterable<Caveat> {
+function* findSuspendedLimits(
+  fault: FiredFault,
+  { schedule, result }: Outcome,
+): Iterable<NoteDraft> {
   if (!result.undone.includes(fault.id) || (fault.for !== undefined && fault.at >= SETUP_MS)) {
     return;
   }

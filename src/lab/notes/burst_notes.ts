@@ -10,7 +10,7 @@ import type { ClusterPlan } from "../scenario/schedule.ts";
 const MIN_BURST_FRACTION = 0.25;
 
 /** Returns a note for the summary if bursts carried a large part of the bytes, or else nothing. */
-export function noteBursts(
+export function collectBurstNotes(
   results: readonly RunResult[],
   { limits = {}, files }: ClusterPlan = {},
 ): string[] {

@@ -1,18 +1,15 @@
 // Finds the reasons why a fault that is about to be injected will affect less than it states.
 
-import { formatBytes } from "../../../actors/util/units.ts";
-import type { LineRates } from "../../../p2p/cluster/faults/lines.ts";
-import type { Span } from "../../scenario/schedule.ts";
-import type { Cuts } from "../../scenario/shapes.ts";
-import type { ResolvedFault, Selection } from "../faults/resolve_fault.ts";
-import type { Caveat } from "./run_notes.ts";
-
-/** The selectors that choose at random among the peers that earlier entries have left. */
-const RANDOM_WORDS = ["one", "follower", "minority", "majority", "minority-third"];
+import { formatBytes } from "../../actors/util/units.ts";
+import type { LineRates } from "../../p2p/cluster/faults/lines.ts";
+import type { Span } from "../scenario/schedule.ts";
+import type { Cuts } from "../scenario/shapes.ts";
+import type { ResolvedFault, Selection } from "../run/faults/resolve_fault.ts";
+import type { NoteDraft } from "./run_notes.ts";
 
 /** Finds a random choice that a later entry of the same list names again. */
-export function* findRepeatedTarget(selections: readonly Selection[]): Iterable<Caveat> {
-  for (const first of selections.filter(({ word }) => RANDOM_WORDS.includes(word))) {
+export function* findRepeatedTarget(selections: readonly Selection[]): Iterable<NoteDraft> {
+  for (const first of selections.filter(({ by }) => by === "chance")) {
     const again = selections.find((other) => other !== first && other.id === first.id);
     if (again === undefined) continue;
     const text = `selected ${first.id} both as "${first.word}" and as "${again.word}". ` +
@@ -22,14 +19,13 @@ export function* findRepeatedTarget(selections: readonly Selection[]): Iterable<
 }
 
 /** Finds a peer in two groups, unless both groups name it in the same way to make it a bridge. */
-export function* findOverlap(groups: readonly (readonly Selection[])[]): Iterable<Caveat> {
-  const isLiteral = ({ word, id }: Selection): boolean => word === id || /^(peer-)?\d/.test(word);
+export function* findOverlap(groups: readonly (readonly Selection[])[]): Iterable<NoteDraft> {
   for (const [i, group] of groups.entries()) {
     for (const id of new Set(group.map(({ id }) => id))) {
       const earlier = groups.slice(0, i).flat().filter((other) => other.id === id);
       const own = group.filter((other) => other.id === id);
       const isBridge = earlier.some((a) =>
-        own.some((b) => a.word === b.word || isLiteral(a) && isLiteral(b))
+        own.some((b) => a.word === b.word || a.by === "name" && b.by === "name")
       );
       if (earlier.length === 0 || isBridge) continue;
       const text = `put ${id} into two groups, as "${earlier[0]!.word}" and as ` +
@@ -44,7 +40,7 @@ export function* findOverlap(groups: readonly (readonly Selection[])[]): Iterabl
 export function* findSendersInRest(
   senders: readonly string[],
   receivers: readonly Selection[],
-): Iterable<Caveat> {
+): Iterable<NoteDraft> {
   if (senders.length < 2) return;
   if (!receivers.some(({ word, id }) => word === "rest" && senders.includes(id))) return;
   const text = 'also affected the links between its senders, because "to: rest" includes them. ' +
@@ -52,7 +48,7 @@ export function* findSendersInRest(
   yield { kind: "rest", text };
 }
 
-export function describeSkipped([first, ...others]: readonly string[]): Caveat {
+export function describeSkipped([first, ...others]: readonly string[]): NoteDraft {
   const targets = others.length === 0
     ? `${first}, which was`
     : `${first} and ${others.length} more, which were`;
@@ -70,7 +66,7 @@ export function* findSharedThread(
   { verb, peers, with: { cuts, to } }: ResolvedFault,
   threadOf: (name: string) => string,
   isToAll: boolean,
-): Iterable<Caveat> {
+): Iterable<NoteDraft> {
   const links = verb === "link" ? peers.map((from) => [from, to]) : cuts ?? [];
   for (const [from, receivers] of links as Cuts) {
     if (isToAll && receivers.some((name) => threadOf(name) !== threadOf(from))) continue;
@@ -91,7 +87,7 @@ export function* findIdleRates(
   details: ResolvedFault["with"],
   lines: readonly LineRates[],
   hasOtherMachines: boolean,
-): Iterable<Caveat> {
+): Iterable<NoteDraft> {
   for (const direction of ["up", "down"] as const) {
     const rate = details[direction] as Span | undefined;
     const fastest = Math.max(...lines.map((line) => line[direction]));

@@ -3,12 +3,13 @@
 import type { RunResult } from "../results/run_result.ts";
 import type { ClusterPlan } from "../scenario/schedule.ts";
 import { timersOf } from "../../distributed/election/mod.ts";
+import { inRuns } from "./run_notes.ts";
 
 /** The lag from which a system's run gets a warning. Its timeouts are unknown. */
 const SYSTEM_LAG_LIMIT_MS = 25;
 
 /** Returns a note about ignored options, and a note about an overloaded machine. */
-export function collectLiveCaveats(
+export function collectLiveNotes(
   results: readonly RunResult[],
   cluster: ClusterPlan | undefined,
 ): string[] {
@@ -28,5 +29,5 @@ export function collectLiveCaveats(
       "This machine may be overloaded, which distorts the measured times."
     : `an event loop was delayed by more than ${limit} ms (a quarter of the shortest timeout). ` +
       "Load on this machine may have affected the elections.";
-  return [...notes, `In ${late.length} of ${results.length} runs, ${warning}`];
+  return [...notes, `${inRuns(late.length, results.length)}, ${warning}`];
 }

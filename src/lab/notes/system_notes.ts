@@ -3,16 +3,16 @@
 import { pluralize, printable } from "../../actors/util/text.ts";
 import { formatDuration } from "../../actors/util/units.ts";
 import type { FiredFault, RunResult } from "../results/run_result.ts";
+import { inRuns } from "./run_notes.ts";
 
 /** Returns no notes for runs of the built-in cluster. */
-export function collectSystemCaveats(results: readonly RunResult[]): string[] {
-  const inRuns = ({ length }: readonly unknown[]): string =>
-    `In ${length} of ${pluralize(results.length, "run")}`;
+export function collectSystemNotes(results: readonly RunResult[]): string[] {
   const notes: string[] = [];
   const letters = results.flatMap(({ stats }) => stats.system?.deadLetters ?? []);
   if (letters.length > 0) {
     const messages = pluralize(letters.reduce((sum, { count }) => sum + count, 0), "message");
-    notes.push(`${inRuns(letters)}, ${messages} reached no actor, such as ${letters[0]!.example}.`);
+    const where = inRuns(letters.length, results.length);
+    notes.push(`${where}, ${messages} reached no actor, such as ${letters[0]!.example}.`);
   }
   for (
     const [metric, verb] of [["several-leaders", "claimed to lead"], ["split-brain", "served"]]
@@ -23,8 +23,9 @@ export function collectSystemCaveats(results: readonly RunResult[]): string[] {
     });
     if (times.length === 0) continue;
     const mean = formatDuration(times.reduce((sum, ms) => sum + ms) / times.length);
+    const where = inRuns(times.length, results.length);
     notes.push(
-      `${inRuns(times)}, several members ${verb} at once, for ${mean} on average (${metric}).`,
+      `${where}, several members ${verb} at once, for ${mean} on average (${metric}).`,
     );
   }
   return [...notes, ...noteUnmatchedMethods(results)];

@@ -1,22 +1,22 @@
 // Describes workload actions that did less than the scenario states.
 
-import { pluralize } from "../../../actors/util/text.ts";
-import type { PlannedWork } from "../../scenario/schedule.ts";
-import type { Caveat } from "./run_notes.ts";
+import { pluralize } from "../../actors/util/text.ts";
+import type { PlannedWork } from "../scenario/schedule.ts";
+import type { NoteDraft } from "./run_notes.ts";
 
-export const NEVER_FIRED: Caveat = {
+export const NEVER_FIRED: NoteDraft = {
   kind: "never-fired",
   text: 'never ran, because its trigger did not fire. Change the trigger, or set a later "until".',
 };
 
-export function describeTooFewPeers(found: number, wanted: number): Caveat {
+export function describeTooFewPeers(found: number, wanted: number): NoteDraft {
   const peers = found === 0 ? "no peer" : `only ${found} of ${pluralize(wanted, "peer")}`;
   return { kind: "too-few-peers", text: `found ${peers} to run on. Select more peers with "who".` };
 }
 
 /** Describes a download or a removal that found nothing to do on `peer`. */
-export function describeIdleWork({ work, with: details }: PlannedWork, peer: string): Caveat {
-  const idle = (reason: string): Caveat => ({
+export function describeIdleWork({ work, with: details }: PlannedWork, peer: string): NoteDraft {
+  const idle = (reason: string): NoteDraft => ({
     kind: "idle",
     text: `did nothing on ${peer}, ${reason}`,
   });
