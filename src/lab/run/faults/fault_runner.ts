@@ -6,6 +6,7 @@ import { toError } from "../../../actors/mod.ts";
 import type { PlannedFault } from "../../scenario/schedule.ts";
 import type { EndFault, HeldDown } from "./inject.ts";
 import { randomForFiring, roundToGrid } from "../randomness.ts";
+import { addRandomRates } from "./random_rates.ts";
 import { FaultError } from "./resolve_fault.ts";
 import type { FaultInjector } from "../subject.ts";
 import { lastFaultAt } from "../../results/run_result.ts";
@@ -109,7 +110,8 @@ export class FaultRunner implements HeldDown {
     let ending: Promise<EndFault | undefined>;
     try {
       const random = randomForFiring(seed, fault.id, count);
-      const { notes = [], ...resolved } = injector.resolve(fault, event, random);
+      const found = injector.resolve(fault, event, random);
+      const { notes = [], ...resolved } = addRandomRates(found, seed, id);
       Object.assign(fired, resolved);
       for (const note of notes) this.#options.onNote(fired, note);
       // The scenario itself states that a permanently crashed target is down.

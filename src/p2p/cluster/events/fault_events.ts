@@ -55,6 +55,8 @@ export interface LabEventMap {
     readonly skipped?: readonly string[];
     /** The fault's parameters, with all random choices resolved. */
     readonly with: Readonly<Record<string, unknown>>;
+    /** The random rates that each target got from the ranges in `with`, in bytes per second. */
+    readonly rates?: Readonly<Record<string, { readonly up?: number; readonly down?: number }>>;
     /** The planned duration, in milliseconds. */
     readonly for?: number;
   };
