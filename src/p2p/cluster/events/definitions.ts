@@ -177,7 +177,7 @@ export const EVENT_GROUPS: Readonly<Record<Group, Readonly<Record<string, EventD
     "fault.timers": {"fields":{"id":"number","peers":"list","peer":"peer","by":"text","how":"text"},"when":"A fault makes the election timers of peers expire at the same time, or far apart."},
   },
   "The lab": {
-    "lab.fault": {"fields":{"id":"text","planned":"text","verb":"text","peers":"list","skipped":"list","with":"object","for":"number"},"when":"A scenario injected a fault. `peers` lists its targets, and `skipped` those that were down."},
+    "lab.fault": {"fields":{"id":"text","planned":"text","verb":"text","peers":"list","skipped":"list","with":"object","rates":"object","for":"number"},"when":"A scenario injected a fault. `peers` lists its targets, and `skipped` those that were down."},
     "lab.undone": {"fields":{"id":"text"},"when":"A scenario undid the fault `id`, or a restart or crash ended that fault."},
     "lab.failed": {"fields":{"id":"text","why":"text"},"when":"A scenario could not inject the fault `id`."},
     "lab.operation": {"fields":{"client":"text","call":"text","begin":"number","outcome":"text","result":"text"},"when":"An operation in the history of a scenario with `system` ended. `begin` is its start time. `outcome` is `ok`, `error`, or `pending` if the run ended first. `result` is the reply or the error."},
