@@ -136,7 +136,11 @@ function fingerprint({ fired, stats, ms }: RunResult, original: RunResult): stri
     failed: fault.failed !== undefined,
   }));
   // Runs of earlier releases have no results by peer.
-  const comparable = { ...stats, peers: original.stats.peers && stats.peers };
+  const comparable = {
+    ...stats,
+    peers: original.stats.peers && stats.peers,
+    traffic: original.stats.traffic && stats.traffic,
+  };
   const figures = original.stats.samples === undefined ? [stats.epochs, stats.system] : comparable;
   return JSON.stringify([faults, figures, ms]);
 }
