@@ -45,6 +45,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
   readonly #onAbort = (): void => this.#aborted.abort(this.#options.signal?.reason);
   #undone: readonly string[] = [];
   #healedAt: number | undefined;
+  #endedAt: number | undefined;
 
   /** Starts the run's clock. Disposes of `subject` if that fails. */
   static async begin<S extends Subject>(
@@ -100,9 +101,10 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
     return this.#undone;
   }
 
-  /** Returns the current time as the end of the run, with the time of {@linkcode heal}. */
+  /** Ends the measured time, so that the evaluation does not count towards the run's duration. */
   end(): RunEnd {
-    return { at: this.now(), healedAt: this.#healedAt };
+    this.#endedAt ??= this.now();
+    return { at: this.#endedAt, healedAt: this.#healedAt };
   }
 
   /** Returns the milliseconds since the start of the run. */
@@ -229,7 +231,7 @@ export class Experiment<S extends Subject = Subject> implements AsyncDisposable 
       stats,
       undone: this.#undone,
       ...(this.#healedAt !== undefined && { healedAt: this.#healedAt }),
-      ms: this.now(),
+      ms: this.end().at,
       tookMs: performance.now() - realStartTime,
     };
     for (const fault of fired) {

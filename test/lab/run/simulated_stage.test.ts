@@ -13,12 +13,14 @@ test("a simulated stage notices damage to one of two downloads that share their 
   const { name, content } = files.get("peer-1-1.bin")!;
   const second = await cluster.peer(2).download(name);
   const third = await cluster.peer(3).download(name);
-  assert.ok(await stage.holds("peer-2", second.path, content));
-  assert.ok(await stage.holds("peer-3", third.path, content));
+  const holds = async (...args: Parameters<typeof stage.prepareCheck>) =>
+    (await stage.prepareCheck(...args))();
+  assert.ok(await holds("peer-2", second.path, content));
+  assert.ok(await holds("peer-3", third.path, content));
 
   cluster.disk(3).decay(third.path, 70_001);
-  assert.ok(!await stage.holds("peer-3", third.path, content));
-  assert.ok(await stage.holds("peer-2", second.path, content));
-  assert.ok(!await stage.holds("peer-2", second.path, files.get("peer-3-1.bin")!.content));
-  assert.ok(!await stage.holds("peer-2", `${second.path}.missing`, content));
+  assert.ok(!await holds("peer-3", third.path, content));
+  assert.ok(await holds("peer-2", second.path, content));
+  assert.ok(!await holds("peer-2", second.path, files.get("peer-3-1.bin")!.content));
+  assert.ok(!await holds("peer-2", `${second.path}.missing`, content));
 });

@@ -4,6 +4,7 @@ import { toError } from "../../../actors/mod.ts";
 import type { Cluster, PeerHandle } from "../../../p2p/cluster/mod.ts";
 import type { SeenDownload } from "../../results/observations.ts";
 import type { Writable } from "../faults/fired_faults.ts";
+import type { FileCheck } from "./stage.ts";
 
 /** Who has requested a download: a workload action, or a scenario program through `c.cluster`. */
 type Origin = "workload" | "program";
@@ -15,6 +16,7 @@ export class DownloadLog {
   readonly #running = new Map<SeenDownload, Origin>();
   /** The latest request that fetched each file, by peer ID and path. */
   readonly #counted = new Map<string, Writable<SeenDownload>>();
+  readonly #checks = new Map<SeenDownload, FileCheck>();
 
   /** @param now returns the milliseconds since the start of the run */
   constructor(now: () => number) {
@@ -23,6 +25,21 @@ export class DownloadLog {
 
   get all(): readonly SeenDownload[] {
     return this.#all;
+  }
+
+  /** Sets the check of a completed download's content, which {@linkcode verify} runs. */
+  addCheck(seen: SeenDownload, check: FileCheck): void {
+    this.#checks.set(seen, check);
+  }
+
+  /** Returns the downloads as they are now, with the results of their checks. */
+  async verify(): Promise<readonly SeenDownload[]> {
+    const downloads = this.#all.map((seen) => ({ ...seen }));
+    const checks = this.#all.map((seen) => this.#checks.get(seen));
+    for (const [i, check] of checks.entries()) {
+      if (check !== undefined) downloads[i]!.intact = await check();
+    }
+    return downloads;
   }
 
   /** Returns whether `peer` has finished a download of the file `name`, or of a folder with it. */

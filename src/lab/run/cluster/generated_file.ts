@@ -42,6 +42,15 @@ export class GeneratedFile implements GeneratedContent {
     return bytes;
   }
 
+  /** Generates the contents in parts of at most `partBytes`. */
+  *parts(partBytes: number): Iterable<Uint8Array> {
+    for (let position = 0; position < this.length; position += partBytes) {
+      const part = new Uint8Array(Math.min(partBytes, this.length - position));
+      this.read(part, position);
+      yield part;
+    }
+  }
+
   /** Returns whether `parts`, one after the other, are exactly the contents of this file. */
   async equals(parts: AsyncIterable<Uint8Array> | Iterable<Uint8Array>): Promise<boolean> {
     let position = 0;
