@@ -22,10 +22,17 @@ export function describeRefusals(
   requester: string,
   since: number,
 ): string {
+  const holders = listRefusingHolders(journal, requester, since).join(", ");
+  return holders === "" ? "" : `; the policy's chooseUpload() refused ${requester} at ${holders}`;
+}
+
+export function listRefusingHolders(
+  journal: readonly TraceLine[],
+  requester: string,
+  since: number,
+): string[] {
   const refusals = journal.filter(({ kind, t, data }) =>
     kind === "policy.refused" && t >= since && data?.["requester"] === requester
   );
-  if (refusals.length === 0) return "";
-  const holders = [...new Set(refusals.map(({ peer }) => peer))].join(", ");
-  return `; the policy's chooseUpload() refused ${requester} at ${holders}`;
+  return [...new Set(refusals.map(({ peer }) => peer!))];
 }

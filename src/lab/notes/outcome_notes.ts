@@ -1,7 +1,7 @@
 // Finds the faults of a finished run whose effect or duration differed from the scenario's text.
 
 import { timersOf } from "../../distributed/election/mod.ts";
-import type { FiredFault, RunResult } from "../results/run_result.ts";
+import type { Failover, FiredFault, RunResult } from "../results/run_result.ts";
 import type { Schedule } from "../scenario/schedule.ts";
 import type { NoteDraft } from "./run_notes.ts";
 
@@ -33,6 +33,7 @@ export function* findOutcomeNotes(fault: FiredFault, outcome: Outcome): Iterable
   if (fault.verb === "slow") yield* findIdleSlowdown(fault, outcome);
   if (fault.verb === "link") yield* findIdleReordering(fault, outcome);
   if (fault.verb === "bandwidth") yield* findRemovedLine(fault, outcome);
+  if (fault.verb === "campaign") yield* findCountedHandover(fault, outcome);
   yield* findSuspendedLimits(fault, outcome);
 }
 
@@ -89,6 +90,19 @@ function* findIdleReordering(
   const text = "could reorder only messages that were sent at almost the same time. " +
     'Add a "delay" that is longer than the time between two messages.';
   yield { kind: "idle-reordering", text };
+}
+
+/** A handover is much shorter than other failovers. If there are no others, it is the experiment. */
+function* findCountedHandover(fault: FiredFault, { result }: Outcome): Iterable<NoteDraft> {
+  const { fired, stats: { failovers, samples } } = result;
+  const findHandover = ({ verb, at, with: { win } }: FiredFault): Failover | undefined =>
+    verb === "campaign" && win === true ? failovers.find((one) => one.at === at) : undefined;
+  const handover = findHandover(fault);
+  const count = failovers.length + (samples?.["failover"]?.unfinished.length ?? 0);
+  if (handover === undefined || fired.filter(findHandover).length >= count) return;
+  const text = `counts as a failover of ${Math.round(handover.all)} ms, beside the failovers of ` +
+    "other faults. To choose the tracker before time 0, set cluster.tracker instead.";
+  yield { kind: "counted-handover", text };
 }
 
 /** Finds a `bandwidth` fault that was probably meant as a permanent line. */

@@ -17,7 +17,7 @@ export class RunNotes {
     return [...this.#notes.values()];
   }
 
-  /** Adds a note about the planned fault or action `id`, whose `do` key is `verb`. */
+  /** Adds a note about the planned fault or action `id`, whose `do` key is `verb`, or a setting. */
   add(id: string, verb: string, { kind, text }: NoteDraft): void {
     const topic = `${id} ${kind}`;
     if (this.#notes.has(topic)) return;

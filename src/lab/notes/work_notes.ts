@@ -24,8 +24,8 @@ export function describeIdleWork({ work, with: details }: PlannedWork, peer: str
   if (details?.["file"] === undefined) {
     return idle("which had no file left to download. Add files with cluster.files.");
   }
-  return idle(
-    'which already had the file or was downloading it. Change "who", or use "arrivals" to start ' +
-      "each peer once.",
-  );
+  const remedy = details["arrivals"] === undefined
+    ? 'Change "who", or use "arrivals" to start each peer once.'
+    : 'Give each download action its own peers with "who", and trigger it only once.';
+  return idle(`which already had the file or was downloading it. ${remedy}`);
 }

@@ -182,6 +182,8 @@ function withPeers(schedule: Schedule, count: number): Schedule | undefined {
     const number = /^(?:peer-)?(\d+)$/.exec(peer)?.[1];
     return number === undefined || Number(number) <= count;
   };
+  const { tracker } = schedule.cluster;
+  if (tracker !== undefined && !isRemaining(String(tracker))) return undefined;
   const left = (who: Who): Who => typeof who === "string" ? who : who.filter(isRemaining);
   const faults = schedule.faults.flatMap((fault): PlannedFault[] => {
     const who = fault.who === undefined ? undefined : left(fault.who);
@@ -228,6 +230,7 @@ function* plainerCluster(schedule: Schedule): Iterable<Simplification<Schedule>>
   if (cluster.files !== undefined && schedule.work.length === 0) {
     yield { what: "no files", item: without("files") };
   }
+  if (cluster.tracker !== undefined) yield { what: "any tracker", item: without("tracker") };
   if (cluster.lines !== undefined) yield { what: "no lines", item: without("lines") };
   if (cluster.latency !== undefined) yield { what: "default latency", item: without("latency") };
   if (cluster.downDetector) yield { what: "no down detector", item: without("downDetector") };

@@ -31,6 +31,14 @@ function parseGroup(group: string): { readonly isNegated: boolean; readonly term
   return { isNegated: list !== group, terms: list.split("+").map((term) => term.trim()) };
 }
 
+/** Returns the peers and IDs that the group in `name` includes. A negated group includes none. */
+export function listIncludedTerms(name: string): readonly string[] {
+  const { group } = splitGroup(name);
+  if (group === undefined) return [];
+  const { isNegated, terms } = parseGroup(group);
+  return isNegated ? [] : terms;
+}
+
 /** Returns a term of `group` that is neither one of `ids`, a peer nor an ascending range. */
 function findUnknownTerm(group: string, ids: readonly string[]): string | undefined {
   return parseGroup(group).terms.find((term) => {

@@ -11,6 +11,8 @@ type Origin = "workload" | "program";
 
 /** The requested downloads of a run, and their outcomes so far. */
 export class DownloadLog {
+  /** Whether a program has requested a folder, whose small files travel in bundles. */
+  hasRequestedFolder = false;
   readonly #now: () => number;
   readonly #all: Writable<SeenDownload>[] = [];
   readonly #running = new Map<SeenDownload, Origin>();
@@ -135,12 +137,14 @@ export class DownloadLog {
         ({ size, path, already }) => ({ bytes: size, path, ...(already && { already }) }),
       );
     };
-    handle.downloadFolder = (folder, options) =>
-      attempt(folder, () => downloadFolder(folder, options), (result) => {
+    handle.downloadFolder = (folder, options) => {
+      this.hasRequestedFolder = true;
+      return attempt(folder, () => downloadFolder(folder, options), (result) => {
         const { files, bytes, failed: [failure] } = result;
         if (failure !== undefined) return { failed: failure.why };
         return { folder: true, bytes, ...(files === 0 && { already: true }) };
       });
+    };
     return handle;
   }
 }

@@ -36,12 +36,6 @@ export class GeneratedFile implements GeneratedContent {
     }
   }
 
-  toBytes(): Uint8Array {
-    const bytes = new Uint8Array(this.length);
-    this.read(bytes, 0);
-    return bytes;
-  }
-
   /** Generates the contents in parts of at most `partBytes`. */
   *parts(partBytes: number): Iterable<Uint8Array> {
     for (let position = 0; position < this.length; position += partBytes) {

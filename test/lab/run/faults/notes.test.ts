@@ -12,6 +12,15 @@ const work = (action: string): string => `${PAIR}\nwork: [{ ${action} }]`;
 const DOWNLOAD = work("at: 100ms, do: download, who: 2");
 const line = (rate: string): string => `at: 0s, do: bandwidth, who: all, up: ${rate}`;
 
+const TWO_SEARCHES = work(
+  "id: a, at: 0s, do: search, who: 2 }, { id: b, at: 1s, do: search, who: all",
+);
+const waves = (second: string): string =>
+  work(
+    `id: a, at: 0s, do: download, who: 2 }, { at: 1s, do: download, file: peer-1-1.bin, ${second}`,
+  );
+const HANDOVER = "at: 100ms, do: campaign, who: follower, win: true";
+
 type Case = readonly [title: string, faults: string[], more: string];
 
 const NOTED: readonly (readonly [...Case, note: RegExp])[] = [
@@ -127,9 +136,46 @@ const NOTED: readonly (readonly [...Case, note: RegExp])[] = [
   ],
   ["an action without peers", [], work("at: 0s, do: refresh, who: crashed"), /found no peer/],
   ["an action that never ran", [], work("when: { event: win }, do: refresh"), /never ran/],
+  ["a second wave of the same peers", [], waves("arrivals: { within: 1ms }"), /its own peers/],
+  [
+    "a group with the samples of two actions",
+    [],
+    `${TWO_SEARCHES}\nmeasure: [search.time(a).mean]`,
+    /^a \(search\) shares peer-2 with b, so search.time\(a\).mean includes both/,
+  ],
+  [
+    "a handover among failovers",
+    [HANDOVER, "at: 1s, do: crash, who: tracker"],
+    "cluster: { peers: 3 }",
+    /^f1 \(campaign\) counts as a failover of \d+ ms.*cluster\.tracker/,
+  ],
+  [
+    "requests that the holder never sends",
+    ["at: 0s, do: link, who: 1, only: [chunk], loss: 100%"],
+    DOWNLOAD,
+    /^f1 \(link\) matched no message/,
+  ],
+  [
+    "requests that follow the fault",
+    ["at: 0s, do: link, who: 2, only: [chunk], loss: 100%, for: 50ms"],
+    DOWNLOAD,
+    /matched no message/,
+  ],
 ];
 
 const ORDINARY: readonly Case[] = [
+  ["a handover alone", [HANDOVER], PAIR],
+  ["a group that names both actions", [], `${TWO_SEARCHES}\nmeasure: [search.time(a+b), bytes(a)]`],
+  [
+    "a group whose peer is idle in another action",
+    [],
+    "cluster: { peers: 3, files: { per-peer: 1, size: 1000 } }\nmeasure: [download.time(a)]\n" +
+    "work: [{ id: a, at: 0s, do: download, who: 2, file: peer-1-1.bin }, " +
+    "{ at: 1s, do: download, who: all, file: peer-1-1.bin }]",
+  ],
+  ["requests in the reverse direction", [
+    "at: 0s, do: link, who: 1, both: true, only: [chunk], delay: 1ms",
+  ], DOWNLOAD],
   ["a deliberate bridge", ["at: 0s, do: partition, groups: [[1..3], [3, 4, 5]]"], ""],
   [
     "the advised order of groups",
