@@ -91,7 +91,7 @@ export async function runAndSave(
   const { writer, seeds, mode, signal, bail, reused, trace = true } = options;
   const { workers = new RunWorkers(1), totalRuns = seeds.length } = options;
   const runner = new SeedRunner(planned, totalRuns, options);
-  for (const schedule of reused?.schedules ?? []) await runner.keepIfLongest(schedule);
+  for (const schedule of reused?.schedules ?? []) runner.keepIfLongest(schedule);
   const tracesAll = trace && (mode === "live" || totalRuns === 1);
   const queue = new SeedQueue(seeds, {
     bail,
@@ -106,7 +106,7 @@ export async function runAndSave(
   options.onAllStarted?.();
   const results = await queue.finish();
   const outcome = judgeRuns(runner.schedule, results, totalRuns, options);
-  await writer.finish(outcome.verdict, outcome.summary);
+  writer.finish(outcome.verdict, outcome.summary);
   // The remaining traces come last, so that a forced exit loses nothing else.
   const worst = chooseTracedSeed(results);
   if (tracesAll) {
@@ -205,16 +205,16 @@ class SeedRunner {
     const { run } = this.#options;
     if (run === undefined) return await runSchedule(this.#ofEachRun, runOptions);
     const { result, schedule } = await run(runOptions);
-    await this.keepIfLongest(schedule);
+    this.keepIfLongest(schedule);
     return result;
   }
 
   /** Saves a program's schedule at once, so that the results of a killed process have one. */
-  async keepIfLongest({ measure: _replaced, ...schedule }: Schedule): Promise<void> {
+  keepIfLongest({ measure: _replaced, ...schedule }: Schedule): void {
     if (this.schedule !== this.#planned && schedule.until <= this.schedule.until) return;
     const { measure } = this.#planned;
     this.schedule = { ...schedule, ...(measure && { measure }) };
-    await this.#options.writer.schedule(this.schedule);
+    this.#options.writer.schedule(this.schedule);
   }
 
   async repeatWithTrace(seed: string, workers: RunWorkers): Promise<void> {

@@ -4,6 +4,7 @@ import { randomUUID } from "node:crypto";
 import { existsSync } from "node:fs";
 import { rm } from "node:fs/promises";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import type { RunResult } from "../results/run_result.ts";
 import { runSchedule } from "../run/mod.ts";
 import type { RunWorker, RunWorkers } from "../run/run_workers.ts";
@@ -88,15 +89,18 @@ export class Reuse implements AsyncDisposable {
   async load(setting: Setting): Promise<ReusedRuns | undefined> {
     const candidate = this.#candidates.get(setting);
     if (candidate === undefined) return undefined;
+    // A sweep that reuses every result would otherwise never handle Ctrl+C.
+    await setImmediate();
     const { sources, sample, tracePath } = candidate;
     const results = new Map<string, RunResult>();
     const traces = new Map<string, string>();
     const schedules: Schedule[] = [];
     for (const folder of new Set(sources.values())) {
-      const saved = await folder.results().catch(() => []);
-      if (setting.program && saved.length > 0) schedules.push(await folder.schedule());
-      for (const result of saved.filter(({ seed }) => sources.get(seed) === folder)) {
+      if (!existsSync(join(folder.path, RUN_FILES.results))) continue;
+      if (setting.program) schedules.push(await folder.schedule());
+      for (const result of folder.streamResults()) {
         const { seed } = result;
+        if (sources.get(seed) !== folder) continue;
         results.set(seed, { ...result, name: setting.schedule.name });
         const ofRepeat = seed === sample.seed ? tracePath : undefined;
         const trace = setting.mode === "live" ? folder.tracePath(seed) : ofRepeat;

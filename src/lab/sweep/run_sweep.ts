@@ -108,14 +108,15 @@ class Sweep implements AsyncDisposable {
     this.#lastStartMs = Math.max(Date.now(), this.#lastStartMs + 1);
     const time = new Date(this.#lastStartMs);
     const policyCode = schedule.cluster.policy && setting.code?.text;
-    await using writer = await RunFolderWriter.create(root, schedule, {
+    await using writer = RunFolderWriter.create(root, schedule, {
       now: time,
       shard,
       policyCode,
     });
     this.#folders.set(setting, writer.path);
     if (matrix?.place === 0) this.#matrixId = writer.id;
-    await Promise.all([writer.source(file, setting.bytes), writer.inputs(describeInputs(setting))]);
+    writer.source(file, setting.bytes);
+    writer.inputs(describeInputs(setting));
     const reused = await this.#reuse.load(setting);
     const { results, ...outcome } = await runAndSave(schedule, {
       ...this.#options.suggestCommands(setting, writer.path),
@@ -177,7 +178,7 @@ class Sweep implements AsyncDisposable {
       if (this.#unwanted.has(setting)) await rm(folder, { recursive: true, force: true });
       else latest = folder;
     }
-    if (latest !== undefined && this.#options.shard === undefined) await updateLatestLink(latest);
+    if (latest !== undefined && this.#options.shard === undefined) updateLatestLink(latest);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

@@ -48,3 +48,13 @@ test("workers start only for many or long runs, within the cores and the memory"
   assert.equal(countUsefulWorkers({ ...long, memoryShare: 0.2 }), 1);
   assert.equal(countUsefulWorkers({ ...long, elapsedMs: 60_000, totalRuns: 7 }), 2);
 });
+
+test("a run that waits for a thread starts on a worker that joins later", async () => {
+  await using workers = new RunWorkers(2);
+  using first = await workers.acquire();
+  const waiting = workers.acquire();
+  workers.expect(10);
+  using second = await waiting;
+  assert.equal(first.worker, undefined);
+  assert.notEqual(second.worker, undefined);
+});

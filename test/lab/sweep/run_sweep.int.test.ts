@@ -16,7 +16,16 @@ import { createProject, describeSweep, FILES, parseLines, troupe } from "./suppo
 const SWEEP = "run s.yaml --json --runs 3 --matrix params.size=1,2,3";
 const WITHOUT_THRESHOLD = { "s.yaml": FILES["s.yaml"].replace(/^expect.*/m, "") };
 
-test("threads share settings with one seed, and --bail leaves the folders of one thread", async () => {
+test("a worker starts the second setting while this thread simulates the first", async () => {
+  await using dir = await createProject(WITHOUT_THRESHOLD);
+  const { code, runs } = await troupe(
+    dir,
+    "run s.yaml --matrix params.size=1,2 --jobs 2 --no-trace",
+  );
+  assert.deepEqual([code, runs], [0, 1]);
+});
+
+test("--bail leaves the same output and folders with one thread and with two", async () => {
   await using dir = await createProject(WITHOUT_THRESHOLD);
   const sweep = `${SWEEP},4,5 --runs 1 --bail --set params.failing=2`;
   const parallel = await troupe(dir, `${sweep} --jobs 2`);

@@ -233,7 +233,7 @@ async function saveFailedRun(
   const drawn = fuzzSchedule(result.seed, plan);
   const schedule = await concretiseIfReproducible(drawn, result, culprit, signal);
   const now = new Date();
-  await using writer = await RunFolderWriter.create(io.cwd, schedule, { now });
+  await using writer = RunFolderWriter.create(io.cwd, schedule, { now });
   const seeds = [result.seed];
   const { verdict, results } = await runAndSave(schedule, {
     writer,
