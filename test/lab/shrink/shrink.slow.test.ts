@@ -48,7 +48,7 @@ describe("shrinking a mutant's failing schedule of 39 faults", () => {
     await using dir = await tempDir();
     {
       const now = new Date(0);
-      await using writer = await RunFolderWriter.create(dir.path, schedule, { now });
+      await using writer = RunFolderWriter.create(dir.path, schedule, { now });
       await runAndSave(schedule, { writer, seeds: [seed], mode: "sim", time: now });
     }
     const argv = ["shrink", "latest", "-o", "small.yaml", "--json"];

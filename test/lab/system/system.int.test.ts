@@ -68,7 +68,7 @@ test("a saved run finds its module in a copy of the project, also in the older f
   await mkdir(join(ci!, "test"), { recursive: true });
   await writeFile(moduleIn(ci!), "");
   const schedule = { ...await parse(""), system: moduleIn(ci!) };
-  await (await RunFolderWriter.create(ci!, schedule, { now: new Date() }))[Symbol.asyncDispose]();
+  await RunFolderWriter.create(ci!, schedule, { now: new Date() })[Symbol.asyncDispose]();
   const saved = await findRun(ci!, "latest");
   await cp(ci!, copy!, { recursive: true, filter: (path) => !path.endsWith("latest") });
   assert.equal((await (await findRun(copy!, "latest")).schedule()).system, moduleIn(copy!));

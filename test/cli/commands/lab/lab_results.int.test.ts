@@ -34,7 +34,7 @@ function crash(profile: "default" | "fast"): Schedule {
 async function twoRuns(root: string, seeds: readonly string[]): Promise<void> {
   for (const [i, profile] of (["default", "fast"] as const).entries()) {
     const time = new Date(1_000 * i);
-    await using writer = await RunFolderWriter.create(root, crash(profile), { now: time });
+    await using writer = RunFolderWriter.create(root, crash(profile), { now: time });
     await runAndSave(crash(profile), { writer, seeds, mode: "sim", time });
   }
 }
@@ -73,7 +73,7 @@ describe("saved runs", () => {
     await using dir = await tempDir();
     const [schedule, time] = [{ ...crash("fast"), name: "障害" }, new Date(0)];
     {
-      await using writer = await RunFolderWriter.create(dir.path, schedule, { now: time });
+      await using writer = RunFolderWriter.create(dir.path, schedule, { now: time });
       await runAndSave(schedule, { writer, seeds: ["1"], mode: "sim", time });
     }
     const { stdout } = await run(["export", "-o", "out.csv", "--json"], { cwd: dir.path });
@@ -117,7 +117,7 @@ describe("saved runs", () => {
     const cwd = dir.path;
     const now = new Date(0);
     const { path } = await (async () => {
-      await using writer = await RunFolderWriter.create(cwd, crash("fast"), { now });
+      await using writer = RunFolderWriter.create(cwd, crash("fast"), { now });
       return writer;
     })();
     await mkdir(join(path, "runs", "1"), { recursive: true });
@@ -182,7 +182,7 @@ describe("saved runs", () => {
     const schedule = { ...crash("fast"), name: "\x1b[2Jcrash" };
     const time = new Date(0);
     {
-      await using writer = await RunFolderWriter.create(cwd, schedule, { now: time });
+      await using writer = RunFolderWriter.create(cwd, schedule, { now: time });
       await runAndSave(schedule, { writer, seeds: ["1"], mode: "sim", time });
     }
     for (const argv of [["runs"], ["show", "latest"]]) {
@@ -201,7 +201,7 @@ describe("saved runs", () => {
       await using dir = await tempDir();
       const schedule = crash("fast");
       const time = new Date(0);
-      await using writer = await RunFolderWriter.create(dir.path, schedule, { now: time });
+      await using writer = RunFolderWriter.create(dir.path, schedule, { now: time });
       await mkdir(writer.runPath("1"), { recursive: true });
       await symlink("/dev/full", writer.tracePath("1"));
       let reported = "";
@@ -219,7 +219,7 @@ describe("saved runs", () => {
     const now = new Date(0);
     for (const name of ["fuzz-1", "fuzz-12", "fuzz-1"]) {
       const schedule = { ...crash("fast"), name };
-      await using _writer = await RunFolderWriter.create(dir.path, schedule, { now });
+      await using _writer = RunFolderWriter.create(dir.path, schedule, { now });
     }
     for (const { id } of await listRuns(dir.path)) {
       assert.equal((await findRun(dir.path, id)).id, id);
@@ -229,7 +229,7 @@ describe("saved runs", () => {
   it("have the trace of each live run written as soon as that run finishes", async () => {
     await using dir = await tempDir();
     const [schedule, time] = [crash("fast"), new Date(0)];
-    await using writer = await RunFolderWriter.create(dir.path, schedule, { now: time });
+    await using writer = RunFolderWriter.create(dir.path, schedule, { now: time });
     const kept = async (): Promise<boolean> => {
       const text = await readFile(join(writer.runPath("1"), "events.ndjson"), "utf8");
       return text.endsWith('"first"}\n');
@@ -255,7 +255,7 @@ describe("saved runs", () => {
     await using dir = await tempDir();
     const [time, schedule, stop] = [new Date(0), crash("fast"), new AbortController()];
     {
-      await using writer = await RunFolderWriter.create(dir.path, schedule, { now: time });
+      await using writer = RunFolderWriter.create(dir.path, schedule, { now: time });
       await runAndSave(schedule, {
         writer,
         seeds: ["1", "2", "3"],
@@ -279,7 +279,7 @@ describe("saved runs", () => {
       checks: [{ check: "stat", stat: "failover.p95", op: "<", limit: 1 }],
     };
     {
-      await using writer = await RunFolderWriter.create(dir.path, schedule, { now: time });
+      await using writer = RunFolderWriter.create(dir.path, schedule, { now: time });
       await runAndSave(schedule, { writer, seeds: ["1", "2"], mode: "sim", time });
     }
     for (const out of [".", "nowhere/x.yaml"]) {

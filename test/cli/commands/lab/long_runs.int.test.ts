@@ -13,7 +13,7 @@ import { run } from "../../fake_io.ts";
 test("a trace reaches the disk before its run ends, and has about the estimated size", async () => {
   await using dir = await tempDir();
   const [schedule, time] = [scheduleOf({}), new Date()];
-  await using writer = await RunFolderWriter.create(dir.path, schedule, { now: time });
+  await using writer = RunFolderWriter.create(dir.path, schedule, { now: time });
   const path = join(writer.runPath("1"), "events.ndjson");
   const writtenShare = (): Promise<number> =>
     stat(path).then(({ size }) => size / estimateTraceBytes(schedule), () => 0);

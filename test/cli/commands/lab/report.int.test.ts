@@ -11,13 +11,13 @@ import { run } from "../../fake_io.ts";
 /** A run that is kept below `root`. */
 async function keep(root: string): Promise<RunFolderWriter> {
   const { schedule, results } = sampleInput(2);
-  const writer = await RunFolderWriter.create(root, schedule, { now: new Date() });
+  const writer = RunFolderWriter.create(root, schedule, { now: new Date() });
   for (const result of results) writer.result(result);
   const events = new TraceFile(writer.tracePath("42"));
   for (const line of LINES) events.write(line);
   await events.close();
   const check = { check: "failover.p99 < 100", verdict: "fail", message: "too slow" } as const;
-  await writer.finish({
+  writer.finish({
     v: 1,
     name: schedule.name,
     verdict: "fail",
