@@ -35,6 +35,11 @@ test("a first visit shows an election, a restart, a download's progress and a lo
   await events.getByText(/asks for votes in epoch 1$/).first().waitFor();
   await rowOf("common.txt").getByText("already there").waitFor();
 
+  await page.setViewportSize({ width: 390, height: 844 });
+  const button = (await page.getByRole("button", { name: "get slowly" }).boundingBox())!;
+  assert.ok(button.y + button.height <= 844, "Get slowly is on a phone's first screen");
+  await page.setViewportSize({ width: 1366, height: 768 });
+
   const firstLeader = await caption.getByRole("heading", { name: "leads in epoch" }).innerText();
   await press(page, "crash");
   await events.getByText("is up again, restarted by its supervisor").waitFor();
@@ -89,15 +94,6 @@ test("a first visit shows an election, a restart, a download's progress and a lo
   assert.doesNotMatch(await caption.innerText(), /votes/);
 
   await page.setViewportSize({ width: 390, height: 844 });
-  await page.evaluate("scrollTo(0, 0); panel.scrollTop = 0");
-  // The list can replace its rows while the new tracker's file index fills.
-  const getSlowly = page.getByRole("button", { name: "get slowly" });
-  const button = await eventually(
-    "the button",
-    async () => await getSlowly.boundingBox() ?? undefined,
-    PATIENT,
-  );
-  assert.ok(button.y + button.height <= 844, "Get slowly is on a phone's first screen");
   assert.equal(await page.evaluate("panel.scrollWidth - panel.clientWidth"), 0);
   assert.deepEqual(wrong, []);
 });
