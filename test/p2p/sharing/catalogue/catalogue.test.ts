@@ -59,6 +59,17 @@ describe("Catalogue", () => {
     assert.deepEqual(catalogue.holders(ID_B), ["p2", "p3"]);
   });
 
+  it("forgets the ID of a removed version while another version keeps the name", () => {
+    const catalogue = catalogueOf(
+      full("p1", [file("a")], 1),
+      full("p2", [file("a", { fileId: ID_B })], 1),
+      full("p1", [], 2),
+    );
+    assert.deepEqual([...catalogue.namesWithIdPrefix(ID_A)], []);
+    catalogue.apply(full("p2", [], 2));
+    assert.deepEqual(catalogue.holders(ID_A), []);
+  });
+
   it("applies announcements in order, and reports a gap if one is missing", () => {
     const catalogue = new Catalogue();
     const delta = (version: number, incarnation = 1): Announcement => ({
