@@ -52,8 +52,8 @@ costly.test("no crash loses an acknowledged write or leaves a partial one", asyn
   assert.ok(moments > 20, `${moments} moments`);
 });
 
-costly.test("a value that was read after a kill survives a later power failure", async () => {
-  await everySeed(60, async (world) => {
+test("a value that was read after a kill survives a later power failure", async () => {
+  await everySeed(costly.rounds(60), async (world) => {
     const first = await world.spawn(counter, undefined, { name: "c", placement: "local" });
     world.world.disk("c").change({ latency: constant(1) });
     first.tell.add(1);

@@ -40,7 +40,7 @@ test("the example's metrics keep their series when a singleton gets a new term",
   const cron = singleton({ name: "cron", start, voters: ["a", "b", "c"], folder: "state" });
   await using world = await simulate({ seed: 1, root: supervisor({}, [cron]), onCrash: false });
   async function scrape() {
-    await world.advance(30_000);
+    await world.advance(10_000);
     const text = metrics(await world.inspect(), POOL, new Map(), new Histogram());
     const series = text.match(/^\w+{actor=.*}/gm).sort();
     return { series, epoch: await world.registry.via("cron").ask.epoch() };

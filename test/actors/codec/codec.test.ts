@@ -59,7 +59,7 @@ const value = fc.array(
   return whole;
 });
 
-costly.test("encode() and decode() copy values exactly as structuredClone does", () => {
+test("encode() and decode() copy values exactly as structuredClone does", () => {
   fc.assert(
     fc.property(value, (sent) => {
       assert.deepEqual(seen(carried(sent)), seen(structuredClone(sent)));
@@ -67,7 +67,7 @@ costly.test("encode() and decode() copy values exactly as structuredClone does",
       const beside = carried({ sent, error: new Error("no") }) as { sent: unknown };
       assert.deepEqual(seen(beside.sent), seen(structuredClone(sent)));
     }),
-    { numRuns: 300 },
+    { numRuns: costly.rounds(300) },
   );
 });
 

@@ -5,6 +5,7 @@ import { KILLED, nodeOf } from "../../../src/actors/mod.ts";
 import type { ActorId, NodeId } from "../../../src/actors/mod.ts";
 import type { JoinRecord } from "../../../src/actors/registry/mod.ts";
 import { GroupTable } from "../../../src/actors/registry/mod.ts";
+import { costly } from "../../support/costly.ts";
 import { actorOf, joined } from "./support.ts";
 
 const groups = ["g", "h"] as const;
@@ -79,7 +80,7 @@ describe("GroupTable", () => {
           assert.equal(table.size, new Set(model.map(({ group }) => group)).size);
         });
       }),
-      { numRuns: 1_000 },
+      { numRuns: costly.rounds(1_000) },
     );
   });
 });

@@ -11,6 +11,7 @@ import type {
 import { NameTable } from "../../../src/actors/registry/mod.ts";
 import { ChangeFeed } from "../../../src/actors/registry/change_feed.ts";
 import { WatchSubscription } from "../../../src/actors/registry/watches.ts";
+import { costly } from "../../support/costly.ts";
 import { actorOf, named, node } from "./support.ts";
 
 const QUERY: NameQuery = { prefix: "a" };
@@ -140,9 +141,9 @@ describe("a watch", () => {
         assert.deepEqual(marks(world.told.values()), marks(world.table.list(QUERY)));
         assert.deepEqual(marks(world.subscription.items), marks(world.table.list(QUERY)));
       }),
-      { numRuns: 1_000 },
+      { numRuns: costly.rounds(1_000) },
     );
-    assert.ok(gaps > 100, `the links were spoilt often enough to tell: ${gaps}`);
+    assert.ok(gaps > costly.rounds(100), `the links were spoilt often enough to tell: ${gaps}`);
   });
 
   it("receives registry-wide sequence numbers, each linked to its previous notification", () => {

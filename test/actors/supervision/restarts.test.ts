@@ -76,10 +76,10 @@ it("a child that unlinks its parent in init survives the parent's kill", async (
   assert.equal(await survivor.ask.ping(), "pong");
 });
 
-costly.test("troupe's own notifications to exiting threads are not dead letters", async () => {
+it("troupe's own notifications to exiting threads are not dead letters", async () => {
   const start = actor((ctx) => ({ ping() {}, call: () => ctx.registry.via("a").ask.ping() }));
   const letters = [];
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= costly.rounds(20); seed++) {
     await using world = await simulate({ seed });
     const { system } = world;
     system.on("deadletter", ({ data }) => letters.push(data.method));
@@ -92,7 +92,7 @@ costly.test("troupe's own notifications to exiting threads are not dead letters"
   assert.deepEqual(letters, []);
 });
 
-costly.test("a tell by name that follows a crash in another thread reaches the restarted actor", async () => {
+it("a tell by name that follows a crash in another thread reaches the restarted actor", async () => {
   const start = actor(() => {
     let notes = 0;
     return { note: () => ++notes, fail: () => Promise.reject(new Error("a bug")) };
@@ -100,7 +100,7 @@ costly.test("a tell by name that follows a crash in another thread reaches the r
   const spec = child({ id: "a", name: "a", start, placement: "thread" });
   await using world = await simulate({ seed: 1, root: supervisor({ intensity: 100 }, [spec]) });
   const ref = world.system.registry.via("a");
-  for (let round = 0; round < 40; round++) {
+  for (let round = 0; round < costly.rounds(40); round++) {
     await ref.ask.fail().catch(() => ref.tell.note());
     assert.equal(await ref.ask.note(), 2);
   }

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "../../support/fast_check.ts";
 import { LargeMap } from "../../../src/actors/util/large_collections.ts";
+import { costly } from "../../support/costly.ts";
 
 test("LargeMap behaves like a Map under random insertions and deletions", () => {
   const key = fc.nat(6_000).map((n) => `music/${n % 7}/${n}.mp3`);
@@ -23,6 +24,6 @@ test("LargeMap behaves like a Map under random insertions and deletions", () => 
       assert.deepEqual([...large.keys()].sort(), [...plain.keys()].sort());
       assert.deepEqual(new Set(large.values()), new Set(plain.values()));
     }),
-    { numRuns: 20 },
+    { numRuns: costly.rounds(20) },
   );
 });

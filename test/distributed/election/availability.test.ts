@@ -36,8 +36,8 @@ test("26: a peer that rejoins after isolation keeps its epoch and does not disru
   assert.equal(network.wins.at(-1)!.epoch, epoch);
 });
 
-costly.test("27, 28: split pre-votes and duelling candidates converge", () => {
-  for (let seed = 1; seed <= 100; seed++) {
+test("27, 28: split pre-votes and duelling candidates converge", () => {
+  for (let seed = 1; seed <= costly.rounds(100); seed++) {
     const network = new Network({ peers: 4, seed, latency: [1, 30], disk: [0, 5] });
     network.startAll();
     for (const id of network.ids) network.at(1, () => network.feed(id, { kind: "campaign" }));
@@ -45,8 +45,8 @@ costly.test("27, 28: split pre-votes and duelling candidates converge", () => {
   }
 });
 
-costly.test("the only peer that can reach all others is elected quickly despite competing requests", () => {
-  for (let seed = 1; seed <= 30; seed++) {
+test("the only peer that can reach all others is elected quickly despite competing requests", () => {
+  for (let seed = 1; seed <= costly.rounds(30); seed++) {
     const { network, tracker } = settledNetwork({ peers: 15, seed });
     const middle = network.ids.filter((id) => id !== tracker)[seed % 14]!;
     const rest = network.ids.filter((id) => id !== middle);

@@ -81,7 +81,7 @@ function casesIn(folder: string, prefix: string): number[] {
   );
   return files.flatMap((file) => {
     const source = readFileSync(join(path, file), "utf8");
-    const names = source.matchAll(/^ *(?:costly\.)?test\(\s*["`](\d+[^:"`]*):/gm);
+    const names = source.matchAll(/^ *(?:costly\.)?test(?:If\(.*?\))?\(\s*["`](\d+[^:"`]*):/gm);
     return [...names].flatMap(([, list = ""]) =>
       list.split(", ").map((part) => Number.parseInt(part))
     );

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isServing } from "../../../src/distributed/election/mod.ts";
-import { costly } from "../../support/costly.ts";
 import { bootedPeer, feed, receive, timeOut, written } from "./support/by_hand.ts";
 import { Network, settledNetwork, watchedNetwork } from "./support/network.ts";
 import { seeded } from "./support/random.ts";
@@ -141,7 +140,7 @@ test("41: slow votes delay an election but break no invariant", () => {
   assert.ok(network.runUntil(() => network.agreed() !== undefined, 4000));
 });
 
-costly.test("42: duplicates, reordering by up to a second and 30 % loss break no invariant", () => {
+test("42: duplicates, reordering by up to a second and 30 % loss break no invariant", () => {
   const { network } = watchedNetwork({ peers: 5, seed: 42 });
   network.trouble({ dup: 0.5, latency: [0.1, 1000], loss: 0.3 });
   network.run(network.now + 30_000);

@@ -1,4 +1,3 @@
-import { costly } from "../../support/costly.ts";
 import fc from "../../support/fast_check.ts";
 import assert from "node:assert/strict";
 import { test } from "node:test";
@@ -59,7 +58,7 @@ test("21: a write interrupted between any sectors leaves the previous record rea
   }
 });
 
-costly.test("24: a flipped bit in either slot is reported as damage", () => {
+test("24: a flipped bit in either slot is reported as damage", () => {
   const file = fileOf(text("older"), text("latest"));
   for (const start of [0, SLOT_FILE_BYTES / 2]) {
     for (let byte = 0; byte < SECTOR; byte++) {

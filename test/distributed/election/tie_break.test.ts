@@ -197,19 +197,22 @@ test("18: the URI takes precedence over the peer ID in a tie-break", () => {
   assert.deepEqual(traced(b, "cede"), [{ kind: "cede", epoch: 1, to: "c" }]);
 });
 
-costly.test("19: when all time out together the smallest URI wins, in one epoch", () => {
-  for (const peers of [3, 4, 5, 9, 25, 100]) {
-    const network = new Network({ peers, seed: 19, latency: [1, 1], disk: [1, 1] });
-    network.startAll();
-    network.at(5, () => {
-      for (const id of network.ids) network.feed(id, { kind: "campaign" });
-    });
-    assert.ok(network.runUntil(() => network.agreed() !== undefined, 1000));
-    assert.equal(network.agreed(), network.ids[0], `${peers} peers`);
-    assert.equal(network.wins.length, 1);
-    assert.equal(network.wins[0]!.epoch, 1);
-  }
-});
+for (const peers of [3, 4, 5, 9, 25, 100]) {
+  costly.testIf(peers > 9)(
+    `19: when all time out together the smallest URI wins, in one epoch (${peers} peers)`,
+    () => {
+      const network = new Network({ peers, seed: 19, latency: [1, 1], disk: [1, 1] });
+      network.startAll();
+      network.at(5, () => {
+        for (const id of network.ids) network.feed(id, { kind: "campaign" });
+      });
+      assert.ok(network.runUntil(() => network.agreed() !== undefined, 1000));
+      assert.equal(network.agreed(), network.ids[0], `${peers} peers`);
+      assert.equal(network.wins.length, 1);
+      assert.equal(network.wins[0]!.epoch, 1);
+    },
+  );
+}
 
 test("19: a pre-candidate yields only to a peer with a smaller URI", () => {
   const b = bootedPeer("b", ABC);

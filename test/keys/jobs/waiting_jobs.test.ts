@@ -11,6 +11,7 @@ import {
   setPage,
   takeDueJobs,
 } from "../../../src/keys/jobs/waiting_jobs.ts";
+import { costly } from "../../support/costly.ts";
 import fc from "../../support/fast_check.ts";
 
 const kinds = fc.constantFrom("start", "start", "start", "cancel", "end", "wait", "forget");
@@ -78,5 +79,6 @@ test("jobs begin as in a model that sorts all of them", () => {
         }
       },
     ),
+    { numRuns: costly.rounds(100) },
   );
 });

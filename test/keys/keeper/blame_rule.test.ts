@@ -8,6 +8,7 @@ import {
   selectSuspects,
 } from "../../../src/keys/keeper/blame/rule.ts";
 import { keyedRandom } from "../../../src/actors/random.ts";
+import { costly } from "../../support/costly.ts";
 
 /**
  * Restarts a process until all work has ended. A piece of work ends, or ends its process if it is
@@ -66,7 +67,7 @@ function runProcesses(pieces, kills) {
 const createJobs = (length, ms) => Array.from({ length }, () => ({ ms }));
 
 test("fatal work is found, and no work fails unless it twice was the only suspect", () => {
-  for (let seed = 1; seed <= 150; seed++) {
+  for (let seed = 1; seed <= costly.rounds(150); seed++) {
     const random = keyedRandom(seed);
     const below = (limit) => random.below(limit);
     const pieces = Array.from({ length: 1 + below(60) }, () => ({

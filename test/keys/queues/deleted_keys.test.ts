@@ -1,7 +1,6 @@
 // A queue keeps the tickets of a deleted key, which must not start that key again.
 
 import assert from "node:assert/strict";
-import { test } from "node:test";
 import { costly } from "../../support/costly.ts";
 import { named, openMailer, SETTINGS } from "./open_mailer.ts";
 
@@ -14,18 +13,20 @@ const JOBS = {
 
 for (const [where, setting] of Object.entries(SETTINGS)) {
   for (const [what, jobs] of Object.entries(JOBS)) {
-    const tier = where === "on replicas" && what !== "a backlog" ? costly : { test };
-    tier.test(`a key ${where} that is deleted with ${what} does not start again`, async () => {
-      await using app = await openMailer(setting, { concurrency: 2 });
-      await app.ask.start(...jobs);
-      await app.world.advance(500);
-      await app.stored.delete("a");
-      let starts = 0;
-      app.world.system.on("actor.started", ({ name }) => name === "mailer/a" && starts++);
-      assert.deepEqual(await app.countAfter(30_000), { waiting: 0, running: 0 });
-      assert.equal(starts, 0);
-      await app.ask.start({ name: "new", delay: 2_000 });
-      assert.equal((await app.runsAfter(5_000)).at(-1), "new");
-    });
+    costly.testIf(where === "on replicas")(
+      `a key ${where} that is deleted with ${what} does not start again`,
+      async () => {
+        await using app = await openMailer(setting, { concurrency: 2 });
+        await app.ask.start(...jobs);
+        await app.world.advance(500);
+        await app.stored.delete("a");
+        let starts = 0;
+        app.world.system.on("actor.started", ({ name }) => name === "mailer/a" && starts++);
+        assert.deepEqual(await app.countAfter(30_000), { waiting: 0, running: 0 });
+        assert.equal(starts, 0);
+        await app.ask.start({ name: "new", delay: 2_000 });
+        assert.equal((await app.runsAfter(5_000)).at(-1), "new");
+      },
+    );
   }
 }

@@ -11,19 +11,22 @@ const keys = (length) => Array.from({ length }, (_, n) => `k${n}`);
 const count = (names, name) => names.filter((each) => each === name).length;
 
 for (const [where, replicas] of [["on SQLite", 1], ["on replicas", 3]]) {
-  test(`waiting jobs ${where} start no keys beyond their part of maxActive`, async () => {
-    await using app = await openMailer(() => ({ ...SETTINGS[where](), maxActive: 4 }));
-    await app.control.pause();
-    for (const key of keys(15)) await app.keyOf(key).ask.start({ name: key, ms: 60_000 });
-    await app.world.advance(500);
-    let starts = 0;
-    app.world.system.on("actor.started", () => starts++);
-    await app.control.resume();
-    assert.equal((await app.runsAfter(3_000)).length, replicas);
-    assert.equal(starts, replicas);
-    assert.equal((await app.control.status()).limitedBy, "keys");
-    assert.deepEqual(await app.keyOf("visitor").ask.log(), []);
-  });
+  costly.testIf(replicas > 1)(
+    `waiting jobs ${where} start no keys beyond their part of maxActive`,
+    async () => {
+      await using app = await openMailer(() => ({ ...SETTINGS[where](), maxActive: 4 }));
+      await app.control.pause();
+      for (const key of keys(15)) await app.keyOf(key).ask.start({ name: key, ms: 60_000 });
+      await app.world.advance(500);
+      let starts = 0;
+      app.world.system.on("actor.started", () => starts++);
+      await app.control.resume();
+      assert.equal((await app.runsAfter(3_000)).length, replicas);
+      assert.equal(starts, replicas);
+      assert.equal((await app.control.status()).limitedBy, "keys");
+      assert.deepEqual(await app.keyOf("visitor").ask.log(), []);
+    },
+  );
 }
 
 costly.test("keys that wait long for an admission all run their jobs", async () => {

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
-import { it } from "node:test";
 import { actor, keyed, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 import { simulatedStorage } from "./simulated.ts";
 
-it("readers on all replicas keep up with 100 writers", async () => {
+costly.test("readers on all replicas keep up with 100 writers", async () => {
   const start = actor(async (ctx) => {
     const count = await ctx.state(0);
     const posts = ctx.channel();

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { actor, keyed, OwnerLostError, supervisor } from "../../../src/mod.ts";
 import { shardOf } from "../../../src/keys/replicas/table.ts";
 import { simulate } from "../../../src/testing.ts";
+import { costly } from "../../support/costly.ts";
 import { askWhileMoving, toRing } from "./asks_at_stop.ts";
 import { simulateCounters, simulatedStorage } from "./simulated.ts";
 
@@ -17,7 +18,7 @@ test("a call that a move has interrupted is not repeated", async () => {
   assert.equal(await via("a").ask.read(), 0);
 });
 
-test("an ask from onTerminate fails at once only if its target moves with the caller", async () => {
+costly.test("an ask from onTerminate fails at once only if its target moves with the caller", async () => {
   const outcomes = [];
   const start = actor((ctx) => ({
     ping: () => "pong",

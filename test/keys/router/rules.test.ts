@@ -72,12 +72,15 @@ for (const placement of ["local", { pool: "rooms" }] as const) {
       await assert.rejects(unread.next(), { code: "noproc" });
     });
 
-    it("handles its queued tells at shutdown, even if it must start first", async () => {
-      await using app = await open({ placement });
-      for (let n = 0; n < 3_000; n++) app.room(n % 2 ? "a" : "b").tell.work("tell", 1);
-      await app.world.system.shutdown();
-      assert.deepEqual([app.log.length, app.deadLetters, app.reports], [3_002, [], []]);
-    });
+    costly.testIf(placement !== "local")(
+      "handles its queued tells at shutdown, even if it must start first",
+      async () => {
+        await using app = await open({ placement });
+        for (let n = 0; n < 3_000; n++) app.room(n % 2 ? "a" : "b").tell.work("tell", 1);
+        await app.world.system.shutdown();
+        assert.deepEqual([app.log.length, app.deadLetters, app.reports], [3_002, [], []]);
+      },
+    );
 
     for (const timeout of [undefined, 2_000]) {
       it(`cleans up and reports the other tells once with the shutdown timeout ${timeout}`, async () => {

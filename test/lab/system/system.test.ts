@@ -3,6 +3,7 @@ import { test } from "node:test";
 import type { ScenarioError, TraceLine } from "../../../src/lab.ts";
 import { concretise, fuzzSchedule, parseScenario, runSchedule } from "../../../src/lab.ts";
 import { reportPage } from "../../../src/web/page/report/report_page.ts";
+import { costly } from "../../support/costly.ts";
 import { LOSES_WRITES, parse, verdictsOf } from "./support.ts";
 
 async function run(text: string, seed: string | number = 1) {
@@ -128,7 +129,11 @@ test("a run of fuzzSchedule() injects the requested kinds, and its fired faults 
   ] as const;
   for (const [faults, expected] of cases) {
     const verbs = new Set<string>();
-    for (let seed = 1; seed <= 100 && (seed <= 8 || verbs.size < expected.length); seed++) {
+    for (
+      let seed = 1;
+      seed <= 100 && (seed <= costly.rounds(8) || verbs.size < expected.length);
+      seed++
+    ) {
       const schedule = fuzzSchedule(seed, { scenario, ...(faults && { faults }) });
       const { fired, stats, ms } = await runSchedule(schedule, { seed, mode: "sim" });
       for (const { verb } of fired) verbs.add(verb);

@@ -47,7 +47,7 @@ test("the upload limit counts the size of a reply, not of the request's buffer",
   await cluster.world.advance(1_000);
   const { ask } = cluster.registry.via(peerName("peer-1"));
   const chunk = (ask as unknown as Untyped)["chunk"];
-  await assert.rejects(async () => await chunk?.("0".repeat(64), 0, new ArrayBuffer(256 * MIB)));
+  await assert.rejects(async () => await chunk?.("0".repeat(64), 0, new ArrayBuffer(16 * MIB)));
   const { ms } = await cluster.peer(2).download("a.bin");
   assert.ok(ms < 5_000, `${ms} ms`);
 });

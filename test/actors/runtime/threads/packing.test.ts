@@ -96,15 +96,18 @@ describe("a packed batch", () => {
     assert.deepEqual(JSON.parse(JSON.stringify(plain.filter(isPlain))), plain);
   });
 
-  costly.test("unpacks to the same envelopes in the same order, across consecutive batches", () => {
-    fc.assert(fc.property(fc.array(fc.array(envelope)), (batches) => {
-      const packer = new Packer();
-      for (const batch of batches) {
-        for (const each of batch) packer.add(each);
-        assert.deepEqual(unpack(structuredClone(packer.take())), structuredClone(batch));
-        assert.ok(packer.empty);
-      }
-    }));
+  it("unpacks to the same envelopes in the same order, across consecutive batches", () => {
+    fc.assert(
+      fc.property(fc.array(fc.array(envelope)), (batches) => {
+        const packer = new Packer();
+        for (const batch of batches) {
+          for (const each of batch) packer.add(each);
+          assert.deepEqual(unpack(structuredClone(packer.take())), structuredClone(batch));
+          assert.ok(packer.empty);
+        }
+      }),
+      { numRuns: costly.rounds(100) },
+    );
   });
 
   it("is rejected if it is malformed", () => {

@@ -178,7 +178,7 @@ test("forwarded peer events are validated by kind and size, and extra fields are
   assert.throws(() => news("election.lag", { peer: "south-1" }), { problem: "protocol" });
 });
 
-costly.test("a greeting proves the passphrase without revealing it, and reports a version mismatch", () => {
+test("a greeting proves the passphrase without revealing it, and reports a version mismatch", () => {
   const right = proverOf(secretOf("correct horse battery"))("between us");
   const wrong = proverOf(secretOf("wrong horse battery"))("between us");
   assert.doesNotThrow(() => checkGreeting(greeting(right), [right], "there"));

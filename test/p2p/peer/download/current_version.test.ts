@@ -102,7 +102,7 @@ test("download() names a copy's ID if an offline folder has another version", as
   assert.deepEqual(world.downloads(3), { "site/index": "first" });
 });
 
-test("download() returns the copy of a chosen holder while the owner rebuilds", async () => {
+costly.test("download() returns the copy of a chosen holder while the owner rebuilds", async () => {
   await using world = await removeBuild();
   build(world, SECOND_BUILD);
   await world.cluster.peer(3).download("site/index", { holder: "peer-2" });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { costly } from "../../../support/costly.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 
 const FILM = "the film".repeat(2 ** 18);
@@ -35,7 +36,7 @@ for (const [title, inject] of Object.entries(FAULTS)) {
   });
 }
 
-test("download() with switchHolders leaves an upload slot that a hung read occupies", async () => {
+costly.test("download() with switchHolders leaves an upload slot that a hung read occupies", async () => {
   await using world = await FoldersWorld.start({ film: FILM }, { peers: 4 });
   const { cluster } = world;
   await cluster.peer(2).download("film");

@@ -14,6 +14,7 @@ import {
   TOMBSTONE_RETENTION_MS,
   tombstoneCovers,
 } from "../../../../src/p2p/sharing/mod.ts";
+import { costly } from "../../../support/costly.ts";
 import { root } from "../../../root.ts";
 import { hashing } from "../../sharing/download_world.ts";
 import { MemoryDisk } from "../../sharing/memory_disk.ts";
@@ -333,7 +334,7 @@ test("a replaced folder is offline if it is shared again only after the start", 
   assert.deepEqual(await shareExtra(), ["/extra"]);
 });
 
-test("a folder that is shared while the index loads reports its earlier deletions", async () => {
+costly.test("a folder that is shared while the index loads reports its earlier deletions", async () => {
   const names = Array.from({ length: 1_200 }, (_, n) => `${1_000 + n}`);
   const machine = await Machine.with(Object.fromEntries(names.map((name) => [name, name])));
   await machine.start();

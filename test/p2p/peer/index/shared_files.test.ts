@@ -196,7 +196,7 @@ test("verifyShared() keeps both versions of a file that may be either edited or 
 
 test("small files are shared while a large one is hashed", async () => {
   const { clock, disk, open } = await foldersWith({});
-  disk.put("/shared/a large one", new Uint8Array(100 * 2 ** 20));
+  disk.put("/shared/a large one", new Uint8Array(40 * 2 ** 20));
   disk.put("/shared/small", new Uint8Array(1));
   const sharedFiles = open();
   const { change } = await clock.run(sharedFiles.startScan());

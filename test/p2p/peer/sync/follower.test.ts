@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { FolderView } from "../../../../src/p2p/peer/sync/folder_view.ts";
+import { costly } from "../../../support/costly.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 
 test("a follower gets a file within 300 ms after the owner's delay of 1.5 seconds", async () => {
@@ -16,7 +17,7 @@ test("a follower gets a file within 300 ms after the owner's delay of 1.5 second
   }
 });
 
-test("a follower polls once per second if files change continuously", async () => {
+costly.test("a follower polls once per second if files change continuously", async () => {
   await using world = await FoldersWorld.start({ "d/first": "" });
   await world.cluster.peer(2).downloadFolder("d", { follow: true });
   const { refresh } = FolderView.prototype;

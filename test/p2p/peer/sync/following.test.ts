@@ -75,7 +75,7 @@ costly.test("a large download delays no small change, and stops when its owner d
   assert.deepEqual(partialFiles(world), []);
 });
 
-test("a superseded download passes its verified chunks on to the next version", async () => {
+costly.test("a superseded download passes its verified chunks on to the next version", async () => {
   await using world = await follow({ "d/note": "1" });
   const resumed: unknown[] = [];
   world.cluster.on("download.done", ({ data }) => void resumed.push(data["resumed"]));

@@ -3,6 +3,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { PeerHandle } from "../../../../src/p2p/cluster/mod.ts";
+import { costly } from "../../../support/costly.ts";
 import { FoldersWorld } from "../../cluster/folders_world.ts";
 import { patchDisk } from "./patch_disk.ts";
 
@@ -47,9 +48,13 @@ async function checkMountAt(file: string, call: number): Promise<boolean> {
 }
 
 for (const [file, state] of [["wanted", "follows"], ["came", "download records"]] as const) {
-  test(`a disk keeps its ${state} if it is mounted while the peer saves them`, async () => {
+  costly.test(`a disk keeps its ${state} if it is mounted while the peer saves them`, async () => {
     let call = 1;
     while (await checkMountAt(file, call)) call++;
     assert.ok(call > 5, "the peer saved the file");
+  });
+
+  test(`a disk keeps its ${state} if it is mounted at one point of that save`, async () => {
+    assert.ok(await checkMountAt(file, 4), "the peer saved the file");
   });
 }

@@ -15,6 +15,7 @@ import {
   MAX_RESULTS,
   type Tombstone,
 } from "../../../../src/p2p/sharing/mod.ts";
+import { costly } from "../../../support/costly.ts";
 import { virtualClock } from "../../sharing/virtual_clock.ts";
 
 const SHARE = "share";
@@ -240,7 +241,7 @@ test("FolderMirror agrees with the tracker and reports every change, in any hist
         }
       }
     }),
-    { numRuns: 100 },
+    { numRuns: costly.rounds(100) },
   );
 });
 

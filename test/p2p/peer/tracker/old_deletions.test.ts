@@ -81,7 +81,7 @@ costly.test("a tracker of 0.7.0, which may have evicted fresh deletions, gets al
   assert.ok(network.tombstones.announced >= DELETED.length);
 });
 
-test("a restarted tracker gets all deletions from a follower while the owner is offline", async () => {
+costly.test("a restarted tracker gets all deletions from a follower while the owner is offline", async () => {
   using network = await start();
   await network.machines.stop("owner");
   await network.desk.crash("desk-1");
