@@ -31,7 +31,7 @@ async function open(name, hash = "") {
     reducedMotion: "reduce",
   });
   await page.goto(pathToFileURL(join(folder, name)).href + hash);
-  await page.locator("main[data-ended]").waitFor();
+  await page.locator(".page[data-ended]").waitFor();
   return page;
 }
 
@@ -45,10 +45,6 @@ try {
   troupe("report", "--out", "report.html");
   const report = await open("report.html");
   await report.setViewportSize({ width: 1280, height: 1420 });
-  // Show the command as a user of the installed package would type it.
-  await report.locator(".command code").evaluate((code) => {
-    code.textContent = code.textContent?.replace(/^.*? (?=replay )/, "npx troupe ") ?? "";
-  });
   await report.locator(".causes").waitFor();
   await report.screenshot({ path: join(root, "docs/pictures/report.png") });
 } finally {

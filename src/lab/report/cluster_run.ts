@@ -2,7 +2,8 @@
 
 import type { TraceLine } from "../results/run_result.ts";
 import { renderStepChart, type Series, type ShadedInterval } from "./charts.ts";
-import { html, type Markup, section, table } from "./html.ts";
+import { renderFigureRow } from "./figure.ts";
+import { foldableSection, html, type Markup, section, table } from "./html.ts";
 import type { DigestedRun } from "./trace_digest.ts";
 
 interface EpochVotes {
@@ -17,7 +18,7 @@ interface EpochVotes {
   left?: number;
 }
 
-export function renderVotesSection(run: DigestedRun): Markup {
+export function renderVotesSection(run: DigestedRun, isOpen: boolean = true): Markup {
   const epochs = votesByEpoch(run.events);
   const rows = [...epochs].sort(([a], [b]) => a - b).map(
     ([epoch, { winners, grants, elected, left }]) => {
@@ -36,13 +37,12 @@ export function renderVotesSection(run: DigestedRun): Markup {
       ];
     },
   );
-  return section(
+  return foldableSection(
     "votes",
-    "Votes",
-    html`<p>${describeDataSource(run)}.</p>`,
+    { heading: "Votes", gist: `${describeDataSource(run)}.`, isOpen },
     rows.length === 0
       ? html`<p>No votes were cast.</p>`
-      : table(["epoch", "tracker", "votes", "elected", "until"], rows),
+      : table(["Epoch", "Tracker", "Votes", "Elected", "Until"], rows),
   );
 }
 
@@ -104,43 +104,23 @@ export function listFaultShades({ result: { fired } }: DigestedRun): ShadedInter
 }
 
 /** Renders charts of the file index size, the downloads and the message rates during a run. */
-export function renderOverTimeSection(run: DigestedRun): Markup {
+export function renderOverTimeSection(run: DigestedRun): Markup | undefined {
   const { result, events, messageRates } = run;
   const end = Math.max(result.ms, 1);
   const shades = listFaultShades(run);
   const charts = [
-    renderSeriesFigure(
-      catalogueSeries(events),
-      shades,
-      end,
-      "files in the tracker's index",
-      "files",
-    ),
-    renderSeriesFigure(downloadSeries(events), shades, end, "downloads", "downloads"),
-    renderSeriesFigure(messageRates, shades, end, "messages by kind", "per second"),
-  ].flatMap((chart) => chart ?? []);
+    { title: "Files in the tracker's index", yLabel: "Files", series: catalogueSeries(events) },
+    { title: "Downloads", yLabel: "Downloads", series: downloadSeries(events) },
+    { title: "Messages by kind", yLabel: "Messages per second", series: messageRates },
+  ].filter(({ series }) => series.length > 0)
+    .map(({ series, ...labels }) => renderStepChart(series, shades, { ...labels, end }));
+  if (charts.length === 0) return undefined;
   return section(
     "over-time",
     "Over time",
-    html`
-      <p>${describeDataSource(run)}. Shaded areas mark faults.</p>
-      <div class="pair">${charts}</div>
-    `,
+    html`<p class="note">${describeDataSource(run)}.</p>`,
+    renderFigureRow(charts),
   );
-}
-
-/** Renders a step chart with a caption. Returns undefined if no series has data. */
-function renderSeriesFigure(
-  series: readonly Series[],
-  shades: readonly ShadedInterval[],
-  end: number,
-  title: string,
-  yLabel: string,
-): Markup | undefined {
-  if (series.every(({ points }) => points.length === 0)) return undefined;
-  return html`<figure>${renderStepChart(series, shades, { title, end, yLabel })}<figcaption>${
-    title[0]!.toUpperCase()
-  }${title.slice(1)}.</figcaption></figure>`;
 }
 
 /** The number of files in the tracker's index, which restarts at 0 after each election. */

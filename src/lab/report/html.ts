@@ -116,8 +116,12 @@ export function jsonIsland(id: string, value: unknown): Markup {
 
 /** Embeds a long text in a script element, gzipped and base64-encoded. */
 export function packedIsland(id: string, text: string): Markup {
-  const packed = gzipSync(text).toString("base64");
-  return html`<script type="text/plain" id="${id}">${new Markup(packed)}</script>`;
+  return html`<script type="text/plain" id="${id}">${pack(text)}</script>`;
+}
+
+/** Returns `text` gzipped and base64-encoded. */
+export function pack(text: string): Markup {
+  return new Markup(gzipSync(text).toString("base64"));
 }
 
 /** Renders a report section with a heading. `id` is its link anchor. */
@@ -129,32 +133,49 @@ export function section(id: string, heading: string, ...content: readonly HtmlCh
   `;
 }
 
-/** Renders a table. Numeric cells are right-aligned. */
+/** The heading of a section that the reader can fold. */
+export interface Fold {
+  readonly heading: string;
+  /** A sentence beside the heading, which stays visible if the section is folded. */
+  readonly gist: string;
+  readonly isOpen: boolean;
+}
+
+export function foldableSection(
+  id: string,
+  { heading, gist, isOpen }: Fold,
+  ...content: readonly HtmlChild[]
+): Markup {
+  return html`
+    <details class="fold" id="${id}" ${isOpen && "open"}>
+      <summary><h2>${heading}</h2> <span class="dim">${gist}</span></summary>
+      ${content}
+    </details>
+  `;
+}
+
+/** @param isNumeric whether the column with an index is right-aligned */
 export function table(
   head: readonly string[],
   rows: readonly (readonly HtmlChild[])[],
+  isNumeric: (column: number) => boolean = () => false,
 ): Markup {
+  const align = (column: number): HtmlChild => isNumeric(column) && new Markup(' class="number"');
+  const headings = head.map((name, i) =>
+    name === "" ? html`<td></td>` : html`
+      <th scope="col" ${align(i)}>${name}</th>
+    `
+  );
+  const body = rows.map((row) =>
+    html`<tr>${row.map((cell, i) => html`<td${align(i)}>${cell}</td>`)}</tr>`
+  );
   return html`
     <div class="wide">
       <table>
         <thead>
-          <tr>${head.map((name) =>
-            name === "" ? html`<td></td>` : html`<th scope="col">${name}</th>`
-          )}</tr>
+          <tr>${headings}</tr>
         </thead>
-        <tbody>${rows.map((row) =>
-          html`<tr>${
-            row.map((cell) =>
-              html`<td${
-                typeof cell === "number"
-                  ? html`
-                    class="number"
-                  `
-                  : ""
-              }>${cell}</td>`
-            )
-          }</tr>`
-        )}</tbody>
+        <tbody>${body}</tbody>
       </table>
     </div>
   `;

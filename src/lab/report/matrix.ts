@@ -14,16 +14,12 @@ import {
   runsNeeded,
   UNRANKED,
 } from "../statistics/mod.ts";
-import type { Markup } from "./html.ts";
-import { html, section, table } from "./html.ts";
-import { renderDistributionPanels, renderTrendPanels } from "./matrix_charts.ts";
 import {
   describeRunsPerSetting,
   formatCell,
   listColumns,
   type MatrixColumn,
 } from "./matrix_columns.ts";
-import type { Panel } from "./panel.ts";
 
 /** The matrix table as plain strings, independent of the output format. */
 export interface MatrixTable {
@@ -40,11 +36,13 @@ export interface MatrixTable {
   readonly notes: readonly string[];
 }
 
-export function buildMatrixTable(matrix: Matrix): MatrixTable {
+export function buildMatrixTable(
+  matrix: Matrix,
+  columns: readonly MatrixColumn[] = listColumns(matrix),
+): MatrixTable {
   const { rows } = matrix;
   const keys = Object.keys(rows[0]!.settings);
   const allPassed = rows.every(({ verdict }) => verdict === "pass");
-  const columns = listColumns(matrix);
   const countsFailovers = matrix.measure === undefined;
   const figures = columns.map((column) => {
     const cells = rows.map(column.cell);
@@ -251,7 +249,7 @@ function missingNotes({ rows, planned, impossible }: Matrix): string[] {
  * explains it. The matrix fails if any combination failed. It passes only if every combination ran
  * and passed.
  */
-function evaluateMatrix(
+export function evaluateMatrix(
   { rows, planned, impossible }: Matrix,
 ): { readonly verdict: Verdict; readonly summary: string } {
   const all = planned + impossible.length;
@@ -264,36 +262,6 @@ function evaluateMatrix(
     verdict: count("pass") === all ? "pass" : "inconclusive",
     summary: `${count("pass")} of ${settings} passed.`,
   };
-}
-
-/** Renders the verdict of a whole matrix, and names each failed setting with its run. */
-export function renderMatrixHeader(matrix: Matrix): Markup {
-  const { verdict, summary } = evaluateMatrix(matrix);
-  const failed = matrix.rows.filter((row) => row.verdict === "fail");
-  return html`
-    <div class="verdict-of">
-      <p class="verdict ${verdict}">${verdict.toUpperCase()}</p>
-      <h1>${matrix.scenario}</h1>
-      <p>${summary}</p>
-      ${failed.map(({ settings, run }) =>
-        html`<p class="dim">Failed: ${formatSettings(settings)} (run <code>${run}</code>)</p>`
-      )}
-    </div>
-  `;
-}
-
-export function renderMatrixSection(matrix: Matrix): Markup {
-  const { head, rows, notes } = buildMatrixTable(matrix);
-  const grid = (charts: readonly Panel[]): Markup =>
-    html`<div class="chart-grid">${charts.map(({ svg }) => html`<figure>${svg}</figure>`)}</div>`;
-  return section(
-    "matrix",
-    "Results by setting",
-    grid(renderTrendPanels(matrix)),
-    table(head, rows),
-    notes.map((note) => html`<p>${note}</p>`),
-    grid(renderDistributionPanels(matrix)),
-  );
 }
 
 /** Returns the notes that a figure needs if it appears without the table. */

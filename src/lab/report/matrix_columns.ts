@@ -9,6 +9,7 @@ import {
   type MatrixCell,
   type Unit,
 } from "../statistics/mod.ts";
+import { formatQuantity } from "./display_units.ts";
 import { nameStat } from "./titles.ts";
 
 export interface MatrixColumn {
@@ -19,6 +20,8 @@ export interface MatrixColumn {
   readonly unit: Unit;
   /** The metric whose distribution the report shows for this column. */
   readonly metric?: SelectedStat["metric"];
+  /** The name of the metric from which a rate is computed. */
+  readonly rateOf?: string;
   cell(row: MatrixRow): MatrixCell;
   /** Default: formats the value according to `unit`. */
   format?(value: number): string;
@@ -42,6 +45,7 @@ const DEFAULT_COLUMNS: readonly MatrixColumn[] = [
     title: "spurious/min",
     caption: "Spurious elections per minute",
     unit: "count",
+    rateOf: "spurious",
     cell: (row) => row.needless,
     format: (count) => count.toFixed(2),
   },
@@ -49,6 +53,7 @@ const DEFAULT_COLUMNS: readonly MatrixColumn[] = [
     title: "no tracker",
     caption: "Time without a leader",
     unit: "part",
+    rateOf: "unavailable",
     cell: (row) => row.unavailable,
   },
 ];
@@ -61,6 +66,13 @@ export function listColumns({ measure }: Matrix): readonly MatrixColumn[] {
     metric,
     cell: ({ measured = {} }) => Object.hasOwn(measured, stat) ? measured[stat]! : { letters: "" },
   })) ?? DEFAULT_COLUMNS;
+}
+
+/** Returns the columns for a report, which shows long times in seconds. */
+export function listReportColumns(matrix: Matrix): MatrixColumn[] {
+  return listColumns(matrix).map((column) =>
+    column.unit === "ms" ? { ...column, format: (ms) => formatQuantity(ms, "ms") } : column
+  );
 }
 
 /** Formats the value and interval of a cell. A value that was not measured is `-`. */

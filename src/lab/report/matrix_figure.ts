@@ -1,10 +1,10 @@
 // Renders `matrix.svg`, the standalone figure of a matrix.
 
 import { largest } from "../../actors/util/largest.ts";
-import { shortKeys } from "../run_folder/layout.ts";
 import type { Matrix, MatrixRow } from "../run_folder/matrix.ts";
-import type { MatrixCell } from "../statistics/mod.ts";
-import { px, scaleFromZero } from "./charts.ts";
+import type { MatrixCell, Unit } from "../statistics/mod.ts";
+import { scaleFromZero } from "./axes.ts";
+import { chooseDisplayUnit } from "./display_units.ts";
 import { html, type HtmlChild, type Markup } from "./html.ts";
 import {
   hasSignificantDifference,
@@ -14,7 +14,8 @@ import {
   sparseNotes,
 } from "./matrix.ts";
 import { renderDistributionPanels, renderTrendPanels, variesOneSetting } from "./matrix_charts.ts";
-import { PANEL_WIDTH_PX, wrapText } from "./panel.ts";
+import { PANEL_WIDTH_PX, px, wrapText } from "./panel.ts";
+import { nameSettings } from "./setting_names.ts";
 
 /** Approximate width of one character of a label. */
 const CHAR_WIDTH_PX = 7.4;
@@ -35,27 +36,35 @@ const CHARTS_PER_ROW = 2;
 /** One of the three side-by-side charts in the matrix figure. */
 interface Panel {
   readonly title: string;
-  readonly unit: string;
+  readonly unit: Unit;
+  /** The text after the unit's symbol, under the title. */
+  readonly subtitle: string;
   readonly width: number;
   /** Returns the values to plot for a row. The first is a filled dot, and the second is hollow. */
   figures(row: MatrixRow): readonly MatrixCell[];
-  readonly times?: number;
 }
 
 const PANELS: readonly Panel[] = [
   {
     title: "Failover time",
-    unit: "ms: ● median, ○ p90",
+    unit: "ms",
+    subtitle: ": ● median, ○ p90",
     width: 250,
     figures: (row) => [row.median, row.p90],
   },
-  { title: "Spurious elections", unit: "per minute", width: 140, figures: (row) => [row.needless] },
+  {
+    title: "Spurious elections",
+    unit: "count",
+    subtitle: "per minute",
+    width: 140,
+    figures: (row) => [row.needless],
+  },
   {
     title: "Without a tracker",
-    unit: "% of the time",
+    unit: "part",
+    subtitle: " of the time",
     width: 140,
     figures: (row) => [row.unavailable],
-    times: 100,
   },
 ];
 
@@ -127,7 +136,7 @@ function renderDefaultFigure(matrix: Matrix): Markup {
     left += width;
     return left - width;
   };
-  const labels = shortKeys(keys).map((title, k) => {
+  const labels = [...nameSettings(matrix).values()].map((title, k) => {
     const values = rows.map(({ settings }) => settings[keys[k]!]!);
     const x = take(
       CHAR_WIDTH_PX * Math.max(title.length + 1, ...values.map(({ length }) => length)) + 14,
@@ -181,16 +190,17 @@ function renderVerdicts(rows: readonly MatrixRow[], ys: readonly number[], x: nu
 
 /** Renders one chart of the matrix figure, with a dot and an error bar for each value. */
 function renderPanel(
-  { title, unit, width, figures, times = 1 }: Panel,
+  { title, unit, subtitle, width, figures }: Panel,
   rows: readonly MatrixRow[],
   labelOf: (cell: MatrixCell) => string,
   ys: readonly number[],
   left: number,
   bottom: number,
 ): Markup {
-  const reachOf = ({ value = 0, ci }: MatrixCell): number => times * (ci?.[1] ?? value);
+  const reachOf = ({ value = 0, ci }: MatrixCell): number => ci?.[1] ?? value;
   const most = Math.max(0, ...rows.flatMap(figures).map(reachOf));
-  const x = scaleFromZero(most, left, left + width, width / 50);
+  const { symbol, convert } = chooseDisplayUnit(unit, [most]);
+  const x = scaleFromZero(convert(most), left, left + width, width / 50);
   const grid = x.ticks.map((tick) => [
     html`<path d="M${px(x(tick))} ${HEADER_HEIGHT_PX - 2}V${
       bottom + 2
@@ -202,22 +212,22 @@ function renderPanel(
     if (cells[0]!.value === undefined) return text(left + 6, ys[i]! + 4, "none");
     return cells.map((cell, k) => {
       const y = ys[i]! + VALUE_GAP_PX * (k - (cells.length - 1) / 2);
-      const [low, high] = cell.ci?.map((end) => px(x(end * times))) ?? [];
+      const [low, high] = cell.ci?.map((end) => px(x(convert(end)))) ?? [];
       return [
         low !== undefined &&
         html`
           <path class="error-bar" d="M${low} ${y}H${high}m0 -3v6M${low} ${y - 3}v6"
             stroke="currentColor" />
         `,
-        html`<circle cx="${px(x(cell.value! * times))}" cy="${y}" r="3.5" fill="${
+        html`<circle cx="${px(x(convert(cell.value!)))}" cy="${y}" r="3.5" fill="${
           k === 0 ? "currentColor" : "#fff"
         }" stroke="currentColor" />`,
-        text(x(reachOf(cell)) + 7, y + 4, labelOf(cell)),
+        text(x(convert(reachOf(cell))) + 7, y + 4, labelOf(cell)),
       ];
     });
   });
   return html`${text(left, HEADER_HEIGHT_PX - 27, title, "start", 700)}${
-    text(left, HEADER_HEIGHT_PX - 10, unit)
+    text(left, HEADER_HEIGHT_PX - 10, symbol + subtitle)
   }${grid}${marks}`;
 }
 

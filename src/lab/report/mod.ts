@@ -4,4 +4,5 @@
  * @module
  */
 export type { TracedRun } from "./trace_digest.ts";
-export { renderReport, type ReportInput, type ReportText } from "./render_report.ts";
+export type { ReportInput } from "./report_input.ts";
+export { renderReport, type ReportText } from "./render_report.ts";

@@ -1,7 +1,8 @@
-// Renders a small, self-contained line chart as SVG, with its title, axes and legend.
+// Renders a small, self-contained chart as SVG, with its title, axes and legend.
 
 import { largest } from "../../actors/util/largest.ts";
-import { COLORS, dashesOf, GRID_COLOR, px, type Scale, scaleFromZero } from "./charts.ts";
+import { sum } from "../statistics/descriptive.ts";
+import type { Axis, Tick } from "./axes.ts";
 import { html, type HtmlChild, type Markup } from "./html.ts";
 
 /** Narrow enough to stay legible on a phone. */
@@ -10,15 +11,31 @@ export const PANEL_WIDTH_PX = 380;
 /** The plot area. `y0` is the bottom edge. */
 export const PANEL_PLOT = { x0: 48, x1: 360, y0: 204, y1: 44 } as const;
 
+/**
+ * The colors of chart series and bar segments. They are set as SVG attributes, so that charts stay
+ * readable without the style sheet, as in a saved file.
+ */
+export const COLORS: readonly string[] = [
+  "#1f66d6",
+  "#c2470a",
+  "#4c1d95",
+  "#0e7490",
+  "#8a6a00",
+  "#5c0a24",
+  "#18714a",
+  "#5d6370",
+];
+/** Dashes distinguish the series without color, such as in print. */
+const DASHES = ["none", "7 3", "2 2", "9 3 2 3", "4 6", "12 2", "7 2 2 2 2 2"];
+const GRID_COLOR = "#d9d5cc";
+
 /** Approximate width of one character of a label. */
 const CHAR_WIDTH_PX = 6.6;
 const TITLE_SIZE_PX = 12;
 /** A longer title gets a smaller font, so that it fits. */
 const TITLE_CHARS = 50;
 const LINE_HEIGHT_PX = 16;
-const KEY_WIDTH_PX = 36;
-/** Values that span a greater ratio get a logarithmic axis. */
-const MAX_LINEAR_RATIO = 50;
+const KEY_GAP_PX = 5;
 /** The outlines of a circle, a square, a diamond, a plus sign and an hourglass. */
 const SHAPES = [
   "m-3.5 0a3.5 3.5 0 1 0 7 0a3.5 3.5 0 1 0 -7 0z",
@@ -30,107 +47,55 @@ const SHAPES = [
 /** The outlines of the hollow triangles that mark lower bounds. */
 const TRIANGLES = { up: "m-5 3h10l-5 -10z", right: "m0 -4v8l8 -4z" };
 
-export interface Tick {
-  /** Position in pixels. */
-  readonly at: number;
-  readonly label: string;
-}
-
-export interface Axis {
-  readonly title: string;
-  readonly ticks: readonly Tick[];
-}
-
-/** A rendered chart and its height in pixels. */
-export interface Panel {
+/** Rendered SVG and its height in pixels. */
+interface Drawing {
   readonly svg: Markup;
   readonly height: number;
 }
 
-interface PanelParts {
+export interface Panel extends Drawing {
   readonly title: string;
+  /** Returns the CSV lines of the chart's samples. */
+  csv(): readonly string[];
+}
+
+interface PanelParts extends Pick<Panel, "title" | "csv"> {
   readonly x: Axis;
   readonly y: Axis;
   /** The names of the series, in the order of their indexes. */
   readonly series: readonly string[];
-  /** Whether the series have points, whose shapes the legend then shows. */
-  readonly hasPoints?: boolean;
+  /** What the names of the series are values of, such as a setting. */
+  readonly legendTitle?: string | undefined;
+  /** How the series are drawn, which the legend imitates. Default: as lines. */
+  readonly keys?: readonly ("line" | "point" | "bar")[];
   /** Sentences under the legend. */
   readonly notes: readonly string[];
-}
-
-/** Returns whether `values` are positive and span several orders of magnitude. */
-export function needsLogScale(values: readonly number[]): boolean {
-  const most = largest(values);
-  return values.every((value) => value > 0) &&
-    values.some((value) => most / value > MAX_LINEAR_RATIO);
-}
-
-/**
- * Returns a scale that covers `values`, and its axis. A linear scale includes 0.
- *
- * @param margins further values to cover, which do not decide whether the scale is logarithmic
- */
-export function fitAxis(
-  values: readonly number[],
-  title: string,
-  from: number,
-  to: number,
-  margins: readonly number[] = [],
-): Axis & { readonly scale: Scale } {
-  const isLog = needsLogScale(values);
-  const all = [...values, ...margins.filter((value) => !isLog || value > 0)];
-  const least = all.reduce((low, value) => Math.min(low, value), Infinity);
-  const scale = isLog
-    ? logScale(least, largest(all), from, to)
-    : linearScale(Math.min(0, least), Math.max(0, largest(all)), from, to);
-  const most = largest(scale.ticks.map(Math.abs));
-  return {
-    scale,
-    title: isLog ? `${title}, log scale` : title,
-    ticks: scale.ticks.map((tick) => ({
-      at: scale(tick),
-      label: formatTick(tick, isLog ? tick : most),
-    })),
-  };
-}
-
-function logScale(least: number, most: number, from: number, to: number): Scale {
-  const [low, high] = [Math.floor(Math.log10(least)), Math.ceil(Math.log10(most))];
-  const scale = (value: number): number =>
-    from + Math.max(0, Math.log10(value) - low) / (high - low) * (to - from);
-  const ticks = Array.from({ length: high - low + 1 }, (_, i) => 10 ** (low + i));
-  return Object.assign(scale, { ticks });
-}
-
-/** The range from `least` to `most` includes 0, which is always a tick. */
-function linearScale(least: number, most: number, from: number, to: number): Scale {
-  const step = scaleFromZero(most - least, from, to).ticks[1]!;
-  const first = Math.floor(least / step);
-  const steps = Math.max(1, Math.ceil(most / step) - first);
-  const scale = (value: number): number => from + (value / step - first) / steps * (to - from);
-  const ticks = Array.from({ length: steps + 1 }, (_, i) => (first + i) * step);
-  return Object.assign(scale, { ticks });
-}
-
-/** `magnitude` chooses the suffix, so that all ticks of a linear axis can share it. */
-function formatTick(value: number, magnitude: number): string {
-  const round = (number: number): number => Number(number.toPrecision(6));
-  if (value === 0 || magnitude < 1e4) return String(round(value));
-  return magnitude >= 1e6 ? `${round(value / 1e6)}M` : `${round(value / 1e3)}k`;
 }
 
 /** Draws the path `d` in the color and dashes of the series with index `k`. */
 export function renderLine(
   k: number,
   d: string,
-  dashes: string = dashesOf(k),
+  dashes: string = DASHES[k % DASHES.length]!,
 ): Markup {
   const color = k % COLORS.length;
   return html`
     <path class="line series${color}" fill="none" stroke="${COLORS[color]}" stroke-width="1.6"
       stroke-dasharray="${dashes}" d="${d}" />
   `;
+}
+
+/** Draws a rectangle in the color of the series with index `k`. */
+export function renderBar(k: number, x: number, y: number, width: number, height: number): Markup {
+  const color = k % COLORS.length;
+  return html`
+    <rect class="part series${color}" fill="${COLORS[color]}" x="${px(x)}" y="${px(y)}"
+      width="${px(width)}" height="${px(height)}" />
+  `;
+}
+
+export function withTooltip(tooltip: string, content: Markup): Markup {
+  return html`<g><title>${tooltip}</title>${content}</g>`;
 }
 
 /** Draws a vertical error bar with caps. */
@@ -155,7 +120,7 @@ export function renderMark(
         d="${start}${SHAPES[k % SHAPES.length]}" />
     `
     : renderLine(k, start + TRIANGLES[kind], "none");
-  return html`<g><title>${tooltip}</title>${mark}</g>`;
+  return withTooltip(tooltip, mark);
 }
 
 /** Breaks `text` between words into lines that fit into `width` pixels. */
@@ -172,14 +137,15 @@ export function wrapText(text: string, width: number): string[] {
 
 /** Draws the title, axes and legend around `content`. */
 export function renderPanel(
-  { title, x, y, series, hasPoints = false, notes }: PanelParts,
+  parts: PanelParts,
   ...content: readonly HtmlChild[]
 ): Panel {
+  const { title, x, y, notes, csv } = parts;
   const { x0, x1, y0, y1 } = PANEL_PLOT;
   const titleSize = TITLE_SIZE_PX * Math.min(1, TITLE_CHARS / title.length);
   const labels = renderTickLabels(x.ticks);
   const titleY = y0 + labels.height + LINE_HEIGHT_PX;
-  const legend = renderLegend(series, hasPoints, titleY);
+  const legend = renderLegend(parts, titleY);
   const noteY = titleY + legend.height + LINE_HEIGHT_PX;
   const lines = notes.flatMap((note) => wrapText(note, PANEL_WIDTH_PX));
   const height = noteY + lines.length * LINE_HEIGHT_PX - 6;
@@ -205,11 +171,11 @@ export function renderPanel(
     )}
     </svg>
   `;
-  return { svg, height };
+  return { title, svg, height, csv };
 }
 
 /** Slants the labels if they would overlap, and omits a label that would overlap even then. */
-function renderTickLabels(ticks: readonly Tick[]): Panel {
+function renderTickLabels(ticks: readonly Tick[]): Drawing {
   const widthOf = ({ label }: Tick): number => CHAR_WIDTH_PX * label.length;
   const shown: Tick[] = [];
   for (const tick of ticks) {
@@ -230,20 +196,36 @@ function renderTickLabels(ticks: readonly Tick[]): Panel {
 }
 
 /** Lays out the names of the series in rows below `top`. A series without a name has no key. */
-function renderLegend(series: readonly string[], hasPoints: boolean, top: number): Panel {
-  let [x, y] = [Infinity, top];
-  const keys = series.map((name, k) => {
+function renderLegend({ series, legendTitle, keys = ["line"] }: PanelParts, top: number): Drawing {
+  const length = keys.includes("line") ? 26 : 10;
+  const widthOf = (name: string): number => length + 2 * KEY_GAP_PX + CHAR_WIDTH_PX * name.length;
+  let [x, y] = [Infinity, top + KEY_GAP_PX];
+  /** Reserves `width` pixels, in a new row if necessary, and returns their left edge. */
+  const reserve = (width: number): number => {
+    if (x + width > PANEL_WIDTH_PX) [x, y] = [4, y + LINE_HEIGHT_PX];
+    x += width + KEY_GAP_PX;
+    return x - width - KEY_GAP_PX;
+  };
+  const heading = legendTitle &&
+    html`<text class="label" x="${
+      reserve(CHAR_WIDTH_PX * legendTitle.length)
+    }" y="${y}">${legendTitle}:</text>`;
+  // If the entries do not all fit beside the heading, they start below it.
+  if (x + sum(series.map((name) => widthOf(name) + KEY_GAP_PX)) > PANEL_WIDTH_PX) x = Infinity;
+  const entries = series.map((name, k) => {
     if (name === "") return undefined;
-    const width = KEY_WIDTH_PX + CHAR_WIDTH_PX * name.length + 10;
-    if (x + width > PANEL_WIDTH_PX) [x, y] = [PANEL_PLOT.x0, y + LINE_HEIGHT_PX];
-    const left = x;
-    x += width;
-    const length = KEY_WIDTH_PX - 6;
+    const left = reserve(widthOf(name));
     return [
-      renderLine(k, `M${px(left)} ${y - 4}h${length}`),
-      hasPoints && renderMark(k, [left + length / 2, y - 4], "exact", name),
-      html`<text x="${px(left + KEY_WIDTH_PX)}" y="${y}">${name}</text>`,
+      keys.includes("line") && renderLine(k, `M${px(left)} ${y - 4}h${length}`),
+      keys.includes("point") && renderMark(k, [left + length / 2, y - 4], "exact", name),
+      keys.includes("bar") && renderBar(k, left, y - 9, length, length),
+      html`<text class="series-name" x="${px(left + length + KEY_GAP_PX)}" y="${y}">${name}</text>`,
     ];
   });
-  return { svg: html`${keys}`, height: y - top };
+  return { svg: html`${heading}${entries}`, height: y - top };
+}
+
+/** Formats an SVG coordinate, rounded to a tenth of a pixel to keep the markup short. */
+export function px(value: number): string {
+  return String(Math.round(value * 10) / 10);
 }

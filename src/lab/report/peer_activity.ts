@@ -4,6 +4,7 @@ import { combineRates, type LineRates } from "../../p2p/cluster/faults/lines.ts"
 import type { LabEventMap } from "../../p2p/cluster/events/fault_events.ts";
 import type { TransferStatus } from "../../p2p/peer/reports.ts";
 import type { TraceLine } from "../results/run_result.ts";
+import { sum } from "../statistics/descriptive.ts";
 
 /** Values with the time from which each applies, in milliseconds since the start of the run. */
 export type Timeline<T> = (readonly [t: number, value: T])[];
@@ -11,11 +12,11 @@ export type Timeline<T> = (readonly [t: number, value: T])[];
 export interface PeerActivity {
   readonly line: Timeline<LineRates>;
   readonly limits: Timeline<LabEventMap["lab.limit"]>;
-  /** The total of `received` over time. Empty if the peer downloaded nothing. */
+  /** The bytes received over time. Empty if the peer downloaded nothing. */
   progress: Timeline<number>;
   /** The duration of each completed transfer, in milliseconds. */
   readonly transferTimes: number[];
-  /** Bytes of file data, also of downloads that did not complete. */
+  /** Bytes of file data, also of downloads that did not complete, but without bundles. */
   sent: number;
   received: number;
 }
@@ -27,6 +28,8 @@ export class PeerActivities {
   readonly peers: Map<string, PeerActivity> = new Map();
   /** The bytes that each holder has sent so far, for each running transfer. */
   readonly #transfers = new Map<string, Readonly<Record<string, number>>>();
+  /** For each peer, the bytes that each download of a folder has written, including bundles. */
+  readonly #folders = new Map<string, Map<string, number>>();
   /** For each peer, the rates of its ongoing faults by fault ID, and of its `lines` setting. */
   readonly #rates = new Map<string, Map<unknown, Partial<LineRates>>>();
 
@@ -64,7 +67,10 @@ export class PeerActivities {
     const key = JSON.stringify([peer, inc, data["name"], data["fileId"]]);
     const before = this.#transfers.get(key) ?? {};
     if (kind === "download.progress") {
-      const { sources = [] }: Partial<TransferStatus> = data;
+      const { id, fileId, done = 0, sources = [] }: Partial<TransferStatus> = data;
+      if (fileId === "" && done > 0) {
+        this.#folders.set(peer, (this.#folders.get(peer) ?? new Map()).set(`${inc} ${id}`, done));
+      }
       const now = { ...before };
       for (const { holder, bytes } of sources) now[holder] = Math.max(bytes, before[holder] ?? 0);
       this.#transfers.set(key, now);
@@ -90,8 +96,10 @@ export class PeerActivities {
       this.#of(holder).sent += added;
       activity.received += added;
     }
-    if (activity.received === activity.progress.at(-1)![1]) return;
-    activity.progress.push([t, activity.received]);
+    // A folder's progress includes its large files, which also report their own.
+    const total = Math.max(activity.received, sum([...this.#folders.get(peer)?.values() ?? []]));
+    if (total === activity.progress.at(-1)![1]) return;
+    activity.progress.push([t, total]);
     if (activity.progress.length > 2 * PROGRESS_STEPS) activity.progress = thin(activity.progress);
   }
 }

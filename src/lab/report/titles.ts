@@ -1,6 +1,6 @@
 // Names metrics, statistics and units in words, for the titles of charts.
 
-import { splitGroup, STAT_NAME, type Unit } from "../statistics/mod.ts";
+import { splitGroup, STAT_NAME } from "../statistics/mod.ts";
 
 const METRIC_NOUNS: ReadonlyMap<string, string> = new Map([
   ["failover", "failover time"],
@@ -25,6 +25,7 @@ const METRIC_NOUNS: ReadonlyMap<string, string> = new Map([
   ["download.time", "download time"],
   ["search.time", "search time"],
   ["bytes", "bytes downloaded"],
+  ["bytes.sent", "data sent"],
   ["lag", "event loop delay"],
 ]);
 
@@ -35,14 +36,6 @@ const SUFFIX_WORDS: Readonly<Record<string, string>> = {
   max: "Maximum",
   sum: "Total",
   n: "Number of samples of",
-};
-
-/** The title of an axis for each unit. */
-export const UNIT_TITLES: Readonly<Record<Unit, string>> = {
-  ms: "Time (ms)",
-  bytes: "Size (bytes)",
-  part: "Share (%)",
-  count: "Count",
 };
 
 /** A user's metric keeps its name. */
@@ -62,6 +55,10 @@ export function nameStat(name: string): string {
   const [, metric = name, suffix = "max"] = STAT_NAME.exec(name) ?? [];
   const words = SUFFIX_WORDS[suffix] ?? `${toOrdinal(Number(suffix.slice(1)))} percentile of`;
   return `${words} ${nameMetric(metric)}`;
+}
+
+export function capitalize(text: string): string {
+  return text.charAt(0).toUpperCase() + text.slice(1);
 }
 
 function toOrdinal(n: number): string {

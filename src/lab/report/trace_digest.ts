@@ -24,11 +24,17 @@ export interface DigestedRun extends Omit<TracedRun, "lines"> {
 const CHARTED_KINDS =
   /^(election\.(grant|candidate|win|stepdown|persist_failed)|peer\.down|catalogue\..*|download\.(done|failed))$/;
 
-/** Number of time buckets in the chart of message rates. */
-const TIME_BUCKETS = 60;
+/** The greatest number of time buckets in the chart of message rates. */
+const MAX_TIME_BUCKETS = 60;
 
-export function digestRun({ why, result, lines }: TracedRun): DigestedRun {
-  const bucketMs = Math.max(result.ms, 1) / TIME_BUCKETS;
+/**
+ * @param heartbeatMs the heartbeat interval. Each time bucket spans whole intervals, because a
+ * steady rate would otherwise appear to oscillate.
+ */
+export function digestRun({ why, result, lines }: TracedRun, heartbeatMs: number = 1): DigestedRun {
+  const end = Math.max(result.ms, 1);
+  const bucketMs = heartbeatMs * Math.ceil(end / MAX_TIME_BUCKETS / heartbeatMs);
+  const last = Math.ceil(end / bucketMs) - 1;
   const messages = new Map<string, number[]>();
   const events: TraceLine[] = [];
   const activities = new PeerActivities();
@@ -38,8 +44,10 @@ export function digestRun({ why, result, lines }: TracedRun): DigestedRun {
     if (CHARTED_KINDS.test(kind)) events.push(line);
     if (kind !== "message.sent") continue;
     const name = String(data?.["message"]);
-    const counts = messages.get(name) ?? new Array<number>(TIME_BUCKETS).fill(0);
-    if (t >= 0) counts[Math.min(TIME_BUCKETS - 1, Math.floor(t / bucketMs))]! += 1;
+    const counts = messages.get(name) ?? new Array<number>(last + 1).fill(0);
+    if (t >= 0 && t < last * bucketMs) counts[Math.floor(t / bucketMs)]! += 1;
+    // The last bucket overlaps the previous bucket, so that it has the full length too.
+    if (t >= Math.max(0, end - bucketMs)) counts[last]! += 1;
     messages.set(name, counts);
   }
   const messageRates = [...messages].map(([name, counts]) => ({

@@ -82,6 +82,15 @@ function isInGroup(peer: string, group: string, { targets }: PeerStats): boolean
   return isListed !== isNegated;
 }
 
+/** Returns those of `groups` that include `peer`, or none if the run did not record its peers. */
+export function listGroupsOf(peer: string, groups: readonly string[], peers?: PeerStats): string[] {
+  if (peers === undefined) return [];
+  const ids = Object.keys(peers.targets);
+  return groups.filter((group) =>
+    findUnknownTerm(group, ids) === undefined && isInGroup(peer, group, peers)
+  );
+}
+
 /**
  * Returns one of {@linkcode PEER_METRICS} for only the peers in `group`. A run has no samples if it
  * did not record its peers, or has no action or fault with an ID that the group names.

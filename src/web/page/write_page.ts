@@ -1,10 +1,20 @@
 // Writes the self-contained HTML page that simulates a cluster, optionally with a report's runs.
 
-import { html, htmlPage, jsonIsland, type Markup, packedIsland } from "../../lab/report/html.ts";
+import type { ReportText } from "../../lab/report/mod.ts";
+import {
+  foldableSection,
+  html,
+  htmlPage,
+  jsonIsland,
+  type Markup,
+  packedIsland,
+} from "../../lab/report/html.ts";
 import { lineText } from "../../lab/results/run_result.ts";
 import type { EmbeddedRun, RunWithLines } from "./embedded_run.ts";
 import { simulateOpening } from "./opening.ts";
 import { readPageAssets } from "./page_parts.ts";
+import { REPORT_SCRIPT } from "./report/report_script.ts";
+import { REPORT_STYLE } from "./report/report_style.ts";
 import type { RunSpec, Story, Trace } from "./source.ts";
 
 /**
@@ -20,6 +30,8 @@ const stream = new Blob([Uint8Array.from(packed, (c) => c.charCodeAt(0))]).strea
 const text = await new Response(stream.pipeThrough(new DecompressionStream("gzip"))).text();
 document.body.append(Object.assign(document.createElement("script"), { type: "module", text }));
 `;
+
+const APP = html`<div id="app"><noscript>Enable JavaScript to see the cluster.</noscript></div>`;
 
 /** Options that determine which links the Share dialog can create. */
 export interface SharingOptions {
@@ -47,13 +59,6 @@ export interface CompressedPageData {
   readonly opening?: Trace;
 }
 
-/** The title of a report, and the HTML above and below its cluster view. */
-interface ReportSections {
-  readonly title: string;
-  readonly before: Markup;
-  readonly after: Markup;
-}
-
 /**
  * Returns a self-contained HTML page that simulates and plays `spec`. The page works from disk or
  * from any web server.
@@ -66,18 +71,18 @@ export async function playPage(spec: RunSpec, home: SharingOptions = {}): Promis
  * Returns a self-contained HTML page that simulates `spec` and embeds the saved `runs`. The first
  * saved run is displayed initially.
  *
- * @param reportSections makes the page a report, by supplying its title and the HTML to place above and
+ * @param report makes the page a report, by supplying its title and the HTML to place above and
  * below the cluster view
  */
 export async function simulationPage(
   spec: RunSpec,
   runs: readonly RunWithLines[],
-  reportSections?: ReportSections,
+  report?: ReportText,
   home: SharingOptions = {},
 ): Promise<string> {
   const [script, style, simulator, stories] = await readPageAssets(
     "page.js",
-    reportSections === undefined ? "style.css" : "report.css",
+    report === undefined ? "style.css" : "report.css",
     "simulator.js",
     "stories.json",
   );
@@ -93,16 +98,26 @@ export async function simulationPage(
   // appear literally in the HTML.
   const isPacked = home.isSecret !== true;
   return htmlPage(
-    { title: reportSections?.title ?? "troupe", style, script: isPacked ? LOADER : script },
-    reportSections && html`<header>${reportSections.before}</header>`,
-    html`<div id="app"><noscript>Enable JavaScript to see the cluster.</noscript></div>`,
-    reportSections && html`<section aria-label="Figures">${reportSections.after}</section>`,
+    report === undefined
+      ? { title: "troupe", style, script: isPacked ? LOADER : script }
+      : { title: report.title, style: style + REPORT_STYLE, script: REPORT_SCRIPT + LOADER },
+    report === undefined ? APP : renderReportBody(report),
     jsonIsland("start", start),
     packedIsland("stock", JSON.stringify(stock)),
     runs.map(({ lines }, i) => packedIsland(`run-${i}`, `[${lines.map(lineText).join(",")}]`)),
     isPacked && packedIsland("script", script),
     packedIsland("simulator", simulator),
   );
+}
+
+function renderReportBody({ before, player, after }: ReportText): Markup {
+  return html`
+    <main class="report">
+      <header><div class="prose">${before}</div></header>
+      ${foldableSection("election", player, APP)}
+      <section aria-label="Figures"><div class="prose">${after}</div></section>
+    </main>
+  `;
 }
 
 /** The default scenario of the simulation page. */

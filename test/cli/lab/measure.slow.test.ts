@@ -243,5 +243,5 @@ test("the report of a system's matrix lays out its charts side by side", async (
   );
   await lab.troupe("run x.yaml --matrix params.hops=1,2");
   const page = await readFile((await lab.troupe("report")).stdout.trim(), "utf8");
-  assert.match(page, /\.chart-grid\{display:grid[^]*class="chart-grid"/);
+  assert.match(page, /\.figure-row \{ display: flex[^]*class="figure-row"/);
 });

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { renderMatrixFigure } from "../../../src/lab/report/matrix_figure.ts";
-import { fitAxis } from "../../../src/lab/report/panel.ts";
+import { fitAxis } from "../../../src/lab/report/axes.ts";
 import { nameStat } from "../../../src/lab/report/titles.ts";
 import type { Matrix, MatrixRow } from "../../../src/lab/run_folder/matrix.ts";
 import type { MatrixCell, Unit } from "../../../src/lab/statistics/mod.ts";
+import { sampleInput } from "./sample.ts";
 
 type Cell = Omit<MatrixCell, "letters">;
 
@@ -117,11 +118,19 @@ test("a statistic has a name in words", () => {
 
 test("a chart of negative values has round ticks and a line at zero", () => {
   for (const values of [[-22, 2], [-24, -3], [-0.7, 0.25]]) {
-    const { ticks, scale } = fitAxis(values, "", 0, 100);
+    const { ticks, scale } = fitAxis(values, "count", [0, 100]);
     assert.equal(ticks.find(({ label }) => label === "0")?.at, scale(0));
     assert.ok(values.map(scale).every((at) => at >= 0 && at <= 100));
   }
-  assert.deepEqual(fitAxis([-22, 2], "", 0, 100).scale.ticks, [-25, -20, -15, -10, -5, 0, 5]);
+  assert.deepEqual(fitAxis([-22, 2], "count", [0, 100]).ticks.map(({ label }) => Number(label)), [
+    -25,
+    -20,
+    -15,
+    -10,
+    -5,
+    0,
+    5,
+  ]);
 });
 
 test("a note qualifies the letters of a percentile that has too few runs for an interval", () => {
@@ -151,6 +160,48 @@ test("statistics that differ only in their group of peers share one chart", () =
 });
 
 test("all ticks of a linear axis have the same suffix", () => {
-  const labels = fitAxis([9_500], "", 0, 100).ticks.map(({ label }) => label);
+  const labels = fitAxis([9_500], "count", [0, 100]).ticks.map(({ label }) => label);
   assert.deepEqual(labels, ["0", "2k", "4k", "6k", "8k", "10k"]);
+});
+
+test("an axis uses the largest unit that its values reach", () => {
+  const describe = (value: number, unit: Unit): string => {
+    const { title, ticks, scale } = fitAxis([value], unit, [0, 100]);
+    return `${title}: ${ticks.find(({ at }) => at === scale(value))?.label}`;
+  };
+  assert.equal(describe(300, "ms"), "Time (ms): 300");
+  assert.equal(describe(30_000, "ms"), "Time (s): 30");
+  assert.equal(describe(8 * 2 ** 20, "bytes"), "Size (MiB): 8");
+  const slow = { value: 30_000, letters: "" };
+  assert.match(render([createRow({ peers: "3" }, { median: slow, p90: slow })]), />s: .*>30</);
+});
+
+test("a chart names its settings in words, and distinguishes two of one kind", () => {
+  const { schedule } = sampleInput(1);
+  const names = {
+    "faults.0.at": "Time of the crash",
+    "cluster.lines.0.up": "Upload rate (cluster.lines.0.up)",
+    "cluster.lines.1.up": "Upload rate (cluster.lines.1.up)",
+    "params.batchSize": "Batch size",
+  };
+  const settings = Object.fromEntries(Object.keys(names).map((key) => [key, "1"]));
+  const text = render([createRow(settings, {})], { schedule });
+  for (const name of Object.values(names)) assert.ok(text.includes(`>${name}<`), name);
+});
+
+test("a metric that is constant in each setting gets no distribution chart", () => {
+  const measure = [{
+    stat: "hops.max",
+    unit: "count",
+    metric: { name: "hops", unit: "count" },
+  }] as const;
+  const textOf = (...sets: number[][]): string =>
+    render(
+      sets.map((values, i) =>
+        createRow({ x: String(i) }, { samples: { hops: { values, unfinished: [] } } })
+      ),
+      { measure },
+    );
+  assert.doesNotMatch(textOf([0, 0], [5, 5]), /Distribution/);
+  assert.match(textOf([0, 0], [4, 5]), /Distribution of hops/);
 });

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { parseScenario, runSchedule, type TraceLine } from "../../../src/lab.ts";
 import { renderReport } from "../../../src/lab/report/mod.ts";
 import { PeerActivities } from "../../../src/lab/report/peer_activity.ts";
+import { renderHtml } from "./sample.ts";
 
 // peer-2 leaves before peer-3 arrives, so peer-1 sends everything. peer-3 is too slow to finish.
 const { schedule } = await parseScenario(`
@@ -22,16 +23,28 @@ measure: [download.time(slow).mean, download.time(not slow).mean]
 const lines: TraceLine[] = [];
 const result = await runSchedule(schedule, { seed: 1, mode: "sim", onLine: (l) => lines.push(l) });
 
-function render(shown = result, trace = lines): string {
+const input = { schedule, results: [result], traced: [], commands: [], facts: {} };
+
+function render(shown = result, trace = lines, measure = schedule.measure!): string {
   const traced = [{ why: "the run", result: shown, lines: trace }];
-  const report = renderReport({ schedule, results: [shown], traced, commands: [], facts: {} });
-  return report.verdict.text + report.figures.text;
+  return renderHtml({ ...input, schedule: { ...schedule, measure }, results: [shown], traced });
 }
 
-/** Returns the cells from `arrival` onward. */
-function findRow(page: string, peer: string): string[] {
-  const [row] = new RegExp(`<tr><td>${peer}</td>.*?</tr>`, "s").exec(page)!;
-  return [...row.matchAll(/<td>(.*?)<\/td>/gs)].map(([, cell]) => cell!).slice(2);
+/** Returns the text of each peer's cell, or undefined if the table has no such column. */
+function readColumn(page: string, title: string): string[] | undefined {
+  const [section] = /<section id="peers">.*?<\/section>/s.exec(page)!;
+  const [head, ...rows] = section.match(/<tr>.*?<\/tr>/gs)!.map((row) =>
+    row.split(/<\/t[dh]>/).map((cell) => cell.replace(/<[^>]*>/g, "").trim())
+  );
+  return head!.includes(title) ? rows.map((row) => row[head!.indexOf(title)]!) : undefined;
+}
+
+function findChart(page: string): string {
+  return /<section id="peers">.*?<\/figure>/s.exec(page)![0];
+}
+
+function listKeys(chart: string): string[] {
+  return [...chart.matchAll(/"series-name"[^>]*>([^<]*)/g)].map(([, name]) => name!);
 }
 
 function progressOf(peer: string, t: number, bytes: number, id = "d1"): TraceLine {
@@ -43,33 +56,85 @@ test("the table of peers has each peer's arrival, time, bytes, line and limit", 
   const page = render();
   const line =
     "up 2.0 MiB/s\nfrom 1.500 s: up 2.0 MiB/s, down 1.0 MiB/s\nfrom 2.500 s: up 2.0 MiB/s";
-  assert.deepEqual(findRow(page, "peer-1"), ["-", "-", "1.3 MiB", "0 B", line, "2 uploads"]);
-  assert.match(
-    findRow(page, "peer-2").join("|"),
-    /^0\.500 s\|0\.5\d\d s\|0 B\|1\.0 MiB\|-\|2 uploads$/,
-  );
-  const [arrival, time, ...rest] = findRow(page, "peer-3");
-  assert.match(`${arrival}|${time}`, /^2\.000 s\|&gt; 2\.\d+ s$/);
-  assert.deepEqual(rest, ["0 B", "256 KiB", "-", "down 1.0 KiB/s, 2 uploads"]);
+  assert.deepEqual(readColumn(page, "Arrival"), ["-", "0.500 s", "2.000 s"]);
+  assert.match(readColumn(page, "Download time")!.join(), /^-,0\.5\d\d s,1 failed &gt; 2\.\d+ s$/);
+  assert.deepEqual(readColumn(page, "Received"), ["0 B", "1.0 MiB", "256 KiB"]);
+  assert.deepEqual(readColumn(page, "Line"), [line, "-", "-"]);
+  assert.deepEqual(readColumn(page, "Limit"), [
+    "2 uploads",
+    "2 uploads",
+    "down 1.0 KiB/s, 2 uploads",
+  ]);
 });
 
-test("the report of an earlier release's run does not claim that a peer had no limit", () => {
-  const { peers: _, ...stats } = result.stats;
+test("the table of peers shows the counts of bytes.sent and their waste, not those of the trace", () => {
+  const traffic = [
+    { peer: "peer-1", sent: 900, wasted: 200, received: 0 },
+    { peer: "peer-2", sent: 0, wasted: 0, received: 700 },
+  ];
+  const page = render({ ...result, stats: { ...result.stats, traffic } });
+  assert.deepEqual(readColumn(page, "Sent"), ["900 B", "0 B", "0 B"]);
+  assert.deepEqual(readColumn(page, "Wasted"), ["200 B", "0 B", "0 B"]);
+  assert.deepEqual(readColumn(page, "Received"), ["0 B", "700 B", "0 B"]);
+});
+
+test("the report of an earlier release's run claims neither a limit nor waste", () => {
+  const { peers: _peers, traffic: _traffic, ...stats } = result.stats;
   const page = render({ ...result, stats }, lines.filter(({ kind }) => kind !== "lab.limit"));
-  assert.equal(findRow(page, "peer-3").at(-1), "not recorded");
-  assert.match(findRow(page, "peer-2")[1]!, /^0\.5\d\d s$/);
+  assert.equal(readColumn(page, "Limit")![2], "not recorded");
+  assert.match(readColumn(page, "Download time")![1]!, /^0\.5\d\d s$/);
+  assert.equal(readColumn(page, "Sent")![0], "1.3 MiB");
+  assert.equal(readColumn(page, "Wasted"), undefined);
 });
 
-test("a report compares the groups of `measure` in one chart", () => {
-  assert.match(render(), /Distribution of download time.*>slow \(n=1\)<.*>not slow \(n=1\)</s);
+test("the rows and curves of the peers show the groups of `measure`", () => {
+  const page = render();
+  assert.deepEqual(readColumn(page, "Group"), ["not slow", "not slow", "slow"]);
+  assert.deepEqual(listKeys(findChart(page)), ["not slow", "slow"]);
 });
 
-test("the chart of 100 peers has a line for each downloader, and a key for each group", () => {
+test("a report compares the distributions of the groups in one chart, unless they are constant", () => {
+  const samples = { "download.time": { unit: "ms", values: [700], unfinished: [3_000] } } as const;
+  const other = { ...result, seed: "2", stats: { ...result.stats, samples } };
+  assert.match(
+    renderHtml({ ...input, results: [result, other] }),
+    /Distribution of download time.*>slow \(n=2\)<.*>not slow \(n=2\)</s,
+  );
+  assert.doesNotMatch(renderHtml({ ...input, results: [result, result] }), /Distribution/);
+});
+
+test("downloads lead a report, and the election is folded unless the tracker was disturbed", () => {
+  const passed = { ...result, verdict: "pass" } as const;
+  assert.match(
+    render(passed),
+    /Mean download time \(slow\).*id="peers".*<player>.*id="checks"\s*>/s,
+  );
+  const isOpen = (spurious: number): boolean =>
+    renderReport({ ...input, results: [{ ...passed, stats: { ...result.stats, spurious } }] })
+      .player.isOpen;
+  assert.deepEqual([isOpen(0), isOpen(1)], [false, true]);
+});
+
+test("failed downloads stand beside the verdict of a passing run", () => {
+  assert.match(
+    renderHtml({ ...input, verdict: "pass" }),
+    />PASS<\/strong>\s*<strong[^>]*>1 of 2 downloads failed</,
+  );
+});
+
+test("the chart of 100 peers has a line for each downloader, and a key for each limit", () => {
   const more = Array.from({ length: 97 }, (_, i) => progressOf(`peer-${i + 4}`, 1_000, 1));
-  const [chart] = /<section id="peers">.*?<\/figure>/s.exec(render(result, [...lines, ...more]))!;
+  const chart = findChart(render(result, [...lines, ...more], []));
   assert.equal(chart.match(/<title>peer-\d+</g)!.length, 99);
-  const keys = chart.match(/[^>]+(?=<\/span>)/g)!.map((key) => key.trim());
-  assert.deepEqual(keys, ["other peers", "limit &quot;slow&quot;"]);
+  assert.deepEqual(listKeys(chart), ["other peers", "limit &quot;slow&quot;"]);
+});
+
+test("a peer's curve includes the small files of a folder, and counts a large file once", () => {
+  const activities = new PeerActivities();
+  const large = progressOf("peer-2", 1, 500);
+  activities.add(large);
+  activities.add({ ...large, t: 2, data: { id: "d2", name: "folder", fileId: "", done: 800 } });
+  assert.deepEqual(activities.peers.get("peer-2")!.progress, [[1, 0], [1, 500], [2, 800]]);
 });
 
 test("a long transfer that two requests share counts once, and keeps evenly spread points", () => {

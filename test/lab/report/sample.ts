@@ -1,5 +1,5 @@
 import type { RunResult, TraceLine } from "../../../src/lab/run/mod.ts";
-import type { ReportInput } from "../../../src/lab/report/mod.ts";
+import { renderReport, type ReportInput } from "../../../src/lab/report/mod.ts";
 
 /**
  * A small trace by hand: peer-1 is tracker, is crashed, peer-2 is elected; one message is dropped.
@@ -33,7 +33,7 @@ export const LINES: readonly TraceLine[] = [
   { kind: "election.win", peer: "peer-2", t: 701.5, data: { epoch: 2 }, cause: 18 },
   { kind: "peer.role", peer: "peer-2", t: 701.5, data: { role: "tracker", epoch: 2 } },
   { kind: "peer.role", peer: "peer-3", t: 702, data: { role: "follower", epoch: 2 } },
-  { kind: "download.done", peer: "peer-3", t: 900, data: { name: "a.txt" } },
+  { kind: "download.done", peer: "peer-3", t: 900, data: { name: "a.txt", ms: 5 } },
 ].map((line, seq) => {
   const { epoch, role } = (line.data ?? {}) as Record<string, unknown>;
   return {
@@ -111,6 +111,12 @@ export function sampleResult(seed: string, all: number): RunResult {
     ms: 1000,
     tookMs: 12,
   };
+}
+
+/** Returns the HTML of a report, with `<player>` in the place of its player. */
+export function renderHtml(input: ReportInput): string {
+  const { before, player, after } = renderReport(input);
+  return `${before.text}<player>${player.gist}${after.text}`;
 }
 
 /** A report of `n` runs whose first is shown event by event. */

@@ -6,7 +6,7 @@ import { sampleInput } from "../../lab/report/sample.ts";
 import { noBrowser, openPage } from "../../support/browser.ts";
 import { eventually } from "../../support/eventually.ts";
 import { tempDir } from "../../support/temp_dir.ts";
-import { barriersOf } from "./played.ts";
+import { barriersOf, saved } from "./played.ts";
 
 const PATIENT = { timeoutMs: 60_000 };
 
@@ -43,13 +43,13 @@ test(
       return await page.evaluate(isAtEnd);
     }, PATIENT);
     await page.emulateMedia({ media: "print" });
-    assert.equal(await page.locator("button.copy").isVisible(), false);
+    assert.equal(await page.locator("button.copy").first().isVisible(), false);
     assert.equal(await page.locator(".lanes canvas").isVisible(), true);
     assert.equal(await page.locator(".log li button").first().isVisible(), true, "its time");
     await page.emulateMedia({ media: "screen" });
 
     await page.locator("summary").first().press("Space");
-    await page.locator("details[open]").first().waitFor();
+    await page.locator(".checks details[open]").first().waitFor();
 
     await page.keyboard.press("c");
     const scenario = page.locator("textarea");
@@ -101,8 +101,58 @@ test("on a phone, a report shows the result of each check", { skip: noBrowser },
   const path = await dir.write("report.html", await reportPage(sampleInput(3)));
   await using opened = await openPage(path, { width: 390 });
   await opened.page.getByText("too slow").first().waitFor();
-  const edges = await opened.page.locator("#checks td").evaluateAll((cells) =>
+  const edges = await opened.page.locator(".checks td").evaluateAll((cells) =>
     cells.map((cell) => cell.getBoundingClientRect().right)
   );
   assert.ok(edges.length > 0 && Math.max(...edges) <= 390, String(edges));
+});
+
+test("the report of a policy saves its charts, and its folded player only replays", {
+  skip: noBrowser,
+}, async () => {
+  await using dir = await tempDir();
+  await dir.write("rules.mjs", "export default () => ({ supports: () => true });");
+  const { schedule } = await parseScenario(
+    `
+    scenario: a download
+    cluster: { peers: 2, voters: 1, policy: ./rules.mjs }
+    work:
+      - { at: 0s, do: add-file, who: 1, file: a.bin, size: 2KiB }
+      - { at: 200ms, do: download, who: 2, file: a.bin }
+    until: 400ms`,
+    { folder: dir.path },
+  );
+  const lines = [];
+  const result = await runSchedule(schedule, {
+    seed: 1,
+    mode: "sim",
+    onLine: (line) => lines.push(line),
+  });
+  const traced = [{ why: "the run", result, lines }];
+  const html = await reportPage({ ...sampleInput(1), schedule, results: [result], traced });
+  await using opened = await openPage(await dir.write("report.html", html), { width: 390 });
+  const { page, wrong } = opened;
+  const time = await page.locator("#peers th", { hasText: "Download time" }).boundingBox();
+  assert.ok(time.x + time.width <= 390);
+
+  const save = async (name: string): Promise<string> => {
+    const download = page.waitForEvent("download");
+    await page.locator("#peers").getByRole("button", { name }).click();
+    return await saved(download);
+  };
+  assert.match(await save("SVG"), /^<svg xmlns=.*>Data \(KiB\)<.*>peer-2<\/text>/s);
+  assert.match(
+    await save("CSV"),
+    /^series,group,atMs,value,unit\r\n.*peer-2,,[\d.]+,2048,bytes\r\n$/s,
+  );
+
+  await page.locator("#election > summary").click();
+  await page.locator(".page[data-ended]").waitFor();
+  for (const key of ["c", "m", "End"]) await page.keyboard.press(key);
+  await page.locator(".log li", { hasText: "cannot vote" }).waitFor({ state: "attached" });
+  assert.equal(await page.locator(".log .bad, .problems").count(), 0);
+  const name = /^(crash|heal|simulated|200 seeds|Stories|Share|Simple)$/;
+  assert.equal(await page.getByRole("button", { name }).count(), 0);
+  assert.equal(await page.locator("textarea").isEditable(), false);
+  assert.deepEqual(wrong, []);
 });

@@ -1,6 +1,7 @@
 // `troupe report`: writes an HTML report of a saved run or of a cluster's logs.
 
 import { stat } from "node:fs/promises";
+import { join } from "node:path";
 import type { Command } from "commander";
 import { findFailedSetting } from "../../../lab/run_folder/matrix.ts";
 import { findLogs, findRun, RunNotFoundError } from "../../../lab/run_folder/read.ts";
@@ -58,7 +59,10 @@ async function runReport(
     const path = await writeNamedReport(io.cwd, name, {
       ...(out !== undefined && { path: resolveUserPath(io.cwd, out) }),
       ...(title !== undefined && { title }),
-      called: io.called,
+      // A path to troupe on this machine is of no use to the report's readers.
+      called: /[\\/]/.test(io.called) ? "troupe" : io.called,
+      // Stack traces name troupe's own files. Its program is `src/cli/main`.
+      localFolders: [io.cwd, join(io.self.at(-1) ?? "", "../../..")],
       facts: { "made with": `troupe ${VERSION}, ${io.runtime}` },
     });
     const { size } = await stat(path);

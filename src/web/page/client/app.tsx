@@ -34,8 +34,10 @@ export function App(
   // While a newly selected scenario loads, hide the previous scenario, so that the user does not
   // confuse the two.
   const isStarting = view === "scene" && stage.player.isStarting;
+  // A report has its own `main` element.
+  const Root = stage.isReport ? "div" : "main";
   return (
-    <main
+    <Root
       class={`page ${stage.isPresenting.value ? "presenting" : ""}`}
       data-view={view}
       data-ended={stage.player.isBusy ? undefined : stage.player.ending.value?.verdict}
@@ -64,7 +66,7 @@ export function App(
       {dialog === "help" && <HelpDialog stage={stage} />}
       {dialog === "share" && <ShareDialog stage={stage} home={home} />}
       {dialog === "seeds" && scenarios && <SeedsDialog stage={stage} scenarios={scenarios} />}
-    </main>
+    </Root>
   );
 }
 

@@ -1,7 +1,5 @@
 // Exports data from the page, by copying to the clipboard or by saving a file.
 
-import { readJson } from "./islands.ts";
-
 /**
  * Copies `text` to the clipboard. Returns false if the browser denies access, as it does for pages
  * served over plain HTTP from another machine.
@@ -22,19 +20,4 @@ export function saveAsFile(name: string, text: string): void {
   link.click();
   // Revoke the URL later, because Safari reads the blob some time after the click.
   setTimeout(() => URL.revokeObjectURL(link.href), 60_000);
-}
-
-/** Attaches click handlers to the copy and save-CSV buttons in the static HTML of a report. */
-export function activateReportButtons(): void {
-  for (const button of document.querySelectorAll<HTMLElement>("[data-copy]")) {
-    button.addEventListener("click", () => {
-      void copyToClipboard(button.dataset["copy"]!).then((done) => {
-        if (!done) getSelection()?.selectAllChildren(button.previousElementSibling!);
-        button.textContent = done ? "copied" : "selected";
-      });
-    });
-  }
-  document.getElementById("save-csv")?.addEventListener("click", () => {
-    saveAsFile("failovers.csv", readJson("failovers"));
-  });
 }

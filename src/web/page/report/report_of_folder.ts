@@ -1,12 +1,14 @@
 // Writes the report for the runs that `troupe run` saved in a folder.
 
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import type { ReportInput, TracedRun } from "../../../lab/report/mod.ts";
-import type { RunResult } from "../../../lab/run/mod.ts";
+import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
 import type { RunFolder } from "../../../lab/run_folder/mod.ts";
-import { loadMatrix } from "../../../lab/run_folder/matrix.ts";
+import { findMatrixMembers, loadMatrix } from "../../../lab/run_folder/matrix.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
+import { writeYaml } from "../../../lab/scenario/mod.ts";
 import { countSamples, FAILOVER, findWorstSeed } from "../../../lab/statistics/mod.ts";
+import { createPathRemover } from "./local_paths.ts";
 import { reportPage } from "./report_page.ts";
 
 /** The number of runs whose full traces are embedded. Each trace makes the report larger. */
@@ -23,6 +25,8 @@ export interface ReportFacts {
    * for copying start with this text.
    */
   readonly called?: string;
+  /** Folders to remove from the start of paths, such as the working directory. */
+  readonly localFolders?: readonly string[];
   /** Extra name-value pairs to display, such as the runtime, version and machine. */
   readonly facts?: Readonly<Record<string, string>>;
 }
@@ -48,7 +52,7 @@ export async function writeReport(
 
 async function loadReportInput(
   folder: RunFolder,
-  { title, called = "troupe", facts }: ReportFacts,
+  { title, called = "troupe", localFolders = [], facts }: ReportFacts,
 ): Promise<ReportInput> {
   const [schedule, results, verdict, matrix] = await Promise.all([
     folder.schedule(),
@@ -56,6 +60,14 @@ async function loadReportInput(
     folder.verdict(),
     loadMatrix(folder),
   ]);
+  const policies = await loadPolicies(folder);
+  const files = [schedule.system, verdict?.file, ...policies.keys()].flatMap((file) => file ?? []);
+  const removePaths = createPathRemover([
+    ...localFolders,
+    folder.root,
+    ...files.map((file) => dirname(file)),
+  ]);
+  removePaths([schedule, results, verdict, matrix]);
   const worst = findWorstSeed(results) ?? results[0]?.seed;
   const replay = verdict?.replay ?? `troupe replay ${folder.id}`;
   return {
@@ -67,7 +79,13 @@ async function loadReportInput(
       matrix: title === undefined ? matrix : { ...matrix, scenario: title },
       settings: verdict.matrix.settings,
     }),
-    traced: await loadTracedRuns(folder, results, worst),
+    traced: await loadTracedRuns(folder, results, worst, removePaths),
+    sources: [
+      { name: "Scenario", text: await writeYaml(schedule) },
+      ...[...policies].flatMap(([path, text]) =>
+        text ? { name: `Policy ${basename(path)}`, text } : []
+      ),
+    ],
     commands: [replay, ...(verdict?.again === undefined ? [] : [verdict.again])]
       .map((line) => line.replace(/^troupe(?= )/, () => called)),
     facts: {
@@ -78,11 +96,23 @@ async function loadReportInput(
   };
 }
 
+/** Returns the saved code of the run's policy, or of each policy in its matrix, by path. */
+async function loadPolicies(run: RunFolder): Promise<Map<string, string | undefined>> {
+  const members = await findMatrixMembers(run);
+  const policies = new Map<string, string | undefined>();
+  for (const folder of [...members.map(({ folder }) => folder), run]) {
+    const { policy } = (await folder.schedule()).cluster;
+    if (policy !== undefined) policies.set(policy, await folder.policyCode());
+  }
+  return policies;
+}
+
 /** Selects the saved traces to embed in the report, with the trace of the `worst` seed first. */
 async function loadTracedRuns(
   folder: RunFolder,
   results: readonly RunResult[],
   worst: string | undefined,
+  removePaths: (line: TraceLine) => TraceLine,
 ): Promise<TracedRun[]> {
   const kept = await folder.tracedSeeds();
   const seeds = [...kept].sort((a, b) => Number(b === worst) - Number(a === worst));
@@ -91,7 +121,12 @@ async function loadTracedRuns(
     const result = results.find((one) => one.seed === seed);
     if (result === undefined) continue;
     const why = results.length === 1 ? "the run" : describeChoice(result, seed === worst);
-    runs.push({ why, result, lines: folder.events(seed) });
+    const lines = {
+      *[Symbol.iterator]() {
+        for (const line of folder.events(seed)) yield removePaths(line);
+      },
+    };
+    runs.push({ why, result, lines });
   }
   return runs;
 }

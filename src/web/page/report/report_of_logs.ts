@@ -15,6 +15,7 @@ import type { LiveEvent } from "../../live/mod.ts";
 import { createRunSpec } from "../embedded_run.ts";
 import { LiveTraceBuilder } from "../live/live_trace.ts";
 import { simulationPage } from "../write_page.ts";
+import { createPathRemover } from "./local_paths.ts";
 import { limitTraceLines } from "./report_page.ts";
 import type { ReportFacts } from "./report_of_folder.ts";
 import { REPORT } from "./report_of_folder.ts";
@@ -27,9 +28,12 @@ import { REPORT } from "./report_of_folder.ts";
  */
 export async function writeReportOfLogs(
   folder: string,
-  { path = join(folder, REPORT), title }: ReportFacts & { readonly path?: string } = {},
+  { path = join(folder, REPORT), title, localFolders = [] }: ReportFacts & {
+    readonly path?: string;
+  } = {},
 ): Promise<string> {
-  const events = await readLoggedEvents(join(folder, "logs"));
+  const removePaths = createPathRemover([...localFolders, folder]);
+  const events = removePaths(await readLoggedEvents(join(folder, "logs")));
   const peerIds = collectPeers(events);
   const peers = peerIds.map(({ id }) => id);
   const lines = new LiveTraceBuilder([...emptyView(peers).values()], 0).convert(events);
@@ -53,12 +57,13 @@ export async function writeReportOfLogs(
   const page = await simulationPage(spec, [kept], {
     title: `${name}: troupe report`,
     before: html`
-      <div class="verdict-of">
+      <div class="title">
         <h1>${name}</h1>
         <p>${pluralize(peers.length, "peer")} on real threads, controlled manually.</p>
       </div>
     `,
-    after: html`<div class="figures">${renderVotesSection(run)}${renderOverTimeSection(run)}</div>`,
+    player: { heading: "Election", gist: "", isOpen: true },
+    after: html`${renderVotesSection(run)}${renderOverTimeSection(run)}`,
   });
   await writeWhole(path, page);
   return path;

@@ -7,7 +7,7 @@ import { dropRunSpecificNotes } from "../history/notes.ts";
 import { createRunSpec, type RunWithLines } from "../embedded_run.ts";
 import { describeRun } from "../opening.ts";
 import { simulationPage } from "../write_page.ts";
-import { renderSystemPage } from "./system_page.ts";
+import { renderStaticPage } from "./static_page.ts";
 
 /**
  * Renders a report as one self-contained HTML page. The page works offline, in print and in dark
@@ -17,13 +17,15 @@ import { renderSystemPage } from "./system_page.ts";
  */
 export async function reportPage(input: ReportInput): Promise<string> {
   const text = renderReport(input);
-  if (input.schedule.system !== undefined) return renderSystemPage(text);
-  const { title, verdict, figures } = text;
+  const { system, cluster } = input.schedule;
+  // Without a trace, the player would simulate the run, which is impossible with a policy.
+  const isUnplayable = cluster.policy !== undefined && input.traced.length === 0;
+  if (system !== undefined || isUnplayable) return renderStaticPage(text);
   const runs = await Promise.all(
     input.traced.map((run) => prepareEmbeddedRun(input.schedule, run)),
   );
   const spec = runs[0]?.spec ?? await createRunSpec(input.schedule, input.results[0]!.seed);
-  return await simulationPage(spec, runs, { title, before: verdict, after: figures });
+  return await simulationPage(spec, runs, text);
 }
 
 async function prepareEmbeddedRun(

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import { readFile, writeFile } from "node:fs/promises";
-import { join } from "node:path";
+import { basename, join } from "node:path";
+import { gunzipSync } from "node:zlib";
 import { test } from "node:test";
 import { TraceFile } from "../../../../src/lab/run/trace_file.ts";
 import { RunFolderWriter } from "../../../../src/lab/run_folder/mod.ts";
@@ -76,6 +78,30 @@ test("a report contains the rerun command with all seeds and --set options", asy
   const page = await readFile(stdout.trim(), "utf8");
   assert.ok(page.replaceAll("&#39;", "'").includes(`troupe ${line}`), page.slice(0, 200));
 });
+
+for (const flag of ["--sim", "--no-trace"]) {
+  test(`the report of a policy run with ${flag} has the code that ran, and no absolute path`, async () => {
+    await using dir = await tempDir();
+    const cwd = dir.path;
+    await dir.write("rules.mjs", "export default () => ({ supports: () => true }); // first draft");
+    const file = await dir.write(
+      "s.yaml",
+      "scenario: s\ncluster: { peers: 2, policy: ./rules.mjs }\nuntil: 100ms\n",
+    );
+    assert.equal((await run(["run", file, flag], { cwd })).code, 0);
+    await dir.write("rules.mjs", "// second draft");
+    const { code, stdout, stderr } = await run(["report"], { cwd });
+    assert.deepEqual([code, stderr], [0, ""]);
+    const page = await readFile(stdout.trim(), "utf8");
+    assert.ok(page.includes("first draft") && page.includes("troupe run s.yaml"));
+    const packed = page.match(/(?<=[>"])H4sI[\w+/=]+/g) ?? [];
+    const texts = [
+      page,
+      ...packed.map((text) => gunzipSync(Buffer.from(text, "base64")).toString()),
+    ];
+    assert.ok(texts.every((text) => !text.includes(basename(cwd))));
+  });
+}
 
 test("troupe report exits with code 2 and names a run that does not exist", async () => {
   await using dir = await tempDir();

@@ -1,0 +1,176 @@
+// The report section on failovers: their distribution and their phases.
+
+import { pluralize } from "../../actors/util/text.ts";
+import { csvLines, sampleCsvLines } from "../results/csv.ts";
+import type { Failover } from "../results/run_result.ts";
+import type { Schedule } from "../scenario/mod.ts";
+import {
+  atLowerBounds,
+  describeEvidence,
+  describeUncertainty,
+  type Distribution,
+  FAILOVER,
+  FAILOVER_PHASES,
+  formatEstimate,
+  markLowerBound,
+  poolSamples,
+  type Summary,
+} from "../statistics/mod.ts";
+import { fitAxis } from "./axes.ts";
+import { renderStackedBars } from "./charts.ts";
+import { formatQuantity } from "./display_units.ts";
+import { renderDistributionPanel } from "./distribution_charts.ts";
+import { renderCsvButton, renderFigureRow } from "./figure.ts";
+import { html, type Markup, section, table } from "./html.ts";
+import { type Panel, PANEL_PLOT } from "./panel.ts";
+import type { ReportInput } from "./report_input.ts";
+
+/** The phases that add up to a failover. Registration runs in parallel with adoption. */
+const CONSECUTIVE_PHASES = FAILOVER_PHASES.filter((phase) => phase !== "register");
+/** With more failovers in the bar chart, each bar would be less than a pixel wide. */
+const MAX_BARS = 300;
+
+type SeededFailover = Failover & { readonly seed: string };
+
+/**
+ * Renders the distribution of failover times, from losing a tracker until all peers follow the
+ * next, and a breakdown by phase.
+ */
+export function renderFailoverSection(input: ReportInput, summary: Summary): Markup {
+  const { results, schedule, settings } = input;
+  const { all } = summary.failover;
+  const leader = summary.system ? "leader" : "tracker";
+  if (all === undefined) {
+    return section("failover", "Failover", html`<p>${describeNoFailover(summary, leader)}</p>`);
+  }
+  const failovers = results.flatMap(({ seed, stats }) =>
+    stats.failovers.map((failover) => ({ seed, ...failover }))
+  );
+  const csv = (): string[] => csvLines(results, settings);
+  // For a single failover, the bars would add nothing to the table.
+  const bars = failovers.length > 1 ? [renderPhaseBars(failovers, csv)] : [];
+  const button = failovers.length === 1 && renderCsvButton("Save as CSV", "failovers", csv());
+  const details = html`
+    ${failovers.length > 0 && renderPhaseTable(summary)}
+    <p class="note">${describeTotalTime(all, summary.runs.all, leader)}</p>
+    <p class="note">${describeElections(summary, schedule)}</p>
+    ${button && html`<p class="save">${button}</p>`}
+  `;
+  const charts = [...renderTimes(input, summary), ...bars];
+  return section("failover", "Failover", renderFigureRow(charts, details));
+}
+
+/** Returns whether one leader served throughout every run. */
+export function isLeaderStable({ failover, unavailable, spurious }: Summary): boolean {
+  return failover.all === undefined && (unavailable?.max ?? 0) === 0 && spurious.count === 0;
+}
+
+/** A leader can be lost without a failover, such as through message loss. */
+function describeNoFailover(summary: Summary, leader: string): string {
+  const { unavailable, spurious } = summary;
+  if (unavailable === undefined || isLeaderStable(summary)) {
+    return `No ${leader} was lost.`;
+  }
+  const time = describeStat(unavailable, "mean");
+  return `There was no failover. The mean time per run without a serving ${leader} was ${time}, ` +
+    `and ${pluralize(spurious.count, "spurious election")} occurred.`;
+}
+
+/** Formats a statistic with its interval. A mean without an interval has the reason instead. */
+function describeStat(all: Distribution, stat: "mean" | "p50" | "max"): string {
+  const value = markLowerBound(formatMs(all[stat]), all.lowerBounds?.includes(stat));
+  const ci = stat === "p50" ? all.intervals?.p50 : undefined;
+  const uncertainty = describeUncertainty(stat === "mean" ? all : { ...(ci && { ci }) }, formatMs);
+  return uncertainty === "" ? value : `${value} (${uncertainty})`;
+}
+
+function describeTotalTime(all: Distribution, runs: number, leader: string): string {
+  return `Time from the loss of a ${leader} until all members that can reach its replacement ` +
+    `follow it: ${describeEvidence(all, runs)}, mean ${describeStat(all, "mean")}, ` +
+    `median ${describeStat(all, "p50")}, longest ${describeStat(all, "max")}.`;
+}
+
+function describeElections(summary: Summary, { cluster }: Schedule): string {
+  const { floor, splitRate, spurious } = summary;
+  const sentences = [
+    `${pluralize(spurious.count, "spurious election")} occurred (not caused by a fault).`,
+  ];
+  if (splitRate !== undefined) {
+    sentences.push(
+      `Votes were split in ${Math.round(splitRate * 100)} % of the finished failovers.`,
+    );
+  }
+  if (floor?.ratio !== undefined) {
+    sentences.push(
+      `Their mean time to win was ${floor.ratio.toFixed(2)} times the ${formatMs(floor.ms)} that ` +
+        "random timeouts alone would take.",
+    );
+    if (cluster.successor !== false) {
+      sentences.push(
+        "Elections can be faster than this estimate, because the voters prefer a designated successor.",
+      );
+    }
+  }
+  return sentences.join(" ");
+}
+
+/** Marks the expected failover time if peers relied only on random election timeouts. */
+function renderTimes({ results, settings }: ReportInput, { floor }: Summary): Panel[] {
+  const samples = poolSamples(results.map(FAILOVER.samples));
+  const margins = floor ? [floor.ms] : [];
+  return renderDistributionPanel([{ ...samples, name: "failovers" }], {
+    title: "Distribution of failover time",
+    x: fitAxis(atLowerBounds(samples), "ms", [PANEL_PLOT.x0, PANEL_PLOT.x1], { margins }),
+    origin: pluralize(results.length, "run"),
+    marker: floor &&
+      { at: floor.ms, name: `the estimate for random timeouts, ${formatMs(floor.ms)}` },
+    csv: () => sampleCsvLines(results, [FAILOVER], settings),
+  });
+}
+
+/** Of too many failovers, shows an evenly spaced selection from the shortest to the longest. */
+function renderPhaseBars(failovers: readonly SeededFailover[], csv: Panel["csv"]): Panel {
+  const ascending = failovers.toSorted((a, b) => a.all - b.all);
+  const [n, count] = [failovers.length, Math.min(failovers.length, MAX_BARS)];
+  const bars = Array.from({ length: count }, (_, i) => {
+    const failover = ascending[Math.round(i * (n - 1) / (count - 1))]!;
+    return {
+      name: `seed ${failover.seed}, epoch ${failover.epoch}`,
+      parts: CONSECUTIVE_PHASES.map((part) => {
+        // Saved runs of earlier releases measure `adopt` from the registration, not from the win.
+        return part === "adopt" ? failover.all - failover.win : failover[part];
+      }),
+    };
+  });
+  return renderStackedBars(bars, CONSECUTIVE_PHASES, {
+    title: "Phases of each failover",
+    xLabel: `Finished failovers, shortest first (n=${count})`,
+    notes: count < n ? [`${count} of the ${n} finished failovers, evenly spaced by duration.`] : [],
+    csv,
+  });
+}
+
+function renderPhaseTable({ failover }: Summary): Markup {
+  const rows = FAILOVER_PHASES.flatMap((part) => {
+    const of = failover[part];
+    return of === undefined ? [] : [[
+      part,
+      formatEstimate(of.mean, of.ci, formatMs),
+      formatEstimate(of.p50, of.intervals?.p50, formatMs),
+      formatEstimate(of.p90, of.intervals?.p90, formatMs),
+      formatMs(of.max),
+    ]];
+  });
+  return table([
+    failover.all?.unfinished ? "Phase (finished only)" : "Phase",
+    failover.detect?.intervals ? "Mean (95% interval)" : "Mean",
+    "Median",
+    "p90",
+    "Longest",
+  ], rows);
+}
+
+/** Keeps one decimal, because some phases take less than 1 ms. */
+function formatMs(ms: number): string {
+  return formatQuantity(Math.round(ms * 10) / 10, "ms");
+}

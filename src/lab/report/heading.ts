@@ -1,0 +1,110 @@
+// The heading of a report: the experiment's question, its settings and its verdict.
+
+import { pluralize } from "../../actors/util/text.ts";
+import type { Verdict } from "../results/run_result.ts";
+import { formatSettings } from "../run_folder/layout.ts";
+import type { Matrix } from "../run_folder/matrix.ts";
+import { sum } from "../statistics/descriptive.ts";
+import type { MeasuredRun, Summary } from "../statistics/mod.ts";
+import type { CheckRow } from "./checks_section.ts";
+import { html, type HtmlChild, type Markup } from "./html.ts";
+import { evaluateMatrix } from "./matrix.ts";
+import { describeRunsPerSetting } from "./matrix_columns.ts";
+import type { ReportInput } from "./report_input.ts";
+import { renderFacts } from "./reproduce_section.ts";
+import { describeSetup, shorten } from "./setup.ts";
+
+/** In the report of a matrix, this heading introduces the one setting that is shown in detail. */
+export function renderRunHeading(
+  input: ReportInput,
+  summary: Summary,
+  checks: readonly CheckRow[],
+): Markup {
+  const { schedule, results, matrix, settings = {}, verdict = summary.verdict, planned = 0 } =
+    input;
+  const { runs, notes } = summary;
+  const count = runs.all < planned
+    ? `Stopped after ${runs.all} of ${planned} runs`
+    : pluralize(runs.all, "run");
+  const sentences = `${describeVerdict(verdict, checks)}${describeInconclusiveRuns(runs)} ` +
+    `${count} ${describeMode(summary)}.`;
+  const outcome = [
+    renderVerdict(verdict, results, sentences),
+    notes.map((note) => html`<p class="caveat">${note}</p>`),
+  ];
+  if (matrix === undefined) return renderTitle(schedule.name, input, outcome);
+  return html`
+    <div class="one-setting">
+      <h2>One setting in detail: ${formatSettings(settings)}</h2>
+      ${outcome}
+    </div>
+  `;
+}
+
+/** Names each setting in which a check or a download failed. */
+export function renderMatrixHeading(matrix: Matrix, input: ReportInput, summary: Summary): Markup {
+  const { rows } = matrix;
+  const { verdict, summary: sentence } = evaluateMatrix(matrix);
+  const sentences = `${sentence} ${describeRunsPerSetting(rows)} ${describeMode(summary)}.`;
+  const incomplete = rows.filter(({ results = [] }) => countDownloads(results, "failed") > 0)
+    .map(({ settings }) => formatSettings(settings));
+  const where = incomplete.length === rows.length
+    ? "every setting"
+    : shorten(incomplete).join("; ");
+  return renderTitle(matrix.scenario, input, [
+    renderVerdict(verdict, rows.flatMap(({ results = [] }) => results), sentences),
+    rows.filter((row) => row.verdict === "fail").map(({ settings, run }) =>
+      html`<p class="caveat">Failed: ${formatSettings(settings)} (run <code>${run}</code>)</p>`
+    ),
+    incomplete.length > 0 && html`<p class="caveat">Downloads failed with ${where}.</p>`,
+  ]);
+}
+
+function renderTitle(title: string, { schedule, matrix }: ReportInput, outcome: HtmlChild): Markup {
+  return html`
+    <div class="title">
+      <div>
+        <h1>${title}</h1>
+        ${schedule.teaches !== undefined && html`<p class="teaches">${schedule.teaches}</p>`}
+        ${outcome}
+      </div>
+      ${renderFacts(describeSetup(schedule, matrix))}
+    </div>
+  `;
+}
+
+/** A scenario can pass its checks although downloads failed, so those get their own badge. */
+function renderVerdict(verdict: Verdict, runs: readonly MeasuredRun[], sentences: string): Markup {
+  const failed = countDownloads(runs, "failed");
+  const all = pluralize(failed + countDownloads(runs, "done"), "download");
+  return html`
+    <p class="outcome">
+      <strong class="verdict ${verdict}">${verdict.toUpperCase()}</strong>
+      ${failed > 0 && html`<strong class="verdict warning">${failed} of ${all} failed</strong>`}
+      <span>${sentences}</span>
+    </p>
+  `;
+}
+
+function countDownloads(runs: readonly MeasuredRun[], outcome: "done" | "failed"): number {
+  return sum(runs.map(({ stats }) => stats.downloads[outcome]));
+}
+
+function describeMode({ mode }: Summary): string {
+  return mode === "live" ? "on real threads" : "in simulation";
+}
+
+function describeVerdict(verdict: Verdict, checks: readonly CheckRow[]): string {
+  const broken = checks.filter((one) => one.verdict === "fail").map(({ check }) => check);
+  if (broken.length > 0) {
+    return `${pluralize(broken.length, "check")} failed: ${broken.join(", ")}.`;
+  }
+  if (checks.length === 0) return "The scenario has no checks.";
+  return verdict === "pass" ? "All checks passed." : "The result is inconclusive.";
+}
+
+function describeInconclusiveRuns({ all, inconclusive }: Summary["runs"]): string {
+  return inconclusive === 0 || all === 1
+    ? ""
+    : ` ${inconclusive} of ${all} runs were inconclusive.`;
+}

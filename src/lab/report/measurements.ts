@@ -1,0 +1,107 @@
+// Shows what a scenario measured: the key figures, and the distributions of their samples.
+
+import { groupBy } from "../../actors/util/group_by.ts";
+import { pluralize } from "../../actors/util/text.ts";
+import { sampleCsvLines } from "../results/csv.ts";
+import {
+  atLowerBounds,
+  describeEvidence,
+  describeUncertainty,
+  distributionOf,
+  FAILOVER,
+  listRecorded,
+  lookUpStat,
+  markLowerBound,
+  measureStat,
+  type Metric,
+  poolSamples,
+  splitGroup,
+  type StatValue,
+  type Summary,
+} from "../statistics/mod.ts";
+import { fitAxis } from "./axes.ts";
+import { formatQuantity } from "./display_units.ts";
+import { renderDistributionPanel } from "./distribution_charts.ts";
+import { renderFigureRow } from "./figure.ts";
+import { html, type Markup, section, table } from "./html.ts";
+import { PANEL_PLOT } from "./panel.ts";
+import type { ReportInput } from "./report_input.ts";
+import { capitalize, nameGroup, nameMetric, nameStat } from "./titles.ts";
+
+const DEFAULT_STATS = ["download.time.mean", "download.time.max", "failover.p50", "failover.max"];
+
+/**
+ * Returns the statistics that `measure` selects. Without `measure`, returns the statistics that the
+ * scenario limits and the default statistics, if they have samples.
+ */
+export function listKeyFigures(
+  { schedule, results }: ReportInput,
+  { measured }: Summary,
+): readonly StatValue[] {
+  if (measured !== undefined) return measured;
+  const recorded = listRecorded(results);
+  const stats = [...schedule.checks.flatMap(({ stat }) => stat ?? []), ...DEFAULT_STATS]
+    .flatMap((name) => lookUpStat(name, recorded) ?? []);
+  const distinct = new Map(stats.map((stat) => [stat.name, stat]));
+  return [...distinct.values()].map((stat) => measureStat(stat, results)).filter(({ n }) => n > 0);
+}
+
+export function renderKeyFigures(figures: readonly StatValue[], runs: number): Markup | false {
+  const items = figures.map((one) => {
+    const format = (value: number): string => formatQuantity(value, one.unit);
+    const value = one.value === undefined ? "-" : markLowerBound(format(one.value), one.lowerBound);
+    const basis = [runs > 1 && describeUncertainty(one, format), describeEvidence(one, runs)]
+      .filter(Boolean);
+    return html`
+      <div>
+        <dt title="${one.stat}">${nameStat(one.stat)}</dt>
+        <dd class="value">${value}</dd>
+        ${basis.map((line) => html`<dd class="note">${line}</dd>`)}
+      </div>
+    `;
+  });
+  return items.length > 0 && html`<dl id="measured">${items}</dl>`;
+}
+
+/** Charts each metric of `figures`, with one line for each group. Failovers have their own section. */
+export function renderDistributionsSection(
+  input: ReportInput,
+  figures: readonly StatValue[],
+): Markup | false {
+  const { results, settings } = input;
+  const recorded = listRecorded(results);
+  const all = figures.flatMap(({ stat }) => lookUpStat(stat, recorded)?.metric ?? [])
+    .filter(({ samples }) => samples !== FAILOVER.samples);
+  const metrics = [...new Map(all.map((metric) => [metric.name, metric])).values()];
+  const byBase = groupBy(metrics, ({ name }) => splitGroup(name).base);
+  const charts = [...byBase].flatMap(([base, shared]) => {
+    const sets = shared.map(({ name, samples }) => ({
+      ...poolSamples(results.map(samples)),
+      name: nameGroup(splitGroup(name).group ?? "all"),
+    }));
+    return renderDistributionPanel(sets, {
+      title: `Distribution of ${nameMetric(base)}`,
+      x: fitAxis(sets.flatMap(atLowerBounds), shared[0]!.unit, [PANEL_PLOT.x0, PANEL_PLOT.x1]),
+      origin: pluralize(results.length, "run"),
+      csv: () => sampleCsvLines(results, shared, settings),
+    });
+  });
+  return charts.length > 0 &&
+    section(
+      "distributions",
+      "Distributions",
+      renderFigureRow(charts, renderRanges(input, metrics)),
+    );
+}
+
+function renderRanges({ results }: ReportInput, metrics: readonly Metric[]): Markup {
+  const rows = metrics.flatMap(({ name, unit, samples }) => {
+    const all = distributionOf(results.map(samples), unit);
+    if (all === undefined) return [];
+    const values = (["min", "p50", "max"] as const).map((stat) =>
+      markLowerBound(formatQuantity(all[stat], unit), all.lowerBounds?.includes(stat))
+    );
+    return [[capitalize(nameMetric(name)), all.n, ...values]];
+  });
+  return table(["Metric", "Samples", "Minimum", "Median", "Maximum"], rows, (i) => i > 0);
+}
