@@ -18,6 +18,7 @@ import { jsonLine } from "../text/json.ts";
 import { matrixLines } from "./matrix.ts";
 import { formatProgress } from "./run_progress.ts";
 import { shortSummaryLines, summaryLines } from "./summary_lines.ts";
+import { describeTraceError } from "./trace_warning.ts";
 
 const BAR_ID = "runs";
 
@@ -80,12 +81,8 @@ export class SweepPrinter implements SweepListener, Disposable {
   }
 
   onTraceError(path: string, message: string): void {
-    this.#printOnce(
-      `warning: the trace ${
-        relative(this.#context.io.cwd, path)
-      } could not be saved: ${message}. ` +
-        "Pass --no-trace to save only the results.",
-    );
+    const warning = describeTraceError(path, message, this.#context.io.cwd);
+    this.#printOnce(`${warning} Pass --no-trace to save only the results.`);
   }
 
   onCodeChange(path: string, stopsSweep: boolean): void {

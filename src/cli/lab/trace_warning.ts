@@ -1,5 +1,7 @@
-// Warns of a command whose event traces will fill gigabytes of the disk.
+// Warns of a command whose event traces will fill gigabytes of the disk, or did not fit.
 
+import { relative } from "node:path";
+import { printable } from "../../actors/util/text.ts";
 import { formatBytes } from "../../actors/util/units.ts";
 import { timersOf } from "../../distributed/election/mod.ts";
 import type { Mode } from "../../lab/results/run_result.ts";
@@ -33,4 +35,8 @@ export function warnOfTraceSize(planned: readonly PlannedRuns[]): string {
   if (bytes < LARGE_TRACE_BYTES) return "";
   return `warning: event traces will take about ${formatBytes(bytes)} of disk space. ` +
     'Pass --no-trace to save only the results, or set an earlier "until".\n';
+}
+
+export function describeTraceError(path: string, message: string, cwd: string): string {
+  return printable(`warning: the trace ${relative(cwd, path)} could not be saved: ${message}.`);
 }

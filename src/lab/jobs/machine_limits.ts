@@ -18,7 +18,10 @@ let limits: MachineLimits | undefined;
 
 export function machineLimits(): MachineLimits {
   return limits ??= applyQuotas(
-    { cores: availableParallelism(), memoryBytes: totalmem() },
+    {
+      cores: availableParallelism(),
+      memoryBytes: lowestLimit([totalmem(), process.constrainedMemory?.() ?? 0]),
+    },
     (path) => readIfPermitted(() => readFileSync(path, "utf8")),
     (name) => readIfPermitted(() => process.env[name]),
   );

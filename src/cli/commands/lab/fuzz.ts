@@ -19,6 +19,7 @@ import type { Schedule } from "../../../lab/scenario/mod.ts";
 import { type Culprit, culpritOf, reproducesFailure } from "../../../lab/shrink/mod.ts";
 import { applyInvocationToLine } from "../../invocation.ts";
 import { UsageError } from "../../errors.ts";
+import { describeTraceError } from "../../lab/trace_warning.ts";
 import { EXIT } from "../../exit_codes.ts";
 import { printFuzzSummary, printMachinesFailure, withFuzzProgress } from "../../lab/fuzz_lines.ts";
 import { FuzzCoverage } from "../../lab/fuzz_coverage.ts";
@@ -240,6 +241,8 @@ async function saveFailedRun(
     seeds,
     mode: "sim",
     time: now,
+    onTraceError: (path, message) =>
+      io.stderr.write(`${describeTraceError(path, message, io.cwd)}\n`),
   });
   return { replay: verdict.replay, reproducible: reproducesFailure(results[0]!, culprit) };
 }
