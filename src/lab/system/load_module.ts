@@ -37,7 +37,9 @@ export async function loadSystemModule(
   const path = resolve(folder, given);
   if (!existsSync(path)) throw new NoScenarioError(`${path} does not exist`);
   try {
-    const module = await importModule(pathToFileURL(path).href);
+    const imported = await importModule(pathToFileURL(path).href);
+    // The exports of a module that was compiled to CommonJS may be only in its default export.
+    const module = "root" in imported ? imported : Object(imported["default"]);
     checkExports(module);
     return { path, module: module as unknown as SystemModule };
   } catch (cause) {

@@ -3,9 +3,10 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import { moduleUrl, RUNTIME } from "../../../../src/actor.ts";
+import { isPlainJavaScript } from "../../../../src/actors/runtime/threads/tsx.ts";
 import { root } from "../../../root.ts";
 import { tempDir } from "../../../support/temp_dir.ts";
 
@@ -153,11 +154,11 @@ test("under tsx, a TypeScript policy or system loads in peers and in the workers
   await using dir = await tempDir();
   const urlOf = (path: string) =>
     JSON.stringify(moduleUrl(`../../../../src/${path}`, import.meta.url));
-  await dir.write("package.json", '{ "type": "module" }');
-  // No version of Node loads an enum by default.
+  const actorPath = fileURLToPath(moduleUrl("../../../../src/actor.ts", import.meta.url));
+  // Without a package.json, tsx compiles this module to CommonJS. Node cannot load its enum.
   await dir.write(
     "rules.ts",
-    `import { supervisor } from ${urlOf("actor.ts")};
+    `import { supervisor } from ${JSON.stringify(actorPath)};
 enum Chosen { Peer = "peer-1" }
 export const root = supervisor({}, []);
 export default () => ({ supports: ({ candidate }) => candidate === Chosen.Peer });`,
@@ -182,4 +183,16 @@ await pool[Symbol.asyncDispose]();`,
   const options = { cwd: dir.path, timeout: 90_000 };
   const { stdout } = await promisify(execFile)(process.execPath, args, options);
   assert.equal(stdout, "peer-1\npass\npass\n");
+});
+
+test("a peer skips tsx only for a policy that cannot import TypeScript", async () => {
+  await using dir = await tempDir();
+  const isPlain = async (name: string, code: string) =>
+    isPlainJavaScript(`${pathToFileURL(await dir.write(name, code))}?v=2`);
+  for (const code of ['/** @type {import("troupe").Policy} */', 'import fs from "node:fs";']) {
+    assert.deepEqual([await isPlain("a.mjs", code), await isPlain("a.mts", code)], [true, false]);
+  }
+  for (const code of ["import 'b'", "export * from 'b'", "import(name)", "require('b')"]) {
+    assert.equal(await isPlain("a.js", code), false, code);
+  }
 });
