@@ -1,6 +1,7 @@
 // Prints the progress, the summaries and the tables of `troupe run`.
 
 import { join, relative, resolve } from "node:path";
+import { redirectConsole } from "../../actors/runtime/threads/redirect_console.ts";
 import { pluralize, printable } from "../../actors/util/text.ts";
 import type { RunResult, Verdict } from "../../lab/results/run_result.ts";
 import { formatSettings, RUN_FILES, type Shard } from "../../lab/run_folder/layout.ts";
@@ -27,6 +28,7 @@ export class SweepPrinter implements SweepListener, Disposable {
   readonly #plan: readonly Setting[];
   readonly #context: CommandContext;
   readonly #region: LiveRegion;
+  readonly #console: Disposable | undefined;
   readonly #periodicLines: Disposable;
   readonly #printedMessages = new Set<string>();
   #counts = { done: 0, failed: 0, total: 0 };
@@ -38,6 +40,7 @@ export class SweepPrinter implements SweepListener, Disposable {
     this.#plan = plan;
     this.#context = context;
     this.#region = createProgressRegion(context);
+    if (this.#region.live) this.#console = redirectConsole((text) => this.#region.log(text));
     this.#periodicLines = printProgressPeriodically(context, () => this.#formatBar());
   }
 
@@ -127,6 +130,7 @@ export class SweepPrinter implements SweepListener, Disposable {
 
   [Symbol.dispose](): void {
     this.#periodicLines[Symbol.dispose]();
+    this.#console?.[Symbol.dispose]();
     this.#region[Symbol.dispose]();
   }
 }

@@ -139,3 +139,27 @@ export default () => ({
   const screen = await terminal.see(/downloaded film.bin/);
   assert.deepEqual(screen.match(/(?<=^choice )\d$/gm), [..."12345678"], screen);
 });
+
+test(
+  "the console output of a sweep's threads stays above its progress bar",
+  { skip: NO_TERMINAL },
+  async () => {
+    await using terminal = await Terminal.open();
+    await terminal.dir.write(
+      "rules.mjs",
+      `import { appendFileSync } from "node:fs";
+export default () => {
+  console.log("called");
+  appendFileSync("calls", ".");
+  return {};
+};`,
+    );
+    await terminal.dir.write(
+      "s.yaml",
+      "{ scenario: s, cluster: { peers: 1, policy: rules.mjs }, until: 100ms }",
+    );
+    await terminal.type(`${TROUPE} run s.yaml --sim --runs 4 --jobs 2 && wc -c calls`);
+    const screen = await terminal.see(/\d+ calls/);
+    assert.match(screen, new RegExp(`\\b${screen.match(/^called$/gm)?.length} calls`));
+  },
+);
