@@ -6,7 +6,7 @@ const REPORTER_LINES = [
   /^[✔✖﹣▶] .* \(\d+ms\)( # .*)?$/m,
   / \.\.\.( (ok|FAILED|ignored|cancelled)( \(.*\))?)?$/m,
   /^-+ (\w+-test )?output( end)? -+$/m,
-  /^(running \d+ tests? from |bun test v|\((pass|skip)\) |error: Test failed$)/m,
+  /^(running \d+ tests? from |bun test v|\((pass|skip)\) )/m,
 ];
 
 /** Matches the first line after the results. Deno repeats all errors there. */
@@ -29,8 +29,11 @@ export class Transcript {
   position = { kind: "loading", index: 0 };
 
   #reportStream;
-  /** The file to which the next line of each stream belongs. */
-  #indexes = { stdout: 0, stderr: 0 };
+  /**
+   * The file to which the next line of each stream belongs. Deno's stderr belongs to no file,
+   * because it has only Deno's own messages.
+   */
+  #indexes = { stdout: 0, stderr: undefined };
   /** What each file has printed since `takePrinted()`. @type {string[]} */
   #printed = [];
   /** The times at which each file began, and the last file ended. */
@@ -40,6 +43,7 @@ export class Transcript {
   /** @param {"stdout" | "stderr"} reportStream */
   constructor(reportStream) {
     this.#reportStream = reportStream;
+    this.#indexes[reportStream] = 0;
   }
 
   /**
@@ -92,9 +96,9 @@ export class Transcript {
     return end && { ms: end.ms - start.ms, cpuMs: end.cpuMs - start.cpuMs };
   }
 
-  /** @param {number} index @param {string} text */
+  /** @param {number | undefined} index @param {string} text */
   #addPrinted(index, text) {
-    if (REPORTER_LINES.some((pattern) => pattern.test(text))) return;
+    if (index === undefined || REPORTER_LINES.some((pattern) => pattern.test(text))) return;
     this.#printed[index] = (this.#printed[index] ?? "") + text;
   }
 }

@@ -22,6 +22,7 @@ test("parseLine() extracts a failure's title and message, also after an unfinish
 
 test("Transcript attributes printed lines to their files even if one stream lags", () => {
   const transcript = new Transcript("stdout");
+  transcript.add("stderr", "a message of the runtime\n", 0);
   for (const stream of ["stdout", "stderr"]) {
     for (const index of [0, 1]) {
       transcript.add(stream, formatNotice({ kind: "running", index, cpuMs: 0 }), 0);
