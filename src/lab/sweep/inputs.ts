@@ -6,16 +6,19 @@ import { formatCheckName } from "../checks/evaluate.ts";
 import type { RunResult } from "../results/run_result.ts";
 import type { InputsFile } from "../run_folder/layout.ts";
 import { scheduleForEachRun } from "../run_folder/overall.ts";
+import { listIncludedTerms } from "../statistics/peer_groups.ts";
 import { hashText } from "./code_snapshot.ts";
 import type { Setting } from "./plan.ts";
 
 export function describeInputs({ schedule, mode, code, matrix, allSeeds }: Setting): InputsFile {
   const { system, cluster, checks } = scheduleForEachRun(schedule, allSeeds.length);
+  const { measure = [], ...rest } = schedule;
   const scenario = {
-    ...schedule,
+    ...rest,
     // A value has the same effect in the file, in `--set` and in `--matrix`.
     name: matrix?.scenario ?? schedule.name,
-    measure: undefined,
+    // Only the statistic of a group affects a result, whose notes can name it.
+    measure: measure.filter((stat) => listIncludedTerms(stat).length > 0),
     checks: checks.filter(({ check }) => check !== "stat"),
     system: system && basename(system),
     cluster: { ...cluster, policy: cluster.policy && basename(cluster.policy) },

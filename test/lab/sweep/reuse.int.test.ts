@@ -74,6 +74,7 @@ test("--reuse says why it ignores saved results", async () => {
   };
   await assertIgnored(/the scenario or its settings have changed/, EDITS[0]);
   await assertIgnored(/a file that it imports has changed/, { "part.mjs": "// edited" });
+  await assertIgnored(/settings have changed/, {}, "--runs 3 --measure download.time(near).p50");
   await assertIgnored(/they ran with --sim/, {}, "--live");
   await assertIgnored(/depends on its thresholds/, {}, "--runs 1");
   const saved = await findRun(first.path, "latest");
