@@ -115,11 +115,13 @@ export function renderOverTimeSection(run: DigestedRun): Markup | undefined {
   ].filter(({ series }) => series.length > 0)
     .map(({ series, ...labels }) => renderStepChart(series, shades, { ...labels, end }));
   if (charts.length === 0) return undefined;
+  const counts = Object.entries(result.stats?.messages ?? {});
+  const totals = counts.length > 0 ? table(["Message", "Sent"], counts, (i) => i > 0) : undefined;
   return section(
     "over-time",
     "Over time",
     html`<p class="note">${describeDataSource(run)}.</p>`,
-    renderFigureRow(charts),
+    renderFigureRow(charts, totals),
   );
 }
 

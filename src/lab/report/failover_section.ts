@@ -24,6 +24,7 @@ import { renderCsvButton, renderFigureRow } from "./figure.ts";
 import { html, type Markup, section, table } from "./html.ts";
 import { type Panel, PANEL_PLOT } from "./panel.ts";
 import type { ReportInput } from "./report_input.ts";
+import { renderEstimate } from "./value_tables.ts";
 
 /** The phases that add up to a failover. Registration runs in parallel with adoption. */
 const CONSECUTIVE_PHASES = FAILOVER_PHASES.filter((phase) => phase !== "register");
@@ -155,10 +156,12 @@ function renderPhaseTable({ failover }: Summary): Markup {
     const of = failover[part];
     return of === undefined ? [] : [[
       part,
-      formatEstimate(of.mean, of.ci, formatMs),
-      formatEstimate(of.p50, of.intervals?.p50, formatMs),
-      formatEstimate(of.p90, of.intervals?.p90, formatMs),
-      formatMs(of.max),
+      ...[
+        formatEstimate(of.mean, of.ci, formatMs),
+        formatEstimate(of.p50, of.intervals?.p50, formatMs),
+        formatEstimate(of.p90, of.intervals?.p90, formatMs),
+        formatMs(of.max),
+      ].map(renderEstimate),
     ]];
   });
   return table([
@@ -170,7 +173,7 @@ function renderPhaseTable({ failover }: Summary): Markup {
   ], rows);
 }
 
-/** Keeps one decimal, because some phases take less than 1 ms. */
+/** Rounds the shortest phases to a tenth of a millisecond. */
 function formatMs(ms: number): string {
-  return formatQuantity(Math.round(ms * 10) / 10, "ms");
+  return formatQuantity(ms < 10 ? Math.round(ms * 10) / 10 : ms, "ms");
 }

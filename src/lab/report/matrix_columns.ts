@@ -75,6 +75,15 @@ export function listReportColumns(matrix: Matrix): MatrixColumn[] {
   );
 }
 
+/** Returns the unit of each metric whose distribution a report shows, by name. */
+export function listMetrics(matrix: Matrix): ReadonlyMap<string, Unit> {
+  return new Map(
+    listColumns(matrix).flatMap(({ metric }) =>
+      metric ? [[metric.name, metric.unit] as const] : []
+    ),
+  );
+}
+
 /** Formats the value and interval of a cell. A value that was not measured is `-`. */
 export function formatCell(
   { unit, format }: MatrixColumn,

@@ -1,13 +1,15 @@
 // The report section that compares the settings of a matrix.
 
+import { formatSettings } from "../run_folder/layout.ts";
 import type { Matrix } from "../run_folder/matrix.ts";
 import { renderFigureRow } from "./figure.ts";
-import { html, type HtmlChild, type Markup, section, table } from "./html.ts";
+import { html, type Markup, section, table } from "./html.ts";
 import { buildMatrixTable } from "./matrix.ts";
 import { renderDistributionPanels, renderTrendPanels } from "./matrix_charts.ts";
-import { listReportColumns } from "./matrix_columns.ts";
+import { listMetrics, listReportColumns } from "./matrix_columns.ts";
 import { nameSettings } from "./setting_names.ts";
-import { capitalize } from "./titles.ts";
+import { capitalize, nameMetric } from "./titles.ts";
+import { renderEstimate, renderRanges } from "./value_tables.ts";
 
 export function renderMatrixSection(matrix: Matrix): Markup {
   const columns = listReportColumns(matrix).map((column) => ({ ...column, title: column.caption }));
@@ -16,7 +18,6 @@ export function renderMatrixSection(matrix: Matrix): Markup {
     [...nameSettings(matrix).values(), ...head.slice(settings).map(capitalize)],
     rows.map((row) => [...row.slice(0, settings), ...row.slice(settings).map(renderResult)]),
   );
-  const distributions = renderDistributionPanels(matrix);
   return html`${[
     section(
       "matrix",
@@ -26,14 +27,24 @@ export function renderMatrixSection(matrix: Matrix): Markup {
         html`${results}<p class="note">${notes.join(" ")}</p>`,
       ),
     ),
-    distributions.length > 0 &&
-    section("matrix-distributions", "Distributions by setting", renderFigureRow(distributions)),
+    renderDistributions(matrix),
   ]}`;
 }
 
-/** Emphasizes the value of a cell over its interval and its letters. */
-function renderResult(cell: string): HtmlChild {
-  if (cell === "fail") return html`<strong class="fail">FAIL</strong>`;
-  const [, value, rest] = /^((?:> )?\S+(?: (?:m?s|%|\w*B)(?!\S))?)(.*)$/.exec(cell) ?? [];
-  return html`<b>${value}</b> <small>${rest?.trim()}</small>`;
+function renderResult(cell: string): Markup {
+  return cell === "fail" ? html`<strong class="fail">FAIL</strong>` : renderEstimate(cell);
+}
+
+function renderDistributions(matrix: Matrix): Markup | false {
+  const charts = renderDistributionPanels(matrix);
+  if (charts.length === 0) return false;
+  const sets = [...listMetrics(matrix)].flatMap(([metric, unit]) =>
+    matrix.rows.map(({ settings, samples }) => ({
+      name: `${capitalize(nameMetric(metric))}, ${formatSettings(settings)}`,
+      unit,
+      samples: samples?.[metric] ?? { values: [], unfinished: [] },
+    }))
+  );
+  const row = renderFigureRow(charts, renderRanges(sets));
+  return section("matrix-distributions", "Distributions by setting", row);
 }

@@ -7,13 +7,11 @@ import {
   atLowerBounds,
   describeEvidence,
   describeUncertainty,
-  distributionOf,
   FAILOVER,
   listRecorded,
   lookUpStat,
   markLowerBound,
   measureStat,
-  type Metric,
   poolSamples,
   splitGroup,
   type StatValue,
@@ -23,10 +21,11 @@ import { fitAxis } from "./axes.ts";
 import { formatQuantity } from "./display_units.ts";
 import { renderDistributionPanel } from "./distribution_charts.ts";
 import { renderFigureRow } from "./figure.ts";
-import { html, type Markup, section, table } from "./html.ts";
+import { html, type Markup, section } from "./html.ts";
 import { PANEL_PLOT } from "./panel.ts";
 import type { ReportInput } from "./report_input.ts";
 import { capitalize, nameGroup, nameMetric, nameStat } from "./titles.ts";
+import { renderRanges } from "./value_tables.ts";
 
 const DEFAULT_STATS = ["download.time.mean", "download.time.max", "failover.p50", "failover.max"];
 
@@ -86,22 +85,11 @@ export function renderDistributionsSection(
       csv: () => sampleCsvLines(results, shared, settings),
     });
   });
-  return charts.length > 0 &&
-    section(
-      "distributions",
-      "Distributions",
-      renderFigureRow(charts, renderRanges(input, metrics)),
-    );
-}
-
-function renderRanges({ results }: ReportInput, metrics: readonly Metric[]): Markup {
-  const rows = metrics.flatMap(({ name, unit, samples }) => {
-    const all = distributionOf(results.map(samples), unit);
-    if (all === undefined) return [];
-    const values = (["min", "p50", "max"] as const).map((stat) =>
-      markLowerBound(formatQuantity(all[stat], unit), all.lowerBounds?.includes(stat))
-    );
-    return [[capitalize(nameMetric(name)), all.n, ...values]];
-  });
-  return table(["Metric", "Samples", "Minimum", "Median", "Maximum"], rows, (i) => i > 0);
+  if (charts.length === 0) return false;
+  const ranges = renderRanges(metrics.map(({ name, unit, samples }) => ({
+    name: capitalize(nameMetric(name)),
+    unit,
+    samples: poolSamples(results.map(samples)),
+  })));
+  return section("distributions", "Distributions", renderFigureRow(charts, ranges));
 }

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { renderTrendPanels } from "../../../src/lab/report/matrix_charts.ts";
 import { renderMatrixFigure } from "../../../src/lab/report/matrix_figure.ts";
 import { fitAxis } from "../../../src/lab/report/axes.ts";
 import { nameStat } from "../../../src/lab/report/titles.ts";
 import type { Matrix, MatrixRow } from "../../../src/lab/run_folder/matrix.ts";
 import type { MatrixCell, Unit } from "../../../src/lab/statistics/mod.ts";
-import { sampleInput } from "./sample.ts";
+import { sampleInput, sampleResult } from "./sample.ts";
 
 type Cell = Omit<MatrixCell, "letters">;
 
@@ -204,4 +205,19 @@ test("a metric that is constant in each setting gets no distribution chart", () 
     );
   assert.doesNotMatch(textOf([0, 0], [5, 5]), /Distribution/);
   assert.match(textOf([0, 0], [4, 5]), /Distribution of hops/);
+});
+
+test("the CSV of a matrix chart has each sample with its seed and setting", () => {
+  const rows = [3, 5].map((peers) =>
+    createRow({ peers: String(peers) }, {
+      median: { value: 1, letters: "" },
+      results: [sampleResult("7", 1_000 * peers)],
+    })
+  );
+  const [chart] = renderTrendPanels({ v: 1, scenario: "s", planned: 2, impossible: [], rows });
+  assert.deepEqual(chart!.csv(), [
+    "name,seed,metric,value,unit,finished,peers,peer",
+    "s,7,failover,3000,ms,true,3,",
+    "s,7,failover,5000,ms,true,5,",
+  ]);
 });

@@ -25,6 +25,10 @@ test("a report's paths become relative, also in commands, stack traces and moved
   );
 });
 
+test("a relative path that climbs to the root loses its folders too", () => {
+  assert.deepEqual(removePaths([`../..${join(project, "a.yaml")}`]), ["a.yaml"]);
+});
+
 test("text that only resembles a local path stays unchanged", () => {
   const texts = [
     "GET /users/1",

@@ -38,5 +38,7 @@ export function createPathRemover(folders: readonly string[]): <T extends object
 function matchFolder(folder: string): RegExp {
   const forms = [pathToFileURL(folder).href, folder, folder.replaceAll(sep, "/")]
     .map((form) => form.replace(/[.*+?^${}()|[\]\\]/g, "\\$&"));
-  return new RegExp(`(?<![\\w./-])(?:${forms.join("|")})(?:([\\\\/])|(?=$|["')]))`, "g");
+  // A relative path that climbs to the root spells out the absolute path too.
+  const start = /(?<![\w./-])(?:\.\.(?:\/\.\.)*)?/.source;
+  return new RegExp(`${start}(?:${forms.join("|")})(?:([\\\\/])|(?=$|["')]))`, "g");
 }

@@ -73,7 +73,7 @@ export const REPORT_STYLE: string = `
 .prose td :is(b, small), td.number { white-space: nowrap; }
 .prose .badge, .culprit { font-weight: 700; }
 .checks td:not(:last-child), .history td:not(:last-child) { width: 1%; white-space: nowrap; }
-#failover td { white-space: nowrap; }
+#failover td b { font-weight: inherit; }
 #peers td { white-space: pre; }
 #peers td:has(svg) { white-space: normal; }
 .history { max-height: 32rem; overflow: auto; }

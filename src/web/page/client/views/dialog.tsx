@@ -124,7 +124,7 @@ const SYMBOL_LEGEND: readonly (readonly [sign: string, meaning: string])[] = [
   ["A dashed message", "is a pre-vote. A cross marks a rejected request."],
   ["An arrow", "is a download, from holder to receiver. It fills up as the file arrives."],
   ["A circular arrow", "is a peer that waits for its supervisor to restart it."],
-  ["A wall", "is a network partition. Drag across the circle to add one, and click it to heal it."],
+  ["A wall", "is a network partition."],
   [
     "In the timelines,",
     "a solid bar is a tracker, a shaded area is a fault, and a thin line is the run before your last fault.",
@@ -164,6 +164,11 @@ export function HelpDialog({ stage }: { readonly stage: PageState }): JSX.Elemen
             <b>{sign}</b> {meaning}
           </li>
         ))}
+        {!stage.source.can.onlyReplay && (
+          <li>
+            <b>Drag</b> across the circle to add a wall, and click the wall to heal it.
+          </li>
+        )}
       </ul>
       <dl class="keys">
         {shortcuts.map(([key, what]) => (
