@@ -109,7 +109,7 @@ export function renderSparkline(
 ): Markup {
   const { width, height } = SPARKLINE_PX;
   const color = k % COLORS.length;
-  const x = (ms: number): number => width * ms / end;
+  const x = (ms: number): number => (width - 1) * ms / end;
   const y = (value: number): number => height * (1 - value / Math.max(top, 1));
   return html`
     <svg class="progress-area series${color}" width="${width}" height="${height}"

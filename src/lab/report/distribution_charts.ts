@@ -5,7 +5,7 @@ import { fitAxis, type ScaledAxis } from "./axes.ts";
 import { html, type Markup } from "./html.ts";
 import { type Panel, PANEL_PLOT, px, renderLine, renderMark, renderPanel } from "./panel.ts";
 
-const { x0, x1, y0, y1 } = PANEL_PLOT;
+const { y0, y1 } = PANEL_PLOT;
 
 /** A dashed vertical line at a value, which a note names. */
 interface Marker {

@@ -51,14 +51,14 @@ export function renderFailoverSection(input: ReportInput, summary: Summary): Mar
   // For a single failover, the bars would add nothing to the table.
   const bars = failovers.length > 1 ? [renderPhaseBars(failovers, csv)] : [];
   const button = failovers.length === 1 && renderCsvButton("Save as CSV", "failovers", csv());
-  const details = html`
-    ${failovers.length > 0 && renderPhaseTable(summary)}
+  const phases = failovers.length > 0 ? renderPhaseTable(summary) : undefined;
+  const notes = html`
     <p class="note">${describeTotalTime(all, summary.runs.all, leader)}</p>
     <p class="note">${describeElections(summary, schedule)}</p>
     ${button && html`<p class="save">${button}</p>`}
   `;
   const charts = [...renderTimes(input, summary), ...bars];
-  return section("failover", "Failover", renderFigureRow(charts, details));
+  return section("failover", "Failover", renderFigureRow(charts, phases), notes);
 }
 
 /** Returns whether one leader served throughout every run. */

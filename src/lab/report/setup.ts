@@ -70,6 +70,8 @@ function describeEntries(entries: unknown, kind: "fault" | "action"): string {
 /** Describes a key of the scenario format, such as `size 4MiB`. */
 function describeSetting(key: string, value: unknown): string {
   if (key === "who") return nameGroup(describeValue(value));
+  // A scenario program records its times with many decimals.
+  if (key === "at") return `at ${describeValue(value).replace(/\.\d{4,}ms$/, "ms")}`;
   if (key === "leave" && value === "0ms") return "then leave";
   return value === true ? key : `${key} ${describeNested(value)}`;
 }

@@ -73,6 +73,7 @@ export const REPORT_STYLE: string = `
 .prose td :is(b, small), td.number { white-space: nowrap; }
 .prose .badge, .culprit { font-weight: 700; }
 .checks td:not(:last-child), .history td:not(:last-child) { width: 1%; white-space: nowrap; }
+#failover small { display: block; line-height: 1.1; }
 #failover td b { font-weight: inherit; }
 #peers td { white-space: pre; }
 #peers td:has(svg) { white-space: normal; }
@@ -84,7 +85,6 @@ tr.culprit { background: var(--tint); scroll-margin-top: 16rem; }
 .figure-row { display: flex; flex-wrap: wrap; align-items: flex-start; gap: 0.8rem 2rem; margin-bottom: 0.5rem; }
 .figure-row figure { flex: 1 1 max(19rem, 27%); max-width: max(30rem, 33%); }
 .figure-row .details { flex: 1.3 1 26rem; min-width: 0; }
-#failover .details { flex-basis: 30rem; }
 #peers .details { flex-basis: 46rem; }
 .chart { display: block; width: 100%; height: auto; }
 .chart :is(.tick, .label) { fill: var(--quiet); }
