@@ -6,7 +6,7 @@ import { moduleUrl } from "../../actors/runtime/mod.ts";
 import { JobPool } from "../jobs/job_pool.ts";
 import type { MachineFaultAction, MachinesFuzzPlan } from "../machines/fault_actions.ts";
 import type { RunResult } from "../results/run_result.ts";
-import type { RunTask } from "../run/run_workers.ts";
+import type { RunTask } from "../run/run_worker.ts";
 import { type FuzzPlan, fuzzSchedule } from "./fuzz_schedule.ts";
 import type { MachinesFuzzTask } from "./machines_thread.ts";
 

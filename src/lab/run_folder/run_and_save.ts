@@ -3,7 +3,8 @@
 import { toError } from "../../actors/mod.ts";
 import type { Mode, RunResult } from "../results/run_result.ts";
 import { type RunOptions, runSchedule } from "../run/mod.ts";
-import { type RunWorker, RunWorkers } from "../run/run_workers.ts";
+import type { RunWorker } from "../run/run_worker.ts";
+import { RunWorkers } from "../run/run_workers.ts";
 import { SeedQueue } from "../run/seed_queue.ts";
 import { runWithTrace } from "../run/trace_file.ts";
 import type { Schedule } from "../scenario/mod.ts";

@@ -1,6 +1,6 @@
 // Stops a sweep before it saves a result that may stem from edited code.
 
-import type { RunWorker } from "../run/run_workers.ts";
+import type { RunWorker } from "../run/run_worker.ts";
 import type { SweepListener } from "./options.ts";
 import { canUseWorkers, type Setting } from "./plan.ts";
 

@@ -7,7 +7,8 @@ import { join } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import type { RunResult } from "../results/run_result.ts";
 import { runSchedule } from "../run/mod.ts";
-import type { RunWorker, RunWorkers } from "../run/run_workers.ts";
+import type { RunWorker } from "../run/run_worker.ts";
+import type { RunWorkers } from "../run/run_workers.ts";
 import { runWithTrace } from "../run/trace_file.ts";
 import { RUN_FILES, RUNS_FOLDER } from "../run_folder/layout.ts";
 import { scheduleForEachRun } from "../run_folder/overall.ts";
@@ -113,9 +114,7 @@ export class Reuse implements AsyncDisposable {
   async #addCandidate(setting: Setting, saved: readonly SavedFolder[]): Promise<void> {
     const { seeds, allSeeds, schedule: { name } } = setting;
     const { results, sources, reasons, conflict } = await findSavedResults(setting, saved);
-    if (results.length < seeds.length) {
-      for (const reason of reasons) this.#reject(setting, reason);
-    }
+    for (const reason of reasons) this.#reject(setting, reason);
     const tracedSeed = chooseTracedSeed(results);
     const sample = results.find(({ seed }) => seed === tracedSeed);
     if (sample === undefined) return;

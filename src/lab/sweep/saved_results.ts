@@ -22,7 +22,7 @@ export interface SavedResults {
   readonly results: readonly RunResult[];
   /** The folder of each result, by seed. */
   readonly sources: ReadonlyMap<string, RunFolder>;
-  /** Why other results of the setting were ignored. */
+  /** Why saved results for the remaining seeds were ignored. */
   readonly reasons: readonly string[];
   /** A seed for which two simulations saved different results. */
   readonly conflict: string | undefined;
@@ -50,18 +50,18 @@ export async function findSavedResults(
   const seeds = new Set(setting.seeds);
   const found = new Map<string, RunResult>();
   const sources = new Map<string, RunFolder>();
-  const reasons = new Set<string>();
+  const ignored = new Map<RunFolder, string>();
   let conflict: string | undefined;
   for (const { folder, name, inputs, isStale } of saved) {
     const reason = explainDifference(inputs, wanted) ??
       (isStale ? `an earlier check marked their folders with ${RUN_FILES.stale}` : undefined);
     if (reason !== undefined) {
       const isRelated = name === setting.schedule.name || inputs?.scenario === wanted.scenario;
-      if (isRelated) reasons.add(reason);
+      if (isRelated) ignored.set(folder, reason);
       continue;
     }
     const results = await folder.results().catch((error) => {
-      reasons.add(toError(error).message);
+      ignored.set(folder, toError(error).message);
       return [];
     });
     for (const result of results) {
@@ -76,7 +76,22 @@ export async function findSavedResults(
     }
   }
   const results = setting.seeds.flatMap((seed) => found.get(seed) ?? []);
+  const missing = new Set(setting.seeds.filter((seed) => !found.has(seed)));
+  const reasons = new Set<string>();
+  for (const [folder, reason] of ignored) {
+    if (!reasons.has(reason) && mayHaveAnySeed(folder, missing)) reasons.add(reason);
+  }
   return { results, sources, reasons: [...reasons], conflict };
+}
+
+function mayHaveAnySeed(folder: RunFolder, seeds: ReadonlySet<string>): boolean {
+  if (seeds.size === 0) return false;
+  try {
+    for (const { seed } of folder.streamResults()) if (seeds.has(seed)) return true;
+    return false;
+  } catch {
+    return true;
+  }
 }
 
 /**

@@ -87,6 +87,15 @@ test("--reuse says why it ignores saved results", async () => {
   await assertIgnored(/do not record their inputs/);
 });
 
+test("--reuse does not mention an earlier trial whose seeds it does not need", async () => {
+  await using dir = await createProject();
+  await troupe(dir, "run s.yaml");
+  await troupe(dir, "run s.yaml --runs 3");
+  const { stdout, stderr } = await troupe(dir, "run s.yaml --runs 4 --reuse");
+  assert.match(stdout, /^Reused 3 of 4/m);
+  assert.equal(stderr, "");
+});
+
 test("a repeat with another result discredits all settings of the module, also later", async () => {
   await using first = await createProject();
   await using edited = await createProject({ "hidden.mjs": "export default 1;" });

@@ -53,6 +53,25 @@ test("Ctrl+C keeps the runs of later settings that finished while a worker was b
   assert.match((await troupe(dir, "runs")).stdout, /sim +1 of 3 .*\n.* sim +3 .*\n.* sim +1 of 3 /);
 });
 
+test("Ctrl+C saves the finished runs although a worker is in an infinite loop", async () => {
+  await using dir = await createProject({
+    "part.mjs": `import { writeFileSync } from "node:fs";
+      import { isMainThread } from "node:worker_threads";
+      if (!isMainThread) writeFileSync(new URL("stuck", import.meta.url), "");
+      while (!isMainThread);`,
+    "system.mjs": `import "./part.mjs"; ${FILES["system.mjs"]}`,
+  });
+  let interrupt: (() => void) | undefined;
+  const running = troupe(dir, `${SWEEP} --jobs 2`, (runs, stop) => {
+    if (runs === 7) interrupt = stop;
+  });
+  await eventually("the loop", () => interrupt && existsSync(join(dir.path, "stuck")));
+  interrupt!();
+  const ran = await running;
+  assert.equal(ran.code, 130);
+  assert.deepEqual(parseLines(ran).slice(0, 2).map(({ summary }) => summary?.runs.all), [1, 3]);
+});
+
 test("one progress bar counts the runs of all settings", async () => {
   await using dir = await createProject();
   const { stderr } = await run(SWEEP.split(" "), {
