@@ -1,17 +1,21 @@
 // Hashes a user's module and the local files that it imports, and detects later changes.
 
 import { createHash } from "node:crypto";
-import { readFileSync, statSync } from "node:fs";
+import { readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 
 /** A relative path in `import`, `export from` or `require()`. */
 const IMPORTED_PATH = /\b(?:from|import|require)[\s(]*["'`](\.\.?\/[^"'`\n]+)["'`]/g;
 /** A script in `new URL()`, as `fromModule()` takes it. Other files there may be a run's output. */
 const SCRIPT_URL = /\bURL\(\s*["'`]([^"'`\n]+\.[cm]?[jt]s)["'`]/g;
+/** A script in a string, such as the `policy` of a scenario program. */
+const SCRIPT_PATH = /["']([^"'`\n]+\.[cm]?[jt]s)["']/g;
 const PLACEHOLDER = /\$\{[^}]*\}/g;
 
 interface SourceFile {
   readonly path: string;
+  /** The path without symlinks. */
+  readonly realPath: string;
   readonly text: string;
   readonly hash: string;
   readonly specifiers: readonly string[];
@@ -36,14 +40,26 @@ export class CodeSnapshots {
 
   /** @param params values for the placeholder in a path such as `./${params.algorithm}.js` */
   take(path: string, params: Readonly<Record<string, unknown>> = {}): CodeSnapshot {
+    return this.#collect(path, (file) => listPossibleImports(file, Object.values(params)));
+  }
+
+  /** A scenario program names its policy only at run time, so any script that it names counts. */
+  takeProgram(path: string, cwd: string): CodeSnapshot {
+    return this.#collect(path, (file) => [
+      ...listPossibleImports(file, []),
+      ...listNamedScripts(file, cwd),
+    ]);
+  }
+
+  #collect(path: string, listDependencies: (file: SourceFile) => string[]): CodeSnapshot {
     const files: SourceFile[] = [];
     const paths = new Set([path]);
     for (const candidate of paths) {
       if (!this.#files.has(candidate)) this.#files.set(candidate, readSourceFile(candidate));
       const file = this.#files.get(candidate);
-      if (file === undefined) continue;
+      if (file === undefined || files.some(({ realPath }) => realPath === file.realPath)) continue;
       files.push(file);
-      for (const imported of listPossibleImports(file, Object.values(params))) paths.add(imported);
+      for (const dependency of listDependencies(file)) paths.add(dependency);
     }
     return {
       path,
@@ -60,10 +76,10 @@ export function hashText(text: string): string {
 
 /** Includes the files to which TypeScript and CommonJS resolve a specifier. */
 function listPossibleImports(
-  { path, specifiers }: SourceFile,
+  file: SourceFile,
   values: readonly unknown[],
 ): string[] {
-  const names = specifiers.flatMap((specifier) =>
+  const names = file.specifiers.flatMap((specifier) =>
     specifier.includes("${")
       ? values.map((value) => specifier.replace(PLACEHOLDER, () => String(value)))
       : [specifier]
@@ -72,7 +88,19 @@ function listPossibleImports(
     name,
     name.replace(/js$/, "ts"),
     ...[".js", ".ts", "/index.js", "/index.ts"].map((ending) => name + ending),
-  ]).map((name) => resolve(dirname(path), name));
+  ]).flatMap((name) => resolveFrom(file, name));
+}
+
+function listNamedScripts(file: SourceFile, cwd: string): string[] {
+  const names = [...file.text.replace(IMPORTED_PATH, "").matchAll(SCRIPT_PATH)].map((match) =>
+    match[1]!
+  );
+  return names.flatMap((name) => [...resolveFrom(file, name), resolve(cwd, name)]);
+}
+
+/** Deno resolves an import from the location of a symlink, and Node from its target. */
+function resolveFrom({ path, realPath }: SourceFile, name: string): string[] {
+  return [resolve(dirname(path), name), resolve(dirname(realPath), name)];
 }
 
 /** Returns undefined unless `path` is a readable file. */
@@ -85,6 +113,7 @@ function readSourceFile(path: string): SourceFile | undefined {
     const matches = [...text.matchAll(IMPORTED_PATH), ...text.matchAll(SCRIPT_URL)];
     return {
       path,
+      realPath: realpathSync(path),
       text,
       hash: hashText(text),
       specifiers: matches.map((match) => match[1]!),

@@ -170,8 +170,9 @@ async function planCombination(
   const count = options.runs ?? (options.seed === undefined ? runs.count : undefined) ?? 1;
   const seeds = Array.from({ length: count }, (_, i) => String(first + i));
   const toSetting = (schedule: Schedule, mode: Mode): Setting => {
-    const module = program ? path : schedule.system ?? schedule.cluster.policy;
-    const code = module === undefined ? undefined : snapshots.take(module, schedule.params);
+    const module = schedule.system ?? schedule.cluster.policy;
+    const ofModule = module === undefined ? undefined : snapshots.take(module, schedule.params);
+    const code = program ? snapshots.takeProgram(path, options.cwd) : ofModule;
     return { file, bytes, schedule, program, code, mode, seeds, allSeeds: seeds, set, warnings };
   };
   const mode = options.mode ?? runs.mode ?? "sim";
