@@ -44,7 +44,7 @@ try {
   troupe("run", scenario, "--sim", "--runs", "50", "--quiet");
   troupe("report", "--out", "report.html");
   const report = await open("report.html");
-  await report.setViewportSize({ width: 1366, height: 1690 });
+  await report.setViewportSize({ width: 1440, height: 1765 });
   await report.locator(".causes").waitFor();
   await report.screenshot({ path: join(root, "docs/pictures/report.png") });
 } finally {
