@@ -10,6 +10,7 @@ import {
   countSamples,
   describeRunCount,
   describeSampleCount,
+  type MatrixRun,
   NO_INTERVAL_REASONS,
   runsNeeded,
   UNRANKED,
@@ -34,6 +35,13 @@ export interface MatrixTable {
   readonly rows: readonly (readonly string[])[];
   /** Sentences that explain how to read the table and which results are missing. */
   readonly notes: readonly string[];
+}
+
+/** The default columns describe elections, so they say nothing if no run lost its tracker. */
+export function chooseMatrixStats(runs: readonly MatrixRun[]): readonly string[] {
+  const hasDownloads = runs.some(({ stats }) => stats.samples?.["download.time"] !== undefined);
+  const isStable = runs.every(({ stats }) => !stats.unavailable && stats.spurious === 0);
+  return hasDownloads && isStable ? ["download.time.mean", "download.time.max"] : [];
 }
 
 export function buildMatrixTable(

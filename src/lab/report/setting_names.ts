@@ -2,6 +2,7 @@
 
 import type { Matrix } from "../run_folder/matrix.ts";
 import type { Schedule } from "../scenario/mod.ts";
+import { hasRandomLimits } from "../scenario/to_schedule.ts";
 import { capitalize } from "./titles.ts";
 
 /** The names of keys, by the last one or two segments of their paths. */
@@ -80,7 +81,10 @@ function nameSetting(
 }
 
 function nameEntry(section: "faults" | "work", index: number, schedule?: Schedule): string {
-  if (section === "work") return toWords(schedule?.work[index]?.work ?? "action");
+  if (section === "work") {
+    const action = schedule?.work[hasRandomLimits(schedule) ? index + 1 : index];
+    return toWords(action?.work ?? "action");
+  }
   const verb = schedule?.faults[index]?.verb;
   if (verb === undefined) return "fault";
   return FAULT_NOUNS.includes(verb) ? verb : `${verb} fault`;

@@ -4,6 +4,7 @@ import { pluralize } from "../../actors/util/text.ts";
 import { DEFAULT_PEERS } from "../../p2p/cluster/targets.ts";
 import type { Matrix } from "../run_folder/matrix.ts";
 import { type Schedule, toFile } from "../scenario/mod.ts";
+import { hasRandomLimits } from "../scenario/to_schedule.ts";
 import { nameSettings } from "./setting_names.ts";
 import { nameGroup } from "./titles.ts";
 
@@ -16,7 +17,7 @@ const VARIED = "(varied)";
 
 /** Returns labeled descriptions in the words of a scenario file. */
 export function describeSetup(schedule: Schedule, matrix?: Matrix): (readonly [string, string])[] {
-  const file: Values = JSON.parse(JSON.stringify(toFile(schedule)));
+  const file = toWrittenFile(schedule);
   const varied = matrix === undefined ? [] : [...nameSettings(matrix)].map(([key, name]) => {
     const values = new Set(matrix.rows.map(({ settings }) => settings[key]));
     if (values.size > 1) markVaried(file, key.split("."));
@@ -42,6 +43,16 @@ export function describeSetup(schedule: Schedule, matrix?: Matrix): (readonly [s
     ["Work", describeEntries(work, "action")],
   ] as const;
   return setup.filter(([, text]) => text !== "");
+}
+
+/** Moves random limits back to `cluster`, where the user wrote them and a matrix addresses them. */
+function toWrittenFile(schedule: Schedule): Values {
+  const file = JSON.parse(JSON.stringify(toFile(schedule)));
+  if (hasRandomLimits(schedule)) {
+    const { up, down } = file.work.shift();
+    file.cluster.limits = { ...file.cluster.limits, ...(up && { up }), ...(down && { down }) };
+  }
+  return file;
 }
 
 function markVaried(values: Values, [key = "", ...rest]: readonly string[]): void {

@@ -82,14 +82,23 @@ export async function findFailedSetting(run: RunFolder): Promise<RunFolder | und
   return (await findMatrixMembers(run)).find(({ verdict }) => verdict.verdict === "fail")?.folder;
 }
 
+/** Selects the statistics for a scenario without `measure`. None means the default columns. */
+type ChooseStats = (runs: readonly MatrixRun[]) => readonly string[];
+
 /** Returns undefined if `run` is not part of a matrix. */
-export async function loadMatrix(run: RunFolder): Promise<Matrix | undefined> {
+export async function loadMatrix(
+  run: RunFolder,
+  chooseStats?: ChooseStats,
+): Promise<Matrix | undefined> {
   const members = await findMatrixMembers(run);
-  return members.length === 0 ? undefined : await compareMembers(members);
+  return members.length === 0 ? undefined : await compareMembers(members, chooseStats);
 }
 
 /** Reads the results of `members`, which must not be empty, and compares them in a matrix table. */
-export async function compareMembers(members: readonly MatrixMember[]): Promise<Matrix> {
+export async function compareMembers(
+  members: readonly MatrixMember[],
+  chooseStats: ChooseStats = () => [],
+): Promise<Matrix> {
   const settings: MatrixRun[][] = [];
   const missingFault: number[] = [];
   const deadLetters: number[] = [];
@@ -104,7 +113,7 @@ export async function compareMembers(members: readonly MatrixMember[]): Promise<
     deadLetters.push(results.filter(({ stats }) => stats.system?.deadLetters).length);
   }
   const schedule = await members[0]!.folder.schedule();
-  const { measure: names = [] } = schedule;
+  const { measure: names = chooseStats(settings.flat()) } = schedule;
   const recorded = listRecorded(settings.flat());
   const stats = names.map((name) => lookUpStat(name, recorded));
   const known = stats.filter((stat) => stat !== undefined);

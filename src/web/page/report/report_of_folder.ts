@@ -1,14 +1,16 @@
 // Writes the report for the runs that `troupe run` saved in a folder.
 
-import { basename, dirname, join } from "node:path";
+import { dirname, join, resolve } from "node:path";
+import { chooseMatrixStats } from "../../../lab/report/matrix.ts";
 import type { ReportInput, TracedRun } from "../../../lab/report/mod.ts";
 import type { RunResult, TraceLine } from "../../../lab/run/mod.ts";
 import type { RunFolder } from "../../../lab/run_folder/mod.ts";
-import { findMatrixMembers, loadMatrix } from "../../../lab/run_folder/matrix.ts";
+import { loadMatrix } from "../../../lab/run_folder/matrix.ts";
 import { writeWhole } from "../../../lab/run_folder/write_whole.ts";
 import { writeYaml } from "../../../lab/scenario/mod.ts";
 import { countSamples, FAILOVER, findWorstSeed } from "../../../lab/statistics/mod.ts";
 import { createPathRemover } from "./local_paths.ts";
+import { loadPolicies } from "./policy_sources.ts";
 import { reportPage } from "./report_page.ts";
 
 /** The number of runs whose full traces are embedded. Each trace makes the report larger. */
@@ -58,14 +60,19 @@ async function loadReportInput(
     folder.schedule(),
     folder.results(),
     folder.verdict(),
-    loadMatrix(folder),
+    loadMatrix(folder, chooseMatrixStats),
   ]);
   const policies = await loadPolicies(folder);
-  const files = [schedule.system, verdict?.file, ...policies.keys()].flatMap((file) => file ?? []);
+  const files = [schedule.system, verdict?.file].flatMap((file) => file ?? []);
+  const folders = [
+    ...files.map((file) => dirname(resolve(folder.root, file))),
+    ...policies.map(({ folder }) => folder),
+  ];
   const removePaths = createPathRemover([
     ...localFolders,
     folder.root,
-    ...files.map((file) => dirname(file)),
+    // An outer folder goes first, because it keeps the paths inside it distinct.
+    ...folders.sort((a, b) => a.length - b.length),
   ]);
   removePaths([schedule, results, verdict, matrix]);
   const worst = findWorstSeed(results) ?? results[0]?.seed;
@@ -82,9 +89,7 @@ async function loadReportInput(
     traced: await loadTracedRuns(folder, results, worst, removePaths),
     sources: [
       { name: "Scenario", text: await writeYaml(schedule) },
-      ...[...policies].flatMap(([path, text]) =>
-        text ? { name: `Policy ${basename(path)}`, text } : []
-      ),
+      ...policies.flatMap(({ name, text }) => text ? { name: `Policy ${name}`, text } : []),
     ],
     commands: [replay, ...(verdict?.again === undefined ? [] : [verdict.again])]
       .map((line) => line.replace(/^troupe(?= )/, () => called)),
@@ -94,17 +99,6 @@ async function loadReportInput(
       ...facts,
     },
   };
-}
-
-/** Returns the saved code of the run's policy, or of each policy in its matrix, by path. */
-async function loadPolicies(run: RunFolder): Promise<Map<string, string | undefined>> {
-  const members = await findMatrixMembers(run);
-  const policies = new Map<string, string | undefined>();
-  for (const folder of [...members.map(({ folder }) => folder), run]) {
-    const { policy } = (await folder.schedule()).cluster;
-    if (policy !== undefined) policies.set(policy, await folder.policyCode());
-  }
-  return policies;
 }
 
 /** Selects the saved traces to embed in the report, with the trace of the `worst` seed first. */
