@@ -2,7 +2,7 @@ import process from "node:process";
 import { median } from "../test/support/statistics.ts";
 
 /** Takes one measurement and returns its value. */
-export type Measure = () => Promise<number>;
+export type Measure = () => number | Promise<number>;
 
 /** The values of each contestant, one per round. */
 export type Results<K extends string> = Readonly<Record<K, readonly number[]>>;

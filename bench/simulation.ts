@@ -6,6 +6,7 @@ import { cleanRules, SimulatedLink } from "../src/actors/simulation/network/link
 import { uniform } from "../src/actors/simulation/mod.ts";
 import { runSelectedParts } from "./parts.ts";
 import type { Row, Section } from "./section.ts";
+import { measureCommands } from "./simulation/commands.ts";
 import { measureLargeElection } from "./simulation/crowd.ts";
 import { measureElections } from "./simulation/elections.ts";
 import { measureSmallSystems } from "./simulation/services.ts";
@@ -24,6 +25,7 @@ export const simulation: Section = {
   async run(report) {
     const notes: string[] = [];
     const rows = await runSelectedParts(report, {
+      commands: measureCommands,
       systems: async () => [...await measureSmallSystems(), ...await measureClusters()],
       elections() {
         const rows = measureElections();

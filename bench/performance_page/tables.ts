@@ -46,14 +46,14 @@ export const TABLES: readonly Table[] = [
   { section: "crowd", rows: ["peers"] },
   {
     section: "start",
-    options: { "--rounds": "3" },
-    rows: ["one actor", "until a tracker", "idle peers", "installed package"],
+    options: { "--rounds": "7" },
+    rows: ["one actor", "a clone", "idle peers", "installed package"],
   },
   { section: "large-clusters", options: { "--part": "100" } },
   {
     section: "simulation",
-    options: { "--part": "systems" },
-    rows: ["small bank", "virtual seconds"],
+    options: { "--part": "commands,systems" },
+    rows: ["time for", "small bank", "virtual seconds"],
   },
 ];
 
