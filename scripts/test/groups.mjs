@@ -1,4 +1,5 @@
 // Decides which test files share a process.
+import { posix } from "node:path";
 import { tierOf } from "./tiers.mjs";
 
 /** Each process loads and optimizes the library again, which pays only for enough files. */
@@ -6,7 +7,8 @@ const FILES_PER_PROCESS = 20;
 
 /**
  * The unit tests below one folder of test/ share few processes, because loading and optimizing the
- * library takes longer than most of these tests. Every other file has its own process.
+ * library takes longer than most of these tests. For the same reason, the `slow` files of one
+ * directory share a process. Every other file has its own process.
  *
  * @param {readonly string[]} paths
  * @param {number} cores One folder gets at most half of them, because the other folders run too.
@@ -15,7 +17,7 @@ export function groupByProcess(paths, cores) {
   /** @type {Map<string, string[]>} */
   const folders = new Map();
   for (const path of paths) {
-    const key = tierOf(path) === "unit" ? topFolderOf(path) : path;
+    const key = groupKeyOf(path);
     folders.set(key, [...folders.get(key) ?? [], path]);
   }
   const maxProcesses = Math.max(1, Math.floor(cores / 2));
@@ -23,6 +25,13 @@ export function groupByProcess(paths, cores) {
   return [...folders.values()]
     .flatMap((files) => deal(files, maxProcesses))
     .sort((a, b) => b.length - a.length);
+}
+
+/** @param {string} path */
+function groupKeyOf(path) {
+  const tier = tierOf(path);
+  if (tier === "unit") return topFolderOf(path);
+  return tier === "slow" ? `${posix.dirname(path)}/*.slow` : path;
 }
 
 /**
@@ -38,7 +47,7 @@ function deal(paths, maxProcesses) {
 
 /** Names the files of one process. @param {readonly string[]} paths */
 export function nameGroup(paths) {
-  return paths.length > 1 ? `${topFolderOf(paths[0])}, ${paths.length} files` : paths[0];
+  return paths.length > 1 ? `${groupKeyOf(paths[0])}, ${paths.length} files` : paths[0];
 }
 
 /** Returns a folder such as `test/keys`. @param {string} path */

@@ -16,3 +16,9 @@ test("the runner spreads only large folders, over at most half of the cores", ()
     assert.deepEqual(groups.flat().sort(), paths.toSorted());
   }
 });
+
+test("only the slow files of one directory share a process", () => {
+  const groups = [["a/x.slow", "a/y.slow"], ["a/b/x.slow"], ["a/x"], ["a/x.int"], ["a/y.int"]]
+    .map((names) => names.map((name) => `test/${name}.test.ts`));
+  assert.deepEqual(groupByProcess(groups.flat(), 2), groups);
+});
