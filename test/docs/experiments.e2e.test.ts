@@ -9,10 +9,25 @@ import { typeHere } from "./here.ts";
 import { createSandbox } from "./shell.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
 import { tasksOf } from "./tutorial.ts";
+import { budget } from "../support/budget.ts";
 
 const read = (path: string): Promise<string> => readFile(new URL(path, ROOT), "utf8");
 
 const wordsOf = (line: string): string[] => line.trim().split(/\s+/);
+
+/** The number of values that run of each numeric `--matrix`. Named values always run. */
+const MAX_VALUES = budget(2, Infinity);
+
+/** Returns a command with fewer settings, and the values that it omits from each `--matrix`. */
+function narrowMatrix(command: string): { narrowed: string; omitted: string[][] } {
+  const omitted: string[][] = [];
+  const narrowed = command.replace(/(?<=--matrix [^\s=]+=)\S+/g, (list) => {
+    const values = list.split(",");
+    omitted.push(/^\d/.test(list) ? values.splice(MAX_VALUES) : []);
+    return values.join();
+  });
+  return { narrowed, omitted };
+}
 
 async function runGuide(page: string, taskCount: number): Promise<void> {
   await using dir = await tempDir();
@@ -27,12 +42,15 @@ async function runGuide(page: string, taskCount: number): Promise<void> {
       await writeFile(join(dir.path, task.file), task.text);
       continue;
     }
+    const { narrowed, omitted } = narrowMatrix(task.command);
     // On a busy machine, a live run may have no leader to crash.
-    const line = task.command.replace(/^npx /, "").replace(/--runs \d+/, "--runs 1")
+    const line = narrowed.replace(/^npx /, "").replace(/--runs \d+/, "--runs 1")
       .replace("--live", "--sim");
     const { code, output, stdout } = await typeHere(line, sandbox);
     assert.equal(code, 0, `$ ${line}\n${output}`);
-    const [header, ...rows] = task.prints.map(wordsOf);
+    const [header, ...rows] = task.prints.map(wordsOf).filter((cells) =>
+      !omitted.some((values, column) => values.includes(cells[column]))
+    );
     if (header === undefined) continue;
     const printed = stdout.split("\n").map(wordsOf);
     const start = printed.findIndex((words) => words.join() === header.join());

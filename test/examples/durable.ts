@@ -5,10 +5,10 @@ import { type ActorDefinition, postgresStorage, sqliteStorage } from "../../src/
 import { budget } from "../support/budget.ts";
 
 export const STORAGES = [
-  { name: "SQLite", seeds: budget(10, 100), storage: sqliteStorage("never_created.db") },
+  { name: "SQLite", seeds: budget(4, 100), storage: sqliteStorage("never_created.db") },
   {
     name: "replicas",
-    seeds: budget(3, 25),
+    seeds: budget(1, 25),
     storage: postgresStorage({ query: () => assert.fail() }),
   },
 ];

@@ -12,6 +12,9 @@ import { tempDir } from "../support/temp_dir.ts";
 const FIXTURES = join(root(), "test", "types", "fixtures");
 const skip = "deno" in process.versions && "Deno has no build";
 
+/** Parsing the libraries takes most of a compilation, so all compilations share the parsed files. */
+const parsedFiles = new Map<string, ts.SourceFile | undefined>();
+
 /** Returns the errors of a project that consists of `source` and has troupe as a dependency. */
 async function compile(source: string): Promise<string> {
   await using project = await tempDir();
@@ -28,6 +31,11 @@ async function compile(source: string): Promise<string> {
     typeRoots: [join(root(), "node_modules", "@types")],
   };
   const host = ts.createCompilerHost(options);
+  const parse = host.getSourceFile;
+  host.getSourceFile = (path, ...rest) => {
+    if (!parsedFiles.has(path)) parsedFiles.set(path, parse(path, ...rest));
+    return parsedFiles.get(path);
+  };
   const program = ts.createProgram([main], options, host);
   return ts.formatDiagnostics(ts.getPreEmitDiagnostics(program), host);
 }

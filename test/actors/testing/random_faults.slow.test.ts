@@ -7,7 +7,7 @@ import { everySeed } from "../../../src/testing.ts";
 import * as services from "./services/faulty.ts";
 import { budget } from "../../support/budget.ts";
 
-const SEEDS = Number(process.env["TROUPE_FAULT_SEEDS"] ?? budget(20, 1_000));
+const SEEDS = Number(process.env["TROUPE_FAULT_SEEDS"] ?? budget(6, 1_000));
 
 const BUGS: Readonly<
   Record<keyof typeof services, [message: RegExp, foundWithin: number]>

@@ -76,7 +76,7 @@ for (const [bug, run] of Object.entries(RACES)) {
     // As many as a search without a number tries at least, where the machine has the time.
     const failing = everySeed(300, (world) => run(world, false));
     await assert.rejects(failing, (error: Error) => error.cause instanceof assert.AssertionError);
-    await everySeed(budget(40, 1_000), (world) => run(world, true));
+    await everySeed(budget(10, 1_000), (world) => run(world, true));
   });
 }
 

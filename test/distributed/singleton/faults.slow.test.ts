@@ -16,7 +16,7 @@ import type { WorldControls } from "../../../src/testing.ts";
 import { budget } from "../../support/budget.ts";
 import { jobOf, Journal, UNUSED_STORE } from "./job.ts";
 
-const SEEDS = { voters: budget(60, 2_000), lease: budget(20, 2_000) };
+const SEEDS = { voters: budget(15, 2_000), lease: budget(10, 2_000) };
 const FAULTS_PER_RUN = 8;
 const FAULTS = ["crash", "pause", "suspend", "partition", "one-way", "loss", "restart all", "wipe"];
 

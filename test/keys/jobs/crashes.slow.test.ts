@@ -8,6 +8,7 @@ import { simulate } from "../../../src/testing.ts";
 import { storageWith } from "../keeper/fake_storage.ts";
 import { openMailer, SETTINGS as MAILER_SETTINGS } from "../queues/open_mailer.ts";
 import { openOffice, SETTINGS } from "./open_office.ts";
+import { budget } from "../../support/budget.ts";
 
 const range = (length, prefix = "k") => Array.from({ length }, (_, n) => `${prefix}${n}`);
 
@@ -317,7 +318,7 @@ test("a job that keeps ending its thread fails, and the jobs of other keys do no
   for (const key of range(8)) assert.deepEqual(await via(key).log(), [`done ${key}`]);
 });
 
-for (const concurrency of [1, 5]) {
+for (const concurrency of budget([5], [1, 5])) {
   test(`only the fatal job of a queue with a concurrency of ${concurrency} fails`, async () => {
     await using mailer = await openMailer(MAILER_SETTINGS["on replicas"], { concurrency });
     const { world, keyOf } = mailer;

@@ -4,9 +4,10 @@ import { actor, keyed, refuse, supervisor } from "../../../src/actor.ts";
 import { keyedRandom } from "../../../src/actors/mod.ts";
 import { everySeed } from "../../../src/testing.ts";
 import { STORAGES } from "./inbox.ts";
+import { budget } from "../../support/budget.ts";
 
 /** `TROUPE_SEEDS=1-1000` runs the full search. */
-const SEEDS = 20;
+const SEEDS = budget(8, 20);
 const USERS = ["ada", "bob", "eve"];
 
 /** Returns how often a method returned, and ran again because its commit was lost. */

@@ -3,6 +3,7 @@ import { describe, it } from "node:test";
 import { actor, keyed, refuse, sqliteStorage, storedKeys, supervisor } from "../../../src/mod.ts";
 import { simulate } from "../../../src/testing.ts";
 import { simulatedStorage } from "../replicas/simulated.ts";
+import { budget } from "../../support/budget.ts";
 
 const STORAGES = { SQLite: () => sqliteStorage(":memory:"), replicas: simulatedStorage };
 
@@ -90,7 +91,7 @@ for (const [title, open] of Object.entries(STORAGES)) {
     });
 
     it("updates a key that never stops writing, and loses no write", async () => {
-      for (let seed = 1; seed <= 5; seed++) {
+      for (let seed = 1; seed <= budget(2, 5); seed++) {
         await using service = await start(open(), seed);
         const { keys, via, world } = service;
         const timer = await world.spawn(actor((ctx) => ({ wait: () => ctx.sleep(40) })));

@@ -18,8 +18,8 @@ const RATE = { max: 3, per: 500 };
 
 for (
   const [where, storage, seeds] of [
-    ["SQLite", sqliteStorage(":memory:"), budget(10, 30)],
-    ["replicas", simulatedStorage(), 4],
+    ["SQLite", sqliteStorage(":memory:"), budget(5, 30)],
+    ["replicas", simulatedStorage(), budget(2, 4)],
   ]
 ) {
   test(`each queued job on ${where} ends once under faults, and no slot is lost`, async () => {

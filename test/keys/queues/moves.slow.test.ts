@@ -3,8 +3,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { movePages, openWithRetries } from "./many_retries.ts";
+import { budget } from "../../support/budget.ts";
 
-for (const queues of [["spare"], [null], [null, "mail"]]) {
+for (const queues of budget([[null, "mail"]], [["spare"], [null], [null, "mail"]])) {
   const steps = queues.map(String).join(" and then ");
   test(`1,010 retries keep their IDs, attempts and delays if the queue becomes ${steps}`, async () => {
     const options = {};

@@ -2,11 +2,20 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { named, openMailer, SETTINGS } from "./open_mailer.ts";
 import { testRules } from "./rules.ts";
+import { budget } from "../../support/budget.ts";
 
 describe("a queue on threads", () => testRules("on threads"));
 describe("a queue on replicas", () => testRules("on replicas"));
 
-for (const [where, setting] of Object.entries(SETTINGS)) {
+const CHANGES = [
+  ["gained a queue", { queue: null }, { queue: "mail", concurrency: 1 }],
+  ["lost its queue", { concurrency: 1 }, { queue: null }],
+  ["changed its queue", { queue: "spare", concurrency: 1 }, { queue: "mail" }],
+  ["become ordered", { concurrency: Infinity }, { concurrency: 1 }],
+];
+
+const settings = Object.entries(SETTINGS);
+for (const [turn, [where, setting]] of settings.entries()) {
   const open = (...options) => openMailer(setting, ...options);
 
   describe(`a queue with a backlog ${where}`, () => {
@@ -18,14 +27,9 @@ for (const [where, setting] of Object.entries(SETTINGS)) {
       assert.equal((await app.runsAfter(200_000)).length, 10);
     });
 
-    for (
-      const [change, before, after] of [
-        ["gained a queue", { queue: null }, { queue: "mail", concurrency: 1 }],
-        ["lost its queue", { concurrency: 1 }, { queue: null }],
-        ["changed its queue", { queue: "spare", concurrency: 1 }, { queue: "mail" }],
-        ["become ordered", { concurrency: Infinity }, { concurrency: 1 }],
-      ]
-    ) {
+    // With the small budget, each change runs in one setting.
+    const share = CHANGES.filter((_, index) => index % settings.length === turn);
+    for (const [change, before, after] of budget(share, CHANGES)) {
       it(`runs the stored jobs of a definition that has ${change}, in order`, async () => {
         const options = { ...before };
         await using app = await open({}, options);

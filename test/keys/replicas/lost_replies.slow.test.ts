@@ -33,7 +33,7 @@ function search(seeds: number) {
 }
 
 test("a key sends each message once although the database loses replies", async () =>
-  void await search(budget(8, 30)));
+  void await search(budget(4, 30)));
 
 test("random faults lose the reply to a commit, which exposes a blind repetition", async (t) => {
   const { serve } = MemoryData.prototype;

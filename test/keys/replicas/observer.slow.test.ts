@@ -4,6 +4,7 @@ import { ActorTable } from "../../../src/actors/observer/actor_table.ts";
 import { describeActivity, describeNote } from "../../../src/actors/observer/describe.ts";
 import { everySeed, simulate } from "../../../src/testing.ts";
 import { counterTree, TTL } from "./simulated.ts";
+import { budget } from "../../support/budget.ts";
 
 test("the observer shows the replicas, and what waits during a database outage", async () => {
   await using world = await simulate({ root: counterTree(), seed: 1 });
@@ -29,7 +30,7 @@ test("the observer shows the replicas, and what waits during a database outage",
 
 test("the summary of a search does not mistake the helpers of replicas for keys", async (t) => {
   const print = t.mock.method(console, "error", () => {});
-  await everySeed(40, async ({ registry }) => {
+  await everySeed(budget(10, 40), async ({ registry }) => {
     for (const key of "aba") await registry.via(`c/${key}`).ask.add().catch(() => {});
   }, { root: counterTree(1), faults: ["crash", "pause"] });
   assert.doesNotMatch(print.mock.calls.at(-1).arguments[0], /Never/);

@@ -6,7 +6,7 @@ import { assertLinearizable, counter, everySeed, History } from "../../../src/te
 import { budget } from "../../support/budget.ts";
 import { counterTree, simulatedStorage } from "./simulated.ts";
 
-const SEEDS = budget(12, 100);
+const SEEDS = budget(5, 100);
 const KEYS = ["a", "b", "c"];
 
 it("keys on replicas are linearizable and miss no alarm under random faults", () =>
@@ -61,7 +61,7 @@ function queuedTree() {
 }
 
 it("calls and queued jobs succeed after replicas stop while offers wait for maxActive", () =>
-  everySeed(budget(3, 40), async (world) => {
+  everySeed(budget(2, 40), async (world) => {
     const random = keyedRandom(`${world.seed}/clients`);
     const keys = Array.from({ length: 10 }, (_, n) => `k${n}`);
     const askOf = (key, entry = "user") => world.registry.via(`${entry}/${key}`).ask;

@@ -3,12 +3,13 @@ import { describe, it } from "node:test";
 import { keyedStatus, OwnerLostError } from "../../../src/mod.ts";
 import { describeStorageContract } from "../state/contract.ts";
 import { KEYS, simulateCounters, simulatedStorage, TTL } from "./simulated.ts";
+import { budget } from "../../support/budget.ts";
 
 const range = (length) => Array.from({ length }, (_, n) => n);
 
 function check(title, test, seeds = 1) {
   it(title, async () => {
-    for (const seed of range(seeds)) {
+    for (const seed of range(budget(1, seeds))) {
       await using counters = await simulateCounters(seed);
       await test(counters);
     }

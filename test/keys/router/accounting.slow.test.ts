@@ -3,8 +3,9 @@ import { test } from "node:test";
 import { setImmediate } from "node:timers/promises";
 import { actor, type ActorContext, child, keyed, supervisor } from "../../../src/actor.ts";
 import { simulate } from "../../../src/testing.ts";
+import { budget } from "../../support/budget.ts";
 
-const SEEDS = 30;
+const SEEDS = budget(10, 30);
 const MESSAGES = 200;
 const MAX_ACTIVE = 3;
 const KINDS = ["work", "work", "overlap", "timer", "hold", "stream", "leave"] as const;

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { actor, ActorError, keyed, type ProtocolOf, supervisor } from "../../../src/actor.ts";
 import { everySeed } from "../../../src/testing.ts";
+import { budget } from "../../support/budget.ts";
 
 const KEYS = 500;
 const CLIENTS = 4;
@@ -49,7 +50,7 @@ test("500 keys with stores, idle stops and crashes lose no write and reorder not
   const root = supervisor({ intensity: 0 }, [
     keyed({ name: "journal", start: journal, idleTimeout: 100, placement: { pool: "journals" } }),
   ]);
-  await everySeed(2, async (world) => {
+  await everySeed(budget(1, 2), async (world) => {
     const running = new Map<string, string>();
     const exits = { shutdown: 0, error: 0, killed: 0 } as Record<string, number>;
     const twice: string[] = [];

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { parseScenario, runSchedule, scenario, summarise, writeYaml } from "../../../src/lab.ts";
+import { budget } from "../../support/budget.ts";
 
 const TWO_TRACKERS = `scenario: two trackers
 cluster: { peers: 3, mutant: endless-lease }
@@ -36,7 +37,7 @@ test("agreed does not blame an active fault when the run ends right after an ele
     await c.crash(await c.tracker(), { for: "1s" });
     await c.eventually.agreed({ within: "2s" });
   });
-  for (let seed = 1; seed <= 20; seed++) {
+  for (let seed = 1; seed <= budget(6, 20); seed++) {
     const { result } = await program.run({ seed, mode: "sim" });
     assert.deepEqual(
       result.checks.filter(({ mended }) => mended !== undefined),

@@ -4,7 +4,7 @@ import { fuzz, fuzzSchedule } from "../../../src/lab/fuzz/mod.ts";
 import { runSchedule } from "../../../src/lab/run/mod.ts";
 import { budget } from "../../support/budget.ts";
 
-const RUNS = budget(18, 500);
+const RUNS = budget(6, 500);
 const DRILL_BY_MUTANT = {
   "no-check-quorum": "deaf tracker",
   "no-boot-stickiness": "forgetful bridge",

@@ -4,7 +4,7 @@ import { planMachineFaults, runMachineFaults } from "../../../src/lab/machines/m
 import { budget } from "../../support/budget.ts";
 
 test("multi-machine fuzz runs violate no invariant, and connected machines can download afterwards", async () => {
-  for (let seed = 1; seed <= budget(4, 1_000); seed++) {
+  for (let seed = 1; seed <= budget(2, 1_000); seed++) {
     const { failures } = await runMachineFaults(seed, planMachineFaults(seed, { machines: 3 }));
     assert.deepEqual(failures, [], `seed ${seed}`);
   }

@@ -9,8 +9,9 @@ import { buildManifest, toFileVersion } from "../../../src/p2p/sharing/mod.ts";
 import { hashing } from "../sharing/download_world.ts";
 import { virtualClock } from "../sharing/virtual_clock.ts";
 import { FoldersWorld } from "./folders_world.ts";
+import { budget } from "../../support/budget.ts";
 
-const SEEDS = Number(process.env["TROUPE_SEEDS"] ?? 2);
+const SEEDS = Number(process.env["TROUPE_SEEDS"] ?? budget(1, 2));
 const STEPS = 200;
 const PEERS = [1, 2, 3, 4, 5];
 

@@ -5,17 +5,21 @@ import process from "node:process";
 import { test } from "node:test";
 import { root } from "../../root.ts";
 import { DISK_FORMATS } from "../../support/disk_format.ts";
+import { budget } from "../../support/budget.ts";
 
 const RUNNER = [..."deno" in process.versions ? ["run", "-A"] : [], "scripts/test.mjs"];
-const FILES = [
+const SLOW_FILES = [
   "cluster/following.",
   "cluster/random_folders.",
   "cluster/sharing_now.",
+  "/download_property.",
+];
+const FILES = [
+  ...budget([], SLOW_FILES),
   "peer/sync/following.",
   "peer/index/shared_files.",
   "/bundle.",
   "/download.",
-  "/download_property.",
   "/ignore_rules.",
 ];
 

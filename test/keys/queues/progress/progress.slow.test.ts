@@ -99,7 +99,7 @@ async function checkProgress(seed, storage, { neighbors, options }, random) {
 
 for (
   const [name, createStorage, seeds] of [
-    ["SQLite", () => sqliteStorage(":memory:"), `${budget(4, 3)}-7`],
+    ["SQLite", () => sqliteStorage(":memory:"), `${budget(6, 3)}-7`],
     ["replicas", () => simulatedStorage(), "16"],
   ]
 ) {

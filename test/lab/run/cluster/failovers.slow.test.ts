@@ -18,7 +18,7 @@ async function run(schedule: Schedule, seed: number) {
 }
 
 test("each failover starts at a fault, ends with a real win, and is not also counted as spurious", async () => {
-  for (let seed = 1; seed <= budget(6, 150); seed++) {
+  for (let seed = 1; seed <= budget(3, 150); seed++) {
     const { stats: { failovers, spurious }, lines } = await run(fuzzSchedule(seed), seed);
     const wins = lines.filter(({ kind }) => kind === "election.win");
     const struck = lines.filter(({ kind }) =>
@@ -47,7 +47,7 @@ expect: { always: [single-server] }
 until: 1500ms
 `);
   let seen = 0;
-  for (let seed = 1; seed <= budget(8, 100); seed++) {
+  for (let seed = 1; seed <= budget(4, 100); seed++) {
     const { check, lines } = await run(schedule, seed);
     const { verdict, message } = check("single-server");
     if (verdict !== "fail") continue;

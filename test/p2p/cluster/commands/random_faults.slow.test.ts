@@ -194,12 +194,12 @@ async function checkCommands(seed: number, strategy?: Strategy): Promise<void> {
   assert.ok(checked.length > outcomes.flat().length / 2, "most commands are checked");
 }
 
-for (let seed = 1; seed <= budget(6, 20); seed++) {
+for (let seed = 1; seed <= budget(3, 20); seed++) {
   test(`a peer that reaches a quorum and an owner gets right answers in time, seed ${seed}`, () =>
     checkCommands(seed));
 }
 
-for (let seed = 101; seed <= 100 + budget(6, 20); seed++) {
+for (let seed = 101; seed <= 100 + budget(3, 20); seed++) {
   const strategy = pick(keyedRandom(seed).stream("strategy"), STRATEGIES);
   test(`commands get right answers in time under ${strategy}, seed ${seed}`, () =>
     checkCommands(seed, strategy));

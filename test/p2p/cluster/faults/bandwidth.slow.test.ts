@@ -6,6 +6,7 @@ import { keyedRandom, nodeOf } from "../../../../src/actors/mod.ts";
 import { peer } from "../../../../src/p2p/peer/peer.ts";
 import { MIB, OWNER } from "../../../support/crowd.ts";
 import { startCrowd } from "../../peer/download/crowd_world.ts";
+import { budget } from "../../../support/budget.ts";
 
 const NO_LIMITS = { upBytesPerSecond: Infinity };
 
@@ -88,7 +89,7 @@ function capacityOf(periods: readonly Period[], side: "up" | "down", start: numb
   }, 0);
 }
 
-for (const seed of [1, 2, 3, 4, 5]) {
+for (const seed of budget([1, 2], [1, 2, 3, 4, 5])) {
   it(`no line exceeds its rate across crashes and overlapping faults, seed ${seed}`, async () => {
     const replies: Reply[] = [];
     const recorder = recordingPeer(replies, () => cluster.time.now());

@@ -3,6 +3,7 @@ import { test } from "node:test";
 import { narrate } from "../../../../src/p2p/cluster/events/narrate.ts";
 import { SimulatedMachines } from "../../../../src/lab/machines/mod.ts";
 import { peerOf } from "../../../../src/p2p/peer/mod.ts";
+import { budget } from "../../../support/budget.ts";
 
 const text = (content: string) => new TextEncoder().encode(content);
 
@@ -228,7 +229,7 @@ test("election timers that are too fast for the latency cause a warning with a s
 });
 
 test("machines keep one connection for any spelling of the address, and reconnect after an outage", async () => {
-  for (let seed = 11; seed < 15; seed++) {
+  for (let seed = 11; seed < 11 + budget(2, 4); seed++) {
     using machines = new SimulatedMachines(seed);
     const { network } = machines;
     const connect = network.connect.bind(network);

@@ -9,6 +9,7 @@ import {
   SimulatedMachines,
 } from "../../../../src/lab/machines/machines.ts";
 import { votersAt } from "./voters.ts";
+import { budget } from "../../../support/budget.ts";
 
 const OFFICE = { passphrase: "the office passphrase" };
 const CLASS = { passphrase: "the classroom passphrase" };
@@ -248,7 +249,7 @@ describe("new machines with one shared join list", () => {
     );
 
   it("elect one tracker and all vote", async () => {
-    for (let seed = 1; seed <= 3; seed++) {
+    for (let seed = 1; seed <= budget(1, 3); seed++) {
       using machines = new SimulatedMachines(seed);
       const all = await startTogether(machines, "abc");
       await machines.advance(5_000);

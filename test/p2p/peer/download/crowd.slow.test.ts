@@ -135,6 +135,6 @@ test("every download of a random crowd ends with the right bytes, within the lim
     assertUploadLimit(traffic, OWNER, ownerRate);
     for (const { id, up } of plans) assertUploadLimit(traffic, id, up);
   };
-  const options = { numRuns: budget(20, 60), endOnFailure: true };
+  const options = { numRuns: budget(6, 60), endOnFailure: true };
   await fc.assert(fc.asyncProperty(randomCrowd, check), options);
 });

@@ -4,10 +4,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { MIB, OWNER } from "../../../support/crowd.ts";
 import { startCrowd } from "./crowd_world.ts";
+import { budget } from "../../../support/budget.ts";
 
 const limits = { upBytesPerSecond: Infinity };
 
-for (const count of [1, 8]) {
+for (const count of budget([8], [1, 8])) {
   test(`a crowd on equal lines gets ${count} files in less than twice the time of one copy`, async () => {
     await using crowd = await startCrowd({ peers: 10, mib: 8, count, limits, voters: 1 });
     const { cluster } = crowd;

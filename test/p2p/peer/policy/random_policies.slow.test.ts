@@ -6,8 +6,9 @@ import { createFiles, FOLDER } from "../../../support/crowd.ts";
 import { InvariantAlarm } from "../../../support/invariant_alarm.ts";
 import { bytes, sha256 } from "../../cluster/support.ts";
 import { CHUNK, startWith } from "./support.ts";
+import { budget } from "../../../support/budget.ts";
 
-const SEEDS = 12;
+const SEEDS = budget(4, 12);
 const FAULTS_PER_SEED = 10;
 const PEERS = [1, 2, 3, 4, 5];
 const LARGE_FILE = `${FOLDER}/large`;

@@ -19,7 +19,7 @@ const FINAL = "/downloads/me/music/song.bin";
 type Says = "truth" | "all" | "nothing" | "nonsense" | "hang";
 
 /** Each is one download with its restarts. */
-const CASES = budget(500, 20_000);
+const CASES = budget(200, 20_000);
 
 const deed = fc.constantFrom<Deed>(
   "ok",

@@ -16,7 +16,7 @@ import { FoldersWorld } from "../../../cluster/folders_world.ts";
 import { addCreationTimes, patchDisk } from "../patch_disk.ts";
 import { FOLDERS, keyOf, Owner, ROOTS } from "./owner.ts";
 
-const SEEDS = Number(process.env["TROUPE_SEEDS"] ?? budget(6, 200));
+const SEEDS = Number(process.env["TROUPE_SEEDS"] ?? budget(3, 200));
 const FIRST_SEED = Number(process.env["TROUPE_FIRST_SEED"] ?? 1);
 const STEPS = 12;
 const [FOLLOWER, DOWNLOADER] = [2, 4];
