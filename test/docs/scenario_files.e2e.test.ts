@@ -1,7 +1,7 @@
-// Runs the scenario files on pages that show no command for them.
+// Runs the scenario files of the manual. None of them may cause a note in its summary.
 
 import assert from "node:assert/strict";
-import { mkdir, readFile, symlink, writeFile } from "node:fs/promises";
+import { mkdir, readdir, readFile, symlink, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
@@ -10,13 +10,6 @@ import { tempDir } from "../support/temp_dir.ts";
 import { createSandbox, typeLine } from "./shell.ts";
 import { ON_DENO, ROOT } from "./troupe.ts";
 import { tasksOf } from "./tutorial.ts";
-
-const PAGES = [
-  "scenarios.md",
-  "measurements.md",
-  "system_scenarios.md",
-  "how-to/play_in_the_browser.md",
-];
 
 const read = (page: string) => readFile(new URL(`docs/${page}`, ROOT), "utf8");
 
@@ -30,17 +23,28 @@ async function saveTutorial(folder: string): Promise<void> {
   }
 }
 
+const PAGES = (await readdir(fileURLToPath(new URL("docs", ROOT)), { recursive: true }))
+  .filter((name) => name.endsWith(".md"));
+
 for (const page of PAGES) {
-  test(`the scenario files in ${page} pass`, { skip: NEEDS_BASH || ON_DENO }, async () => {
-    await using dir = await tempDir();
-    const sandbox = await createSandbox(dir.path);
-    await saveTutorial(dir.path);
-    const blocks = [...(await read(page)).matchAll(/^```yaml\n([^]*?)^```$/gm)];
-    assert.ok(blocks.length > 0);
-    for (const [, scenario = ""] of blocks) {
-      await writeFile(join(dir.path, "page.yaml"), scenario);
-      const { code, output } = await typeLine("troupe run page.yaml --runs 3", sandbox);
-      assert.equal(code, 0, `${scenario}\n${output}`);
-    }
-  });
+  const blocks = [...(await read(page)).matchAll(/^```yaml\n([^]*?)^```$/gm)];
+  if (blocks.length === 0) continue;
+  test(
+    `the scenario files in ${page} pass without a note`,
+    { skip: NEEDS_BASH || ON_DENO },
+    async () => {
+      await using dir = await tempDir();
+      const sandbox = await createSandbox(dir.path);
+      await saveTutorial(dir.path);
+      for (const [, scenario = ""] of blocks) {
+        await writeFile(join(dir.path, "page.yaml"), scenario);
+        const { code, output } = await typeLine(
+          "troupe run page.yaml --runs 3 --jobs 1 --no-trace",
+          sandbox,
+        );
+        assert.equal(code, 0, `${scenario}\n${output}`);
+        assert.doesNotMatch(output, /^ +! /m, `${scenario}\n${output}`);
+      }
+    },
+  );
 }

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
 import type { Mode, RunResult, Schedule } from "../../src/lab.ts";
-import { isCode, loadScenario, loadsTypeScript, runSchedule } from "../../src/lab.ts";
+import { isCode, loadScenario, loadsTypeScript, runSchedule, summarise } from "../../src/lab.ts";
 import { overallVerdict } from "../../src/lab/run_folder/overall.ts";
 import { budget } from "../support/budget.ts";
 
@@ -53,12 +53,14 @@ async function runOf(name: string, mode: Mode, seeds: readonly number[]): Promis
   if (loaded.kind === "code") {
     for (const seed of seeds) results.push((await loaded.scenario.run({ seed, mode })).result);
     assert.deepEqual(results.flatMap(amiss), []);
+    if (mode === "sim") assert.deepEqual(summarise(results.slice(0, 1)).notes, []);
     return;
   }
   const schedule = mode === "live" ? patient(loaded.schedule) : sized(loaded.schedule);
   for (const seed of seeds) results.push(await runSchedule(schedule, { seed, mode }));
   const verdict = overallVerdict(schedule, results, [], seeds.length);
   assert.equal(verdict, "pass", results.flatMap(amiss).join(" | "));
+  if (mode === "sim") assert.deepEqual(summarise(results.slice(0, 1), schedule.cluster).notes, []);
 }
 
 /** The checks that did not pass. */

@@ -251,6 +251,7 @@ describe("status", () => {
       "  votes      none",
       "  files      2 shared",
       "  transfers  none",
+      "  sent       0 B",
       "  starts     1",
     ]);
     assert.deepEqual([terminal.succeeded, terminal.json], [true, { status: STATUS }]);
