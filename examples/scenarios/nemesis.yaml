@@ -3,6 +3,7 @@ teaches: Random, overlapping crashes, partitions, pauses and lossy links break n
 cluster: { peers: 5, files: { per-peer: 2, size: 4KiB..64KiB, holders: 2 } }
 faults:
   - at: every 300ms..900ms
+    until: 8s
     do: nemesis
     mix:
       - { do: crash, weight: 3, who: one, for: 200ms..1s }
@@ -12,7 +13,7 @@ faults:
       - { do: pause, weight: 2, who: one, for: 100ms..1s }
       - { do: link, weight: 2, who: minority, loss: 0.3, for: 300ms..2s }
 work:
-  - { at: every 1s, do: download, who: one, files: 1 }
+  - { at: every 1s, until: 8s, do: download, who: one, files: 1 }
 expect:
   always: [
     one-winner-per-epoch,
@@ -25,5 +26,6 @@ expect:
     downloads,
   ]
   eventually: { agreed: 5s, catalogue-truth: 20s }
-until: 8s
+# The last fault needs up to 2 seconds to end.
+until: 10s
 quiet: 20s

@@ -140,6 +140,18 @@ describe("commands on a running cluster", () => {
     assert.match(listed, /^brisk-otter +5\/5 +peer-1 +1 /m);
   });
 
+  it("status shows the data that each peer has sent, once there is any", async () => {
+    await using host = await hosted();
+    assert.doesNotMatch((await host.troupe(["status"])).stdout, /SENT/);
+    const peer = host.cluster.peer.bind(host.cluster);
+    host.cluster.peer = (target) => {
+      const handle = peer(target);
+      const status = async () => ({ ...await handle.status(), bytesSent: 2_048 });
+      return { ...handle, status };
+    };
+    assert.match((await host.troupe(["status"])).stdout, /SENT\npeer-1 .* 2\.0 KiB\n/);
+  });
+
   it("crash and restart accept every way of naming a peer", async () => {
     await using host = await hosted();
     const { stdout } = await host.troupe(["crash", "tracker", "--how", "throw", "--hold"]);

@@ -51,6 +51,8 @@ describe("saved runs", () => {
       return (await run(["replay", "latest"], { cwd: dir.path })).stdout;
     };
     assert.match(await replay({}), /^identical to the original run/m);
+    const withoutTraffic = { stats: { ...saved.stats, traffic: undefined } };
+    assert.match(await replay(withoutTraffic), /^identical to the original run/m);
     assert.match(
       await replay({ ms: saved.ms + 1 }),
       /^NOT identical.*\n.*the version may be the cause/m,
