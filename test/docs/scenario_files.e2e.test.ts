@@ -29,6 +29,8 @@ const PAGES = (await readdir(fileURLToPath(new URL("docs", ROOT)), { recursive: 
 for (const page of PAGES) {
   const blocks = [...(await read(page)).matchAll(/^```yaml\n([^]*?)^```$/gm)];
   if (blocks.length === 0) continue;
+  // The tests of the guides run further seeds.
+  const runs = page.startsWith("how-to") ? 1 : 3;
   test(
     `the scenario files in ${page} pass without a note`,
     { skip: NEEDS_BASH || ON_DENO },
@@ -39,7 +41,7 @@ for (const page of PAGES) {
       for (const [, scenario = ""] of blocks) {
         await writeFile(join(dir.path, "page.yaml"), scenario);
         const { code, output } = await typeLine(
-          "troupe run page.yaml --runs 3 --jobs 1 --no-trace",
+          `troupe run page.yaml --runs ${runs} --jobs 1 --no-trace`,
           sandbox,
         );
         assert.equal(code, 0, `${scenario}\n${output}`);

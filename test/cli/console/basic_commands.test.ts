@@ -251,7 +251,6 @@ describe("status", () => {
       "  votes      none",
       "  files      2 shared",
       "  transfers  none",
-      "  sent       0 B",
       "  starts     1",
     ]);
     assert.deepEqual([terminal.succeeded, terminal.json], [true, { status: STATUS }]);
@@ -264,6 +263,7 @@ describe("status", () => {
       role: "tracker",
       tracker: "peer-1",
       votes: [{ epoch: 2, candidate: "peer-2" }, { epoch: 3, candidate: "peer-1" }],
+      bytesSent: 2_048,
       catalogue: { files: 7, peers: ["peer-1", "peer-2"] },
       transfers: [file("a.txt", "a"), file("b.txt", "b")],
     };
@@ -276,6 +276,7 @@ describe("status", () => {
       "  catalogue  7 files from peer-1, peer-2",
       "  files      2 shared",
       "  transfers  a.txt, b.txt",
+      "  sent       2.0 KiB",
     ]);
     assert.deepEqual(terminal.json, { status, trackerUri: "troupe:peer-1" });
   });

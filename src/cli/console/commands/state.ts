@@ -204,8 +204,8 @@ function formatPeerStatus(status: PeerStatus): string {
   facts.push(
     ["files", `${status.files} shared`],
     ["transfers", status.transfers.map(formatTransferName).join(", ") || "none"],
-    ["sent", status.bytesSent === undefined ? "unknown" : formatBytes(status.bytesSent)],
-    ["starts", String(status.incarnation)],
   );
+  if (status.bytesSent) facts.push(["sent", formatBytes(status.bytesSent)]);
+  facts.push(["starts", String(status.incarnation)]);
   return [status.id, ...facts.map(([key, value]) => `  ${key.padEnd(10)} ${value}`)].join("\n");
 }

@@ -14,6 +14,7 @@ import {
 } from "../../../../src/lab.ts";
 import type { SimulatedCluster } from "../../../../src/mod.ts";
 import { peerName, type PeerProtocol } from "../../../../src/p2p/peer/mod.ts";
+import type { WireProtocol } from "../../../../src/p2p/peer/wire.ts";
 import { chunkSizeFor } from "../../../../src/p2p/sharing/manifest/manifest.ts";
 import { play } from "../faults/support.ts";
 import { tempDir } from "../../../support/temp_dir.ts";
@@ -86,6 +87,20 @@ test("bytes.sent omits the replies that a crash cuts off on the line", async () 
 work: [{ at: 100ms, do: download, who: 1 }]`,
   );
   assert.deepEqual(measure(result, "bytes.sent(victim)", "bytes"), [CHUNK, 0]);
+});
+
+test("bytes.sent omits the replies that a graceful stop cuts off on threads", async () => {
+  const { result } = await scenario("stop", async (c) => {
+    await c.start({ ...CLUSTER, peers: 2, lines: [{ up: 1 }] });
+    const [file] = await c.cluster.peer(2).files();
+    const ref = c.cluster.registry.via<PeerProtocol & WireProtocol>(peerName("peer-2"));
+    while (await ref.ask.uploadState() !== "sending") {
+      ref.ask.chunk(file!.fileId, 0, new ArrayBuffer(CHUNK)).catch(() => {});
+      await c.sleep(50);
+    }
+    await c.crash("peer-2", { how: "exit", stay: true });
+  }).run({ seed: 1, mode: "live" });
+  assert.deepEqual([result.fired.length, result.stats.traffic], [1, []]);
 });
 
 test("bytes.sent is 0 without downloads, and unmeasured in a run of an earlier release", async () => {
