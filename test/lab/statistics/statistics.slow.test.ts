@@ -106,7 +106,7 @@ describe("summarise()", () => {
     const notes = summarise([late], { peers: 5, latency: 2 }).notes.join("\n");
     assert.doesNotMatch(notes, /ignored/);
     assert.doesNotMatch(notes, /p99/);
-    assert.match(notes, /In 1 of 1 runs, an event loop was delayed by more than 37.5 ms/);
+    assert.match(notes, /In 1 of 1 run, an event loop was delayed by more than 37.5 ms/);
     // What a simulated machine is late by says nothing about this one.
     assert.deepEqual(summarise([{ ...late, mode: "sim" }]).notes, []);
   });

@@ -43,7 +43,7 @@ test("a live run of a system has its latency, and the messages of a simulation",
   await t.test("the summary names the ignored option and the late main thread", () => {
     const notes = summarise([live]).notes.join("\n");
     assert.match(notes, /ignored.*: startLatency\./);
-    assert.match(notes, /In 1 of 1 runs, the main thread ran more than \d+ ms late/);
+    assert.match(notes, /In 1 of 1 run, the main thread ran more than \d+ ms late/);
     assert.deepEqual(summarise([simulated]).notes, []);
   });
 });

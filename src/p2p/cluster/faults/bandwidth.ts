@@ -79,6 +79,11 @@ export class Bandwidth {
     this.#cluster.system.registry.via<WireProtocol>(peerName(peer)).tell.useLines(lines);
   }
 
+  /** Empties the lines, whose timer would keep the process alive. Call this after the peers stop. */
+  close(): void {
+    this.#lines?.setRates(new Map());
+  }
+
   #createLines(): Lines {
     const { backend, system, lifecycle } = this.#cluster;
     const lines = new Lines({
