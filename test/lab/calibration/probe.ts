@@ -74,7 +74,8 @@ export function startProbe(ctx: ActorContext, { member, folder, prefix, scale }:
     for (const { tell } of others) {
       for (const method of METHODS) tell[method](id, member === BUSY_MEMBER ? BALLAST : "");
     }
-    registry.list().then(() => report("names", id), () => {});
+    // Only a simulated cluster has registry faults, and real threads have no time to spare.
+    if (sink.onProbeReading) registry.list().then(() => report("names", id), () => {});
     disk.makeDirectory(`${folder}/probe`).then(
       () => report("disk", id, "ok"),
       (error) => report("disk", id, error.code),
