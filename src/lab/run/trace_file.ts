@@ -1,5 +1,6 @@
 // Streams the event trace of a run to a file.
 
+import { AsyncResource } from "node:async_hooks";
 import { createWriteStream, type WriteStream } from "node:fs";
 import { rm } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -40,6 +41,8 @@ export async function runWithTrace(
 /** A file to which trace lines are appended in the background. It is created on demand. */
 export class TraceFile {
   readonly #path: string;
+  /** A line can originate in a simulated actor, whose use of files the simulation intercepts. */
+  readonly #realContext = new AsyncResource("troupe");
   #stream: WriteStream | undefined;
   #written: Promise<void> | undefined;
   #batch = "";
@@ -53,7 +56,7 @@ export class TraceFile {
   write(line: TraceLine): void {
     if (this.#isClosed || this.#error !== undefined) return;
     this.#batch += `${lineText(line)}\n`;
-    if (this.#batch.length > BATCH_CHARS) this.#flush();
+    if (this.#batch.length > BATCH_CHARS) this.#realContext.runInAsyncScope(() => this.#flush());
   }
 
   /** Returns the message of the write error, if there was one. */

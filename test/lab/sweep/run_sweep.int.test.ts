@@ -158,3 +158,25 @@ test("a result that cannot be written stops the sweep without a verdict", {
   const folders = await listRuns(dir.path);
   assert.deepEqual(await Promise.all(folders.map((folder) => folder.verdict())), [undefined]);
 });
+
+test("writing a long trace causes no warning about the simulated actors", {
+  skip: NEEDS_BASH,
+}, async () => {
+  const [imports] = FILES["system.mjs"].split("\n");
+  await using dir = await createProject({
+    "s.yaml": "scenario: chatter\nsystem: ./system.mjs\nuntil: 1s",
+    "system.mjs": `${imports.replace("supervisor", "actor, child, supervisor")}
+      const start = actor((ctx) => ({
+        count(n) {
+          if (n > 0) ctx.registry.via(n % 2 ? "a" : "b").tell.count(n - 1);
+        },
+      }));
+      export const root = supervisor({}, ["a", "b"].map((id) => child({ id, name: id, start })));
+      export const work = (run) => run.system.registry.via("a").ask.count(1000);`,
+  });
+  const { code, output } = await typeLine("troupe run s.yaml", await createSandbox(dir.path), {
+    apart: true,
+  });
+  assert.equal(code, 0, output);
+  assert.doesNotMatch(output, /Warning/);
+});
