@@ -21,6 +21,8 @@ interface RecoveryOptions {
   readonly within: number;
   /** Whether the run shares files, so that the file index must be verified too. */
   readonly files: boolean;
+  /** Whether a check measures the time until the file index is correct. */
+  readonly isIndexTimed: boolean;
   readonly signal: AbortSignal;
   /**
    * Returns the IDs of the peers that crashed permanently or left, which need not agree on a
@@ -69,7 +71,7 @@ export async function recover(options: RecoveryOptions): Promise<Recovery> {
   let isFinal = false;
   const snapshot = async (): Promise<void> => {
     const isCalm = !busy();
-    Object.assign(seen, await readIndexSnapshot(cluster));
+    Object.assign(seen, await readIndexSnapshot(cluster, options));
     const isCorrect = indexMatchesShared(seen.network, seen.shared);
     if (isCorrect) seen.catalogueAt ??= now();
     else delete seen.catalogueAt;
@@ -128,12 +130,23 @@ export function countPendingAsks(
 /** How often `readIndexAtDeadline` checks whether faults and workload actions have ended. */
 const IDLE_POLL_MS = 50;
 
-/** Reads every running peer's shared files, and the file index through one of those peers. */
-async function readIndexSnapshot(cluster: Cluster): Promise<IndexSnapshot> {
+/**
+ * Reads every running peer's shared files, and the file index through one of those peers. A timed
+ * read asks all peers at once, so that the figure does not grow with their number. Other reads ask
+ * the peers in turn, because the traces of saved seeds depend on that order.
+ */
+async function readIndexSnapshot(
+  cluster: Cluster,
+  { isIndexTimed }: Pick<RecoveryOptions, "isIndexTimed">,
+): Promise<IndexSnapshot> {
   const shared: Record<string, readonly SharedFile[]> = {};
   const runningPeers = cluster.view().filter(({ up }) => up).map(({ id }) => id);
+  const read = async (id: string): Promise<void> => {
+    shared[id] = await cluster.peer(id).files();
+  };
   try {
-    for (const id of runningPeers) shared[id] = await cluster.peer(id).files();
+    if (isIndexTimed) await Promise.all(runningPeers.map(read));
+    else for (const id of runningPeers) await read(id);
     const asker = runningPeers[runningPeers.length - 1];
     const network = asker === undefined ? undefined : await cluster.peer(asker).network();
     return { network, shared };
@@ -174,7 +187,7 @@ export async function readIndexAtDeadline(
     if (seen?.since === since || now() - since < within) continue;
     // Limit the wait, because a peer may never reply.
     const end = pause(until - now()).then(() => undefined);
-    const snapshot = await Promise.race([readIndexSnapshot(cluster), end]);
+    const snapshot = await Promise.race([readIndexSnapshot(cluster, { isIndexTimed: true }), end]);
     seen = snapshot && { snapshot, since };
   }
   return seen?.since === calmSince() ? seen.snapshot : undefined;

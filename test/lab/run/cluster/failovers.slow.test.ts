@@ -87,6 +87,18 @@ until: 1s
   assert.ok(measured < 500 && lines.length > 0, message);
 });
 
+test("catalogue-truth does not count a round trip for each peer that the lab reads", async () => {
+  const { schedule } = await parseScenario(`
+scenario: distant peers
+cluster: { peers: 8, voters: 1, profile: wan, latency: 50ms, files: { per-peer: 1, size: 1KiB } }
+expect: { always: [catalogue-truth] }
+until: 3s
+quiet: 600ms
+`);
+  const { verdict, message } = (await run(schedule, 1)).check("catalogue-truth");
+  assert.equal(verdict, "pass", message);
+});
+
 test("elections under mild faults are spurious, but those under a delay longer than the lease are not", async () => {
   const statsOf = async (...faults: string[]) => {
     const text = `scenario: odd\ncluster: { profile: seed }\nfaults: [${faults}]\nuntil: 5s`;
