@@ -154,6 +154,16 @@ describe("summarise()", () => {
     assert.deepEqual(summarise([run]).notes, ["1 fault could not be injected: no tracker"]);
   });
 
+  it("states in how many runs the faults of a total occurred", () => {
+    const fault = { id: "f1", planned: "f1", verb: "crash", at: 1, peers: [], with: {} } as const;
+    const missed = { ...fault, failed: "no tracker" };
+    const runs = [[fault], [missed, missed], [missed]]
+      .map((fired, seed) => result(seed, [], { fired }));
+    assert.deepEqual(summarise(runs).notes, [
+      "In 2 of 3 runs, a total of 3 faults could not be injected: no tracker",
+    ]);
+  });
+
   it("notes faults that the end of the run cut short", () => {
     const crash = { id: "f1", planned: "f1", verb: "crash", peers: ["peer-1"], with: {} } as const;
     const cut = { ...crash, at: 1_000, for: 10_000, undoneAt: 3_000 };
