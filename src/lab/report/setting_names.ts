@@ -52,20 +52,17 @@ const ENTRY_KEY_NAMES: ReadonlyMap<string, string> = new Map([
 const FAULT_NOUNS = ["crash", "pause", "partition", "restart"];
 
 /** Returns the name of each setting by its key. A name that would be ambiguous includes the key. */
-export function nameSettings({ rows, schedule }: Matrix): ReadonlyMap<string, string> {
-  const keys = Object.keys(rows[0]!.settings);
-  const names = keys.map((key) => capitalize(nameSetting(key, schedule, keys)));
+export function nameSettings(matrix: Matrix): ReadonlyMap<string, string> {
+  const keys = Object.keys(matrix.rows[0]!.settings);
+  const names = keys.map((key) => capitalize(nameSetting(key, matrix, keys)));
   return new Map(names.map((name, i) => {
     const isUnique = names.indexOf(name) === names.lastIndexOf(name);
     return [keys[i]!, isUnique ? name : `${name} (${keys[i]})`];
   }));
 }
 
-function nameSetting(
-  key: string,
-  schedule: Schedule | undefined,
-  varied: readonly string[],
-): string {
+function nameSetting(key: string, matrix: Matrix, varied: readonly string[]): string {
+  const { schedule } = matrix;
   const path = key.split(".");
   const [section, index] = path;
   const last = path.findLast((segment) => !/^\d+$/.test(segment)) ?? key;
@@ -74,20 +71,26 @@ function nameSetting(
   }
   if ((section === "faults" || section === "work") && ENTRY_KEY_NAMES.has(last)) {
     const hasOneKind = !varied.includes(`${section}.${index}.do`);
-    const entry = nameEntry(section, Number(index), hasOneKind ? schedule : undefined);
+    const entry = nameEntry(section, Number(index), hasOneKind ? matrix : undefined);
     return `${ENTRY_KEY_NAMES.get(last)} ${entry}`;
   }
   return KEY_NAMES.get(path.slice(-2).join(".")) ?? KEY_NAMES.get(last) ?? toWords(last);
 }
 
-function nameEntry(section: "faults" | "work", index: number, schedule?: Schedule): string {
+function nameEntry(section: "faults" | "work", index: number, matrix?: Matrix): string {
+  const schedule = matrix?.schedule;
   if (section === "work") {
-    const action = schedule?.work[hasRandomLimits(schedule) ? index + 1 : index];
+    const action = schedule?.work[hasImplicitAction(schedule, matrix) ? index + 1 : index];
     return toWords(action?.work ?? "action");
   }
   const verb = schedule?.faults[index]?.verb;
   if (verb === undefined) return "fault";
   return FAULT_NOUNS.includes(verb) ? verb : `${verb} fault`;
+}
+
+/** Returns whether the schedule's first action is absent from the `work` of the user's file. */
+export function hasImplicitAction(schedule: Schedule, matrix?: Matrix): boolean {
+  return hasRandomLimits(schedule) && !matrix?.listsRandomLimits;
 }
 
 /** Splits a name such as `batchSize` or `batch_size` into words. */

@@ -4,8 +4,7 @@ import { pluralize } from "../../actors/util/text.ts";
 import { DEFAULT_PEERS } from "../../p2p/cluster/targets.ts";
 import type { Matrix } from "../run_folder/matrix.ts";
 import { type Schedule, toFile } from "../scenario/mod.ts";
-import { hasRandomLimits } from "../scenario/to_schedule.ts";
-import { nameSettings } from "./setting_names.ts";
+import { hasImplicitAction, nameSettings } from "./setting_names.ts";
 import { nameGroup } from "./titles.ts";
 
 type Values = Record<string, unknown>;
@@ -17,7 +16,7 @@ const VARIED = "(varied)";
 
 /** Returns labeled descriptions in the words of a scenario file. */
 export function describeSetup(schedule: Schedule, matrix?: Matrix): (readonly [string, string])[] {
-  const file = toWrittenFile(schedule);
+  const file = toWrittenFile(schedule, matrix);
   const varied = matrix === undefined ? [] : [...nameSettings(matrix)].map(([key, name]) => {
     const values = new Set(matrix.rows.map(({ settings }) => settings[key]));
     if (values.size > 1) markVaried(file, key.split("."));
@@ -46,9 +45,9 @@ export function describeSetup(schedule: Schedule, matrix?: Matrix): (readonly [s
 }
 
 /** Moves random limits back to `cluster`, where the user wrote them and a matrix addresses them. */
-function toWrittenFile(schedule: Schedule): Values {
+function toWrittenFile(schedule: Schedule, matrix?: Matrix): Values {
   const file = JSON.parse(JSON.stringify(toFile(schedule)));
-  if (hasRandomLimits(schedule)) {
+  if (hasImplicitAction(schedule, matrix)) {
     const { up, down } = file.work.shift();
     file.cluster.limits = { ...file.cluster.limits, ...(up && { up }), ...(down && { down }) };
   }

@@ -1,6 +1,6 @@
 // The file names and formats of saved runs.
 
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { PRIVATE_FOLDER } from "../../actors/disk.ts";
 import type { CheckResult, Mode, Verdict } from "../results/run_result.ts";
 
@@ -29,6 +29,15 @@ export const RUN_FILES = {
    */
   figure: "matrix.svg",
 } as const;
+
+/**
+ * Returns the name of the saved copy of a scenario file. The copy gets the prefix `scenario-` if its
+ * name collides with one of the run's own files.
+ */
+export function sourceFileName(path: string): string {
+  const own = basename(path);
+  return Object.values<string>(RUN_FILES).includes(own.toLowerCase()) ? `scenario-${own}` : own;
+}
 
 /** The contents of `verdict.json`: the outcome of a scenario with all of its seeds. */
 export interface VerdictFile {

@@ -1,8 +1,11 @@
 // Finds the saved runs that belong to one `--matrix` command and computes their comparison table.
 
-import { dirname } from "node:path";
+import { readFile } from "node:fs/promises";
+import { dirname, join } from "node:path";
 import { measuredMs, type RunResult, type Verdict } from "../results/run_result.ts";
 import type { Schedule } from "../scenario/mod.ts";
+import { decodeScenarioText } from "../scenario/read_scenario.ts";
+import { hasRandomLimits } from "../scenario/to_schedule.ts";
 import {
   computeMatrixFigures,
   FAILOVER,
@@ -15,7 +18,12 @@ import {
   type Unit,
 } from "../statistics/mod.ts";
 import { mergeRunNotes } from "../notes/summary_notes.ts";
-import type { MatrixMembership, MatrixSettings, VerdictFile } from "./layout.ts";
+import {
+  type MatrixMembership,
+  type MatrixSettings,
+  sourceFileName,
+  type VerdictFile,
+} from "./layout.ts";
 import { listRunsIn, type RunFolder } from "./read.ts";
 
 export interface MatrixRow extends MatrixFigures {
@@ -49,6 +57,8 @@ export interface Matrix extends Pick<MatrixMembership, "scenario" | "planned" | 
   readonly v: 1;
   /** The schedule of the first setting, which has the faults and actions that the settings name. */
   readonly schedule?: Schedule;
+  /** Whether the file's `work` lists the action of the random limits, as an exported file does. */
+  readonly listsRandomLimits?: boolean;
   /** The statistics that replace the default columns. */
   readonly measure?: readonly SelectedStat[];
   /**
@@ -91,7 +101,24 @@ export async function loadMatrix(
   chooseStats?: ChooseStats,
 ): Promise<Matrix | undefined> {
   const members = await findMatrixMembers(run);
-  return members.length === 0 ? undefined : await compareMembers(members, chooseStats);
+  if (members.length === 0) return undefined;
+  const matrix = await compareMembers(members, chooseStats);
+  return { ...matrix, listsRandomLimits: await listsRandomLimits(members[0]!) };
+}
+
+/** Both ways to write random limits have the same schedule, so only the saved file shows which. */
+async function listsRandomLimits({ folder, verdict: { file } }: MatrixMember): Promise<boolean> {
+  const schedule = await folder.schedule();
+  if (file === undefined || !hasRandomLimits(schedule)) return false;
+  const { parse } = await import("yaml");
+  try {
+    const bytes = await readFile(join(folder.path, sourceFileName(file)));
+    const { work } = parse(decodeScenarioText(bytes, file), { logLevel: "error" });
+    return work?.[0]?.id === schedule.work[0]!.id;
+  } catch {
+    // Only labels depend on the copy, so a run without a readable copy still gets its report.
+    return false;
+  }
 }
 
 /** Reads the results of `members`, which must not be empty, and compares them in a matrix table. */

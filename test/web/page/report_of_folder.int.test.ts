@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { readFile } from "node:fs/promises";
 import { join, resolve } from "node:path";
 import { test } from "node:test";
+import { parseScenario, writeYaml } from "../../../src/lab.ts";
 import { run } from "../../cli/fake_io.ts";
 import { type TempDir, tempDir } from "../../support/temp_dir.ts";
 
@@ -14,8 +15,12 @@ work:
 until: 400ms
 `;
 
-async function reportMatrix(dir: TempDir, matrix: string, faults: string = ""): Promise<string> {
-  await dir.write("s.yaml", SCENARIO + faults);
+async function reportMatrix(
+  dir: TempDir,
+  matrix: string,
+  scenario: string = SCENARIO,
+): Promise<string> {
+  await dir.write("s.yaml", scenario);
   await dir.write("policy.mjs", POLICY);
   const io = { cwd: dir.path };
   const ran = await run(
@@ -47,10 +52,21 @@ test("the heading marks the varied action although the limits are random", async
   assert.match(work!, /^add-file .* at 0ms.*\ndownload .* at \(varied\)$/);
 });
 
+test("a matrix names the varied action of an exported scenario with random limits", async () => {
+  await using dir = await tempDir();
+  const { schedule } = await parseScenario(SCENARIO, { set: { "cluster.policy": "none" } });
+  const page = await reportMatrix(dir, "work.1.at=0ms,10ms", await writeYaml(schedule));
+  const [varied, , work] = page.match(/(?<=<dd>)[^<]*/g)!;
+  assert.equal(varied, "Time of the add file: 0ms, 10ms");
+  assert.match(work!, /^cluster: limit .*\nadd-file .* at \(varied\).*\ndownload .* at 100ms$/);
+});
+
 test("without measure, a matrix compares its downloads unless a tracker was lost", async () => {
   await using dir = await tempDir();
-  const compare = async (faults?: string): Promise<string> =>
-    /id="matrix".*?<\/section>/s.exec(await reportMatrix(dir, "cluster.peers=2,3", faults))![0];
+  const compare = async (faults: string = ""): Promise<string> =>
+    /id="matrix".*?<\/section>/s.exec(
+      await reportMatrix(dir, "cluster.peers=2,3", SCENARIO + faults),
+    )![0];
   const stable = await compare();
   assert.match(stable, /Mean download time/);
   assert.doesNotMatch(stable, /Spurious/);
