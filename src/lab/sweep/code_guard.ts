@@ -2,12 +2,12 @@
 
 import type { RunWorker } from "../run/run_worker.ts";
 import type { SweepListener } from "./options.ts";
-import { canUseWorkers, type Setting } from "./plan.ts";
+import type { Setting } from "./plan.ts";
 
 export class CodeGuard {
   readonly #listener: SweepListener;
   readonly #controller = new AbortController();
-  /** The modules that each worker imported while they were unchanged, by path and hash. */
+  /** The paths of the modules that each worker imported while they were unchanged. */
   readonly #imported = new Map<RunWorker, Set<string>>();
   /** Aborted when the sweep must stop. */
   readonly signal: AbortSignal = this.#controller.signal;
@@ -21,22 +21,20 @@ export class CodeGuard {
    *
    * @throws the reason of `signal` if the run may have loaded a changed file
    */
-  check(setting: Setting, worker: RunWorker | undefined): void {
-    const { code, schedule } = setting;
+  check({ code, mode, program }: Setting, worker: RunWorker | undefined): void {
     if (code === undefined) return;
-    const key = `${code.path} ${code.hash}`;
     const changed = code.findChangedFile();
     if (changed === undefined) {
-      if (worker) {
-        this.#imported.set(worker, (this.#imported.get(worker) ?? new Set<string>()).add(key));
-      }
+      if (worker) this.#imported.set(worker, new Set(this.#imported.get(worker)).add(code.path));
       return;
     }
-    // A thread that simulates imports a policy once, and the current thread did so for the plan. Live
-    // runs, systems and programs can load a module at any time.
-    const importsOnce = canUseWorkers(setting) && schedule.system === undefined;
-    const ranOldCode = importsOnce && (!worker || this.#imported.get(worker)?.has(key));
-    if (!this.signal.aborted) this.#listener.onCodeChange(changed, !ranOldCode);
+    // A thread loads a module and its static imports once, and the current thread did so for the
+    // plan. A live run loads its policy or system on new threads.
+    const usesNewThreads = mode === "live" && program === undefined;
+    const wasImported = worker ? this.#imported.get(worker)?.has(code.path) : !usesNewThreads;
+    const suspect = wasImported ? code.findChangedLazyFile() : changed;
+    const ranOldCode = suspect === undefined;
+    if (!this.signal.aborted) this.#listener.onCodeChange(suspect ?? changed, !ranOldCode);
     if (ranOldCode) return;
     this.#controller.abort();
     this.signal.throwIfAborted();

@@ -4,8 +4,10 @@ import { createHash } from "node:crypto";
 import { readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 
-/** A relative path in `import`, `export from` or `require()`. */
-const IMPORTED_PATH = /\b(?:from|import|require)[\s(]*["'`](\.\.?\/[^"'`\n]+)["'`]/g;
+/** A relative path in an `import` or `export` declaration. */
+const STATIC_IMPORT = /\b(?:from|import)\s*["'](\.\.?\/[^"'`\n]+)["']/g;
+/** A relative path in `import()` or `require()`. */
+const DYNAMIC_IMPORT = /\b(?:import|require)\s*\(\s*["'`](\.\.?\/[^"'`\n]+)["'`]/g;
 /** A script in `new URL()`, as `fromModule()` takes it. Other files there may be a run's output. */
 const SCRIPT_URL = /\bURL\(\s*["'`]([^"'`\n]+\.[cm]?[jt]s)["'`]/g;
 /** A script in a string, such as the `policy` of a scenario program. */
@@ -18,10 +20,14 @@ interface SourceFile {
   readonly realPath: string;
   readonly text: string;
   readonly hash: string;
-  readonly specifiers: readonly string[];
+  readonly staticSpecifiers: readonly string[];
+  /** The modules that can be loaded at any time after this file. */
+  readonly lazySpecifiers: readonly string[];
   /** The file's size and times when it was last seen with this content. */
   stamp: string;
 }
+
+type ListPaths = (file: SourceFile) => string[];
 
 /** A module and its local imports, as they were when the sweep was planned. */
 export interface CodeSnapshot {
@@ -32,6 +38,8 @@ export interface CodeSnapshot {
   readonly hash: string;
   /** Returns the path of a file that has since been edited or removed. */
   findChangedFile(): string | undefined;
+  /** Like `findChangedFile`, but only for files that a thread may load later than the module. */
+  findChangedLazyFile(): string | undefined;
 }
 
 /** Reads each file once, as the module cache does. */
@@ -40,20 +48,38 @@ export class CodeSnapshots {
 
   /** @param params values for the placeholder in a path such as `./${params.algorithm}.js` */
   take(path: string, params: Readonly<Record<string, unknown>> = {}): CodeSnapshot {
-    return this.#collect(path, (file) => listPossibleImports(file, Object.values(params)));
+    return this.#take(path, (file) => listLazyImports(file, Object.values(params)));
   }
 
   /** A scenario program names its policy only at run time, so any script that it names counts. */
   takeProgram(path: string, cwd: string): CodeSnapshot {
-    return this.#collect(path, (file) => [
-      ...listPossibleImports(file, []),
+    return this.#take(path, (file) => [
+      ...listLazyImports(file, []),
       ...listNamedScripts(file, cwd),
     ]);
   }
 
-  #collect(path: string, listDependencies: (file: SourceFile) => string[]): CodeSnapshot {
+  #take(path: string, listLazy: ListPaths): CodeSnapshot {
+    const listAll: ListPaths = (file) => [
+      ...listPossibleFiles(file, file.staticSpecifiers),
+      ...listLazy(file),
+    ];
+    const files = this.#collect([path], listAll);
+    // This option of a system bypasses the module cache.
+    const mayReloadAll = files.some(({ text }) => text.includes("freshModules"));
+    const lazyFiles = mayReloadAll ? files : this.#collect(files.flatMap(listLazy), listAll);
+    return {
+      path,
+      text: files[0]?.text,
+      hash: hashText(files.map(({ hash }) => hash).join()),
+      findChangedFile: () => files.find(hasChanged)?.path,
+      findChangedLazyFile: () => lazyFiles.find(hasChanged)?.path,
+    };
+  }
+
+  #collect(roots: readonly string[], listDependencies: ListPaths): SourceFile[] {
     const files: SourceFile[] = [];
-    const paths = new Set([path]);
+    const paths = new Set(roots);
     for (const candidate of paths) {
       if (!this.#files.has(candidate)) this.#files.set(candidate, readSourceFile(candidate));
       const file = this.#files.get(candidate);
@@ -61,12 +87,7 @@ export class CodeSnapshots {
       files.push(file);
       for (const dependency of listDependencies(file)) paths.add(dependency);
     }
-    return {
-      path,
-      text: files[0]?.text,
-      hash: hashText(files.map(({ hash }) => hash).join()),
-      findChangedFile: () => files.find(hasChanged)?.path,
-    };
+    return files;
   }
 }
 
@@ -74,16 +95,17 @@ export function hashText(text: string): string {
   return createHash("sha256").update(text).digest("hex");
 }
 
-/** Includes the files to which TypeScript and CommonJS resolve a specifier. */
-function listPossibleImports(
-  file: SourceFile,
-  values: readonly unknown[],
-): string[] {
-  const names = file.specifiers.flatMap((specifier) =>
+function listLazyImports(file: SourceFile, values: readonly unknown[]): string[] {
+  const names = file.lazySpecifiers.flatMap((specifier) =>
     specifier.includes("${")
       ? values.map((value) => specifier.replace(PLACEHOLDER, () => String(value)))
       : [specifier]
   );
+  return listPossibleFiles(file, names);
+}
+
+/** Includes the files to which TypeScript and CommonJS resolve a specifier. */
+function listPossibleFiles(file: SourceFile, names: readonly string[]): string[] {
   return names.flatMap((name) => [
     name,
     name.replace(/js$/, "ts"),
@@ -92,10 +114,13 @@ function listPossibleImports(
 }
 
 function listNamedScripts(file: SourceFile, cwd: string): string[] {
-  const names = [...file.text.replace(IMPORTED_PATH, "").matchAll(SCRIPT_PATH)].map((match) =>
-    match[1]!
-  );
+  const withoutImports = file.text.replace(STATIC_IMPORT, "").replace(DYNAMIC_IMPORT, "");
+  const names = matchPaths(withoutImports, SCRIPT_PATH);
   return names.flatMap((name) => [...resolveFrom(file, name), resolve(cwd, name)]);
+}
+
+function matchPaths(text: string, pattern: RegExp): string[] {
+  return [...text.matchAll(pattern)].map((match) => match[1]!);
 }
 
 /** Deno resolves an import from the location of a symlink, and Node from its target. */
@@ -110,13 +135,13 @@ function readSourceFile(path: string): SourceFile | undefined {
   try {
     // Git may check out the same file with other line endings on Windows.
     const text = readFileSync(path, "utf8").replaceAll("\r\n", "\n");
-    const matches = [...text.matchAll(IMPORTED_PATH), ...text.matchAll(SCRIPT_URL)];
     return {
       path,
       realPath: realpathSync(path),
       text,
       hash: hashText(text),
-      specifiers: matches.map((match) => match[1]!),
+      staticSpecifiers: matchPaths(text, STATIC_IMPORT),
+      lazySpecifiers: [...matchPaths(text, DYNAMIC_IMPORT), ...matchPaths(text, SCRIPT_URL)],
       stamp,
     };
   } catch {

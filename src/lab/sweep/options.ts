@@ -41,7 +41,7 @@ export interface SettingOutcome extends Omit<SavedOutcome, "results"> {
   readonly setting: Setting;
   /** Absolute path of the saved run. */
   readonly folder: string;
-  /** Whether a signal or changed code cancelled some of the runs. */
+  /** Whether a signal cancelled some of the runs, or changed code stopped the runs or the trace. */
   readonly isInterrupted: boolean;
   readonly recorded: RecordedUnits;
   /** Whether an error may have stopped a run before it recorded its samples. */

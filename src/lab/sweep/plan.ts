@@ -1,5 +1,6 @@
 // Reads the inputs of a sweep once, and lists all of its settings with their seeds.
 
+import { readFile } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 import { type CodeScenario, isCode, loadScenario } from "../code/mod.ts";
 import type { Mode } from "../results/run_result.ts";
@@ -72,7 +73,8 @@ export async function planSweep(
   const settings: Setting[][] = [];
   for (const file of files) {
     const path = resolve(options.cwd, file);
-    const bytes = await readLimited(path, file);
+    // The size limit protects the YAML parser. A bundled program can be larger.
+    const bytes = isCode(path) ? await readFile(path) : await readLimited(path, file);
     settings.push(await planFile({ file, path, bytes, snapshots }, options));
   }
   return settings.flat();

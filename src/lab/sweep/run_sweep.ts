@@ -17,7 +17,8 @@ import { Reuse } from "./reuse.ts";
 
 /**
  * Runs and saves each setting, and returns the outcomes in order. A setting starts as soon as the
- * earlier settings leave a thread free. After an abort, every finished run is saved.
+ * earlier settings leave a thread free, or with `bail`, when they have finished. After an abort,
+ * every finished run is saved.
  *
  * @throws the error of the first setting that could not be run or saved
  */
@@ -73,7 +74,9 @@ class Sweep implements AsyncDisposable {
     let reported = Promise.resolve();
     for (const setting of plan) {
       await workers.whenFree();
-      if (!workers.isParallel || !canUseWorkers(setting)) await reported;
+      // With `bail`, the setting may be unwanted, and an infinite loop on this thread cannot be
+      // cancelled.
+      if (!workers.isParallel || !canUseWorkers(setting) || this.#options.bail) await reported;
       if (this.#isEnding || this.#runSignal.aborted) break;
       await new Promise<void>((onAllStarted) => {
         const ending = this.#runSetting(setting, onAllStarted);
@@ -147,7 +150,8 @@ class Sweep implements AsyncDisposable {
       ...outcome,
       setting,
       folder: writer.path,
-      isInterrupted: this.#runSignal.aborted && results.length < seeds.length,
+      isInterrupted: this.#guard.signal.aborted ||
+        (this.#runSignal.aborted && results.length < seeds.length),
       recorded: listRecorded(results),
       hasStoppedRun: results.some(stoppedEarly),
     };

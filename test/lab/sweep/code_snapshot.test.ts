@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { symlink } from "node:fs/promises";
 import { basename, extname, join } from "node:path";
 import { test } from "node:test";
+import { CodeSnapshots } from "../../../src/lab/sweep/code_snapshot.ts";
 import { planSweep } from "../../../src/lab/sweep/mod.ts";
 import { type TempDir, tempDir } from "../../support/temp_dir.ts";
 
@@ -37,4 +38,17 @@ test("a sweep notices an edit of a file that a policy in a symlinked folder impo
   await symlink(join(dir.path, "shared/policies"), join(dir.path, "policies"), "junction");
   await dir.write("s.yaml", "scenario: s\ncluster: { policy: policies/rules.mjs }\nuntil: 1s\n");
   for (const path of Object.values(importedBy)) await assertNoticesEdit(dir, "s.yaml", path);
+});
+
+test("a static import counts as lazy if the code can also load it later", async () => {
+  const lazyUses = ['import("./a.js")', 'require("./a")', 'new URL("b.js")', "freshModules: true"];
+  for (const use of ["", ...lazyUses]) {
+    await using dir = await tempDir();
+    await dir.write("main.js", `import type { A } from "./a.js"; ${use}`);
+    await dir.write("a.js", "");
+    await dir.write("b.js", 'import "./a.js";');
+    const code = new CodeSnapshots().take(join(dir.path, "main.js"));
+    await dir.write("a.js", "edited");
+    assert.equal(code.findChangedLazyFile(), use ? join(dir.path, "a.js") : undefined, use);
+  }
 });

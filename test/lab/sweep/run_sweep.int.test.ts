@@ -3,7 +3,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { readFile, realpath } from "node:fs/promises";
-import { join } from "node:path";
+import { extname, join } from "node:path";
 import { test } from "node:test";
 import { findRun, listRuns } from "../../../src/lab/run_folder/mod.ts";
 import { run } from "../../cli/fake_io.ts";
@@ -35,6 +35,15 @@ test("--bail leaves the same output and folders with one thread and with two", a
   const sequential = await troupe(dir, `${sweep} --jobs 1`);
   assert.deepEqual([sequential.code, sequential.runs], [1, 2]);
   assert.deepEqual(await describeSweep(dir, parallel), await describeSweep(dir, sequential));
+});
+
+test("--bail starts no later setting while a worker runs the seed that fails", async () => {
+  await using dir = await createProject({
+    "system.mjs": `import { isMainThread } from "node:worker_threads";
+      ${FILES["system.mjs"].replace("size === failing", "!isMainThread")}`,
+  });
+  const { code, runs } = await troupe(dir, `${SWEEP} --runs 2 --bail --jobs 2 --no-trace`);
+  assert.deepEqual([code, runs], [1, 1]);
 });
 
 test("Ctrl+C keeps the runs of later settings that finished while a worker was busy", async () => {
@@ -93,17 +102,57 @@ test("an edit of the scenario during a sweep changes neither its runs nor its co
   assert.equal(await readFile(join(path, "s.yaml"), "utf8"), FILES["s.yaml"]);
 });
 
-test("an edit of a system's import stops the sweep, which resumes once it is undone", async () => {
+test("an edit of a lazily loaded file stops the sweep, which resumes once it is undone", async () => {
   await using dir = await createProject();
   const sweep = `${SWEEP} --jobs 1 --no-trace`;
   const stopped = await troupe(dir, sweep, (runs) => {
-    if (runs === 5) writeFileSync(join(dir.path, "imported.mjs"), "edited");
+    if (runs === 4) writeFileSync(join(dir.path, "imported.mjs"), "edited");
+    if (runs === 5) writeFileSync(join(dir.path, "part.mjs"), "edited");
   });
   assert.deepEqual([stopped.code, stopped.runs], [3, 5]);
-  assert.match(stopped.stderr, /imported\.mjs changed during the run\. Stopping/);
+  assert.match(stopped.stderr, /part\.mjs changed during the run\. Stopping/);
+  await dir.write("part.mjs", FILES["part.mjs"]);
   await dir.write("imported.mjs", FILES["imported.mjs"]);
   const resumed = await troupe(dir, `${sweep} --reuse`);
   assert.deepEqual(parseLines(resumed).map(({ reused }) => reused), [3, 1, undefined]);
+});
+
+test("a simulation outlasts an edit of its system and of a static import", async () => {
+  await using dir = await createProject();
+  await using unedited = await createProject();
+  const sweep = `${SWEEP} --jobs 1 --no-trace`;
+  const ran = await troupe(dir, sweep, () => {
+    for (const name of ["system.mjs", "imported.mjs"]) {
+      writeFileSync(join(dir.path, name), "edited");
+    }
+  });
+  assert.match(ran.stderr, /system\.mjs changed during the run\. The results are those of the/);
+  assert.deepEqual(
+    await describeSweep(dir, ran),
+    await describeSweep(unedited, await troupe(unedited, sweep)),
+  );
+});
+
+test("a sweep that stops for an edit during its last trace exits with code 3", async () => {
+  await using dir = await createProject();
+  const { code, stderr } = await troupe(dir, "run s.yaml --runs 3 --jobs 1", (runs) => {
+    if (runs === 4) writeFileSync(join(dir.path, "part.mjs"), "edited");
+  });
+  assert.match(stderr, /Stopping/);
+  assert.equal(code, 3);
+});
+
+test("a scenario program can exceed 8 MiB, and outlasts an edit of itself", async () => {
+  const lab = new URL(`../../../src/lab${extname(import.meta.url)}`, import.meta.url);
+  await using dir = await createProject({
+    "p.mjs": `import { scenario } from "${lab}";
+      export default scenario("p", (c) => (onSweepRun(), c.start({ peers: 1 })));
+      // ${"x".repeat(8 * 2 ** 20)}`,
+  });
+  const ran = await troupe(dir, "run p.mjs --runs 2 --no-trace", () => {
+    writeFileSync(join(dir.path, "p.mjs"), "edited");
+  });
+  assert.deepEqual([ran.code, ran.runs], [0, 2], ran.stderr);
 });
 
 test("a simulation outlasts an edit of its policy, unless a new worker imports it", async () => {
