@@ -1,5 +1,6 @@
 // The output of `troupe fuzz`: progress, failures of multi-machine runs, and the summary.
 
+import { redirectConsole } from "../../actors/runtime/threads/redirect_console.ts";
 import { pluralize } from "../../actors/util/text.ts";
 import { formatDuration } from "../../actors/util/units.ts";
 import type {
@@ -32,6 +33,7 @@ export async function withFuzzProgress<T>(
   const { io, quiet } = context;
   const began = performance.now();
   using region = createProgressRegion({ io, quiet });
+  using _console = region.live ? redirectConsole((text) => region.log(text)) : undefined;
   let [runs, failed] = [0, 0];
   const progress = (): string => {
     const failedText = failed === 0 ? "" : `, ${failed} failed`;

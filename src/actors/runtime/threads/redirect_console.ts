@@ -2,7 +2,12 @@
 // Deno's threads write directly to the terminal, so their streams cannot be intercepted instead.
 
 import process from "node:process";
-import { BroadcastChannel, getEnvironmentData, setEnvironmentData } from "node:worker_threads";
+import {
+  getEnvironmentData,
+  parentPort,
+  setEnvironmentData,
+  type Worker,
+} from "node:worker_threads";
 
 const KEY = "troupe.console";
 
@@ -16,12 +21,10 @@ interface Streams {
 
 /**
  * Passes the console output that would reach a terminal to `print`, without its last line break.
- * Applies to this thread and to the threads that start later, which must exit before the disposal.
+ * Applies to this thread and to the threads that start later.
  */
 export function redirectConsole(print: Print): Disposable {
   const streams = { stdout: process.stdout.isTTY === true, stderr: process.stderr.isTTY === true };
-  const channel = openChannel();
-  channel.onmessage = (event) => print((event as { readonly data: string }).data);
   setEnvironmentData(KEY, streams);
   const original = { ...console };
   replaceConsole(streams, print);
@@ -29,7 +32,6 @@ export function redirectConsole(print: Print): Disposable {
     [Symbol.dispose]() {
       Object.assign(console, original);
       setEnvironmentData(KEY, false);
-      channel.close();
     },
   };
 }
@@ -38,18 +40,22 @@ export function redirectConsole(print: Print): Disposable {
 export function inheritConsole(): void {
   const streams = getEnvironmentData(KEY) as Streams | false | undefined;
   if (!streams) return;
-  replaceConsole(streams, (text) => {
-    // A channel that stayed open would receive the output of all other threads.
-    const channel = openChannel();
-    channel.postMessage(text);
-    channel.close();
+  // Unlike a BroadcastChannel on Deno, the port drops no message of a burst.
+  replaceConsole(streams, (text) => parentPort?.postMessage({ [KEY]: text }));
+}
+
+/** Prints the output that `worker` forwards. Call this function as soon as the worker is created. */
+export function collectConsole(worker: Worker): void {
+  const streams = getEnvironmentData(KEY) as Streams | false | undefined;
+  if (!streams) return;
+  worker.on("message", (message: unknown) => {
+    if (isConsoleOutput(message)) console[streams.stdout ? "log" : "error"]("%s", message[KEY]);
   });
 }
 
-function openChannel(): BroadcastChannel {
-  const channel = new BroadcastChannel(KEY);
-  channel.unref();
-  return channel;
+/** Other listeners of a worker must ignore such a message. */
+export function isConsoleOutput(message: unknown): message is { readonly [KEY]: string } {
+  return typeof message === "object" && message !== null && KEY in message;
 }
 
 function replaceConsole({ stdout, stderr }: Streams, print: Print): void {

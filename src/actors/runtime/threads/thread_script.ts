@@ -53,7 +53,10 @@ export function collectCodeCache(worker: Worker, { file, gives }: ThreadScript):
   if (!gives || found === undefined) return;
   const changedAt = findChangeTime(file);
   let given = false;
-  worker.once("message", (made: Uint8Array) => {
+  worker.on("message", function receive(made: Uint8Array) {
+    // The thread's console output can arrive first.
+    if (!ArrayBuffer.isView(made)) return;
+    worker.off("message", receive);
     given = true;
     found.compiled = toSharedMemory(made);
     // If the package was updated in the meantime, the code belongs to the former script.

@@ -67,6 +67,7 @@ async function compileOnce(whileRunning: (file: string, cacheFolder: string) => 
   rmSync(cacheFolder, { recursive: true });
   const worker = new EventEmitter();
   collectCodeCache(worker as unknown as Worker, scriptOf(pathToFileURL(script.file)));
+  worker.emit("message", { "troupe.console": "not a code cache" });
   whileRunning(script.file, cacheFolder);
   worker.emit("message", CODE);
   return [...readCode(script.file) ?? []];
