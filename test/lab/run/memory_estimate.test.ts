@@ -32,11 +32,11 @@ describe("estimateMemory()", () => {
     );
   });
 
-  it("counts up to 64 MiB of the files that are only hashed", async () => {
+  it("counts up to 16 MiB of the files that are only hashed", async () => {
     const inMib = (size: string) =>
       estimate("peers: 5", [ADD_ONE.replace("1GiB", size)], "sim", 2 ** 20);
     const base = await inMib("1KiB");
-    assert.deepEqual([await inMib("10MiB") - base, await inMib("1GiB") - base], [10, 64]);
+    assert.deepEqual([await inMib("10MiB") - base, await inMib("1GiB") - base], [10, 16]);
   });
 
   it("counts a file once, and buffers for each peer", async () => {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import { platformHashing } from "../../../../src/actors/runtime/core/platform.ts";
 import {
+  MAX_KEPT_BYTES,
   sharedCopy,
   withRememberedHashes,
 } from "../../../../src/actors/simulation/disk/shared_blocks.ts";
@@ -57,5 +58,18 @@ describe("shared blocks", () => {
     for (const damaged of UNSAMPLED.map(withFlippedBit)) {
       assert.equal(hashing.sha256Hex!(damaged), real.sha256Hex!(damaged));
     }
+  });
+
+  it("are remembered beyond the limit only if they are hashed again", () => {
+    let hashed = 0;
+    const { sha256Hex } = withRememberedHashes({
+      ...platformHashing(),
+      sha256Hex: () => `hash ${hashed++}`,
+    });
+    const [early, late] = [new Uint8Array(MAX_KEPT_BYTES).fill(7), createBlock().reverse()];
+    assert.deepEqual(
+      [early, late, late, late, early].map((bytes) => sha256Hex!(bytes)),
+      ["hash 0", "hash 1", "hash 2", "hash 2", "hash 0"],
+    );
   });
 });
