@@ -72,17 +72,9 @@ export class TrackerChoice {
     const remoteVoters = this.#listVoters().filter(({ machine }) => machine !== undefined);
     const attempts = MAX_ATTEMPTS + remoteVoters.length;
     for (let attempt = 0; attempt < attempts; attempt++) {
-      const opponents = new Set<string>();
-      using _vetoes = this.#cluster.events.on("peer.veto", ({ data }) => {
-        if (data.why === "policy" && data.candidate === id) opponents.add(data.peer);
-      });
       await this.#campaign(id, signal);
       const { tracker } = await this.#awaitAgreement({ timeout: Infinity, signal });
       if (tracker === id) return;
-      // A peer that only a minority vetoes may have lost by chance, and gets another attempt.
-      if (opponents.has(id) || opponents.size >= this.#listVoters().length / 2) {
-        throw new NotElectedError(id, `it cannot reach a quorum. ${describeVeto(id)}`);
-      }
     }
     throw new NotElectedError(id, `it failed in ${attempts} attempts. ${this.#explainDefeat(id)}`);
   }
@@ -132,7 +124,7 @@ export class TrackerChoice {
 
   #explainDefeat(id: string): string {
     const { events } = this.#cluster;
-    if (events.vetoes.wasVetoedLately(id)) return describeVeto(id);
+    if (events.vetoes.wasVetoedLately(id)) return `The policy's supports() vetoed ${id}`;
     const [diskProblem] = describeRecordProblems(
       events.recordProblems.filter(({ peer }) => peer === id),
     );
@@ -142,8 +134,4 @@ export class TrackerChoice {
       ? `There is no agreed tracker: ${describeDisagreement(this.#cluster.view())}`
       : `The tracker is ${agreed.tracker}. Check whether ${id} is paused, slow or partitioned`;
   }
-}
-
-function describeVeto(id: string): string {
-  return `The policy's supports() vetoed ${id}`;
 }

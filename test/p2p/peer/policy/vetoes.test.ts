@@ -69,13 +69,12 @@ test("election({ win }) does not override supports()", async () => {
   assert.notEqual((await cluster.tracker()).tracker, "peer-3");
 });
 
-test("election({ win }) deposes only one tracker if vetoes deny the peer a quorum", async () => {
-  for (const vetoes of [byAll(["peer-3"]), { ...byAll(["peer-3"]), "peer-3": [] }]) {
-    await using cluster = await start({ vetoes });
-    await cluster.tracker();
-    await assert.rejects(cluster.peer(3).election({ win: true }), { code: "not_elected" });
-    assert.equal(cluster.listEvents("election.win").length, 2);
-  }
+test("election({ win }) tries again after vetoes that expire", async () => {
+  await using cluster = await start({ vetoes: byAll(["peer-3"]), patienceMs: 300 });
+  await cluster.tracker();
+  await cluster.peer(3).election({ win: true });
+  assert.equal((await cluster.tracker()).tracker, "peer-3");
+  assert.ok(cluster.listEvents("election.win").length > 2, "another peer won the first attempt");
 });
 
 test("election({ win }) elects a peer that only a minority vetoes", async () => {
