@@ -72,6 +72,8 @@ export async function recover(options: RecoveryOptions): Promise<Recovery> {
   const snapshot = async (): Promise<void> => {
     const isCalm = !busy();
     Object.assign(seen, await readIndexSnapshot(cluster, options));
+    // The index correctly lists a file of which only running downloads have parts.
+    if (!isCalm) seen.network = seen.network?.filter(({ holders }) => holders.length > 0);
     const isCorrect = indexMatchesShared(seen.network, seen.shared);
     if (isCorrect) seen.catalogueAt ??= now();
     else delete seen.catalogueAt;

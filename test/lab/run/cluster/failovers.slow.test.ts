@@ -99,6 +99,21 @@ quiet: 600ms
   assert.equal(verdict, "pass", message);
 });
 
+test("catalogue-truth accepts a file of which only running downloads have parts", async () => {
+  const { schedule } = await parseScenario(`
+scenario: removed during downloads
+cluster: { peers: 3, files: { per-peer: 1, size: 4MiB }, lines: [{ up: 1MiB/s }] }
+work:
+  - { at: 0s, do: download, who: [2, 3], file: peer-1-1.bin }
+  - { at: 1s, do: remove-file, who: 1, file: peer-1-1.bin }
+expect: { always: [catalogue-truth] }
+until: 3s
+quiet: 1s
+`);
+  const { verdict, message } = (await run(schedule, 1)).check("catalogue-truth");
+  assert.equal(verdict, "pass", message);
+});
+
 test("elections under mild faults are spurious, but those under a delay longer than the lease are not", async () => {
   const statsOf = async (...faults: string[]) => {
     const text = `scenario: odd\ncluster: { profile: seed }\nfaults: [${faults}]\nuntil: 5s`;
