@@ -8,10 +8,11 @@ import { dirname, resolve } from "node:path";
 const STATIC_IMPORT = /\b(?:from|import)\s*["'](\.\.?\/[^"'`\n]+)["']/g;
 /** A relative path in `import()` or `require()`. */
 const DYNAMIC_IMPORT = /\b(?:import|require)\s*\(\s*["'`](\.\.?\/[^"'`\n]+)["'`]/g;
-/** A script in `new URL()`, as `fromModule()` takes it. Other files there may be a run's output. */
-const SCRIPT_URL = /\bURL\(\s*["'`]([^"'`\n]+\.[cm]?[jt]s)["'`]/g;
-/** A script in a string, such as the `policy` of a scenario program. */
-const SCRIPT_PATH = /["']([^"'`\n]+\.[cm]?[jt]s)["']/g;
+/**
+ * A script in a string, such as an argument of `moduleUrl()`. A file of another type may be a run's
+ * output. A template literal counts only as an argument, because comments use backticks too.
+ */
+const SCRIPT_PATH = /(?:["']|\(\s*`)([^"'`\n]+\.[cm]?[jt]s)["'`]/g;
 const PLACEHOLDER = /\$\{[^}]*\}/g;
 
 interface SourceFile {
@@ -51,11 +52,11 @@ export class CodeSnapshots {
     return this.#take(path, (file) => listLazyImports(file, Object.values(params)));
   }
 
-  /** A scenario program names its policy only at run time, so any script that it names counts. */
+  /** A scenario program can also name its policy relative to the working directory `cwd`. */
   takeProgram(path: string, cwd: string): CodeSnapshot {
     return this.#take(path, (file) => [
       ...listLazyImports(file, []),
-      ...listNamedScripts(file, cwd),
+      ...file.lazySpecifiers.map((name) => resolve(cwd, name)),
     ]);
   }
 
@@ -104,19 +105,14 @@ function listLazyImports(file: SourceFile, values: readonly unknown[]): string[]
   return listPossibleFiles(file, names);
 }
 
-/** Includes the files to which TypeScript and CommonJS resolve a specifier. */
+/** Includes the files to which TypeScript, `moduleUrl()` and CommonJS resolve a specifier. */
 function listPossibleFiles(file: SourceFile, names: readonly string[]): string[] {
   return names.flatMap((name) => [
     name,
     name.replace(/js$/, "ts"),
+    name.replace(/ts$/, "js"),
     ...[".js", ".ts", "/index.js", "/index.ts"].map((ending) => name + ending),
   ]).flatMap((name) => resolveFrom(file, name));
-}
-
-function listNamedScripts(file: SourceFile, cwd: string): string[] {
-  const withoutImports = file.text.replace(STATIC_IMPORT, "").replace(DYNAMIC_IMPORT, "");
-  const names = matchPaths(withoutImports, SCRIPT_PATH);
-  return names.flatMap((name) => [...resolveFrom(file, name), resolve(cwd, name)]);
 }
 
 function matchPaths(text: string, pattern: RegExp): string[] {
@@ -141,7 +137,10 @@ function readSourceFile(path: string): SourceFile | undefined {
       text,
       hash: hashText(text),
       staticSpecifiers: matchPaths(text, STATIC_IMPORT),
-      lazySpecifiers: [...matchPaths(text, DYNAMIC_IMPORT), ...matchPaths(text, SCRIPT_URL)],
+      lazySpecifiers: [
+        ...matchPaths(text, DYNAMIC_IMPORT),
+        ...matchPaths(text.replace(STATIC_IMPORT, ""), SCRIPT_PATH),
+      ],
       stamp,
     };
   } catch {

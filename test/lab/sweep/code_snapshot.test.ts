@@ -30,6 +30,26 @@ test("a sweep notices an edit of the policy that a scenario program names by its
   await assertNoticesEdit(dir, "scenarios/p.mjs", "rules.mjs");
 });
 
+test("a sweep notices an edit of an actor module, however the system locates it", async () => {
+  const locations = [
+    'new URL("./worker.js", import.meta.url)',
+    'moduleUrl("./worker.js", import.meta.url)',
+    "moduleUrl(`./worker.ts`, import.meta.url)",
+    'import.meta.resolve("./worker.js")',
+    'pathToFileURL(join(import.meta.dirname, "worker.js"))',
+  ];
+  for (const location of locations) {
+    await using dir = await tempDir();
+    await dir.write("worker.js", "");
+    await dir.write("system.js", `fromModule(${location});`);
+    const before = new CodeSnapshots().take(join(dir.path, "system.js"));
+    await dir.write("worker.js", "edited");
+    const after = new CodeSnapshots().take(join(dir.path, "system.js"));
+    assert.equal(before.findChangedLazyFile(), join(dir.path, "worker.js"), location);
+    assert.notEqual(after.hash, before.hash, location);
+  }
+});
+
 test("a sweep notices an edit of a file that a policy in a symlinked folder imports", async () => {
   await using dir = await tempDir();
   const importedBy = { node: "shared/base.mjs", deno: "base.mjs" };
@@ -44,7 +64,7 @@ test("a static import counts as lazy if the code can also load it later", async 
   const lazyUses = ['import("./a.js")', 'require("./a")', 'new URL("b.js")', "freshModules: true"];
   for (const use of ["", ...lazyUses]) {
     await using dir = await tempDir();
-    await dir.write("main.js", `import type { A } from "./a.js"; ${use}`);
+    await dir.write("main.js", `import type { A } from "./a.js"; ${use} // See \`b.js\`.`);
     await dir.write("a.js", "");
     await dir.write("b.js", 'import "./a.js";');
     const code = new CodeSnapshots().take(join(dir.path, "main.js"));
