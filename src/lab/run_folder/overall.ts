@@ -7,6 +7,8 @@ import type { CheckResult, RunResult, Verdict } from "../results/run_result.ts";
 import type { Schedule } from "../scenario/mod.ts";
 import { combineVerdicts } from "../statistics/mod.ts";
 
+const DEFERRED_MESSAGE = "not judged until the shards are combined";
+
 /**
  * Returns the schedule that each run uses if the scenario runs `runs` times. With several runs,
  * statistic checks are removed, because they are evaluated once on the samples of all runs.
@@ -18,15 +20,17 @@ export function scheduleForEachRun(schedule: Schedule, runs: number): Schedule {
 
 /**
  * Returns the schedule for replaying a single seed of a scenario that ran with many seeds.
- * Statistic checks that passed on the pooled samples of all seeds are removed, because one seed
- * alone may miss their thresholds.
+ * Statistic checks that passed on the pooled samples of all seeds, or that a shard deferred, are
+ * removed, because one seed alone may miss their thresholds.
  */
 export function scheduleForReplay(
   schedule: Schedule,
   thresholds: readonly CheckResult[] = [],
 ): Schedule {
-  const held = thresholds.filter(({ verdict }) => verdict === "pass").map(({ check }) => check);
-  const checks = schedule.checks.filter((planned) => !held.includes(formatCheckName(planned)));
+  const removed = thresholds
+    .filter(({ verdict, message }) => verdict === "pass" || message === DEFERRED_MESSAGE)
+    .map(({ check }) => check);
+  const checks = schedule.checks.filter((planned) => !removed.includes(formatCheckName(planned)));
   return { ...schedule, checks };
 }
 
@@ -50,7 +54,7 @@ export function deferThresholds(schedule: Schedule): CheckResult[] {
   return schedule.checks.filter(({ check }) => check === "stat").map((planned) => ({
     check: formatCheckName(planned),
     verdict: "inconclusive",
-    message: "not judged until the shards are combined",
+    message: DEFERRED_MESSAGE,
   }));
 }
 

@@ -150,6 +150,7 @@ test("a shard judges no threshold and prints no table, but reports a failed run"
     assert.doesNotMatch(stdout, /VALUE\.MEAN|passed/);
   }
   assert.match((await troupe(dir, "show")).stdout, /This shard has only 1 of the 4 runs/);
+  assert.equal((await troupe(dir, "replay")).code, 0);
   assert.equal((await troupe(dir, `${SWEEP} --shard 1/2 --set params.failing=2`)).code, 1);
   assert.equal((await troupe(dir, `${SWEEP} --shard 9/9`)).code, 0);
   for (const shard of ["0/2", "3/2", "2"]) {
