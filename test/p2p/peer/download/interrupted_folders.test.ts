@@ -74,6 +74,35 @@ for (const [count, mode] of [[10, "replace"], [40, "replace"], [10, "follow"], [
   });
 }
 
+for (const mode of ["replace", "follow"]) {
+  costly.test(`an update with ${mode} lists a file as failed if its owner leaves while hashing it`, async () => {
+    await using world = await start(createFiles(10, 1));
+    const { cluster } = world;
+    const name = `${FOLDER}/0`;
+    await cluster.peer(2).downloadFolder(FOLDER);
+    world.save(name, new Uint8Array(4 * MIB), 3);
+    await world.pass(5_000);
+    const slowDisk = cluster.faults.disk(3, { slow: 1_000 });
+    cluster.peer(3).refresh().catch(() => {});
+    for (let i = 0; !(await cluster.peer(1).search(name)).some(({ changing }) => changing); i++) {
+      assert.ok(i < 100, "the owner did not announce that it hashes the file");
+      await cluster.time.sleep(200);
+    }
+
+    const update = cluster.peer(2).downloadFolder(FOLDER, { [mode]: true });
+    await cluster.time.sleep(100);
+    await cluster.stop(3);
+    const { failed, already } = await update;
+    assert.deepEqual([failed.map((file) => file.name), already], [[name], 0]);
+
+    await slowDisk.undo();
+    await cluster.restart(3);
+    await world.pass(15_000);
+    if (mode === "replace") await cluster.peer(2).downloadFolder(FOLDER, { replace: true });
+    assert.equal(cluster.disk(2).read(world.got(name)).length, 4 * MIB);
+  });
+}
+
 costly.test("small files that their owner deletes meanwhile do not wait for a holder", async () => {
   const all = createFiles(3_500_000, 175);
   await using world = await start(all);
