@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { concretise, runSchedule } from "../../../../src/lab.ts";
+import { concretise, runSchedule, scenario } from "../../../../src/lab.ts";
 import { play } from "./support.ts";
 
 const CLUSTER = "cluster: { peers: 2, voters: 1, profile: wan }";
@@ -27,4 +27,20 @@ test("each firing has its own random rate, which concretise() keeps", async () =
   );
   assert.equal(new Set(first).size, 3);
   assert.deepEqual(second, first);
+});
+
+test("a program's fault with an ID keeps its rate if an earlier fault is removed", async () => {
+  const rates = [];
+  for (const hasPause of [true, false]) {
+    const { result } = await scenario("rates", async (c) => {
+      await c.start({ peers: 2, voters: 1, profile: "wan" });
+      if (hasPause) await c.pause("peer-2", { for: "1ms" });
+      const options = { id: "line", who: "peer-1", with: { up: { min: 1e5, max: 9e5 } } };
+      await c.fault("bandwidth", options);
+      await assert.rejects(c.fault("bandwidth", options), /expected a unique fault ID/);
+    }).run({ seed: 1, mode: "sim" });
+    assert.equal(result.verdict, "pass");
+    rates.push(result.fired.at(-1)!.rates!["peer-1"]!.up);
+  }
+  assert.equal(rates[0], rates[1]);
 });
