@@ -209,7 +209,7 @@ describe("saved runs", () => {
       let reported = "";
       const onTraceError = (_path: string, message: string) => void (reported = message);
       await runAndSave(schedule, { writer, seeds: ["1"], mode: "sim", time, onTraceError });
-      assert.match(reported, /ENOSPC/);
+      assert.match(reported, /no space left on device/i);
       const [saved] = await listRuns(dir.path);
       assert.equal((await saved!.verdict())?.verdict, "pass");
       assert.deepEqual(await saved!.tracedSeeds(), []);
