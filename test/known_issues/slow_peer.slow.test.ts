@@ -3,7 +3,7 @@ import { createCluster } from "../../src/mod.ts";
 import { knownIssue } from "../support/known_issue.ts";
 
 knownIssue("Many downloads at once can overwhelm a slow peer", {
-  failsWith: /errors of the downloads/,
+  failsWith: /^downloads failed with incomplete$/m,
 }, async () => {
   await using cluster = await createCluster({
     runtime: "simulation",
@@ -18,5 +18,5 @@ knownIssue("Many downloads at once can overwhelm a slow peer", {
   const downloads = cluster.peers.slice(0, -1).map((id) => cluster.peer(id).download("a.txt"));
   const errors = (await Promise.allSettled(downloads))
     .flatMap((result) => result.status === "rejected" ? [result.reason.code] : []);
-  assert.deepEqual(errors, [], "errors of the downloads");
+  assert.ok(errors.length === 0, `downloads failed with ${[...new Set(errors)].join(", ")}`);
 });
