@@ -1,13 +1,19 @@
-// Adapts a peer's queries to the longer failovers of the profile `scaled`.
+// Adapts a peer's queries to the longer failovers of the profile `scaled` and of long timers.
 
 import { type ElectionChoices, PROFILES, timersOf } from "../../../distributed/election/mod.ts";
 
-/** Keeps the wait for a tracker below the time limit of a request to a peer. */
+/** The most that `scaled` adds by itself. */
 const MAX_ALLOWANCE_MS = 3_000;
 
-/** Returns the milliseconds that `scaled` adds to the minimum timeout, or 0 for other profiles. */
+/** The ordinary wait for a tracker outlasts a failover with this minimum timeout. */
+const COVERED_TIMEOUT_MS = 3_000;
+
+/** Returns the milliseconds by which the timers lengthen the wait for a tracker. */
 export function failoverAllowanceOf(choices: ElectionChoices = {}): number {
-  if (choices.profile !== "scaled") return 0;
-  const addedMs = timersOf(choices).timeoutMin - PROFILES.default.timeoutMin;
-  return Math.min(Math.max(addedMs, 0), MAX_ALLOWANCE_MS);
+  const { timeoutMin } = timersOf(choices);
+  // The factor leaves time for an election without the designated successor.
+  const uncoveredMs = Math.max(2 * (timeoutMin - COVERED_TIMEOUT_MS), 0);
+  if (choices.profile !== "scaled") return uncoveredMs;
+  const addedMs = timeoutMin - PROFILES.default.timeoutMin;
+  return Math.max(Math.min(addedMs, MAX_ALLOWANCE_MS), uncoveredMs);
 }
