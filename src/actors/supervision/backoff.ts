@@ -1,5 +1,6 @@
 // The delays between restarts: their settings, validation and arithmetic.
 
+import { backoffDelay } from "../backoff.ts";
 import { InvalidOptionError } from "../mod.ts";
 import { checkNumber, checkSpelling } from "../validate.ts";
 
@@ -61,13 +62,13 @@ export function checkBackoff(backoff: Backoff, where: string): CompleteBackoff {
  *
  * @param random a random number from 0 (inclusive) to 1 (exclusive)
  */
-export function backoffDelay(backoff: CompleteBackoff, n: number, random: number): number {
+export function restartDelay(backoff: CompleteBackoff, n: number, random: number): number {
   return cappedDelay(backoff, n) * (1 + random * backoff.randomFactor);
 }
 
-/** Excludes jitter. If `2 ** n` overflows to Infinity, the cap still applies. */
+/** Excludes jitter. */
 function cappedDelay(backoff: CompleteBackoff, n: number): number {
-  return Math.min(backoff.max, backoff.min * 2 ** n);
+  return backoffDelay({ firstMs: backoff.min, maxMs: backoff.max }, n);
 }
 
 export function backoffResets(backoff: CompleteBackoff, startedAt: number, now: number): boolean {

@@ -12,7 +12,7 @@ import {
 } from "../../actors/mod.ts";
 import { internalsOf } from "../../actors/node/context_impl.ts";
 import { MEMBER_GROUP } from "../net/singleton_names.ts";
-import { backoffDelay, backoffResets } from "../../actors/supervision/backoff.ts";
+import { backoffResets, restartDelay } from "../../actors/supervision/backoff.ts";
 import { InstanceRunner } from "./instance_runner.ts";
 import type { CompleteSingleton } from "./spec.ts";
 import { emitWarning } from "./warnings.ts";
@@ -78,7 +78,7 @@ export function defineMember(
     function countFailure(detail: string): void {
       if (hasRunLong()) failures = 0;
       if (failures >= backoff.maxRestarts) ctx.stop({ kind: "shutdown", detail });
-      term.delayAfter = backoffDelay(backoff, failures++, ctx.random.next());
+      term.delayAfter = restartDelay(backoff, failures++, ctx.random.next());
       const next = `This machine can lead again in ${Math.round(term.delayAfter)} ms`;
       emitWarning(ctx, spec.name, term.machine, `${detail}. ${next}`);
     }

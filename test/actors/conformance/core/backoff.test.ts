@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { describe, it } from "node:test";
 import {
-  backoffDelay,
   checkBackoff,
+  restartDelay,
   restartsWithinPeriod,
 } from "../../../../src/actors/supervision/backoff.ts";
 import { CRASH, spec, World } from "./world.ts";
@@ -20,10 +20,10 @@ function pauses(world: World): number[] {
 describe("supervision core: backoff (Pekko)", () => {
   it("108 the delay is min·2ⁿ, capped at max, plus up to randomFactor of jitter", () => {
     const ladder = checkBackoff({ min: 100, max: 5_000, randomFactor: 0.2 }, "backoff");
-    const low = [0, 1, 2, 5, 6, 2_000].map((n) => backoffDelay(ladder, n, 0));
+    const low = [0, 1, 2, 5, 6, 2_000].map((n) => restartDelay(ladder, n, 0));
     assert.deepEqual(low, [100, 200, 400, 3_200, 5_000, 5_000]);
-    assert.equal(backoffDelay(ladder, 0, 1), 120);
-    assert.equal(backoffDelay(ladder, 6, 1), 6_000, "jitter comes after the cap");
+    assert.equal(restartDelay(ladder, 0, 1), 120);
+    assert.equal(restartDelay(ladder, 6, 1), 6_000, "jitter comes after the cap");
   });
 
   it("108 resetAfter defaults to the mean of min and max, randomFactor to 0.2, and maxRestarts to Infinity", () => {
