@@ -4,6 +4,7 @@ import type { PeerId } from "./config.ts";
 import type { Effect, Event } from "./events.ts";
 import { addRound } from "./lease.ts";
 import { heartbeat } from "./messages.ts";
+import { skipLaggingPeers } from "./pacing.ts";
 import type { DurableRecord } from "./record.ts";
 import { isWriting, type State } from "./state.ts";
 import { FOREVER, type Rnd } from "./timers.ts";
@@ -55,12 +56,15 @@ function copyState(state: State): DraftState {
     acks: state.acks,
     ackBase: state.ackBase,
     graceUntil: state.graceUntil,
+    servedUntil: state.servedUntil,
+    repeatedAt: state.repeatedAt,
     holders: state.holders,
     change: state.change,
     changeSince: state.changeSince,
     newcomerAck: state.newcomerAck,
     missing: state.missing,
     learners: state.learners,
+    lagging: state.lagging,
   };
 }
 
@@ -100,7 +104,12 @@ export function sendHeartbeatRound(draft: Draft): void {
   s.seq++;
   s.sent = addRound(s.sent, s.settings, now);
   setDeadline(draft, now + s.settings.heartbeat);
-  broadcastToAll(draft, heartbeat(s));
+  const message = heartbeat(s);
+  if (s.lagging.length === 0) return broadcastToAll(draft, message);
+  const skipped = [s.settings.peerId, ...skipLaggingPeers(s, now)];
+  for (const peer of [...s.config.voters, ...s.learners]) {
+    if (!skipped.includes(peer)) send(draft, peer, message);
+  }
 }
 
 /**
@@ -211,5 +220,7 @@ export function halt(draft: Draft): void {
 
 export function setLearners({ s }: Draft, peers: readonly PeerId[]): void {
   const { config, settings } = s;
+  // A peer may have restarted, and then needs every heartbeat. The next replies restore the list.
+  s.lagging = [];
   s.learners = peers.filter((peer) => peer !== settings.peerId && !config.voters.includes(peer));
 }

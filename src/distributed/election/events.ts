@@ -81,6 +81,8 @@ export type Event =
    * heartbeats. A value of 0 resets the lag.
    */
   | { readonly kind: "lag"; readonly ms: number }
+  /** The host is handling other messages, behind which the tracker's timer may be waiting. */
+  | { readonly kind: "busy" }
   /**
    * The peer's clock may have stopped for `ms`, such as during system sleep. The host must deliver
    * this event before any other event after the sleep (see rule R10 in docs/election.md).

@@ -1,6 +1,7 @@
 // Builds a peer's outgoing election messages from its state.
 
 import type { DraftState } from "./draft.ts";
+import { lagAllowance } from "./timers.ts";
 import type {
   ConfigNews,
   DenyReason,
@@ -87,7 +88,7 @@ export function heartbeat(s: DraftState): Heartbeat {
 }
 
 export function heartbeatReply(s: DraftState, epoch: number, seq: number): HeartbeatReply {
-  return withGeneration(s, {
+  const reply = withGeneration<HeartbeatReply>(s, {
     kind: "HB_R",
     epoch,
     uri: s.settings.uri,
@@ -97,6 +98,7 @@ export function heartbeatReply(s: DraftState, epoch: number, seq: number): Heart
     seq,
     myEpoch: s.epoch,
   });
+  return s.lag === 0 ? reply : { ...reply, lag: Math.floor(lagAllowance(s.settings, s.lag)) };
 }
 
 export function resignation(s: DraftState, epoch: number): Resign {

@@ -2,6 +2,7 @@
 
 import { type Config, firstConfig, type PeerId, quorumOf, type VoterSetChange } from "./config.ts";
 import type { Settings } from "./options.ts";
+import type { LaggingPeer } from "./pacing.ts";
 import { FOREVER, NEVER } from "./timers.ts";
 import type { Role } from "./trace.ts";
 
@@ -134,6 +135,10 @@ export interface State {
    * heartbeat acknowledgements.
    */
   readonly graceUntil: number;
+  /** The end of the last lease that the tracker has held, or of the first that it waits for. */
+  readonly servedUntil: number;
+  /** When the tracker last repeated a heartbeat, because its timer was late. */
+  readonly repeatedAt: number;
   /**
    * The voters that are known to hold the current voter set on disk in this epoch. Only the tracker
    * maintains this list.
@@ -155,6 +160,8 @@ export interface State {
   readonly missing: readonly PeerId[];
   /** The peers outside the voter set that receive heartbeats. */
   readonly learners: readonly PeerId[];
+  /** On the tracker, the followers whose last reply reported lag. */
+  readonly lagging: readonly LaggingPeer[];
 }
 
 /** Returns the state of a peer before its `boot` event. */
@@ -193,12 +200,15 @@ export function initialState(settings: Settings): State {
     acks: [],
     ackBase: NEVER,
     graceUntil: NEVER,
+    servedUntil: NEVER,
+    repeatedAt: NEVER,
     holders: [],
     change: undefined,
     changeSince: NEVER,
     newcomerAck: NEVER,
     missing: [],
     learners: [],
+    lagging: [],
   };
 }
 

@@ -1,5 +1,6 @@
 // The election's step function, which dispatches each event to its handler.
 
+import { onBusy } from "./rules/backlog.ts";
 import { onBoot } from "./rules/boot.ts";
 import { countOwnVote, onVoteReply } from "./rules/candidate.ts";
 import {
@@ -99,6 +100,8 @@ function handle(draft: Draft, event: Event): void {
     }
     case "lag":
       return onLag(draft, event.ms);
+    case "busy":
+      return onBusy(draft);
     case "slept":
       return onSlept(draft, event.ms);
     case "campaign":

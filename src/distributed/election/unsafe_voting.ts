@@ -69,6 +69,7 @@ function handle(draft: Draft, event: Event): void {
     case "reconfigure":
       return emit(draft, { kind: "config_refused", change: event.change, why: "not_tracker" });
     case "force":
+    case "busy":
       return;
     case "learners":
       return setLearners(draft, event.peers);

@@ -110,6 +110,8 @@ export interface Heartbeat extends Common {
   readonly kind: "HB";
   /** The heartbeat round's sequence number, which starts at 1 in each epoch. */
   readonly seq: number;
+  /** Marks a copy that only shows that the tracker is alive. Releases up to 0.9.0 reply anyway. */
+  readonly needsNoReply?: true;
 }
 
 /**
@@ -123,6 +125,11 @@ export interface HeartbeatReply extends Common {
   readonly seq: number;
   /** The sender's current epoch. */
   readonly myEpoch: number;
+  /**
+   * The whole milliseconds by which the sender extends its election timeout because its event loop
+   * lags. Absent without lag, and in releases up to 0.9.0.
+   */
+  readonly lag?: number;
 }
 
 /**
@@ -196,7 +203,7 @@ const FIELD_CHECKS_BY_KIND: Readonly<
   VOTE: () => true,
   VOTE_R: ({ granted, myEpoch }) => isFlag(granted) && isCount(myEpoch),
   HB: ({ seq }) => isCount(seq),
-  HB_R: ({ seq, myEpoch }) => isCount(seq) && isCount(myEpoch),
+  HB_R: ({ seq, myEpoch, lag = 0 }) => isCount(seq) && isCount(myEpoch) && isCount(lag),
   RESIGN: () => true,
   CONFIG: ({ voters }) => isVoters(voters),
 };

@@ -106,6 +106,8 @@ export function normalizeLocal({ state, disk, writing, writesStalled }: Local): 
       newcomerAck: CLOCK_READINGS.early,
       missing: [],
       graceUntil: leads ? CLOCK_READINGS.early + 1 : NEVER,
+      servedUntil: NEVER,
+      repeatedAt: NEVER,
       durable: rank(durable),
       writes: rank(writes),
       failed: rank(failed),

@@ -49,6 +49,7 @@ export function onHeartbeat(draft: Draft, from: PeerId, message: Heartbeat): voi
   if (raised) adoptEpoch(draft, message.epoch, "heartbeat");
   else if (resolveRivalTracker(draft, from, message)) return;
   follow(draft, from, message);
+  if (!raised && message.needsNoReply === true) return;
   if (!raised || s.role === "learner") acknowledgeHeartbeat(draft, from, message.seq);
   else persist(draft, [{ to: from, message: heartbeatReply(s, s.epoch, message.seq) }]);
 }

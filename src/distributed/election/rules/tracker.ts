@@ -1,5 +1,6 @@
 // The tracker (leader) role: sends heartbeats, steps down without a quorum, and resigns.
 
+import { isExcusedByLag } from "./backlog.ts";
 import { type PeerId, quorumOf } from "../config.ts";
 import { addAck, isServing, leaseUntil, noAcks, sentAt } from "../lease.ts";
 import {
@@ -10,6 +11,7 @@ import {
   updateMissingVoters,
 } from "./membership.ts";
 import { resignation } from "../messages.ts";
+import { recordLag } from "../pacing.ts";
 import { adoptEpoch, stepDown } from "./roles.ts";
 import type { State } from "../state.ts";
 import { lagAllowance, NEVER } from "../timers.ts";
@@ -35,6 +37,7 @@ export function becomeTracker(draft: Draft): void {
   s.seq = 0;
   Object.assign(s, noAcks(s.settings, s.config));
   s.graceUntil = now + s.settings.lease + lagAllowance(s.settings, s.lag);
+  s.servedUntil = now + s.settings.lease;
   s.holders = [];
   sendHeartbeatRound(draft);
   // With a quorum of 1, the tracker has its lease immediately.
@@ -55,7 +58,7 @@ function mayRemainTracker(state: State, now: number): boolean {
 /** Steps down once the lease and the grace period expire (rows 23, 24 in docs/election.md). */
 export function onHeartbeatTick(draft: Draft): void {
   const { s, now } = draft;
-  if (mayRemainTracker(s, now)) {
+  if (mayRemainTracker(s, now) || isExcusedByLag(s, now)) {
     retryConfigWrite(draft);
     updateMissingVoters(draft);
     sendHeartbeatRound(draft);
@@ -79,9 +82,11 @@ export function onHeartbeatReply(draft: Draft, from: PeerId, message: HeartbeatR
   const { acks, ackBase } = addAck(s, from, message.seq);
   s.acks = acks;
   s.ackBase = ackBase;
+  recordLag(s, from, message, now);
   recordStoredConfig(draft, from, { epoch: message.configEpoch, version: message.configVersion });
   recordAckForChange(draft, from, sentAt(s, message.seq));
   if (!served && isServing(s, now)) emitLeaseGained(draft);
+  if (isServing(s, now)) s.servedUntil = leaseUntil(s);
 }
 
 function emitLeaseGained(draft: Draft): void {

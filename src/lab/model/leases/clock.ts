@@ -86,6 +86,8 @@ export function normalizeLeaseState(state: State, all: readonly string[]): State
       : NEVER,
     missing: [],
     graceUntil: isTracker && state.graceUntil > NOW ? NOW + settings.lease : NEVER,
+    servedUntil: NEVER,
+    repeatedAt: NEVER,
     holders: isTracker ? state.holders.toSorted() : [],
     learners: all.filter((peer) => peer !== settings.peerId && !config.voters.includes(peer)),
   };
